@@ -1,4 +1,5 @@
 export { type RenderedWorkflow, renderWorkflow } from './api/workflow/render-workflow.ts';
+export { withoutSecrets } from './api/workflow/without-secrets.ts';
 export { type Project, readProject } from './project.ts';
 export { findSourceVariables } from './settings/source-variables.ts';
 export type { Start } from './start-script.ts';

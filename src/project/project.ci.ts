@@ -153,6 +153,15 @@ it('init finds migrations in the folder into which the start script changes', ()
   ]);
 });
 
+it.each([
+  ['node ./bin/www', 'bin/www', []],
+  ['nodemon --exec babel-node src/boot.js', 'src/boot.js', []],
+  ['fastify start -w -l info app.js', 'node_modules/fastify-cli/cli.js', ['start', 'app.js']],
+])('init understands the start script %s', (start, entry, args) => {
+  const files = [['bin/www', '#!/usr/bin/env node\n'], 'src/boot.js', 'app.js', 'node_modules/fastify-cli/cli.js'] as const;
+  expect(projectWith({ scripts: { start } }, files).service).toMatchObject({ entry, args });
+});
+
 it('init takes the database of Prisma from its schema, and notices a missing driver adapter', () => {
   const schema = 'generator client {\n provider = "prisma-client-js"\n}\ndatasource db {\n provider = "mysql"\n}';
   const project = projectWith({ dependencies: { '@prisma/client': '6' } }, [['prisma/schema.prisma', schema]]);

@@ -34,13 +34,24 @@ function nextServer({ root }: Workspace, command: FinalCommand): FoundService {
   return { ...start, note: `In place of \`next start\`, the standalone server of Next.js runs. ${advice}.` };
 }
 
+/** `fastify start` loads a plug-in, so its command is the entry. Watching would start further processes. */
+function fastifyCommand(command: FinalCommand): Start | null {
+  const { words, home } = command;
+  const cli = 'node_modules/fastify-cli/cli.js';
+  const plugin = findFile(home.folder, words.slice(2).toReversed());
+  if (words[0] !== 'fastify' || words[1] !== 'start' || plugin === null || !existsSync(posix.join(home.folder, cli))) return null;
+  return startWith(command, cli, [], ['start', ...(words.includes('--options') || words.includes('-o') ? ['--options'] : []), plugin]);
+}
+
 const isNext = ({ words }: FinalCommand): boolean => words[0] === 'next' || words.some((word) => word.includes(STANDALONE));
 
 /** `guess`: a package whose start script names no file may still have its service in a usual place. */
 function serviceOf(workspace: Workspace, own: Package, guess: boolean): FoundService | null {
-  const [start = null, ...others] = ['start', 'start:prod', 'dev'].map((name) => followScript(workspace, own, name));
+  const [start = null, ...others] = ['start', 'start:prod', 'dev', 'start:dev', 'serve'].map((name) => followScript(workspace, own, name));
   const commands = [start, ...others].filter((command) => command !== null);
-  const found = commands.map((command) => startOf(command) ?? (isNext(command) ? nextServer(workspace, command) : null)).find(Boolean);
+  const found = commands
+    .map((command) => startOf(command) ?? fastifyCommand(command) ?? (isNext(command) ? nextServer(workspace, command) : null))
+    .find(Boolean);
   if (found !== undefined || (!guess && start === null)) return found ?? null;
   const command = start ?? plainCommand(own);
   const { folder, main } = command.home;

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
 import { isTypeScriptLoader, namesFile, parseNodeOptions, splitNodeOptions } from '../programs/index.ts';
+import { textOfFile } from './files.ts';
 import { splitScript } from './shell-words.ts';
 import { findMember, type Names, type Package, readPackage, type Workspace } from './workspaces.ts';
 
@@ -27,7 +28,7 @@ export interface Start {
   readonly dropped: readonly string[];
 }
 
-const RUNNER = /^(node|nodemon|tsx|ts-node(-dev|-esm)?|bun)$/;
+const RUNNER = /^(node|nodemon|node-dev|tsx|ts-node(-dev|-esm)?|tsnd|babel-node|babel-watch|bun)$/;
 const PREFIX = /^(cross-env|env|exec|npx|--)$/;
 const MEMBER_OPTION = /^(-w|--workspace|-F|--filter|workspace)$/;
 const FOLDER_OPTION = /^(--prefix|-C|--dir|--cwd)$/;
@@ -53,7 +54,9 @@ export function findFile(folder: string, paths: readonly string[]): string | nul
       source.replace(/\.ts$/, '/index.ts'),
     ];
   });
-  return candidates.find((path) => isCode(path) && !path.includes('node_modules/') && existsSync(posix.join(folder, path))) ?? null;
+  // The generator of Express writes `bin/www`.
+  const isProgram = (path: string): boolean => isCode(path) || /^#!.*\bnode\b/.test(textOfFile(posix.join(folder, path)));
+  return candidates.find((path) => isProgram(path) && !path.includes('node_modules/') && existsSync(posix.join(folder, path))) ?? null;
 }
 
 /** `npm run NAME`, `pnpm --filter api start`, `yarn workspace api start` and the like. */

@@ -23,6 +23,7 @@ import {
   renderWorkflow,
   type Start,
   startFieldsOf,
+  withoutSecrets,
 } from '../../project/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';
@@ -120,7 +121,7 @@ interface Generated {
 /** Writes the operations as code, and runs that code. */
 async function generate(job: Job, fields: Fields, { assembleAgain, ...exploration }: Exploration): Promise<Generated> {
   if (exploration.workflow === null || exploration.workflow.operations.length === 0) return { exploration, code: null, rehearsal: null };
-  const code = renderWorkflow(exploration.workflow);
+  const code = renderWorkflow(withoutSecrets(exploration.workflow, job.redact));
   const rehearsal = await rehearseCode(job, fields, code);
   const workflow = rehearsal.failure === null ? null : await assembleAgain?.();
   return workflow ? generate(job, fields, { ...exploration, workflow }) : { exploration, code, rehearsal };
@@ -161,7 +162,7 @@ async function writeDefinition(job: Job, service: Start): Promise<void> {
     ? keyValueSource(draft)
     : definitionSource({ ...draft, hosts }, code ?? exampleOperations(exploration.workingRoute));
   const test = testFileFor(project.testRunner);
-  writeFiles('.', { [DEFINITION]: redact(text), [test.path]: test.text }, io);
+  writeFiles('.', { [DEFINITION]: text, [test.path]: test.text }, io);
   const ofKeyValue = [
     'The service starts in the simulator.',
     `Change \`env\`, \`write\` and \`read\` in ${DEFINITION} to what it expects.`,
@@ -183,7 +184,7 @@ async function addOperations(job: Job): Promise<void> {
   if (explored.failure !== null) throw new LightconeError(explored.failure.code, redact(explored.failure.message));
   const { exploration, code, rehearsal } = await generate(job, fields, explored);
   const hosts = originsOf(exploration, rehearsal);
-  if (code !== null) writeFiles('.', { [OPERATIONS]: redact(operationsSource(hosts, code)) }, io);
+  if (code !== null) writeFiles('.', { [OPERATIONS]: operationsSource(hosts, code) }, io);
   io.out(redact(describeTrial(exploration, rehearsal, hosts).join('\n')));
   if (code === null) throw usageError(`no operation succeeded, so ${OPERATIONS} was not written: write them in ${DEFINITION}`, {});
   printNextSteps(io, OPERATIONS, null);

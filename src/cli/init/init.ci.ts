@@ -76,7 +76,7 @@ const SECRET = 'wq7Lk2-real-Secret-9';
 it('init repairs the start of a service, writes its operations and a stub, and copies no secret', { timeout: 120_000 }, async () => {
   enterProject({ scripts: { start: 'node server.mjs', 'db:seed': 'node absent.js' }, dependencies: { pg: '8' } }, [
     ['server.mjs', SHOP],
-    ['.env', `DB_HOST=localhost\nDB_PORT=5544\nDB_USER=shop\nDB_PASSWORD=${SECRET}\nDB_NAME=shop\nPAYMENT_KEY=`],
+    ['.env', `DB_HOST=localhost\nDB_PORT=5544\nDB_USER=shop\nDB_PASSWORD=${SECRET}\nDB_NAME=shop\nPAYMENT_KEY=\nSMTP_PASS=nodes`],
     ['schema.sql', 'CREATE TABLE orders (id serial, title text)'],
     ['openapi.json', DESCRIPTION],
   ]);
@@ -85,7 +85,7 @@ it('init repairs the start of a service, writes its operations and a stub, and c
   expect(printed).toMatch(/1 of 2 that write succeed.*\n +ok +POST \/orders\n +failed +POST \/refunds/);
   expect(printed).toContain('The service crashed after POST /refunds: Error: no refunds');
   expect(printed).toContain('Left out of `setup`: `npm run db:seed`');
-  for (const field of ['port: 4000', "addresses: ['localhost:5544']", "PAYMENT_KEY: 'made-up", "'https://payments.example': ()"])
+  for (const field of ['port: 4000', "addresses: ['localhost:5544']", "PAYMENT_KEY: 'made-up", "'https://payments.example': ()", 'nodes: 2'])
     expect(definition).toContain(field);
   expect(printed + definition).not.toContain(SECRET);
 });

@@ -10,7 +10,8 @@ const PLACEHOLDER = /^$|<.*>|^\[.*\]$|\{\{.*\}\}|(^|[/:@])(your|enter|insert|put
 const ABOUT_MAIL = /MAIL|SMTP/;
 const ABOUT_DATABASE = /(^|_)(DB|DATABASE|SQL|TYPEORM|SEQUELIZE)(_|$)|^DATABASE/;
 const DURATION = /EXPIR|TTL|LIFETIME|MAX_?AGE|DURATION|TIMEOUT|WINDOW|INTERVAL/;
-const OWN_SECRET = /(JWT|SESSION|COOKIE|TOKEN|AUTH|APP|ENCRYPTION|SIGNING|CSRF)\w*(SECRET|_KEY)|^SECRET(_KEY)?$|^(JWT|PEPPER)$/;
+const OWN_SECRET =
+  /(JWT|SESSION|COOKIE|TOKEN|AUTH|APP|ENCRYPTION|SIGNING|CSRF)\w*(SECRET|_KEY)|(COOKIE|SESSION|JWT)_PASS|^SECRET(_KEY)?$|^(JWT|PEPPER)$/;
 const KEY_OF_PAIR = /(^|(JWT|TOKEN|RSA|AUTH)\w*)(PRIVATE|PUBLIC)_KEY(_B(ASE)?64)?$/;
 const NEEDS_ACCOUNT = /CLIENT|OAUTH|API_KEY|WEBHOOK/;
 
@@ -23,7 +24,8 @@ export function isPlaceholder(name: string, value: string): boolean {
 }
 
 /** Whether a service can hardly start or log anybody in without the variable. Others may switch on a feature, so they stay blank. */
-export function isEssential(name: string, main: DatabaseKind | undefined): boolean {
+export function isEssential(written: string, main: DatabaseKind | undefined): boolean {
+  const name = written.toUpperCase();
   if (/TEST|SHADOW|SSL|TLS|CERT|(^|_)CA$/.test(name) || NEEDS_ACCOUNT.test(name)) return false;
   if (databaseOf(name, main) !== undefined || ABOUT_MAIL.test(name))
     return /(HOST|PORT|USER|USERNAME|NAME|DATABASE|DB|URL|URI|DIALECT|TYPE|FROM|PASSWORD|PASS)$/.test(name);
@@ -34,6 +36,16 @@ export function isEssential(name: string, main: DatabaseKind | undefined): boole
     /SALT/.test(name) ||
     name === 'NODE_ENV'
   );
+}
+
+/** A key with which the service signs its own tokens or cookies. */
+export const isOwnSecret = (name: string): boolean => OWN_SECRET.test(name.toUpperCase()) && isEssential(name, undefined);
+
+/** A longer value for the lifetime of a login that would expire within a run. Undefined for any other variable. */
+export function longerLifetime(name: string, value: string): string | undefined {
+  if (!/JWT|TOKEN|SESSION|ACCESS/.test(name) || !/EXPIR|TTL|LIFETIME/.test(name) || /OTP|RESET|VERIF/.test(name)) return undefined;
+  if (/^\d{1,2} ?m(in(ute)?s?)?$|^\d{1,3} ?s(ec(ond)?s?)?$/.test(value)) return '1d';
+  return /MINUTES$/.test(name) && /^\d{1,2}$/.test(value) ? '1440' : undefined;
 }
 
 function valueForDatabase(name: string, kind: DatabaseKind): string | undefined {
@@ -81,11 +93,15 @@ const BY_NAME: readonly (readonly [RegExp, string])[] = [
   [/EMAIL$|(MAIL|SMTP)\w*(FROM|USER|USERNAME|SENDER|ADDRESS)$/, 'admin@example.com'],
   [/REGION$/, 'us-east-1'],
   [/ALGORITHM$/, 'HS256'],
+  [/(COOKIE|SESSION|JWT)_PASS/, MADE_UP_SECRET],
+  [/(TWILIO|ACCOUNT)\w*SID$/, `AC${'0'.repeat(32)}`],
   [/PASS(WORD)?$/, 'Made-up-Password-1'],
   [/SECRET|KEY|TOKEN/, MADE_UP_SECRET],
 ];
 
-export function madeUpValue(name: string, main: DatabaseKind | undefined): string {
+export function madeUpValue(written: string, main: DatabaseKind | undefined): string {
+  const name = written.toUpperCase();
+  if (/^(DB|DATABASE|MONGO(DB)?)$/.test(name) && main !== undefined) return madeUpValue('DATABASE_URL', main);
   const kind = databaseOf(name, main);
   if (KEY_OF_PAIR.test(name)) return madeUpKey(name);
   return (kind && valueForDatabase(name, kind)) ?? BY_NAME.find(([pattern]) => pattern.test(name))?.[1] ?? 'example';

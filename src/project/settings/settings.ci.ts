@@ -25,6 +25,11 @@ it('blank variables that a service needs get made-up values, and those that swit
   });
 });
 
+it('a key that the example lacks is made up, and a short login gets a longer lifetime', () => {
+  const files = { '.env.example': 'JWT_EXPIRES_IN=15m', 'jwt.js': 'sign(process.env.cookie_password, process.env.SLACK_URL)' };
+  expect(settingsOf(['pg'], files).env).toEqual({ cookie_password: MADE_UP_SECRET, JWT_EXPIRES_IN: '1d' });
+});
+
 it('without any file, the variables come from the source', () => {
   const source = 'const { JWT_SECRET } = process.env; connect(process.env.MONGO_URI, process.env.DB_USER || "app");';
   expect(settingsOf(['mongoose'], { 'src/app.js': source }).env).toEqual({

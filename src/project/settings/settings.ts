@@ -4,7 +4,7 @@ import { type DatabaseKind, usualPortOf } from '../database-kinds.ts';
 import { type Compose, findCompose } from './compose.ts';
 import { type Connection, findConnections } from './connections.ts';
 import type { EnvFile } from './env-files.ts';
-import { isEssential, isPlaceholder, madeUpValue } from './made-up-values.ts';
+import { isEssential, isOwnSecret, isPlaceholder, longerLifetime, madeUpValue } from './made-up-values.ts';
 import type { SourceVariables } from './source-variables.ts';
 
 export interface Server {
@@ -89,6 +89,13 @@ export function readSettings({ folders, databases: clients, envFile, source }: S
   for (const name of names) {
     const value = env[name] ?? fileVariables[name] ?? '';
     if (isPlaceholder(name, value) && isEssential(name, main)) env[name] = madeUpValue(name, main);
+  }
+  // An example often lacks a key that the source reads.
+  for (const name of source.withoutDefault)
+    if (isOwnSecret(name) && !(env[name] ?? fileVariables[name])) env[name] = madeUpValue(name, main);
+  for (const [name, value] of Object.entries(fileVariables)) {
+    const lifetime = longerLifetime(name, value);
+    if (lifetime !== undefined) env[name] = lifetime;
   }
   // All clients of a test come from one address, and the verdict should not describe the rate limiter.
   for (const [name, value] of Object.entries(fileVariables)) if (RATE_LIMIT.test(name) && /^\d{1,4}$/.test(value)) env[name] = '10000';

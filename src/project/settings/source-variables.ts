@@ -8,7 +8,7 @@ export interface SourceVariables {
   readonly possible: ReadonlySet<string>;
 }
 
-const READ = /process\.env(?:\.([A-Z]\w*)|\[['"]([A-Z]\w*)['"]\])!?(\)?\s*(?:\|\||\?\?|\?|&&|[!=]==?))?/g;
+const READ = /process\.env(?:\.([A-Za-z]\w*)|\[['"]([A-Za-z]\w*)['"]\])!?(\)?\s*(?:\|\||\?\?|\?|&&|[!=]==?))?/g;
 const DESTRUCTURED = /\{([\w\s,:='"]{1,2000})\}\s*=\s*process\.env\b/g;
 
 export function findSourceVariables(folder: string): SourceVariables {
@@ -16,7 +16,8 @@ export function findSourceVariables(folder: string): SourceVariables {
   for (const text of sourceFilesIn(folder).map(textOfFile)) {
     if (!/env|config/i.test(text)) continue;
     for (const [word] of text.matchAll(/\b[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+\b/g)) possible.add(word);
-    for (const [, dotted, indexed = '', fallback] of text.matchAll(READ)) if (fallback === undefined) withoutDefault.add(dotted ?? indexed);
+    for (const [, dotted, indexed = '', fallback] of text.matchAll(READ))
+      (fallback === undefined ? withoutDefault : possible).add(dotted ?? indexed);
     for (const [, list = ''] of text.matchAll(DESTRUCTURED))
       for (const part of list.split(','))
         if (!part.includes('=') && /^\s*[A-Z]/.test(part)) withoutDefault.add(part.replace(/:.*/s, '').trim());

@@ -55,7 +55,8 @@ export interface Exploration {
 }
 
 const MOST_REFUSED = 8;
-const NO_LISTENER = { onRequest: () => undefined, onCrash: () => undefined };
+const NO_LISTENER = { onRequest: () => undefined, onPrinted: () => undefined, onCrash: () => undefined };
+const MOST_LOG_LINES = 200;
 const TIMEOUT_MS = 10_000;
 const USUAL_ROUTES = ['/', '/health', '/api', '/api/health', '/healthz', '/status', '/ping', '/api/v1', '/v1'];
 const SYSTEM_SCHEMAS = "'pg_catalog', 'information_schema', 'mysql', 'performance_schema', 'sys'";
@@ -102,10 +103,13 @@ export async function explore(fields: Fields, { source: given, hints, accounts }
   const refused: RefusedEndpoint[] = [];
   const origins = new Set<string>();
   const crashes = new Map<string, string>();
+  const log: string[] = [];
   const found = { hasStarted: false, hasTables: true, source: given, workingRoute: null as string | null };
   const serviceOf = ({ url, mail, sql, mongodb }: PrepareContext<unknown>): LiveService => ({
     url,
     mail,
+    accountRoutes: hints.accountRoutes,
+    takeLog: () => log.splice(0).join('\n'),
     // A served description has example logins too.
     accounts: given === null ? [...accounts, ...findSeededAccounts([], found.source)] : accounts,
     ...(hasSql && { sql }),
@@ -129,6 +133,9 @@ export async function explore(fields: Fields, { source: given, hints, accounts }
     const trial = await tryProgram(fields, definitionUrl(), work, {
       onRequest(line) {
         lastRequest = line;
+      },
+      onPrinted(text) {
+        if (log.length < MOST_LOG_LINES) log.push(text);
       },
       onCrash(error) {
         crashes.set(error, crashes.get(error) ?? lastRequest.replace(/ \w+:\/\/[^/]*/, ' ').replace(/\?.*/, ''));

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
 import { DATA_FOLDER } from '../../programs/index.ts';
 import { type DatabaseKind, databaseKinds, kindAtPort } from '../database-kinds.ts';
+import { sourceFilesIn, textOfFile } from '../files.ts';
 import type { Project } from '../project.ts';
 import { isPlaceholder, MADE_UP_SECRET, madeUpValue } from '../settings/made-up-values.ts';
 import { isSetByLightcone, mainDatabaseOf, type Server } from '../settings/settings.ts';
@@ -42,7 +43,7 @@ function valueDemanded(complaint: string, proposed: string): string {
   const assigned = /^\w+=([\w.-]{1,12})[`'" ]/.exec(complaint)?.[1];
   if (assigned !== undefined && /^(1|true|yes|on)$/.test(assigned)) return assigned;
   const choices = /(?:one of(?: the following values)?|expected(?= ['"]\w+['"] ?\|))[\s:[]*([^\]\n]+)/i
-    .exec(complaint)?.[1]
+    .exec(complaint.replace(/,? received.*/, ''))?.[1]
     ?.match(/[\w-]+/g);
   if (choices) return choices.includes(proposed) ? proposed : (choices[0] as string);
   if (/\b(a|an|expected) ['"]?(number|integer)|\bNaN\b|\bis(Int|Number)\b/i.test(complaint) && !/^\d+$/.test(proposed)) return '3600';
@@ -55,7 +56,7 @@ function valueDemanded(complaint: string, proposed: string): string {
 function setNamedVariables({ draft, failure, source }: Case): readonly Repair[] {
   const main = mainDatabaseOf(draft.databases);
   const isKnown = (name: string): boolean => source.possible.has(name) || Object.hasOwn(draft.fileVariables, name);
-  const mentions = [...failure.message.matchAll(/\b[A-Z][A-Z0-9_]{2,}\b/g)].filter(([name]) => isKnown(name));
+  const mentions = [...failure.message.matchAll(/\b[A-Z][A-Z0-9_]{2,}\b|\b[a-z]+(_[a-z]+)+\b/g)].filter(([name]) => isKnown(name));
   const values = mentions.map(({ 0: name, index }, i) => {
     const complaint = failure.message.slice(index, Math.min(index + 200, mentions[i + 1]?.index ?? Number.POSITIVE_INFINITY));
     return [name, valueDemanded(complaint, madeUpValue(name, main))] as const;
@@ -156,6 +157,15 @@ function useBuiltEntry({ draft, failure }: Case): readonly Repair[] {
   return [{ draft: withNote({ ...draft, service: { ...draft.service, entry: built } }, note), keptAfter: 'success' }];
 }
 
+/** A start script that was not understood may have led to a file that only exports the application. */
+function useAnotherEntry({ draft, failure }: Case): readonly Repair[] {
+  const { folder, entry } = draft.service;
+  const listens = (path: string): boolean => /\.listen\(|\bserve\(|server\.start\(/.test(textOfFile(path));
+  if (failure.step !== undefined || !/does not listen|nothing left to do|code 0/.test(failure.message)) return [];
+  const others = sourceFilesIn(folder).filter((path) => path !== entry && !path.includes('config') && listens(path));
+  return others.slice(0, 2).map((path) => ({ draft: { ...draft, service: { ...draft.service, entry: path } }, keptAfter: 'success' }));
+}
+
 function useDevelopmentMode({ draft }: Case): readonly Repair[] {
   if (currentValue(draft, 'NODE_ENV') === 'development') return [];
   return [{ draft: withValues(draft, [['NODE_ENV', 'development']]), keptAfter: 'next-phase' }];
@@ -174,6 +184,7 @@ const REPAIRS = [
   changeSetup,
   fillBlankVariables,
   useDevelopmentMode,
+  useAnotherEntry,
   useBuiltEntry,
   leaveOutWorker,
   leaveOutStep,

@@ -19,6 +19,7 @@ describe('a variable', () => {
     'SECRET_CLIENT=shhh',
     'DB_SENHA=123456',
     'API_KEY_2=abcd',
+    'SENTRY_DSN=https://Short12abc@errors.example/1',
     'ACME=q8Zr-71xk',
     'UNHEARD_OF=correcthorsebattery',
     'QUEUE_NAME=9f86d081884c7d659a2feaa0c55ad015',
@@ -91,4 +92,8 @@ it('the env files of a project count up to its root, except examples and what wa
   writeFileSync(join(root, 'api/.env.local'), 'C_KEY="real-2"\n');
   const redact = createRedactor([...envFilesAround(join(root, 'api')), join(root, 'missing.env')]);
   expect(redact('copied-1 sample-1 real-1 real-2')).toBe('copied-1 sample-1 [redacted] [redacted]');
+});
+
+it('a secret is hidden in an error page, where it is escaped as HTML', () => {
+  expect(redactorOfSecrets(['<a&b>"x9'])('<pre>key &lt;a&amp;b&gt;&quot;x9</pre>')).toBe('<pre>key [redacted]</pre>');
 });

@@ -32,6 +32,9 @@ const JAR = Symbol.for('lightcone.cookies');
 const REDIRECTS = [301, 302, 303, 307, 308];
 /** The limit of the Fetch standard. */
 const MOST_REDIRECTS = 20;
+/** A redirect to this page refuses a request, although the page itself has status 200. */
+const LOGIN_PAGE = /\/(log|sign)[-_]?in\/?$/i;
+const LEADS_TO_LOGIN = /(log|sign)[-_]?(in|out|up)|regist|password|verif|confirm|activat|auth|^\/$/i;
 const LOOPBACK = ['localhost', '127.0.0.1', '0.0.0.0', '[::1]'];
 
 /** Undefined unless `value` is a client. */
@@ -88,6 +91,8 @@ async function send(jar: CookieJar, first: Hop): Promise<Response> {
     await response.arrayBuffer();
     if (redirects === MOST_REDIRECTS) throw new TypeError('fetch failed', { cause: new Error('redirect count exceeded') });
     hop = nextHop(hop, response.status, location);
+    if (LOGIN_PAGE.test(hop.url.pathname) && !LEADS_TO_LOGIN.test(first.url.pathname))
+      return new Response(`redirected to ${hop.url.pathname}`, { status: 401 });
   }
 }
 

@@ -12,6 +12,7 @@ import { beat } from '../../../core/index.ts';
 import { fileSystemOf } from '../disk/file-system.ts';
 import { current, type Life, outside } from '../process/life.ts';
 import { keepingPatches } from '../process/patches.ts';
+import { compileWithBabel } from './babel-project.ts';
 import { isThreadStream, THREAD_STREAM } from './log-transports.ts';
 import { forgetResolutions, separateModuleCaches } from './module-caches.ts';
 import { compileTypeScript, forgetProjects, isProjectFile, resolveInProject } from './typescript-project.ts';
@@ -62,7 +63,7 @@ function textOf(life: Life, url: string, isRequired: boolean, read: () => Loaded
   if (isThreadStream(path)) loaded = { format: 'commonjs', source: THREAD_STREAM };
   else if (shared && isProjectFile(path) && /\.[cm]?ts$/.test(path))
     loaded = outside(() => compileTypeScript(path, readFileSync(path, 'utf8')));
-  else loaded = read();
+  else loaded = (shared && isProjectFile(path) && path.endsWith('.js') ? outside(() => compileWithBabel(path)) : null) ?? read();
   if (loaded.format === 'module-typescript')
     loaded = { format: 'module', source: transformSync(String(loaded.source), { mode: 'strip-only' }).code };
   if (loaded.format === 'module') {

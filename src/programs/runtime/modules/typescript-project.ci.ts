@@ -88,6 +88,15 @@ it('JSON is imported without an attribute, as tsx allows', async () => {
   expect(await answerOf('json', main, { 'package.json': { type: 'module', name: 'shop', private: true } })).toBe('moduleshop');
 });
 
+it("JavaScript with imports in a CommonJS package is compiled by the project's Babel", async () => {
+  const files = {
+    'package.json': { babel: {} },
+    'node_modules/@babel/core/index.js': "exports.transformSync = (text) => ({ code: text.replace('export const ', 'exports.') });",
+    'src/old.js': "export const answer = require('node:path').basename(__dirname);",
+  };
+  expect(await answerOf('babel', "import { answer } from './old.js';", files)).toBe('src');
+});
+
 it('decorators without a compiler are refused with a way forward', async () => {
   await expect(answerOf('no-compiler', decorated, nestLike('module'))).rejects.toThrow(/main\.ts has decorators.*install `typescript`/);
 });

@@ -1,4 +1,5 @@
 /** The trial run of `init program`: starts a program without faults, and then lets a function use it, or runs each operation once. */
+import type { NodeId } from '../../../core/index.ts';
 import type { Plan, Subject } from '../../../simulation/index.ts';
 import { type CheckedOperations, checkedOperations, type PrepareContext } from '../../definition/operations.ts';
 import { setupLinesOf } from '../../run/backends.ts';
@@ -7,6 +8,7 @@ import { withRequests } from '../../run/operation.ts';
 import { operationsSubjects, type Subjects } from '../../run/operations/subject.ts';
 import { inTurn, prepared } from '../../run/simulation.ts';
 import { isTelemetryHost } from '../../runtime/container/denials.ts';
+import type { Life } from '../../runtime/process/life.ts';
 import { runExperiments, type Work } from '../comparison/runner.ts';
 import { createPlanner } from '../plans/planner.ts';
 
@@ -70,12 +72,20 @@ function withRoutesToStubs({ subject, services, experiments, currentRun }: Subje
 }
 
 /** A process that crashes after its start is restarted, so that the trial goes on. */
-function survivingCrashes(subjects: Subjects, onCrash: (error: string) => void): Subjects {
+function survivingCrashes(subjects: Subjects, { onCrash, onPrinted }: Omit<TrialListener, 'onRequest'>): Subjects {
+  const started = (_id: NodeId, life: Life) => {
+    const { onLine } = life;
+    life.onLine = (text) => {
+      onLine?.(text);
+      onPrinted(text);
+    };
+    return { passes: () => undefined };
+  };
   const subject: Subject = {
     ...subjects.subject,
     reactToFaults(parts, reach) {
       const reactions = subjects.subject.reactToFaults?.(parts, reach) ?? null;
-      subjects.currentRun().production?.watchInstances({ started: () => ({ passes: () => undefined }), crashed: onCrash });
+      subjects.currentRun().production?.watchInstances({ started, crashed: onCrash });
       return reactions;
     },
   };
@@ -86,7 +96,7 @@ async function runTrial<T>(
   definition: Definition,
   base: URL,
   finish: (started: Started) => T | Promise<T>,
-  onCrash: (error: string) => void = () => undefined,
+  listener: Omit<TrialListener, 'onRequest'> = { onCrash: () => undefined, onPrinted: () => undefined },
 ): Promise<Trial<T>> {
   const origins = new Set<string>();
   const fields = { ...definition, hosts: { ...Object(definition.hosts), ...createStubs(origins) } };
@@ -95,7 +105,7 @@ async function runTrial<T>(
   try {
     const program = prepared(() => checkedOperations(fields, 'the definition', base));
     checked = program;
-    const subjects = survivingCrashes(withRoutesToStubs(operationsSubjects(program)), onCrash);
+    const subjects = survivingCrashes(withRoutesToStubs(operationsSubjects(program)), listener);
     // The planner starts the services, and runs `prepare` to measure it.
     const plan = await inTurn(() => createPlanner(program, subjects).plan(1, program.nodes, []));
     return { value: await finish({ program, subjects, plan }), ...observed() };
@@ -107,6 +117,8 @@ async function runTrial<T>(
 export interface TrialListener {
   /** Gets the method and URL of each request of the trial. */
   onRequest(line: string): void;
+  /** Gets what a service prints. */
+  onPrinted(text: string): void;
   /** Gets the uncaught error that has ended a process. */
   onCrash(error: string): void;
 }
@@ -116,13 +128,13 @@ export function tryProgram<T>(
   definition: Definition,
   base: URL,
   work: (context: PrepareContext<unknown>) => Promise<T>,
-  { onRequest, onCrash }: TrialListener,
+  { onRequest, ...listener }: TrialListener,
 ): Promise<Trial<T>> {
   let value: T;
   const prepare = async (context: PrepareContext<unknown>): Promise<void> => {
     value = await withRequests({ seen: [], signal: null, onRequest }, () => work(context));
   };
-  return runTrial({ ...definition, prepare, operations: { none: () => undefined } }, base, () => value, onCrash);
+  return runTrial({ ...definition, prepare, operations: { none: () => undefined } }, base, () => value, listener);
 }
 
 /**

@@ -26,8 +26,8 @@ const MISSING = [
 const MISSING_LIST =
   /((?:\w{1,40}(?:,? and |, )){1,12}\w+) (?:are |is )?(?:required|needed|missing)|(?:provide|fields:) ((?:\w{1,40}(?:,? and |, )){1,12}\w+)/;
 
-export const isConflict = ({ status, text }: Answer): boolean =>
-  status === 409 || /already|duplicate|unique|taken|in use|E11000|P2002|(?<!not |n't |not)exists/i.test(text.slice(0, MAX_TEXT));
+export const isConflict = ({ status, text, logged = '' }: Answer): boolean =>
+  status === 409 || /already|duplicate|unique|taken|in use|E11000|P2002|(?<!not |n't |not)exists/i.test(text.slice(0, MAX_TEXT) + logged);
 
 const splitFieldPath = (path: unknown): string[] =>
   [path]
@@ -90,7 +90,7 @@ function unwrap(body: unknown): unknown[] {
 }
 
 /** `known`: the names of the request's fields. There is one complaint for each field. */
-export function readComplaints({ body, text }: Answer, known: readonly string[]): Complaint[] {
+export function readComplaints({ body, text, logged }: Answer, known: readonly string[]): Complaint[] {
   const roots = [body, ...unwrap(body)];
   let complaints = listMembers(roots).flatMap(({ value }) => (isObject(value) ? readIssue(value) : []));
   if (complaints.length === 0)
@@ -102,6 +102,7 @@ export function readComplaints({ body, text }: Answer, known: readonly string[])
       const holders = path.filter((step) => typeof step === 'string' && step !== key && known.includes(step));
       return [{ path: splitFieldPath([...holders, key]), text: value }];
     });
+  if (complaints.length === 0 && logged !== undefined) complaints = readSentences(logged, known);
   const merged = new Map<string, Complaint>();
   for (const { path, text: part } of complaints.filter((complaint) => complaint.path.length > 0))
     merged.set(path.join('.'), { path, text: `${merged.get(path.join('.'))?.text ?? ''}${part}\n` });
@@ -175,13 +176,14 @@ export function correctShape(shape: Shape, { text }: Complaint): Shape {
 }
 
 /** What the service said, in one short line and without what looks like a token. */
-export function summarize({ body, text }: Answer): string {
+export function summarize({ body, text, logged }: Answer): string {
   const messages = listScalars(body).filter(
     ({ key, value }) =>
       typeof value === 'string' && !/^(path|url|timestamp|method|status|type|location|name|value|code|rule|requestId)$/.test(key),
   );
   const labelled = messages.map(({ key, value }) => (GENERIC_KEY.test(flatten(key)) ? asString(value) : `${key}: ${value}`));
-  const line = plainText(body === undefined ? text : [...new Set(labelled)].join('; '))
+  const said = body === undefined ? plainText(text) : [...new Set(labelled)].join('; ');
+  const line = plainText(logged === undefined ? said : `${said.slice(0, 30)}; its log: ${logged}`)
     .replace(/(?=[\w.-]*\d)[\w.-]{32,}/g, '...')
     .replace(/[\s\p{Cc}]+/gu, ' ')
     .trim();

@@ -49,6 +49,14 @@ async function learnShop(options: ShopOptions = {}) {
 }
 
 describe('learnWorkflow', () => {
+  it('finds a login that the description lacks among the routes of the source', async () => {
+    const { '/auth/login': _, ...paths } = DESCRIPTION.paths;
+    const source = await readDescription(join(writeFiles({ 'api.json': { ...DESCRIPTION, paths } }), 'api.json'));
+    const { workflow } = await learnWorkflow(source, { ...(await startShop()), accountRoutes: ['/signin', '/login'] });
+    expect(workflow.notes).toEqual(['POST /auth/login is used, although the description lacks it.']);
+    expect(workflow.report.find(({ path }) => path === '/categories')?.succeeded).toBe(true);
+  });
+
   it.each(['bearer', 'cookie'] as const)('makes each working route succeed in the generated code, with a %s login', async (login) => {
     const { workflow, failed, prepare } = await learnShop({ login });
     expect(failed).toEqual(['/reports', '/reset-db']);

@@ -8,6 +8,7 @@ import { isUnknownRoute } from './attempts.ts';
 import { findBasePath } from './base-path.ts';
 import { summarize } from './complaints.ts';
 import { Learner, type Outcome } from './learner.ts';
+import { findMissingRoutes } from './missing-routes.ts';
 import { Rehearsal } from './rehearsal.ts';
 import { concernsAccount, destroys, isLogin, isRegistration, pathWords, routeOf, showsOwnAccount, writes } from './roles.ts';
 import { Trial } from './trial.ts';
@@ -76,9 +77,16 @@ function chooseEndpoints(trial: Trial, outcomes: ReadonlyMap<Endpoint, Outcome>)
       roots.some((root) => trial.fixtures.get(root)?.kind !== 'lookup') || concernsAccount(endpoint) || isRegistration(endpoint);
     return meets ? 2 : Number(outcomes.get(endpoint)?.exchange?.call.body != null);
   };
-  const written = succeeded
-    .filter(changesData)
-    .sort((a, b) => priority(b) - priority(a))
+  // Operations meet within a resource, so each resource is taken whole.
+  const resources = new Map<string, Endpoint[]>();
+  for (const endpoint of succeeded.filter(changesData)) {
+    const name = routeOf(endpoint.path).replace(/\/\{\}.*/, '');
+    resources.set(name, [...(resources.get(name) ?? []), endpoint]);
+  }
+  const rank = (endpoints: readonly Endpoint[]): number => Math.max(...endpoints.map(priority));
+  const written = [...resources.values()]
+    .sort((a, b) => rank(b) - rank(a))
+    .flat()
     .slice(0, MAX_OPERATIONS);
   const reads = succeeded.filter((endpoint) => !changesData(endpoint) && (outcomes.get(endpoint)?.exchange?.answer.status ?? 0) < 300);
   const chosen = new Set([...written, ...chooseReads(reads, written)]);
@@ -170,9 +178,12 @@ export interface Learned {
 export async function learnWorkflow(source: ApiSource, service: LiveService): Promise<Learned> {
   const trial = new Trial(source, service);
   trial.basePath = await findBasePath(trial);
+  const missing = await findMissingRoutes(trial, service.accountRoutes ?? []);
+  trial.source = { ...source, endpoints: [...source.endpoints, ...missing] };
+  trial.notes.push(...missing.map(({ path }) => `POST ${path} is used, although the description lacks it.`));
   const learner = new Learner(trial);
   await learner.learnAccounts();
-  await learnEndpoints(learner, source);
+  await learnEndpoints(learner, trial.source);
   return {
     workflow: await assembleWorkflow(trial, learner),
     assembleAgain(fresh) {

@@ -34,7 +34,7 @@ export const GUEST = 'guest';
 const SHORTEST_LOGIN_MS = 30_000;
 
 export class Trial {
-  readonly source: ApiSource;
+  source: ApiSource;
   readonly interpreter: Interpreter;
   readonly fixtures = new Map<string, LearnedFixture>();
   readonly notes: string[] = [];

@@ -11,6 +11,8 @@ export interface DescriptionHints {
   readonly routes: readonly string[];
   /** Paths under which the project may mount all its routes. */
   readonly prefixes: readonly string[];
+  /** Paths that the source names for a login or a registration. */
+  readonly accountRoutes: readonly string[];
   readonly libraries: Libraries;
 }
 
@@ -20,6 +22,7 @@ const USUAL_ROUTES = [
 ];
 const USUAL_PREFIXES = ['', '/api', '/v1', '/api/v1'];
 const DOCUMENTATION = /swagger|openapi|scalar|redoc|api-?docs?|apiReference/i;
+const ACCOUNT_ROUTE = /(?:post\(|route\(|path:|url:)\s*['"`]([\w/-]{0,60}\b(?:log-?in|sign-?in|authenticate|register|sign-?up))['"`]/gi;
 const MAX_SOURCE_BYTES = 200_000;
 const MAX_REQUESTS = 150;
 const TIMEOUT_MS = 30_000;
@@ -31,10 +34,12 @@ const captures = (text: string, pattern: RegExp): string[] => [...text.matchAll(
 export async function findDescriptionHints(folders: readonly string[]): Promise<DescriptionHints> {
   const routes = new Set<string>();
   const prefixes = new Set<string>();
+  const accountRoutes = new Set<string>();
   for (const path of listProjectFiles(folders).filter((file) => /\.[cm]?[jt]s$|\.env\.(example|sample)$/.test(file))) {
     const text = readForSearch(path, MAX_SOURCE_BYTES);
     for (const prefix of captures(text, /(?:setGlobalPrefix\(|basePath\(|API_PREFIX\s*=)\s*['"`]?(\/?[a-z][\w/-]*)['"`\n]/g))
       prefixes.add(toRoute(prefix));
+    for (const route of captures(text, ACCOUNT_ROUTE)) accountRoutes.add(toRoute(route));
     if (!DOCUMENTATION.test(text)) continue;
     const named = [
       ...captures(text, /(?:SwaggerModule\.setup\(|\.doc(?:31)?\(|routePrefix:|documentationPath:|jsonPath:)\s*['"`]([\w./-]+)['"`]/g),
@@ -43,7 +48,12 @@ export async function findDescriptionHints(folders: readonly string[]): Promise<
     ];
     for (const route of named) if (!/\.[cm]?[jt]s$/.test(route)) routes.add(toRoute(route));
   }
-  return { routes: [...routes].slice(0, 20), prefixes: [...prefixes].slice(0, 3), libraries: await loadLibraries() };
+  return {
+    routes: [...routes].slice(0, 20),
+    prefixes: [...prefixes].slice(0, 3),
+    accountRoutes: [...accountRoutes].slice(0, 10),
+    libraries: await loadLibraries(),
+  };
 }
 
 /** The text from the brace at `start` to the brace that closes it. */

@@ -20,6 +20,10 @@ export interface LiveService {
   readonly sql?: ((text: string, values?: readonly unknown[]) => Promise<readonly Fields[]>) | undefined;
   readonly mongodb?: ((command: Fields) => Promise<readonly Fields[]>) | undefined;
   readonly accounts: readonly SeededAccount[];
+  /** The paths in the project's source that look like those of a login or a registration. */
+  readonly accountRoutes?: readonly string[];
+  /** Returns what the service has printed since the last call. */
+  readonly takeLog?: () => string;
   /** By default `setTimeout`, which costs nothing in simulated time. */
   readonly sleep?: (ms: number) => Promise<void>;
 }
@@ -32,6 +36,8 @@ export interface Answer {
   readonly text: string;
   /** Undefined unless the text is JSON. */
   readonly body: unknown;
+  /** The error that the service printed meanwhile, if it failed without saying why. */
+  readonly logged?: string;
 }
 
 export interface Scope {
@@ -52,6 +58,8 @@ export class StepFailure extends Error {
   }
 }
 
+/** Within the simulation, `process.env` is that of the simulated client. */
+const SHELL_VARIABLES = process.env;
 const TIMEOUT_MS = 10_000;
 const RESTART_WAIT_MS = 2000;
 /** The waits after successive answers with status 429, if they have no Retry-After. */
@@ -62,6 +70,16 @@ const MAX_WAITED_MS = 2_700_000;
 export const noAnswer = (text: string): Answer => ({ ok: false, status: null, headers: new Headers(), text, body: undefined });
 
 export const mailText = ({ links, text, html }: ReceivedMail): string => [...links, text, html].join(' ');
+
+/** The first error in a log, without its stack trace and without the statement that Knex puts before it. */
+function findError(log: string): string | undefined {
+  const lines = log.replace(/\p{Cc}\[[\d;]*m/gu, '').split('\n');
+  const start = lines.findIndex((line) => /error|exception|violat|invalid|cannot/i.test(line));
+  if (start < 0) return undefined;
+  const end = lines.findIndex((line, i) => i > start && /^\s+at /.test(line));
+  const message = lines.slice(start, end < 0 ? start + 1 : end).join('\n');
+  return message.replace(/\b(insert into|update|select|delete from) ["`*].* - /is, '').slice(-1000);
+}
 
 function firstGroup(pattern: string, text: string): string {
   const found = new RegExp(pattern).exec(text)?.[1];
@@ -146,7 +164,7 @@ export class Interpreter {
       case 'cookie':
         return (asObject(scope.account).client as Client | undefined)?.cookie(expression.name);
       case 'environment':
-        return process.env[expression.name];
+        return SHELL_VARIABLES[expression.name];
       case 'function':
         return FUNCTIONS[expression.name](this.evaluate(expression.argument, scope));
       case 'reference': {
@@ -176,10 +194,12 @@ export class Interpreter {
       const body = parseJson(text);
       const ok = response.status < 400 && !refusesInBody(call, asObject(body));
       const { status, headers } = response;
-      if (ok || body === undefined) return { ok, status, headers, text, body };
+      const logged = findError(this.service.takeLog?.() ?? '');
+      const answer = { ok, status, headers, ...(status >= 500 && logged !== undefined && { logged }) };
+      if (ok || body === undefined) return { ...answer, text, body };
       // The names in a stack trace would be taken for the words of a complaint.
       const withoutStack = JSON.stringify(body, (key, value) => (/^(stack|stackTrace|trace|frames)$/.test(key) ? undefined : value));
-      return { ok, status, headers, text: withoutStack, body: parseJson(withoutStack) };
+      return { ...answer, text: withoutStack, body: parseJson(withoutStack) };
     } catch (error) {
       const { name, message, cause } = error as Error;
       return noAnswer(

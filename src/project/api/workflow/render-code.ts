@@ -93,7 +93,7 @@ export function render(expression: Expression, place: Place): string {
     case 'cookie':
       return `${renderReference(reference(ACCOUNT), place)}.client.cookie(${quote(expression.name)})`;
     case 'environment':
-      return `process.env${renderPath([expression.name])}`;
+      return `${use(place, 'shell')}${renderPath([expression.name])}`;
     case 'function':
       return `${use(place, expression.name)}(${render(expression.argument, place)})`;
     case 'reference':

@@ -157,6 +157,7 @@ class Renderer {
     const definitions = Object.entries(DEFINITIONS).flatMap(([name, code]) => (used.has(name) ? code : []));
     const helpers = [
       ...(used.has('password') ? [`const password = ${quote(MADE_UP_PASSWORD)};`] : []),
+      ...(used.has('shell') ? ['// Within the simulation, process.env is that of a simulated client.\nconst shell = process.env;'] : []),
       ...definitions.map((code) => code.replace('MAIL_WAIT_MS', String(MAIL_WAIT_MS))),
       ...[...this.#routines.values()].map(({ code }) => code),
     ];
