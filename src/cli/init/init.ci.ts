@@ -85,7 +85,13 @@ it('init repairs the start of a service, writes its operations and a stub, and c
   expect(printed).toMatch(/1 of 2 that write succeed.*\n +ok +POST \/orders\n +failed +POST \/refunds/);
   expect(printed).toContain('The service crashed after POST /refunds: Error: no refunds');
   expect(printed).toContain('Left out of `setup`: `npm run db:seed`');
-  for (const field of ['port: 4000', "addresses: ['localhost:5544']", "PAYMENT_KEY: 'made-up", "'https://payments.example': ()", 'nodes: 2'])
+  for (const field of [
+    'port: 4000',
+    "addresses: ['localhost:5544']",
+    "PAYMENT_KEY: 'made-up",
+    "'https://payments.example': ()",
+    'nodes: 2',
+  ])
     expect(definition).toContain(field);
   expect(printed + definition).not.toContain(SECRET);
 });

@@ -37,6 +37,12 @@ describe('a client', () => {
     await expect(client.get('/orders')).rejects.toThrow(/needs a whole URL/);
   });
 
+  it('takes a redirect to the login page for a refusal, unless the request was about the account', async () => {
+    recordRequests();
+    const statusOf = async (path: string) => (await createClient().post(`http://n1${path}?status=302&location=/login`)).status;
+    expect([await statusOf('/orders'), await statusOf('/logout')]).toEqual([401, 200]);
+  });
+
   it('shares a cookie among the instances of a service, and one with a Domain among all services', async () => {
     const [requests, client] = [recordRequests(), createClient()];
     for (const cookie of ['own=1; Secure', 'shared=2; Domain=shop.example', 'deep=3; Path=/admin'])

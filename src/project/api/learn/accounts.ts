@@ -2,7 +2,7 @@
 import { asObject, type Fields, type Path } from '../source/json.ts';
 import type { Endpoint, SeededAccount } from '../source/source.ts';
 import { camelCase, splitWords } from '../source/words.ts';
-import { ACCOUNT, type Expression, literal, object, reference, renameRoot, rewrite } from '../workflow/expressions.ts';
+import { ACCOUNT, type Expression, literal, object, PASSWORD, ROUND, reference, renameRoot, rewrite } from '../workflow/expressions.ts';
 import type { Call, Step } from '../workflow/workflow.ts';
 import { summarize } from './complaints.ts';
 import { learnCsrfSteps } from './csrf.ts';
@@ -12,6 +12,7 @@ import { createRead, findAccountId, learnSession, SELF, type Session, tryLogin }
 import { learnConfirmation, type Registration, tryRegistration } from './registration.ts';
 import { createsAccount, isLogin, isRegistration, pathWords, showsOwnAccount } from './roles.ts';
 import { type Exchange, GUEST, OTHER, SPARE, type Trial, USER } from './trial.ts';
+import { createEmail } from './values.ts';
 
 const MAX_SEEDED = 12;
 const LOGIN_VARIABLE = 'LIGHTCONE_LOGIN';
@@ -33,7 +34,7 @@ export class Accounts {
   readonly #database: Database;
   #isSpareCreated = false;
   #csrfSteps: readonly Step[] = [];
-  #registration: Registration | null = null;
+  #registration: Pick<Registration, 'lookups'> | null = null;
   #privileged: readonly string[] | undefined;
   /** The seeded logins that have become `USER` and `OTHER`, as JSON. */
   readonly #assigned: string[] = [];
@@ -171,6 +172,26 @@ export class Accounts {
     return first;
   }
 
+  /** Without a registration and without seeds, accounts are stored in the database. Returns the first account, or null. */
+  async #learnInserted(): Promise<Fields | null> {
+    const trial = this.#trial;
+    const email = createEmail(ROUND);
+    const identity: Step = { kind: 'set', into: SELF, value: credentials(email, PASSWORD) };
+    for (const insert of await this.#database.proposeAccounts(reference(ACCOUNT, 'email'))) {
+      const scope = trial.createScope();
+      if ((await trial.interpreter.run([identity, insert], scope)) !== null) return null;
+      const account = asObject(scope.account);
+      const confirmation = await this.#database.proposeConfirmation(reference(ACCOUNT, 'email'), account.email);
+      const later = confirmation !== null && (await trial.interpreter.run([confirmation], scope)) === null ? [confirmation] : [];
+      if (!(await this.#learnLogin(account, 3))) continue;
+      trial.interpreter.routines = { ...trial.interpreter.routines, register: [identity, insert, ...later] };
+      this.#registration = { lookups: [] };
+      for (const name of [USER, OTHER, SPARE]) this.#define(name, this.#signUp(name));
+      return account;
+    }
+    return null;
+  }
+
   #listIdentities(): Expression[] {
     const toIdentity = ({ login, password }: SeededAccount) => credentials(literal(login), literal(password));
     const seeded = this.#trial.interpreter.service.accounts.slice(0, MAX_SEEDED).map(toIdentity);
@@ -212,6 +233,7 @@ export class Accounts {
       account ??= await this.#learnSignUp(endpoint);
     if (account !== null) for (const name of [USER, OTHER, SPARE]) this.#define(name, this.#signUp(name));
     account ??= await this.#learnSeeded();
+    if (mayLogIn) account ??= await this.#learnInserted();
     if (account !== null) return this.#learnId(account);
     const failure = [...this.exchanges.values()].find(({ answer }) => !answer.ok)?.answer;
     const why = failure === undefined ? '' : ` (${failure.status ?? 'no answer'}: ${summarize(failure)})`;

@@ -1,13 +1,17 @@
-/** What the API does not offer, done in the test's database: confirming an account, making it an administrator, finding a seeded row. */
+/** What the API does not offer, done in the test's database: confirming an account, making it an administrator, finding or inserting a row. */
+
 import { asArray, asObject, type Fields } from '../source/json.ts';
 import { flatten, singular } from '../source/words.ts';
 import { type Expression, literal, object, type Reference } from '../workflow/expressions.ts';
 import type { LiveService } from '../workflow/interpreter.ts';
 import type { Step } from '../workflow/workflow.ts';
+import { type Column, isPasswordColumn, madeUpSql, readColumn, STORED_PASSWORDS } from './inserts.ts';
 
 interface Table {
   readonly name: string;
   readonly columns: readonly string[];
+  /** The same with their types. A collection has none. */
+  readonly details?: readonly Column[];
 }
 
 /** Where an account is stored. */
@@ -18,10 +22,12 @@ interface AccountRecord {
   readonly row: Fields;
 }
 
-const COLUMNS = `SELECT table_name AS t, column_name AS c FROM information_schema.columns
+const COLUMNS = `SELECT table_name AS t, columns.* FROM information_schema.columns
   WHERE table_schema NOT IN ('information_schema', 'pg_catalog', 'mysql', 'performance_schema', 'sys', 'lightcone') ORDER BY 1, ordinal_position`;
 const CONFIRMED = /^(is)?(email|account)?(verified|confirmed|activated|active|enabled|approved)(at|email)?$/;
 const ADMIN_NAMES = ['admin', 'ADMIN', 'Admin', 'superadmin', 'SUPER_ADMIN'];
+
+const isLoginColumn = (column: string): boolean => /^(user)?(email|emailaddress|username|login)$/.test(flatten(column));
 
 export class Database {
   readonly #service: LiveService;
@@ -46,7 +52,10 @@ export class Database {
     this.#isMysql = !/postgres/i.test(String((await this.#select('SELECT version() AS version'))[0]?.version));
     const rows = await this.#select(COLUMNS);
     const names = [...new Set(rows.map(({ t }) => String(t)))];
-    this.#tables = names.map((name) => ({ name, columns: rows.filter(({ t }) => t === name).map(({ c }) => String(c)) }));
+    this.#tables = names.map((name) => {
+      const details = rows.filter(({ t }) => t === name).map(readColumn);
+      return { name, columns: details.map((column) => column.name), details };
+    });
     return this.#tables;
   }
 
@@ -59,7 +68,6 @@ export class Database {
   }
 
   async #findAccount(login: unknown): Promise<AccountRecord | null> {
-    const isLoginColumn = (column: string): boolean => /^(email|emailaddress|username|login)$/.test(flatten(column));
     const byLikelihood = (a: Table, b: Table): number => Number(/^users?$/i.test(b.name)) - Number(/^users?$/i.test(a.name));
     for (const table of (await this.#listTables()).toSorted(byLikelihood))
       for (const column of table.columns.filter(isLoginColumn)) {
@@ -153,5 +161,51 @@ export class Database {
     return table === undefined
       ? null
       : { kind: 'sql', text: `SELECT id FROM ${this.#quote(table.name)} ORDER BY id LIMIT 1`, values: [], into };
+  }
+
+  /** `given` has SQL for some columns. Another column that needs a value refers to the first row of its table, or gets a made-up value. */
+  async #insertInto(table: Table, given: ReadonlyMap<string, string>, key: string): Promise<{ columns: string; values: string }> {
+    const tables = await this.#listTables();
+    const sqlFor = (column: Column): string => {
+      const noun = /^(.+)id$/.exec(flatten(column.name))?.[1];
+      const parent = tables.find(({ name, columns }) => singular(flatten(name)) === noun && columns.includes('id'));
+      return parent === undefined
+        ? madeUpSql(column, key, this.#isMysql)
+        : `(SELECT id FROM ${this.#quote(parent.name)} ORDER BY id LIMIT 1)`;
+    };
+    const columns = (table.details ?? []).filter(({ name, needsValue }) => needsValue || given.has(name));
+    return {
+      columns: columns.map(({ name }) => this.#quote(name)).join(', '),
+      values: columns.map((column) => given.get(column.name) ?? sqlFor(column)).join(', '),
+    };
+  }
+
+  /** A step that gives the table for a noun its first row. */
+  async proposeFirstRow(noun: string): Promise<Step | null> {
+    const table = (await this.#listTables()).find(({ name }) => singular(flatten(name)) === noun);
+    const { columns = '', values } = table === undefined ? {} : await this.#insertInto(table, new Map(), "'first'");
+    if (table === undefined || columns === '') return null;
+    const name = this.#quote(table.name);
+    const text = `INSERT INTO ${name} (${columns}) SELECT ${values} FROM (SELECT 1) AS one WHERE NOT EXISTS (SELECT 1 FROM ${name})`;
+    return { kind: 'sql', text, values: [] };
+  }
+
+  /** Steps of which one may store an account with this address and the made-up password, the likeliest first. */
+  async proposeAccounts(email: Expression): Promise<Step[]> {
+    const table = (await this.#listTables()).find(({ columns }) => columns.some(isPasswordColumn) && columns.some(isLoginColumn));
+    if (table === undefined) {
+      const document = (stored: string) => object({ email, username: email, name: literal('Ann'), password: literal(stored) });
+      const command = (stored: string) => object({ insert: literal('users'), documents: { kind: 'list', items: [document(stored)] } });
+      return this.#service.mongodb === undefined ? [] : STORED_PASSWORDS.map((stored) => ({ kind: 'mongodb', command: command(stored) }));
+    }
+    const given = new Map(
+      table.columns.flatMap(
+        (name) => (isLoginColumn(name) ? [[name, 'login']] : isPasswordColumn(name) ? [[name, 'secret']] : []) as [string, string][],
+      ),
+    );
+    const { columns, values } = await this.#insertInto(table, given, 'login');
+    const [login, stored] = [1, 2].map((number) => (this.#isMysql ? '?' : `$${number}::text`));
+    const text = `INSERT INTO ${this.#quote(table.name)} (${columns}) SELECT ${values} FROM (SELECT ${login} AS login, ${stored} AS secret) AS account`;
+    return STORED_PASSWORDS.map((password) => ({ kind: 'sql', text, values: [email, literal(password)] }));
   }
 }

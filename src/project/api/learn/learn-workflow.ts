@@ -162,7 +162,15 @@ async function assembleWorkflow(trial: Trial, learner: Learner): Promise<Workflo
   });
   // In the order of learning, each operation finds what it needs.
   const operations = [...included.values()];
-  return { routines: trial.interpreter.routines, fixtures, operations, omitted, report, notes: listNotes(trial, fixtures, report) };
+  const described = report.filter((_, index) => source.endpoints[index]?.isUndescribed !== true);
+  return {
+    routines: trial.interpreter.routines,
+    fixtures,
+    operations,
+    omitted,
+    report: described,
+    notes: listNotes(trial, fixtures, report),
+  };
 }
 
 export interface Learned {

@@ -1,5 +1,6 @@
 /** Finds the login and the registration of a service whose description leaves them out. */
 import type { Endpoint } from '../source/source.ts';
+import { claimName } from '../source/words.ts';
 import { literal, text } from '../workflow/expressions.ts';
 import { createsAccount, isLogin, isRegistration } from './roles.ts';
 import type { Trial } from './trial.ts';
@@ -31,8 +32,9 @@ export async function findMissingRoutes(trial: Trial, written: readonly string[]
   const longestFirst = relative.toSorted((a, b) => b.length - a.length);
   const paths = [...new Set(FOLDERS.flatMap((folder) => longestFirst.map((path) => folder + path)))];
   const unknown = paths.filter((path) => endpoints.every((endpoint) => endpoint.path !== path));
-  const logins = endpoints.some(isLogin) ? [] : unknown.map((path) => endpointAt('undescribedLogin', path)).filter(isLogin);
+  const nameFor = (wanted: string): string => claimName(wanted, new Set(endpoints.map(({ name }) => name)));
+  const logins = endpoints.some(isLogin) ? [] : unknown.map((path) => endpointAt(nameFor('login'), path)).filter(isLogin);
   const canRegister = endpoints.some((endpoint) => isRegistration(endpoint) || createsAccount(endpoint));
-  const registrations = canRegister ? [] : unknown.map((path) => endpointAt('undescribedRegistration', path)).filter(isRegistration);
+  const registrations = canRegister ? [] : unknown.map((path) => endpointAt(nameFor('register'), path)).filter(isRegistration);
   return [...(await findRoute(trial, logins)), ...(await findRoute(trial, registrations))];
 }

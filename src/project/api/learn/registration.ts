@@ -42,9 +42,14 @@ function createLinker(trial: Trial, database: Database, endpoint: Endpoint, acco
     const key = camelCase(words.slice(0, -1));
     const lookup = await database.proposeRowLookup(flatten(key), reference(ACCOUNT, key));
     // Without such a table, it is an id that the user chooses.
-    if (lookup === null || (await trial.interpreter.run([lookup], trial.createScope(account))) !== null) return required ? null : [];
-    lookups.push(lookup);
-    return [reference(ACCOUNT, key, 'id')];
+    if (lookup === null) return required ? null : [];
+    const insert = await database.proposeFirstRow(flatten(key));
+    for (const steps of insert === null ? [[lookup]] : [[lookup], [insert, lookup]]) {
+      if ((await trial.interpreter.run(steps, trial.createScope(account))) !== null) continue;
+      lookups.push(...steps);
+      return [reference(ACCOUNT, key, 'id')];
+    }
+    return required ? null : [];
   };
 }
 
@@ -84,7 +89,8 @@ export async function tryRegistration(trial: Trial, database: Database, endpoint
   Object.assign(account, trial.interpreter.evaluate(object(fields), exchange.scope));
   const call = rewrite(exchange.call, (part) => replacements.get(part));
   const isUsed = (lookup: Step): boolean =>
-    lookup.kind === 'sql' && listExpressions(call, 'reference').some(({ path }) => path[0] === lookup.into?.path[0]);
+    lookup.kind === 'sql' &&
+    (lookup.into === undefined || listExpressions(call, 'reference').some(({ path }) => path[0] === lookup.into?.path[0]));
   return {
     exchange,
     identity: { kind: 'set', into: SELF, value: object(fields) },

@@ -169,8 +169,13 @@ export class Resources {
     if ((await this.#database.proposeRowLookup(noun, reference(noun))) === null) return null;
     const name = this.#claimName(noun);
     const step = (await this.#database.proposeRowLookup(noun, reference(name))) as Step;
-    this.#trial.define({ name, kind: 'lookup', steps: [step], owner: null });
-    if ((await this.#trial.provide(reference(name))) === null) this.#byEndpoint.set(key, name);
+    const insert = await this.#database.proposeFirstRow(noun);
+    for (const steps of insert === null ? [[step]] : [[step], [insert, step]]) {
+      this.#trial.define({ name, kind: 'lookup', steps, owner: null });
+      if ((await this.#trial.provide(reference(name))) !== null) continue;
+      this.#byEndpoint.set(key, name);
+      break;
+    }
     return this.#byEndpoint.get(key) ?? null;
   }
 

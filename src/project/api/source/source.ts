@@ -47,6 +47,8 @@ export interface Endpoint {
   /** With parameters in braces, and without the base path: `/posts/{id}`. */
   readonly path: string;
   readonly summary: string;
+  /** The project's source has it, and the description does not. */
+  readonly isUndescribed?: true;
   readonly parameters: readonly Parameter[];
   readonly body: { readonly encoding: Encoding; readonly shape: Shape } | null;
 }
