@@ -111,3 +111,31 @@ it('after a failed start init prints the error and the log, and later adds opera
   expect(await init({ operations: '' })).toEqual([expect.stringContaining('2 of 2 that write succeed'), corrected]);
   expect(readFileSync('lightcone/operations.mjs', 'utf8')).toContain('/refunds');
 });
+
+const STAFF_ONLY = `import http from 'node:http';
+import { json } from 'node:stream/consumers';
+import pg from 'pg';
+const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
+const find = async (where, values) => (await pool.query('SELECT * FROM staff WHERE ' + where, values)).rows[0];
+http.createServer(async (request, response) => {
+  const body = await json(request).catch(() => ({}));
+  if (request.url === '/login') {
+    const user = await find('email = $1 AND password = $2', [body.email, body.password]);
+    return user ? response.end(JSON.stringify({ token: 'token-of-' + user.id })) : response.writeHead(401).end();
+  }
+  const user = await find("'Bearer token-of-' || id = $1", [request.headers.authorization]);
+  response.writeHead(request.url !== '/reports' ? 404 : !user ? 401 : user.role === 'editor' ? 200 : 403).end('{}');
+}).listen(process.env.PORT);`;
+
+it('init inserts the accounts of a service without a registration, with a role that its source names', { timeout: 120_000 }, async () => {
+  const schema = `CREATE TABLE teams (id serial PRIMARY KEY); INSERT INTO teams DEFAULT VALUES; CREATE TYPE shift AS ENUM ('day');
+    CREATE TABLE staff (id uuid PRIMARY KEY, email text UNIQUE, password text, role text NOT NULL, shift shift NOT NULL,
+      team_id int NOT NULL REFERENCES teams, hired date NOT NULL)`;
+  enterProject({ scripts: { start: 'node server.mjs' }, dependencies: { pg: '8' } }, [
+    ['server.mjs', STAFF_ONLY],
+    ['schema.sql', schema],
+    ['openapi.json', { openapi: '3.0.0', paths: { '/login': { post: {} }, '/reports': { post: {} } } }],
+  ]);
+  symlinkSync(fileURLToPath(new URL('../../../node_modules', import.meta.url)), 'node_modules');
+  expect((await init())[0]).toContain('2 of 2 that write succeed');
+});

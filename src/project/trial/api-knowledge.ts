@@ -3,6 +3,7 @@
 import { readRecording } from '../api/har/recording.ts';
 import { findDescriptionFile, readDescription } from '../api/openapi/description-file.ts';
 import { findDescriptionHints } from '../api/openapi/served-description.ts';
+import { findRoleNames } from '../api/source/role-names.ts';
 import { findSeededAccounts } from '../api/source/seeded-accounts.ts';
 import type { ApiKnowledge } from './exploration.ts';
 
@@ -16,5 +17,10 @@ export interface ApiFiles {
 export async function readApiKnowledge(folders: readonly string[], { openapi, har }: ApiFiles): Promise<ApiKnowledge> {
   const path = har ?? openapi ?? findDescriptionFile(folders);
   const source = path === null ? null : await (har === undefined ? readDescription(path) : readRecording(path));
-  return { source, hints: await findDescriptionHints(folders), accounts: findSeededAccounts(folders, source) };
+  return {
+    source,
+    hints: await findDescriptionHints(folders),
+    accounts: findSeededAccounts(folders, source),
+    roleNames: findRoleNames(folders),
+  };
 }

@@ -15,6 +15,7 @@ export interface ApiKnowledge {
   readonly source: ApiSource | null;
   readonly hints: DescriptionHints;
   readonly accounts: readonly SeededAccount[];
+  readonly roleNames: readonly string[];
 }
 
 export interface Failure {
@@ -97,7 +98,7 @@ function endpointOf(request: string, endpoints: readonly Endpoint[]): Endpoint |
 }
 
 /** A request that is refused ends the run, so the exploration begins again without its endpoint. */
-export async function explore(fields: Fields, { source: given, hints, accounts }: ApiKnowledge): Promise<Exploration> {
+export async function explore(fields: Fields, { source: given, hints, accounts, roleNames }: ApiKnowledge): Promise<Exploration> {
   const databases = (fields.databases ?? []) as readonly string[];
   const hasSql = databases.includes('postgres') || databases.includes('mysql');
   const refused: RefusedEndpoint[] = [];
@@ -109,6 +110,7 @@ export async function explore(fields: Fields, { source: given, hints, accounts }
     url,
     mail,
     accountRoutes: hints.accountRoutes,
+    roleNames,
     takeLog: () => log.splice(0).join('\n'),
     // A served description has example logins too.
     accounts: given === null ? [...accounts, ...findSeededAccounts([], found.source)] : accounts,

@@ -131,7 +131,8 @@ export class Database {
       if (flat === 'roleid') return role === null ? [] : this.#update(record, login, { [column]: literal(role.id) });
       const present = Array.isArray(stored) ? (asArray(stored)[0] ?? '') : (stored ?? '');
       if (!/^(user)?(roles?|type)$/.test(flat) || typeof present !== 'string') return [];
-      const names = /^[A-Z_]+$/.test(present) ? ['ADMIN', 'SUPER_ADMIN'] : ADMIN_NAMES;
+      const usual = /^[A-Z_]+$/.test(present) ? ['ADMIN', 'SUPER_ADMIN'] : ADMIN_NAMES;
+      const names = [...new Set([...(this.#service.roleNames ?? []), ...usual])].filter((name) => name !== present);
       return names.map((name) => this.#update(record, login, { [column]: literal(Array.isArray(stored) ? [name] : name) }));
     });
     const findColumn = ({ columns }: Table, name: string) =>

@@ -22,6 +22,8 @@ export interface LiveService {
   readonly accounts: readonly SeededAccount[];
   /** The paths in the project's source that look like those of a login or a registration. */
   readonly accountRoutes?: readonly string[];
+  /** The roles that the project's source names, the highest first. */
+  readonly roleNames?: readonly string[];
   /** Returns what the service has printed since the last call. */
   readonly takeLog?: () => string;
   /** By default `setTimeout`, which costs nothing in simulated time. */
