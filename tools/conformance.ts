@@ -29,7 +29,7 @@ const NAMES = [
   'runtime/modules/module-caches',
   'run/simulation',
   'runtime/process/process',
-  'runtime/process/machine',
+  'runtime/container/machine',
   'runtime/process/clock',
   'runtime/container/container',
   'runtime/disk/sqlite/sqlite',
