@@ -6,6 +6,7 @@
  */
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import { current, isSimulating, type Life, outside, refuse } from '../process/life.ts';
+import { withCopyOf } from './load-addon.ts';
 
 export interface AddonFunction {
   readonly file: string;
@@ -17,11 +18,15 @@ interface Job extends AddonFunction {
   readonly args: readonly unknown[];
   /** The positions of the arguments that are functions. */
   readonly callbacks: readonly number[];
+  /** A copy of the file, to load in its place. */
+  readonly copy?: string;
 }
 
 interface Outcome {
   /** Why the call cannot be simulated. */
   readonly problem?: string;
+  /** The addon is not context-aware, and another thread has loaded its file. */
+  readonly needsCopy?: boolean;
   readonly returned?: unknown;
   readonly thrown?: unknown;
   readonly settled?: { readonly ok: boolean; readonly value: unknown };
@@ -53,7 +58,7 @@ const { port, done } = require('node:worker_threads').workerData;
 ${isPlain}
 ${withBuffers}
 const addons = new Map();
-port.on('message', ({ file, names, args, callbacks }) => {
+port.on('message', ({ file, copy, names, args, callbacks }) => {
   const outcome = { calls: [] };
   port.unref();
   process.once('beforeExit', () => {
@@ -65,10 +70,11 @@ port.on('message', ({ file, names, args, callbacks }) => {
   try {
     if (!addons.has(file)) {
       const addon = { exports: {} };
-      process.dlopen(addon, file);
+      process.dlopen(addon, copy ?? file);
       addons.set(file, addon.exports);
     }
-  } catch {
+  } catch (error) {
+    outcome.needsCopy = error.message.includes('Module did not self-register');
     outcome.problem = 'it cannot be loaded in a thread';
     return;
   }
@@ -102,6 +108,11 @@ function runInHelper(job: Job): Outcome {
   return { problem: `it did not end within ${LIMIT_MS / 1000} s` };
 }
 
+function runJob(job: Job): Outcome {
+  const outcome = runInHelper(job);
+  return outcome.needsCopy === true ? withCopyOf(job.file, (copy) => runInHelper({ ...job, copy })) : outcome;
+}
+
 const refuseWork = (life: Life, name: string, problem: string): Error =>
   refuse(life.name, `asynchronous work of a native addon (${name})`, `${problem}; use the addon's synchronous functions`);
 
@@ -111,7 +122,7 @@ function simulateCall(life: Life, called: AddonFunction, args: readonly unknown[
   const data = args.map((arg, at) => (callbacks.includes(at) ? null : arg));
   if (called.names.includes('prototype')) throw refuseWork(life, name, 'it is a method of a native object');
   if (!isPlain(data)) throw refuseWork(life, name, 'its arguments are not plain data');
-  const { problem, returned, thrown, settled, calls = [] } = outside(() => runInHelper({ ...called, args: data, callbacks }));
+  const { problem, returned, thrown, settled, calls = [] } = outside(() => runJob({ ...called, args: data, callbacks }));
   if (thrown !== undefined) throw thrown;
   if (problem !== undefined || (settled === undefined && calls.length === 0)) throw refuseWork(life, name, problem ?? 'it gave no result');
   const delayUs = life.random.between(FASTEST_US, SLOWEST_US);

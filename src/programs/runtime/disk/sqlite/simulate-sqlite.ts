@@ -8,6 +8,7 @@ import { basename, dirname, resolve } from 'node:path';
 import type { DatabaseSync, DatabaseSyncOptions } from 'node:sqlite';
 import { fileURLToPath } from 'node:url';
 import { guardAddon } from '../../modules/callbacks.ts';
+import { loadAddon } from '../../modules/load-addon.ts';
 import { current, type Life, markSimulated, outside, perLife, refuse } from '../../process/life.ts';
 import { refuseWhileSimulated, whileSimulated } from '../../process/replace.ts';
 import { fileSystemOf, onHost } from '../file-system.ts';
@@ -243,7 +244,7 @@ export function simulateSqlite(): void {
     if (/[\\/@](sqlite3|libsql|duckdb|lmdb|classic-level|rocksdb)\b/.test(name) && !/better-sqlite3/.test(name))
       throw refuse(life.name, `the native database ${basename(path)}`, 'use node:sqlite or better-sqlite3');
     // Many addons create a thread-safe function as they load, and never call the service with it. That is not refused.
-    outside(() => markSimulated(() => original(...args)));
+    outside(() => markSimulated(() => loadAddon((into, file) => original(into, file, ...args.slice(2)), module, path)));
     if (/better[-_]sqlite3/.test(name)) simulateBetterSqlite(module.exports as Addon);
     else module.exports = guardAddon(module.exports, path);
   });
