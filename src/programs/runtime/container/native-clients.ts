@@ -1,6 +1,7 @@
 /** Native addons with sockets of their own would reach real servers, past the simulated network. They are refused before they load. */
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
+import { adapterFor } from '../disk/sqlite/adapters/replaced-addons.ts';
 import { type Life, refuse } from '../process/life.ts';
 import { whileSimulated } from '../process/replace.ts';
 
@@ -23,6 +24,8 @@ export const inspectAddonsOf = (life: Life): void => void inspected.add(life);
 export function refuseNativeClients(): void {
   whileSimulated(process, 'dlopen', (life, args, _self, original) => {
     const path = String(args[1]);
+    // Its native code is never loaded.
+    if (adapterFor(path) !== undefined) return original(...args);
     const known = KNOWN_CLIENTS.find(([pattern]) => pattern.test(path))?.[1];
     const instead = known ?? (inspected.has(life) && CONNECTS.test(readFileSync(path, 'latin1')) ? USE_JAVASCRIPT : undefined);
     if (instead !== undefined) throw refuse(life.name, `a native addon that opens real connections (${basename(path)})`, instead);

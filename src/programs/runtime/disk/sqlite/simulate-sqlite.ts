@@ -1,6 +1,7 @@
 /**
  * SQLite for simulated processes: `node:sqlite` and `better-sqlite3` are what they are, but open files on the disk of the
  * process's node, and get its time and randomness. What else they would do to the host's files is refused.
+ * `libsql` and `sqlite3` run on `node:sqlite`, through the adapters.
  */
 import { constants, existsSync, statSync } from 'node:fs';
 import nodeModule from 'node:module';
@@ -12,6 +13,7 @@ import { loadAddon } from '../../modules/load-addon.ts';
 import { current, type Life, markSimulated, outside, perLife, refuse } from '../../process/life.ts';
 import { refuseWhileSimulated, whileSimulated } from '../../process/replace.ts';
 import { fileSystemOf, onHost } from '../file-system.ts';
+import { adapterFor } from './adapters/replaced-addons.ts';
 import { type Connection, DatabaseFile } from './database-file.ts';
 import { type Define, simulateFunctions } from './functions.ts';
 import { nodeConnection, registerConnection, type SqlConnection } from './known-databases.ts';
@@ -240,6 +242,11 @@ export function simulateSqlite(): void {
   simulateNodeSqlite();
   whileSimulated(process, 'dlopen', (life, args, _, original) => {
     const [module, path] = args as [{ exports: unknown }, string];
+    const createAddon = adapterFor(path);
+    if (createAddon !== undefined) {
+      module.exports = createAddon(life, path);
+      return;
+    }
     const name = addonName(path);
     if (/[\\/@](sqlite3|libsql|duckdb|lmdb|classic-level|rocksdb)\b/.test(name) && !/better-sqlite3/.test(name))
       throw refuse(life.name, `the native database ${basename(path)}`, 'use node:sqlite or better-sqlite3');
