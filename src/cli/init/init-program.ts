@@ -1,7 +1,7 @@
 /** `lightcone init program`: reads the project, tries its service in the simulator, and writes a definition and a test. */
 import { existsSync } from 'node:fs';
 import { LightconeError } from '../../core/index.ts';
-import { createRedactor } from '../../programs/index.ts';
+import { createRedactor, envFilesAround } from '../../programs/index.ts';
 import {
   type ApiKnowledge,
   DEFINITION,
@@ -59,8 +59,9 @@ export async function initProgram(args: Arguments, io: Io): Promise<number> {
   const addsOperations = args.has('operations') || (hasSource && existsSync(DEFINITION));
   if (project.service === null && !addsOperations) return writeExample(project, hasSource, io);
   await registerUserHooks();
-  const redact = createRedactor(project.envFiles.flatMap(({ path, isExample }) => (isExample ? [] : path)));
+  const redact = createRedactor(project.folders.flatMap(envFilesAround));
   const job = { project, api: await readApiKnowledge(project.folders, files), io, redact };
+  for (const problem of job.api.problems) io.out(redact(problem));
   if (addsOperations || project.service === null) await addOperations(job);
   else await writeDefinition(job, project.service);
   return 0;

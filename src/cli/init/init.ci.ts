@@ -139,3 +139,18 @@ it('init inserts the accounts of a service without a registration, with a role t
   symlinkSync(fileURLToPath(new URL('../../../node_modules', import.meta.url)), 'node_modules');
   expect((await init())[0]).toContain('2 of 2 that write succeed');
 });
+
+it('init fills blank variables if the service starts without them and then fails, and names a broken description', async () => {
+  const server = `const description = ${JSON.stringify(JSON.stringify(DESCRIPTION))};
+    require('node:http').createServer(({ url, method }, response) => {
+      if (method === 'GET') return url === '/openapi.json' ? response.end(description) : response.writeHead(404).end();
+      response.writeHead(process.env.MAPS_KEY ? 200 : 500).end('{}');
+    }).listen(process.env.PORT);`;
+  const files = [
+    ['server.js', server],
+    ['.env.example', 'MAPS_KEY='],
+    ['swagger.json', '{ "openapi": "3.0.0", "paths": { "/a'],
+  ] as const;
+  enterProject({ scripts: { start: 'node server.js' } }, files);
+  expect((await init())[0]).toMatch(/^LC_FILE: swagger\.json .*2 of 2 that write succeed/s);
+});

@@ -1,5 +1,6 @@
 /** Reads what the files of a project say about its API, before the trial run. */
 
+import { LightconeError } from '../../core/index.ts';
 import { readRecording } from '../api/har/recording.ts';
 import { findDescriptionFile, readDescription } from '../api/openapi/description-file.ts';
 import { findDescriptionHints } from '../api/openapi/served-description.ts';
@@ -13,14 +14,21 @@ export interface ApiFiles {
   readonly har: string | undefined;
 }
 
-/** Throws LC_FILE for a broken or oversized file. */
-export async function readApiKnowledge(folders: readonly string[], { openapi, har }: ApiFiles): Promise<ApiKnowledge> {
-  const path = har ?? openapi ?? findDescriptionFile(folders);
-  const source = path === null ? null : await (har === undefined ? readDescription(path) : readRecording(path));
-  return {
-    source,
-    hints: await findDescriptionHints(folders),
-    accounts: findSeededAccounts(folders, source),
-    roleNames: findRoleNames(folders),
-  };
+/** A broken file that the user has not named need not keep the service from starting, and the service may serve a better one. */
+async function readSource(folders: readonly string[], { openapi, har }: ApiFiles): Promise<Pick<ApiKnowledge, 'source' | 'problems'>> {
+  if (har !== undefined) return { source: readRecording(har), problems: [] };
+  const path = openapi ?? findDescriptionFile(folders);
+  try {
+    return { source: path === null ? null : await readDescription(path), problems: [] };
+  } catch (error) {
+    if (openapi !== undefined || !(error instanceof LightconeError)) throw error;
+    return { source: null, problems: [`${error.code}: ${error.message}`] };
+  }
+}
+
+/** Throws LC_FILE if a file that the user has named is broken or oversized. */
+export async function readApiKnowledge(folders: readonly string[], files: ApiFiles): Promise<ApiKnowledge> {
+  const { source, problems } = await readSource(folders, files);
+  const hints = await findDescriptionHints(folders);
+  return { source, problems, hints, accounts: findSeededAccounts(folders, source), roleNames: findRoleNames(folders) };
 }

@@ -16,6 +16,8 @@ export interface ApiKnowledge {
   readonly hints: DescriptionHints;
   readonly accounts: readonly SeededAccount[];
   readonly roleNames: readonly string[];
+  /** Why a description that the project has was not used. */
+  readonly problems: readonly string[];
 }
 
 export interface Failure {

@@ -34,8 +34,13 @@ function isProgress(before: Failure, { failure, hasTables }: Exploration, { kept
   return phaseOf(failure) >= phaseOf(before) && gistOf(failure) !== gistOf(before);
 }
 
-const isImprovement = (before: Exploration, after: Exploration): boolean =>
-  after.failure === null && ((after.hasTables && !before.hasTables) || (after.source !== null && before.source === null));
+const countSuccesses = ({ workflow }: Exploration): number => workflow?.report.filter(({ succeeded }) => succeeded).length ?? 0;
+
+function isImprovement(before: Exploration, after: Exploration): boolean {
+  if (after.failure !== null || (before.hasTables && !after.hasTables)) return false;
+  const hasMore = (after.hasTables && !before.hasTables) || (after.source !== null && before.source === null);
+  return hasMore || countSuccesses(after) > countSuccesses(before);
+}
 
 /** Returns the attempt that got furthest. */
 export async function findStart(first: Draft, { project, source, tryDraft }: StartSearch): Promise<Attempt> {
@@ -53,7 +58,7 @@ export async function findStart(first: Draft, { project, source, tryDraft }: Sta
   const advance = async ({ draft, exploration: before }: Attempt): Promise<Attempt | null> => {
     const { failure } = before;
     if (failure === null) {
-      for (const other of improvementsOf(draft, before, project)) {
+      for (const other of improvementsOf(draft, before, { project, source })) {
         const attempt = await tryNew(other);
         if (attempt !== null && isImprovement(before, attempt.exploration)) return attempt;
       }

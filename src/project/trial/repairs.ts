@@ -27,7 +27,7 @@ interface Case {
   readonly source: SourceVariables;
 }
 
-const ACCOUNT_OF_THIRD_PARTY = /(KEY|SECRET|_ID|SID|TOKEN|CALLBACK\w*|BUCKET\w*|REGION|DOMAIN)$/;
+const ACCOUNT_OF_THIRD_PARTY = /(KEY|SECRET|_ID|SID|TOKEN|CALLBACK\w*|BUCKET\w*|REGION|DOMAIN)$/i;
 const EXISTS_ALREADY = /already exists|duplicate (column|key name)/i;
 
 const withNote = (draft: Draft, note: string): Draft => ({ ...draft, notes: [...draft.notes, note] });
@@ -66,20 +66,15 @@ function setNamedVariables({ draft, failure, source }: Case): readonly Repair[] 
 }
 
 /** Clients of third parties refuse to be created without a key, and do not know the variable's name. */
-function fillBlankVariables({ draft, source }: Case): readonly Repair[] {
+function fillBlankVariables({ draft, source }: Pick<Case, 'draft' | 'source'>): readonly Repair[] {
   const main = mainDatabaseOf(draft.databases);
   const names = [...new Set([...Object.keys(draft.fileVariables), ...source.withoutDefault])];
   const values = names
     .filter((name) => isPlaceholder(name, currentValue(draft, name)))
     .map((name) => [name, madeUpValue(name, main)] as const);
+  const keys = values.filter(([name]) => ACCOUNT_OF_THIRD_PARTY.test(name));
   return [
-    {
-      draft: withValues(
-        draft,
-        values.filter(([name]) => ACCOUNT_OF_THIRD_PARTY.test(name)),
-      ),
-      keptAfter: 'another-error',
-    },
+    { draft: withValues(draft, keys), keptAfter: 'another-error' },
     { draft: withValues(draft, values), keptAfter: 'next-phase' },
   ];
 }
@@ -199,12 +194,21 @@ export function* repairsOf(failed: Case): Generator<Repair> {
 /** The change that the simulator's own error spells out, if there is one. */
 export const certainRepairOf = (failed: Case): Draft | undefined => [...useItsPort(failed), ...addServerSetting(failed)][0]?.draft;
 
-/** For a service that starts, but has no tables or serves no description. */
-export function improvementsOf(draft: Draft, { hasTables, source }: Exploration, project: Project): readonly Draft[] {
-  const schemas = hasTables ? [] : project.schemas.filter((schema) => schema !== draft.schema);
-  const mayHideDescription = source === null && project.hasOpenApiPackage && currentValue(draft, 'NODE_ENV') !== 'development';
+/** For a service that starts, but has no tables, serves no description, or answers most writes with errors of its own. */
+export function improvementsOf(
+  draft: Draft,
+  { hasTables, source, workflow }: Exploration,
+  files: Pick<Case, 'project' | 'source'>,
+): readonly Draft[] {
+  const writes = workflow?.report.filter((row) => row.writes) ?? [];
+  const serverErrors = writes.filter(({ status }) => (status ?? 0) >= 500);
+  const isBroken = serverErrors.length > 0 && writes.filter(({ succeeded }) => succeeded).length < writes.length / 2;
+  const lacksTables = !hasTables || (isBroken && serverErrors.some(({ reason }) => /(not|n't) exist|no such|unknown column/i.test(reason)));
+  const schemas = lacksTables ? files.project.schemas.filter((schema) => schema !== draft.schema) : [];
+  const mayHideDescription = source === null && files.project.hasOpenApiPackage && currentValue(draft, 'NODE_ENV') !== 'development';
   return [
     ...schemas.map((schema) => ({ ...draft, schema })),
     ...(mayHideDescription ? [withValues(draft, [['NODE_ENV', 'development']])] : []),
+    ...(isBroken ? fillBlankVariables({ draft, source: files.source }).map((repair) => repair.draft) : []),
   ];
 }
