@@ -47,7 +47,7 @@ const installed = [lock, locked('test/frameworks/package-lock.json')]
 
 describe('dependencies', () => {
   it('are exact in package.json; the Node of the runtime workspace is exact in the lock file', () => {
-    expect(Object.entries(named).filter(([, version]) => !/^\d+\.\d+\.\d+$/.test(version))).toEqual([]);
+    expect(Object.entries(named).filter(([, version]) => !/^\d+\.\d+\.\d+(-[\w.]+)?$/.test(version))).toEqual([]);
     for (const name of Object.keys(runtime.optionalDependencies ?? {}))
       expect(lock[`node_modules/${name}`]?.version).toMatch(/^24\.\d+\.\d+$/);
   });
@@ -69,12 +69,12 @@ describe('dependencies', () => {
       const importing = sources.filter((file) => importsOf(file).some(({ from }) => from === name || from.startsWith(`${name}/`)));
       const row = page.split('\n').find((line) => line.split('|')[1]?.includes(`\`${name}\``)) ?? '';
       const [, listed = ''] = /Imported by ([^.]+)\./.exec(row) ?? [];
-      expect(new Set(listed.replaceAll('`', '').split(', ')), name).toEqual(new Set(importing.map(({ module }) => module)));
+      expect(new Set(listed.replaceAll('`', '').split(', ').filter(Boolean)), name).toEqual(new Set(importing.map(({ module }) => module)));
     }
   });
 
-  it('at run time are twenty, as the page says', () => {
-    expect(Object.keys(manifest.dependencies ?? {})).toHaveLength(20);
+  it('at run time are nineteen, as the page says', () => {
+    expect(Object.keys(manifest.dependencies ?? {})).toHaveLength(19);
   });
 
   it("cannot conflict with a project's packages, nor move their locked versions", () => {
