@@ -174,7 +174,7 @@ async function writeDefinition(job: Job, service: Start): Promise<void> {
       [...describeDraft(draft, project), '', ...(exploration.failure === null ? ofTrial : describeFailedStart(exploration)), ''].join('\n'),
     ),
   );
-  printNextSteps(io, DEFINITION, test);
+  if (exploration.failure === null) printNextSteps(io, DEFINITION, test);
 }
 
 /** For a definition that the user has corrected. */

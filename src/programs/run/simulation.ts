@@ -16,6 +16,7 @@ import { simulateSqlite } from '../runtime/disk/sqlite/simulate-sqlite.ts';
 import { confineCallbacks } from '../runtime/modules/callbacks.ts';
 import { simulateModuleHooks } from '../runtime/modules/module-hooks.ts';
 import { forgetTexts, simulateModules } from '../runtime/modules/modules.ts';
+import { restoreRemovedApis } from '../runtime/modules/removed-apis.ts';
 import { simulateVitestImports } from '../runtime/modules/vitest-imports.ts';
 import { simulateHttpClients } from '../runtime/network/http-clients.ts';
 import { simulateHttpServers } from '../runtime/network/http-servers.ts';
@@ -67,6 +68,7 @@ function install(): void {
   refusePlugAndPlay();
   refuseWithoutModuleHooks();
   installed = true;
+  restoreRemovedApis();
   simulateTcp();
   simulateClock();
   simulateLocale();

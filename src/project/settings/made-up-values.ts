@@ -28,7 +28,7 @@ export function isEssential(written: string, main: DatabaseKind | undefined): bo
   const name = written.toUpperCase();
   if (/TEST|SHADOW|SSL|TLS|CERT|(^|_)CA$/.test(name) || NEEDS_ACCOUNT.test(name)) return false;
   if (databaseOf(name, main) !== undefined || ABOUT_MAIL.test(name))
-    return /(HOST|PORT|USER|USERNAME|NAME|DATABASE|DB|URL|URI|DIALECT|TYPE|FROM|PASSWORD|PASS)$/.test(name);
+    return /(HOST|PORT|USER|USERNAME|NAME|DATABASE|DB|URL|URI|STRING|CONNECT|DIALECT|TYPE|FROM|PASSWORD|PASS)$/.test(name);
   return (
     OWN_SECRET.test(name) ||
     KEY_OF_PAIR.test(name) ||
@@ -50,9 +50,9 @@ export function longerLifetime(name: string, value: string): string | undefined 
 
 function valueForDatabase(name: string, kind: DatabaseKind): string | undefined {
   const port = usualPortOf(kind);
-  if (/(URL|URI|STRING|DSN)(_|$)/.test(name)) {
+  if (/(URL|URI|STRING|DSN|CONNECT|CONN)(_|$)/.test(name)) {
     const login = kind === 'postgres' ? 'postgres@' : kind === 'mysql' ? 'root@' : '';
-    return `${kind}://${login}localhost:${port}${kind === 'redis' ? '' : `/${DATABASE_NAME}`}`;
+    return `${kind === 'postgres' ? 'postgresql' : kind}://${login}localhost:${port}${kind === 'redis' ? '' : `/${DATABASE_NAME}`}`;
   }
   if (/HOST(NAME)?$/.test(name)) return 'localhost';
   if (/PORT$/.test(name)) return String(port);

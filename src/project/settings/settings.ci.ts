@@ -30,6 +30,22 @@ it('a key that the example lacks is made up, and a short login gets a longer lif
   expect(settingsOf(['pg'], files).env).toEqual({ cookie_password: MADE_UP_SECRET, JWT_EXPIRES_IN: '1d' });
 });
 
+it('without an env file, the variables come from the README', () => {
+  const readme = [
+    'Set:',
+    '```dotenv',
+    'MODE=fast # or slow',
+    'DB_CONNECT="postgres://app:k3y-Of-Mine@localhost/shop"',
+    'JWT_SECRET=<yours>',
+    '```',
+  ];
+  expect(settingsOf(['pg'], { 'README.md': readme.join('\r\n') }).env).toEqual({
+    MODE: 'fast',
+    DB_CONNECT: 'postgres://app:password@localhost/shop',
+    JWT_SECRET: MADE_UP_SECRET,
+  });
+});
+
 it('without any file, the variables come from the source', () => {
   const source = 'const { JWT_SECRET } = process.env; connect(process.env.MONGO_URI, process.env.DB_USER || "app");';
   expect(settingsOf(['mongoose'], { 'src/app.js': source }).env).toEqual({

@@ -5,6 +5,7 @@ import { type Compose, findCompose } from './compose.ts';
 import { type Connection, findConnections } from './connections.ts';
 import type { EnvFile } from './env-files.ts';
 import { isEssential, isOwnSecret, isPlaceholder, longerLifetime, madeUpValue } from './made-up-values.ts';
+import { findReadmeVariables } from './readme.ts';
 import type { SourceVariables } from './source-variables.ts';
 
 export interface Server {
@@ -35,7 +36,9 @@ export interface SettingsSource {
 }
 
 /** Lightcone sets these for each instance. */
-const SET_BY_LIGHTCONE = /^(PORT|HOSTNAME|DATA_DIR|NODE_OPTIONS|DATABASE_URL|REDIS_URL|MYSQL_URL|MONGODB_URL)$/;
+const SET_BY_LIGHTCONE = /^(PORT|HOSTNAME|DATA_DIR|NODE_OPTIONS)$/;
+/** It sets these too, but a service that rejects their form needs others. */
+const DATABASE_URLS = /^(DATABASE|REDIS|MYSQL|MONGODB)_URL$/;
 const RATE_LIMIT = /(RATE_?LIMIT|THROTTLE)\w*(MAX|LIMIT|POINTS|REQUESTS)$|^RATE_?LIMIT$/;
 
 export const mainDatabaseOf = (databases: readonly DatabaseKind[]): DatabaseKind | undefined => databases.find((kind) => kind !== 'redis');
@@ -47,15 +50,15 @@ function chooseDatabases(clients: readonly DatabaseKind[], ...named: readonly (r
   return clients.filter((kind) => kind === 'redis' || (chosen?.includes(kind) ?? true));
 }
 
-/** A compose file may hold real secrets too, so they are replaced. */
-function variablesOfCompose(compose: Compose | null, main: DatabaseKind | undefined): Variables {
+/** A compose file or a README may hold real secrets too, so they are replaced. */
+function withoutSecrets(variables: Variables, main: DatabaseKind | undefined): Variables {
   const safe = ([name, value]: readonly [string, string]): readonly [string, string] => {
     const hasLogin = /:\/\/.*@/.test(value);
     const url = value.replace(/(:\/\/[^:@]*):.*@/, '$1:password@').replace(/\?.*/, '');
     if (hasLogin && findConnections({ [name]: value }).length > 0) return [name, url];
     return [name, isSecretVariable(name, value) ? madeUpValue(name, main) : value];
   };
-  return Object.fromEntries(Object.entries(compose?.variables ?? {}).map(safe));
+  return Object.fromEntries(Object.entries(variables).map(safe));
 }
 
 function serverOf(kind: DatabaseKind, connections: readonly Connection[], compose: Compose | null): Server {
@@ -77,15 +80,22 @@ export function readSettings({ folders, databases: clients, envFile, source }: S
   const { compose, unreadable } = findCompose(folders, fileVariables);
   const kindsIn = (variables: Variables): readonly (DatabaseKind | undefined)[] => findConnections(variables).map(({ kind }) => kind);
   const containers = compose?.databases.map(({ kind }) => kind) ?? [];
-  const databases = chooseDatabases(clients, kindsIn(fileVariables), kindsIn(compose?.variables ?? {}), containers);
+  const ofReadme = envFile === null ? findReadmeVariables(folders) : {};
+  const databases = chooseDatabases(clients, kindsIn(fileVariables), kindsIn({ ...ofReadme, ...compose?.variables }), containers);
   const main = mainDatabaseOf(databases);
   // With a developer's own file, the compose file could repeat its secrets under other names.
   const isOwn = envFile?.isExample === false;
-  const ofCompose = variablesOfCompose(isOwn ? findCompose(folders, {}).compose : compose, main);
+  const ofCompose = withoutSecrets({ ...ofReadme, ...(isOwn ? findCompose(folders, {}).compose : compose)?.variables }, main);
   const env: { [name: string]: string } = {};
   for (const [name, value] of Object.entries(ofCompose))
     if (value !== '' && !fileVariables[name] && (envFile === null || (!isOwn && isEssential(name, main)))) env[name] = value;
-  const names = isOwn ? [] : new Set([...Object.keys(fileVariables), ...(envFile === null ? source.withoutDefault : [])]);
+  const names = isOwn
+    ? []
+    : new Set([
+        ...Object.keys(fileVariables),
+        ...Object.keys(ofCompose).filter((name) => envFile === null || name in env),
+        ...(envFile === null ? source.withoutDefault : []),
+      ]);
   for (const name of names) {
     const value = env[name] ?? fileVariables[name] ?? '';
     if (isPlaceholder(name, value) && isEssential(name, main)) env[name] = madeUpValue(name, main);
@@ -109,7 +119,7 @@ export function readSettings({ folders, databases: clients, envFile, source }: S
   return {
     envFile,
     fileVariables,
-    env: Object.fromEntries(Object.entries(env).filter(([name]) => !isSetByLightcone(name))),
+    env: Object.fromEntries(Object.entries(env).filter(([name]) => !isSetByLightcone(name) && !DATABASE_URLS.test(name))),
     databases,
     servers: Object.fromEntries(servers),
     compose,

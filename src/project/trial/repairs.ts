@@ -32,6 +32,9 @@ const EXISTS_ALREADY = /already exists|duplicate (column|key name)/i;
 
 const withNote = (draft: Draft, note: string): Draft => ({ ...draft, notes: [...draft.notes, note] });
 const firstLine = ({ message }: Failure): string => (message.split('\n', 1)[0] as string).slice(0, 300);
+/** Lightcone sets the URLs of the databases itself. */
+const hasValue = (draft: Draft, name: string): boolean =>
+  /^(DATABASE|REDIS|MYSQL|MONGODB)_URL$/.test(name) || !isPlaceholder(name, currentValue(draft, name));
 const currentValue = ({ env, fileVariables }: Draft, name: string): string => env[name] ?? fileVariables[name] ?? '';
 
 function withValues(draft: Draft, values: readonly (readonly [name: string, value: string])[]): Draft {
@@ -61,7 +64,7 @@ function setNamedVariables({ draft, failure, source }: Case): readonly Repair[] 
     const complaint = failure.message.slice(index, Math.min(index + 200, mentions[i + 1]?.index ?? Number.POSITIVE_INFINITY));
     return [name, valueDemanded(complaint, madeUpValue(name, main))] as const;
   });
-  const blank = values.filter(([name]) => isPlaceholder(name, currentValue(draft, name)));
+  const blank = values.filter(([name]) => !hasValue(draft, name));
   return [blank, values].map((some) => ({ draft: withValues(draft, some), keptAfter: 'another-error' }));
 }
 
@@ -69,9 +72,7 @@ function setNamedVariables({ draft, failure, source }: Case): readonly Repair[] 
 function fillBlankVariables({ draft, source }: Pick<Case, 'draft' | 'source'>): readonly Repair[] {
   const main = mainDatabaseOf(draft.databases);
   const names = [...new Set([...Object.keys(draft.fileVariables), ...source.withoutDefault])];
-  const values = names
-    .filter((name) => isPlaceholder(name, currentValue(draft, name)))
-    .map((name) => [name, madeUpValue(name, main)] as const);
+  const values = names.filter((name) => !hasValue(draft, name)).map((name) => [name, madeUpValue(name, main)] as const);
   const keys = values.filter(([name]) => ACCOUNT_OF_THIRD_PARTY.test(name));
   return [
     { draft: withValues(draft, keys), keptAfter: 'another-error' },

@@ -97,6 +97,11 @@ it("JavaScript with imports in a CommonJS package is compiled by the project's B
   expect(await answerOf('babel', "import { answer } from './old.js';", files)).toBe('src');
 });
 
+it('a package finds the functions of node:util that Node.js 20 had', async () => {
+  const files = { 'node_modules/old/index.js': "module.exports = String(require('util').isRegExp(/a/));" };
+  expect(await answerOf('removed', "import answer from 'old';", files)).toBe('true');
+});
+
 it('decorators without a compiler are refused with a way forward', async () => {
   await expect(answerOf('no-compiler', decorated, nestLike('module'))).rejects.toThrow(/main\.ts has decorators.*install `typescript`/);
 });
