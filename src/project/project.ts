@@ -1,4 +1,5 @@
 /** What `init program` learns from the files of a project: its services, databases, settings and migrations. */
+import { existsSync, readdirSync } from 'node:fs';
 import { posix } from 'node:path';
 import { type DatabaseKind, databaseKinds, isClientOf, isSql, kindNamedIn } from './database-kinds.ts';
 import { filesIn, sourceFilesIn, textOfFile } from './files.ts';
@@ -13,6 +14,8 @@ export interface Project extends Services, Migrations {
   readonly startCommand: string | null;
   /** The folder of the service, and those of the project and the workspace around it. */
   readonly folders: readonly string[];
+  /** Without a package.json of its own: the subfolders whose package has a start script. */
+  readonly servicesBelow: readonly string[];
   /** The databases for which it has a client. */
   readonly databases: readonly DatabaseKind[];
   readonly usesSqlite: boolean;
@@ -61,6 +64,7 @@ export function readProject(given?: string): Project {
     ...findMigrations(workspace, [...packages.map(withDependencies), readPackage(workspace.root)], databases.some(isSql)),
     startCommand: followScript(workspace, own, 'start')?.words.slice(0, 2).join(' ') ?? null,
     folders,
+    servicesBelow: existsSync('package.json') ? [] : readdirSync('.').filter((name) => readPackage(name).scripts?.start !== undefined),
     databases,
     usesSqlite:
       providers.includes('sqlite') ||

@@ -56,7 +56,7 @@ export const definitionSource = (draft: Draft, workflow: RenderedWorkflow): stri
 
 /** A definition that takes all but the operations from the user's own. */
 export function operationsSource(origins: readonly string[], workflow: RenderedWorkflow): string {
-  const imports = "import program from './program.mjs';\n\nconst { prepare, operations, check, ...deployment } = program;\n";
+  const imports = `import program from ${quote('./program.mjs')};\n\nconst { prepare, operations, check, ...deployment } = program;\n`;
   return moduleSource(OPERATIONS, workflow, `  ...deployment,\n${hostsSource(origins, ['...program.hosts'])}`, imports);
 }
 

@@ -73,7 +73,9 @@ function printNextSteps(io: Io, path: string, test: TestFile | null, remark = ''
 }
 
 /** The example is only for a project that shows no sign of a service of its own. */
-function writeExample({ startCommand, databases, testRunner }: Project, hasSource: boolean, io: Io): number {
+function writeExample({ startCommand, databases, testRunner, servicesBelow }: Project, hasSource: boolean, io: Io): number {
+  if (startCommand === null && servicesBelow.length > 0)
+    throw usageError(`this folder has no service: run the command in the folder of your backend (${servicesBelow.join(', ')})`, {});
   if (startCommand !== null || databases.length > 0 || hasSource) {
     const why =
       startCommand === null

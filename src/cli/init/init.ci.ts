@@ -1,5 +1,5 @@
 /** It changes the working directory, and so it needs its own process. */
-import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterEach, expect, it } from 'vitest';
 import { enterProject, leaveProject } from '../../project/testing.ts';
@@ -44,6 +44,12 @@ it.each([
   enterProject(manifest, []);
   await expect(init()).rejects.toThrow(text);
   expect(existsSync('lightcone')).toBe(false);
+});
+
+it('in a repository whose backend is in a subfolder, init names that folder and writes no example', async () => {
+  enterProject({}, [['backend/package.json', { scripts: { start: 'node main.js' } }]]);
+  rmSync('package.json');
+  await expect(init()).rejects.toThrow('run the command in the folder of your backend (backend)');
 });
 
 it('init keeps an edited file, and says how to start again', async () => {

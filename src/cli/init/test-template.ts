@@ -14,6 +14,7 @@ export interface TestFile {
   readonly command: string;
 }
 
+const DEFINITION = './program.mjs';
 const TITLE = 'the service keeps its promises under faults';
 
 const header = (
@@ -28,7 +29,7 @@ function jestFile(): TestFile {
 
 jest.setTimeout(30 * 60_000);
 
-test('${TITLE}', () => checkProgramFile(require.resolve('./program.mjs'), ['--seeds', '100']));
+test('${TITLE}', () => checkProgramFile(require.resolve('${DEFINITION}'), ['--seeds', '100']));
 `;
   return { path: 'lightcone/program.jest.cjs', text, command };
 }
@@ -43,7 +44,7 @@ export default { test: { include: [], includeSource: ['${path}'], testTimeout: 3
 if (import.meta.vitest) {
   const { test } = import.meta.vitest;
   const { checkProgram } = await import('lightcone/programs');
-  const { default: program } = await import('./program.mjs');
+  const { default: program } = await import('${DEFINITION}');
 
   test('${TITLE}', () => checkProgram({ ...program, seeds: 100 }));
 }
@@ -56,7 +57,7 @@ function nodeFile(): TestFile {
   const command = `node --test ${path}`;
   const text = `${header(command)}import { test } from 'node:test';
 import { checkProgram } from 'lightcone/programs';
-import program from './program.mjs';
+import program from '${DEFINITION}';
 
 test('${TITLE}', () => checkProgram({ ...program, seeds: 100 }));
 `;

@@ -44,21 +44,23 @@ export const isOwnSecret = (name: string): boolean => OWN_SECRET.test(name.toUpp
 /** A longer value for the lifetime of a login that would expire within a run. Undefined for any other variable. */
 export function longerLifetime(name: string, value: string): string | undefined {
   if (!/JWT|TOKEN|SESSION|ACCESS/.test(name) || !/EXPIR|TTL|LIFETIME/.test(name) || /OTP|RESET|VERIF/.test(name)) return undefined;
-  if (/^\d{1,2} ?m(in(ute)?s?)?$|^\d{1,3} ?s(ec(ond)?s?)?$/.test(value)) return '1d';
+  // The unit stays, since the service may read only the number.
+  if (/^\d{1,2} ?m(in(ute)?s?)?$/.test(value)) return value.replace(/^\d+/, '1440');
+  if (/^\d{1,3} ?s(ec(ond)?s?)?$/.test(value)) return value.replace(/^\d+/, '86400');
   return /MINUTES$/.test(name) && /^\d{1,2}$/.test(value) ? '1440' : undefined;
 }
 
-function valueForDatabase(name: string, kind: DatabaseKind): string | undefined {
+function valueForDatabase(name: string, kind: DatabaseKind, databaseName: string): string | undefined {
   const port = usualPortOf(kind);
   if (/(URL|URI|STRING|DSN|CONNECT|CONN)(_|$)/.test(name)) {
     const login = kind === 'postgres' ? 'postgres@' : kind === 'mysql' ? 'root@' : '';
-    return `${kind === 'postgres' ? 'postgresql' : kind}://${login}localhost:${port}${kind === 'redis' ? '' : `/${DATABASE_NAME}`}`;
+    return `${kind === 'postgres' ? 'postgresql' : kind}://${login}localhost:${port}${kind === 'redis' ? '' : `/${databaseName}`}`;
   }
   if (/HOST(NAME)?$/.test(name)) return 'localhost';
   if (/PORT$/.test(name)) return String(port);
   if (/(TYPE|DIALECT|CONNECTION|CLIENT|DRIVER)$/.test(name)) return kind;
   if (/USER(_?NAME)?$/.test(name)) return kind === 'redis' ? 'default' : 'app';
-  if (/(NAME|DATABASE|DB)$/.test(name)) return kind === 'redis' ? '0' : DATABASE_NAME;
+  if (/(NAME|DATABASE|DB)$/.test(name)) return kind === 'redis' ? '0' : databaseName;
   return undefined;
 }
 
@@ -99,10 +101,11 @@ const BY_NAME: readonly (readonly [RegExp, string])[] = [
   [/SECRET|KEY|TOKEN/, MADE_UP_SECRET],
 ];
 
-export function madeUpValue(written: string, main: DatabaseKind | undefined): string {
+/** `databaseName` is the name that other variables give the main database. */
+export function madeUpValue(written: string, main: DatabaseKind | undefined, databaseName = DATABASE_NAME): string {
   const name = written.toUpperCase();
-  if (/^(DB|DATABASE|MONGO(DB)?)$/.test(name) && main !== undefined) return madeUpValue('DATABASE_URL', main);
+  if (/^(DB|DATABASE|MONGO(DB)?)$/.test(name) && main !== undefined) return madeUpValue('DATABASE_URL', main, databaseName);
   const kind = databaseOf(name, main);
   if (KEY_OF_PAIR.test(name)) return madeUpKey(name);
-  return (kind && valueForDatabase(name, kind)) ?? BY_NAME.find(([pattern]) => pattern.test(name))?.[1] ?? 'example';
+  return (kind && valueForDatabase(name, kind, databaseName)) ?? BY_NAME.find(([pattern]) => pattern.test(name))?.[1] ?? 'example';
 }

@@ -27,7 +27,7 @@ it('blank variables that a service needs get made-up values, and those that swit
 
 it('a key that the example lacks is made up, and a short login gets a longer lifetime', () => {
   const files = { '.env.example': 'JWT_EXPIRES_IN=15m', 'jwt.js': 'sign(process.env.cookie_password, process.env.SLACK_URL)' };
-  expect(settingsOf(['pg'], files).env).toEqual({ cookie_password: MADE_UP_SECRET, JWT_EXPIRES_IN: '1d' });
+  expect(settingsOf(['pg'], files).env).toEqual({ cookie_password: MADE_UP_SECRET, JWT_EXPIRES_IN: '1440m' });
 });
 
 it('without an env file, the variables come from the README', () => {
@@ -44,6 +44,11 @@ it('without an env file, the variables come from the README', () => {
     DB_CONNECT: 'postgres://app:password@localhost/shop',
     JWT_SECRET: MADE_UP_SECRET,
   });
+});
+
+it('a made-up URL names the database that the other variables name', () => {
+  const { env } = settingsOf(['pg'], { '.env.example': 'DB_HOST=localhost\nDB_NAME=shop\nDB_URI=<your URL>' });
+  expect(env).toEqual({ DB_URI: 'postgresql://postgres@localhost:5432/shop' });
 });
 
 it('without any file, the variables come from the source', () => {

@@ -21,6 +21,8 @@ export interface Settings {
   /** What the definition sets beside them. */
   readonly env: Variables;
   readonly databases: readonly DatabaseKind[];
+  /** The name of the main database, if the settings have one. */
+  readonly databaseName: string | undefined;
   readonly servers: { readonly [kind in DatabaseKind]?: Server };
   readonly compose: Compose | null;
   /** The compose files that are not valid YAML. */
@@ -39,7 +41,7 @@ export interface SettingsSource {
 const SET_BY_LIGHTCONE = /^(PORT|HOSTNAME|DATA_DIR|NODE_OPTIONS)$/;
 /** It sets these too, but a service that rejects their form needs others. */
 const DATABASE_URLS = /^(DATABASE|REDIS|MYSQL|MONGODB)_URL$/;
-const RATE_LIMIT = /(RATE_?LIMIT|THROTTLE)\w*(MAX|LIMIT|POINTS|REQUESTS)$|^RATE_?LIMIT$/;
+const RATE_LIMIT = /(RATE_?LIMIT|THROTTLE)\w*(MAX|LIMIT|POINTS|REQUESTS|ATTEMPTS)$|^RATE_?LIMIT$/;
 
 export const mainDatabaseOf = (databases: readonly DatabaseKind[]): DatabaseKind | undefined => databases.find((kind) => kind !== 'redis');
 export const isSetByLightcone = (name: string): boolean => SET_BY_LIGHTCONE.test(name);
@@ -86,6 +88,8 @@ export function readSettings({ folders, databases: clients, envFile, source }: S
   // With a developer's own file, the compose file could repeat its secrets under other names.
   const isOwn = envFile?.isExample === false;
   const ofCompose = withoutSecrets({ ...ofReadme, ...(isOwn ? findCompose(folders, {}).compose : compose)?.variables }, main);
+  const named = findConnections({ ...ofCompose, ...fileVariables }).filter(({ kind }) => (kind ?? main) === main);
+  const databaseName = named.map(({ name = '' }) => name).find((name) => /^[\w-]+$/.test(name) && !isPlaceholder('', name));
   const env: { [name: string]: string } = {};
   for (const [name, value] of Object.entries(ofCompose))
     if (value !== '' && !fileVariables[name] && (envFile === null || (!isOwn && isEssential(name, main)))) env[name] = value;
@@ -98,7 +102,7 @@ export function readSettings({ folders, databases: clients, envFile, source }: S
       ]);
   for (const name of names) {
     const value = env[name] ?? fileVariables[name] ?? '';
-    if (isPlaceholder(name, value) && isEssential(name, main)) env[name] = madeUpValue(name, main);
+    if (isPlaceholder(name, value) && isEssential(name, main)) env[name] = madeUpValue(name, main, databaseName);
   }
   // An example often lacks a key that the source reads.
   for (const name of source.withoutDefault)
@@ -121,6 +125,7 @@ export function readSettings({ folders, databases: clients, envFile, source }: S
     fileVariables,
     env: Object.fromEntries(Object.entries(env).filter(([name]) => !isSetByLightcone(name) && !DATABASE_URLS.test(name))),
     databases,
+    databaseName,
     servers: Object.fromEntries(servers),
     compose,
     unreadable,

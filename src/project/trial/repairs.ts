@@ -62,7 +62,7 @@ function setNamedVariables({ draft, failure, source }: Case): readonly Repair[] 
   const mentions = [...failure.message.matchAll(/\b[A-Z][A-Z0-9_]{2,}\b|\b[a-z]+(_[a-z]+)+\b/g)].filter(([name]) => isKnown(name));
   const values = mentions.map(({ 0: name, index }, i) => {
     const complaint = failure.message.slice(index, Math.min(index + 200, mentions[i + 1]?.index ?? Number.POSITIVE_INFINITY));
-    return [name, valueDemanded(complaint, madeUpValue(name, main))] as const;
+    return [name, valueDemanded(complaint, madeUpValue(name, main, draft.databaseName))] as const;
   });
   const blank = values.filter(([name]) => !hasValue(draft, name));
   return [blank, values].map((some) => ({ draft: withValues(draft, some), keptAfter: 'another-error' }));
@@ -72,7 +72,7 @@ function setNamedVariables({ draft, failure, source }: Case): readonly Repair[] 
 function fillBlankVariables({ draft, source }: Pick<Case, 'draft' | 'source'>): readonly Repair[] {
   const main = mainDatabaseOf(draft.databases);
   const names = [...new Set([...Object.keys(draft.fileVariables), ...source.withoutDefault])];
-  const values = names.filter((name) => !hasValue(draft, name)).map((name) => [name, madeUpValue(name, main)] as const);
+  const values = names.filter((name) => !hasValue(draft, name)).map((name) => [name, madeUpValue(name, main, draft.databaseName)] as const);
   const keys = values.filter(([name]) => ACCOUNT_OF_THIRD_PARTY.test(name));
   return [
     { draft: withValues(draft, keys), keptAfter: 'another-error' },

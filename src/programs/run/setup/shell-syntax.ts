@@ -1,5 +1,5 @@
 /** Parses the part of the shell's language that scripts of `package.json` use. Anything else is refused, and never guessed at. */
-import { globSync } from 'node:fs';
+import fs from 'node:fs';
 import { CommandError } from './work.ts';
 
 export type Operator = '&&' | '||' | ';';
@@ -104,7 +104,7 @@ export function expandArgument(word: string, variables: Variables, cwd: string):
   const text = expandWord(word, variables);
   if (/['"\\]/.test(word)) return [text];
   return text.split(/\s+/).flatMap((field) => {
-    const matches = field.includes('*') ? globSync(field, { cwd }).sort() : [];
+    const matches = field.includes('*') ? fs.globSync(field, { cwd }).sort() : [];
     return matches.length > 0 ? matches : field === '' ? [] : [field];
   });
 }

@@ -1,6 +1,6 @@
 /** Runs the JavaScript of a project that is written for Babel: `import` in a CommonJS package, and whatever its plug-ins add. */
 import { existsSync, readFileSync } from 'node:fs';
-import { createRequire, findPackageJSON } from 'node:module';
+import nodeModule from 'node:module';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { withoutPulse } from '../../../core/index.ts';
@@ -18,7 +18,7 @@ function babelOf(manifest: string): Babel | null {
   const hasConfig = babel !== undefined || CONFIG_FILES.some((name) => existsSync(join(dirname(manifest), name)));
   if (type === 'module' || !hasConfig) return null;
   try {
-    return createRequire(manifest)('@babel/core') as Babel;
+    return nodeModule.createRequire(manifest)('@babel/core') as Babel;
   } catch {
     return null;
   }
@@ -27,7 +27,7 @@ function babelOf(manifest: string): Babel | null {
 /** Call it outside the simulation. Returns null for a file that Node.js runs as it is. Every line keeps its place. */
 export function compileWithBabel(path: string): Compiled | null {
   const text = readFileSync(path, 'utf8');
-  const manifest = MODULE_SYNTAX.test(text) ? findPackageJSON(pathToFileURL(path)) : undefined;
+  const manifest = MODULE_SYNTAX.test(text) ? nodeModule.findPackageJSON(pathToFileURL(path)) : undefined;
   if (manifest === undefined || !manifest.endsWith('package.json')) return null;
   const options = { filename: path, cwd: dirname(manifest), retainLines: true, sourceMaps: false };
   const source = withoutPulse(() => babelOf(manifest)?.transformSync(text, options)?.code);

@@ -22,7 +22,7 @@ const FILES = {
     const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
     const routes = {
       hello: () => 'hello',
-      import: async () => (await import('./counter.mjs')).next(),
+      import: async () => (await import(new URL('counter.mjs', import.meta.url))).next(),
       require: () => createRequire(import.meta.url)('./counter.cjs').next(),
       async clock() {
         const before = [Date.now(), performance.now(), Number(process.hrtime.bigint()) / 1e6];
