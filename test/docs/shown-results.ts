@@ -59,7 +59,6 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
   'simulate ./examples/replicas/overselling/program.ts': {
     code: 1,
     prints: /^The stale read: a read of request B went to the replica postgres-2/m,
-    skipsShrinkingInCi: true,
   },
   'simulate ./examples/replicas/lost-payment/program.ts': {
     code: 1,

@@ -23,8 +23,7 @@ describe.skipIf(!hasOtherNodes).each([22, 26] as const)('on Node.js %i (needs Li
   it('the command repeats the violation of a run that Node.js 24 saved, and names both versions if the run differs', () => {
     const node = installNode(major);
     const version = execFileSync(node, ['--version'], { encoding: 'utf8' }).trim();
-    const line =
-      'bin/lightcone.js simulate ./examples/write-ahead-log/hasty.ts --scenario test/released/program-runs-1/write-ahead-log.json';
+    const line = 'bin/lightcone.js simulate ./examples/locked-notes/program.ts --scenario test/released/program-runs-1/locked-notes.json';
     const { status, stdout, stderr } = spawnSync(node, [...line.split(' '), '--json'], { cwd: root, encoding: 'utf8' });
     expect([status, stderr]).toEqual([1, '']);
     const report = JSON.parse(stdout);

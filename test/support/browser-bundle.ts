@@ -15,7 +15,8 @@ export interface Bundle {
 
 /** `program` is saved in `folder`, from which its imports are resolved. */
 export async function bundleForBrowser(program: string, folder: string): Promise<Bundle> {
-  const input = join(folder, 'page.ts');
+  // A page is an ES module. In a CommonJS package, the bundler would wrap each module in a function.
+  const input = join(folder, 'page.mts');
   writeFileSync(input, program);
   const warnings: string[] = [];
   const rolldownOptions = { input, onwarn: ({ message }: { message: string }) => void warnings.push(message) };
