@@ -89,7 +89,9 @@ const BY_NAME: readonly (readonly [RegExp, string])[] = [
   [/_(SECONDS|SECS?)$|TTL$|MAX_?AGE$/, '86400'],
   [/_(MINUTES|MINS?)$/, '1440'],
   [/_(HOURS|DAYS)$/, '24'],
-  [DURATION, '1d'],
+  [/EXPIRES?_IN$/, '1d'],
+  // It works as a number, and as the text that jsonwebtoken reads as milliseconds.
+  [DURATION, '86400000'],
   [/(^|_)(MAX|LIMIT|SIZE|COUNT)(_|$)/, '1000'],
   [/(URL|URI|ENDPOINT|ORIGINS?)$/, 'http://localhost:8080'],
   [/EMAIL$|(MAIL|SMTP)\w*(FROM|USER|USERNAME|SENDER|ADDRESS)$/, 'admin@example.com'],

@@ -51,8 +51,12 @@ it('a made-up URL names the database that the other variables name', () => {
   expect(env).toEqual({ DB_URI: 'postgresql://postgres@localhost:5432/shop' });
 });
 
+it('a made-up lifetime also works for a service that reads it as a number', () => {
+  expect(settingsOf(['pg'], { '.env.example': 'JWT_EXPIRATION=' }).env).toEqual({ JWT_EXPIRATION: '86400000' });
+});
+
 it('without any file, the variables come from the source', () => {
-  const source = 'const { JWT_SECRET } = process.env; connect(process.env.MONGO_URI, process.env.DB_USER || "app");';
+  const source = 'const { JWT_SECRET } = process.env; connect(process.env.MONGO_URI?.trim(), process.env.DB_USER || "app");';
   expect(settingsOf(['mongoose'], { 'src/app.js': source }).env).toEqual({
     JWT_SECRET: MADE_UP_SECRET,
     MONGO_URI: 'mongodb://localhost:27017/app',

@@ -8,7 +8,7 @@ export interface SourceVariables {
   readonly possible: ReadonlySet<string>;
 }
 
-const READ = /process\.env(?:\.([A-Za-z]\w*)|\[['"]([A-Za-z]\w*)['"]\])!?(\)?\s*(?:\|\||\?\?|\?|&&|[!=]==?))?/g;
+const READ = /process\.env(?:\.([A-Za-z]\w*)|\[['"]([A-Za-z]\w*)['"]\])!?(\)?\s*(?:\|\||\?\?|\?(?!\.)|&&|[!=]==?))?/g;
 const DESTRUCTURED = /\{([\w\s,:='"]{1,2000})\}\s*=\s*process\.env\b/g;
 
 export function findSourceVariables(folder: string): SourceVariables {
