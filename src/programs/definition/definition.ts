@@ -25,7 +25,7 @@ import { checkedMailHosts, type MailHost } from './mail.ts';
 import type { OperationsDefinition } from './operations.ts';
 import { checkedClusters } from './replicas.ts';
 import { checkServers, serversForEngines } from './servers.ts';
-import { checkedSetup, emptySetup, type Setup, type SetupStep } from './setup.ts';
+import { checkedSetup, emptySetup, type Setup, type SetupStep, type SingleSetup, singleSetupOf } from './setup.ts';
 import { checkedCommand, START_FIELDS, type StartCommand, type StartFields } from './start-fields.ts';
 
 /** Where a node of the program is reached by the others and by clients. */
@@ -145,7 +145,9 @@ export interface CheckedService extends ServiceDefinition {
   /** The mail servers in `hosts`. They are no nodes. */
   readonly mailHosts?: readonly MailHost[];
   readonly state?: () => unknown;
-  readonly checkedSetup?: Setup<DatabaseAddresses> | undefined;
+  readonly setupSteps?: Setup<DatabaseAddresses> | undefined;
+  /** The only step of a `setup` that is one path or function, for programs that were written before lists. */
+  readonly checkedSetup?: SingleSetup<DatabaseAddresses> | undefined;
 }
 
 export interface CheckedProgram extends ProgramDefinition, CheckedService {
@@ -232,7 +234,7 @@ function checkedDatabases(given: Given, databases: readonly DatabaseName[], take
     checked: {
       ...(servers !== undefined && { servers }),
       ...(clusters !== undefined && { clusters }),
-      ...(setup !== undefined && { checkedSetup: setup }),
+      ...(setup !== undefined && { setupSteps: setup, checkedSetup: singleSetupOf(setup) }),
     },
   };
 }

@@ -133,3 +133,13 @@ export function checkedSetup<Addresses>(given: unknown, databases: readonly Data
   });
   return { steps, isSingle: !isList && databases.length > 0 && steps[0]?.kind !== 'command' };
 }
+
+export type SingleSetup<Addresses> =
+  | { readonly kind: 'sql'; readonly files: readonly SqlFile[] }
+  | { readonly kind: 'module'; readonly url: URL }
+  | { readonly kind: 'function'; readonly run: (databases: Addresses) => unknown };
+
+/** Undefined for a list or a command. */
+export function singleSetupOf<Addresses>({ steps: [step], isSingle }: Setup<Addresses>): SingleSetup<Addresses> | undefined {
+  return !isSingle || step?.kind === 'command' ? undefined : (step ?? { kind: 'sql', files: [] });
+}

@@ -40,7 +40,7 @@ const COMMAND_ADVICE = 'use `simulate`, or name the SQL files of that step';
 
 /** Runs the `setup` of a program, if it has one. A script gets `env`. Throws LC_FILE, or LC_USAGE for a command. */
 export async function setUpDatabases(
-  { name, databases: names, checkedSetup: setup, entry, command = PLAIN_START }: CheckedService,
+  { name, databases: names, setupSteps: setup, entry, command = PLAIN_START }: CheckedService,
   addresses: DatabaseAddresses,
   env: { readonly [name: string]: string },
   { directory, signal }: StartContext,

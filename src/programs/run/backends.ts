@@ -48,17 +48,17 @@ const pendingSetups: PendingSetup[] = [];
 /** Those that have to run before the next simulation. */
 export const takePendingSetups = (): readonly PendingSetup[] => pendingSetups.splice(0).filter(({ result }) => result === null);
 
-export const pendingSetupOf = ({ checkedSetup }: Pick<CheckedService, 'checkedSetup'>): PendingSetup | undefined =>
-  checkedSetup && setups.get(checkedSetup);
+export const pendingSetupOf = ({ setupSteps }: Pick<CheckedService, 'setupSteps'>): PendingSetup | undefined =>
+  setupSteps && setups.get(setupSteps);
 
 /** What each step of a program's `setup` ran and skipped, also if a later step failed. Empty before the program's first turn. */
-export function setupLinesOf(program: Pick<CheckedService, 'checkedSetup'>): readonly string[] {
+export function setupLinesOf(program: Pick<CheckedService, 'setupSteps'>): readonly string[] {
   const result = pendingSetupOf(program)?.result;
   return (result instanceof Error ? (result.data.setup as readonly string[] | undefined) : result?.lines) ?? [];
 }
 
 function scheduleSetup(program: CheckedService, engines: ReadonlyMap<DatabaseName, Engine>): PendingSetup | undefined {
-  const { checkedSetup: setup } = program;
+  const { setupSteps: setup } = program;
   if (setup === undefined) return undefined;
   if (!setups.has(setup)) {
     const pending = { program, setup, engines, result: null };

@@ -54,7 +54,7 @@ function seedOfSetup(program: CheckedService): number {
 function simulateSteps({ program, setup }: PendingSetup, steps: Steps, traffic: Traffic): Failure | null {
   const services = serviceSubject({
     ...program,
-    checkedSetup: undefined,
+    setupSteps: undefined,
     checkedHosts: [],
     clusters: undefined,
     servers: serversOfSetup(program),

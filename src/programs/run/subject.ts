@@ -130,7 +130,7 @@ export interface DeployedSubject {
 export function deployed(program: CheckedService): DeployedSubject {
   let run: RunOfProgram;
   const backends = backendsOf(program);
-  const hasCodeInSetup = program.checkedSetup?.steps.some(({ kind }) => kind !== 'sql') === true;
+  const hasCodeInSetup = program.setupSteps?.steps.some(({ kind }) => kind !== 'sql') === true;
   const subject: Subject = {
     name: program.name,
     version: 1,

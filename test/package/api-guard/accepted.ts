@@ -105,6 +105,10 @@ export const accepted: readonly Accepted[] = [
     reason: 'Only users write `hosts`, and theirs still have the functions that they were written with.',
     differences: ['DeploymentDefinition.hosts[key]: may now be true'],
   },
+  {
+    reason: 'Only users write `setup`, and theirs is still the path or the function that it was written as. A list is new.',
+    differences: ['OperationsDefinition.setup: no longer callable', 'OperationsDefinition.setup: was URL, is readonly SetupStep*'],
+  },
 ];
 
 export function matches(pattern: string, difference: string): boolean {

@@ -11,7 +11,7 @@ export interface SharedSetup extends Omit<SetupResult, 'snapshots'> {
   readonly databases: ReadonlyMap<DatabaseName, FileTree>;
 }
 
-type Program = Pick<CheckedService, 'checkedSetup'>;
+type Program = Pick<CheckedService, 'setupSteps'>;
 
 /** Undefined if each thread has to run the setup: a function may set variables of the definition, and a stand-in has no files. */
 export function shareSetup(program: Program): SharedSetup | undefined {
