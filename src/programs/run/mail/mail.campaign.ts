@@ -112,7 +112,7 @@ describe('the comparison', () => {
     expect(await findingsOf(RACY, { ignore: ['mail'] })).toEqual([]);
   });
 
-  it('takes no token, date or message id for a difference', async () => {
+  it('ignores tokens, dates and message ids when it compares mails', async () => {
     expect(await findingsOf(`if (mark(request.url)) await send(${LOCAL});`)).toEqual([]);
   });
 });
