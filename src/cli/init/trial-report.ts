@@ -35,7 +35,9 @@ export const describeFailedStart = ({ failure, setupLines, origins }: Exploratio
   `${failure?.code}: ${failure?.message}`,
   ...(origins.length === 0 ? [] : [`It called ${origins.join(', ')}: the stubs in \`hosts\` may have to answer more than {}.`]),
   '',
-  `Correct ${DEFINITION}, and then let this command write the operations: ${PROGRAM} init program --operations`,
+  failure?.code === 'LC_RUNTIME' || failure?.code === 'LC_ENVIRONMENT'
+    ? `After that, delete the folder lightcone, and run this command again: ${PROGRAM} init program`
+    : `Correct ${DEFINITION}, and then let this command write the operations: ${PROGRAM} init program --operations`,
 ];
 
 interface Row {
