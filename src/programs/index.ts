@@ -12,7 +12,7 @@ export {
 } from './definition/definition.ts';
 export { expandVariables, readEnvFile, type Variables } from './definition/env-file.ts';
 export type { Mail, Mailbox } from './definition/mail.ts';
-export { namesFile, parseNodeOptions, splitNodeOptions } from './definition/node-options.ts';
+export { namesFile, parseNodeOptions, splitNodeOptions } from './runtime/start/node-options.ts';
 export type { CheckContext, OperationContext, OperationResult, OperationsDefinition, PrepareContext } from './definition/operations.ts';
 export { createRedactor, envFilesAround, redactorOf } from './definition/secrets/env-secrets.ts';
 export { type Redactor, redactError, redactValue } from './definition/secrets/redactor.ts';

@@ -3,8 +3,8 @@ import { existsSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { LightconeError, type OptionFields } from '../../core/index.ts';
-import { type NodeOption, namesFile, parseNodeOptions, splitNodeOptions } from './node-options.ts';
-import { describeUnknownOption } from './unknown-options.ts';
+import { type NodeOption, namesFile, parseNodeOptions } from '../runtime/start/node-options.ts';
+import { describeUnknownOption } from '../runtime/start/unknown-options.ts';
 
 export interface StartFields {
   /** The options of `node` before the entry, such as `['--import', './instrument.js', '--env-file=.env']`. Paths begin at `cwd`. */
@@ -60,9 +60,7 @@ export function checkedCommand(given: { readonly [field: string]: unknown }, pat
   return { execArgv, args, cwd, ...(envFile !== undefined && { envFile }) };
 }
 
-/** Those of NODE_OPTIONS come first, as in Node.js. */
-export const nodeOptionsOf = ({ execArgv }: StartCommand, fromEnvironment = ''): readonly NodeOption[] =>
-  [splitNodeOptions(fromEnvironment), execArgv].flatMap((words) => parseNodeOptions(words).options);
+export const nodeOptionsOf = ({ execArgv }: StartCommand): readonly NodeOption[] => parseNodeOptions(execArgv).options;
 
 /** The folder in which the service starts. Null: it needs none in particular. */
 export function startFolderOf(entry: URL, command: StartCommand): string | null {

@@ -15,13 +15,15 @@ import {
 } from '../../core/index.ts';
 import type { Printed } from '../../simulation/index.ts';
 import type { Middlebox, Wiring } from '../faults/middlebox.ts';
+import { setWorkingDirectory, workingDirectoryOf } from '../runtime/container/working-directory.ts';
 import { diskOf } from '../runtime/disk/disks.ts';
-import { mount } from '../runtime/disk/file-system.ts';
+import { mount, mountForChild } from '../runtime/disk/file-system.ts';
 import { Host, type HostOptions } from '../runtime/network/host.ts';
 import { type Addressed, answerToStranger } from '../runtime/network/kernel.ts';
 import type { Segment } from '../runtime/network/segment.ts';
 import { placeOn } from '../runtime/network/tcp-handle.ts';
 import { type Diagnostics, Life, type Listener, outside, refusal } from '../runtime/process/life.ts';
+import { type ProcessTable, processTableOf } from '../runtime/process/process-table.ts';
 import type { Wiretap } from '../runtime/process/wiretap.ts';
 import { USUAL_CLOCK, type WallClocks } from '../runtime/time/wall-clock.ts';
 import { Complaints } from './complaints.ts';
@@ -53,9 +55,15 @@ export interface Program extends HostOptions {
 
 const WAKE = 0;
 
+function settleChild(child: Life, parent: Life): void {
+  mountForChild(child, parent);
+  setWorkingDirectory(child, workingDirectoryOf(parent));
+}
+
 export class NodeOfProgram implements Node<Segment, null, Printed> {
   readonly #program: Program;
   #life: Life | null = null;
+  #table: ProcessTable | null = null;
   #host: Host | null = null;
   #middlebox: Middlebox | undefined;
   /** Valid while a step runs, and only then does any code of the program run. */
@@ -77,16 +85,20 @@ export class NodeOfProgram implements Node<Segment, null, Printed> {
       if (input.kind === 'message' && answer !== null) out.send(input.from, answer, 0);
       return;
     }
+    const table = this.#table as ProcessTable;
     life.nowUs = Math.max(life.nowUs, input.now);
+    table.advance();
     if (input.kind === 'message') this.#receive(life, input.from, input.message);
     else if (input.kind === 'request') this.#ask(life, input.request);
     else if (input.kind === 'persisted') this.#synced(life, input.token);
-    const dueUs = life.runDue();
+    let dueUs = table.hasChildren ? table.runDue() : life.runDue();
     this.#noticeIdle(life);
+    const { hasChildren } = table;
+    if (hasChildren) dueUs = table.runDue();
     diskOf(this.#program.id).settle();
     const why = refusal();
     if (why !== null) throw why;
-    if (life.ended === null) return out.timer(WAKE, life.isSupervised ? life.nextUs : dueUs);
+    if (life.ended === null) return out.timer(WAKE, life.isSupervised && !hasChildren ? life.nextUs : dueUs);
     const { ended } = this.#program;
     if (ended === undefined) throw new InvariantViolation('program-ended', `${life.name} ended by itself: ${life.ended}`);
     this.#hasEnded = true;
@@ -97,6 +109,8 @@ export class NodeOfProgram implements Node<Segment, null, Printed> {
     const { id, name, env, names, listener, diagnostics = new Complaints(), wiretap = null, salt = 0 } = this.#program;
     const life = new Life(name, env, (out.choose(2 ** 32) + salt) % 2 ** 32, now, listener);
     this.#life = life;
+    this.#table = processTableOf(life);
+    this.#table.listeners.push({ started: settleChild });
     life.clock = this.#program.clocks?.of(name) ?? USUAL_CLOCK;
     life.timeOriginMs += life.clock.offsetMs;
     life.diagnostics = diagnostics;
@@ -116,7 +130,7 @@ export class NodeOfProgram implements Node<Segment, null, Printed> {
   }
 
   #noticeIdle(life: Life): void {
-    const isIdle = (): boolean => this.#host?.isIdle === true && this.#syncing.size === 0 && !life.hasScheduledWork;
+    const isIdle = (): boolean => this.#host?.isIdle === true && this.#syncing.size === 0 && !life.hasWork;
     const { onIdle } = life;
     if (onIdle === null || !isIdle() || life.hasExited) return;
     if (life.isSupervised) life.run(() => process.emit('beforeExit', Number(process.exitCode ?? 0)));

@@ -12,6 +12,7 @@ import { type HostRequest, StubbedHost } from '../runtime/network/stubbed-host.t
 import { hostOf } from '../runtime/network/tcp-handle.ts';
 import { type Life, stopRun } from '../runtime/process/life.ts';
 import { raiseAsUncaught } from '../runtime/process/process.ts';
+import { UNSETTLED_AWAIT } from '../runtime/process/process-table.ts';
 import { WallClocks } from '../runtime/time/wall-clock.ts';
 import { Complaints } from './complaints.ts';
 import { doubtfulExit, type Ending, failedExit } from './endings.ts';
@@ -25,8 +26,6 @@ import { instancesOf, runStartCommand, urlOfInstance } from './start-command.ts'
 import type { Tap } from './tap.ts';
 
 const POLL_US = 5000;
-/** The exit code of Node.js for a top-level await that can never end. */
-const UNSETTLED_AWAIT = 13;
 /** Instances that start together are at most one of these apart. */
 const SPREADS_US = [100, 2000, 20_000];
 /** A worker may never listen, and its module may never finish loading. */

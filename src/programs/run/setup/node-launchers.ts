@@ -2,10 +2,10 @@
 import { closeSync, existsSync, openSync, readFileSync, readSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { parseNodeOptions } from '../../definition/node-options.ts';
 import { fileSystemOf } from '../../runtime/disk/file-system.ts';
 import { resolveInProject } from '../../runtime/modules/typescript-project.ts';
 import type { Life } from '../../runtime/process/life.ts';
+import { parseNodeOptions } from '../../runtime/start/node-options.ts';
 import { runStartCommand } from '../start-command.ts';
 import { foldersUpFrom } from './package-managers.ts';
 import { adaptTypeScriptTools } from './typescript-tools.ts';

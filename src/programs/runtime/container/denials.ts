@@ -38,12 +38,12 @@ export function noteOperation(): void {
   haveOperationsBegun = true;
 }
 
-/** The process has read from the network, so what it does may now depend on an operation. */
-export const noteInput = (life: Life): void => void readers.add(life);
+/** The process has read from the network, so what its node does may now depend on an operation. */
+export const noteInput = (life: Life): void => void readers.add(life.root);
 
 function isHarmless(life: Life, { what }: Denial): boolean {
-  if (life.main === null) return false;
-  if (denied.has(what) || !haveOperationsBegun || !readers.has(life) || TELEMETRY_HOST.test(what)) return true;
+  if (life.root.main === null) return false;
+  if (denied.has(what) || !haveOperationsBegun || !readers.has(life.root) || TELEMETRY_HOST.test(what)) return true;
   // Instrumentation wraps the calls of others too, so it must be the only package on the stack.
   const packages = callingPackages();
   return !what.startsWith('the host') && packages.length > 0 && packages.every((name) => TELEMETRY_PACKAGE.test(name));

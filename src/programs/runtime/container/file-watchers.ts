@@ -1,4 +1,4 @@
-/** `fs.watch` and `fs.watchFile`. Nobody else writes to a node's disk, so a watcher reports only the changes of its own process. */
+/** `fs.watch` and `fs.watchFile`. A watcher reports the changes of all processes of its node. */
 import { EventEmitter, on } from 'node:events';
 import fs from 'node:fs';
 import { basename, dirname, relative, resolve } from 'node:path';
@@ -14,7 +14,8 @@ const DELAY_US = 100;
 /** The default of `fs.watchFile`. */
 const POLL_MS = 5007;
 
-const watchersOf = perLife(() => new Set<Watcher>());
+const watchersOfNode = perLife(() => new Set<Watcher>());
+const watchersOf = (life: Life): Set<Watcher> => watchersOfNode(life.root);
 const pollersOf = perLife(() => new Map<string, Poller>());
 
 const absolute = (path: unknown): string => resolve(path instanceof URL ? fileURLToPath(path) : String(path));
@@ -34,6 +35,7 @@ class Watcher extends EventEmitter {
     this.#waiting = life.schedule(Number.POSITIVE_INFINITY, () => undefined);
     this.#waiting.isBackground = !persistent;
     watchersOf(life).add(this);
+    life.atEnd(() => watchersOf(life).delete(this));
     signal?.addEventListener('abort', () => this.close());
   }
 

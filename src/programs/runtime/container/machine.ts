@@ -129,7 +129,7 @@ export function simulateMachine(): void {
     for (const [name, value] of Object.entries(values)) if (name in owner) whileSimulated(owner, name, () => structuredClone(value));
   const processor = { model: 'simulated', speed: 0, times: { user: 0, nice: 0, sys: 0, idle: 0, irq: 0 } };
   whileSimulated(os, 'cpus', () => Array.from({ length: PROCESSORS }, () => structuredClone(processor)));
-  whileSimulated(os, 'hostname', ({ name }) => name);
+  whileSimulated(os, 'hostname', ({ root }) => root.name);
   whileSimulated(os, 'uptime', ({ nowUs }) => nowUs / 1_000_000);
   whileSimulated(os, 'networkInterfaces', interfacesOf);
   const titles = new WeakMap<Life, string>();
@@ -142,7 +142,7 @@ export function simulateMachine(): void {
   simulateValue(navigator, 'hardwareConcurrency', () => PROCESSORS);
   simulateReport();
   simulateValue(process, 'pid', ({ pid }) => pid);
-  simulateValue(process, 'ppid', () => 1);
+  simulateValue(process, 'ppid', ({ process: { parent } }) => (parent === null || parent.process.ended !== null ? 1 : parent.pid));
   // The simulation may run in a thread, or in a child process of a test runner.
   for (const [name, value] of Object.entries({ threadId: 0, isMainThread: true, parentPort: null, workerData: null }))
     simulateValue(workerThreads, name, () => value);

@@ -27,7 +27,7 @@ export function refuseNativeClients(): void {
     // Its native code is never loaded.
     if (adapterFor(path) !== undefined) return original(...args);
     const known = KNOWN_CLIENTS.find(([pattern]) => pattern.test(path))?.[1];
-    const instead = known ?? (inspected.has(life) && CONNECTS.test(readFileSync(path, 'latin1')) ? USE_JAVASCRIPT : undefined);
+    const instead = known ?? (inspected.has(life.root) && CONNECTS.test(readFileSync(path, 'latin1')) ? USE_JAVASCRIPT : undefined);
     if (instead !== undefined) throw refuse(life.name, `a native addon that opens real connections (${basename(path)})`, instead);
     return original(...args);
   });

@@ -1,6 +1,6 @@
 /**
- * A Unix socket is a file on the node's disk that stands for a loopback port. Only the process that listens on it can connect,
- * since a node has one process. As on Linux, the file stays when that process is killed.
+ * A Unix socket is a file on the node's disk that stands for a loopback port. Only the processes of that node can connect.
+ * As on Linux, the file stays when the process that listens is killed.
  */
 import { constants, existsSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -22,7 +22,7 @@ function hasFile(life: Life, name: string): boolean {
 
 /** Returns the function that removes the socket again, or libuv's error number. */
 export function bindUnixSocket(life: Life, path: string, port: number): (() => void) | number {
-  const [name, ports, uv] = [fullName(path), portsOf(life), binding<Uv>('uv')];
+  const [name, ports, uv] = [fullName(path), portsOf(life.root), binding<Uv>('uv')];
   const { disk, files } = fileSystemOf(life);
   if (isAbstract(name) ? ports.has(name) : hasFile(life, name)) return uv.UV_EADDRINUSE;
   try {
@@ -42,5 +42,5 @@ export function bindUnixSocket(life: Life, path: string, port: number): (() => v
 export function portOfUnixSocket(life: Life, path: string): number {
   const [name, uv] = [fullName(path), binding<Uv>('uv')];
   if (!isAbstract(name) && !hasFile(life, name)) return uv.UV_ENOENT;
-  return portsOf(life).get(name) ?? uv.UV_ECONNREFUSED;
+  return portsOf(life.root).get(name) ?? uv.UV_ECONNREFUSED;
 }

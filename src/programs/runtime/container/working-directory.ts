@@ -9,9 +9,9 @@ import { whileSimulated } from '../process/replace.ts';
 const directories = new WeakMap<Life, string>();
 const realDirectory = process.cwd.bind(process);
 
-export const workingDirectoryOf = (life: Life): string => directories.get(life) ?? realDirectory();
+export const workingDirectoryOf = (life: Life): string => directories.get(life.process) ?? realDirectory();
 
-export const setWorkingDirectory = (life: Life, path: string): void => void directories.set(life, path);
+export const setWorkingDirectory = (life: Life, path: string): void => void directories.set(life.process, path);
 
 function changeDirectory(life: Life, target: string): void {
   const from = workingDirectoryOf(life);

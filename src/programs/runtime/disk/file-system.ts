@@ -46,6 +46,19 @@ export function mount(life: Life, disk: Disk, sync: Sync): void {
   systems.set(life, { files: new Files(life, disk), disk, sync });
 }
 
+/** Gives a child the disk of its parent. The threads of a process share their open files. */
+export function mountForChild(child: Life, parent: Life): void {
+  const { files, disk } = systemOf(parent);
+  const syncForChild: Sync = (done) => {
+    const waiting = child.schedule(Number.POSITIVE_INFINITY, () => undefined);
+    systemOf(child.root).sync(() => {
+      waiting.run = null;
+      child.post(0, done);
+    });
+  };
+  systems.set(child, { files: child.isThread ? files : new Files(child, disk, files), disk, sync: syncForChild });
+}
+
 /** `work` on the host's files; what the host says of its own paths is told as the node knows them. */
 export function onHost<T>({ folder }: Disk, work: () => T): T {
   try {

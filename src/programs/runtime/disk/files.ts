@@ -65,14 +65,18 @@ export class Files {
   readonly #disk: Disk;
   /** By the numbers that the process knows. */
   readonly #open: (OpenFile | undefined)[] = [];
-  readonly #aliases = new Map<string, string>();
+  readonly #aliases: Map<string, string>;
 
-  constructor(life: Life, disk: Disk) {
+  constructor(life: Life, disk: Disk, parent?: Files) {
+    this.#aliases = new Map(parent === undefined ? [] : parent.#aliases);
     this.#life = life;
     this.#disk = disk;
-    disk.processes.add(() => {
+    const closeAll = (): void => {
+      disk.processes.delete(closeAll);
       for (const file of this.#open.splice(0)) if (file !== undefined) fs.closeSync(file.fd);
-    });
+    };
+    disk.processes.add(closeAll);
+    life.atEnd(closeAll);
   }
 
   /** From now on, the process finds the file `target` at `path`. */
@@ -180,7 +184,7 @@ export class Files {
 
   #write(fd: number, data: Uint8Array, position: Position): number {
     if (fd === 1 || fd === 2) {
-      this.#life.print(Buffer.from(data).toString());
+      this.#life.write(fd === 2 ? 2 : 1, Buffer.from(data));
       return data.length;
     }
     const file = this.#file(fd, 'write');

@@ -55,9 +55,9 @@ const files: { readonly [path: string]: (life: Life) => string } = {
   '/proc/cpuinfo': () => Array.from({ length: PROCESSORS }, (_, i) => `${lines({ processor: i, 'model name': 'simulated' })}\n`).join(''),
   '/proc/loadavg': ({ pid }) => `0.00 0.00 0.00 1/1 ${pid}\n`,
   '/proc/uptime': ({ nowUs }) => `${(nowUs / 1_000_000).toFixed(2)} ${(nowUs / 1_000_000).toFixed(2)}\n`,
-  '/proc/sys/kernel/hostname': ({ name }) => `${name}\n`,
-  '/etc/hostname': ({ name }) => `${name}\n`,
-  '/etc/machine-id': ({ name }) => `${Buffer.from(name).toString('hex').padStart(32, '0')}\n`,
+  '/proc/sys/kernel/hostname': ({ root }) => `${root.name}\n`,
+  '/etc/hostname': ({ root }) => `${root.name}\n`,
+  '/etc/machine-id': ({ root }) => `${Buffer.from(root.name).toString('hex').padStart(32, '0')}\n`,
   '/etc/timezone': ({ env }) => `${env.TZ || 'UTC'}\n`,
   ...Object.fromEntries([...['0', '1', '2'].map((fd) => `/proc/self/fd/${fd}`), ...Object.keys(devices)].map((path) => [path, () => ''])),
 };

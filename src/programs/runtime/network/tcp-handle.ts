@@ -22,10 +22,10 @@ type Address = { address?: string; port?: number; family?: string };
 /** The default of Linux (`tcp_keepalive_time`). */
 const KEEP_ALIVE_SECONDS = 7200;
 
-/** The host of each life: set when it begins. */
+/** The host of each main process: set when it begins. */
 const hosts = new WeakMap<Life, Host>();
 export const placeOn = (life: Life, host: Host): void => void hosts.set(life, host);
-export const hostOf = (life: Life): Host => hosts.get(life) as Host;
+export const hostOf = (life: Life): Host => hosts.get(life.root) as Host;
 
 const stream = perLife(() => binding<StreamWrap>('stream_wrap'));
 const uv = perLife(() => binding<Uv>('uv'));
@@ -468,7 +468,7 @@ export function simulateTcp(): void {
     }
     if (life === null || !(this._handle instanceof TcpHandle)) return Reflect.apply(connect, this, args);
     const { host, port } = targetIn(args);
-    const router = hosts.get(life)?.router;
+    const router = hosts.get(life.root)?.router;
     this._handle.hostName = typeof host === 'string' ? host : undefined;
     if (router !== undefined) router.connectingPort = Number(port);
     try {

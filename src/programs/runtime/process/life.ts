@@ -5,8 +5,10 @@
  * it then runs as a stray process, which has no disk and no network, and whose timers never fire.
  */
 import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
+import type { Readable } from 'node:stream';
 import { stripVTControlCharacters } from 'node:util';
 import { LightconeError, Random } from '../../../core/index.ts';
+import { currentFlow, inFlow } from '../network/flows.ts';
 import { EPOCH_MS, USUAL_CLOCK, type WallClock } from '../time/wall-clock.ts';
 import { Agenda, type Scheduled } from './agenda.ts';
 import { callingPackages, wayForwardFor } from './calling-packages.ts';
@@ -27,6 +29,8 @@ let isOutside = false;
 /** True in the async context of everything that a simulated process began. */
 const begunInSimulation = new AsyncLocalStorage<boolean>();
 let stray: Life | null = null;
+/** The async context of no process. */
+const emptyContext = new AsyncResource('simulated');
 
 /** The process whose code runs now; null: the real world. */
 export function current(): Life | null {
@@ -144,11 +148,40 @@ export interface WatchedTimer {
   readonly dueUs: number | null;
 }
 
+/** What a process has open, apart from timers. */
+export interface Handle {
+  /** Whether it keeps the process alive. */
+  hasRef(): boolean;
+  /** The child that has it has ended. No process runs. */
+  release(): void;
+}
+
+export type Sink = (data: string | Uint8Array) => void;
+
+/** Where the standard streams of a child lead. Without `stdin` it reads nothing, and without a sink it writes to the node's log. */
+export interface Stdio {
+  stdin?: (() => Readable) | undefined;
+  1?: Sink | undefined;
+  2?: Sink | undefined;
+}
+
 export class Life {
   readonly name: string;
-  readonly env: { [name: string]: string | undefined };
+  env: { [name: string]: string | undefined };
   readonly random: Random;
-  readonly pid: number;
+  pid: number;
+  /** The process or thread that has started it. Null: it is the main process of its node. */
+  parent: Life | null = null;
+  /** The main process of its node. */
+  root: Life = this;
+  /** Itself, or for a thread the process to which it belongs. */
+  process: Life = this;
+  /** The number of faults and signals that keep a child process from running. */
+  stops = 0;
+  /** The signal that has ended it. */
+  signal: NodeJS.Signals | null = null;
+  readonly handles = new Set<Handle>();
+  stdio: Stdio = {};
   /** Microseconds of the node's own clock. */
   nowUs: number;
   clock: WallClock = USUAL_CLOCK;
@@ -199,6 +232,23 @@ export class Life {
     this.nowUs = nowUs;
   }
 
+  /** Makes it a child. Without a `pid` of its own, it is a thread. */
+  descendFrom(parent: Life, pid: number | null): void {
+    const { root, clock, timeOriginMs, wiretap, diagnostics, requestRandom } = parent;
+    Object.assign(this, { parent, root, clock, timeOriginMs, wiretap, diagnostics, requestRandom, isSupervised: true });
+    this.pid = pid ?? parent.pid;
+    if (pid === null) this.process = parent.process;
+    this.onLine = (line) => root.onLine(`[${this.name.slice(root.name.length + 1)}] ${line}`);
+  }
+
+  get isThread(): boolean {
+    return this.process !== this;
+  }
+
+  get isStopped(): boolean {
+    return this.stops > 0;
+  }
+
   get dateMs(): number {
     return EPOCH_MS + this.clock.offsetMs + this.nowUs / 1000;
   }
@@ -220,7 +270,21 @@ export class Life {
     return event;
   }
 
-  get hasScheduledWork(): boolean {
+  /** Schedules an event on behalf of another process or of the kernel. Of the caller's async context, only the flow goes with it. */
+  post(delayUs: number, run: () => void): Scheduled {
+    const flow = currentFlow();
+    const inSameFlow = flow === undefined ? run : (): void => inFlow(run, flow);
+    return emptyContext.runInAsyncScope(() => this.schedule(delayUs, inSameFlow));
+  }
+
+  /** Calls `release` when a child has ended. The main process takes its node's state with it. */
+  atEnd(release: () => void): void {
+    if (this.parent !== null) this.handles.add({ hasRef: () => false, release });
+  }
+
+  /** An event or a handle keeps it alive. */
+  get hasWork(): boolean {
+    for (const handle of this.handles) if (handle.hasRef()) return true;
     return this.#agenda.keepsProcessAlive;
   }
 
@@ -229,17 +293,29 @@ export class Life {
     return this.#agenda.next?.atUs ?? Number.POSITIVE_INFINITY;
   }
 
+  /** The same, without events that were cancelled. */
+  get dueUs(): number {
+    while (this.#agenda.next?.run === null) this.#agenda.removeNext();
+    return this.nextUs;
+  }
+
   /** Does what is due; when the next thing is. */
   runDue(): number {
     for (;;) {
       const { next } = this.#agenda;
       if (next === undefined || this.ended !== null) return Number.POSITIVE_INFINITY;
       if (next.run !== null && next.atUs > this.nowUs) return next.atUs;
-      this.#agenda.removeNext();
-      const { run } = next;
-      next.run = null;
-      if (run !== null) this.run(run);
+      this.runNext();
     }
+  }
+
+  /** Runs its earliest event. */
+  runNext(): void {
+    const next = this.#agenda.next as Scheduled;
+    this.#agenda.removeNext();
+    const { run } = next;
+    next.run = null;
+    if (run !== null) this.run(run);
   }
 
   /** `work` and all that follows from it at this instant. */
@@ -253,10 +329,24 @@ export class Life {
     }
   }
 
-  /** Adds text to the log of the process, without colours and control characters. */
+  /** Writes to its standard output (1) or error (2). */
+  write(fd: 1 | 2, data: string | Uint8Array): void {
+    if (this.parent === null || this.ended === null) this.writeAfterEnd(fd, data);
+  }
+
+  /** The same for what Node.js itself writes about the end of a process. */
+  writeAfterEnd(fd: 1 | 2, data: string | Uint8Array): void {
+    const sink = this.stdio[fd];
+    if (sink === undefined) this.print(typeof data === 'string' ? data : Buffer.from(data).toString());
+    else sink(data);
+  }
+
+  /** Adds text to the log of the node, without colours and control characters. */
   print(text: string): void {
-    if (!this.hasExited && this.recentPrints.push(text) > MOST_RECENT_PRINTS) this.recentPrints.shift();
+    const { root } = this;
+    if (!root.hasExited && root.recentPrints.push(text) > MOST_RECENT_PRINTS) root.recentPrints.shift();
     this.lastPrinted = stripVTControlCharacters(text.slice(0, LONGEST_PRINT));
+    root.lastPrinted = this.lastPrinted;
     for (const line of this.lastPrinted.split('\n')) if (line.trim() !== '') this.onLine(line.replace(/\p{Cc}/gu, ' ').trimEnd());
   }
 
@@ -279,6 +369,13 @@ export class Life {
     if (this.listener !== null) return this.listener.failed(reason);
     if (this.ended === null && !this.#isExiting) this.exitCause = handledError.getStore() ?? null;
     this.#end(reason, code);
+  }
+
+  /** A signal or `terminate` ends a child, and none of its code runs any more. Any process may call it. */
+  kill(signal: NodeJS.Signals): void {
+    if (this.ended !== null) return;
+    this.signal = signal;
+    this.#end(`it was ended by ${signal}`, null);
   }
 
   /** Runs the listeners of an error that its code did not catch. Returns what `emit` returns; true also if a listener throws. */

@@ -1,4 +1,5 @@
 /** What a simulated process has of `process` for itself: its environment, its end, its listeners, a console that writes to its log. */
+import { Console } from 'node:console';
 import { EventEmitter } from 'node:events';
 import fs from 'node:fs';
 // The process that imports it first opens the standard files: a simulated process must not.
@@ -52,8 +53,9 @@ function simulateEnvironment(): void {
 /** Without a main module, a process has the arguments of the real one. */
 const argumentsOf = perLife(({ main }) => ({ argv: main === null ? null : [process.execPath, main], execArgv: [] as string[] }));
 
-/** Call it once `life.main` is set. */
+/** Call it once `life.main` is set. A child without a main module has only the name of the program before `args`. */
 export function setArguments(life: Life, { execArgv, args }: { readonly [field in 'execArgv' | 'args']: readonly string[] }): void {
+  if (life.parent !== null) argumentsOf(life).argv ??= [process.execPath];
   argumentsOf(life).argv?.push(...args);
   argumentsOf(life).execArgv.push(...execArgv);
 }
@@ -164,13 +166,18 @@ function simulateExitCode(): void {
   });
 }
 
+/** For a child whose output somebody reads, and so has to be exact. */
+const consoleOf = perLife(() => new Console({ stdout: process.stdout, stderr: process.stderr, ignoreErrors: false }));
+
 function simulateOutput(): void {
   for (const name of ['log', 'info', 'warn', 'error', 'debug', 'trace', 'table', 'dir'])
     whileSimulated(console, name, (life, args) => {
+      if (life.stdio[1] !== undefined || life.stdio[2] !== undefined)
+        return Reflect.apply(Reflect.get(consoleOf(life), name), undefined, args);
       const text = format(...args);
       life.diagnostics?.notePrinted(text, name === 'error');
-      life.print(text);
-      life.listener?.printed(name, text);
+      life.write(1, text);
+      return life.listener?.printed(name, text);
     });
   for (const stream of [process.stdout, process.stderr]) {
     const emitterOf = perLife(() => new EventEmitter());
@@ -179,8 +186,14 @@ function simulateOutput(): void {
     whileSimulated(stream, 'write', (life, args) => {
       const [data, done] = [args[0], args.at(-1)];
       const text = data instanceof Uint8Array ? Buffer.from(data).toString() : String(data);
+      const fd = stream === process.stderr ? 2 : 1;
       life.diagnostics?.notePrinted(text, false);
-      life.print(text);
+      if (life.stdio[fd] === undefined) life.write(fd, text);
+      else
+        life.write(
+          fd,
+          data instanceof Uint8Array ? data : Buffer.from(text, typeof args[1] === 'string' ? (args[1] as BufferEncoding) : 'utf8'),
+        );
       if (typeof done === 'function') life.schedule(0, () => done());
       return true;
     });
@@ -198,7 +211,7 @@ export function simulateProcess(): void {
   simulateValue(
     process,
     'stdin',
-    perLife(() => Readable.from([])),
+    perLife((life) => life.stdio.stdin?.() ?? Readable.from([])),
   );
   simulateMain();
   whileSimulated(process, 'exit', (life, [code = process.exitCode]) => end(life, `with code ${String(code ?? 0)}`, Number(code ?? 0)));

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Random } from '../../core/index.ts';
+import { Random } from '../../../core/index.ts';
 import { parseNodeOptions, splitNodeOptions } from './node-options.ts';
 
 it('options and values survive quoting in NODE_OPTIONS, in both spellings (seeds 1 to 200)', () => {

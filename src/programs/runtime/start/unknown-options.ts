@@ -3,7 +3,7 @@
  * lists only the options that NODE_OPTIONS allows, so `node` itself is asked about any other, such as one of V8.
  */
 import { spawnSync } from 'node:child_process';
-import { nearest } from '../../core/index.ts';
+import { nearest } from '../../../core/index.ts';
 import { canBeSimulated, type NodeOption, namesFile } from './node-options.ts';
 
 /** Other complaints, such as about an option that needs a second one, may be due to asking about one option alone. */
