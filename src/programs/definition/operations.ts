@@ -45,11 +45,11 @@ export interface OperationResult {
   readonly id: number;
   /** It was acknowledged. If not, it may still have taken effect. */
   readonly ok: boolean;
-  /** The status of its last `fetch`, or null if it got no response. */
+  /** The status of its last `fetch`, or the HTTP status that its gRPC error stands for. Null if there is neither. */
   readonly status: number | null;
   /** What it returned. Of a Response, the body: parsed if it is JSON, otherwise the text. */
   readonly value: unknown;
-  /** Why it was not acknowledged, such as `HTTP_409`, `ECONNRESET` or `LC_TIMEOUT`; otherwise null. */
+  /** Why it was not acknowledged, such as `HTTP_409`, `GRPC_NOT_FOUND`, `ECONNRESET` or `LC_TIMEOUT`; otherwise null. */
   readonly error: string | null;
   readonly startMs: number;
   readonly endMs: number;

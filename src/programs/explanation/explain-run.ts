@@ -23,6 +23,7 @@ import { MIGRATION_NODE } from '../run/rollout/settings.ts';
 import { TAP, type Tap, type TappingObserver } from '../run/tap.ts';
 import type { Segment } from '../runtime/network/segment.ts';
 import { type Exchange, oneLine } from '../traffic/exchange.ts';
+import { CallLabels } from './call-labels.ts';
 import { CallSites } from './call-sites.ts';
 import { citedOperationsOf } from './cited-operations.ts';
 import { explanationOf, type FaultMoment } from './explanation.ts';
@@ -57,6 +58,9 @@ class TrafficRecorder extends Recorder implements TappingObserver {
   readonly #names: readonly string[];
   readonly #onProgress: (() => void) | undefined;
   readonly #contents = new Map<number, { readonly connection: Connection; readonly begun: readonly Sent[] }>();
+  readonly #callLabels = new CallLabels();
+  /** Of the segments of HTTP/2, by the id of their message. */
+  readonly #labels = new Map<number, string>();
   #clock = { now: 0 };
   #sender: NodeId = 0;
   #senderPort = 0;
@@ -99,6 +103,8 @@ class TrafficRecorder extends Recorder implements TappingObserver {
     const content =
       kind === 'message' ? this.traffic.segmentSent(this.#names[(segment.fromOpener ? from : to) - 1] as string, segment) : null;
     if (content !== null) this.#contents.set(id, content);
+    const label = kind === 'message' ? this.#callLabels.labelOf(segment.fromOpener ? from : to, segment) : undefined;
+    if (label !== undefined) this.#labels.set(id, label);
     super.sent(...message);
   }
 
@@ -113,6 +119,8 @@ class TrafficRecorder extends Recorder implements TappingObserver {
 
   /** A single segment does not say which statement a name stands for, nor which of a pool's connections it is on. */
   labelled(record: Record, shortTexts: ReadonlyMap<Exchange, string | null>): Record {
+    const label = record.type === 'msg' ? this.#labels.get(record.id) : undefined;
+    if (record.type === 'msg' && label !== undefined) return { ...record, body: oneLine(label, LONGEST_MESSAGE) };
     const content = record.type === 'msg' && record.body !== '' ? this.#contents.get(record.id) : undefined;
     if (record.type !== 'msg' || content?.connection.isDatabase !== true) return record;
     const text = content.begun.map(({ exchange }) => shortTexts.get(exchange) ?? exchange.text).join('; ') || record.body;

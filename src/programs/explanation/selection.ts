@@ -1,6 +1,7 @@
 /** Chooses the statements that an explanation shows, of the thousands that a run may have. */
 
 import { groupBy } from '../traffic/group-by.ts';
+import { hasReadingName } from '../traffic/http2/call-words.ts';
 import { fetchOf } from './fetches.ts';
 import { type Race, shapeOf } from './races.ts';
 import { isHeldUp, type Statement } from './statements.ts';
@@ -41,7 +42,7 @@ export function repeatedEffect(statements: readonly Statement[]): readonly State
   const effects = statements.filter(({ connection, accesses, exchange }) =>
     connection.isDatabase
       ? accesses.some(({ writes, insert }) => writes && insert === 'plain') && !exchange.failed
-      : !exchange.text.startsWith('GET '),
+      : !exchange.text.startsWith('GET ') && !hasReadingName(exchange.text),
   );
   const groups = groupBy(
     effects,

@@ -9,13 +9,15 @@ import { answerTo, answerToStranger } from '../runtime/network/kernel.ts';
 import { MAIL_PORT } from '../runtime/network/routes.ts';
 import type { Segment } from '../runtime/network/segment.ts';
 import type { Life } from '../runtime/process/life.ts';
+import { beginsWithPreface, type Call } from '../traffic/http2/calls.ts';
 import { httpRequests, MAIL, type RequestReader, type ServiceRequest } from '../traffic/requests.ts';
 import type { Moment } from './incident.ts';
+import { HeldAnswers, MultiplexedCalls, type PassingRequest } from './multiplexed-calls.ts';
 
-export interface Passage {
+/** If its `call` is still open after the answer, the answer is one of several messages of a stream. */
+export interface Passage extends PassingRequest {
   readonly route: Route;
   readonly moment: Moment;
-  readonly request: ServiceRequest;
   /** 0 before the request. */
   readonly answerBytes: number;
 }
@@ -38,10 +40,12 @@ export interface Wiring {
 }
 
 const CONNECTING: ServiceRequest = { kind: 'connect', statement: '' };
+/** The first segment opens the connection. */
+const FIRST_DATA = 2;
 /** From the middlebox to the process. */
 const NEARBY_US = 100;
 
-const bytesOf = ({ data }: Segment): Buffer => Buffer.from(data.buffer, data.byteOffset, data.length);
+const bytesOf = ({ data }: Pick<Segment, 'data'>): Buffer => Buffer.from(data.buffer, data.byteOffset, data.length);
 
 /** One connection that the process has opened. Except for `hold`, its methods run within a step of that process. */
 export class Route {
@@ -63,6 +67,9 @@ export class Route {
   #lastAnswer: Segment | null = null;
   #missesAnswer = false;
   #subscription: ServiceRequest | null = null;
+  /** Null unless it speaks HTTP/2. */
+  #calls: MultiplexedCalls | null = null;
+  #heldAnswers: HeldAnswers | null = null;
   #holds = 0;
   #held: (() => void)[] = [];
 
@@ -91,18 +98,23 @@ export class Route {
     return this.#state === 'open' && this.exists;
   }
 
+  /** It speaks HTTP/2, and so carries several calls at a time. */
+  get isMultiplexed(): boolean {
+    return this.#calls !== null;
+  }
+
   get isLoggingIn(): boolean {
     return this.#unanswered.some(({ kind }) => kind === 'connect' || kind === 'login');
   }
 
   /** The process waits for an answer on it, and not merely for work. */
   get isBusy(): boolean {
-    return this.#unanswered.some(({ kind }) => kind !== 'job' && kind !== 'subscribe');
+    return this.#calls?.isBusy ?? this.#unanswered.some(({ kind }) => kind !== 'job' && kind !== 'subscribe');
   }
 
   /** The process waits for an answer or a notification on it. */
   get isAwaited(): boolean {
-    return this.#unanswered.length > 0 || this.#missesAnswer || this.#subscription !== null;
+    return this.#unanswered.length > 0 || this.#missesAnswer || this.#subscription !== null || this.#calls?.hasOpenCalls === true;
   }
 
   belongsTo({ life }: Segment): boolean {
@@ -112,13 +124,7 @@ export class Route {
   send(segment: Segment): void {
     if (segment.kind !== 'ack' && segment.number > this.#last.number) {
       this.#last = segment;
-      if (segment.kind === 'data') this.#listener.carries?.(this, 'sent', bytesOf(segment));
-      const request = segment.kind === 'open' ? CONNECTING : segment.kind === 'data' ? this.#reader.read(bytesOf(segment)) : null;
-      if (request !== null) {
-        this.#unanswered.push(request);
-        if (request.kind === 'subscribe') this.#subscription = request;
-        this.#announce('before', request, 0);
-      }
+      for (const begun of this.#readRequests(segment)) this.#announce('before', begun, 0);
     }
     this.#whenReleased(() => {
       if (this.isDeadEnd && segment.kind === 'data') this.#listener.failed();
@@ -128,21 +134,48 @@ export class Route {
     });
   }
 
+  /** The requests that begin with a new segment of the process. */
+  #readRequests(segment: Segment): readonly PassingRequest[] {
+    if (segment.kind === 'data') {
+      if (segment.number === FIRST_DATA && beginsWithPreface(segment.data)) this.#calls = new MultiplexedCalls(this.#received);
+      this.#listener.carries?.(this, 'sent', bytesOf(segment));
+      if (this.#calls !== null) return this.#calls.sent(segment.data);
+    }
+    const request = segment.kind === 'open' ? CONNECTING : segment.kind === 'data' ? this.#reader.read(bytesOf(segment)) : null;
+    if (request === null) return [];
+    this.#unanswered.push(request);
+    if (request.kind === 'subscribe') this.#subscription = request;
+    return [{ request }];
+  }
+
   receive(segment: Segment): void {
-    const isNew = (segment.kind === 'data' || segment.kind === 'opened') && segment.number > this.#received && this.#state === 'open';
-    if (isNew) this.#received = segment.number;
-    if (isNew && segment.kind === 'data') this.#listener.carries?.(this, 'received', bytesOf(segment));
-    const request = isNew ? this.#answered(segment) : null;
-    if (request !== null) this.#lastAnswer = segment;
-    if (request !== null) this.#announce('after', request, segment.data.length);
+    const answered = this.#readAnswers(segment);
+    if (answered.length > 0) this.#lastAnswer = segment;
+    for (const each of answered) this.#announce('after', each, segment.data.length);
     this.#whenReleased(() => {
       const answer = this.#state === 'forgotten' ? answerOfStranger(segment) : null;
       if (answer !== null) this.#wiring.send(this.peer, answer);
-      this.#missesAnswer ||= this.#state !== 'open' && request !== null;
+      this.#missesAnswer ||= this.#state !== 'open' && answered.length > 0;
       if (this.#state !== 'open') return;
       this.#deliver(segment);
-      if (request !== null) this.#announce('answered', request, segment.data.length);
+      for (const each of answered) this.#announce('answered', each, segment.data.length);
     });
+  }
+
+  /** The requests that a segment of the server answers. */
+  #readAnswers(segment: Segment): readonly PassingRequest[] {
+    const calls = this.#calls;
+    if ((segment.kind !== 'data' && segment.kind !== 'opened') || this.#state !== 'open') return [];
+    if (calls !== null)
+      return calls.reassemble(segment).flatMap((data) => {
+        this.#listener.carries?.(this, 'received', bytesOf({ data }));
+        return calls.received(data);
+      });
+    if (segment.number <= this.#received) return [];
+    this.#received = segment.number;
+    if (segment.kind === 'data') this.#listener.carries?.(this, 'received', bytesOf(segment));
+    const request = this.#answered(segment);
+    return request === null ? [] : [{ request }];
   }
 
   /** The request whose answer ends with this segment. What comes unasked belongs to a subscription. */
@@ -152,8 +185,8 @@ export class Route {
     return isLast ? (this.#unanswered.shift() as ServiceRequest) : null;
   }
 
-  #announce(moment: Moment, request: ServiceRequest, answerBytes: number): void {
-    if (this.#state === 'open' && this.#holds === 0) this.#listener.passes({ route: this, moment, request, answerBytes });
+  #announce(moment: Moment, passing: PassingRequest, answerBytes: number): void {
+    if (this.#state === 'open' && this.#holds === 0) this.#listener.passes({ route: this, moment, ...passing, answerBytes });
   }
 
   #deliver(segment: Segment): void {
@@ -175,6 +208,14 @@ export class Route {
     if (--this.#holds > 0) return;
     // Each is an event of its own, after which the process may have ended.
     for (const pass of this.#held.splice(0)) this.#wiring.life.schedule(0, () => this.#whenReleased(pass));
+  }
+
+  /** Keeps only what the server sends for this call. Returns the function that releases it. */
+  holdAnswer({ streamId }: Call): () => void {
+    const connection = this.#wiring.host().connectionFrom(this.port);
+    if (connection?.end != null) this.#heldAnswers ??= new HeldAnswers(connection, connection.end);
+    this.#heldAnswers?.hold(streamId);
+    return () => this.#heldAnswers?.release(streamId);
   }
 
   /** Loses what is held. TCP sends it again. */

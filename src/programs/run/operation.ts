@@ -2,9 +2,11 @@
  * One operation of a client: what `write` or `read` made of it, and what the service answered. Clients are written in a
  * line or two and rarely look at the status of a response: this does, so that the text of an error is not taken for a value.
  */
+
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { LightconeError, throwIfError } from '../../core/index.ts';
 import type { ProgramDefinition } from '../definition/definition.ts';
+import { grpcStatusInError } from '../traffic/http2/grpc-status.ts';
 
 export interface Operation {
   readonly f: 'read' | 'write';
@@ -41,11 +43,12 @@ export const isInOperation = (): boolean => (requests.getStore()?.signal ?? null
 const NOT_FOUND = 404;
 const isOk = (status: number): boolean => status >= 200 && status < 300;
 
-/** `fetch` names the cause, such as ECONNREFUSED, one level below. */
+/** `fetch` names the cause, such as ECONNREFUSED, one level below. An error of gRPC gives its status: `GRPC_NOT_FOUND`. */
 export function codeOf(error: unknown): string {
   const { cause, code } = (error ?? {}) as { readonly cause?: { readonly code?: unknown }; readonly code?: unknown };
   const named = [cause?.code, code].find((one) => typeof one === 'string');
-  return (named as string | undefined) ?? String(error);
+  const status = grpcStatusInError(error);
+  return (named as string | undefined) ?? (status === undefined ? String(error) : `GRPC_${status}`);
 }
 
 function requestLine(input: string | URL | Request, init: RequestInit | undefined): string {
@@ -108,6 +111,7 @@ export async function carriedOut(
     code = codeOf(error);
   }
   if (refused()) return seen.at(-1) === NOT_FOUND ? { outcome: 'ok', value: null } : { outcome: 'fail', code: status() };
+  if (code === 'GRPC_NOT_FOUND') return { outcome: 'ok', value: null };
   if (code !== null) return { outcome: 'fail', code };
   if (found === null || Number.isSafeInteger(found)) return { outcome: 'ok', value: found as number | null };
   const what = typeof found === 'object' ? JSON.stringify(found) : String(found);

@@ -13,6 +13,7 @@ import { type Incident, placeInWords } from '../faults/incident.ts';
 import { effectOf, isIncident } from '../faults/kinds.ts';
 import { Middlebox, type MiddleboxListener, type Passage } from '../faults/middlebox.ts';
 import { placeKey } from '../faults/survey.ts';
+import { usesGrpc } from '../runtime/modules/grpc-channels.ts';
 import { currentFlow } from '../runtime/network/flows.ts';
 import type { Life } from '../runtime/process/life.ts';
 import { asFormerly } from '../traffic/requests.ts';
@@ -89,6 +90,11 @@ export class Production implements FaultReactions {
   /** Grows whenever a service still feels a fault: a process ends, or finds that a connection is gone. */
   get aftereffects(): number {
     return this.#lateResets + this.supervisor.exits;
+  }
+
+  /** A channel of gRPC that a service has may still wait before it connects again. */
+  get mayBeBackingOff(): boolean {
+    return this.aftereffects > 0 && [...this.#running].some(([id, { life }]) => this.#run.isInstance(id) && usesGrpc(life));
   }
 
   /** Call it before the first process starts. */

@@ -1,9 +1,11 @@
 /** How a diagram tells segments: by the HTTP, WebSocket messages or commands in them. */
+
 import type { Schema } from '../../core/index.ts';
 import { databaseAtPort } from '../databases/databases.ts';
 import type { Replication } from '../databases/replication.ts';
 import { fields, peerPortOf, type Segment } from '../runtime/network/segment.ts';
 import { httpInWords } from '../traffic/http-decoder.ts';
+import { framesInWords } from '../traffic/http2/frame-words.ts';
 import { webSocketInWords } from '../traffic/web-socket.ts';
 
 const MOST_TEXT = 100;
@@ -16,7 +18,7 @@ function said(segment: Segment): string {
   const { data, target, fromOpener } = segment;
   const database = replicationOf(segment) ?? databaseAtPort(target);
   const text = new TextDecoder('latin1').decode(data);
-  return database?.describe(data, fromOpener) ?? webSocketInWords(data) ?? httpInWords(text) ?? `... ${text}`;
+  return database?.describe(data, fromOpener) ?? webSocketInWords(data) ?? httpInWords(text) ?? framesInWords(data) ?? `... ${text}`;
 }
 
 function inWords(segment: Segment): string {

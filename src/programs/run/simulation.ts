@@ -14,6 +14,7 @@ import { removeDisks } from '../runtime/disk/disks.ts';
 import { simulateFiles } from '../runtime/disk/file-system.ts';
 import { simulateSqlite } from '../runtime/disk/sqlite/simulate-sqlite.ts';
 import { confineCallbacks } from '../runtime/modules/callbacks.ts';
+import { separateGrpcChannels } from '../runtime/modules/grpc-channels.ts';
 import { simulateModuleHooks } from '../runtime/modules/module-hooks.ts';
 import { forgetTexts, simulateModules } from '../runtime/modules/modules.ts';
 import { restoreRemovedApis } from '../runtime/modules/removed-apis.ts';
@@ -109,6 +110,7 @@ export function prepared<T>(check: () => T): T {
   const checked = check();
   install();
   forgetTexts();
+  separateGrpcChannels();
   return checked;
 }
 

@@ -1,7 +1,14 @@
 /** Explains a run without faults in which no operation succeeded. That is mostly a mistake of the definition, and not a bug of the service. */
+
 import type { RunResult, Subject } from '../../simulation/index.ts';
 import { NONE, OK } from '../../trace/index.ts';
 import type { Complaints } from '../run/complaints.ts';
+import { statusOfCode } from '../traffic/http2/grpc-status.ts';
+
+/** A client of gRPC makes this status itself if it cannot connect. */
+const UNREACHED = 'GRPC_UNAVAILABLE';
+
+const isServerError = (code: string): boolean => (statusOfCode(code) ?? 0) >= 500 && code !== UNREACHED && code !== 'GRPC_UNIMPLEMENTED';
 
 /** Why a run in which nothing happens to the nodes shows that its clients get nowhere; null where they do. */
 export function whyNothing({ model }: Subject, { violation, history }: RunResult, complaints: Complaints): string | null {
@@ -13,10 +20,10 @@ export function whyNothing({ model }: Subject, { violation, history }: RunResult
   const codeOf = (row: number): string => codes?.[code?.[row] ?? NONE] ?? 'no answer';
   const failed = complaints.describeFailedConnections();
   // The operations reached a service that lacks no server and is broken, as after a bug in its start, and `check` says how.
-  if (violation !== null && failed === null && tries.every((row) => codeOf(row).startsWith('HTTP_5'))) return null;
+  if (violation !== null && failed === null && tries.every((row) => isServerError(codeOf(row)))) return null;
   const got = codeOf(first);
   const name = functions[f[first] as number];
-  const isAnswered = got.startsWith('HTTP_') || isOwn;
+  const isAnswered = (statusOfCode(got) !== null && got !== UNREACHED) || isOwn;
   const question = isAnswered ? `does \`${name}\` ask for what the service offers?` : 'does the service listen on process.env.PORT?';
   const what =
     failed === null ? question : complaints.missesKnownServer() ? `${failed}.` : `${failed}. If that does not matter, ${question}`;

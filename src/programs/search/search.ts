@@ -7,6 +7,7 @@ import { hasComparison } from '../definition/operations.ts';
 import { Complaints } from '../run/complaints.ts';
 import type { UpgradedProgram } from '../run/releases/release.ts';
 import { inTurn, type SimulatedProgram } from '../run/simulation.ts';
+import { statusOfCode } from '../traffic/http2/grpc-status.ts';
 import { compareWithSerialRuns } from './comparison/compare.ts';
 import type { ComparisonResult } from './comparison/result.ts';
 import type { Finding } from './finding.ts';
@@ -209,7 +210,8 @@ function runWithoutFaults(simulated: SearchedProgram, asked: ProgramSearch) {
 /** One operation can make the service refuse all others, as wrong passwords do. The comparison runs each operation alone, and so finds out. */
 function mayHaveRefusedEachOther(simulated: SearchedProgram, { skipComparison }: ProgramSearch, reason: string): boolean {
   const { compare = false, operations = {} } = ownOperationsOf(simulated) ?? {};
-  return compare && skipComparison !== true && Object.keys(operations).length > 1 && reason.includes('HTTP_4');
+  const isRefusal = reason.match(/(HTTP|GRPC)_\w+/g)?.some((code) => String(statusOfCode(code)).startsWith('4')) === true;
+  return compare && skipComparison !== true && Object.keys(operations).length > 1 && isRefusal;
 }
 
 /** Rejects with LC_NOT_SIMULATED or a related code if the program uses an API that is not simulated. */

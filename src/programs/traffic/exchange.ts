@@ -34,6 +34,8 @@ export interface Exchange {
   control?: 'begin' | 'snapshot' | 'commit' | 'rollback';
   /** HTTP: the value of a header such as `Idempotency-Key`. */
   idempotencyKey?: string;
+  /** HTTP/2: the stream that carries it. */
+  streamId?: number;
   /** Redis and MongoDB: the database in which it ran. */
   database?: string;
   /** MongoDB: the transaction that it belongs to, whose commands may use several connections. */

@@ -1,10 +1,14 @@
-/** Reads the requests of one HTTP/1 connection, and their responses. Headers are left out, because they hold credentials. */
+/** Reads the requests of one HTTP connection, and their responses. Headers are left out, because they hold credentials. */
 import { type Decoder, type Exchange, oneLine } from './exchange.ts';
+import { rpcBodyInWords } from './http2/call-words.ts';
+import { beginsWithPreface } from './http2/calls.ts';
+import { Http2Decoder } from './http2/http2-decoder.ts';
 
 const LONGEST = 160;
 const REQUEST = /^([A-Z]+ \S+) HTTP\/1\.[01]\r\n/;
 const RESPONSE = /^HTTP\/1\.[01] (\d{3})/;
 const IDEMPOTENCY_KEY = /^[\w-]*idempotency[\w-]*: *(.+)/im;
+const CONTENT_TYPE = /^content-type: *(.+)/im;
 /** What comes later in a message is not shown. */
 const KEPT_CHARACTERS = 32_768;
 
@@ -29,15 +33,23 @@ export function httpInWords(text: string): string | null {
   return `${first} ${/^transfer-encoding: *chunked/im.test(head) ? unchunked(body) : body}`;
 }
 
-const inWords = (text: string): string => oneLine(Buffer.from(httpInWords(text) ?? '', 'latin1').toString('utf8'), LONGEST);
+function inWords(text: string): string {
+  const [, first = '', body = ''] = /^([A-Z]+ \S+|\d+) ?([\s\S]*)$/.exec(httpInWords(text) ?? '') ?? [];
+  const type = CONTENT_TYPE.exec(text.split('\r\n\r\n', 1)[0] as string)?.[1] ?? '';
+  const bytes = Buffer.from(body, 'latin1');
+  return oneLine(`${Buffer.from(first, 'latin1')} ${(body === '' ? null : rpcBodyInWords(type, bytes)) ?? bytes}`, LONGEST);
+}
 
-/** Node.js begins each message with a write of its own, and does not pipeline requests. */
+/** Node.js begins each message with a write of its own, and does not pipeline requests. HTTP/2 is recognised by its preface. */
 export class HttpDecoder implements Decoder {
   #exchange: Exchange | null = null;
   #request = '';
   #response = '';
+  #http2: Http2Decoder | null = null;
 
   sent(data: Uint8Array): readonly Exchange[] {
+    if (this.#exchange === null && beginsWithPreface(data)) this.#http2 ??= new Http2Decoder();
+    if (this.#http2 !== null) return this.#http2.sent(data);
     const text = Buffer.from(data).toString('latin1');
     const begins = REQUEST.test(text);
     if (begins) [this.#exchange, this.#request, this.#response] = [{ text: '', result: null, failed: false, accesses: [] }, '', ''];
@@ -51,6 +63,7 @@ export class HttpDecoder implements Decoder {
   }
 
   received(data: Uint8Array): readonly Exchange[] {
+    if (this.#http2 !== null) return this.#http2.received(data);
     const text = Buffer.from(data).toString('latin1');
     const status = Number(RESPONSE.exec(text)?.[1] ?? 0);
     if (this.#exchange === null || status === 100 || this.#response.length > KEPT_CHARACTERS) return [];

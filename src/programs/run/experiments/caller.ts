@@ -1,4 +1,5 @@
 /** A client process that runs one call at a time. Its requests wait at a gate, so that a schedule can order them, whatever the HTTP client. */
+
 import { Random } from '../../../core/index.ts';
 import type { Json } from '../../databases/contents.ts';
 import { databaseAtPort } from '../../databases/databases.ts';
@@ -8,6 +9,9 @@ import { Middlebox, type Passage, type Route, type Wiring } from '../../faults/m
 import { parseBody } from '../../runtime/network/stubbed-host.ts';
 import type { Life, Scheduled } from '../../runtime/process/life.ts';
 import { httpInWords } from '../../traffic/http-decoder.ts';
+import { bodyInWords, requestLineOf } from '../../traffic/http2/call-words.ts';
+import type { Call as Http2Call } from '../../traffic/http2/calls.ts';
+import { statusOfCode } from '../../traffic/http2/grpc-status.ts';
 import { attemptOperation, type Ending } from '../operations/attempt.ts';
 import { giveAnswerOfFirstHandled } from '../redelivery/first-answer.ts';
 import { type Delivery, Repeater } from '../redelivery/repeater.ts';
@@ -37,6 +41,14 @@ export interface CallOptions {
 /** Of the requests of one call, only so much is kept. */
 const LONGEST_REQUEST = 4000;
 const LONGEST_RESPONSE = 1_000_000;
+/** These name the instance, or depend on the time. */
+const VARYING_HEADER = /^(:.*|grpc-timeout|connect-timeout-ms)$/;
+
+/** In the form of HTTP/1, which the comparison reads. */
+function textOfCall(call: Http2Call): string {
+  const headers = [...call.request.headers].flatMap(([name, value]) => (VARYING_HEADER.test(name) ? [] : `${name}: ${value}\r\n`));
+  return `${requestLineOf(call)} HTTP/2\r\n${headers.join('')}\r\n${bodyInWords(call.request)}`;
+}
 
 export class Caller implements ClientView {
   readonly middlebox: Middlebox;
@@ -56,8 +68,11 @@ export class Caller implements ClientView {
   #loses: Turn['loses'];
   #waiting: Route[] = [];
   readonly #open = new Set<Route>();
-  #requests: string[] = [];
+  /** The calls of HTTP/2 that pass the gate together are one request. */
+  #requests: (string | Http2Call[])[] = [];
   #response = '';
+  /** Null if the latest request was not one of HTTP/2. */
+  #lastCall: Http2Call | null = null;
   #restartTimeout = (): void => undefined;
 
   constructor(parts: CallerParts, wiring: Wiring) {
@@ -70,6 +85,7 @@ export class Caller implements ClientView {
       carries: (route, direction, data) => {
         if (!this.#isRunning || this.#repeater.owns(route)) return;
         this.sentRequests.add(route, direction, data);
+        if (route.isMultiplexed) return;
         if (direction === 'sent') this.#noteRequest(data.toString('latin1', 0, LONGEST_REQUEST));
         else this.#noteResponse(data.toString('latin1', 0, LONGEST_RESPONSE));
       },
@@ -96,6 +112,7 @@ export class Caller implements ClientView {
     this.#loses = undefined;
     this.#requests = [];
     this.#response = '';
+    this.#lastCall = null;
     const { program, run, changed } = this.#parts;
     const isRecorded = program.atLeastOnce.includes(call.operation);
     this.sentRequests = new SentRequests((node) => isRecorded && run.isInstance(node), { completed: changed });
@@ -146,23 +163,38 @@ export class Caller implements ClientView {
   #bodyOf(value: unknown): Json {
     const { headers, data, body } = Object(value) as { readonly headers?: unknown; readonly data?: unknown; readonly body?: unknown };
     const own = plainValue(headers === undefined ? value : (data ?? (typeof body === 'string' ? parseBody(body) : null)));
+    if (own === null && this.#lastCall !== null) return plainValue(parseBody(bodyInWords(this.#lastCall.response)));
     const text = httpInWords(this.#response)?.replace(/^\d+ ?/, '');
     return own !== null || text === undefined ? own : plainValue(parseBody(Buffer.from(text, 'latin1').toString()));
   }
 
   #noteRequest(text: string): void {
     this.#response = '';
-    if (/^[A-Z]+ \S+ HTTP\/1/.test(text) || this.#requests.length === 0) this.#requests.push(text.replace(/^host: .*\r\n/im, ''));
+    this.#lastCall = null;
+    if (/^[A-Z]+ \S+ HTTP\/1/.test(text) || typeof this.#requests.at(-1) !== 'string')
+      this.#requests.push(text.replace(/^host: .*\r\n/im, ''));
     else this.#requests.push(`${this.#requests.pop()}${text}`.slice(0, LONGEST_REQUEST));
   }
 
-  #passes({ route, moment, request }: Passage): void {
+  /** Returns true if the call passes with an earlier one. Holding it would also hold the answer to that one. */
+  #noteCall(route: Route, call: Http2Call): boolean {
+    const earlier = this.#open.has(route) ? this.#requests.findLast((request) => typeof request !== 'string') : undefined;
+    if (earlier === undefined) this.#requests.push([call]);
+    else earlier.push(call);
+    this.#response = '';
+    this.#lastCall = call;
+    return earlier !== undefined;
+  }
+
+  #passes({ route, moment, request, call }: Passage): void {
     if (request.kind === 'connect' || request.kind === 'login' || !this.#isRunning || this.#repeater.owns(route)) return;
+    if (call !== undefined && (moment === 'before' ? this.#noteCall(route, call) : call.end === null)) return;
     if (moment === 'before') {
       route.hold();
       this.#atGate(route);
-    } else if (moment === 'answered') this.#open.delete(route);
-    else if (this.#loses === 'answer' && this.sent >= this.#allowed) {
+    } else if (moment === 'answered') {
+      if (call === undefined || !route.isAwaited) this.#open.delete(route);
+    } else if (this.#loses === 'answer' && this.sent >= this.#allowed) {
       route.hold();
       this.#break(route);
     }
@@ -232,10 +264,10 @@ export class Caller implements ClientView {
     this.answer = {
       id,
       ok: error === null,
-      status: error === null || error.startsWith('HTTP_') ? Number(error?.slice('HTTP_'.length) ?? seen.at(-1) ?? 200) : null,
+      status: error === null ? (seen.at(-1) ?? 200) : statusOfCode(error),
       body: this.#bodyOf(value),
       error,
-      requests: this.#requests,
+      requests: this.#requests.map((each) => (typeof each === 'string' ? each : each.map(textOfCall).join().slice(0, LONGEST_REQUEST))),
       hasChoices: random.draws > 0,
       durationMs: (life.nowUs - startUs) / 1000,
     };

@@ -86,12 +86,14 @@ export class Instances implements InstanceWatcher {
   }
 
   started(id: NodeId, life: Life): Omit<MiddleboxListener, 'failed'> {
-    const connections = new WeakMap<Route, { readonly reader: StepReader; isBackground: boolean }>();
-    const connectionOf = (route: Route): { readonly reader: StepReader; isBackground: boolean } => {
-      const known = connections.get(route) ?? { reader: new StepReader(this.#peerName(id, route), route.target), isBackground: true };
-      connections.set(route, known);
+    const readers = new WeakMap<Route, StepReader>();
+    const readerOf = (route: Route): StepReader => {
+      const known = readers.get(route) ?? new StepReader(this.#peerName(id, route), route.target);
+      readers.set(route, known);
       return known;
     };
+    /** Of each call of HTTP/2, and of the latest request on each other connection. */
+    const areBackground = new WeakMap<object, boolean>();
     this.#processes.set(id, life);
     life.requestRandom = (use) => this.#streamOf(use);
     watchSqlite(life, ({ sql, isInTransaction }) => {
@@ -102,20 +104,25 @@ export class Instances implements InstanceWatcher {
       life.exits('it was killed', null);
     });
     return {
-      carries: (route, direction, data) => connectionOf(route).reader.add(direction, data),
+      carries: (route, direction, data) => readerOf(route).add(direction, data),
       passes: (passage) => {
-        const { route, moment, request } = passage;
+        const { route, moment, request, call } = passage;
         if (request.kind === 'connect' || request.kind === 'login' || moment === 'answered') return;
-        const connection = connectionOf(route);
+        // A stream is one step, however many messages it has.
+        if (moment === 'after' && call?.end === null) return;
         const isToStub = this.#run.hostAt(route.peer) !== undefined;
         if (isToStub) this.stubWrites[moment === 'before' ? 'beforeCall' : 'afterCall']();
         if (moment === 'after') {
-          const content = { ...connection.reader.take(request), ...(this.#leadsToReplica(route) && { isOnReplica: true as const }) };
-          return this.#answered(id, passage, this.#add(id, content, connection.isBackground));
+          const content = {
+            ...readerOf(route).take(request, call?.streamId),
+            ...(this.#leadsToReplica(route) && { isOnReplica: true as const }),
+          };
+          return this.#answered(id, passage, this.#add(id, content, areBackground.get(call ?? route) ?? true));
         }
-        connection.isBackground = this.#isBackground();
+        const isBackground = this.#isBackground();
+        areBackground.set(call ?? route, isBackground);
         if (this.#isBehind(route)) this.#production.effects.controls.after(CATCH_UP_US, this.#hold(id, route));
-        const isHeld = connection.isBackground ? this.postponesBackground : this.#hitsBefore(id, passage);
+        const isHeld = isBackground ? this.postponesBackground : this.#hitsBefore(id, passage);
         if (isHeld) this.#held.push(this.#hold(id, route));
       },
     };
@@ -192,10 +199,18 @@ export class Instances implements InstanceWatcher {
   #answered(id: NodeId, passage: Passage, step: Step): void {
     const effect = this.#hits(step)?.effect;
     const { effects } = this.#production;
-    if (effect === 'hold') this.#held.push(this.#hold(id, passage.route));
+    if (effect === 'hold') this.#held.push(this.#holdAnswer(id, passage));
     else if (effect !== undefined)
       this.#production.inject({ fault: 'action', name: effect, node: effects.nameOf(id), atMs: 0, forMs: DOWNTIME_MS }, id, passage);
-    else if (this.isSlow) effects.controls.after(TWIN_DELAY_US, this.#hold(id, passage.route));
+    else if (this.isSlow) effects.controls.after(TWIN_DELAY_US, this.#holdAnswer(id, passage));
+  }
+
+  /** The other calls on a connection of HTTP/2 go on, since another request may need it. */
+  #holdAnswer(id: NodeId, { route, call }: Passage): () => void {
+    if (call === undefined) return this.#hold(id, route);
+    const release = route.holdAnswer(call);
+    const life = this.#processes.get(id);
+    return () => this.#production.effects.within(id, (running) => void (running === life && release()));
   }
 
   /** Returns the function that ends the hold. */

@@ -63,9 +63,10 @@ export class StepReader {
     }
   }
 
-  /** The step whose answer has just been added. */
-  take(request: ServiceRequest): StepContent {
-    const exchanges = this.#answered.splice(0);
+  /** The step whose answer has just been added. On HTTP/2, the answers of other streams may have come with it. */
+  take(request: ServiceRequest, streamId?: number): StepContent {
+    const exchanges = this.#answered.filter((exchange) => exchange.streamId === streamId);
+    this.#answered = this.#answered.filter((exchange) => exchange.streamId !== streamId);
     const accesses = exchanges
       .flatMap((exchange) => exchange.accesses)
       .map((access) => (this.#hasKeys ? { ...access, name: withoutValues(access.name) } : access));

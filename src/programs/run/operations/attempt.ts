@@ -1,8 +1,10 @@
 /** Runs one of the user's operations, and decides whether it was acknowledged. */
+
 import { isError, LightconeError } from '../../../core/index.ts';
 import type { OperationResult } from '../../definition/operations.ts';
 import { parseBody } from '../../runtime/network/stubbed-host.ts';
 import { stopRun } from '../../runtime/process/life.ts';
+import { statusOfCode } from '../../traffic/http2/grpc-status.ts';
 import { codeOf, type Requests, withRequests } from '../operation.ts';
 import { describeError, isMistake } from './user-errors.ts';
 
@@ -12,6 +14,9 @@ type AnyResponse = Partial<Response> & { readonly statusCode?: number };
 
 /** Statuses below 400 are successes, including a redirect that the operation did not follow. */
 const errorOfStatus = (status = 0): string | null => (status >= 400 ? `HTTP_${status}` : null);
+
+/** The methods of @grpc/grpc-js return the call, and give its answer to a callback or as a stream. */
+const isGrpcCall = (result: unknown): boolean => typeof (result as { readonly getPeer?: unknown } | null)?.getPeer === 'function';
 
 /** `onError` gets what the operation threw, or an Error that it returned. */
 export async function attemptOperation(
@@ -23,11 +28,16 @@ export async function attemptOperation(
   const { seen, started } = requests;
   const failureOf = (error: unknown): string => {
     if (isMistake(error)) stopRun(new LightconeError('LC_USAGE', `the operation ${name} has a mistake: ${describeError(error)}`));
+    const code = errorOfStatus(seen.at(-1)) ?? codeOf(error);
+    const status = code.startsWith('GRPC_') ? statusOfCode(code) : null;
+    if (status !== null) seen.push(status);
     onError?.(error);
-    return errorOfStatus(seen.at(-1)) ?? codeOf(error);
+    return code;
   };
   try {
     const result = (await withRequests(requests, work)) as AnyResponse | null | undefined;
+    if (isGrpcCall(result))
+      throw stopRun(new LightconeError('LC_USAGE', `the operation ${name} returns a gRPC call that has not ended: await its answer`));
     if (isError(result)) return { value: result, error: failureOf(result) };
     if (typeof result?.text === 'function' && result.status !== undefined)
       return { value: result.bodyUsed ? undefined : parseBody(await result.text()), error: errorOfStatus(result.status) };

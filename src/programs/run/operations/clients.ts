@@ -1,10 +1,13 @@
 /** The user's operations and `check` within one run. They are code of simulated client processes, which reach every node. */
+
 import { InvariantViolation, LightconeError, type NodeId, Random, type Reply } from '../../../core/index.ts';
 import type { Fault } from '../../../scenario/index.ts';
 import { type Goal, Invariants, type PlannedOperation, type Settings } from '../../../simulation/index.ts';
 import { createQueries } from '../../databases/queries.ts';
 import type { CheckContext, CheckedOperations, OperationResult } from '../../definition/operations.ts';
+import { LONGEST_BACKOFF_MS } from '../../runtime/modules/grpc-channels.ts';
 import { type Life, perLife, sleep } from '../../runtime/process/life.ts';
+import { statusOfCode } from '../../traffic/http2/grpc-status.ts';
 import { type Requests, withRequests } from '../operation.ts';
 import { LOGIN_ADVICE } from '../preparation/logins.ts';
 import { Preparation, prepareFailed } from '../preparation/run-prepare.ts';
@@ -276,7 +279,7 @@ export class Clients extends Invariants {
       return;
     }
     const lacksLogin = ({ error }: Ending): boolean =>
-      error !== null && logins?.mayBeGone([Number(/\d+$/.exec(error))], life.dateMs, false) === true;
+      error !== null && logins?.mayBeGone([statusOfCode(error) ?? Number(/\d+$/.exec(error))], life.dateMs, false) === true;
     const ending = await probe(life, { ...request, repetitions, lacksLogin });
     const when = periodicSettingsOf(this.#settings)?.tickMs === undefined ? `in seed ${seed}` : 'after periodic work';
     if (typeof ending === 'string') this.#unchecked = `the final probe could not decide ${when}: ${ending}; ${LOGIN_ADVICE}`;
@@ -292,22 +295,27 @@ export class Clients extends Invariants {
 
   /**
    * A service may learn only from a request of `check` that one of its connections is gone. That request then fails through no fault
-   * of the service, so `check` runs again if one of its requests failed while something of the kind happened.
+   * of the service, so `check` runs again if one of its requests failed while something of the kind happened. A channel of gRPC
+   * fails calls without trying to connect, so `check` also gets one further attempt after the longest backoff.
    */
   async #runCheck(life: Life): Promise<CheckOutcome> {
     const { settleMs, check = () => undefined } = this.#program;
     const { production } = this.#run;
     const context = { ...this.#surroundings(life), hosts: this.#run.hostRequests, failovers: this.#run.replicas.failovers };
     const history = this.#history as readonly OperationResult[];
+    let hasAwaitedBackoff = false;
     for (let attempt = 1; ; attempt++) {
       if (production !== null && !(await this.#recovers(life))) return { kind: 'unfinished' };
       const before = production?.aftereffects;
       const requests = { seen: [] as number[], signal: null };
       const hasFailedRequest = (error: unknown): boolean => requests.seen.some((status) => status >= 500) || isRequestError(error);
       let lackedLogin = false;
+      let awaitsBackoff = false;
       const isDisturbed = (error: unknown): boolean => {
         lackedLogin = this.#mayLackLogin(life, [...requests.seen, ...statusesInError(error)]);
-        return attempt < CHECK_ATTEMPTS && production?.aftereffects !== before && hasFailedRequest(error);
+        const hasMetAftereffect = attempt < CHECK_ATTEMPTS && production?.aftereffects !== before;
+        awaitsBackoff = !hasMetAftereffect && !hasAwaitedBackoff && production?.mayBeBackingOff === true;
+        return (hasMetAftereffect || awaitsBackoff) && hasFailedRequest(error);
       };
       const once = (eventually: CheckContext['eventually']): unknown =>
         withRequests(requests, () => check({ ...context, history: [...history], eventually }));
@@ -317,6 +325,8 @@ export class Clients extends Invariants {
       if (outcome.kind === 'failed' && lackedLogin)
         return { kind: 'undecided', message: `${outcome.message}. A login of \`prepare\` may have expired or been lost: ${LOGIN_ADVICE}` };
       if (outcome.kind !== 'disturbed') return outcome;
+      if (awaitsBackoff) await sleep(life, LONGEST_BACKOFF_MS);
+      hasAwaitedBackoff ||= awaitsBackoff;
     }
   }
 

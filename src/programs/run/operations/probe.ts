@@ -2,11 +2,13 @@
  * The probe at the end of a run: an operation that worked before must work again on each instance. Any answer but a server error
  * will do. It runs after `check`, and its operations are not part of the history.
  */
+
 import { InvariantViolation } from '../../../core/index.ts';
 import type { Plan, Settings } from '../../../simulation/index.ts';
 import type { OperationResult } from '../../definition/operations.ts';
 import { type Life, sleep } from '../../runtime/process/life.ts';
 import { oneLine } from '../../traffic/exchange.ts';
+import { statusOfCode } from '../../traffic/http2/grpc-status.ts';
 import { plainValue } from '../experiments/plain-value.ts';
 import type { Ending } from './attempt.ts';
 
@@ -24,7 +26,8 @@ const EXCUSED_GOAL = 'probe gave up ';
 
 /** Whether the code of a failed operation stands for a status from 500 on, a timeout or a lost connection. */
 export const isServerFailure = (code: string | null): boolean =>
-  code !== null && /^(HTTP_5|LC_TIMEOUT|ECONN|EPIPE|ETIMEDOUT|UND_ERR|ERR_BAD_RESPONSE|TimeoutError)/.test(code);
+  (statusOfCode(code) ?? 0) >= 500 ||
+  /^(LC_TIMEOUT|ECONN|EPIPE|ETIMEDOUT|UND_ERR|ERR_BAD_RESPONSE|ERR_HTTP2|TimeoutError)/.test(code ?? '');
 
 /** The same plan with the probe. `excused` are the operations that also fail without any fault. Plans of earlier releases have no probe. */
 export const withProbe = (plan: Plan, excused: readonly string[]): Plan => ({

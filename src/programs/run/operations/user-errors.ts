@@ -1,4 +1,5 @@
 /** Tells apart and describes the errors that the user's operations and `check` throw. */
+import { grpcStatusInError, statusOfCode } from '../../traffic/http2/grpc-status.ts';
 
 export const isAssertion = (error: unknown): boolean =>
   error instanceof Error && (/Assertion/.test(error.name) || 'matcherResult' in error);
@@ -11,20 +12,17 @@ export const isMistake = (error: unknown): boolean =>
 export const isLanguageError = (error: unknown): boolean =>
   error instanceof ReferenceError || (error instanceof TypeError && error.cause === undefined);
 
-/** An HTTP client got no answer, or a status from 500 on. */
+/** A client of HTTP or gRPC got no answer, or a status from 500 on. */
 export function isRequestError(error: unknown): boolean {
-  const { code, cause, response } = Object(error) as {
-    code?: unknown;
-    cause?: { code?: unknown };
-    response?: { status?: number; statusCode?: number };
-  };
-  return /^(ECONN|EPIPE|ETIMEDOUT|UND_ERR)/.test(String(cause?.code ?? code)) || (response?.status ?? response?.statusCode ?? 0) >= 500;
+  const { code, cause } = Object(error) as { code?: unknown; cause?: { code?: unknown } };
+  const isLost = /^(ECONN|EPIPE|ETIMEDOUT|UND_ERR|ERR_HTTP2)/.test(String(cause?.code ?? code));
+  return isLost || statusesInError(error).some((status) => status >= 500);
 }
 
-/** The status in an error of an HTTP client other than `fetch`, if it has one. */
+/** The status in an error of an HTTP client other than `fetch`, or the one that an error of gRPC stands for. */
 export function statusesInError(error: unknown): readonly number[] {
   const { response } = Object(error) as { response?: { status?: number; statusCode?: number } };
-  return [response?.status ?? response?.statusCode ?? []].flat();
+  return [response?.status ?? response?.statusCode ?? statusOfCode(`GRPC_${grpcStatusInError(error)}`) ?? []].flat();
 }
 
 const OWN_FRAME =

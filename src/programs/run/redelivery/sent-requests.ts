@@ -1,6 +1,7 @@
 /** Records the HTTP requests that a client process sends to the services. It reads their bytes, so it works with any HTTP client. */
-import type { NodeId } from '../../../core/index.ts';
+import { LightconeError, type NodeId } from '../../../core/index.ts';
 import type { Route } from '../../faults/middlebox.ts';
+import { stopRun } from '../../runtime/process/life.ts';
 import { beginsRequest, HttpMessage } from './http-message.ts';
 
 export interface SentRequest {
@@ -22,6 +23,9 @@ export interface SentRequestListener {
 /** The bytes that follow the opening of a WebSocket are no part of it, so it is no message that can be delivered again. */
 const isUpgrade = (data: Buffer): boolean => /^upgrade: *websocket/im.test(data.toString('latin1').split('\r\n\r\n', 1)[0] as string);
 
+const NO_HTTP2 =
+  'an operation in `atLeastOnce` uses HTTP/2 or gRPC, whose calls cannot be delivered again: take it out of that list, and let it make its call twice';
+
 /** The requests of one operation. */
 export class SentRequests {
   readonly all: SentRequest[] = [];
@@ -37,6 +41,7 @@ export class SentRequests {
   /** Takes the new bytes of a connection. */
   add(route: Route, direction: 'sent' | 'received', data: Buffer): void {
     if (!this.#isInstance(route.peer)) return;
+    if (route.isMultiplexed) return void stopRun(new LightconeError('LC_NOT_SIMULATED', NO_HTTP2));
     const latest = this.#latest.get(route);
     if (direction === 'received') {
       if (latest === undefined || latest.response.status !== null) return;

@@ -2,6 +2,7 @@
  * How a simulated process finds and reads its modules. What a service keeps in a top-level `const` is its memory and dies with it, so
  * each process has its own instances (`module-caches.ts`). Files are read and stripped of types once, for all processes.
  */
+
 import { existsSync, readFileSync } from 'node:fs';
 import nodeModule from 'node:module';
 import * as nodeProcess from 'node:process';
@@ -13,6 +14,7 @@ import { fileSystemOf } from '../disk/file-system.ts';
 import { current, type Life, outside } from '../process/life.ts';
 import { keepingPatches } from '../process/patches.ts';
 import { compileWithBabel } from './babel-project.ts';
+import { noteGrpcUse } from './grpc-channels.ts';
 import { isThreadStream, THREAD_STREAM } from './log-transports.ts';
 import { forgetResolutions, separateModuleCaches } from './module-caches.ts';
 import { compileTypeScript, forgetProjects, isProjectFile, resolveInProject } from './typescript-project.ts';
@@ -115,6 +117,7 @@ export function simulateModules(): void {
       if (life === null) return next(url, context);
       // A large application loads for a long time without any simulated time passing, and is not stuck.
       beat();
+      noteGrpcUse(life, url);
       const isRequired = context.conditions.includes('require');
       const source = isRequired ? undefined : ownBuiltIns.get(url);
       if (source !== undefined) return { format: 'module', source, shortCircuit: true };

@@ -20,7 +20,6 @@ const NO_LOADER = 'name the TypeScript file itself as `entry`; it needs no loade
 const WAYS_FORWARD = new Map([
   ['tsx', NO_LOADER],
   ['ts-node', NO_LOADER],
-  ['@grpc/grpc-js', 'gRPC needs HTTP/2; call the service over HTTP/1 in the test, or switch gRPC off by a variable in `env`'],
 ]);
 
 /** Advice for packages that cannot run at all, whichever of their calls is refused first. */

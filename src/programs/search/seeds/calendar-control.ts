@@ -2,6 +2,7 @@
  * The controls for a seed at an edge of the calendar. The data of `setup` is months old there, so whatever goes wrong is compared with the
  * same plan on an ordinary day after the edge, and at the usual date. Only the edge can explain what happens at neither.
  */
+
 import { LightconeError } from '../../../core/index.ts';
 import { evidenceIn, type Plan, type RunResult, runSeed, type Subject, simulate } from '../../../simulation/index.ts';
 import { NONE, OK } from '../../../trace/index.ts';
@@ -16,6 +17,7 @@ import { refusesLogin } from '../../run/preparation/logins.ts';
 import { inTurn } from '../../run/simulation.ts';
 import { survivedViolations, surviving } from '../../run/survived-violations.ts';
 import { EPOCH_MS } from '../../runtime/time/wall-clock.ts';
+import { statusOfCode } from '../../traffic/http2/grpc-status.ts';
 import { classifyViolation } from '../findings/seed-findings.ts';
 import { untilJobsHaveRun } from '../plans/jobs-at-edge.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
@@ -68,7 +70,7 @@ function symptomsOf(simulated: SearchedProgram, { run, results }: SeedRun): Symp
     .map((violation) => classifyViolation(simulated, violation).name)
     .flatMap((name) => (acceptedReason(accept, name) === undefined ? [finds(name)] : []));
   if (run.violation === null && evidenceIn(results).passed === 0) grave.push(TESTS_NOTHING);
-  const isRefusal = (ending: string | null): boolean => refusesLogin(Number(ending?.replace('HTTP_', '')));
+  const isRefusal = (ending: string | null): boolean => refusesLogin(statusOfCode(ending));
   const refused = [...endingsOf(run)].flatMap(([name, endings]) => (endings.every(isRefusal) ? [`the login of ${name} is refused`] : []));
   return { grave, all: [...grave, ...refused, ...failingOperations(run).map((name) => `${name} gets a server error`)] };
 }
