@@ -85,7 +85,7 @@ describe('a simulated program', () => {
 describe('what is not simulated says so, whatever the program makes of the error', () => {
   it.each([
     ['a child process', "(await import('node:child_process')).spawn(process.execPath, ['--version'])"],
-    ['a worker thread', "new (await import('node:worker_threads')).Worker('', { eval: true })"],
+    ['a blocking wait on shared memory (Atomics.wait)', 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)'],
     ['UDP between nodes', "(await import('node:dgram')).createSocket('udp4').bind(Number(process.env.PORT))"],
     ['TLS', "(await import('node:tls')).connect(1, '127.0.0.1')"],
     ['HTTP/2', "(await import('node:http2')).createServer()"],

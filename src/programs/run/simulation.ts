@@ -32,6 +32,7 @@ import { simulateRandomness } from '../runtime/process/randomness.ts';
 import { refuseTheRest, watched } from '../runtime/process/refusals.ts';
 import { simulateStackTraces } from '../runtime/process/stack-traces.ts';
 import { simulateThreadPool } from '../runtime/process/thread-pool.ts';
+import { simulateThreads } from '../runtime/threads/threads.ts';
 import { simulateClock } from '../runtime/time/clock.ts';
 import { inOwnTimeZone, placeTimeZone } from '../runtime/time/time-zone.ts';
 import { collectIfGrown } from './garbage.ts';
@@ -92,6 +93,7 @@ function install(): void {
   simulateWebCrypto();
   simulateLoginSalt();
   simulateContainer();
+  simulateThreads();
   onSwitch((life) => {
     if (life !== null) placeTimeZone(life);
   });

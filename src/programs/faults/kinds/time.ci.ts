@@ -57,7 +57,7 @@ describe('calendar', () => {
   });
 
   it('goes on if only a job at an edge uses what is not simulated', async () => {
-    const job = "if (new Date().getMonth() > 0) new (await import('node:worker_threads')).Worker('', { eval: true });";
+    const job = "if (new Date().getMonth() > 0) (await import('node:crypto')).generatePrimeSync(8);";
     const { found } = await search(job + serving());
     expect(found.result.evidence?.limits.join()).toContain('some edges of the calendar, at which n1 uses');
   });

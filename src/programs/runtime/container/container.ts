@@ -5,7 +5,6 @@ import { simulateChildProcesses } from './child-processes.ts';
 import { simulateDiagnosticsChannels } from './diagnostics-channels.ts';
 import { simulateDns } from './dns.ts';
 import { simulateFileWatchers } from './file-watchers.ts';
-import { simulateMessageChannels } from './message-channels.ts';
 import { refuseNativeClients } from './native-clients.ts';
 import { separatePatches } from './own-patches.ts';
 import { simulateProcessWideAddons } from './process-wide-addons.ts';
@@ -41,7 +40,6 @@ export function simulateContainer(): void {
   simulateDns();
   simulateUdp();
   simulateFileWatchers();
-  simulateMessageChannels();
   simulateDiagnosticsChannels();
   simulateWebAssembly();
   simulateProcessWideAddons();

@@ -5,7 +5,6 @@
 import os from 'node:os';
 import perfHooks from 'node:perf_hooks';
 import v8 from 'node:v8';
-import workerThreads from 'node:worker_threads';
 import { HOME_FOLDER } from '../disk/disk.ts';
 import { FREE, GIB, MEMORY, PROCESSORS, RESIDENT } from '../disk/machine-files.ts';
 import { hostOf } from '../network/tcp-handle.ts';
@@ -143,8 +142,6 @@ export function simulateMachine(): void {
   simulateReport();
   simulateValue(process, 'pid', ({ pid }) => pid);
   simulateValue(process, 'ppid', ({ process: { parent } }) => (parent === null || parent.process.ended !== null ? 1 : parent.pid));
-  // The simulation may run in a thread, or in a child process of a test runner.
-  for (const [name, value] of Object.entries({ threadId: 0, isMainThread: true, parentPort: null, workerData: null }))
-    simulateValue(workerThreads, name, () => value);
+  // The simulation may run in a child process of a test runner.
   if (process.send !== undefined) whileSimulated(process, 'send', () => true);
 }

@@ -108,8 +108,8 @@ it('decorators without a compiler are refused with a way forward', async () => {
 
 it('a refusal names the package that asked, and the one that the service called', async () => {
   const run = answerOf('refused', "import 'pool'; const answer = '';", {
-    'node_modules/pool/index.js': "require('@scope/threads')();",
-    'node_modules/@scope/threads/index.js': "module.exports = () => new (require('node:worker_threads').Worker)('x');",
+    'node_modules/pool/index.js': "require('@scope/primes')();",
+    'node_modules/@scope/primes/index.js': "module.exports = () => require('node:crypto').generatePrimeSync(8);",
   });
-  await expect(run).rejects.toThrow('n1 uses a worker thread (called by the package @scope/threads, for pool), which is not simulated');
+  await expect(run).rejects.toThrow('n1 uses random primes of node:crypto (called by the package @scope/primes, for pool), which');
 });

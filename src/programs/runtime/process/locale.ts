@@ -4,7 +4,7 @@ import { temporalPrototypes } from '../time/temporal.ts';
 import { type Life, perLife } from './life.ts';
 import { simulateValue, whileSimulated } from './replace.ts';
 
-const localeOf = perLife(({ env }: Life): string => {
+const localeOf = perLife(({ process: { env } }: Life): string => {
   const [, language, country] = /^([a-z]{2,3})(?:_([A-Z]{2}))?(?=$|[.@])/.exec(env.LC_ALL || env.LC_MESSAGES || env.LANG || '') ?? [];
   if (language === undefined) return 'en-US';
   return country === undefined ? language : `${language}-${country}`;

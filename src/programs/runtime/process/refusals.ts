@@ -8,7 +8,6 @@ import http2 from 'node:http2';
 import nodeModule from 'node:module';
 import tls from 'node:tls';
 import v8 from 'node:v8';
-import workerThreads from 'node:worker_threads';
 import { addonBeganWork } from '../modules/addon-work.ts';
 import { current, refuse } from './life.ts';
 import { binding } from './node-internals.ts';
@@ -17,7 +16,6 @@ import { refuseWhileSimulated, whileSimulated } from './replace.ts';
 const SWITCH_OFF = 'switch it off by a variable in the `env` of the program';
 
 function refuseModules(): void {
-  refuseWhileSimulated(workerThreads, ['Worker'], 'a worker thread', SWITCH_OFF);
   refuseWhileSimulated(globalThis, ['EventSource'], 'an EventSource', 'use `fetch` or a WebSocket');
   refuseWhileSimulated(tls, ['createServer'], 'TLS', 'use http:// between the nodes');
   refuseWhileSimulated(http2, ['connect', 'createServer', 'createSecureServer'], 'HTTP/2', 'use node:http');

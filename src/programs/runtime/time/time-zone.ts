@@ -21,8 +21,8 @@ function set(zone: string | undefined): void {
 }
 
 /** After each event, and where a process sets TZ. */
-export function placeTimeZone({ env }: Life): void {
-  const zone = env.TZ || UTC;
+export function placeTimeZone(life: Life): void {
+  const zone = life.process.env.TZ || UTC;
   if (placed === null || placed === zone) return;
   onlyUtc = false;
   set(zone);

@@ -59,7 +59,7 @@ it('a poller ends the survey early, and the timer behind it is listed', async ()
 });
 
 it('a job that is not simulated is listed, and the rest is tested', async () => {
-  const job = `const { Worker } = await import('node:worker_threads'); setInterval(() => new Worker('./backup.js'), ${HOUR_MS});`;
+  const job = `const { generatePrimeSync } = await import('node:crypto'); setInterval(() => generatePrimeSync(8), ${HOUR_MS});`;
   const { verdict, result } = await searchJobs(jobProgram(job, { faults: ['kill'], check: noCheck }), 3);
   expect([verdict, result.notTested]).toEqual(['pass', expect.arrayContaining([expect.stringMatching(/^periodic work from 60 min on/)])]);
 });
