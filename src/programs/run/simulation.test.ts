@@ -88,7 +88,7 @@ describe('what is not simulated says so, whatever the program makes of the error
     ['a blocking wait on shared memory (Atomics.wait)', 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)'],
     ['UDP between nodes', "(await import('node:dgram')).createSocket('udp4').bind(Number(process.env.PORT))"],
     ['TLS', "(await import('node:tls')).connect(1, '127.0.0.1')"],
-    ['HTTP/2', "(await import('node:http2')).createServer()"],
+    ['TLS', "(await import('node:http2')).createSecureServer()"],
     ['random primes of node:crypto', "(await import('node:crypto')).generatePrimeSync(8)"],
     ['files (symlink)', "(await import('node:fs')).symlinkSync('a', 'b')"],
     ['files (cp, openAsBlob)', "(await import('node:fs')).cpSync('a', 'b')"],

@@ -21,6 +21,7 @@ import { restoreRemovedApis } from '../runtime/modules/removed-apis.ts';
 import { simulateVitestImports } from '../runtime/modules/vitest-imports.ts';
 import { simulateHttpClients } from '../runtime/network/http-clients.ts';
 import { simulateHttpServers } from '../runtime/network/http-servers.ts';
+import { simulateHttp2 } from '../runtime/network/http2/simulate-http2.ts';
 import { simulateTcp } from '../runtime/network/tcp-handle.ts';
 import { releaseRun } from '../runtime/process/after-run.ts';
 import { simulateGlobals, takeOffGlobals } from '../runtime/process/globals.ts';
@@ -78,6 +79,7 @@ function install(): void {
   simulateFiles();
   simulateHttpClients();
   simulateHttpServers();
+  simulateHttp2();
   noteRequests();
   confineCallbacks();
   simulateGlobals();

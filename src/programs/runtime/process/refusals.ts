@@ -4,7 +4,6 @@
  */
 import { AsyncResource, createHook, type HookCallbacks } from 'node:async_hooks';
 import nodeCrypto from 'node:crypto';
-import http2 from 'node:http2';
 import nodeModule from 'node:module';
 import tls from 'node:tls';
 import v8 from 'node:v8';
@@ -18,7 +17,6 @@ const SWITCH_OFF = 'switch it off by a variable in the `env` of the program';
 function refuseModules(): void {
   refuseWhileSimulated(globalThis, ['EventSource'], 'an EventSource', 'use `fetch` or a WebSocket');
   refuseWhileSimulated(tls, ['createServer'], 'TLS', 'use http:// between the nodes');
-  refuseWhileSimulated(http2, ['connect', 'createServer', 'createSecureServer'], 'HTTP/2', 'use node:http');
   refuseWhileSimulated(nodeCrypto, ['generatePrime', 'generatePrimeSync'], 'random primes of node:crypto', 'use fixed ones');
 }
 

@@ -158,7 +158,7 @@ export const readGoaway = ({ payload }: Frame): Goaway => ({
   debugData: payload.subarray(8),
 });
 
-export const readSettings = ({ payload }: Frame): Setting[] =>
+export const readSettings = ({ payload }: Pick<Frame, 'payload'>): Setting[] =>
   Array.from({ length: payload.length / 6 }, (_, i) => [payload.readUInt16BE(6 * i), payload.readUInt32BE(6 * i + 2)]);
 
 export function encodeFrame(type: number, flags: number, streamId: number, payload: Uint8Array = NOTHING): Buffer {
