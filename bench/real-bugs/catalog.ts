@@ -507,13 +507,72 @@ const blindOfTime: readonly Entry[] = [
   },
 ];
 
-const withoutStressTest = { blind: true, needsReplicas: false, hasTimeFaults: false, hasStressTest: false };
+const blindOfProcessesThreadsOrHttp2: readonly Entry[] = [
+  {
+    name: 'bullmq-sandbox-stays-active',
+    package: 'bullmq',
+    affected: '5.34.3',
+    fixed: '5.34.4',
+    dependencies: {},
+    report: 'https://github.com/taskforcesh/bullmq/pull/2979',
+    summary: 'If the child process of a sandboxed processor is killed during any job but its first, that job stays active for ever.',
+    reason: /jobs stay active/,
+    withoutCheck: /^retry:upload:.*active/,
+  },
+  {
+    name: 'connect-node-idle-goaway',
+    package: '@connectrpc/connect-node',
+    affected: '2.2.0',
+    fixed: '2.3.0',
+    dependencies: { '@bufbuild/protobuf': '2.17.0' },
+    releasedWith: ['@connectrpc/connect'],
+    report: 'https://github.com/connectrpc/connect-es/issues/1768',
+    summary: 'A call that begins while an idle connection closes after a GOAWAY ends the process with an uncaught error.',
+    reason: /received GOAWAY without any open streams/,
+  },
+  {
+    name: 'grpc-js-stops-reconnecting',
+    package: '@grpc/grpc-js',
+    affected: '1.10.2',
+    fixed: '1.10.3',
+    dependencies: { '@grpc/proto-loader': '0.8.1' },
+    report: 'https://github.com/grpc/grpc-node/issues/2690',
+    summary: 'After its connection has been dropped several times, a client never connects again.',
+    reason: /never reaches the server again.*DEADLINE_EXCEEDED/,
+    withoutCheck: /^broken:view/,
+  },
+  {
+    name: 'piscina-cancelled-task',
+    package: 'piscina',
+    affected: '5.0.0',
+    fixed: '5.1.0',
+    dependencies: {},
+    report: 'https://github.com/piscinajs/piscina/issues/805',
+    summary: 'If a waiting task is aborted, the tasks behind it do not start, although the worker thread is idle.',
+    reason: /reports wait, and the pool does not start them/,
+    withoutCheck: null,
+  },
+  {
+    name: 'socket-io-cluster-closed-channel',
+    package: '@socket.io/cluster-adapter',
+    affected: '0.2.0',
+    fixed: '0.2.1',
+    dependencies: { 'socket.io': '4.5.4' },
+    report: 'https://github.com/socketio/socket.io-cluster-adapter/issues/5',
+    summary: 'The primary of a cluster sends a message to a worker that has just ended, and crashes.',
+    reason: /Channel closed|write EPIPE/,
+  },
+];
+
+const withStressTest = { blind: true, needsReplicas: false, hasTimeFaults: false, hasStressTest: true };
+const withoutStressTest = { ...withStressTest, hasStressTest: false };
 
 export const bugs: readonly Bug[] = [
   ...known.map((bug) => ({ ...bug, blind: false, needsReplicas: false, hasTimeFaults: false, hasStressTest: true })),
-  ...blind.map((bug) => ({ ...bug, blind: true, needsReplicas: false, hasTimeFaults: false, hasStressTest: true })),
+  ...blind.map((bug) => ({ ...bug, ...withStressTest })),
   ...blindWithReplicas.map((bug) => ({ ...bug, ...withoutStressTest, needsReplicas: true })),
   ...blindOnMysqlOrMongodb.map((bug) => ({ ...bug, ...withoutStressTest })),
   ...blindOfUpgradesOrRedelivery.map((bug) => ({ ...bug, ...withoutStressTest })),
   ...blindOfTime.map((bug) => ({ ...bug, ...withoutStressTest, hasTimeFaults: true })),
+  ...blindOfProcessesThreadsOrHttp2.map((bug) => ({ ...bug, ...withStressTest })),
 ];

@@ -28,7 +28,7 @@ async function loadProgram(folder: string): Promise<SimulatedProgram> {
 
 function importedPackages(folder: string): string[] {
   const sources = globSync('*.js', { cwd: folder }).map((file) => readFileSync(join(folder, file), 'utf8'));
-  return sources.flatMap((text) => text.match(/(?<= from ')(?!node:|\.)(@[\w-]+\/)?[\w-]+/g) ?? []);
+  return sources.flatMap((text) => text.match(/(?<= from ')(?!node:|\.)(@[\w.-]+\/)?[\w.-]+/g) ?? []);
 }
 
 describe('the entries of the benchmark real-bugs', () => {
