@@ -3,8 +3,10 @@
  * which promises the bytes from a socket settle. A driver settles the promise that it gave to its caller, so that finds the caller of
  * a statement even where a pool or a queue wrote it to the socket on behalf of somebody else.
  */
+
 import { createHook, executionAsyncId } from 'node:async_hooks';
 import { isSimulating } from '../runtime/process/life.ts';
+import type { Scope } from '../runtime/process/wiretap.ts';
 
 export interface Origin<Request> {
   readonly request: Request | null;
@@ -31,6 +33,8 @@ interface Arrival<Request> {
 export class Origins<Request> {
   readonly #origins = new Map<number, Origin<Request>>();
   #arrival: Arrival<Request> | null = null;
+  /** Within a scope, it takes the place of what the async context says. */
+  #parent: Origin<Request> | null = null;
   #count = 0;
   #siblings: Origin<Request>[] = [];
   /** For each promise of a `then` or an `await`, the promise that it waits for. */
@@ -72,7 +76,7 @@ export class Origins<Request> {
 
   /** The origin of the code that runs now. */
   here(): Origin<Request> {
-    const parent = this.#origins.get(executionAsyncId()) ?? null;
+    const parent = this.#parent ?? this.#origins.get(executionAsyncId()) ?? null;
     const trace = {};
     const { stackTraceLimit } = Error;
     Error.stackTraceLimit = FRAMES;
@@ -82,6 +86,19 @@ export class Origins<Request> {
     const origin = { request, trace, parent, siblings: this.#siblings, cause: this.#cause(), number: ++this.#count };
     this.#siblings.push(origin);
     return origin;
+  }
+
+  /** What is made within this scope descends from `origin`. */
+  scopeOf(origin: Origin<Request>): Scope {
+    return (work) => {
+      const outer = this.#parent;
+      this.#parent = origin;
+      try {
+        return work();
+      } finally {
+        this.#parent = outer;
+      }
+    };
   }
 
   /**

@@ -6,11 +6,13 @@ import type { Failover } from '../databases/replicas/cluster.ts';
 import type { AcknowledgedWrite, StaleRead } from '../databases/replicas/ledger.ts';
 import type { CitedMessage, Tap } from '../run/tap.ts';
 import { addressOf } from '../runtime/network/host.ts';
+import { inScopeOfCall } from '../runtime/network/http2/call-scopes.ts';
 import { MAIL_PORT } from '../runtime/network/routes.ts';
 import type { Segment } from '../runtime/network/segment.ts';
-import { hostOf } from '../runtime/network/tcp-handle.ts';
+import { hostOf, TcpHandle } from '../runtime/network/tcp-handle.ts';
 import { current, type Life } from '../runtime/process/life.ts';
 import { withRealPaths } from '../runtime/process/stack-traces.ts';
+import type { Scope } from '../runtime/process/wiretap.ts';
 import type { Decoder, Exchange } from '../traffic/exchange.ts';
 import { HttpDecoder } from '../traffic/http-decoder.ts';
 import { MAIL } from '../traffic/requests.ts';
@@ -92,6 +94,15 @@ interface Opened {
 interface Accepted {
   readonly decoder: Decoder;
   actor: Actor | null;
+  /** HTTP/2: by stream. */
+  readonly calls: Map<number, ServedCall>;
+}
+
+interface ServedCall {
+  /** The caller's request, if a service made the call for one. A race between two requests may span several of their calls. */
+  readonly actor: Actor;
+  /** Absent if no service made the call. */
+  readonly sent: Sent | undefined;
 }
 
 export interface Surroundings {
@@ -108,6 +119,9 @@ export interface Surroundings {
 
 /** The first segment in each direction opens the connection. */
 const FIRST_DATA = 2;
+
+/** The order of the bytes on its connection says nothing about it. Its scope tells who made it, and its server when it was answered. */
+const isMultiplexed = ({ streamId }: Exchange): boolean => streamId !== undefined;
 
 /** Bytes that break their protocol must not end the run. */
 function decode(opened: Opened, direction: keyof Decoder, data: Uint8Array): readonly Exchange[] {
@@ -208,16 +222,20 @@ export class Traffic implements Tap {
     const opened = this.#opened.get(socket);
     if (opened !== undefined) {
       const begun = decode(opened, 'sent', data);
-      opened.writes.push(begun.map((exchange) => this.#add(opened, exchange)));
+      opened.writes.push(begun.map((exchange) => inScopeOfCall(socket, exchange.streamId, () => this.#add(opened, exchange))));
       return;
     }
-    const { decoder, actor = null } = this.#accepted.get(socket) ?? {};
-    if (decoder?.received(data).length === 1 && actor !== null) actor.endUs = this.#around.nowUs();
+    const accepted = this.#accepted.get(socket);
+    for (const exchange of accepted?.decoder.received(data) ?? []) {
+      const { actor = accepted?.actor, sent } = accepted?.calls.get(exchange.streamId ?? 0) ?? {};
+      if (actor?.request === exchange) actor.endUs = this.#around.nowUs();
+      if (sent !== undefined) sent.executedUs = this.#around.nowUs();
+    }
   }
 
   #add({ connection, sent: known, opener }: Opened, exchange: Exchange): Sent {
     // An HTTP client opens a connection for its first request. A pool may open one for anybody.
-    const isOpeners = !connection.isDatabase && known.size === 0;
+    const isOpeners = !connection.isDatabase && known.size === 0 && !isMultiplexed(exchange);
     const sentUs = this.#around.nowUs();
     const sent = known.get(exchange) ?? {
       exchange,
@@ -247,22 +265,22 @@ export class Traffic implements Tap {
     const repliedUs = isLost ? undefined : opened.repliesUs[opened.reads++];
     for (const sent of ended.filter(({ answeredUs }) => answeredUs === null)) {
       sent.answeredUs = this.#around.nowUs();
-      sent.executedUs = repliedUs ?? sent.executedUs;
+      if (!isMultiplexed(sent.exchange)) sent.executedUs = repliedUs ?? sent.executedUs;
     }
     if (!isLost) opened.firstAnswer ??= this.origins.here().number;
     if (isLost) for (const sent of ended) sent.doubtfulUpTo = opened.firstAnswer ?? 0;
-    if (ended.length > 0) this.origins.arrive(null, (settled) => findWaiters(ended, settled));
+    if (ended[0] !== undefined && !isMultiplexed(ended[0].exchange)) this.origins.arrive(null, (settled) => findWaiters(ended, settled));
   }
 
   #requestArrived(socket: object, data: Uint8Array): void {
     const process = this.#process();
     if (process === null) return;
-    const accepted = this.#accepted.get(socket) ?? { decoder: new HttpDecoder(), actor: null };
+    const accepted = this.#accepted.get(socket) ?? { decoder: new HttpDecoder(), actor: null, calls: new Map() };
     this.#accepted.set(socket, accepted);
     for (const request of accepted.decoder.sent(data)) {
       const isRepetition = this.#repetitions.has(this.#around.lastSender().join(' '));
       const isOfCheck = !isRepetition && this.#around.isFromCheck();
-      accepted.actor = {
+      const actor = {
         node: process.node,
         release: process.release,
         request,
@@ -271,9 +289,31 @@ export class Traffic implements Tap {
         startUs: this.#around.nowUs(),
         endUs: null,
       };
-      if (!isOfCheck) this.requests.push(accepted.actor);
+      const sent = isMultiplexed(request) ? this.#sentTo(socket, request) : undefined;
+      const caller = sent?.writer.request ?? null;
+      if (request.streamId === undefined) accepted.actor = actor;
+      else accepted.calls.set(request.streamId, { actor: caller ?? actor, sent });
+      if (!isOfCheck && caller === null) this.requests.push(actor);
     }
     this.origins.arrive(accepted.actor, () => undefined);
+  }
+
+  /** The other end of a call that has arrived at `socket`. */
+  #sentTo(socket: object, { streamId }: Exchange): Sent | undefined {
+    const peer = { address: '', port: 0 };
+    if (socket instanceof TcpHandle) socket.getpeername(peer);
+    const node = this.#around.names.find((_, i) => addressOf(i + 1) === peer.address);
+    const { sent } = this.#byPort.get(`${node} ${peer.port}`) ?? {};
+    return [...(sent?.values() ?? [])].findLast(({ exchange }) => exchange.streamId === streamId);
+  }
+
+  captureScope(): Scope {
+    return this.origins.scopeOf(this.origins.here());
+  }
+
+  scopeOfRequest(socket: object, streamId: number): Scope {
+    const request = this.#accepted.get(socket)?.calls.get(streamId)?.actor ?? null;
+    return this.origins.scopeOf({ ...this.origins.here(), request, parent: null });
   }
 
   uncaught(life: Parameters<Tap['uncaught']>[0], error: unknown): void {
@@ -316,7 +356,8 @@ export class Traffic implements Tap {
     const { connection, writes, repliesUs } = opened;
     if (fromOpener) return { connection, begun: writes[number - FIRST_DATA] ?? [] };
     repliesUs[number - FIRST_DATA] ??= this.#around.nowUs();
-    for (const sent of writes.at(-1) ?? []) if (sent.arrivedUs !== null) sent.executedUs ??= this.#around.nowUs();
+    for (const sent of writes.at(-1) ?? [])
+      if (sent.arrivedUs !== null && !isMultiplexed(sent.exchange)) sent.executedUs ??= this.#around.nowUs();
     return { connection, begun: [] };
   }
 }

@@ -2,9 +2,11 @@
  * What stands between a process of a service and the nodes that it connects to: a NAT, a proxy, a load balancer. It sees each
  * request and its answer, and can hold, reset, close or forget a single connection.
  */
+
 import type { NodeId } from '../../core/index.ts';
 import { databaseAtPort } from '../databases/databases.ts';
 import type { Host } from '../runtime/network/host.ts';
+import { inScopeOfCall } from '../runtime/network/http2/call-scopes.ts';
 import { answerTo, answerToStranger } from '../runtime/network/kernel.ts';
 import { MAIL_PORT } from '../runtime/network/routes.ts';
 import type { Segment } from '../runtime/network/segment.ts';
@@ -70,6 +72,8 @@ export class Route {
   /** Null unless it speaks HTTP/2. */
   #calls: MultiplexedCalls | null = null;
   #heldAnswers: HeldAnswers | null = null;
+  /** The socket of the process, if it speaks HTTP/2. */
+  #socket: object | null = null;
   #holds = 0;
   #held: (() => void)[] = [];
 
@@ -117,6 +121,11 @@ export class Route {
     return this.#unanswered.length > 0 || this.#missesAnswer || this.#subscription !== null || this.#calls?.hasOpenCalls === true;
   }
 
+  /** Runs `work` in the flow that has opened a stream of HTTP/2. Other requests are written in their own flows. */
+  inScopeOf<T>(streamId: number | undefined, work: () => T): T {
+    return inScopeOfCall(this.#socket, streamId, work);
+  }
+
   belongsTo({ life }: Segment): boolean {
     return life === this.#last.life;
   }
@@ -124,7 +133,7 @@ export class Route {
   send(segment: Segment): void {
     if (segment.kind !== 'ack' && segment.number > this.#last.number) {
       this.#last = segment;
-      for (const begun of this.#readRequests(segment)) this.#announce('before', begun, 0);
+      for (const begun of this.#readRequests(segment)) this.inScopeOf(begun.call?.streamId, () => this.#announce('before', begun, 0));
     }
     this.#whenReleased(() => {
       if (this.isDeadEnd && segment.kind === 'data') this.#listener.failed();
@@ -137,7 +146,10 @@ export class Route {
   /** The requests that begin with a new segment of the process. */
   #readRequests(segment: Segment): readonly PassingRequest[] {
     if (segment.kind === 'data') {
-      if (segment.number === FIRST_DATA && beginsWithPreface(segment.data)) this.#calls = new MultiplexedCalls(this.#received);
+      if (segment.number === FIRST_DATA && beginsWithPreface(segment.data)) {
+        this.#calls = new MultiplexedCalls(this.#received);
+        this.#socket = this.#wiring.host().connectionFrom(this.port)?.end ?? null;
+      }
       this.#listener.carries?.(this, 'sent', bytesOf(segment));
       if (this.#calls !== null) return this.#calls.sent(segment.data);
     }

@@ -1,11 +1,15 @@
 /**
- * What the simulator knows of @grpc/grpc-js. A service has its own copy of the package, which needs no help. But a copy that the file of
+ * What the simulator knows of @grpc/grpc-js. A service has its own copy of the package. But a copy that the file of
  * a program imports is shared by all client processes and all runs, and with it its pool of connections. So each channel of such a copy
  * stands for one channel in each process that uses it.
  */
+
 import nodeModule from 'node:module';
+import { fileURLToPath } from 'node:url';
+import { captureScope } from '../network/http2/call-scopes.ts';
 import { type Life, outside, perLife } from '../process/life.ts';
 import { whileSimulated } from '../process/replace.ts';
+import { loadedByRequire } from './module-caches.ts';
 
 interface Channel {
   readonly credentials: unknown;
@@ -29,9 +33,23 @@ const UNSHARED = { 'grpc.use_local_subchannel_pool': 1, 'grpc.enable_channelz': 
 const users = new WeakSet<Life>();
 const separated = new WeakSet<ChannelModule>();
 
-/** Call it for each file that a process loads. */
+/** A channel that is not connected queues its calls, and later resumes them all for whoever has made it connect. */
+function keepScopesOfQueuedCalls({ InternalChannel: { prototype } }: ChannelModule): void {
+  for (const [queue, resume] of Object.entries({ queueCallForConfig: 'getConfig', queueCallForPick: 'doPick' }))
+    whileSimulated(prototype, queue, (_life, [call], _self, original) => {
+      const scope = captureScope();
+      const method = Reflect.get(Object.getPrototypeOf(call), resume) as () => void;
+      Reflect.set(call as object, resume, () => scope(() => method.call(call)));
+      return original(call);
+    });
+}
+
+/** Call it for each file that a process loads. The package loads its server after its channel. */
 export function noteGrpcUse(life: Life, url: string): void {
-  if (CHANNEL_FILE.test(url)) users.add(life);
+  if (!url.endsWith('/@grpc/grpc-js/build/src/server.js')) return;
+  users.add(life);
+  const loaded = loadedByRequire(fileURLToPath(new URL('internal-channel.js', url))) as { readonly exports: ChannelModule } | undefined;
+  if (loaded?.exports.InternalChannel !== undefined) keepScopesOfQueuedCalls(loaded.exports);
 }
 
 export const usesGrpc = (life: Life): boolean => users.has(life);

@@ -113,7 +113,8 @@ export class RolloutLog implements InstanceWatcher {
     };
   }
 
-  #add(process: Process, { peer: id, serverName }: Route, exchange: Exchange, isDatabase: boolean): Message {
+  #add(process: Process, route: Route, exchange: Exchange, isDatabase: boolean): Message {
+    const { peer: id, serverName } = route;
     const run = this.#run;
     const node = run.servers[id - 1] as string;
     const callee = serverName === undefined && run.isInstance(id) ? { node, release: this.#releaseOf(id) } : null;
@@ -123,7 +124,7 @@ export class RolloutLog implements InstanceWatcher {
       peer: serverName ?? run.backendBetween(1, id) ?? run.serviceOf(id),
       isDatabase,
       callee,
-      client: currentFlow()?.client,
+      client: route.inScopeOf(exchange.streamId, currentFlow)?.client,
       isOfPrepare: run.isPreparing,
       sentUs: this.#controls.nowUs,
       answeredUs: null,

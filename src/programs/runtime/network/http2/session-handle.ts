@@ -1,6 +1,7 @@
 /** Stands in for the native `Http2Session` below Node's session. Node.js calls its lower half, and the protocol its `on` methods. */
 import { AsyncResource } from 'node:async_hooks';
-import { inFlow } from '../flows.ts';
+import { current, refuse } from '../../process/life.ts';
+import { registerScopes, serveCall } from './call-scopes.ts';
 import { Endpoint, type EndpointListener, HeadersCategory, LibraryError } from './endpoint.ts';
 import { encodeFrame, encodePing, encodeSettings, FrameType, type Goaway, readSettings } from './frames.ts';
 import type { HeaderField } from './hpack.ts';
@@ -68,6 +69,8 @@ export class SessionHandle implements EndpointListener, StreamOwner {
   readonly #context = new AsyncResource('Http2Session');
   readonly #pings: PendingAck[] = [];
   readonly #settings: PendingAck[] = [];
+  readonly #life = current();
+  #socket: SocketHandle | null = null;
 
   constructor(setup: SessionSetup) {
     this.#setup = setup;
@@ -102,9 +105,9 @@ export class SessionHandle implements EndpointListener, StreamOwner {
     const sensitive = fields.flatMap(({ name, isSensitive }) => (isSensitive === true ? [name] : []));
     const emit = (handle: StreamHandle): unknown =>
       this.#setup.callbacks.headers.call(this, handle, id, category, flags, headers, sensitive);
-    if (category !== HeadersCategory.REQUEST) return this.#notifyStream(id, (handle) => this.#context.runInAsyncScope(emit, null, handle));
-    // The requests of one connection run concurrently, so each begins a flow.
-    this.transport.notify(() => this.#context.runInAsyncScope(() => inFlow(() => emit(new StreamHandle(this, id)))));
+    if (category !== HeadersCategory.REQUEST)
+      return this.#notifyStream(id, (handle) => this.#context.runInAsyncScope(() => handle.scope(() => emit(handle))));
+    this.transport.notify(() => this.#context.runInAsyncScope(() => serveCall(this.#socket, id, () => emit(new StreamHandle(this, id)))));
   }
 
   onData(id: number, data: Buffer): void {
@@ -166,6 +169,8 @@ export class SessionHandle implements EndpointListener, StreamOwner {
   // From Node.js to the protocol.
 
   consume(socket: SocketHandle): void {
+    this.#socket = socket;
+    registerScopes(socket, (id) => this.handles.get(id)?.scope);
     this.transport.attach(socket);
   }
 
@@ -175,6 +180,13 @@ export class SessionHandle implements EndpointListener, StreamOwner {
   }
 
   request(headers: HeaderList, options: number): StreamHandle | number {
+    const life = current();
+    if (life !== null && life !== this.#life)
+      throw refuse(
+        life.name,
+        'a session of HTTP/2 that another process has opened',
+        'make the session or the transport within the operation',
+      );
     const body = new OutgoingBody();
     const id = this.transport.sender.queueRequest(parseHeaderList(headers), (options & StreamOption.EMPTY_PAYLOAD) === 0 ? body : 'end');
     this.transport.scheduleFlush();

@@ -1,5 +1,7 @@
 /** Stands in for the native `Http2Stream` below Node's stream of that name. Its public members have the names that Node.js calls. */
+
 import { AsyncResource } from 'node:async_hooks';
+import { captureScope } from './call-scopes.ts';
 import type { Endpoint, Stream } from './endpoint.ts';
 import { ErrorCode } from './frames.ts';
 import type { HeaderField } from './hpack.ts';
@@ -42,6 +44,7 @@ export interface StreamOwner {
 export class StreamHandle {
   /** Its callbacks run in the async context in which it was created. */
   readonly context = new AsyncResource('Http2Stream');
+  readonly scope = captureScope();
   readonly body: OutgoingBody;
   onread: (buffer?: ArrayBufferLike) => unknown = () => undefined;
   readonly #owner: StreamOwner;
