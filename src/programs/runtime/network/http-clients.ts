@@ -87,6 +87,15 @@ function undiciLoader(): () => Undici {
   };
 }
 
+/** The events of message ports come from Node's own undici, and are instances of the copy's `MessageEvent` too. */
+function acceptingEventsOf(PortEvent: typeof MessageEvent, copy: Undici): Undici {
+  function hasInstance(this: { readonly prototype: object }, value: object): boolean {
+    return Object.prototype.isPrototypeOf.call(this.prototype, value) || (this === copy.MessageEvent && value instanceof PortEvent);
+  }
+  Object.defineProperty(copy.MessageEvent, Symbol.hasInstance, { value: hasInstance, configurable: true });
+  return copy;
+}
+
 function simulateFetch(): void {
   const load = undiciLoader();
   // With a pool of its own, which the real world does not get to see.
@@ -103,7 +112,8 @@ function simulateFetch(): void {
   );
   for (const name of ['Request', 'Response', 'Headers', 'FormData']) giveGlobal(name, () => undici[name]);
   // WebSockets draw random numbers in advance: who opens one gets a copy for itself.
-  const copyOf = perLife(load);
+  const PortEvent = globalThis.MessageEvent;
+  const copyOf = perLife(() => acceptingEventsOf(PortEvent, load()));
   for (const name of ['WebSocket', 'CloseEvent', 'MessageEvent']) giveGlobal(name, (life) => copyOf(life)[name]);
 }
 

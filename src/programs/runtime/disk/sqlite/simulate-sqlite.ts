@@ -17,6 +17,7 @@ import { fileSystemOf, onHost } from '../file-system.ts';
 import { type Connection, DatabaseFile } from './database-file.ts';
 import { type Define, simulateFunctions } from './functions.ts';
 import { nodeConnection, registerConnection, type SqlConnection } from './known-databases.ts';
+import { noteBusyTimeout, noteClosed, noteOpened } from './lock-waits.ts';
 import { watchConnections } from './watch-sqlite.ts';
 
 /** What SQLite puts beside a database. */
@@ -60,8 +61,23 @@ function adopt(life: Life, database: object, place: string | null, connection: S
     const file = inode.native as DatabaseFile;
     file.opened(connection, place);
     opened.set(database, { file, connection });
+    noteOpened(database, { life, place, connection });
     registerConnection(disk, connection, { place, tracker: file });
   });
+  // The node lives on, so the locks of a child have to go with it.
+  life.atEnd(() => {
+    if (!closeFile(life, database) && connection.isOpen()) connection.close();
+  });
+}
+
+/** Returns false if the connection has no open file. */
+function closeFile(life: Life, database: object): boolean {
+  const { file, connection } = opened.get(database) ?? {};
+  if (file === undefined || connection === undefined) return false;
+  opened.delete(database);
+  noteClosed(life, database);
+  outside(() => file.close(connection));
+  return true;
 }
 
 /** Text that opens other files, or hides from its database's headers what is committed. */
@@ -82,12 +98,7 @@ function simulateMethods(prototype: object): void {
       refuseText(life, args[0]);
       return original(...args);
     });
-  whileSimulated(prototype, 'close', (_life, _args, self, original) => {
-    const { file, connection } = opened.get(self as object) ?? {};
-    if (file === undefined || connection === undefined) return original();
-    opened.delete(self as object);
-    return outside(() => file.close(connection));
-  });
+  whileSimulated(prototype, 'close', (life, _args, self, original) => (closeFile(life, self as object) ? undefined : original()));
   refuseWhileSimulated(prototype, ['loadExtension'], 'an extension of SQLite', 'define functions in JavaScript');
   refuseWhileSimulated(prototype, ['backup'], 'a backup by SQLite', 'close the database and copy its file');
 }
@@ -145,9 +156,10 @@ function simulateNodeSqlite(): void {
     const own = options as DatabaseSyncOptions;
     const asked = askedOf(life, given, own);
     const place = asked === null ? null : placeOf(life, asked);
-    // Nobody else in this process could end what it would wait for.
+    // Nothing else runs while it would wait.
     const database = construct(place ?? IN_MEMORY, { ...own, readOnly: asked?.readOnly ?? false, timeout: 0 }) as DatabaseSync;
     places.set(database, place);
+    noteBusyTimeout(database, own.timeout);
     if (own.open !== false) adoptSync(life, database, place);
     return database;
   });
@@ -191,9 +203,12 @@ const AS_SET = 2;
 /** While one of these is open, its database cannot be closed: they end first with the process. */
 const iteratorsOf = perLife((life) => {
   const iterators = new Set<{ return(): void }>();
-  fileSystemOf(life).disk.processes.add(() => {
+  const endAll = (): void => {
     for (const iterator of iterators) iterator.return();
-  });
+    iterators.clear();
+  };
+  fileSystemOf(life).disk.processes.add(endAll);
+  life.atEnd(endAll);
   return iterators;
 });
 
@@ -206,7 +221,7 @@ function simulateBetterSqlite(addon: Addon): void {
   });
   whileSimulated(addon, 'Database', (life, args, _, construct) => {
     iteratorsOf(life);
-    const [path, given, isAnonymous, readOnly, mustExist, , verbose, buffer, fd] = args;
+    const [path, given, isAnonymous, readOnly, mustExist, timeoutMs, verbose, buffer, fd] = args;
     if (typeof fd === 'number') throw refuse(life.name, 'SQLite on an open file', 'open the database by its path');
     const asked = { path: resolve(String(path)), readOnly: readOnly === true, mustExist: mustExist === true };
     const place = isAnonymous === true ? null : placeOf(life, asked);
@@ -214,6 +229,7 @@ function simulateBetterSqlite(addon: Addon): void {
     const heard = typeof verbose === 'function' ? (sql: unknown) => current() !== null && verbose(sql) : null;
     const rest = [isAnonymous, readOnly, mustExist, 0, heard, buffer, ...args.slice(8)];
     const database = construct(place ?? path, given, ...rest) as NativeDatabase;
+    noteBusyTimeout(database, timeoutMs);
     const connection: SqlConnection = {
       pragma: (name) => database.prepare(`PRAGMA ${name}`, database, true, false).pluck().get(),
       close: () => database.close(),

@@ -1,6 +1,7 @@
 /** Reports the statements that a simulated process runs on SQLite. */
 import type { Life } from '../../process/life.ts';
 import { whileSimulated } from '../../process/replace.ts';
+import { refuseLockWait } from './lock-waits.ts';
 
 export interface ExecutedStatement {
   readonly sql: string;
@@ -59,12 +60,15 @@ function watchStatements(prototype: object): void {
   watchedPrototypes.add(prototype);
   for (const name of ['run', 'get', 'all', 'iterate'])
     whileSimulated(prototype, name, (life, args, self, original) => {
-      const origin = listeners.has(life) ? origins.get(self as object) : undefined;
+      const origin = origins.get(self as object);
       if (origin === undefined) return original(...args);
       const onEnd = (): void => report(life, origin.connection, origin.sql ?? [args[0]].flat().join('?'));
-      if (name === 'iterate') return reportAtEnd(original(...args) as object, onEnd);
+      if (name === 'iterate') return listeners.has(life) ? reportAtEnd(original(...args) as object, onEnd) : original(...args);
       try {
         return original(...args);
+      } catch (error) {
+        refuseLockWait(life, origin.connection, error);
+        throw error;
       } finally {
         onEnd();
       }
@@ -76,6 +80,9 @@ export function watchConnections(prototype: object): void {
   whileSimulated(prototype, 'exec', (life, args, self, original) => {
     try {
       return original(...args);
+    } catch (error) {
+      refuseLockWait(life, self as object, error);
+      throw error;
     } finally {
       report(life, self as Connection, String(args[0]));
     }
