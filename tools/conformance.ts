@@ -32,6 +32,7 @@ const NAMES = [
   'runtime/container/machine',
   'runtime/time/clock',
   'runtime/container/container',
+  'runtime/threads/threads',
   'runtime/disk/sqlite/sqlite',
   'runtime/crypto/crypto',
   'runtime/modules/module-hooks',

@@ -155,6 +155,20 @@ const workers: Cases = {
     const fd = fs.openSync(path, 'a');
     await run(() => require('node:fs').writeSync(workerData, 'b'), { workerData: fd });
     log(fs.readFileSync(path, 'utf8'));`,
+  'the callbacks of a thread run in that thread': `
+    const server = (await import('node:net')).createServer((socket) => socket.end('hello')).listen(0, '127.0.0.1').unref();
+    await once(server, 'listening');
+    await run(async () => {
+      const { promisify } = require('node:util');
+      for (const work of [
+        () => require('node:fs/promises').open(workerData.path, 'r+').then((file) => file.sync().then(() => file.close())),
+        () => require('node:fs').createReadStream(workerData.path).toArray(),
+        () => promisify(require('node:zlib').gzip)('a'),
+        () => crypto.subtle.digest('SHA-256', new Uint8Array(1)),
+        () => require('node:dns/promises').lookup('localhost'),
+        () => require('node:net').connect(workerData.port, '127.0.0.1').toArray(),
+      ]) await work().then(() => send(threads.isMainThread));
+    }, { workerData: { path: write('a.txt', 'a'), port: server.address().port } });`,
   'a thread serves HTTP': `
     const worker = start(() => { const server = require('node:http').createServer((_, response) => response.end('from the thread')).listen(0, '127.0.0.1', () => send(server.address().port)); });
     const [port] = await once(worker, 'message');

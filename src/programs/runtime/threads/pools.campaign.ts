@@ -2,7 +2,8 @@
 import { expect, it } from 'vitest';
 import { installProject, simulateIn } from '../../../../test/support/npm-project.ts';
 
-const SQUARE = "async (n) => { await new Promise((done) => setTimeout(done, 5)); if (n < 0) throw new RangeError('negative'); return n * n; }";
+const SQUARE =
+  "async (n) => { await new Promise((done) => setTimeout(done, 5)); if (n < 0) throw new RangeError('negative'); return n * n; }";
 const TASK = "const task = new URL('./task.js', import.meta.url);";
 
 const piscina = {
@@ -131,7 +132,9 @@ it.each([
     {
       'server.js': queueServer(useWorkerThreads),
       'processor.js': PROCESSOR,
-      'all-done.mjs': queueProgram("const done = await redis('SMEMBERS', 'done'); return added.every(({ value }) => done.includes(String(value)));"),
+      'all-done.mjs': queueProgram(
+        "const done = await redis('SMEMBERS', 'done'); return added.every(({ value }) => done.includes(String(value)));",
+      ),
       'counted.mjs': queueProgram("return Number(await redis('GET', 'total')) === added.length;"),
     },
   );
