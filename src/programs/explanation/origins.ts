@@ -5,7 +5,7 @@
  */
 
 import { createHook, executionAsyncId } from 'node:async_hooks';
-import { isSimulating } from '../runtime/process/life.ts';
+import { isSimulating, POSTED } from '../runtime/process/life.ts';
 import type { Scope } from '../runtime/process/wiretap.ts';
 
 export interface Origin<Request> {
@@ -45,7 +45,7 @@ export class Origins<Request> {
     init: (id, type, triggerId) => {
       // A parser of HTTP lives as long as its connection, and runs the code of many requests.
       if (!isSimulating() || type.startsWith('HTTP')) return;
-      this.#origins.set(id, this.here());
+      this.#origins.set(id, this.here(type === POSTED ? triggerId : undefined));
       if (type === 'PROMISE' && triggerId !== executionAsyncId()) this.#awaited.set(id, triggerId);
     },
     before: () => {
@@ -75,8 +75,8 @@ export class Origins<Request> {
   }
 
   /** The origin of the code that runs now. */
-  here(): Origin<Request> {
-    const parent = this.#parent ?? this.#origins.get(executionAsyncId()) ?? null;
+  here(parentId = executionAsyncId()): Origin<Request> {
+    const parent = this.#parent ?? this.#origins.get(parentId) ?? null;
     const trace = {};
     const { stackTraceLimit } = Error;
     Error.stackTraceLimit = FRAMES;

@@ -5,6 +5,7 @@ import { LightconeError } from '../../core/index.ts';
 import type { Subject } from '../../simulation/index.ts';
 import { databasesReady, stopDatabases } from '../databases/databases.ts';
 import { type CheckedProgram, checkedProgram } from '../definition/definition.ts';
+import { simulateChildProcesses } from '../runtime/children/child-processes.ts';
 import { simulateContainer } from '../runtime/container/container.ts';
 import { simulateMachine } from '../runtime/container/machine.ts';
 import { simulateLoginSalt } from '../runtime/crypto/login-salt.ts';
@@ -96,6 +97,7 @@ function install(): void {
   simulateLoginSalt();
   simulateContainer();
   simulateThreads();
+  simulateChildProcesses();
   onSwitch((life) => {
     if (life !== null) placeTimeZone(life);
   });

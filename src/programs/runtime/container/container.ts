@@ -1,7 +1,6 @@
 /** Installs what a simulated process finds around itself: a container without other programs or an outside network. */
 import { sleep } from '../process/life.ts';
 import { whileSimulated } from '../process/replace.ts';
-import { simulateChildProcesses } from './child-processes.ts';
 import { simulateDiagnosticsChannels } from './diagnostics-channels.ts';
 import { simulateDns } from './dns.ts';
 import { simulateFileWatchers } from './file-watchers.ts';
@@ -36,7 +35,6 @@ function simulateWebAssembly(): void {
 
 export function simulateContainer(): void {
   simulateWorkingDirectory();
-  simulateChildProcesses();
   simulateDns();
   simulateUdp();
   simulateFileWatchers();

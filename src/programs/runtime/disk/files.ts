@@ -97,6 +97,11 @@ export class Files {
     return file;
   }
 
+  /** The path under which an open file was opened. */
+  pathOf(fd: number): string {
+    return this.#file(fd, 'spawn').path;
+  }
+
   #inode(hostNumber: number, isNew = false): Inode {
     return this.#disk.inode(hostNumber, this.#life.dateMs, isNew);
   }
@@ -143,7 +148,7 @@ export class Files {
   }
 
   read(fd: number, buffer: NodeJS.ArrayBufferView, offset: number, length: number, position: Position): number {
-    if (fd === 0) return 0;
+    if (fd === 0) return this.#life.stdio.readSync?.(new Uint8Array(buffer.buffer, buffer.byteOffset + offset, length)) ?? 0;
     const file = this.#file(fd, 'read');
     if (file.device === 'random') {
       const bytes = new Uint8Array(buffer.buffer, buffer.byteOffset + offset, length);
@@ -171,7 +176,7 @@ export class Files {
     const fd = typeof path === 'number' ? path : this.open(path, flags);
     try {
       const pieces: Buffer[] = [];
-      for (let size = fd === 0 ? 0 : fs.fstatSync(this.#file(fd, 'read').fd).size + 1; ; size = BLOCK) {
+      for (let size = fd === 0 ? BLOCK : fs.fstatSync(this.#file(fd, 'read').fd).size + 1; ; size = BLOCK) {
         const piece = Buffer.allocUnsafe(size);
         const count = this.read(fd, piece, 0, size, null);
         pieces.push(piece.subarray(0, count));

@@ -3,6 +3,7 @@
  * each process has its own instances (`module-caches.ts`). Files are read and stripped of types once, for all processes.
  */
 
+import * as nodeCluster from 'node:cluster';
 import { existsSync, readFileSync } from 'node:fs';
 import nodeModule from 'node:module';
 import * as nodeProcess from 'node:process';
@@ -33,7 +34,11 @@ function reexporting(url: string, namespace: object): readonly [string, string] 
 }
 
 /** Their named exports include values, such as `pid` and `isMainThread`, which each life has for itself. */
-const ownBuiltIns = new Map([reexporting('node:process', nodeProcess), reexporting('node:worker_threads', workerThreads)]);
+const ownBuiltIns = new Map([
+  reexporting('node:cluster', nodeCluster),
+  reexporting('node:process', nodeProcess),
+  reexporting('node:worker_threads', workerThreads),
+]);
 
 /** Between two simulations a file may have changed. */
 export function forgetTexts(): void {

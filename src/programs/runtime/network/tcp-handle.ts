@@ -6,12 +6,16 @@ import net from 'node:net';
 import type { NodeId } from '../../../core/index.ts';
 import { deny, noteInput, noteOperation } from '../container/denials.ts';
 import { bindUnixSocket, portOfUnixSocket } from '../container/unix-sockets.ts';
-import { current, type Life, perLife, refuse } from '../process/life.ts';
+import { current, type Handle, type Life, perLife, refuse } from '../process/life.ts';
 import { binding, hiddenSymbol, type StreamWrap, type Uv } from '../process/node-internals.ts';
-import type { Connection, End } from './connection.ts';
+import { processTableOf } from '../process/process-table.ts';
+import type { Connection } from './connection.ts';
 import { currentFlow, type Flow, inFlow, leftBehind, writtenTo } from './flows.ts';
 import { addressOf, type Destination, type Host, isLocal } from './host.ts';
+import { type Acceptor, ListeningPort, type Peer } from './listening-port.ts';
 import type { ClientAdapter } from './routes.ts';
+import { type Holder, SharedSocket } from './shared-socket.ts';
+import { joinChunks } from './write-chunks.ts';
 
 /** Node's own objects for one request to a handle. */
 interface HandleRequest {
@@ -21,6 +25,7 @@ type Address = { address?: string; port?: number; family?: string };
 
 /** The default of Linux (`tcp_keepalive_time`). */
 const KEEP_ALIVE_SECONDS = 7200;
+const UV_TCP_REUSEPORT = 2;
 
 /** The host of each main process: set when it begins. */
 const hosts = new WeakMap<Life, Host>();
@@ -32,14 +37,16 @@ const uv = perLife(() => binding<Uv>('uv'));
 
 const asBuffer = (data: Uint8Array): Buffer => Buffer.from(data.buffer, data.byteOffset, data.length);
 
-export class TcpHandle implements End {
-  readonly #life: Life;
+export class TcpHandle implements Holder, Acceptor {
+  readonly life: Life;
   readonly #host: Host;
-  #connection: Connection | null = null;
+  /** Null while only the main process of the node has had the connection. */
+  #shared: SharedSocket | null = null;
+  #ownConnection: Connection | null = null;
   #connecting: HandleRequest | null = null;
   #bound = '';
   #port = 0;
-  #peer: { readonly address: string; readonly port: number } | null = null;
+  #peer: Peer | null = null;
   /** Of a connection that it opened. */
   #name: string | null = null;
   /** The code that opened it, or wrote to it last: an answer goes on with it. */
@@ -47,7 +54,9 @@ export class TcpHandle implements End {
   #listens = false;
   /** `#bound` is then its path. */
   #isUnixSocket = false;
-  #removeSocketFile: (() => void) | null = null;
+  #listeningPort: ListeningPort | null = null;
+  /** What a child process knows of it. */
+  #entry: Handle | null = null;
   #closed = false;
   #hasRef = true;
   /** It has said that it has no more to say. */
@@ -77,16 +86,66 @@ export class TcpHandle implements End {
   onconnection: ((status: number, client: TcpHandle) => void) | null = null;
 
   constructor(life: Life) {
-    this.#life = life;
+    this.life = life;
     this.#host = hostOf(life);
+    if (life.parent === null) return;
+    this.#entry = { hasRef: () => this.#hasRef && (this.#listens || this.isWaiting), release: () => this.close() };
+    life.handles.add(this.#entry);
+  }
+
+  get #connection(): Connection | null {
+    return this.#shared === null ? this.#ownConnection : this.#shared.connection;
+  }
+
+  set #connection(connection: Connection | null) {
+    if (this.#shared === null) this.#ownConnection = connection;
+    else this.#shared.connection = connection;
+  }
+
+  // Sharing with other processes.
+
+  get isWaiting(): boolean {
+    return this.reading || this.#connecting !== null;
+  }
+
+  /** The flow in which the requests of an accepted connection run. */
+  get flowOfClient(): Flow | undefined {
+    const connection = this.#name === null ? this.#connection : null;
+    return connection === null ? undefined : { client: connection.peer };
+  }
+
+  #join(socket: SharedSocket): SharedSocket {
+    this.#shared = socket;
+    socket.add(this);
+    return socket;
+  }
+
+  /** Gives another process the same socket. */
+  duplicateFor(life: Life): TcpHandle {
+    if (this.#adapter !== undefined) throw refuse(this.life.name, 'a message with a connection to a database', 'connect in each process');
+    const other = new TcpHandle(life);
+    [other.#bound, other.#port, other.#peer, other.#name] = [this.#bound, this.#port, this.#peer, this.#name];
+    other.#isUnixSocket = this.#isUnixSocket;
+    other.#listeningPort = this.#listeningPort?.share() ?? null;
+    if (this.#peer === null) return other;
+    const connection = this.#connection;
+    const { UV_EOF } = uv(this.life);
+    const unread = this.#inbox.splice(0).map((what) => (typeof what !== 'number' ? what : what === UV_EOF ? null : 'reset'));
+    const socket = this.#shared ?? this.#join(Object.assign(new SharedSocket(), { connection, hasEnded: this.#ended }));
+    socket.putBack(unread);
+    if (connection !== null) connection.end = socket;
+    other.#join(socket);
+    return other;
   }
 
   // Servers.
 
-  bind(address: string, port: number): number {
+  bind(address: string, port: number, flags = 0): number {
     this.#bound = address;
     this.#port = port <= 0 ? this.#host.freePort() : port;
     this.#isUnixSocket = port < 0;
+    const isLocal = this.#isUnixSocket || ['127.0.0.1', '::1'].includes(address);
+    this.#listeningPort = new ListeningPort(this.#host, { port: this.#port, isLocal, reusesPort: (flags & UV_TCP_REUSEPORT) !== 0 });
     return 0;
   }
 
@@ -95,28 +154,34 @@ export class TcpHandle implements End {
   }
 
   listen(): number {
-    const bound = this.#isUnixSocket ? bindUnixSocket(this.#life, this.#bound, this.#port) : null;
-    if (typeof bound === 'number') return bound;
-    this.#removeSocketFile = bound;
+    const port = this.#listeningPort as ListeningPort;
+    if (this.#isUnixSocket && !port.isOpen) {
+      const bound = bindUnixSocket(this.life, this.#bound, this.#port);
+      if (typeof bound === 'number') return bound;
+      port.onClose = bound;
+    }
     // Without it, `server.address()` gives the path.
     if (this.#isUnixSocket) Reflect.set(this, 'getsockname', undefined);
-    const accept = (connection: Connection, peer: { readonly address: string; readonly port: number }): void => {
-      const client = new TcpHandle(this.#life);
-      client.#connection = connection;
-      client.#peer = peer;
-      client.#port = this.#port;
-      connection.end = client;
-      // Node.js runs all requests of a connection as it ran this.
-      const flow = { client: connection.peer };
-      inFlow(() => this.onconnection?.(0, client), flow);
-    };
-    this.#listens = this.#host.listen(
-      this.#port,
-      accept,
-      this.#isUnixSocket || ['127.0.0.1', '::1'].includes(this.#bound),
-      () => this.#hasRef,
-    );
-    return this.#listens ? 0 : uv(this.#life).UV_EADDRINUSE;
+    const listening = port.listen(this);
+    this.#listeningPort = listening ?? port;
+    this.#listens = listening !== null;
+    return this.#listens ? 0 : uv(this.life).UV_EADDRINUSE;
+  }
+
+  accept(connection: Connection, peer: Peer, waiting?: SharedSocket): void {
+    const { life } = this;
+    const client = new TcpHandle(life);
+    const socket = waiting ?? (processTableOf(life).hasChildren ? Object.assign(new SharedSocket(), { connection }) : null);
+    if (socket === null) client.#connection = connection;
+    else client.#join(socket);
+    client.#peer = peer;
+    client.#port = this.#port;
+    connection.end = socket ?? client;
+    // Node.js runs all requests of a connection as it ran this.
+    const announce = (): void =>
+      inFlow(() => void (this.#closed ? client.reset() : this.onconnection?.(0, client)), { client: connection.peer });
+    if (life.parent === null && waiting === undefined) announce();
+    else life.post(0, announce);
   }
 
   // Clients.
@@ -124,10 +189,10 @@ export class TcpHandle implements End {
   /** Without a port, the address is the path of a Unix socket. */
   connect(request: HandleRequest, address: string, port?: number): number {
     if (port === undefined) {
-      const found = portOfUnixSocket(this.#life, address);
-      const route = found === uv(this.#life).UV_ENOENT ? this.#host.router.atSocket(address) : undefined;
+      const found = portOfUnixSocket(this.life, address);
+      const route = found === uv(this.life).UV_ENOENT ? this.#host.router.atSocket(address) : undefined;
       if (route !== undefined) return this.#connectToServer(request, { route }, { address: '127.0.0.1', port: route.port });
-      if (found < 0) this.#life.diagnostics?.noteFailedConnection(this.#life, address);
+      if (found < 0) this.life.diagnostics?.noteFailedConnection(this.life, address);
       return found < 0 ? this.#failLater(request, found) : this.connect(request, '127.0.0.1', found);
     }
     const peer = { address: isLocal(address) ? '127.0.0.1' : address, port };
@@ -136,10 +201,10 @@ export class TcpHandle implements End {
     if (destination !== null) return this.#connectToServer(request, destination, peer);
     const to = this.#host.stubAt(address, port) ?? this.#host.nodeAt(address);
     if (to === null) {
-      const instead = this.#life.diagnostics?.adviceForPort(port, name ?? address) ?? `only its nodes can be reached (${this.#nodes()})`;
+      const instead = this.life.diagnostics?.adviceForPort(port, name ?? address) ?? `only its nodes can be reached (${this.#nodes()})`;
       const what = name === undefined ? `the address ${address}:${port}` : `the host ${name}`;
-      deny(this.#life, { what, instead, errorText: `ENETUNREACH ${address}:${port}` });
-      return this.#failLater(request, uv(this.#life).UV_ENETUNREACH);
+      deny(this.life, { what, instead, errorText: `ENETUNREACH ${address}:${port}` });
+      return this.#failLater(request, uv(this.life).UV_ENETUNREACH);
     }
     [this.#peer, this.#flow, this.#connecting] = [peer, currentFlow(), request];
     this.#open(to, port);
@@ -151,7 +216,7 @@ export class TcpHandle implements End {
     [this.#peer, this.#flow, this.#connecting] = [peer, currentFlow(), request];
     this.acceptsTls = true;
     this.#adapter = route.createAdapter?.({
-      life: this.#life,
+      life: this.life,
       isRouted: node === undefined,
       port: peer.port,
       toServer: (data) => this.#send(data),
@@ -165,8 +230,10 @@ export class TcpHandle implements End {
   #open(to: NodeId, port: number): void {
     this.#port = this.#host.freePort();
     this.#name = `${addressOf(this.#host.id)}:${this.#port}`;
-    this.#life.wiretap?.connects(this, this.#port, to, port);
-    this.#connection = this.#host.connect(to, this.#port, port, this);
+    this.life.wiretap?.connects(this, this.#port, to, port);
+    if (this.life.parent !== null && this.life.hasExited) return;
+    if (this.life.parent !== null && this.#shared === null) this.#join(new SharedSocket());
+    this.#connection = this.#host.connect(to, this.#port, port, this.#shared ?? this);
   }
 
   #reconnect(to: NodeId, port: number): void {
@@ -183,7 +250,7 @@ export class TcpHandle implements End {
   #failLater(request: HandleRequest, status: number): number {
     this.#flow = currentFlow();
     this.#connecting = request;
-    this.#life.schedule(0, () => this.#connected(status));
+    this.life.schedule(0, () => this.#connected(status));
     return 0;
   }
 
@@ -211,24 +278,24 @@ export class TcpHandle implements End {
   }
 
   lost(why: 'refused' | 'reset' | 'timeout'): void {
-    const { UV_ECONNREFUSED: refused, UV_ECONNRESET: reset, UV_ETIMEDOUT: timeout } = uv(this.#life);
+    const { UV_ECONNREFUSED: refused, UV_ECONNRESET: reset, UV_ETIMEDOUT: timeout } = uv(this.life);
     const status = { refused, reset, timeout }[why];
     this.#connection = null;
     if (this.#connecting !== null && this.#peer?.address === '127.0.0.1' && !this.acceptsTls)
-      this.#life.diagnostics?.noteFailedConnection(this.#life, this.#peer.port);
+      this.life.diagnostics?.noteFailedConnection(this.life, this.#peer.port);
     if (this.#connecting !== null) this.#connected(status);
     else this.#take(status);
   }
 
   arrived(data: Uint8Array | null): void {
-    noteInput(this.#life);
-    this.#take(data ?? uv(this.#life).UV_EOF);
+    noteInput(this.life);
+    this.#take(data ?? uv(this.life).UV_EOF);
   }
 
   // Reading.
 
   #take(what: Uint8Array | number): void {
-    this.#life.wiretap?.arrived(this, what);
+    this.life.wiretap?.arrived(this, what);
     if (this.#adapter === undefined || typeof what === 'number') this.#deliver(what);
     else this.#adapter.fromServer(asBuffer(what));
   }
@@ -244,9 +311,10 @@ export class TcpHandle implements End {
 
   readStart(): number {
     this.reading = true;
+    this.#shared?.wake();
     if (this.#flushing || this.#inbox.length === 0) return 0;
     this.#flushing = true;
-    this.#life.schedule(0, () => {
+    this.life.schedule(0, () => {
       this.#flushing = false;
       this.#flush();
     });
@@ -264,7 +332,7 @@ export class TcpHandle implements End {
   }
 
   #flush(): void {
-    const { streamBaseState: state, kReadBytesOrError, kArrayBufferOffset } = stream(this.#life);
+    const { streamBaseState: state, kReadBytesOrError, kArrayBufferOffset } = stream(this.life);
     while (this.reading && !this.#closed) {
       const what = this.#inbox.shift();
       if (what === undefined) return;
@@ -313,22 +381,17 @@ export class TcpHandle implements End {
     return this.#write(Buffer.from(text, 'utf16le'));
   }
 
-  /** `chunks`: buffers, or pairs of a text (or buffer) and its encoding. */
   writev(_request: unknown, chunks: readonly (Uint8Array | string)[], allBuffers: boolean): number {
-    const pieces = allBuffers
-      ? (chunks as readonly Uint8Array[])
-      : chunks.flatMap((chunk, i) => {
-          if (i % 2 === 1) return [];
-          return typeof chunk === 'string' ? [Buffer.from(chunk, chunks[i + 1] as BufferEncoding)] : [chunk];
-        });
-    return this.#write(Buffer.concat(pieces));
+    return this.#write(joinChunks(chunks, allBuffers));
   }
 
   #write(data: Uint8Array): number {
-    const { streamBaseState: state, kBytesWritten, kLastWriteWasAsync } = stream(this.#life);
+    const { streamBaseState: state, kBytesWritten, kLastWriteWasAsync } = stream(this.life);
     state[kBytesWritten] = data.length;
     state[kLastWriteWasAsync] = 0;
-    if (this.#connection === null) return uv(this.#life).UV_EPIPE;
+    if (this.#connection === null) return uv(this.life).UV_EPIPE;
+    // `process.exit` only throws here, so a `finally` block may run after it.
+    if (this.#entry !== null && this.life.hasExited) return 0;
     this.bytesWritten += data.length;
     if (this.#name !== null) {
       writtenTo(this.#name);
@@ -344,15 +407,16 @@ export class TcpHandle implements End {
       this.#unsent.push(data);
       return;
     }
-    this.#life.wiretap?.wrote(this, data);
+    this.life.wiretap?.wrote(this, data);
     this.#connection?.say('data', data);
   }
 
   shutdown(request: HandleRequest): number {
-    if (!this.#ended) this.#connection?.say('end');
+    if (!this.#ended && this.#shared?.hasEnded !== true) this.#connection?.say('end');
     this.#ended = true;
+    if (this.#shared !== null) this.#shared.hasEnded = true;
     if (this.#name !== null) leftBehind(this.#name);
-    this.#life.schedule(0, () => request.oncomplete(0));
+    this.life.schedule(0, () => request.oncomplete(0));
     return 0;
   }
 
@@ -362,15 +426,14 @@ export class TcpHandle implements End {
     if (!this.#closed) {
       this.#closed = true;
       if (this.#name !== null) leftBehind(this.#name);
-      if (this.#listens) this.#host.unlisten(this.#port);
-      this.#removeSocketFile?.();
-      // As Linux does: who closes without having read everything resets the connection.
-      this.#connection?.close(
-        this.#inbox.some((what) => typeof what !== 'number'),
-        this.#ended,
-      );
+      if (this.#entry !== null) this.life.handles.delete(this.#entry);
+      this.#listeningPort?.release(this);
+      // As on Linux, closing without having read everything resets the connection.
+      const hasUnread = this.#inbox.some((what) => typeof what !== 'number');
+      if (this.#shared === null) this.#connection?.close(hasUnread, this.#ended);
+      else this.#shared.remove(this, hasUnread);
     }
-    if (done !== undefined) this.#life.schedule(0, () => done.call(this));
+    if (done !== undefined) this.life.schedule(0, () => done.call(this));
   }
 
   reset(done?: () => void): number {
@@ -387,7 +450,7 @@ export class TcpHandle implements End {
   }
 
   getpeername(out: Address): number {
-    if (this.#peer === null) return uv(this.#life).UV_ENOTCONN;
+    if (this.#peer === null) return uv(this.life).UV_ENOTCONN;
     Object.assign(out, { ...this.#peer, family: 'IPv4' });
     return 0;
   }
@@ -426,7 +489,7 @@ export class TcpHandle implements End {
   }
   /** A descriptor would be one of the real process. */
   open(): number {
-    throw refuse(this.#life.name, 'a socket on a file descriptor', 'listen on a port');
+    throw refuse(this.life.name, 'a socket on a file descriptor', 'listen on a port');
   }
   setTypeOfService(): number {
     return 0;
@@ -485,7 +548,7 @@ export function simulateTcp(): void {
       const handle = new TcpHandle(life);
       if (typeof port !== 'number') handle.open();
       // Node.js gives the path of a Unix socket as the address, with the port -1.
-      handle.bind(address ?? '::', port);
+      handle.bind(address ?? '::', port, rest[3] as number | undefined);
       this._handle = handle;
     }
     Reflect.apply(listen, this, [address, port, ...rest]);

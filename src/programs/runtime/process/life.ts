@@ -4,7 +4,7 @@
  * What a process began may still be continued by the real event loop, even after the run. Its async context gives it away:
  * it then runs as a stray process, which has no disk and no network, and whose timers never fire.
  */
-import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
+import { AsyncLocalStorage, AsyncResource, executionAsyncId } from 'node:async_hooks';
 import type { Readable } from 'node:stream';
 import { stripVTControlCharacters } from 'node:util';
 import { LightconeError, Random } from '../../../core/index.ts';
@@ -16,6 +16,9 @@ import { drain, uncaught } from './node-internals.ts';
 import type { Wiretap } from './wiretap.ts';
 
 export { EPOCH_MS, type Scheduled };
+
+/** The async type of an event that one process has posted to another. Its trigger is the code that did so. */
+export const POSTED = 'posted';
 
 const LONGEST_PRINT = 2000;
 const MOST_RECENT_PRINTS = 100;
@@ -161,6 +164,8 @@ export type Sink = (data: string | Uint8Array) => void;
 /** Where the standard streams of a child lead. Without `stdin` it reads nothing, and without a sink it writes to the node's log. */
 export interface Stdio {
   stdin?: (() => Readable) | undefined;
+  /** For `fs.readSync` of the standard input. Returns the number of bytes. */
+  readSync?: ((into: Uint8Array) => number) | undefined;
   1?: Sink | undefined;
   2?: Sink | undefined;
 }
@@ -260,7 +265,10 @@ export class Life {
   }
 
   schedule(delayUs: number, run: () => void): Scheduled {
-    const context = new AsyncResource('simulated');
+    return this.#add(delayUs, run, new AsyncResource('simulated'));
+  }
+
+  #add(delayUs: number, run: () => void, context: AsyncResource): Scheduled {
     const event: Scheduled = {
       atUs: this.nowUs + Math.round(delayUs),
       run: () => context.runInAsyncScope(() => markSimulated(run)),
@@ -272,9 +280,9 @@ export class Life {
 
   /** Schedules an event on behalf of another process or of the kernel. Of the caller's async context, only the flow goes with it. */
   post(delayUs: number, run: () => void): Scheduled {
-    const flow = currentFlow();
+    const [flow, triggerAsyncId] = [currentFlow(), executionAsyncId()];
     const inSameFlow = flow === undefined ? run : (): void => inFlow(run, flow);
-    return emptyContext.runInAsyncScope(() => this.schedule(delayUs, inSameFlow));
+    return emptyContext.runInAsyncScope(() => this.#add(delayUs, inSameFlow, new AsyncResource(POSTED, triggerAsyncId)));
   }
 
   /** Calls `release` when a child has ended. The main process takes its node's state with it. */
@@ -394,11 +402,15 @@ export class Life {
     return this.isSupervised && this.ended !== null;
   }
 
-  #end(reason: unknown, code: number | null): void {
+  #end(reason: unknown, given: number | null): void {
+    let code = given;
     if (this.isSupervised && this.ended === null && code !== null && !this.#isExiting) {
       this.#isExiting = true;
       try {
+        // A listener can change the code that the parent gets.
+        if (this.parent !== null) process.exitCode = code;
         process.emit('exit', code);
+        if (this.parent !== null) code = Number(process.exitCode ?? code);
       } catch (error) {
         this.fails(error);
       }

@@ -42,6 +42,8 @@ export type Uv = {
     | 'UV_EPIPE'
     | 'UV_ENOTCONN'
     | 'UV_ENOENT'
+    | 'UV_ENOTDIR'
+    | 'UV_ESRCH'
     | 'UV_EACCES'
     | 'UV_ENETUNREACH'
     | 'UV_EINVAL']: number;

@@ -8,7 +8,7 @@ const { defineProperty, deleteProperty, getOwnPropertyDescriptor, getPrototypeOf
 
 /** Those that can be loaded without a warning or a side effect. */
 const MODULES =
-  `assert async_hooks buffer child_process console crypto dgram diagnostics_channel dns dns/promises events fs fs/promises http
+  `assert async_hooks buffer child_process cluster console crypto dgram diagnostics_channel dns dns/promises events fs fs/promises http
   http2 https module net os path perf_hooks querystring readline stream stream/promises string_decoder timers timers/promises tls tty url
   util v8 vm worker_threads zlib`.split(/\s+/);
 

@@ -58,10 +58,6 @@ export class ProcessTable {
     return this.#children.size > 0;
   }
 
-  processWithId(pid: number): Life | undefined {
-    return [this.main, ...this.children].find((life) => life.pid === pid && !life.isThread);
-  }
-
   start(parent: Life, options: ChildOptions): Life {
     const { label, env, isThread, startUs } = options;
     if (this.children.length >= MOST_CHILDREN)

@@ -19,7 +19,7 @@ class Exit extends Error {
 }
 
 /** A process that ends itself runs no further. */
-function end(life: Life, how: string, code: number | null = null): never {
+export function endProcess(life: Life, how: string, code: number | null = null): never {
   const exit = new Exit(`it ended itself ${how}`);
   if (code !== 0 && code !== null) refuseFatalDenial(life, life.lastPrinted);
   life.exits(exit, code);
@@ -138,18 +138,6 @@ function simulateEvents(): void {
   });
 }
 
-/** A signal reaches the process itself alone: any other number is one of the real machine. */
-function simulateSignals(): void {
-  whileSimulated(process, 'kill', (life, [pid, signal = 'SIGTERM']) => {
-    if (Number(pid) !== life.pid) throw Object.assign(new Error('kill ESRCH'), { errno: -3, code: 'ESRCH', syscall: 'kill' });
-    if (signal !== 0)
-      life.schedule(0, () => {
-        if (!eventsOf(life).emit(String(signal), signal)) end(life, `by ${signal}`);
-      });
-    return true;
-  });
-}
-
 /** It cannot be replaced, so it is put in place. */
 function simulateExitCode(): void {
   type Code = typeof process.exitCode;
@@ -214,12 +202,13 @@ export function simulateProcess(): void {
     perLife((life) => life.stdio.stdin?.() ?? Readable.from([])),
   );
   simulateMain();
-  whileSimulated(process, 'exit', (life, [code = process.exitCode]) => end(life, `with code ${String(code ?? 0)}`, Number(code ?? 0)));
-  for (const name of ['abort', 'reallyExit']) whileSimulated(process, name, (life) => end(life, `by process.${name}`));
+  whileSimulated(process, 'exit', (life, [code = process.exitCode]) =>
+    endProcess(life, `with code ${String(code ?? 0)}`, Number(code ?? 0)),
+  );
+  for (const name of ['abort', 'reallyExit']) whileSimulated(process, name, (life) => endProcess(life, `by process.${name}`));
   refuseWhileSimulated(process, ['execve'], 'another program in its place', 'start it as a node of its own');
   simulateEvents();
   simulateCapture();
-  simulateSignals();
   simulateExitCode();
   simulateOutput();
   simulateProcessProperties();

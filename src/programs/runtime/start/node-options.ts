@@ -7,12 +7,22 @@ export interface NodeOption {
   readonly value: string | null;
 }
 
-const ALIASES: { readonly [name: string]: string } = { '-r': '--require', '-C': '--conditions', '--experimental-loader': '--loader' };
+const ALIASES: { readonly [name: string]: string } = {
+  '-r': '--require',
+  '-C': '--conditions',
+  '--experimental-loader': '--loader',
+  '-e': '--eval',
+  '-p': '--print',
+  '-pe': '--print',
+  '-v': '--version',
+};
 const NAMES_FILE = ['--require', '--import', '--loader', '--env-file', '--env-file-if-exists'];
 /** These may have their value as the next word. */
 const TAKES_VALUE = [
   ...NAMES_FILE,
   '--conditions',
+  '--eval',
+  '--input-type',
   '--watch-path',
   '--title',
   '--disable-warning',
@@ -33,9 +43,12 @@ export function parseNodeOptions(words: readonly string[]): { readonly options: 
   const options: NodeOption[] = [];
   let at = 0;
   for (; words[at]?.startsWith('-'); at++) {
+    if (words[at] === '--') return { options, rest: words.slice(at + 1) };
     const [, written = '', attached] = /^([^=]*)(?:=(.*))?$/s.exec(words[at] as string) ?? [];
     const name = ALIASES[written] ?? written.replaceAll('_', '-');
-    options.push({ name, value: attached ?? (TAKES_VALUE.includes(name) ? (words[++at] ?? null) : null) });
+    // `--print` may also stand before `--eval`.
+    const takesValue = TAKES_VALUE.includes(name) || (name === '--print' && words[at + 1]?.startsWith('-') === false);
+    options.push({ name, value: attached ?? (takesValue ? (words[++at] ?? null) : null) });
   }
   return { options, rest: words.slice(at) };
 }

@@ -1,0 +1,77 @@
+/**
+ * `node:cluster` keeps its state in its modules, so each process that uses it gets its own copy of Node's code. The one object that all
+ * of them import leads to that copy.
+ */
+import cluster from 'node:cluster';
+import net from 'node:net';
+import { TcpHandle } from '../network/tcp-handle.ts';
+import { current, type Life, perLife, refuse } from '../process/life.ts';
+import { instantiateBuiltIn } from '../process/node-builtins.ts';
+import { processTableOf } from '../process/process-table.ts';
+import { simulateValue } from '../process/replace.ts';
+
+interface ClusterCopy {
+  [field: string]: unknown;
+  readonly worker?: { readonly state: string } | null;
+}
+
+/** Each worker, with whether its code has begun to run. */
+const workers = new WeakMap<Life, boolean>();
+
+/** With `SCHED_NONE` the primary binds the socket, and passes it to its workers. */
+function createServerHandle(address: string | null, port: number, _type: unknown, fd: unknown, flags?: number): TcpHandle {
+  const handle = new TcpHandle(current() as Life);
+  if (typeof fd === 'number' && fd >= 0) handle.open();
+  handle.bind(address ?? '::', port, flags);
+  return handle;
+}
+
+const replaced: { readonly [id: string]: object } = {
+  net: Object.create(net, { _createServerHandle: { value: createServerHandle } }),
+  'internal/dgram': {
+    _createSocketHandle() {
+      throw refuse((current() as Life).name, 'a UDP port that the workers of a cluster share', 'bind it with `exclusive: true`');
+    },
+  },
+};
+
+const copyOf = perLife((life): ClusterCopy => {
+  const instances = new Map<string, unknown>();
+  const modules = (id: string): unknown => {
+    if (!id.startsWith('internal/cluster/')) return replaced[id];
+    if (!instances.has(id)) instances.set(id, instantiateBuiltIn(id, { modules }));
+    return instances.get(id);
+  };
+  return modules(`internal/cluster/${isWorker(life) ? 'child' : 'primary'}`) as ClusterCopy;
+});
+
+export const isWorker = (life: Life): boolean => workers.has(life);
+
+export const noteWorker = (life: Life): void => void workers.set(life, false);
+
+/** Within a worker, before its own code. */
+export function becomeWorker(life: Life): void {
+  workers.set(life, true);
+  (copyOf(life)._setupWorker as () => void)();
+  // Its own children are no workers.
+  delete life.env.NODE_UNIQUE_ID;
+}
+
+/** Whether the node has a worker that does not listen yet. */
+export const hasSilentWorker = (life: Life): boolean =>
+  processTableOf(life).children.some((child) => isWorker(child) && (!workers.get(child) || copyOf(child).worker?.state !== 'listening'));
+
+export function simulateCluster(): void {
+  // `node:net` asks these of every process that listens, and most need no copy.
+  const roles = { isPrimary: false, isMaster: false, isWorker: true };
+  for (const [name, ofWorker] of Object.entries(roles)) simulateValue(cluster, name, (life) => isWorker(life) === ofWorker);
+  const ofWorkers = ['worker', '_getServer', '_setupWorker'];
+  for (const name of [...Object.keys(cluster), ...ofWorkers].filter((key) => !(key in roles))) {
+    simulateValue(
+      cluster,
+      name,
+      (life) => copyOf(life)[name],
+      (life, value) => Reflect.set(copyOf(life), name, value),
+    );
+  }
+}

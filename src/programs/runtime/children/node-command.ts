@@ -1,0 +1,128 @@
+/** Recognises the commands that start Node.js, also behind a shell, and runs them in a child process. */
+import fs from 'node:fs';
+import nodeModule, { createRequire } from 'node:module';
+import { basename, join, parse, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { runInThisContext } from 'node:vm';
+import { load } from '../modules/load.ts';
+import { resolveInProject } from '../modules/typescript-project.ts';
+import { type Life, outside, refuse } from '../process/life.ts';
+import { setArguments } from '../process/process.ts';
+import { launch, loadEnvFiles } from '../start/launch.ts';
+import { parseNodeOptions } from '../start/node-options.ts';
+import { describeUnknownOption } from '../start/unknown-options.ts';
+
+/** As Node.js hands them to libuv. `args` begins with the name of the program. */
+export interface SpawnOptions {
+  readonly file: string;
+  readonly args: readonly string[];
+  readonly shell?: unknown;
+}
+
+export interface NodeCommand {
+  /** The assignments before the command of a shell. */
+  readonly variables: { readonly [name: string]: string };
+  readonly execArgv: readonly string[];
+  /** The code of `-e` or `-p`. */
+  readonly code: { readonly text: string; readonly isPrinted: boolean } | null;
+  readonly script: string | null;
+  readonly args: readonly string[];
+}
+
+/** A word of the shell in which nothing is expanded. */
+const PLAIN_WORD = /(?:'[^']*'|"(?:\\.|[^"\\$`])*"|\\.|[^\s'"\\$`;&|()<>*?[~#])+/gs;
+const ASSIGNMENT = /^(\w+)=(.*)$/s;
+/** The exit code of Node.js for an invalid argument. */
+const BAD_OPTION = 9;
+
+const unquote = (word: string): string =>
+  word.replace(
+    /'([^']*)'|"((?:\\.|[^"\\])*)"|\\(.)/gs,
+    (_, single?: string, double?: string, escaped = '') => single ?? double?.replace(/\\(["\\$`])/g, '$1') ?? escaped,
+  );
+
+/** The program that is asked for: behind a shell, the first word that assigns no variable. */
+export function programOf({ file, args, shell }: SpawnOptions): string {
+  const words = shell ? String(args.at(-1)).trim().split(/\s+/) : [file];
+  return words.find((word) => !word.includes('='))?.replace(/["']/g, '') ?? file;
+}
+
+export const isNode = (program: string): boolean => program === process.execPath || basename(program) === 'node';
+
+function splitScript(life: Life, script: string): { readonly assignments: readonly string[]; readonly words: readonly string[] } {
+  if (/[^ \t]/.test(script.trim().replace(PLAIN_WORD, '')))
+    throw refuse(life.name, 'a shell command that does more than start node', 'use `fork` or `execFile`');
+  const all = script.match(PLAIN_WORD) ?? [];
+  const program = all.findIndex((word) => !ASSIGNMENT.test(word));
+  return { assignments: all.slice(0, program).map(unquote), words: all.slice(program + 1).map(unquote) };
+}
+
+/** Call it for a program that `isNode`. Throws LC_NOT_SIMULATED. */
+export function parseNodeCommand(life: Life, { args, shell }: SpawnOptions): NodeCommand {
+  const { assignments, words } = shell ? splitScript(life, String(args.at(-1))) : { assignments: [], words: args.slice(1) };
+  const variables = Object.fromEntries(assignments.map((word) => ASSIGNMENT.exec(word)?.slice(1) ?? []));
+  const { options, rest } = parseNodeOptions(words);
+  const execArgv = words.slice(0, words.length - rest.length).filter((word) => word !== '--');
+  const text = options.findLast(({ name, value }) => (name === '--eval' || name === '--print') && value !== null)?.value ?? null;
+  if (text !== null)
+    return { variables, execArgv, code: { text, isPrinted: options.some(({ name }) => name === '--print') }, script: null, args: rest };
+  if (rest.length === 0 && !options.some(({ name }) => name === '--version'))
+    throw refuse(life.name, 'node without a file or `-e`', 'name the file that the child process runs');
+  return { variables, execArgv, code: null, script: rest[0] ?? null, args: rest.slice(1) };
+}
+
+/** What reports call the child: the name of its script. */
+export const labelOf = ({ script }: NodeCommand): string => (script === null ? 'node' : parse(script).name.replace(/[^\w.-]/g, '_'));
+
+/** As `require` finds it, or else the TypeScript source of that file. */
+function findEntry(path: string): string {
+  try {
+    return createRequire(path).resolve(path);
+  } catch (error) {
+    const source = outside(() => resolveInProject(path, path));
+    if (source === null) throw error;
+    return fs.realpathSync(source);
+  }
+}
+
+/** As in Node.js, the code has `require`, and the built-in modules as globals. */
+function evaluate({ text, isPrinted }: NonNullable<NodeCommand['code']>, isModule: boolean): unknown {
+  const filename = join(process.cwd(), '[eval]');
+  if (isModule) return load(`data:text/javascript,${encodeURIComponent(text)}`);
+  const module = { exports: {} };
+  const require = createRequire(filename);
+  Object.assign(globalThis, { require, module, exports: module.exports, __filename: '[eval]', __dirname: '.' });
+  Object.assign(process, { _eval: text });
+  for (const name of nodeModule.builtinModules.filter((one) => /^[a-z][a-z0-9_]*$/.test(one) && !(one in globalThis))) {
+    const set = (value: unknown): unknown => Object.defineProperty(globalThis, name, { value, writable: true, configurable: true });
+    Object.defineProperty(globalThis, name, { get: () => require(name), set, configurable: true });
+  }
+  // A direct `eval` within a function keeps the declarations of the code away from the other processes.
+  const run = runInThisContext('(function () { return eval(arguments[0]); })', {
+    filename: pathToFileURL(filename).href,
+    importModuleDynamically: process.getBuiltinModule('vm').constants.USE_MAIN_CONTEXT_DEFAULT_LOADER,
+  }) as (code: string) => unknown;
+  const result = run(text);
+  if (isPrinted) process.on('exit', () => console.log(result));
+  return undefined;
+}
+
+/** Within the child. Resolves when its entry has run to the end. */
+export async function runNodeCommand(life: Life, { execArgv, code, script, args }: NodeCommand): Promise<unknown> {
+  const { options } = parseNodeOptions(execArgv);
+  if (options.some(({ name }) => name === '--version')) return console.log(process.version);
+  const unknown = options.find((option) => outside(() => describeUnknownOption([option])) !== null);
+  if (unknown !== undefined) {
+    console.error(`${process.execPath}: bad option: ${unknown.name}`);
+    process.exit(BAD_OPTION);
+  }
+  const path = script === null ? null : resolve(script);
+  life.main = path === null ? null : findEntry(path);
+  setArguments(life, { execArgv, args });
+  if (path !== null) process.argv[1] = path;
+  loadEnvFiles(execArgv);
+  const isModule = options.some(({ name, value }) => name === '--input-type' && value === 'module');
+  const ofLaunch = options.filter(({ name }) => name !== '--eval' && name !== '--print');
+  const words = ofLaunch.map(({ name, value }) => (value === null ? name : `${name}=${value}`));
+  return await launch(life, words, code === null ? pathToFileURL(life.main as string).href : () => evaluate(code, isModule));
+}
