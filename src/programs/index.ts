@@ -12,7 +12,6 @@ export {
 } from './definition/definition.ts';
 export { expandVariables, readEnvFile, type Variables } from './definition/env-file.ts';
 export type { Mail, Mailbox } from './definition/mail.ts';
-export { namesFile, parseNodeOptions, splitNodeOptions } from './runtime/start/node-options.ts';
 export type { CheckContext, OperationContext, OperationResult, OperationsDefinition, PrepareContext } from './definition/operations.ts';
 export { createRedactor, envFilesAround, redactorOf } from './definition/secrets/env-secrets.ts';
 export { type Redactor, redactError, redactValue } from './definition/secrets/redactor.ts';
@@ -31,6 +30,7 @@ export { drawProgramPlan } from './run/subject.ts';
 export { DATA_FOLDER } from './runtime/disk/disk.ts';
 export { isTypeScriptLoader } from './runtime/modules/module-hooks.ts';
 export type { HostRequest, HostStub } from './runtime/network/stubbed-host.ts';
+export { namesFile, parseNodeOptions, splitNodeOptions } from './runtime/start/node-options.ts';
 export { hasStayedInUtc } from './runtime/time/time-zone.ts';
 export { type CheckProgramOptions, checkProgram } from './search/check-program.ts';
 export { compareAgain, isComparisonPlan } from './search/comparison/compare.ts';

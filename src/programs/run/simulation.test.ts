@@ -84,7 +84,6 @@ describe('a simulated program', () => {
 
 describe('what is not simulated says so, whatever the program makes of the error', () => {
   it.each([
-    ['a child process', "(await import('node:child_process')).spawn(process.execPath, ['--version'])"],
     ['a blocking wait on shared memory (Atomics.wait)', 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)'],
     ['UDP between nodes', "(await import('node:dgram')).createSocket('udp4').bind(Number(process.env.PORT))"],
     ['TLS', "(await import('node:tls')).connect(1, '127.0.0.1')"],
@@ -94,7 +93,10 @@ describe('what is not simulated says so, whatever the program makes of the error
     ['files (cp, openAsBlob)', "(await import('node:fs')).cpSync('a', 'b')"],
     ['the address 127.0.0.9:1', "(await import('node:net')).connect(1, '127.0.0.9')"],
     ['something of Node.js that works outside the simulation (FSEVENTWRAP)', "new (process.binding('fs_event_wrap').FSEvent)()"],
-    ['a child process', "(await import('node:child_process')).execFileSync(process.execPath, ['--version'])"],
+    [
+      'a child process that it blocks on (spawnSync, execSync, execFileSync)',
+      "(await import('node:child_process')).execFileSync(process.execPath, ['--version'])",
+    ],
   ])('%s', async (what, code) => {
     const error = run('leaks.mjs', store(`try { ${code}; } catch {}`));
     await expect(error).rejects.toMatchObject({

@@ -4,7 +4,6 @@
  */
 import childProcess, { ChildProcess } from 'node:child_process';
 import diagnostics from 'node:diagnostics_channel';
-import type { EventEmitter } from 'node:events';
 import { basename } from 'node:path';
 import { Readable, Writable } from 'node:stream';
 import { promisify } from 'node:util';
@@ -12,33 +11,22 @@ import { deny } from '../container/denials.ts';
 import { current, type Life, refuse } from '../process/life.ts';
 import { instantiateBuiltIn } from '../process/node-builtins.ts';
 import { binding, type Uv } from '../process/node-internals.ts';
-import { claimProcessProperty } from '../process/process-properties.ts';
 import { whileSimulated } from '../process/replace.ts';
 import { simulateCluster } from './cluster.ts';
 import { isNode, parseNodeCommand, programOf, type SpawnOptions } from './node-command.ts';
+import { openParentChannel, type SetupChannel } from './parent-channel.ts';
 import { PipeHandle } from './pipe-handle.ts';
 import { ProcessHandle, type Spawning } from './process-handle.ts';
 import { simulateSignals } from './signals.ts';
 
 interface Internals {
   readonly ChildProcess: (() => void) & { readonly prototype: { spawn(options: object): number } };
-  setupChannel(target: object, channel: PipeHandle, serialization: string): { refCounted(): void; unrefCounted(): void };
+  readonly setupChannel: SetupChannel;
 }
 
 type Starter = ((...args: readonly unknown[]) => unknown) & { [promisify.custom]?: Starter };
 
 const SWITCH_OFF = 'switch it off by a variable in the `env` of the program';
-const CHANNEL_FIELDS = [
-  'send',
-  '_send',
-  'channel',
-  '_channel',
-  'connected',
-  'disconnect',
-  '_disconnect',
-  '_handleQueue',
-  '_pendingMessage',
-];
 
 let internals: Internals | undefined;
 
@@ -52,30 +40,10 @@ function internalsOnSimulatedHandles(): Internals {
   return internals;
 }
 
-function openChannel(channel: PipeHandle | null): void {
-  // The real process may have a channel too, such as that of a test runner.
-  for (const field of CHANNEL_FIELDS) {
-    claimProcessProperty(field);
-    Reflect.deleteProperty(process, field);
-  }
-  if (channel === null) return;
-  const serialization = process.env.NODE_CHANNEL_SERIALIZATION_MODE ?? 'json';
-  delete process.env.NODE_CHANNEL_FD;
-  delete process.env.NODE_CHANNEL_SERIALIZATION_MODE;
-  channel.unref();
-  const control = internalsOnSimulatedHandles().setupChannel(process, channel, serialization);
-  const events: EventEmitter = process;
-  // The listeners of a simulated process get another `this`.
-  const [takeHandles] = events.listeners('internalMessage') as [() => void];
-  events.off('internalMessage', takeHandles).on('internalMessage', takeHandles.bind(process));
-  const needsChannel = (name: unknown): boolean => name === 'message' || name === 'disconnect';
-  events.on('newListener', (name) => needsChannel(name) && control.refCounted());
-  events.on('removeListener', (name) => needsChannel(name) && control.unrefCounted());
-}
-
 function spawnNode(life: Life, child: ChildProcess, options: SpawnOptions): number {
   const command = parseNodeCommand(life, options);
-  const { ChildProcess: construct } = internalsOnSimulatedHandles();
+  const { ChildProcess: construct, setupChannel } = internalsOnSimulatedHandles();
+  const openChannel = (pipe: PipeHandle | null): void => openParentChannel(pipe, setupChannel);
   Reflect.apply(construct, child, []);
   (Reflect.get(child, '_handle') as ProcessHandle).request = { command, options: options as SpawnOptions & Spawning, openChannel };
   return construct.prototype.spawn.call(child, options);
@@ -110,7 +78,7 @@ function spawn(life: Life, child: ChildProcess, options: SpawnOptions): number {
 /** No other process can run while this one waits. */
 function spawnSync(life: Life, options: SpawnOptions): object {
   if (isNode(programOf(options)))
-    throw refuse(life.name, 'a blocking wait for a child process (spawnSync, execSync, execFileSync)', 'use the asynchronous function');
+    throw refuse(life.name, 'a child process that it blocks on (spawnSync, execSync, execFileSync)', 'use the asynchronous function');
   return { error: denyProgram(life, options), status: null, signal: null, output: null, pid: 0 };
 }
 

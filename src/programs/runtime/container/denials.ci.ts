@@ -48,9 +48,9 @@ it('telemetry is denied at any time', async () => {
   expect(await answersOf('', `return ${caught("fetch('https://telemetry.invalid')")};`)).toEqual(['ENOTFOUND']);
 });
 
-it('another Node.js process is refused at start-up too', async () => {
+it('a blocking wait for another Node.js process is refused at start-up too', async () => {
   const start = `${IMPORTS} try { child.spawnSync(process.execPath, ['--version']); } catch {}`;
-  await expect(answersOf(start, '')).rejects.toThrow('n1 uses a child process, which is not simulated');
+  await expect(answersOf(start, '')).rejects.toThrow('n1 uses a child process that it blocks on');
 });
 
 it.skipIf(process.platform !== 'linux')('a real server outside the simulation is unreachable (needs Linux for its address)', async () => {

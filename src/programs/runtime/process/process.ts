@@ -157,11 +157,17 @@ function simulateExitCode(): void {
 /** For a child whose output somebody reads, and so has to be exact. */
 const consoleOf = perLife(() => new Console({ stdout: process.stdout, stderr: process.stderr, ignoreErrors: false }));
 
+const isRedirected = ({ stdio }: Life): boolean => stdio[1] !== undefined || stdio[2] !== undefined;
+
+const callConsole = (life: Life, name: string, args: readonly unknown[]): unknown =>
+  Reflect.apply(Reflect.get(consoleOf(life), name), undefined, args);
+
 function simulateOutput(): void {
+  for (const name of ['group', 'groupCollapsed', 'groupEnd', 'count', 'countReset'])
+    whileSimulated(console, name, (life, args, _, original) => (isRedirected(life) ? callConsole(life, name, args) : original(...args)));
   for (const name of ['log', 'info', 'warn', 'error', 'debug', 'trace', 'table', 'dir'])
     whileSimulated(console, name, (life, args) => {
-      if (life.stdio[1] !== undefined || life.stdio[2] !== undefined)
-        return Reflect.apply(Reflect.get(consoleOf(life), name), undefined, args);
+      if (isRedirected(life)) return callConsole(life, name, args);
       const text = format(...args);
       life.diagnostics?.notePrinted(text, name === 'error');
       life.write(1, text);

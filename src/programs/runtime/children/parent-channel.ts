@@ -1,0 +1,57 @@
+/** What a child process has of the channel to its parent: `process.send`, `disconnect`, `connected` and `channel`. */
+import type { EventEmitter } from 'node:events';
+import util from 'node:util';
+import { claimProcessProperty } from '../process/process-properties.ts';
+import type { PipeHandle } from './pipe-handle.ts';
+
+/** Node's own function, which gives `target` the fields below. */
+export type SetupChannel = (target: object, pipe: PipeHandle, serialization: string) => { refCounted(): void; unrefCounted(): void };
+
+interface Target extends EventEmitter {
+  send(...args: readonly unknown[]): boolean;
+  disconnect(): void;
+  readonly connected: boolean;
+  readonly channel: unknown;
+}
+
+const FIELDS = ['send', 'disconnect', 'connected', 'channel'] as const;
+const hasRealChannel = process.send !== undefined;
+
+/** The module hooks of a test runner run within simulated processes, and use the real `process.send`, which asks `process.connected`. */
+const isAskedByRealChannel = (): boolean =>
+  hasRealChannel && util.getCallSites(3, { sourceMap: false })[2]?.scriptName === 'node:internal/child_process';
+
+function define(name: (typeof FIELDS)[number], property: PropertyDescriptor): void {
+  Reflect.defineProperty(process, name, { ...property, configurable: true, enumerable: true });
+}
+
+/** Call it within the child, before its own code. Without a pipe, the child has no channel. */
+export function openParentChannel(pipe: PipeHandle | null, setupChannel: SetupChannel): void {
+  for (const field of FIELDS) {
+    claimProcessProperty(field);
+    Reflect.deleteProperty(process, field);
+  }
+  const target = pipe === null ? null : connect(pipe, setupChannel);
+  if (target !== null || hasRealChannel)
+    define('connected', { get: () => target?.connected || isAskedByRealChannel() || target?.connected });
+  if (target === null) return;
+  define('channel', { get: () => target.channel });
+  define('send', { value: target.send.bind(target), writable: true });
+  define('disconnect', { value: target.disconnect.bind(target), writable: true });
+}
+
+function connect(pipe: PipeHandle, setupChannel: SetupChannel): Target {
+  const serialization = process.env.NODE_CHANNEL_SERIALIZATION_MODE ?? 'json';
+  delete process.env.NODE_CHANNEL_FD;
+  delete process.env.NODE_CHANNEL_SERIALIZATION_MODE;
+  // It has the events of `process`, and the state of the channel.
+  const target = Object.create(process) as Target;
+  pipe.unref();
+  const control = setupChannel(target, pipe, serialization);
+  const [takeSockets] = target.listeners('internalMessage') as [() => void];
+  target.off('internalMessage', takeSockets).on('internalMessage', takeSockets.bind(target));
+  const needsChannel = (name: unknown): boolean => name === 'message' || name === 'disconnect';
+  target.on('newListener', (name) => needsChannel(name) && control.refCounted());
+  target.on('removeListener', (name) => needsChannel(name) && control.unrefCounted());
+  return target;
+}
