@@ -40,6 +40,7 @@ const NAMES = [
   'run/start-command',
   'runtime/disk/files',
   'runtime/network/http-servers',
+  'runtime/network/http2/http2',
   'runtime/process/thread-pool',
   'search/simulate-program',
   'search/check-program',

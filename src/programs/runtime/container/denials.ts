@@ -19,6 +19,8 @@ export interface Denial {
 /** The intake hosts of monitoring and analytics vendors, and the usual names of their agents. */
 const TELEMETRY_HOST =
   /(^|[ .])(sentry\.io|datadoghq\.(com|eu)|newrelic\.com|nr-data\.net|honeycomb\.io|bugsnag\.com|rollbar\.com|posthog\.com)$|[ .](telemetry|otel|otlp|statsd|datadog-agent|jaeger|zipkin)([.-]|$)/;
+/** The port of OTLP over gRPC. Its exporters connect from within the gRPC client, so the stack does not show them. */
+const TELEMETRY_ADDRESS = /^the address .*:4317$/;
 const TELEMETRY_PACKAGE = /^(@sentry\/|@opentelemetry\/|@datadog\/|@newrelic\/|(dd-trace|newrelic|elastic-apm-node)$)/;
 
 export const isTelemetryHost = (name: string): boolean => TELEMETRY_HOST.test(` ${name}`);
@@ -43,7 +45,8 @@ export const noteInput = (life: Life): void => void readers.add(life.root);
 
 function isHarmless(life: Life, { what }: Denial): boolean {
   if (life.root.main === null) return false;
-  if (denied.has(what) || !haveOperationsBegun || !readers.has(life.root) || TELEMETRY_HOST.test(what)) return true;
+  if (denied.has(what) || !haveOperationsBegun || !readers.has(life.root) || TELEMETRY_HOST.test(what) || TELEMETRY_ADDRESS.test(what))
+    return true;
   // Instrumentation wraps the calls of others too, so it must be the only package on the stack.
   const packages = callingPackages();
   return !what.startsWith('the host') && packages.length > 0 && packages.every((name) => TELEMETRY_PACKAGE.test(name));

@@ -1,8 +1,11 @@
 /** A third-party API as a node of the simulation. The user's function answers its requests, and a fault can lose an answer. */
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, ServerResponse } from 'node:http';
+import http2, { type Http2ServerRequest, type Http2ServerResponse } from 'node:http2';
+import type { Socket } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { LightconeError, type Random } from '../../../core/index.ts';
 import { type Life, stopRun } from '../process/life.ts';
+import { divertHttp2 } from './http2/accept-http2.ts';
 
 /** A request that a stubbed host has answered. */
 export interface HostRequest {
@@ -46,6 +49,28 @@ export function parseBody(text: string): unknown {
   }
 }
 
+type Incoming = IncomingMessage | Http2ServerRequest;
+type Outgoing = ServerResponse | Http2ServerResponse;
+
+const HTTP1_HEADER = /^(connection|keep-alive|proxy-connection|transfer-encoding|upgrade)$/;
+const GRPC_TRAILER = /^grpc-(status|message|status-details-bin)$/;
+
+/** The stub sees the same headers over either protocol. */
+function headersOf({ headers }: Incoming): { [name: string]: string } {
+  const named = Object.entries(headers).map(([name, value]) => [name === ':authority' ? 'host' : name, String(value)] as const);
+  return Object.fromEntries(named.filter(([name]) => !name.startsWith(':')));
+}
+
+/** A `Response` has no trailers, so a stub of a gRPC service gives its status as a header. The default is OK. */
+function setHttp2Headers(outgoing: Http2ServerResponse, headers: Headers): void {
+  const isGrpc = /^application\/grpc($|[+;])/.test(headers.get('content-type') ?? '');
+  if (isGrpc) outgoing.addTrailers({ 'grpc-status': '0' });
+  for (const [name, value] of headers) {
+    if (isGrpc && GRPC_TRAILER.test(name)) outgoing.addTrailers({ [name]: value });
+    else if (!HTTP1_HEADER.test(name)) outgoing.appendHeader(name, value);
+  }
+}
+
 export class StubbedHost {
   readonly requests: HostRequest[] = [];
   readonly #host: CheckedHost;
@@ -66,19 +91,26 @@ export class StubbedHost {
     const failed = (error: unknown): void => {
       stopRun(new LightconeError('LC_USAGE', `the stub of ${this.#host.key} failed: ${String(error)}`, { host: this.#host.key }, error));
     };
-    const server = createServer({ keepAliveTimeout: 0 }, (incoming, outgoing) => {
+    const serve = (incoming: Incoming, outgoing: Outgoing, socket: Socket): void => {
       // A request whose sender was killed halfway never reaches the stub.
       buffer(incoming).then(
-        (body) => this.#answer(life, incoming, body, outgoing).catch(failed),
+        (body) => this.#answer(life, { incoming, outgoing, socket }, body).catch(failed),
         () => undefined,
       );
-    });
+    };
+    const server = createServer({ keepAliveTimeout: 0 }, (incoming, outgoing) => serve(incoming, outgoing, incoming.socket));
+    divertHttp2(server, (socket) =>
+      http2.createServer((incoming, outgoing) => serve(incoming, outgoing, socket)).emit('connection', socket),
+    );
     server.listen(this.#host.port);
   }
 
-  async #answer(life: Life, incoming: IncomingMessage, body: Buffer, outgoing: ServerResponse): Promise<void> {
+  async #answer(life: Life, exchange: { incoming: Incoming; outgoing: Outgoing; socket: Socket }, body: Buffer): Promise<void> {
+    const { incoming, outgoing, socket } = exchange;
+    // Over HTTP/2, the body of a request that is cut off ends without an error.
+    if ('stream' in incoming && incoming.stream.closed) return;
     const { method = 'GET', url: path = '/' } = incoming;
-    const headers = Object.fromEntries(Object.entries(incoming.headers).map(([name, value]) => [name, String(value)]));
+    const headers = headersOf(incoming);
     const hasBody = body.length > 0 && method !== 'GET' && method !== 'HEAD';
     const request = new Request(this.#host.origin + path, { method, headers, body: hasBody ? new Uint8Array(body) : null });
     const response = await this.#host.stub(request, { state: this.#state, random: life.random });
@@ -90,10 +122,12 @@ export class StubbedHost {
     if (lost) {
       this.#losses.shift()?.();
       life.print(`the answer to ${method} ${path} is lost: ${status} ${answer}`);
-      life.schedule(life.random.pick(SILENCES_US), () => incoming.socket.resetAndDestroy());
+      life.schedule(life.random.pick(SILENCES_US), () => socket.resetAndDestroy());
     } else {
       outgoing.statusCode = status;
-      outgoing.setHeaders(response.headers).end(answer);
+      if (outgoing instanceof ServerResponse) outgoing.setHeaders(response.headers);
+      else setHttp2Headers(outgoing, response.headers);
+      outgoing.end(answer);
     }
   }
 }

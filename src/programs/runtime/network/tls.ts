@@ -9,6 +9,9 @@ import { type Life, refuse } from '../process/life.ts';
 import { whileSimulated } from '../process/replace.ts';
 import { hostOf, TcpHandle } from './tcp-handle.ts';
 
+/** The way out for HTTP/2 between nodes. */
+export const WITHOUT_TLS = 'use `http2.createServer` and http:// between the nodes, or the insecure credentials of gRPC';
+
 /** The arguments are `(options, listener)` or `(port, host, options, listener)`, each of the later ones optional. */
 function optionsIn(args: readonly unknown[]): tls.ConnectionOptions {
   const [port, host] = args;
@@ -21,6 +24,10 @@ const certificateOf = (host: string): object => ({
   subject: { CN: host },
   subjectaltname: net.isIP(host) === 0 ? `DNS:${host}` : `IP Address:${host}`,
 });
+
+/** A stubbed host speaks both protocols, and prefers HTTP/1.1. */
+const offersOnlyHttp2 = ({ ALPNProtocols: offered }: tls.ConnectionOptions): boolean =>
+  Array.isArray(offered) && offered.includes('h2') && !offered.includes('http/1.1');
 
 function disguiseAsTls(socket: net.Socket, servername: string | undefined, certificate: object): net.Socket {
   return Object.assign(socket, {
@@ -40,6 +47,14 @@ function disguiseAsTls(socket: net.Socket, servername: string | undefined, certi
 function upgradableHandle(socket: unknown): TcpHandle | null {
   const handle = (socket as { readonly _handle?: unknown } | null | undefined)?._handle;
   return handle instanceof TcpHandle && handle.acceptsTls ? handle : null;
+}
+
+/** The handle of a socket that is connected to a stubbed host, or null. gRPC connects first, and then begins TLS. */
+function handleToStub(life: Life, socket: net.Socket | null, { servername, host }: tls.ConnectionOptions): TcpHandle | null {
+  const handle: unknown = socket && Reflect.get(socket, '_handle');
+  if (!(handle instanceof TcpHandle)) return null;
+  const names = [servername, host, handle.hostName];
+  return names.some((name) => name !== undefined && hostOf(life).stubAt(name, socket?.remotePort ?? 0) !== null) ? handle : null;
 }
 
 /** As in Node.js, a new socket takes over the handle, and each of the two closes the other. */
@@ -77,13 +92,15 @@ function open(life: Life, { host = 'localhost', port: given, servername, timeout
 function connect(life: Life, args: readonly unknown[]): net.Socket {
   const options = optionsIn(args);
   const plain = (options.socket ?? null) as net.Socket | null;
-  const handle = upgradableHandle(plain);
+  const handle = upgradableHandle(plain) ?? handleToStub(life, plain, options);
   // The connection has been lost since the server agreed to TLS.
-  const isLost = plain?.destroyed === true && hostOf(life).router.routes.length > 0;
+  const isHttp2 = offersOnlyHttp2(options);
+  const isLost = plain?.destroyed === true && (isHttp2 || hostOf(life).router.routes.length > 0);
   if (plain !== null && handle === null && !isLost)
-    throw refuse(life.name, 'TLS', 'turn it off for this connection (`ssl: false`, no proxy)');
+    throw refuse(life.name, 'TLS', isHttp2 ? WITHOUT_TLS : 'turn it off for this connection (`ssl: false`, no proxy)');
   if (isLost) return new net.Socket().destroy(Object.assign(new Error('read ECONNRESET'), { code: 'ECONNRESET' }));
   const socket = plain !== null && handle !== null ? upgrade(plain, handle, options.servername) : open(life, options);
+  if (isHttp2) Object.assign(socket, { alpnProtocol: 'h2' });
   const listener = args.at(-1);
   if (typeof listener === 'function') socket.once('secureConnect', listener as () => void);
   return socket;

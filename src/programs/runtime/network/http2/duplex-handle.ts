@@ -2,7 +2,7 @@
  * Stands in for the native `JSStream`. Node.js wraps any duplex stream in a socket with such a handle, if a session is to run on it.
  * The wrapper sets the `on` members.
  */
-import { emitRead, errorNumber, type HandleRequest, reportPendingWrite, type SocketHandle } from './socket-link.ts';
+import { beginWrite, emitRead, errorNumber, type HandleRequest, type SocketHandle, type WriteResult } from './socket-link.ts';
 
 export class DuplexHandle implements SocketHandle {
   readonly isStreamBase = true;
@@ -32,10 +32,8 @@ export class DuplexHandle implements SocketHandle {
     emitRead(this, errorNumber('EOF'));
   }
 
-  writeBuffer(request: HandleRequest, data: Uint8Array): number {
-    const status = this.onwrite(request, [data]);
-    reportPendingWrite(data.length);
-    return status;
+  writeBuffer(request: HandleRequest | null, data: Uint8Array): WriteResult {
+    return beginWrite(request, data.length, (pending) => this.onwrite(pending, [data]));
   }
 
   shutdown(request: HandleRequest): number {

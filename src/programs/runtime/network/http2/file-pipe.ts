@@ -1,6 +1,6 @@
 /** Stands in for the native `FileHandle` and `StreamPipe` of `respondWithFile` and `respondWithFD`. It reads through `node:fs`. */
 import fs from 'node:fs';
-import { emitRead } from './socket-link.ts';
+import { emitRead, errorNumber } from './socket-link.ts';
 import type { StreamHandle } from './stream-handle.ts';
 
 const CHUNK_SIZE = 65_536;
@@ -58,8 +58,7 @@ export class FilePipe {
   async #copy(): Promise<void> {
     for (let chunk = await this.source.read(); chunk.length > 0; chunk = await this.source.read()) {
       const status = await new Promise<number>((oncomplete) => {
-        const refusal = this.sink.writeBuffer({ oncomplete }, chunk);
-        if (refusal !== 0) oncomplete(refusal);
+        if (this.sink.writeBuffer({ oncomplete }, chunk) !== 0) oncomplete(errorNumber('EOF'));
       });
       if (status !== 0) return;
     }

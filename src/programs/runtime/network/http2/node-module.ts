@@ -4,8 +4,8 @@ import net from 'node:net';
 import { instantiateBuiltIn, internalBinding, requireInternal } from '../../process/node-builtins.ts';
 import { DuplexHandle } from './duplex-handle.ts';
 import { FilePipe, FileSource } from './file-pipe.ts';
+import { readOptions } from './protocol/settings.ts';
 import { CALLBACK_NAMES, type Callbacks, type NativeBinding, SessionHandle } from './session-handle.ts';
-import { readOptions } from './settings.ts';
 import type { StreamHandle } from './stream-handle.ts';
 import type { EventLoop } from './transport.ts';
 
@@ -63,17 +63,19 @@ function createSocketWrapper(timers: Timers): unknown {
 
 export function createHttp2Module(environment: Environment): Http2Module {
   const { timers } = environment;
-  const native = internalBinding<NativeBinding>('http2');
+  const native = internalBinding<NativeBinding & { readonly Http2Stream: { readonly prototype: object } }>('http2');
+  // Since Node.js 26.
+  const reportsReads = 'consumeInbound' in native.Http2Stream.prototype;
   let callbacks: Callbacks;
   // Node.js passes the options of a session just before it constructs the handle.
-  let options = readOptions({});
+  let options = readOptions({}, reportsReads);
   const replacedExports: { readonly [id: string]: object } = {
     timers,
     'internal/http': { utcDate: environment.formatDate },
     'internal/stream_base_commons': { setStreamTimeout: createSetTimeout(timers) },
     'internal/http2/util': {
       updateOptionsBuffer(given: { readonly [name: string]: unknown }) {
-        options = readOptions(given);
+        options = readOptions(given, reportsReads);
       },
       getSettings: (handle: SessionHandle, isRemote: boolean) => handle.describeSettings(isRemote),
       getSessionState: (handle: SessionHandle) => handle.describeState(),

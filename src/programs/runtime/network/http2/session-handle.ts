@@ -2,11 +2,11 @@
 import { AsyncResource } from 'node:async_hooks';
 import { current, refuse } from '../../process/life.ts';
 import { registerScopes, serveCall } from './call-scopes.ts';
-import { Endpoint, type EndpointListener, HeadersCategory, LibraryError } from './endpoint.ts';
 import { encodeFrame, encodePing, encodeSettings, FrameType, type Goaway, readSettings } from './frames.ts';
 import type { HeaderField } from './hpack.ts';
-import { OutgoingBody } from './outgoing-body.ts';
-import { MAX_WINDOW_SIZE, type SessionOptions } from './settings.ts';
+import { Endpoint, type EndpointListener, HeadersCategory, LibraryError } from './protocol/endpoint.ts';
+import { OutgoingBody } from './protocol/outgoing-body.ts';
+import { MAX_WINDOW_SIZE, type SessionOptions } from './protocol/settings.ts';
 import type { SocketHandle } from './socket-link.ts';
 import { type HeaderList, parseHeaderList, StreamHandle, StreamOption, type StreamOwner } from './stream-handle.ts';
 import { type EventLoop, Transport } from './transport.ts';
@@ -77,6 +77,7 @@ export class SessionHandle implements EndpointListener, StreamOwner {
     this.fields = new Uint8Array(setup.native.kSessionUint8FieldCount);
     this.endpoint = new Endpoint(setup.isServer, setup.options, this);
     this.transport = new Transport(this.endpoint, setup.loop);
+    this.setLocalWindowSize(setup.options.connectionWindowSize);
   }
 
   // From the protocol to Node.js.
@@ -119,7 +120,7 @@ export class SessionHandle implements EndpointListener, StreamOwner {
   }
 
   onWantTrailers(handle: StreamHandle): void {
-    handle.context.runInAsyncScope(this.#setup.callbacks.trailers, handle);
+    this.transport.notify(() => handle.context.runInAsyncScope(this.#setup.callbacks.trailers, handle));
   }
 
   onStreamClose(id: number, code: number, wasResetByPeer: boolean): void {
@@ -140,10 +141,12 @@ export class SessionHandle implements EndpointListener, StreamOwner {
   }
 
   onPing(payload: Buffer, isAck: boolean): void {
-    if (!isAck) return this.#call('ping', Buffer.from(payload));
+    // Not from the pool, since programs compare the whole `buffer`.
+    const copy = Buffer.from(new Uint8Array(payload).buffer);
+    if (!isAck) return this.#call('ping', copy);
     const done = this.#pings.shift();
     if (done === undefined) this.onError(LibraryError.PROTO);
-    else this.transport.notify(() => done(true, Buffer.from(payload)));
+    else this.transport.notify(() => done(true, copy));
   }
 
   onGoaway({ code, lastStreamId, debugData }: Goaway): void {
@@ -250,9 +253,9 @@ export class SessionHandle implements EndpointListener, StreamOwner {
     return isValid;
   }
 
+  /** As in Node.js, the WINDOW_UPDATE waits for the next write. */
   setLocalWindowSize(size: number): number {
     this.transport.sender.queueWindowUpdate(0, this.endpoint.receiveWindow.resize(size));
-    this.transport.scheduleFlush();
     return 0;
   }
 

@@ -10,10 +10,10 @@ export interface HandleRequest {
 /** What a session needs of the handle of a socket. */
 export interface SocketHandle {
   onread(buffer?: ArrayBufferLike): unknown;
-  writeBuffer(request: HandleRequest, data: Uint8Array): number;
+  writeBuffer(request: HandleRequest, data: Uint8Array): WriteResult;
 }
 
-const getStreamWrap = (): StreamWrap => internalBinding('stream_wrap');
+const getStreamWrap = (): StreamWrap & { readonly kLastWriteErr?: number } => internalBinding('stream_wrap');
 
 /** The error number of libuv. */
 export const errorNumber = (name: 'EOF' | 'EPIPE' | 'ECANCELED'): number => Reflect.get(internalBinding<object>('uv'), `UV_${name}`);
@@ -26,11 +26,18 @@ export function emitRead(handle: Pick<SocketHandle, 'onread'>, what: Uint8Array 
   onread.call(handle, typeof what === 'number' ? undefined : new Uint8Array(what).buffer);
 }
 
-/** Tells the caller of a handle's write method that the request will complete later. */
-export function reportPendingWrite(length: number): void {
-  const { streamBaseState: state, kBytesWritten, kLastWriteWasAsync } = getStreamWrap();
+/** Node.js 26 passes no request to a write, and takes the one that is returned. Earlier versions take 0 or an error number. */
+export type WriteResult = HandleRequest | number;
+
+/** Tells the caller of a handle's write method that the write completes later. `begin` gets the request. */
+export function beginWrite(given: HandleRequest | null, length: number, begin: (request: HandleRequest) => void): WriteResult {
+  const request = given ?? { oncomplete: () => undefined, writeStatus: null };
+  begin(request);
+  const { streamBaseState: state, kBytesWritten, kLastWriteWasAsync, kLastWriteErr } = getStreamWrap();
   state[kBytesWritten] = length;
   state[kLastWriteWasAsync] = 1;
+  if (kLastWriteErr !== undefined) state[kLastWriteErr] = 0;
+  return given === null ? request : 0;
 }
 
 export class SocketLink {

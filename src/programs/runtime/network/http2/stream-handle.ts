@@ -2,11 +2,11 @@
 
 import { AsyncResource } from 'node:async_hooks';
 import { captureScope } from './call-scopes.ts';
-import type { Endpoint, Stream } from './endpoint.ts';
 import { ErrorCode } from './frames.ts';
 import type { HeaderField } from './hpack.ts';
-import { OutgoingBody } from './outgoing-body.ts';
-import { emitRead, errorNumber, type HandleRequest, reportPendingWrite } from './socket-link.ts';
+import type { Endpoint, Stream } from './protocol/endpoint.ts';
+import { OutgoingBody } from './protocol/outgoing-body.ts';
+import { beginWrite, emitRead, errorNumber, type HandleRequest, type WriteResult } from './socket-link.ts';
 import type { Transport } from './transport.ts';
 
 /** The text is `name NUL value NUL flag` for each field. */
@@ -129,8 +129,8 @@ export class StreamHandle {
   // Reading.
 
   readStart(): number {
-    this.#isReading = true;
-    this.#consume();
+    this.#isReading = !this.#owner.endpoint.options.reportsReads;
+    if (this.#isReading) this.consumeInbound(0);
     return 0;
   }
 
@@ -143,47 +143,48 @@ export class StreamHandle {
   deliver(data: Buffer | null): void {
     this.#unconsumed += data?.length ?? 0;
     this.context.runInAsyncScope(() => emitRead(this, data ?? errorNumber('EOF')));
-    if (this.#isReading) this.#consume();
+    if (this.#isReading) this.consumeInbound(0);
   }
 
-  #consume(): void {
+  /** Reopens the window for all data but the last `unread` bytes. */
+  consumeInbound(unread: number): void {
     const { endpoint, transport } = this.#owner;
     const stream = endpoint.streams.get(this.#id);
-    if (stream === undefined || this.#unconsumed === 0) return;
-    transport.sender.queueWindowUpdate(this.#id, stream.receiveWindow.consume(this.#unconsumed));
-    this.#unconsumed = 0;
+    if (stream === undefined || this.#unconsumed <= unread) return;
+    transport.sender.queueWindowUpdate(this.#id, stream.receiveWindow.consume(this.#unconsumed - unread));
+    this.#unconsumed = unread;
     transport.scheduleFlush();
   }
 
   // Writing.
 
-  writeBuffer(request: HandleRequest, data: Uint8Array): number {
-    reportPendingWrite(data.length);
+  writeBuffer(request: HandleRequest | null, data: Uint8Array): WriteResult {
     if (this.body.isEnded || this.#isDestroyed) return errorNumber('EOF');
-    const done = AsyncResource.bind((status: number) => request.oncomplete(status));
-    this.body.write(Buffer.from(data.buffer, data.byteOffset, data.length), done);
-    this.#owner.transport.scheduleFlush();
-    return 0;
+    return beginWrite(request, data.length, (pending) => {
+      const done = AsyncResource.bind((status: number) => pending.oncomplete(status));
+      this.body.write(Buffer.from(data.buffer, data.byteOffset, data.length), done);
+      this.#owner.transport.scheduleFlush();
+    });
   }
 
-  writeUtf8String(request: HandleRequest, text: string): number {
+  writeUtf8String(request: HandleRequest | null, text: string): WriteResult {
     return this.writeBuffer(request, Buffer.from(text, 'utf8'));
   }
 
-  writeLatin1String(request: HandleRequest, text: string): number {
+  writeLatin1String(request: HandleRequest | null, text: string): WriteResult {
     return this.writeBuffer(request, Buffer.from(text, 'latin1'));
   }
 
-  writeAsciiString(request: HandleRequest, text: string): number {
+  writeAsciiString(request: HandleRequest | null, text: string): WriteResult {
     return this.writeLatin1String(request, text);
   }
 
-  writeUcs2String(request: HandleRequest, text: string): number {
+  writeUcs2String(request: HandleRequest | null, text: string): WriteResult {
     return this.writeBuffer(request, Buffer.from(text, 'utf16le'));
   }
 
   /** Unless `allBuffers`, each chunk is followed by its encoding. */
-  writev(request: HandleRequest, chunks: readonly (Uint8Array | string)[], allBuffers: boolean): number {
+  writev(request: HandleRequest | null, chunks: readonly (Uint8Array | string)[], allBuffers: boolean): WriteResult {
     const parts = chunks.flatMap((chunk, i) => {
       if (!allBuffers && i % 2 === 1) return [];
       return [typeof chunk === 'string' ? Buffer.from(chunk, chunks[i + 1] as BufferEncoding) : chunk];
@@ -203,7 +204,7 @@ export class StreamHandle {
 
   rstStream(code: number): void {
     this.#pendingReset = code;
-    this.#owner.transport.flushBefore(() => this.#sendPendingReset());
+    this.#owner.transport.flushBefore(() => this.#sendPendingReset(), code === ErrorCode.CANCEL);
   }
 
   #sendPendingReset(): void {

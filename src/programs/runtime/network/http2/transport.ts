@@ -1,8 +1,8 @@
 /** When a session reads and writes. It keeps the order of Node's native session, on the event loop of a simulated process. */
-import type { Endpoint } from './endpoint.ts';
-import type { WriteCallback } from './outgoing-body.ts';
-import { Receiver } from './receiver.ts';
-import { Sender } from './sender.ts';
+import type { Endpoint } from './protocol/endpoint.ts';
+import type { WriteCallback } from './protocol/outgoing-body.ts';
+import { Receiver } from './protocol/receiver.ts';
+import { Sender } from './protocol/sender.ts';
 import { type SocketHandle, SocketLink } from './socket-link.ts';
 
 export interface EventLoop {
@@ -29,11 +29,12 @@ export class Transport {
   readonly #notifications: (() => void)[] = [];
   /** Called once all that waits has been written. */
   readonly #afterWrite: (() => void)[] = [];
-  #isReceiving = false;
-  #isParsing = false;
+  #phase: 'idle' | 'reading' | 'answering' = 'idle';
+  #isDeferring = false;
   #isSending = false;
+  #isAwaitingSocket = false;
   #isWriteScheduled = false;
-  #closing: { readonly code: number | null; readonly done: () => void } | null = null;
+  #closing: { readonly code: number | null; readonly hasSocket: boolean; readonly done: () => void } | null = null;
   #isClosed = false;
 
   constructor(endpoint: Endpoint, loop: EventLoop) {
@@ -51,100 +52,114 @@ export class Transport {
     this.#socket = new SocketLink(handle, (what) => this.receive(what));
   }
 
-  /** Runs a callback into Node's JavaScript. While frames are read, each callback is an event of its own, with its own ticks. */
+  /** Runs a callback into Node's JavaScript. In the course of a read, each callback is an event of its own, with its own ticks. */
   notify(callback: () => void): void {
-    if (this.#isParsing) this.#notifications.push(callback);
+    if (this.#isDeferring) this.#notifications.push(callback);
     else callback();
+  }
+
+  #deferNotifications(work: () => void): void {
+    this.#isDeferring = true;
+    try {
+      work();
+    } finally {
+      this.#isDeferring = false;
+    }
   }
 
   receive(what: Uint8Array | number): void {
     this.#inbox.push(what);
-    if (this.#isReceiving) return;
-    this.#isReceiving = true;
+    if (this.#phase !== 'idle') return;
+    this.#phase = 'answering';
     // The caller may be a tick itself, or have further bytes.
     this.loop.afterMicrotasks(() => this.#step());
   }
 
   #step(): void {
-    this.#parse();
+    while (this.#notifications.length === 0 && this.#phase !== 'idle') this.#deferNotifications(() => this.#advance());
     const notification = this.#notifications.shift();
-    if (notification !== undefined) {
-      this.loop.afterMicrotasks(() => this.#step());
-      notification();
-      return;
-    }
-    this.#isReceiving = false;
-    const [status] = this.#inbox.splice(0);
-    if (typeof status === 'number') this.loop.afterMicrotasks(() => this.#socket?.passOn(status));
-    if (this.#closing === null) this.flush();
-    else this.#finishClose();
+    if (notification === undefined) return this.scheduleFlush();
+    this.loop.afterMicrotasks(() => this.#step());
+    notification();
   }
 
-  /** Reads frames until one of them has a callback, or no bytes are left. */
-  #parse(): void {
-    this.#isParsing = true;
-    while (this.#notifications.length === 0) {
-      if (this.receiver.receiveNextFrame()) continue;
-      const [bytes] = this.#inbox;
-      if (bytes === undefined || typeof bytes === 'number') break;
+  /** A read takes the frames one by one, and then writes what they have caused. */
+  #advance(): void {
+    const [next] = this.#inbox;
+    if (this.#phase === 'reading' && this.receiver.receiveNextFrame()) return;
+    if (next instanceof Uint8Array) {
       this.#inbox.shift();
-      if (!this.#isClosed) this.receiver.push(bytes);
-    }
-    this.#isParsing = false;
+      this.#phase = 'reading';
+      if (!this.#isClosed) this.receiver.push(next);
+    } else if (this.#phase === 'reading') {
+      this.#phase = 'answering';
+      if (this.#closing === null) this.#flush();
+      else this.notify(() => this.#finishClose());
+    } else if (next !== undefined) {
+      this.#inbox.shift();
+      this.notify(() => this.#socket?.passOn(next));
+    } else this.#phase = 'idle';
   }
 
   /** Call it after queueing a frame. All frames of one turn of the event loop go out in one write. */
   scheduleFlush(): void {
-    if (this.#isWriteScheduled || this.#isReceiving || this.#isClosed || !this.sender.wantsToWrite) return;
+    if (this.#isWriteScheduled || this.#phase !== 'idle' || this.#isClosed || !this.sender.wantsToWrite) return;
     this.#isWriteScheduled = true;
     this.loop.beforeImmediates(() => {
-      if (this.#isWriteScheduled) this.flush();
+      // What the callbacks of a write add goes out before their ticks.
+      while (this.#isWriteScheduled) this.#flush();
     });
   }
 
   /** Writes all that waits, and then calls `next`. So an RST_STREAM does not overtake the data before it. */
-  flushBefore(next: () => void): void {
-    if (this.flush()) next();
+  flushBefore(next: () => void, waitsForRead: boolean): void {
+    if (!(waitsForRead && this.#phase === 'reading') && this.#flush()) next();
     else this.#afterWrite.push(next);
   }
 
-  /** Returns false if it has to wait for the current read or write. */
-  flush(): boolean {
-    if (this.#isClosed) return true;
+  /** Returns false if it has to wait for the current write. */
+  #flush(): boolean {
     this.#isWriteScheduled = false;
-    if (this.#isSending || this.#isReceiving) return false;
+    if (this.#isClosed) return true;
+    if (this.#isSending) return false;
     this.#isSending = true;
     const { bytes, completed } = this.sender.collect();
     const finish = (): void => this.#finishWrite(completed, bytes.length > 0);
     if (bytes.length > 0) this.writes++;
-    if (bytes.length === 0 || this.#socket?.write(bytes, finish) !== false) finish();
+    this.#isAwaitingSocket = bytes.length > 0 && this.#socket?.write(bytes, finish) === false;
+    if (!this.#isAwaitingSocket) finish();
     return true;
   }
 
   #finishWrite(completed: readonly WriteCallback[], hasWritten: boolean): void {
     this.#isSending = false;
-    for (const done of completed) done(0);
-    const waiting = this.#afterWrite.splice(0);
-    if (waiting.length > 0) this.flush();
-    for (const next of waiting) next();
-    if (this.#closing !== null) return this.#finishClose();
-    if (hasWritten) this.onWritten();
-    this.scheduleFlush();
+    this.#isAwaitingSocket = false;
+    for (const done of completed) this.notify(() => done(0));
+    if (!hasWritten && this.#afterWrite.length === 0 && this.#closing === null) return;
+    this.notify(() => {
+      const waiting = this.#afterWrite.splice(0);
+      if (waiting.length > 0) this.#flush();
+      for (const next of waiting) next();
+      if (this.#closing !== null) return this.#finishClose();
+      if (hasWritten) this.onWritten();
+      this.scheduleFlush();
+    });
   }
 
   /** Sends a last GOAWAY with `code`, unless that is null because the socket is gone. Calls `done` when nothing is being written. */
   close(code: number | null, done: () => void): void {
     if (this.#closing !== null || this.#isClosed) return;
-    this.#closing = { code, done };
+    // As in Node.js, the GOAWAY is lost if a write is in progress.
+    this.#closing = { code: this.#isAwaitingSocket ? null : code, hasSocket: code !== null, done };
     this.#finishClose();
   }
 
   #finishClose(): void {
     const closing = this.#closing;
-    if (closing === null || this.#isReceiving || (this.#isSending && closing.code !== null)) return;
+    if (closing === null || this.#phase === 'reading' || (this.#isSending && closing.hasSocket)) return;
     if (closing.code !== null && this.#endpoint.termination !== 'sent') {
       this.sender.terminate(closing.code);
-      this.flush();
+      this.#flush();
       return;
     }
     this.#closing = null;

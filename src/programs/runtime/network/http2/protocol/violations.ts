@@ -1,13 +1,17 @@
 /** How a receiver reports that its peer has broken the protocol. */
-import { ErrorCode } from './frames.ts';
 
-/** Ends the connection with a GOAWAY that has this code. */
+import { ErrorCode } from '../frames.ts';
+import { LibraryError } from './endpoint.ts';
+
+/** Ends the connection with a GOAWAY that has this code, and the session with this error of nghttp2. */
 export class ConnectionError extends Error {
   readonly code: number;
+  readonly libraryError: number;
 
-  constructor(message: string, code: number = ErrorCode.PROTOCOL_ERROR) {
+  constructor(message: string, code: number = ErrorCode.PROTOCOL_ERROR, libraryError: number = LibraryError.PROTO) {
     super(message);
     this.code = code;
+    this.libraryError = libraryError;
   }
 }
 

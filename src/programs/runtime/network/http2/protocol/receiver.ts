@@ -1,5 +1,5 @@
 /** Reads the peer's bytes frame by frame, answers its control frames, and ends the connection if it breaks the protocol. */
-import { type Endpoint, LibraryError } from './endpoint.ts';
+
 import {
   contentOf,
   ErrorCode,
@@ -16,8 +16,9 @@ import {
   readSettings,
   readWindowIncrement,
   type Setting,
-} from './frames.ts';
-import { DEFAULT_TABLE_SIZE, HeaderDecoder, HpackError } from './hpack.ts';
+} from '../frames.ts';
+import { DEFAULT_TABLE_SIZE, HeaderDecoder, HpackError } from '../hpack.ts';
+import { type Endpoint, LibraryError } from './endpoint.ts';
 import type { Sender } from './sender.ts';
 import { isValidSetting, MAX_WINDOW_SIZE, overflowsWindow, UNLIMITED } from './settings.ts';
 import { StreamReceiver } from './stream-receiver.ts';
@@ -29,11 +30,9 @@ const { DATA, HEADERS, PRIORITY, RST_STREAM, SETTINGS, PUSH_PROMISE, PING, GOAWA
 const FIXED_LENGTHS: { readonly [type: number]: number } = { [PRIORITY]: 5, [RST_STREAM]: 4, [PING]: 8, [WINDOW_UPDATE]: 4 };
 const CONNECTION_FRAMES = new Set<number>([SETTINGS, PING, GOAWAY]);
 const STREAM_FRAMES = new Set<number>([DATA, HEADERS, PRIORITY, RST_STREAM, PUSH_PROMISE]);
-/** By the code of the GOAWAY. All others are reported as PROTO. */
-const LIBRARY_ERRORS: { readonly [code: number]: number } = {
-  [ErrorCode.FLOW_CONTROL_ERROR]: LibraryError.FLOW_CONTROL,
-  [ErrorCode.STREAM_CLOSED]: LibraryError.STREAM_CLOSED,
-};
+
+const windowOverflow = (): ConnectionError =>
+  new ConnectionError('the window is too large', ErrorCode.FLOW_CONTROL_ERROR, LibraryError.FLOW_CONTROL);
 
 function hasValidLength(header: FrameHeader): boolean {
   const { type, length } = header;
@@ -93,8 +92,8 @@ export class Receiver {
       this.#receive(frame);
     } catch (error) {
       if (error instanceof FloodError) this.#fail(LibraryError.CALLBACK_FAILURE, error.nodeCode);
-      else if (error instanceof ConnectionError) this.#terminate(error.code);
-      else if (error instanceof HpackError) this.#terminate(ErrorCode.COMPRESSION_ERROR);
+      else if (error instanceof ConnectionError) this.#terminate(error.code, error.libraryError);
+      else if (error instanceof HpackError) this.#terminate(ErrorCode.COMPRESSION_ERROR, LibraryError.PROTO);
       else throw error;
     }
     return true;
@@ -105,9 +104,9 @@ export class Receiver {
     this.#endpoint.listener.onError(libraryError, nodeCode);
   }
 
-  #terminate(code: number): void {
+  #terminate(code: number, libraryError: number): void {
     this.#sender.terminate(code);
-    this.#fail(LIBRARY_ERRORS[code] ?? LibraryError.PROTO);
+    this.#fail(libraryError);
   }
 
   #checkHeader(header: FrameHeader): void {
@@ -158,13 +157,15 @@ export class Receiver {
     const second = Math.floor(this.#nowMs() / 1000);
     resets.tokens = Math.min(streamResetBurst, resets.tokens + (second - resets.second) * streamResetRate) - 1;
     resets.second = second;
-    if (resets.tokens === -1) this.#sender.queueGoaway(endpoint.lastReceivedStreamId, ErrorCode.INTERNAL_ERROR);
+    if (resets.tokens >= 0) return;
+    this.#sender.queueGoaway(endpoint.lastReceivedStreamId, ErrorCode.INTERNAL_ERROR);
+    throw new ConnectionError('too many streams are reset', ErrorCode.INTERNAL_ERROR);
   }
 
   #receiveSettings(entries: readonly Setting[]): void {
     const { remote, options, streams, listener, isServer } = this.#endpoint;
     if (entries.length > options.maxSettings) throw new ConnectionError('too many settings', ErrorCode.ENHANCE_YOUR_CALM);
-    if (entries.some(overflowsWindow)) throw new ConnectionError('the window is too large', ErrorCode.FLOW_CONTROL_ERROR);
+    if (entries.some(overflowsWindow)) throw windowOverflow();
     if (!entries.every((entry) => isValidSetting(entry, isServer ? 'client' : 'server'))) throw new ConnectionError('invalid setting');
     // `peerMaxConcurrentStreams` was only a guess.
     if (!this.#hasSettings) remote.maxConcurrentStreams = UNLIMITED;
@@ -215,7 +216,7 @@ export class Receiver {
     const increment = readWindowIncrement(frame);
     if (increment === 0) throw new ConnectionError('the increment of a window is 0');
     owner.sendWindow += increment;
-    if (owner.sendWindow > MAX_WINDOW_SIZE) throw new ConnectionError('the window is too large', ErrorCode.FLOW_CONTROL_ERROR);
+    if (owner.sendWindow > MAX_WINDOW_SIZE) throw windowOverflow();
   }
 
   #receiveAltSvc({ streamId: id, payload }: Frame): void {

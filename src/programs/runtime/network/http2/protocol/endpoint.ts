@@ -1,6 +1,6 @@
 /** The state of one side of an HTTP/2 connection: its streams, settings and windows. `Sender` and `Receiver` change it. */
-import { ErrorCode, type Goaway } from './frames.ts';
-import type { HeaderField } from './hpack.ts';
+import { ErrorCode, type Goaway } from '../frames.ts';
+import type { HeaderField } from '../hpack.ts';
 import { IncomingMessage } from './message-rules.ts';
 import type { OutgoingBody } from './outgoing-body.ts';
 import { ReceiveWindow } from './receive-window.ts';
@@ -41,6 +41,8 @@ export class Stream {
   readonly id: number;
   readonly message = new IncomingMessage();
   readonly receiveWindow: ReceiveWindow;
+  /** The limit stays as it was when the stream was opened. */
+  readonly maxHeaderListSize: number;
   sendWindow: number;
   /** Null before its headers are sent, and after its last data. */
   body: OutgoingBody | null = null;
@@ -52,10 +54,11 @@ export class Stream {
   hasSentEnd = false;
   hasReceivedEnd = false;
 
-  constructor(id: number, sendWindow: number, receiveWindow: number) {
+  constructor(id: number, local: Settings, remote: Settings) {
     this.id = id;
-    this.sendWindow = sendWindow;
-    this.receiveWindow = new ReceiveWindow(receiveWindow);
+    this.sendWindow = remote.initialWindowSize;
+    this.receiveWindow = new ReceiveWindow(local.initialWindowSize);
+    this.maxHeaderListSize = local.maxHeaderListSize;
   }
 }
 
@@ -121,7 +124,7 @@ export class Endpoint {
   }
 
   openStream(id: number): Stream {
-    const stream = new Stream(id, this.remote.initialWindowSize, this.local.initialWindowSize);
+    const stream = new Stream(id, this.local, this.remote);
     this.streams.set(id, stream);
     return stream;
   }

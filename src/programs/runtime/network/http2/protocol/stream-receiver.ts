@@ -1,7 +1,8 @@
 /** Receives the frames that carry requests and responses: complete header blocks, and DATA. Throws the errors of `violations.ts`. */
-import { type Endpoint, HeadersCategory, type Stream } from './endpoint.ts';
-import { contentOf, ErrorCode, Flag, type Frame, hasFlag, readPromisedId } from './frames.ts';
-import { type HeaderField, sizeOfField } from './hpack.ts';
+
+import { contentOf, ErrorCode, Flag, type Frame, hasFlag, readPromisedId } from '../frames.ts';
+import { type HeaderField, sizeOfField } from '../hpack.ts';
+import { type Endpoint, HeadersCategory, LibraryError, type Stream } from './endpoint.ts';
 import type { FieldRules } from './message-rules.ts';
 import type { Sender } from './sender.ts';
 import { ConnectionError, FloodError } from './violations.ts';
@@ -50,13 +51,13 @@ export class StreamReceiver {
 
   /** `fields` is null for a malformed block. Returns false if the stream is reset. */
   #deliver(stream: Stream, category: number, flags: number, fields: Fields | null): boolean {
-    const { options, local, listener, isServer } = this.#endpoint;
+    const { options, listener, isServer } = this.#endpoint;
     if (fields === null) {
       this.#rejectMalformed(stream);
       return false;
     }
     const size = fields.reduce((sum, field) => sum + sizeOfField(field), 0);
-    if (fields.length > Math.max(options.maxHeaderListPairs, isServer ? 4 : 1) || size > local.maxHeaderListSize) {
+    if (fields.length > Math.max(options.maxHeaderListPairs, isServer ? 4 : 1) || size > stream.maxHeaderListSize) {
       this.#sender.queueReset(stream.id, ErrorCode.ENHANCE_YOUR_CALM);
       return false;
     }
@@ -100,7 +101,8 @@ export class StreamReceiver {
 
   receiveHeaders(frame: Frame, received: Fields): void {
     const stream = this.#endpoint.streams.get(frame.streamId) ?? this.#openRequest(frame.streamId);
-    if (stream?.hasReceivedEnd === true) throw new ConnectionError('HEADERS after the end of the stream', ErrorCode.STREAM_CLOSED);
+    if (stream?.hasReceivedEnd === true)
+      throw new ConnectionError('HEADERS after the end of the stream', ErrorCode.STREAM_CLOSED, LibraryError.STREAM_CLOSED);
     if (stream === undefined || stream.isResetting) return;
     const category = this.#categoryOf(stream);
     const endsStream = hasFlag(frame, Flag.END_STREAM);
@@ -144,9 +146,9 @@ export class StreamReceiver {
     this.#sender.queueWindowUpdate(0, endpoint.receiveWindow.consume(length));
     if (stream === undefined || stream.isResetting) return;
     if (!stream.hasReceivedHeaders) throw new ConnectionError('DATA before HEADERS');
-    if (!stream.receiveWindow.receive(length)) return this.#sender.queueReset(id, ErrorCode.FLOW_CONTROL_ERROR);
+    if (!stream.receiveWindow.receive(length)) throw new ConnectionError('the window is exceeded', ErrorCode.FLOW_CONTROL_ERROR);
     if (length > data.length) this.#sender.queueWindowUpdate(id, stream.receiveWindow.consume(length - data.length));
-    if (!stream.message.addData(data.length)) return this.#rejectMalformed(stream);
+    if (!stream.message.addData(data.length)) throw new ConnectionError('more DATA than announced', ErrorCode.INTERNAL_ERROR);
     if (data.length > 0) endpoint.listener.onData(id, data);
     if (!hasFlag(frame, Flag.END_STREAM)) {
       if (length === 0) this.#countInvalidFrame();

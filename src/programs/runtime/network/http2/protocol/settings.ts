@@ -1,6 +1,6 @@
 /** The settings of one side of a connection, and the options of a session, with the defaults of nghttp2 and Node.js. */
-import { DEFAULT_MAX_FRAME_SIZE, type Setting } from './frames.ts';
-import { DEFAULT_TABLE_SIZE } from './hpack.ts';
+import { DEFAULT_MAX_FRAME_SIZE, type Setting } from '../frames.ts';
+import { DEFAULT_TABLE_SIZE } from '../hpack.ts';
 
 export const DEFAULT_WINDOW_SIZE = 65_535;
 /** Also the highest stream id. */
@@ -26,13 +26,13 @@ export class Settings {
   maxFrameSize = DEFAULT_MAX_FRAME_SIZE;
   maxHeaderListSize = UNLIMITED;
   enableConnectProtocol = 0;
-  /** Those that the protocol does not define, by id. */
+  /** By id, those that RFC 9113 does not define. Node.js counts `enableConnectProtocol` among them. */
   readonly custom = new Map<number, number>();
 
   apply(entries: readonly Setting[]): void {
     for (const [id, value] of entries) {
       if (id in NAMES) this[NAMES[id as keyof typeof NAMES]] = value;
-      else this.custom.set(id, value);
+      if (id > 6) this.custom.set(id, value);
     }
   }
 
@@ -61,6 +61,7 @@ export function isValidSetting([id, value]: Setting, sender: 'client' | 'server'
 }
 
 const DEFAULT_LIMITS = {
+  connectionWindowSize: DEFAULT_WINDOW_SIZE,
   maxHeaderListPairs: 128,
   maxOutstandingPings: 10,
   maxOutstandingSettings: 10,
@@ -82,10 +83,12 @@ const POSITIVE = /^(maxOutstandingSettings|maxSessionMemory|maxSettings|streamRe
 export type SessionOptions = Readonly<typeof DEFAULT_LIMITS> & {
   readonly strictFieldWhitespaceValidation: boolean;
   readonly remoteCustomSettings: readonly number[];
+  /** Node.js tells a stream how much the program has read. Otherwise all data counts as read while the stream flows. */
+  readonly reportsReads: boolean;
 };
 
 /** `given` are the options of `connect` or `createServer`, which Node.js has validated. */
-export function readOptions(given: { readonly [name: string]: unknown }): SessionOptions {
+export function readOptions(given: { readonly [name: string]: unknown }, reportsReads: boolean): SessionOptions {
   const limits = { ...DEFAULT_LIMITS };
   for (const name of Object.keys(limits) as (keyof typeof limits)[]) {
     const value = given[name];
@@ -93,6 +96,7 @@ export function readOptions(given: { readonly [name: string]: unknown }): Sessio
   }
   return {
     ...limits,
+    reportsReads,
     strictFieldWhitespaceValidation: given.strictFieldWhitespaceValidation !== false,
     remoteCustomSettings: (given.remoteCustomSettings ?? []) as readonly number[],
   };

@@ -2,7 +2,7 @@
  * The frames that wait to be sent, in the order of nghttp2: SETTINGS and PING, other control frames and responses, new streams as far
  * as the peer allows them, and then data. A frame is checked against the state of its stream only when its turn comes.
  */
-import { type Endpoint, LibraryError, type Stream } from './endpoint.ts';
+
 import {
   DEFAULT_MAX_FRAME_SIZE,
   ErrorCode,
@@ -14,8 +14,9 @@ import {
   encodeWindowUpdate,
   FrameType,
   PREFACE,
-} from './frames.ts';
-import { DEFAULT_TABLE_SIZE, encodeHeaders, type HeaderField } from './hpack.ts';
+} from '../frames.ts';
+import { DEFAULT_TABLE_SIZE, encodeHeaders, type HeaderField } from '../hpack.ts';
+import { type Endpoint, LibraryError, type Stream } from './endpoint.ts';
 import type { OutgoingBody, WriteCallback } from './outgoing-body.ts';
 
 /** Adds its frame to the output, unless that can no longer be sent. */
@@ -143,13 +144,14 @@ export class Sender {
       this.#unsentRequests.delete(id);
       const stream = endpoint.openStream(id);
       stream.message.method = fields.find(({ name }) => name === ':method')?.value;
-      if (cancelCode !== null || endpoint.receivedGoawayId !== null || this.#isTerminating)
+      if (cancelCode !== null) return endpoint.closeStream(id, cancelCode);
+      if (endpoint.receivedGoawayId !== null || this.#isTerminating)
         endpoint.listener.onFrameNotSent(id, FrameType.HEADERS, ErrorCode.INTERNAL_ERROR);
       else if (this.#sendHeaders(stream, fields, rest)) {
         endpoint.lastSentStreamId = id;
         return;
       }
-      endpoint.closeStream(id, cancelCode ?? ErrorCode.REFUSED_STREAM);
+      endpoint.closeStream(id, ErrorCode.REFUSED_STREAM);
     });
     return id;
   }
