@@ -70,6 +70,8 @@ export class TcpHandle implements Holder, Acceptor {
   hostName: string | undefined;
   /** Its server has a route. */
   acceptsTls = false;
+  /** How long the callback of `close` waits. An HTTP/2 session sets it; saved runs of other sockets rely on 0. */
+  closeDelayUs = 0;
   #adapter: ClientAdapter | undefined;
   /** What waits for the new connection that its adapter has asked for. */
   #unsent: Uint8Array[] | null = null;
@@ -433,7 +435,7 @@ export class TcpHandle implements Holder, Acceptor {
       if (this.#shared === null) this.#connection?.close(hasUnread, this.#ended);
       else this.#shared.remove(this, hasUnread);
     }
-    if (done !== undefined) this.life.schedule(0, () => done.call(this));
+    if (done !== undefined) this.life.schedule(this.closeDelayUs, () => done.call(this));
   }
 
   reset(done?: () => void): number {

@@ -49,3 +49,28 @@ it('a stubbed host answers HTTP/2 with and without TLS, and sends a status of gR
     { ...common, protocol: 'h2c', body: 'tax.example:80 7' },
   ]);
 });
+
+it('a paused process reads a request before it emits the close of a session whose peer left earlier', async () => {
+  const api = writeService(`import { createServer } from 'node:http';
+    import { connect } from 'node:http2';
+    let session;
+    let hasClosed = false;
+    createServer((_, response) => {
+      session ??= connect('http://prices:8080').on('close', () => (hasClosed = true));
+      response.end(String(hasClosed));
+    }).listen(process.env.PORT);`);
+  const prices = writeService(`import { createServer } from 'node:http2';
+    createServer().on('session', (session) => setTimeout(() => session.destroy(), 1000)).listen(8080);`);
+  const answers = await simulateProgram({ services: { api: { entry: api }, prices: { entry: prices, port: 8080 } } }, async (sim) => {
+    const hasClosed = async (): Promise<string> => (await fetch(sim.url('api-1'))).text();
+    await hasClosed();
+    await sim.sleep(500);
+    sim.pause('api-1');
+    await sim.sleep(1000);
+    const duringPause = hasClosed();
+    await sim.sleep(100);
+    sim.resume('api-1');
+    return [await duringPause, await hasClosed()];
+  });
+  expect(answers).toEqual(['false', 'true']);
+});

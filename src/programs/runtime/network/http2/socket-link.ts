@@ -9,6 +9,7 @@ export interface HandleRequest {
 
 /** What a session needs of the handle of a socket. */
 export interface SocketHandle {
+  closeDelayUs?: number;
   onread(buffer?: ArrayBufferLike): unknown;
   writeBuffer(request: HandleRequest, data: Uint8Array): WriteResult;
 }
@@ -40,6 +41,9 @@ export function beginWrite(given: HandleRequest | null, length: number, begin: (
   return given === null ? request : 0;
 }
 
+/** libuv calls back from `close` only after it has read all sockets that are ready, as after a pause. */
+const CLOSE_DELAY_US = 1;
+
 export class SocketLink {
   readonly #handle: SocketHandle;
   readonly #ownOnRead: SocketHandle['onread'];
@@ -47,6 +51,7 @@ export class SocketLink {
   constructor(handle: SocketHandle, onRead: (what: Uint8Array | number) => void) {
     this.#handle = handle;
     this.#ownOnRead = handle.onread;
+    handle.closeDelayUs = CLOSE_DELAY_US;
     handle.onread = (buffer) => {
       const { streamBaseState: state, kReadBytesOrError, kArrayBufferOffset } = getStreamWrap();
       const length = state[kReadBytesOrError] as number;
