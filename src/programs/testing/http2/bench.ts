@@ -67,7 +67,11 @@ export class Bench {
   }
 
   log(side: Side, ...values: readonly unknown[]): void {
-    const line = values.map(describe).join(' ').replaceAll(`:${this.port}`, ':PORT').trim();
+    const line = values
+      .map(describe)
+      .join(' ')
+      .replace(new RegExp(`:${this.port}\\b`, 'g'), ':PORT')
+      .trim();
     // A session sends its GOAWAY again as it ends. It is a race whether the peer still reads that.
     if (!(line.startsWith('session goaway') && this.logs[side].includes(line))) this.logs[side].push(line);
   }
