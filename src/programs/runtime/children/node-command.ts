@@ -43,7 +43,7 @@ const unquote = (word: string): string =>
 
 /** The program that is asked for: behind a shell, the first word that assigns no variable. */
 export function programOf({ file, args, shell }: SpawnOptions): string {
-  const words = shell ? String(args.at(-1)).trim().split(/\s+/) : [file];
+  const words = shell ? (String(args.at(-1)).match(/(?:'[^']*'|"[^"]*"|\S)+/g) ?? []) : [file];
   return words.find((word) => !word.includes('='))?.replace(/["']/g, '') ?? file;
 }
 
