@@ -79,7 +79,8 @@ function repetitionInWords(same: readonly Statement[], label: (actor: Actor) => 
   return ` ${oneLine(textOf(same[0]), 80)} is sent ${times}, by ${listed(senders, 3)}.`;
 }
 
-const withRelease = ({ node, release }: Pick<Actor, 'node' | 'release'>): string => (release === undefined ? node : `${node} (${release})`);
+const withRelease = ({ node, child = node, release }: Pick<Actor, 'node' | 'child' | 'release'>): string =>
+  release === undefined ? child : `${child} (${release})`;
 
 function actorInWords({ request, job, isRepetition, ...process }: Actor, label: string, isRestarted: boolean): ExplainedActor {
   if (process.release === 'migration') return { label, text: 'a migration of the new release', result: null };
@@ -224,8 +225,10 @@ class Explainer {
     };
   }
 
-  #isRestarted({ node, startUs }: Actor): boolean {
-    return this.#statements.some(({ connection: { process } }) => process.node === node && process.startUs < startUs);
+  #isRestarted({ node, child, startUs }: Actor): boolean {
+    return this.#statements.some(
+      ({ connection: { process } }) => process.node === node && process.child === child && process.startUs < startUs,
+    );
   }
 
   #timesOfRequests(actors: readonly Actor[], race: Race | null): readonly number[] {
@@ -266,6 +269,7 @@ class Explainer {
       code: origin === null ? [] : this.#run.sites.linesOf(origin),
       notes: [
         ...(connection.process.release === undefined ? [] : [connection.process.release]),
+        ...(connection.process.child === statement.actor.child ? [] : [`from ${connection.process.child ?? connection.node}`]),
         ...this.#gaps.flatMap(({ notes }) => notes.get(statement) ?? []),
         ...(statement.actor.isRepetition === true ? ['in the repeated request'] : []),
         ...(isOvertaken ? [`finished at ${(doneUs / 1000).toFixed(1)} ms`] : []),

@@ -149,6 +149,7 @@ class Jobs {
     if (!job) return;
     job.actor ??= {
       node: connection.node,
+      child: connection.process.child,
       release: connection.process.release,
       request: null,
       job: { queue: job.queue },

@@ -21,6 +21,8 @@ import { type Origin, Origins } from './origins.ts';
 /** A request that a service got, a job of a worker, or the rest of what one process does. */
 export interface Actor {
   readonly node: string;
+  /** The name of the child process or thread in which it runs, such as `n1/worker-2`. */
+  readonly child?: string | undefined;
   /** Only in a rollout. */
   readonly release?: 'old' | 'new' | 'migration' | undefined;
   readonly request: Exchange | null;
@@ -69,6 +71,7 @@ export interface Sent {
 
 export interface Crash {
   readonly node: string;
+  readonly child?: Actor['child'];
   readonly release?: Actor['release'];
   readonly atUs: number;
   readonly message: string;
@@ -116,6 +119,8 @@ export interface Surroundings {
   lastSender(): readonly [node: NodeId, port: number];
   nowUs(): number;
 }
+
+const childName = ({ parent, name }: Life): string | undefined => (parent === null ? undefined : name);
 
 /** The first segment in each direction opens the connection. */
 const FIRST_DATA = 2;
@@ -181,7 +186,8 @@ export class Traffic implements Tap {
     if (!this.#processes.has(life))
       this.#processes.set(life, {
         node: this.#around.names[id - 1] as string,
-        release: this.#releases.get(life),
+        child: childName(life),
+        release: this.#releases.get(life.root),
         request: null,
         startUs: this.#around.nowUs(),
         endUs: null,
@@ -200,7 +206,7 @@ export class Traffic implements Tap {
     const client = { address: addressOf(this.#around.names.indexOf(node) + 1), port };
     const connection = { node, peer, number, process, client, isDatabase: !(decoder instanceof HttpDecoder) };
     // The HTTP of a client of the test is seen where it arrives.
-    const isHeard = connection.isDatabase || current()?.main !== null;
+    const isHeard = connection.isDatabase || current()?.root.main !== null;
     const opened = {
       connection,
       decoder: isHeard ? decoder : null,
@@ -282,6 +288,7 @@ export class Traffic implements Tap {
       const isOfCheck = !isRepetition && this.#around.isFromCheck();
       const actor = {
         node: process.node,
+        child: process.child,
         release: process.release,
         request,
         isOfCheck,
@@ -316,12 +323,22 @@ export class Traffic implements Tap {
     return this.origins.scopeOf({ ...this.origins.here(), request, parent: null });
   }
 
-  uncaught(life: Parameters<Tap['uncaught']>[0], error: unknown): void {
+  uncaught(life: Life, error: unknown): void {
     if (life.listener !== null || life.ended !== null) return;
-    if (this.#replaced.has(life.name) && (!(error instanceof Error) || error.name === 'process.exit')) return;
+    const isChosen = !(error instanceof Error) || error.name === 'process.exit';
+    if (isChosen && this.#replaced.has(life.root.name)) return;
+    // A child that has done its work exits with 0.
+    if (isChosen && life.parent !== null && !/with code [1-9]/.test(String(error))) return;
     const [message, stack] =
       error instanceof Error ? [`${error.name}: ${error.message}`, withRealPaths(String(error.stack))] : [String(error), ''];
-    this.crashes.push({ node: life.name, release: this.#releases.get(life), atUs: this.#around.nowUs(), message, stack });
+    this.crashes.push({
+      node: life.root.name,
+      child: childName(life),
+      release: this.#releases.get(life.root),
+      atUs: this.#around.nowUs(),
+      message,
+      stack,
+    });
   }
 
   started(life: Life, release: Actor['release']): void {

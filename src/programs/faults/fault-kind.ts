@@ -18,6 +18,8 @@ export interface FaultTargets {
   readonly realDatabases: readonly string[];
   readonly hosts: readonly string[];
   readonly clusters: readonly ClusterLayout[];
+  /** The instances that start child processes. Absent: none is known to. */
+  readonly parents?: readonly string[] | undefined;
   /** The TZ of each instance. Absent: all are in UTC. */
   readonly timeZones?: readonly (string | undefined)[] | undefined;
 }

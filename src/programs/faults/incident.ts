@@ -24,6 +24,8 @@ export interface IncidentOptions {
   readonly skip?: number;
   /** How many matching requests it hits. The default is one. */
   readonly times?: number;
+  /** The child process that it hits, such as `worker-2`. Absent: any. */
+  readonly process?: string;
   /** Of a fail-over: the time until a managed service acts. */
   readonly detectMs?: number;
   /** The time from the promotion until the endpoint moves, and until the old primary comes back. */

@@ -1,5 +1,5 @@
 /**
- * What stands between a process of a service and the nodes that it connects to: a NAT, a proxy, a load balancer. It sees each
+ * What stands between the processes of an instance and the nodes that it connects to: a NAT, a proxy, a load balancer. It sees each
  * request and its answer, and can hold, reset, close or forget a single connection.
  */
 
@@ -10,7 +10,8 @@ import { inScopeOfCall } from '../runtime/network/http2/call-scopes.ts';
 import { answerTo, answerToStranger } from '../runtime/network/kernel.ts';
 import { MAIL_PORT } from '../runtime/network/routes.ts';
 import type { Segment } from '../runtime/network/segment.ts';
-import type { Life } from '../runtime/process/life.ts';
+import { SharedSocket } from '../runtime/network/shared-socket.ts';
+import { current, type Life } from '../runtime/process/life.ts';
 import { beginsWithPreface, type Call } from '../traffic/http2/calls.ts';
 import { httpRequests, MAIL, type RequestReader, type ServiceRequest } from '../traffic/requests.ts';
 import type { Moment } from './incident.ts';
@@ -55,6 +56,8 @@ export class Route {
   readonly port: number;
   /** The port of the peer. */
   readonly target: number;
+  /** The process or thread that has opened it. */
+  readonly opener = current();
   /** A proxy has accepted the connection, and has no server to pass its data to. */
   isDeadEnd = false;
   readonly #wiring: Wiring;
@@ -148,7 +151,8 @@ export class Route {
     if (segment.kind === 'data') {
       if (segment.number === FIRST_DATA && beginsWithPreface(segment.data)) {
         this.#calls = new MultiplexedCalls(this.#received);
-        this.#socket = this.#wiring.host().connectionFrom(this.port)?.end ?? null;
+        const end = this.#wiring.host().connectionFrom(this.port)?.end ?? null;
+        this.#socket = end instanceof SharedSocket ? end.reader : end;
       }
       this.#listener.carries?.(this, 'sent', bytesOf(segment));
       if (this.#calls !== null) return this.#calls.sent(segment.data);

@@ -11,6 +11,8 @@ export interface Place {
   readonly request: ServiceRequest;
   /** It is only sent while a process starts. */
   readonly isOfStart: boolean;
+  /** A child process sends it. */
+  readonly isOfChild?: boolean;
   /** How long after the start of a round it was sent, at most. */
   readonly delayMs: number;
   /** If its answers are short or long, as those of a poll: a length in between. Otherwise 0. */
@@ -18,6 +20,7 @@ export interface Place {
 }
 
 interface Seen extends Pick<Place, 'key' | 'node' | 'peer' | 'request'> {
+  isOfChild?: boolean;
   readonly timesMs: number[];
   readonly answerBytes: number[];
 }
@@ -34,12 +37,13 @@ export class Survey {
   add(
     sender: { readonly service: string; readonly node: string },
     peer: string,
-    { request, moment, answerBytes }: Passage,
+    { route, request, moment, answerBytes }: Passage,
     atMs: number,
   ): void {
     const key = placeKey(sender.service, peer, request);
     const seen = this.#seen.get(key) ?? { key, node: sender.node, peer, request, timesMs: [], answerBytes: [] };
     this.#seen.set(key, seen);
+    if (route.opener?.process.parent) seen.isOfChild = true;
     if (moment !== 'answered') seen.timesMs.push(atMs);
     if (moment === 'after') seen.answerBytes.push(answerBytes);
   }

@@ -24,7 +24,7 @@ export class Complaints implements Diagnostics {
   noteFailedConnection(life: Life, destination: number | string): void {
     const isPort = typeof destination === 'number';
     const name = isPort ? `localhost:${destination}` : `the Unix socket ${destination}`;
-    if (life.main !== null && !this.#failures.has(name))
+    if (life.root.main !== null && !this.#failures.has(name))
       this.#failures.set(name, { node: life.name, advice: isPort ? adviceForPort(destination) : undefined });
   }
 

@@ -39,7 +39,9 @@ export interface InstanceWatcher {
   /** Returns the listener for a new process. */
   started(id: NodeId, life: Life): Omit<MiddleboxListener, 'failed'>;
   /** If present, an uncaught error that the program does not allow is reported here, and the run goes on. */
-  crashed?(error: string): void;
+  crashed?(id: NodeId, error: string): void;
+  /** So many crashes of the workers of a cluster do not end the run. */
+  readonly toleratedWorkerCrashes?: number;
 }
 
 const POLL_US = 100_000;
@@ -64,6 +66,7 @@ export class Production implements FaultReactions {
   readonly #masksRandomValues: boolean;
   #armed: Armed[] = [];
   #lateResets = 0;
+  #workerCrashes = 0;
   #watcher: InstanceWatcher | null = null;
 
   constructor(run: RunOfProgram, controls: FaultControls, { seed, settings, reach, allowUncaught = false }: ProductionOptions) {
@@ -73,12 +76,13 @@ export class Production implements FaultReactions {
     this.#awaitsRecovery = settings.awaitsRecovery === true;
     this.#masksRandomValues = settings.masksRandomValues === true;
     this.supervisor = new Supervisor(controls, {
-      allows: (error) => {
+      allows: (id, error) => {
         if (typeof allowUncaught === 'boolean' ? allowUncaught : error.search(allowUncaught) >= 0) return true;
-        this.#watcher?.crashed?.(error);
+        this.#watcher?.crashed?.(id, error);
         return this.#watcher?.crashed !== undefined;
       },
-      survives: (crash) => survive(settings, crash, reach),
+      survives: (crash, isOfWorker) =>
+        (isOfWorker && ++this.#workerCrashes <= (this.#watcher?.toleratedWorkerCrashes ?? 0)) || survive(settings, crash, reach),
       firstStartUs: Number(settings.startMs ?? 0) * 1000,
       restarted: () => reach(RESTART_GOAL),
     });

@@ -6,13 +6,14 @@ import { ReplicaSets } from '../databases/replicas/replica-sets.ts';
 import type { CheckedService } from '../definition/definition.ts';
 import { type Instance, PORT } from '../definition/deployment.ts';
 import type { Deployment } from '../faults/effect-context.ts';
+import { hasSilentWorker } from '../runtime/children/cluster.ts';
 import { Kernel } from '../runtime/network/kernel.ts';
 import type { Route } from '../runtime/network/routes.ts';
 import { type HostRequest, StubbedHost } from '../runtime/network/stubbed-host.ts';
 import { hostOf } from '../runtime/network/tcp-handle.ts';
 import { type Life, stopRun } from '../runtime/process/life.ts';
 import { raiseAsUncaught } from '../runtime/process/process.ts';
-import { UNSETTLED_AWAIT } from '../runtime/process/process-table.ts';
+import { processTableOf, UNSETTLED_AWAIT } from '../runtime/process/process-table.ts';
 import { WallClocks } from '../runtime/time/wall-clock.ts';
 import { Complaints } from './complaints.ts';
 import { doubtfulExit, type Ending, failedExit } from './endings.ts';
@@ -30,6 +31,8 @@ const POLL_US = 5000;
 const SPREADS_US = [100, 2000, 20_000];
 /** A worker may never listen, and its module may never finish loading. */
 const WORKER_START_US = 500_000;
+/** The first worker of a cluster listens. The others may never do so. */
+const OTHER_WORKERS_US = 1_000_000;
 /** A worker may never come to rest, and a service may wait for a later one before it listens. */
 const LONGEST_START_US = 10_000_000;
 
@@ -314,15 +317,21 @@ export class RunOfProgram implements Deployment {
     const isAwaited = this.awaitsStartUp && rolling && !this.#up.has(id);
     let quietPolls = 0;
     const isWorkerUp = (waitedUs: number): boolean => {
-      quietPolls = this.production?.isBusy(id) === true ? 0 : quietPolls + 1;
+      quietPolls = this.production?.isBusy(id) === true || processTableOf(life).hasUnbegunChild ? 0 : quietPolls + 1;
       // A single poll may fall between two statements of a migration.
       const isStarting = instance.mustListen === true || quietPolls < 2;
       if (isAwaited && isStarting && waitedUs < LONGEST_START_US) return false;
       return waitedUs >= (isLoaded() ? WORKER_START_US / 10 : WORKER_START_US);
     };
+    let firstListeningUs: number | undefined;
+    const listens = (): boolean => {
+      if (!hostOf(life).listensOn(instance.port)) return false;
+      firstListeningUs ??= life.nowUs;
+      return !hasSilentWorker(life) || life.nowUs - firstListeningUs >= OTHER_WORKERS_US;
+    };
     const poll = (): void => {
       const waitedUs = life.nowUs - startUs;
-      if (hostOf(life).listensOn(instance.port) || (!isFront && isWorkerUp(waitedUs))) {
+      if (listens() || (!isFront && isWorkerUp(waitedUs))) {
         if (rolling) this.#up.add(id);
         supervisor?.isUp(id);
       } else if (supervisor === undefined) life.schedule(POLL_US, poll);

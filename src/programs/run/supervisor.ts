@@ -9,8 +9,10 @@ import { constants } from 'node:os';
 import { InvariantViolation, type NodeId } from '../../core/index.ts';
 import type { FaultControls } from '../../simulation/index.ts';
 import type { Supervision } from '../faults/effect-context.ts';
+import { isWorker } from '../runtime/children/cluster.ts';
 import { hostOf } from '../runtime/network/tcp-handle.ts';
 import type { Life, UncaughtError } from '../runtime/process/life.ts';
+import { processTableOf } from '../runtime/process/process-table.ts';
 
 const SECOND_US = 1_000_000;
 /** The default of `terminationGracePeriodSeconds`. */
@@ -60,9 +62,9 @@ interface Supervised {
 
 export interface SupervisorOptions {
   /** Whether the program allows an uncaught error with this text. */
-  allows(error: string): boolean;
+  allows(id: NodeId, error: string): boolean;
   /** Is told of an end that is not allowed. True: the process is restarted all the same, and the run goes on. */
-  survives?(crash: InvariantViolation): boolean;
+  survives?(crash: InvariantViolation, isOfWorker: boolean): boolean;
   /** When the first start of all instances is over. */
   readonly firstStartUs: number;
   /** Is told of each restart, for the report. */
@@ -89,6 +91,9 @@ export class Supervisor implements Supervision {
   readonly #waiting = new Set<() => void>();
   /** When each process ended that nobody had asked to. */
   readonly #ownExitsUs = new WeakMap<Life, number>();
+  readonly #childStartsUs = new WeakMap<Life, number>();
+  /** When something was away, or a connection was lost to a fault. */
+  readonly #troubleSpans: { readonly fromUs: number; toUs: number }[] = [];
   #troubles = 0;
   #lastTroubleUs = Number.NEGATIVE_INFINITY;
   #isHealed = false;
@@ -112,6 +117,10 @@ export class Supervisor implements Supervision {
       startUs: this.#controls.nowUs,
       isTerminating: false,
     };
+    processTableOf(life).listeners.push({
+      started: (child) => this.#childStartsUs.set(child, this.#controls.nowUs),
+      ended: (child) => this.#childEnded(id, process, child),
+    });
     if (known === undefined) this.#instances.set(id, { process, exits: 0, lastExit: null, nextStableAfterUs: 0, wasUp: false, whenUp: [] });
     else Object.assign(known, { process, nextStableAfterUs: 0 });
   }
@@ -129,7 +138,10 @@ export class Supervisor implements Supervision {
     this.hasHadFault = true;
     for (const id of this.#instances.keys()) this.#noteTrouble(id);
     this.#troubles++;
+    const span = { fromUs: this.#controls.nowUs, toUs: Number.POSITIVE_INFINITY };
+    this.#troubleSpans.push(span);
     return () => {
+      span.toUs = this.#controls.nowUs;
       this.#lastTroubleUs = this.#controls.nowUs;
       // To sit out a long backoff would only keep the next operations from testing anything.
       if (--this.#troubles === 0) for (const start of this.#waiting) this.#controls.after(SECOND_US, start);
@@ -140,6 +152,7 @@ export class Supervisor implements Supervision {
     if (!this.hasHadFault) return;
     this.#noteTrouble(id);
     this.#lastTroubleUs = this.#controls.nowUs;
+    this.#troubleSpans.push({ fromUs: this.#lastTroubleUs, toUs: this.#lastTroubleUs });
   }
 
   #noteTrouble(id: NodeId): void {
@@ -177,13 +190,7 @@ export class Supervisor implements Supervision {
   ended(id: NodeId): void {
     const instance = this.#instance(id);
     const { life, isTerminating, startedUs, startUs, isFirst } = instance.process;
-    const objection = this.#objectionToEnd(instance.process);
-    if (objection !== null) {
-      const crash = new InvariantViolation('program-ended', `${life.name} ended by itself: ${objection}`);
-      if (this.#options.survives?.(crash) !== true) throw crash;
-      // To the other processes, a crash is a fault.
-      this.hasHadFault = true;
-    }
+    this.#judgeEnd(id, instance.process);
     if (isTerminating) return this.#restart(id, `${life.name} has ended after SIGTERM`, BACKOFF_SECONDS[0] as number);
     if (this.#controls.nowUs - startedUs > AFTERMATH_US) instance.exits = 0;
     const backoff = this.#isHealed ? BACKOFF_SECONDS_AFTER_HEAL : BACKOFF_SECONDS;
@@ -197,10 +204,37 @@ export class Supervisor implements Supervision {
     this.#restart(id, `${life.name} has ended (${life.ended}), and waits for its restart`, seconds);
   }
 
-  #objectionToEnd(process: Process): string | null {
+  /**
+   * The workers of a cluster serve as the main process does, so their crashes are judged alike. The end of any other child is a result
+   * for its parent to handle, as is a worker that exits with 0 or gets a signal.
+   */
+  #childEnded(id: NodeId, main: Process, life: Life): void {
+    if (!isWorker(life) || life.signal !== null || (life.exitCode === 0 && life.exitCause === null)) return;
+    // It was started while something that it needs was away, or shortly before.
+    const startUs = this.#childStartsUs.get(life) as number;
+    const hasHadTroubledStart = this.#troubleSpans.some(({ fromUs, toUs }) => startUs <= toUs && startUs + START_US >= fromUs);
+    this.#judgeEnd(id, {
+      ...main,
+      life,
+      hasHadTroubledStart: hasHadTroubledStart || (main.hasHadTroubledStart && startUs < main.startedUs),
+    });
+    this.exits++;
+  }
+
+  #judgeEnd(id: NodeId, process: Process): void {
+    const { life } = process;
+    const objection = this.#objectionToEnd(id, process);
+    if (objection === null) return;
+    const crash = new InvariantViolation('program-ended', `${life.name} ended by itself: ${objection}`);
+    if (this.#options.survives?.(crash, life.parent !== null) !== true) throw crash;
+    // To the other processes, a crash is a fault.
+    this.hasHadFault = true;
+  }
+
+  #objectionToEnd(id: NodeId, process: Process): string | null {
     const error = errorThatEnded(process);
     if (error === null) return this.hasHadFault ? null : process.life.ended;
-    if (this.#failsFast(process, error) || this.#options.allows(error.text)) return null;
+    if (this.#failsFast(process, error) || this.#options.allows(id, error.text)) return null;
     return error.wasFatal ? error.text : `${error.text} (its handler of uncaught errors then ended it)`;
   }
 

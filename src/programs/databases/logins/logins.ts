@@ -82,7 +82,7 @@ export class Logins {
 
   /** A process writes to a database whose tables the comparison watches only if it is the default one. Ends the run if it is not. */
   demandDefault(life: Life, name: string): void {
-    if (name === this.#defaultDatabase || life.main === null) return;
+    if (name === this.#defaultDatabase || life.root.main === null) return;
     const { server, listed } = this.#options;
     const setting = serverSetting(server, 'databases', [...new Set([name, ...listed])]);
     this.#stop(`${life.name} keeps tables in the server's own database ${quote(name)}: add ${setting} to the definition`);
@@ -96,7 +96,7 @@ export class Logins {
   }
 
   #isService(life: Life): boolean {
-    return life.main !== null || this.#options.isSetup;
+    return life.root.main !== null || this.#options.isSetup;
   }
 
   /** The usual database is exempt, because services log in to it for administration. */

@@ -4,6 +4,7 @@ import type { FaultAction } from '../../../scenario/index.ts';
 import type { EffectContext } from '../effect-context.ts';
 import type { EffectDefinition, FaultKindDefinition, FaultTargets } from '../fault-kind.ts';
 import { durationOf } from '../incident.ts';
+import { killChild, orChild, pauseChild } from './children.ts';
 import { always, instances, isAfterOpening } from './conditions.ts';
 import { crashes, delays, general } from './themes.ts';
 
@@ -46,15 +47,22 @@ export const killEffect: EffectDefinition = {
   },
 };
 
+const killNode = generalKind((node) => ({ fault: 'kill', node }), DOWNTIMES_MS);
+
 export const kill: FaultKindDefinition = {
-  ...generalKind((node) => ({ fault: 'kill', node }), DOWNTIMES_MS),
+  ...killNode,
   defaultFor: 'all',
-  effects: { kill: killEffect },
+  draw: orChild(killNode, 'kill-child', killChild),
+  effects: { kill: killEffect, 'kill-child': killChild },
 };
 
+const pauseNode = generalKind((node) => ({ fault: 'pause', node }), DURATIONS_MS);
+const pauseChildEffect = pauseChild(DURATIONS_MS);
+
 export const pause: FaultKindDefinition = {
-  ...generalKind((node) => ({ fault: 'pause', node }), DURATIONS_MS),
+  ...pauseNode,
   defaultFor: 'all',
+  draw: orChild(pauseNode, 'pause-child', pauseChildEffect),
   effects: {
     pause: {
       words: '{node} stands still',
@@ -68,6 +76,7 @@ export const pause: FaultKindDefinition = {
         return `${node} stands still${durationOf(incident)}`;
       },
     },
+    'pause-child': pauseChildEffect,
   },
 };
 

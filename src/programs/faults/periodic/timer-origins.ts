@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import util from 'node:util';
 import { currentFlow } from '../../runtime/network/flows.ts';
 import { type Life, outside, type WatchedTimer } from '../../runtime/process/life.ts';
+import { processTableOf } from '../../runtime/process/process-table.ts';
 import { roleOfPackage, type TimerRole } from './timer-packages.ts';
 
 /** Ordinary rounds of operations meet shorter timers all the time. */
@@ -45,7 +46,7 @@ export class TimerOrigin implements CallSite {
 
   /** When its next timer fires. Infinity: none is pending. */
   get dueMs(): number {
-    this.#timers = this.#life.ended === null ? this.#timers.filter(({ dueUs }) => dueUs !== null) : [];
+    this.#timers = (this.#life.ended ?? this.#life.root.ended) === null ? this.#timers.filter(({ dueUs }) => dueUs !== null) : [];
     return this.#timers.reduce((earliest, { dueUs }) => Math.min(earliest, (dueUs as number) / 1000), Number.POSITIVE_INFINITY);
   }
 
@@ -85,7 +86,12 @@ export class TimerOrigins {
   readonly all: TimerOrigin[] = [];
 
   /** Call it before the process runs any code. */
-  watch(life: Life, service: string): void {
+  watch(main: Life, service: string): void {
+    this.#watch(main, service);
+    processTableOf(main).listeners.push({ started: (child) => this.#watch(child, service) });
+  }
+
+  #watch(life: Life, service: string): void {
     const known = new Map<string, TimerOrigin>();
     const originAt = (site: CallSite): TimerOrigin => {
       const place = `${service} ${site.packageName} ${site.line}`;

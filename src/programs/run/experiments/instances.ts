@@ -128,8 +128,7 @@ export class Instances implements InstanceWatcher {
     };
   }
 
-  crashed(error: string): void {
-    const [id = 1] = [...this.#processes].find(([, life]) => life.ended !== null && life.uncaught?.text === error) ?? [];
+  crashed(id: NodeId, error: string): void {
     this.crashes.push({ service: this.#run.serviceOf(id), error });
   }
 

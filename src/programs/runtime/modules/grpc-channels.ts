@@ -47,7 +47,7 @@ function keepScopesOfQueuedCalls({ InternalChannel: { prototype } }: ChannelModu
 /** Call it for each file that a process loads. The package loads its server after its channel. */
 export function noteGrpcUse(life: Life, url: string): void {
   if (!url.endsWith('/@grpc/grpc-js/build/src/server.js')) return;
-  users.add(life);
+  users.add(life.root);
   const loaded = loadedByRequire(fileURLToPath(new URL('internal-channel.js', url))) as { readonly exports: ChannelModule } | undefined;
   if (loaded?.exports.InternalChannel !== undefined) keepScopesOfQueuedCalls(loaded.exports);
 }

@@ -30,6 +30,10 @@ export class SharedSocket implements End {
     this.#unread.unshift(...unread);
   }
 
+  get reader(): Holder | null {
+    return this.#holders.at(-1) ?? null;
+  }
+
   add(holder: Holder): void {
     this.#holders = [...this.#holders, holder];
   }
@@ -64,10 +68,10 @@ export class SharedSocket implements End {
 
   /** Gives the reader its turn. Each piece is an event of its own, as for the main process. */
   wake(): void {
-    const reader = this.#holders.at(-1);
-    if (reader === undefined || this.#unread.length === 0) return;
+    const { reader } = this;
+    if (reader === null || this.#unread.length === 0) return;
     reader.life.post(0, () => {
-      if (reader !== this.#holders.at(-1) || !reader.isWaiting || this.#unread.length === 0) return;
+      if (reader !== this.reader || !reader.isWaiting || this.#unread.length === 0) return;
       const what = this.#unread.shift() as Unread;
       this.wake();
       if (typeof what === 'string') reader.lost(what);

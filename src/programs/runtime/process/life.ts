@@ -399,7 +399,7 @@ export class Life {
   }
 
   get hasExited(): boolean {
-    return this.isSupervised && this.ended !== null;
+    return this.isSupervised && (this.ended !== null || this.root.ended !== null);
   }
 
   #end(reason: unknown, given: number | null): void {

@@ -34,6 +34,7 @@ export interface TableListener {
 
 interface Child {
   readonly options: ChildOptions;
+  hasBegun: boolean;
   isLoaded: boolean;
 }
 
@@ -58,6 +59,11 @@ export class ProcessTable {
     return this.#children.size > 0;
   }
 
+  /** A child was started, and none of its code has run yet. */
+  get hasUnbegunChild(): boolean {
+    return [...this.#children.values()].some(({ hasBegun }) => !hasBegun);
+  }
+
   start(parent: Life, options: ChildOptions): Life {
     const { label, env, isThread, startUs } = options;
     if (this.children.length >= MOST_CHILDREN)
@@ -66,7 +72,7 @@ export class ProcessTable {
     this.#counts.set(label, number);
     const life = new Life(`${this.main.name}/${label}-${number}`, env, parent.random.u32(), parent.nowUs);
     life.descendFrom(parent, isThread ? null : ++this.#lastPid);
-    const child: Child = { options, isLoaded: false };
+    const child: Child = { options, hasBegun: false, isLoaded: false };
     this.#children.set(life, child);
     for (const listener of this.listeners) listener.started?.(life, parent);
     // `process.exit` only throws here, so the code of a parent may run on after its end.
@@ -76,6 +82,7 @@ export class ProcessTable {
   }
 
   #begin(life: Life, child: Child): void {
+    child.hasBegun = true;
     const loaded = (): void => {
       child.isLoaded = true;
     };

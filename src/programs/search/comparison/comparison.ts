@@ -202,7 +202,7 @@ export class Comparison {
     } catch (error) {
       if (!(error instanceof BrokenRun)) throw error;
       const instances = instancesOf(this.#program, this.#request.nodes);
-      const serviceOf = (text: string): string => instances.find(({ name }) => text.split(/[ ,]/).includes(name))?.service ?? 'default';
+      const serviceOf = (text: string): string => instances.find(({ name }) => text.split(/[ ,/]/).includes(name))?.service ?? 'default';
       this.#add(this.#examiner.findingOfBrokenRun(error, serviceOf));
       return false;
     }

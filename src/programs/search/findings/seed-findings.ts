@@ -14,7 +14,7 @@ import type { SearchedProgram } from '../searched-program.ts';
 const FALSY_EXPRESSION = /^The expression evaluated to a falsy value:\s+(assert(\.ok)?\()?/;
 
 const serviceOf = ({ program }: SearchedProgram, instance: string | undefined): string =>
-  program.instances?.find(({ name }) => name === instance)?.service ?? 'default';
+  program.instances?.find(({ name }) => name === instance?.split('/', 1)[0])?.service ?? 'default';
 
 function assertionWords(text: string): string {
   const withoutPlace = text.slice(0, text.length - signatureOf(text).length);

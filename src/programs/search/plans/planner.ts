@@ -11,6 +11,7 @@ import { NodeOfProgram } from '../../run/node-of-program.ts';
 import type { Subjects } from '../../run/operations/subject.ts';
 import { prepareFailed } from '../../run/preparation/run-prepare.ts';
 import type { RunOfProgram } from '../../run/run-of-program.ts';
+import { instancesOf } from '../../run/start-command.ts';
 import { drawProgramPlan, faultTargetsOf } from '../../run/subject.ts';
 import { type Life, refusal, stopRun, takeRefusal } from '../../runtime/process/life.ts';
 import { drawOperationsPlan, linksUpTo, type PlanRequest, SLOWEST_LINK_US } from './operations-plan.ts';
@@ -19,6 +20,7 @@ import { runSurvey, type Surveyed } from './survey-run.ts';
 
 const START_LIMIT_MS = 120_000;
 const POLL_US = 10_000;
+const TOLERATED_WORKER_CRASHES = 3;
 
 export interface Planner {
   /** Draws the plan of a seed, within a turn. */
@@ -82,7 +84,14 @@ export function createPlanner(program: CheckedOperations, { subject, services, c
     plan(seed, nodes, faults) {
       const request = calm(seed, nodes, startOf(nodes));
       if (faults.length === 0) return drawOperationsPlan(request);
-      return awaitingJobs(drawOperationsPlan({ ...request, faults, places: surveyOf(nodes).places }), surveyOf(nodes));
+      const survey = surveyOf(nodes);
+      const parents = instancesOf(program, nodes).flatMap(({ name, service }) =>
+        survey.parentServices.has(service ?? 'default') ? [name] : [],
+      );
+      return awaitingJobs(
+        drawOperationsPlan({ ...request, faults, places: survey.places, targets: { ...request.targets, parents } }),
+        survey,
+      );
     },
     periodicPlan: (seed, nodes, faults) => drawPeriodicPlan({ ...calm(seed, nodes, startOf(nodes)), faults }, workOf(nodes, faults)),
     awaitingJobs: (plan, nodes, faults) => awaitingJobs(plan, workOf(nodes, faults)),
@@ -157,6 +166,8 @@ function measureStart(services: Subject, plan: Plan, currentRun: () => RunOfProg
           timers.watch(life, currentRun().serviceOf(id));
           return { passes: () => undefined };
         },
+        // A race between the workers of a cluster is left to the seeds, which report it as a finding.
+        toleratedWorkerCrashes: TOLERATED_WORKER_CRASHES,
       });
       return reactions;
     },

@@ -7,6 +7,7 @@ import { type Place, placeKey, Survey } from '../../faults/survey.ts';
 import type { InstanceWatcher, Production } from '../../run/production.ts';
 import type { RunOfProgram } from '../../run/run-of-program.ts';
 import { takeRefusal } from '../../runtime/process/life.ts';
+import { processTableOf } from '../../runtime/process/process-table.ts';
 import { type PlanRequest, surveyPlan } from './operations-plan.ts';
 import { earliestTickMs } from './periodic-plan.ts';
 
@@ -17,13 +18,16 @@ const POLL_SHARE = 1 / 50;
 export interface Surveyed extends PeriodicWork {
   /** The requests up to the end of the operations. Ordinary seeds aim at these. */
   readonly places: readonly Place[];
+  /** The services that have started a child process. */
+  readonly parentServices: ReadonlySet<string>;
 }
 
-function watcherOf(run: RunOfProgram, survey: Survey, jobs: JobSurvey, nowMs: () => number): InstanceWatcher {
+function watcherOf(run: RunOfProgram, survey: Survey, jobs: JobSurvey, parents: Set<string>, nowMs: () => number): InstanceWatcher {
   return {
     started(id, life) {
       const [service, node = ''] = [run.serviceOf(id), run.servers[id - 1]];
       jobs.watch(life, service);
+      processTableOf(life).listeners.push({ started: ({ isThread }) => void (isThread || parents.add(service)) });
       return {
         passes(passage) {
           if (run.isPreparing) return;
@@ -41,7 +45,7 @@ function watcherOf(run: RunOfProgram, survey: Survey, jobs: JobSurvey, nowMs: ()
 
 export function runSurvey(subject: Subject, currentRun: () => RunOfProgram, request: PlanRequest): Surveyed {
   const { plan, roundsMs } = surveyPlan(request);
-  const [survey, jobs] = [new Survey(), new JobSurvey()];
+  const [survey, jobs, parentServices] = [new Survey(), new JobSurvey(), new Set<string>()];
   let ordinary: readonly Place[] | undefined;
   let crashMs: number | null = null;
   const waitForJobs = (progress: () => SurveyProgress): void => {
@@ -60,7 +64,7 @@ export function runSurvey(subject: Subject, currentRun: () => RunOfProgram, requ
     ...subject,
     reactToFaults(parts, reach) {
       const reactions = subject.reactToFaults?.(parts, reach) ?? null;
-      currentRun().production?.watchInstances(watcherOf(currentRun(), survey, jobs, () => parts.world.now / 1000));
+      currentRun().production?.watchInstances(watcherOf(currentRun(), survey, jobs, parentServices, () => parts.world.now / 1000));
       return reactions;
     },
     healed(world) {
@@ -71,10 +75,14 @@ export function runSurvey(subject: Subject, currentRun: () => RunOfProgram, requ
   };
   const { timeUs, steps } = simulate(surveying, plan);
   const all = survey.places(roundsMs);
-  if (ordinary === undefined) return { ...NO_PERIODIC_WORK, places: all };
+  if (ordinary === undefined) return { ...NO_PERIODIC_WORK, places: all, parentServices };
   const keys = new Set(ordinary.map(({ key }) => key));
   const work = { ...jobs.result({ nowMs: timeUs / 1000, steps }, all, keys, earliestTickMs(request)), crashMs };
   // A nightly backup that starts another program must not keep the rest of the service from being tested.
   const refused = takeRefusal();
-  return { ...(refused === null ? work : withoutWorkFrom(work, Math.round(timeUs / 1000), refused.message)), places: ordinary };
+  return {
+    ...(refused === null ? work : withoutWorkFrom(work, Math.round(timeUs / 1000), refused.message)),
+    places: ordinary,
+    parentServices,
+  };
 }

@@ -85,7 +85,7 @@ function survivingCrashes(subjects: Subjects, { onCrash, onPrinted }: Omit<Trial
     ...subjects.subject,
     reactToFaults(parts, reach) {
       const reactions = subjects.subject.reactToFaults?.(parts, reach) ?? null;
-      subjects.currentRun().production?.watchInstances({ started, crashed: onCrash });
+      subjects.currentRun().production?.watchInstances({ started, crashed: (_id, error) => onCrash(error) });
       return reactions;
     },
   };

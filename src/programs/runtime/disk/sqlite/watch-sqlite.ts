@@ -24,7 +24,7 @@ const origins = new WeakMap<object, { readonly connection: Connection; readonly 
 const watchedPrototypes = new WeakSet<object>();
 
 /**
- * Calls `listener` within the process, right after each of its statements, also after one that throws. An `exec` of several statements
+ * Calls `listener` within the process or its children, right after each of their statements, also after one that throws. An `exec` of several statements
  * counts as one, and an `iterate` is reported when its iterator ends.
  */
 export function watchSqlite(life: Life, listener: Listener): void {
@@ -35,7 +35,7 @@ const isInTransaction = (connection: Connection): boolean =>
   connection.inTransaction ?? (connection.isOpen === true && connection.isTransaction === true);
 
 function report(life: Life, connection: Connection, sql: string): void {
-  for (const listener of listeners.get(life) ?? []) listener({ sql, isInTransaction: isInTransaction(connection) });
+  for (const listener of listeners.get(life.root) ?? []) listener({ sql, isInTransaction: isInTransaction(connection) });
 }
 
 function reportAtEnd(iterator: object, onEnd: () => void): object {
@@ -63,7 +63,7 @@ function watchStatements(prototype: object): void {
       const origin = origins.get(self as object);
       if (origin === undefined) return original(...args);
       const onEnd = (): void => report(life, origin.connection, origin.sql ?? [args[0]].flat().join('?'));
-      if (name === 'iterate') return listeners.has(life) ? reportAtEnd(original(...args) as object, onEnd) : original(...args);
+      if (name === 'iterate') return listeners.has(life.root) ? reportAtEnd(original(...args) as object, onEnd) : original(...args);
       try {
         return original(...args);
       } catch (error) {
