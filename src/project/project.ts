@@ -20,6 +20,7 @@ export interface Project extends Services, Migrations {
   readonly databases: readonly DatabaseKind[];
   readonly usesSqlite: boolean;
   readonly hasOpenApiPackage: boolean;
+  readonly usesGrpc: boolean;
   /** Alternatives, the best first. */
   readonly envFiles: readonly EnvFile[];
   /** The dependencies that need something which is not simulated. */
@@ -71,6 +72,7 @@ export function readProject(given?: string): Project {
       inProduction.some((name) => /sqlite|libsql/.test(name)) ||
       (databases.length === 0 && importsSqlite(folders[0] as string)),
     hasOpenApiPackage: dependencies.some((name) => /swagger|openapi|redoc|^@scalar\//.test(name)),
+    usesGrpc: inProduction.some((name) => /^(@grpc\/grpc-js|nice-grpc|@connectrpc\/connect)$/.test(name)),
     envFiles: findEnvFiles(folders),
     unsupported: UNSUPPORTED.filter((name) => inProduction.includes(name)),
     lacksPrismaAdapter: dependencies.includes('@prisma/client') && !dependencies.some((name) => name.startsWith('@prisma/adapter-')),

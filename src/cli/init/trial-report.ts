@@ -5,6 +5,9 @@ import { PROGRAM } from '../shell/help.ts';
 const PRISMA_ADVICE =
   'Prisma connects through its native engine, which is not simulated. Give PrismaClient a driver adapter, such as @prisma/adapter-pg.';
 
+const GRPC_ADVICE =
+  'No operations are generated for gRPC or Connect. See docs/guides/grpc.md in the package lightcone for how to write them.';
+
 /** How the services start, and what was left out. */
 export function describeDraft(draft: Draft, project: Project): readonly string[] {
   const { service, worker, envFile, compose, databases } = draft;
@@ -22,6 +25,7 @@ export function describeDraft(draft: Draft, project: Project): readonly string[]
     databases.length === 0 ? [] : `Databases: ${databases.join(', ')}.`,
     steps.length === 0 ? [] : `Setup: ${steps.join(', then ')}.`,
     draft.notes,
+    project.usesGrpc ? GRPC_ADVICE : [],
     project.lacksPrismaAdapter ? PRISMA_ADVICE : [],
     project.unsupported.length === 0
       ? []

@@ -98,7 +98,7 @@ export class Production implements FaultReactions {
 
   /** A channel of gRPC that a service has may still wait before it connects again. */
   get mayBeBackingOff(): boolean {
-    return this.aftereffects > 0 && [...this.#running].some(([id, { life }]) => this.#run.isInstance(id) && usesGrpc(life));
+    return this.supervisor.hasHadFault && [...this.#running].some(([id, { life }]) => this.#run.isInstance(id) && usesGrpc(life));
   }
 
   /** Call it before the first process starts. */

@@ -41,6 +41,8 @@ const LONGEST_RUN_MS = 3_000_000;
 const POLL_MS = 50;
 /** Services may still load data or fill tables for a moment after they listen. */
 const WARM_UP_MS = 1000;
+/** A channel of gRPC that found an instance down tries again after about 1, 2.6 and 5.2 seconds, and fails its calls until then. */
+const RECONNECT_MS = 5000;
 /** More than a second, so that times in seconds differ. */
 const TWIN_SHIFT_MS = 1700;
 /** Generated ids begin here. They are easy to tell from amounts and counts. */
@@ -67,6 +69,7 @@ export class Session implements Stage {
   #wakeUp = (): void => undefined;
   #views: readonly string[] = [];
   #count = 0;
+  #awaitedAftereffects = 0;
   #isTwin = false;
 
   constructor(program: CheckedOperations, run: RunOfProgram, source: ExperimentSource) {
@@ -168,6 +171,9 @@ export class Session implements Stage {
       if (waitedMs > RECOVERY_MS) throw staysDown(missing() as string);
       await this.sleep(POLL_MS);
     }
+    const { aftereffects, mayBeBackingOff } = this.#production;
+    if (mayBeBackingOff && aftereffects > this.#awaitedAftereffects) await this.sleep(RECONNECT_MS);
+    this.#awaitedAftereffects = aftereffects;
   }
 
   // Experiments.

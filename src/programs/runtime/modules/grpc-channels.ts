@@ -52,6 +52,7 @@ export function noteGrpcUse(life: Life, url: string): void {
   if (loaded?.exports.InternalChannel !== undefined) keepScopesOfQueuedCalls(loaded.exports);
 }
 
+/** `life` is the first process of a node. Its further processes count too. */
 export const usesGrpc = (life: Life): boolean => users.has(life);
 
 function separateChannels(module: ChannelModule): void {
