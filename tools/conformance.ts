@@ -45,6 +45,7 @@ const NAMES = [
   'search/simulate-program',
   'search/check-program',
   'run/other-process',
+  'faults/multiplexed-calls',
 ];
 /** Filters for Vitest, which match the files of every level. */
 const TESTS = [...NAMES.map((name) => `src/programs/${name}.`), 'test/examples/frameworks.'];
