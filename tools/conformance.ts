@@ -32,6 +32,8 @@ const NAMES = [
   'runtime/container/machine',
   'runtime/time/clock',
   'runtime/container/container',
+  'runtime/children/children',
+  'runtime/children/as-on-node',
   'runtime/threads/threads',
   'runtime/disk/sqlite/sqlite',
   'runtime/crypto/crypto',

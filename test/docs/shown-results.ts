@@ -58,6 +58,13 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
     ci: false,
     all: '--seeds 1',
   },
+  'simulate ./examples/cluster/program.mjs': {
+    code: 1,
+    prints: /^ +A: POST \/1\/guest-1 on n1\/worker-2 -> 201\n +B: POST \/1\/guest-2 on n1\/worker-1 -> 201$/m,
+    ci: false,
+    all: '--seeds 1',
+  },
+  'simulate ./examples/cluster/fixed.mjs': { code: 0, prints: line('PASS +no violation in the serial comparison'), ci: false },
   'simulate ./examples/webhook/fixed.mjs': { code: 0, prints: line('PASS +no violation in the serial comparison'), ci: false },
   'simulate ./examples/checkout/double-charge.mjs': { code: 1, prints: /^ +=> check: the order was charged 2 times/m, ci: false },
   'simulate ./examples/checkout/fixed.ts': { ...noViolation, ci: false },

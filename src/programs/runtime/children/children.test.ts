@@ -20,7 +20,8 @@ describe('a child process', () => {
   it('cannot signal a real process or write a real file', async () => {
     const real = new URL('written-by-child', folder);
     const child = `() => { fs.writeFileSync(new URL('${real}'), 'x');
-      try { process.kill(${process.ppid + 100_000}, 0); } catch ({ code }) { process.send(code); } }`;
+      const real = [${process.pid}, ${process.ppid}, 1].find((pid) => pid !== process.pid && pid !== process.ppid);
+      try { process.kill(real, 0); } catch ({ code }) { process.send(code); } }`;
     expect(await loggedBy(`await run(${child}); log(fs.existsSync(new URL('${real}')))`)).toEqual([
       "[ 'message', 'ESRCH' ]",
       "[ 'exit', 0, null ]",
