@@ -1,4 +1,4 @@
-/** For tests: small programs with threads and ports, whose output is the same on real Node.js and in the simulator. Only the main thread prints. */
+/** For tests: small programs with threads and ports, whose output is the same on real Node.js and in the simulator. */
 
 type Cases = { readonly [title: string]: string };
 
@@ -137,6 +137,16 @@ const workers: Cases = {
     worker.stdin.end('c');
     log(await Promise.all([worker.stdout, worker.stderr].map(async (stream) => (await stream.toArray()).join(''))));
     await run(async () => send(await process.stdin.toArray()));`,
+  'the output of a thread goes where that of its process goes': `
+    const worker = start(() => { console.log('%s', 'a', { b: 1 }); new threads.Worker('console.log("nested")', { eval: true }); });
+    const seen = [];
+    worker.stdout.on('data', (data) => seen.push(data));
+    await once(worker.stdout, 'end');
+    log(seen.join(''));`,
+  'a thread forks a process, whose own threads have no channel to it': `
+    const inner = "require('node:worker_threads').parentPort.postMessage([typeof process.send, process.connected])";
+    const child = OWN + 'new threads.Worker(' + JSON.stringify(inner) + ", { eval: true }).on('message', (value) => process.send(value));";
+    await run(() => require('node:child_process').fork(workerData).on('message', (value) => send([value, threads.isMainThread])), { workerData: write('child.cjs', child) });`,
   'messages have the async context of their worker': `
     const storage = new (await import('node:async_hooks')).AsyncLocalStorage();
     const worker = storage.run('creator', () => start(() => send(1)));
