@@ -25,16 +25,25 @@ function define(name: (typeof FIELDS)[number], property: PropertyDescriptor): vo
   Reflect.defineProperty(process, name, { ...property, configurable: true, enumerable: true });
 }
 
-/** Call it within the child, before its own code. Without a pipe, the child has no channel. */
-export function openParentChannel(pipe: PipeHandle | null, setupChannel: SetupChannel): void {
+function deleteFields(): void {
   for (const field of FIELDS) {
     claimProcessProperty(field);
     Reflect.deleteProperty(process, field);
   }
-  const target = pipe === null ? null : connect(pipe, setupChannel);
-  if (target !== null || hasRealChannel)
-    define('connected', { get: () => target?.connected || isAskedByRealChannel() || target?.connected });
-  if (target === null) return;
+}
+
+/** Call it within a child or a thread, before its own code. The real process may have a channel, as under a test runner. */
+export function hideRealChannel(): void {
+  deleteFields();
+  if (hasRealChannel) define('connected', { get: () => isAskedByRealChannel() || undefined });
+}
+
+/** Call it within the child, before its own code. Without a pipe, the child has no channel. */
+export function openParentChannel(pipe: PipeHandle | null, setupChannel: SetupChannel): void {
+  if (pipe === null) return hideRealChannel();
+  deleteFields();
+  const target = connect(pipe, setupChannel);
+  define('connected', { get: () => target.connected || isAskedByRealChannel() });
   define('channel', { get: () => target.channel });
   define('send', { value: target.send.bind(target), writable: true });
   define('disconnect', { value: target.disconnect.bind(target), writable: true });

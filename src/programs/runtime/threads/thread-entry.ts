@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import vm from 'node:vm';
 import { transformSync } from 'amaro';
+import { hideRealChannel } from '../children/parent-channel.ts';
 import { isProjectFile, resolveInProject } from '../modules/typescript-project.ts';
 import { type Life, outside } from '../process/life.ts';
 import { internalBinding, requireInternal } from '../process/node-builtins.ts';
@@ -70,6 +71,7 @@ function evaluate(source: string, inputType: string | null | undefined): unknown
 
 /** Within the new thread. Resolves when its entry has run to the end. */
 export async function runEntry(life: Life, options: ThreadOptions, parentExecArgv: readonly string[]): Promise<unknown> {
+  hideRealChannel();
   const { entry, argv } = options;
   const execArgv = options.execArgv ?? parentExecArgv;
   const parsed = parseNodeOptions(execArgv).options;
