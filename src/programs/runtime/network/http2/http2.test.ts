@@ -20,6 +20,22 @@ it.each(['trailers', 'the client cancels', 'GOAWAY refuses a request that crosse
   expect(await runSimulated(body)).toEqual(await runReally(body));
 });
 
+it('a session goes on after a listener has thrown in the middle of a write', async () => {
+  const entry = writeService(`process.on('uncaughtException', () => {});
+    (await import('node:http2')).createServer().on('stream', (stream, headers) => setTimeout(() => {
+      stream.respond({}, { waitForTrailers: true });
+      if (headers[':path'] === '/broken') stream.on('wantTrailers', () => { throw new Error('broken'); });
+      stream.end('answer');
+    })).listen(process.env.PORT);`);
+  const answer = await simulateProgram({ entry, nodes: 1, limitMs: 5000 }, async (sim) => {
+    const session = http2.connect(sim.url('n1'));
+    session.request({ ':path': '/broken' });
+    await sim.sleep(1000);
+    return text(session.request());
+  });
+  expect(answer).toBe('answer');
+});
+
 async function post(session: http2.ClientHttp2Session): Promise<object> {
   const request = session.request({ ':method': 'POST', ':path': '/charges' }).end('7');
   const [[headers], [trailers], body] = await Promise.all([once(request, 'response'), once(request, 'trailers'), text(request)]);

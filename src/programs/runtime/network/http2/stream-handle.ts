@@ -142,8 +142,12 @@ export class StreamHandle {
   /** Null is the end of the data. */
   deliver(data: Buffer | null): void {
     this.#unconsumed += data?.length ?? 0;
-    this.context.runInAsyncScope(() => emitRead(this, data ?? errorNumber('EOF')));
-    if (this.#isReading) this.consumeInbound(0);
+    try {
+      this.context.runInAsyncScope(() => emitRead(this, data ?? errorNumber('EOF')));
+    } finally {
+      // Also if a listener throws, or the peer would wait for the window.
+      if (this.#isReading) this.consumeInbound(0);
+    }
   }
 
   /** Reopens the window for all data but the last `unread` bytes. */

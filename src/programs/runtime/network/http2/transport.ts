@@ -13,6 +13,17 @@ export interface EventLoop {
   beforeImmediates(work: () => void): void;
 }
 
+/** The error of a listener is an uncaught exception, and does not interrupt the write that called it. */
+function runIsolated(callback: () => void): void {
+  try {
+    callback();
+  } catch (error) {
+    process.nextTick(() => {
+      throw error;
+    });
+  }
+}
+
 export class Transport {
   readonly sender: Sender;
   readonly receiver: Receiver;
@@ -55,7 +66,7 @@ export class Transport {
   /** Runs a callback into Node's JavaScript. In the course of a read, each callback is an event of its own, with its own ticks. */
   notify(callback: () => void): void {
     if (this.#isDeferring) this.#notifications.push(callback);
-    else callback();
+    else runIsolated(callback);
   }
 
   #deferNotifications(work: () => void): void {
