@@ -6,7 +6,7 @@ import { ReplicaSets } from '../databases/replicas/replica-sets.ts';
 import type { CheckedService } from '../definition/definition.ts';
 import { type Instance, PORT } from '../definition/deployment.ts';
 import type { Deployment } from '../faults/effect-context.ts';
-import { hasSilentWorker } from '../runtime/children/cluster.ts';
+import { countWorkers } from '../runtime/children/cluster.ts';
 import { Kernel } from '../runtime/network/kernel.ts';
 import type { Route } from '../runtime/network/routes.ts';
 import { type HostRequest, StubbedHost } from '../runtime/network/stubbed-host.ts';
@@ -136,6 +136,12 @@ export class RunOfProgram implements Deployment {
   get #front(): readonly Instance[] {
     const first = this.#instances.find(({ port }) => port !== null);
     return this.#instances.filter(({ service }) => service === first?.service);
+  }
+
+  /** The first instance that clients ask serves them from several workers. */
+  get hasClusterWorkers(): boolean {
+    const life = this.#processes.get(this.#front[0] as Instance);
+    return life !== undefined && countWorkers(life).listening > 1;
   }
 
   get frontUrls(): readonly string[] {
@@ -327,7 +333,7 @@ export class RunOfProgram implements Deployment {
     const listens = (): boolean => {
       if (!hostOf(life).listensOn(instance.port)) return false;
       firstListeningUs ??= life.nowUs;
-      return !hasSilentWorker(life) || life.nowUs - firstListeningUs >= OTHER_WORKERS_US;
+      return countWorkers(life).silent === 0 || life.nowUs - firstListeningUs >= OTHER_WORKERS_US;
     };
     const poll = (): void => {
       const waitedUs = life.nowUs - startUs;

@@ -64,6 +64,7 @@ export class Caller implements ClientView {
   readonly #life: Life;
   readonly #queries: Queries;
   #isRunning = false;
+  #worker = 0;
   #allowed = 0;
   #loses: Turn['loses'];
   #waiting: Route[] = [];
@@ -102,11 +103,22 @@ export class Caller implements ClientView {
     return this.answer !== null || (this.#waiting.length > 0 && this.sent >= this.#allowed && this.#open.size === 0);
   }
 
+  workerFor(port: number): number {
+    return this.#worker + this.#repeater.workerOffsetOf(port);
+  }
+
+  /** A connection stays with its worker. */
+  #moveToWorker(worker: number): void {
+    if (worker !== this.#worker) this.#closeConnections();
+    this.#worker = worker;
+  }
+
   /** Starts the operation. Its first request waits for `allow`. */
   begin(call: Call, options: CallOptions): void {
     this.streamName = options.streamName;
     this.answer = null;
     this.#isRunning = true;
+    this.#moveToWorker(Math.floor(call.instance / this.#parts.run.frontUrls.length));
     this.sent = 0;
     this.#allowed = 0;
     this.#loses = undefined;
@@ -145,6 +157,10 @@ export class Caller implements ClientView {
   /** Ends the connections, because a server closes one that is idle even while a request waits at the gate. */
   hangUp(): void {
     this.streamName = null;
+    this.#closeConnections();
+  }
+
+  #closeConnections(): void {
     this.#within(() => {
       for (const route of this.middlebox.routes) if (databaseAtPort(route.target) === undefined) route.close();
     });

@@ -11,7 +11,7 @@ export interface Call {
   readonly id: number;
   /** Decides what the operation's `random` picks. Calls with the same variant pick the same. */
   readonly variant: number;
-  /** Counts the instances that clients ask, from 0. */
+  /** Counts the instances that clients ask, from 0, and beyond these the further workers of their clusters. */
   readonly instance: number;
   /** The time that its background work needs. */
   readonly settleMs: number;

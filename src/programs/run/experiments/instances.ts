@@ -15,6 +15,8 @@ import { StubWrites } from './test-state.ts';
 /** What the instances know of the client at a node. */
 export interface ClientView {
   readonly hasOpenRequest: boolean;
+  /** The worker of a cluster for which its connection from this port is meant. */
+  workerFor(port: number): number;
   /** Names the random numbers of its call for one kind of use. Null between calls. */
   readonly streamName: ((use: string) => string) | null;
 }
@@ -95,6 +97,7 @@ export class Instances implements InstanceWatcher {
     /** Of each call of HTTP/2, and of the latest request on each other connection. */
     const areBackground = new WeakMap<object, boolean>();
     this.#processes.set(id, life);
+    life.chooseWorker = (client, port) => this.#clientAt(client)?.workerFor(port);
     life.requestRandom = (use) => this.#streamOf(use);
     watchSqlite(life, ({ sql, isInTransaction }) => {
       const step = this.#add(id, sqliteStep(sql, isInTransaction), this.#isBackground());

@@ -28,7 +28,8 @@ export class Repeater {
   readonly #life: Life;
   readonly #run: RunOfProgram;
   readonly #timeoutMs: number;
-  readonly #ports = new Set<number>();
+  /** The port of each repetition, and how many workers of a cluster it goes behind the original. */
+  readonly #ports = new Map<number, number>();
   #openCount = 0;
 
   constructor(life: Life, run: RunOfProgram, timeoutMs: number) {
@@ -46,6 +47,10 @@ export class Repeater {
     return this.#ports.has(port);
   }
 
+  workerOffsetOf(port: number): number {
+    return this.#ports.get(port) ?? 0;
+  }
+
   #nodeOf({ route: { peer } }: SentRequest, offset: number): NodeId {
     const run = this.#run;
     const siblings = run.instanceIds.filter((id) => run.serviceOf(id) === run.serviceOf(peer));
@@ -60,7 +65,7 @@ export class Repeater {
     const response = new HttpMessage();
     const isHead = request.message.head.startsWith('HEAD ');
     let wasSent = false;
-    this.#ports.add(port);
+    this.#ports.set(port, Math.floor(instance / this.#run.frontUrls.length));
     this.#openCount++;
     this.#run.tap?.repeats?.(host.id, port);
     return new Promise((resolve) => {

@@ -35,6 +35,39 @@ const replaced: { readonly [id: string]: object } = {
   },
 };
 
+/** Node's distributor of connections. Both maps hold workers by their ids. */
+interface RoundRobin {
+  readonly all: ReadonlyMap<number, unknown>;
+  /** Those that wait for a connection. The first gets the next. */
+  readonly free: Map<number, unknown>;
+  distribute(error: number, handle: TcpHandle): void;
+}
+
+/** A worker is not free until it has acknowledged its last connection. */
+const FREE_POLL_US = 200;
+const MOST_POLLS = 10;
+
+/** Lets `chooseWorker` decide whose turn it is, as the connections of other clients could have. */
+function steer(life: Life, prototype: RoundRobin): void {
+  const { distribute } = prototype;
+  const steered = (self: RoundRobin, error: number, handle: TcpHandle, polls: number): void => {
+    const peer = { port: 0 };
+    const client = error || life.root.chooseWorker === null ? undefined : handle.flowOfClient?.client;
+    const number = client === undefined || handle.getpeername(peer) !== 0 ? undefined : life.root.chooseWorker?.(client, peer.port);
+    const wanted = number === undefined ? undefined : [...self.all.keys()][number % self.all.size];
+    if (wanted !== undefined && !self.free.has(wanted) && polls < MOST_POLLS) {
+      life.schedule(FREE_POLL_US, () => (self.all.size > 0 ? steered(self, error, handle, polls + 1) : handle.close()));
+      return;
+    }
+    for (const [id, worker] of wanted === undefined ? [] : [...self.free])
+      if (id !== wanted && self.free.delete(id)) self.free.set(id, worker);
+    distribute.call(self, error, handle);
+  };
+  prototype.distribute = function (error, handle) {
+    steered(this, error, handle, 0);
+  };
+}
+
 const copyOf = perLife((life): ClusterCopy => {
   const instances = new Map<string, unknown>();
   const modules = (id: string): unknown => {
@@ -42,6 +75,7 @@ const copyOf = perLife((life): ClusterCopy => {
     if (!instances.has(id)) instances.set(id, instantiateBuiltIn(id, { modules }));
     return instances.get(id);
   };
+  if (!isWorker(life)) steer(life, (modules('internal/cluster/round_robin_handle') as { readonly prototype: RoundRobin }).prototype);
   return modules(`internal/cluster/${isWorker(life) ? 'child' : 'primary'}`) as ClusterCopy;
 });
 
@@ -57,9 +91,12 @@ export function becomeWorker(life: Life): void {
   delete life.env.NODE_UNIQUE_ID;
 }
 
-/** Whether the node has a worker that does not listen yet. */
-export const hasSilentWorker = (life: Life): boolean =>
-  processTableOf(life).children.some((child) => isWorker(child) && (!workers.get(child) || copyOf(child).worker?.state !== 'listening'));
+/** The number of workers on the node that listen, and of those that do not. */
+export function countWorkers(life: Life): { readonly listening: number; readonly silent: number } {
+  const all = processTableOf(life).children.filter(isWorker);
+  const listening = all.filter((child) => workers.get(child) === true && copyOf(child).worker?.state === 'listening').length;
+  return { listening, silent: all.length - listening };
+}
 
 export function simulateCluster(): void {
   // `node:net` asks these of every process that listens, and most need no copy.

@@ -75,7 +75,10 @@ export class ListeningPort {
     else {
       // The kernel spreads the connections of `reusePort` blindly. Else they go to a process that asks for one.
       const running = this.#acceptors.filter(({ life }) => this.#binding.reusesPort || !life.process.isStopped);
-      first.life.root.random.pick(running.length > 0 ? running : this.#acceptors).accept(connection, peer);
+      const candidates = running.length > 0 ? running : this.#acceptors;
+      const { root } = first.life;
+      const number = root.chooseWorker?.(connection.peer, peer.port) ?? root.random.below(candidates.length);
+      candidates[number % candidates.length]?.accept(connection, peer);
     }
   }
 

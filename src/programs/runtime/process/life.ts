@@ -223,6 +223,8 @@ export class Life {
   diagnostics: Diagnostics | null = null;
   /** Gives the running code random numbers of its request, for one kind of use. Undefined: it gets those of the process. */
   requestRandom: ((use: string) => Random | undefined) | null = null;
+  /** Of a main process: which of the node's workers, counted from 0, takes a connection. Undefined: any, as usual. */
+  chooseWorker: ((client: number, port: number) => number | undefined) | null = null;
   /** Hears of each new timer. The function that it may return is called when the timer fires, and gives the `timers` of its flow. */
   watchTimer: ((timer: WatchedTimer) => (() => readonly object[]) | undefined) | null = null;
   readonly #agenda = new Agenda();

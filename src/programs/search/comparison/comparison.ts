@@ -37,6 +37,8 @@ export class Comparison {
   /** The details of each race, by the step that was held, and the place and the kind of its damage. */
   readonly #causes = new Map<string, string[]>();
   /** The labels of the units that have a finding, also an accepted one. */
+  /** The workers of a cluster stand for instances where there is only one. */
+  readonly #hasWorkers: boolean;
   readonly #racing = new Set<string>();
   readonly #examinedCrashes = new Set<string>();
   readonly #notes = new Set<string>();
@@ -56,6 +58,7 @@ export class Comparison {
   constructor(program: CheckedOperations, base: Plan, request: ComparisonRequest) {
     this.#program = program;
     this.#request = request;
+    this.#hasWorkers = base.settings.clusterWorkers === true;
     const names = instancesOf(program, request.nodes).map(({ name }) => name);
     this.#knowledge = {
       outcomes: new Outcomes(),
@@ -182,8 +185,8 @@ export class Comparison {
     return {
       survey: this.#survey,
       outcomes: this.#knowledge.outcomes,
-      instances: instances.filter(({ service }) => service === front?.service).length,
-      hasSeveralInstances: new Set(instances.map(({ service }) => service)).size < instances.length,
+      instances: Math.max(this.#hasWorkers ? 2 : 1, instances.filter(({ service }) => service === front?.service).length),
+      hasSeveralInstances: this.#hasWorkers || new Set(instances.map(({ service }) => service)).size < instances.length,
       addGap: (reason) => this.#gaps.add(reason),
       addLimit: (limit) => this.#limits.add(limit),
       mayStall: interruptionsOf(faults).includes('stall'),

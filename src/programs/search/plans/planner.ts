@@ -42,11 +42,17 @@ export function createPlanner(program: CheckedOperations, { subject, services, c
   const { instances = [] } = program;
   const operations = Object.keys(program.operations);
   const workers = instances.filter(({ service }) => service !== instances[0]?.service).map(({ name }) => name);
-  const calm = (seed: number, nodes: number, { startMs, serviceOrder, preparedMs, timeZones }: Start): PlanRequest => {
+  const calm = (seed: number, nodes: number, { startMs, serviceOrder, preparedMs, timeZones, clusterWorkers }: Start): PlanRequest => {
     const drawn = drawProgramPlan(subject, seed, nodes, []);
     const base = {
       ...drawn,
-      settings: { ...drawn.settings, seed, awaitsStartUp: true, ...(serviceOrder !== undefined && { serviceOrder }) },
+      settings: {
+        ...drawn.settings,
+        seed,
+        awaitsStartUp: true,
+        ...(serviceOrder !== undefined && { serviceOrder }),
+        ...(clusterWorkers === true && { clusterWorkers }),
+      },
     };
     return {
       base,
@@ -119,6 +125,8 @@ interface Start extends MeasuredStart {
   /** When `prepare` has ended, counted from the same moment. */
   readonly preparedMs?: number;
   readonly timeZones?: readonly (string | undefined)[];
+  /** An instance serves its clients from several workers. */
+  readonly clusterWorkers?: boolean;
 }
 
 /** A service that does not come up may need a later one, so it is tried again behind the others. Throws if it fails there too. */
@@ -128,7 +136,7 @@ function findStart(names: readonly string[], measure: (order?: readonly string[]
     const order = serviceOrder ?? names;
     tried.add(order.join());
     try {
-      return { ...measure(serviceOrder), serviceOrder, timeZones: currentRun().timeZones };
+      return { ...measure(serviceOrder), serviceOrder, timeZones: currentRun().timeZones, clusterWorkers: currentRun().hasClusterWorkers };
     } catch (error) {
       if (!(error instanceof LightconeError) || error.code !== 'LC_FILE') throw error;
       takeRefusal();
