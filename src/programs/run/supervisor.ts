@@ -9,7 +9,7 @@ import { constants } from 'node:os';
 import { InvariantViolation, type NodeId } from '../../core/index.ts';
 import type { FaultControls } from '../../simulation/index.ts';
 import type { Supervision } from '../faults/effect-context.ts';
-import { isWorker } from '../runtime/children/cluster.ts';
+import { isWorker, listensSinceUs } from '../runtime/children/cluster.ts';
 import { hostOf } from '../runtime/network/tcp-handle.ts';
 import type { Life, UncaughtError } from '../runtime/process/life.ts';
 import { processTableOf } from '../runtime/process/process-table.ts';
@@ -48,6 +48,8 @@ interface Process {
   /** It follows one that ended by itself, and counts as recovered once it has been up for this long. */
   readonly stableAfterUs: number;
   isTerminating: boolean;
+  /** The latest of its cluster's workers that has failed, and until when the next may still do the same. */
+  lastWorkerExit?: { readonly text: string; readonly untilUs: number };
 }
 
 interface Supervised {
@@ -80,6 +82,9 @@ function errorThatEnded({ life, isTerminating }: Process): UncaughtError | null 
   return error !== null && nowUs - error.atUs < HANDLER_US ? error : null;
 }
 
+const describeExit = ({ ended, uncaught, lastPrinted }: Life): string =>
+  `${ended}${uncaught?.wasFatal === true || lastPrinted === '' ? '' : `. It printed: ${lastPrinted.split('\n', 1)[0]}`}`;
+
 export class Supervisor implements Supervision {
   hasHadFault = false;
   /** The number of times that a process has ended by itself. */
@@ -91,7 +96,6 @@ export class Supervisor implements Supervision {
   readonly #waiting = new Set<() => void>();
   /** When each process ended that nobody had asked to. */
   readonly #ownExitsUs = new WeakMap<Life, number>();
-  readonly #childStartsUs = new WeakMap<Life, number>();
   /** When something was away, or a connection was lost to a fault. */
   readonly #troubleSpans: { readonly fromUs: number; toUs: number }[] = [];
   #troubles = 0;
@@ -118,7 +122,6 @@ export class Supervisor implements Supervision {
       isTerminating: false,
     };
     processTableOf(life).listeners.push({
-      started: (child) => this.#childStartsUs.set(child, this.#controls.nowUs),
       ended: (child) => this.#childEnded(id, process, child),
     });
     if (known === undefined) this.#instances.set(id, { process, exits: 0, lastExit: null, nextStableAfterUs: 0, wasUp: false, whenUp: [] });
@@ -195,7 +198,7 @@ export class Supervisor implements Supervision {
     if (this.#controls.nowUs - startedUs > AFTERMATH_US) instance.exits = 0;
     const backoff = this.#isHealed ? BACKOFF_SECONDS_AFTER_HEAL : BACKOFF_SECONDS;
     const seconds = backoff[Math.min(instance.exits++, backoff.length - 1)] as number;
-    instance.lastExit = `${life.ended}${life.uncaught?.wasFatal === true || life.lastPrinted === '' ? '' : `. It printed: ${life.lastPrinted.split('\n', 1)[0]}`}`;
+    instance.lastExit = describeExit(life);
     // The next process has to outlive this one, or a slow loop of crashes would pass.
     instance.nextStableAfterUs = STABLE_US + (isFirst ? 0 : Math.min(LONGEST_PROOF_US, this.#controls.nowUs - startUs));
     this.exits++;
@@ -210,14 +213,15 @@ export class Supervisor implements Supervision {
    */
   #childEnded(id: NodeId, main: Process, life: Life): void {
     if (!isWorker(life) || life.signal !== null || (life.exitCode === 0 && life.exitCause === null)) return;
-    // It was started while something that it needs was away, or shortly before.
-    const startUs = this.#childStartsUs.get(life) as number;
-    const hasHadTroubledStart = this.#troubleSpans.some(({ fromUs, toUs }) => startUs <= toUs && startUs + START_US >= fromUs);
-    this.#judgeEnd(id, {
-      ...main,
-      life,
-      hasHadTroubledStart: hasHadTroubledStart || (main.hasHadTroubledStart && startUs < main.startedUs),
-    });
+    const { nowUs } = this.#controls;
+    const startUs = nowUs - (life.nowUs - life.startUs);
+    const listeningUs = listensSinceUs(life);
+    // A worker for background jobs never listens.
+    const startedUs = startUs + (listeningUs === null ? LONGEST_PROOF_US : listeningUs - life.startUs + START_US);
+    const hasHadTroubledStart = this.#troubleSpans.some(({ fromUs, toUs }) => startUs <= toUs && fromUs <= startedUs);
+    this.#judgeEnd(id, { ...main, life, hasHadTroubledStart });
+    // The next worker has to outlive this one, as the next main process has to.
+    main.lastWorkerExit = { text: describeExit(life), untilUs: nowUs + STABLE_US + Math.min(LONGEST_PROOF_US, nowUs - startUs) };
     this.exits++;
   }
 
@@ -315,6 +319,8 @@ export class Supervisor implements Supervision {
         process.stableAfterUs === 0 || !this.#controls.isUp(id) || this.#controls.nowUs - process.startedUs > process.stableAfterUs;
       if (lastExit !== null && !process.isTerminating && (process.life.ended !== null || !isStable))
         return `${process.life.name} ends after each restart: ${lastExit}`;
+      const { text, untilUs = 0 } = process.lastWorkerExit ?? {};
+      if (this.#controls.nowUs < untilUs) return `a worker of ${process.life.name} ends after each restart: ${text}`;
     }
     return null;
   }

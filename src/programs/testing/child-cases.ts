@@ -75,6 +75,16 @@ const lives: Cases = {
   'a grandchild outlives its parent': `const last = script(async () => { await sleep(300); console.log('grandchild'); });
     const first = script(() => { spawn(process.execPath, [process.argv[2]], { stdio: 'inherit' }).unref(); console.log('child'); });
     const child = spawn(process.execPath, [first, last]); child.on('exit', () => log('exit')); log(await output(child))`,
+  'the uptime of a child begins with it': `await sleep(1500);
+    await run(() => process.send([process.uptime() < os.uptime(), Math.abs(performance.timeOrigin + performance.now() - Date.now()) < 500,
+      performance.timeOrigin >= Number(process.env.NOW) - 500]), { env: { NOW: Date.now() } })`,
+  'a child gets the options that its parent has assigned': `process.execArgv = ['--expose-gc'];
+    await run(() => process.send([process.execArgv, typeof gc]))`,
+  'an uncaught error is written without its own inspector': `const child = fork(script(() => {
+      throw Object.assign(new Error('plain'), { [inspect.custom]: () => 'inspected' + process.pid }); }), { silent: true });
+    log(/inspected\\d/.test((await output(child))[1]))`,
+  'children that fail do not slow another down': `for (let i = 0; i < 9; i++) await promisify(execFile)('node', ['-e', 'process.exit(1)']).catch(() => {});
+    await attempt(() => promisify(execFile)('node', ['-p', '1'], { timeout: 1200 }))`,
   'a child shares the files of its parent': `const file = write('shared', 'parent');
     await run(() => fs.appendFileSync(process.env.FILE, ' child'), { env: { FILE: file } }); log(fs.readFileSync(file, 'utf8'))`,
 };
@@ -126,6 +136,12 @@ const streams: Cases = {
       process.stdout.write('6869', 'hex'); fs.writeSync(1, 'sync'); process.stderr.write(Buffer.from('é')); })])))`,
   'standard input as a stream': `const child = spawn('node', [script(() => { process.stdin.pipe(process.stdout); })]);
     child.stdin.write('one '); setTimeout(() => child.stdin.end('two'), 200); log(await output(child))`,
+  'a child ends its standard output': `const child = spawn('node', [script(async () => {
+      await (await import('node:stream/promises')).pipeline(process.stdin, process.stdout); await sleep(50); console.error('later'); })]);
+    child.stdin.end('all'); log(await output(child))`,
+  'output that nobody can read gives EPIPE': `const child = await ready(() => { process.send(0);
+      process.once('message', () => { process.stdout.once('error', ({ code }) => process.send(code)).write('lost'); }); }, { silent: true });
+    child.stdout.destroy(); await sleep(20); child.send(0); await watch(child)`,
   'standard input as a file': `const child = spawn('node', [script(() => console.log(fs.readFileSync(0, 'utf8')))]);
     child.stdin.end('all'); log(await output(child))`,
   'a paused standard input does not keep a child alive': `const child = spawn('node', [script(() => {
@@ -167,6 +183,10 @@ const signals: Cases = {
   'a process group gets a signal': `const child = spawn('node', [script(() => {
       spawn('node', ['-e', 'console.log(1); setTimeout(() => console.log(2), 5000)'], { stdio: 'inherit' }); })], { detached: true });
     await once(child.stdout, 'readable'); process.kill(-child.pid); log(await output(child))`,
+  'a killed child keeps its id until its exit is reported, and leaves its Unix socket': `const child = await ready(() => {
+      net.createServer().listen(process.env.SOCKET, () => process.send(0)); }, { env: { SOCKET: folder + '/socket' } });
+    child.kill('SIGKILL'); await attempt(() => process.kill(child.pid)); await once(child, 'exit');
+    log(fs.existsSync(folder + '/socket')); await attempt(() => text(net.connect(folder + '/socket')))`,
   'the sockets of a killed child are closed': `const child = fork(script(() => {
       const server = net.createServer((socket) => socket.write('hello')).listen(0, () => process.send(server.address().port)); }));
     const [port] = await once(child, 'message'); const socket = net.connect(port, '127.0.0.1'); await once(socket, 'readable');

@@ -51,6 +51,27 @@ describe('the end of a child', () => {
     );
   });
 
+  it('is no crash if a worker fails fast, late in its start, while a host is away', async () => {
+    const entry = writeService(`import cluster from 'node:cluster';
+      if (cluster.isPrimary) { cluster.fork(); ${REPLACE} }
+      else {
+        await new Promise((resolve) => setTimeout(resolve, 1500));
+        await fetch('http://api.example', { signal: AbortSignal.timeout(500) });
+        ${serving()} }`);
+    const partition = { fault: 'partition', shape: 'isolate', node: 'n1', atMs: 6200, forMs: 3000 } as const;
+    const script = { faults: [incident('kill-child', 'n1', 5000), partition], callsMs: [3000] };
+    const { violation, lines } = await runScript({ entry, nodes: 1, hosts }, script);
+    expect([violation, lines]).toEqual([null, expect.arrayContaining(['7 lost 2 1'])]);
+  });
+
+  it('keeps the service down if each new worker exits again', async () => {
+    const entry = writeService(`import cluster from 'node:cluster';
+      if (cluster.isPrimary) { cluster.fork(); ${REPLACE} }
+      else { if (cluster.worker.id > 1) setTimeout(() => process.exit(1), 8000); ${serving()} }`);
+    const { violation } = await runScript({ entry, nodes: 1 }, { faults: [incident('kill-child', 'n1', 5000)] });
+    expect(violation).toMatch(/^stays-down: .* a worker of n1 ends after each restart: process.exit: it ended itself with code 1$/);
+  });
+
   it('is no crash if a worker exits with 0, or a forked job fails', async () => {
     const job = JSON.stringify(writeService("throw new Error('bad input')").pathname);
     expect(await violationOf(clustered('setTimeout(() => process.exit(0), 10)'))).toBeNull();

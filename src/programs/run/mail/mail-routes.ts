@@ -65,6 +65,7 @@ class MailServer {
   }
 }
 
+/** One for all processes of a node. */
 const serverOf = perLife((life) => new MailServer(life));
 
 /** Local relays and mail catchers offer no login. Nodemailer fails if a server does, and the user and password are blank. */
@@ -90,7 +91,7 @@ async function askStub({ key, address, stub }: MailHost, mail: Mail, life: Life,
 
 function createAdapter(link: AdapterLink, { store, state }: MailContext, host?: MailHost): ClientAdapter {
   const { life } = link;
-  const server = serverOf(life);
+  const server = serverOf(life.root);
   const deliver = async (mail: Mail): Promise<number> => {
     const status = host === undefined || host.stub === null ? 250 : await askStub(host, mail, life, state);
     if (status === 250) store.add(mail);

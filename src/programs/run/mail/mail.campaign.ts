@@ -19,6 +19,18 @@ const LOCAL = "{ host: 'localhost', port: 1025 }";
 const sending = (handler: string, start = '') => ({ services: { api: { entry: writeService(NODEMAILER + start + serving(handler)) } } });
 
 describe('the mail server', () => {
+  it('takes the mail of each worker of a cluster', async () => {
+    const entry = writeService(`import cluster from 'node:cluster'; ${NODEMAILER}
+      if (cluster.isPrimary) { cluster.fork(); cluster.fork(); }
+      else { ${serving(`await send(${LOCAL}, cluster.worker.id + '@x.example');`)} }`);
+    let received: readonly Mail[] = [];
+    const check = ({ mail = [] }: CheckContext): void => {
+      received = mail;
+    };
+    await runScript({ entry, nodes: 1, check }, { callsMs: [1000, 1100] });
+    expect(received.flatMap(({ to }) => to).toSorted()).toEqual(['1@x.example', '2@x.example']);
+  });
+
   it('accepts any host, login and kind of TLS on the usual ports, and on those in `hosts`', async () => {
     const auth = { user: 'u', pass: 'p' };
     const transports = [

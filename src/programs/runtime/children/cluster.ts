@@ -3,6 +3,7 @@
  * of them import leads to that copy.
  */
 import cluster from 'node:cluster';
+import type { EventEmitter } from 'node:events';
 import net from 'node:net';
 import { TcpHandle } from '../network/tcp-handle.ts';
 import { current, type Life, perLife, refuse } from '../process/life.ts';
@@ -12,11 +13,10 @@ import { simulateValue } from '../process/replace.ts';
 
 interface ClusterCopy {
   [field: string]: unknown;
-  readonly worker?: { readonly state: string } | null;
 }
 
-/** Each worker, with whether its code has begun to run. */
-const workers = new WeakMap<Life, boolean>();
+/** Each worker, with the time at which it first listened, or null. */
+const workers = new WeakMap<Life, number | null>();
 
 /** With `SCHED_NONE` the primary binds the socket, and passes it to its workers. */
 function createServerHandle(address: string | null, port: number, _type: unknown, fd: unknown, flags?: number): TcpHandle {
@@ -81,12 +81,19 @@ const copyOf = perLife((life): ClusterCopy => {
 
 export const isWorker = (life: Life): boolean => workers.has(life);
 
-export const noteWorker = (life: Life): void => void workers.set(life, false);
+export const noteWorker = (life: Life): void => void workers.set(life, null);
+
+export const listensSinceUs = (worker: Life): number | null => workers.get(worker) ?? null;
 
 /** Within a worker, before its own code. */
 export function becomeWorker(life: Life): void {
-  workers.set(life, true);
-  (copyOf(life)._setupWorker as () => void)();
+  const copy = copyOf(life);
+  const getServer = copy._getServer as (...args: readonly unknown[]) => void;
+  copy._getServer = (server: EventEmitter, ...rest: readonly unknown[]) => {
+    server.once('listening', () => workers.set(life, listensSinceUs(life) ?? life.nowUs));
+    getServer(server, ...rest);
+  };
+  (copy._setupWorker as () => void)();
   // Its own children are no workers.
   delete life.env.NODE_UNIQUE_ID;
 }
@@ -94,7 +101,7 @@ export function becomeWorker(life: Life): void {
 /** The number of workers on the node that listen, and of those that do not. */
 export function countWorkers(life: Life): { readonly listening: number; readonly silent: number } {
   const all = processTableOf(life).children.filter(isWorker);
-  const listening = all.filter((child) => workers.get(child) === true && copyOf(child).worker?.state === 'listening').length;
+  const listening = all.filter((child) => listensSinceUs(child) !== null).length;
   return { listening, silent: all.length - listening };
 }
 

@@ -121,6 +121,7 @@ export async function runNodeCommand(life: Life, { execArgv, code, script, args 
   setArguments(life, { execArgv, args });
   if (path !== null) process.argv[1] = path;
   loadEnvFiles(execArgv);
+  if (options.some(({ name }) => name === '--expose-gc')) Object.assign(globalThis, { gc: () => undefined });
   const isModule = options.some(({ name, value }) => name === '--input-type' && value === 'module');
   const ofLaunch = options.filter(({ name }) => name !== '--eval' && name !== '--print');
   const words = ofLaunch.map(({ name, value }) => (value === null ? name : `${name}=${value}`));

@@ -176,12 +176,12 @@ export class PipeHandle implements Handle {
   }
 
   shutdown(request: { oncomplete(status: number): void }): number {
-    this.#sendEnd();
+    this.sendEnd();
     this.#life.schedule(0, () => request.oncomplete(0));
     return 0;
   }
 
-  #sendEnd(): void {
+  sendEnd(): void {
     const end = this.#end;
     if (!end.hasEnded) end.peer?.put(this.#life, null);
     end.hasEnded = true;
@@ -202,7 +202,7 @@ export class PipeHandle implements Handle {
     end.holders = end.holders.filter((other) => other !== this);
     end.reader?.readStart();
     if (end.holders.length > 0) return;
-    this.#sendEnd();
+    this.sendEnd();
     for (const { socket } of end.unread.splice(0)) socket?.close();
   }
 

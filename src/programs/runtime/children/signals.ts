@@ -1,7 +1,7 @@
 /** Signals between the processes of one node. Any other process id is one of the real machine, and does not exist. */
 import type { EventEmitter } from 'node:events';
 import { constants } from 'node:os';
-import { type Life, refuse } from '../process/life.ts';
+import { type Life, perLife, refuse } from '../process/life.ts';
 import { requireInternal } from '../process/node-builtins.ts';
 import { endProcess } from '../process/process.ts';
 import { processTableOf } from '../process/process-table.ts';
@@ -17,6 +17,9 @@ const STOPPING = ['SIGSTOP', 'SIGTSTP', 'SIGTTIN', 'SIGTTOU'];
 const stoppedBySignal = new WeakSet<Life>();
 /** The children that were started with `detached`. Each leads a process group. */
 const groupLeaders = new WeakSet<Life>();
+
+/** The children of a node whose parents have not yet heard of their ends. Their ids still exist, as those of zombies do. */
+export const awaitedOn = perLife(() => new Set<Life>());
 
 export const leadGroup = (life: Life): void => void groupLeaders.add(life);
 
@@ -54,7 +57,7 @@ export function sendSignal(sender: Life, target: Life, signal: NodeJS.Signals): 
 /** Zero is the sender's own process group, and a negative number that of another leader. */
 function targetsOf(sender: Life, pid: number): readonly Life[] {
   const { main, children } = processTableOf(sender);
-  const all = [main, ...children].filter(({ isThread }) => !isThread);
+  const all = [...new Set([main, ...children, ...awaitedOn(main)])].filter(({ isThread }) => !isThread);
   if (pid > 0) return all.filter((life) => life.pid === pid);
   return all.filter((life) => leaderOf(life).pid === (pid === 0 ? leaderOf(sender).pid : -pid));
 }

@@ -32,7 +32,7 @@ export function refuseOtherStreams(parent: Life, stdio: readonly StdioEntry[]): 
 
 function usePipe(child: Life, fd: Standard, pipe: PipeHandle): void {
   pipesOf(child).set(fd, pipe);
-  if (fd !== 0) child.stdio[fd] = (data) => void pipe.send(bytesOf(data));
+  if (fd !== 0) child.stdio[fd] = Object.assign((data: string | Uint8Array) => pipe.send(bytesOf(data)), { end: () => pipe.sendEnd() });
   else {
     const options = { handle: pipe, readable: true, writable: false, manualStart: true };
     child.stdio.stdin = () => {

@@ -21,7 +21,7 @@ function hasFile(life: Life, name: string): boolean {
 }
 
 /** Returns the function that removes the socket again, or libuv's error number. */
-export function bindUnixSocket(life: Life, path: string, port: number): (() => void) | number {
+export function bindUnixSocket(life: Life, path: string, port: number): ((removesFile: boolean) => void) | number {
   const [name, ports, uv] = [fullName(path), portsOf(life.root), binding<Uv>('uv')];
   const { disk, files } = fileSystemOf(life);
   if (isAbstract(name) ? ports.has(name) : hasFile(life, name)) return uv.UV_EADDRINUSE;
@@ -32,9 +32,9 @@ export function bindUnixSocket(life: Life, path: string, port: number): (() => v
     return uv.UV_EACCES;
   }
   ports.set(name, port);
-  return () => {
+  return (removesFile) => {
     ports.delete(name);
-    if (hasFile(life, name)) onHost(disk, () => files.unlink(name));
+    if (removesFile && hasFile(life, name)) onHost(disk, () => files.unlink(name));
   };
 }
 

@@ -30,8 +30,8 @@ export interface Binding {
 const reusable = new WeakMap<Host, Map<number, ListeningPort>>();
 
 export class ListeningPort {
-  /** Removes the file of a Unix socket. */
-  onClose: (() => void) | null = null;
+  /** Unbinds a Unix socket. */
+  onClose: ((removesFile: boolean) => void) | null = null;
   isOpen = false;
   readonly #host: Host;
   readonly #binding: Binding;
@@ -88,7 +88,8 @@ export class ListeningPort {
     if (--this.#holders > 0) return;
     if (this.isOpen) this.#host.unlisten(this.#binding.port);
     this.isOpen = false;
-    this.onClose?.();
+    // The file of a Unix socket stays when its process ends without closing it.
+    this.onClose?.(acceptor.life.parent === null || acceptor.life.process.ended === null);
     for (const { socket } of this.#backlog.splice(0)) socket.connection?.close(true, false);
   }
 }

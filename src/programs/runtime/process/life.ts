@@ -159,7 +159,11 @@ export interface Handle {
   release(): void;
 }
 
-export type Sink = (data: string | Uint8Array) => void;
+export interface Sink {
+  /** False: nobody reads it any more. */
+  (data: string | Uint8Array): unknown;
+  end?(): void;
+}
 
 /** Where the standard streams of a child lead. Without `stdin` it reads nothing, and without a sink it writes to the node's log. */
 export interface Stdio {
@@ -189,6 +193,8 @@ export class Life {
   stdio: Stdio = {};
   /** Microseconds of the node's own clock. */
   nowUs: number;
+  /** When a child process was started, on that clock. `performance.now` and `process.uptime` count from there. */
+  startUs = 0;
   clock: WallClock = USUAL_CLOCK;
   /** `performance.timeOrigin`. It stays as it is when the clock steps. */
   timeOriginMs = EPOCH_MS;
@@ -245,6 +251,8 @@ export class Life {
     Object.assign(this, { parent, root, clock, timeOriginMs, wiretap, diagnostics, requestRandom, isSupervised: true });
     this.pid = pid ?? parent.pid;
     if (pid === null) this.process = parent.process;
+    this.startUs = pid === null ? parent.startUs : this.nowUs;
+    if (pid !== null) this.timeOriginMs = this.dateMs;
     this.onLine = (line) => root.onLine(`[${this.name.slice(root.name.length + 1)}] ${line}`);
   }
 
@@ -339,16 +347,16 @@ export class Life {
     }
   }
 
-  /** Writes to its standard output (1) or error (2). */
-  write(fd: 1 | 2, data: string | Uint8Array): void {
-    if (this.parent === null || this.ended === null) this.writeAfterEnd(fd, data);
+  /** Writes to its standard output (1) or error (2). Returns false if nobody reads that any more. */
+  write(fd: 1 | 2, data: string | Uint8Array): boolean {
+    return (this.parent !== null && this.ended !== null) || this.writeAfterEnd(fd, data);
   }
 
   /** The same for what Node.js itself writes about the end of a process. */
-  writeAfterEnd(fd: 1 | 2, data: string | Uint8Array): void {
+  writeAfterEnd(fd: 1 | 2, data: string | Uint8Array): boolean {
     const sink = this.stdio[fd];
     if (sink === undefined) this.print(typeof data === 'string' ? data : Buffer.from(data).toString());
-    else sink(data);
+    return sink?.(data) !== false;
   }
 
   /** Adds text to the log of the node, without colours and control characters. */

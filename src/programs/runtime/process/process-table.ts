@@ -2,7 +2,6 @@
  * The processes and threads of one node. The main process is the one that the node starts, and the others end with it, as in a
  * container. All share the node's host, disk and clock. Their events run one at a time, in the order of their times.
  */
-import { inspect } from 'node:util';
 import { refuseFatalDenial } from '../container/denials.ts';
 import { Life, perLife, refuse } from './life.ts';
 import { raiseAsUncaught } from './process.ts';
@@ -134,8 +133,6 @@ export class ProcessTable {
         thread.kill('SIGKILL');
         this.#reap(thread);
       }
-    // The parent of a thread gets the error itself.
-    if (life.uncaught?.wasFatal === true && !life.isThread) life.writeAfterEnd(2, `${inspect(life.uncaught.error)}\n`);
     for (const handle of [...life.handles]) handle.release();
     life.handles.clear();
     child.options.ended(life);

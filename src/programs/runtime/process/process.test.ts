@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { afterAll, expect, it } from 'vitest';
 import { simulateProgram } from '../../index.ts';
-import { createFolder, folder, store } from '../../testing.ts';
+import { answersOf, createFolder, folder, store } from '../../testing.ts';
 
 afterAll(createFolder());
 
@@ -64,4 +64,9 @@ it.each([
   const entry = new URL(file, folder);
   writeFileSync(entry, `#!/usr/bin/env node\n${store('', http).replace('server.listen', `if (${isMain}) server.listen`)}`);
   expect(await simulateProgram({ entry, nodes: 1 }, async (sim) => (await fetch(sim.url('n1'))).status)).toBe(200);
+});
+
+it('a run that is the first to match a glob pattern repeats', async () => {
+  const body = "return [fs.globSync(process.env.DATA_DIR + '/*'), Math.random()];";
+  expect(await answersOf("import fs from 'node:fs';", body)).toEqual([[[], expect.any(Number)]]);
 });

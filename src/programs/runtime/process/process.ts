@@ -1,18 +1,17 @@
-/** What a simulated process has of `process` for itself: its environment, its end, its listeners, a console that writes to its log. */
-import { Console } from 'node:console';
+/** What a simulated process has of `process` for itself: its environment, its end, its arguments and its listeners. */
 import { EventEmitter } from 'node:events';
 import fs from 'node:fs';
 // The process that imports it first opens the standard files: a simulated process must not.
 import 'node:process';
 import { Readable } from 'node:stream';
-import tty from 'node:tty';
-import { format, parseEnv } from 'node:util';
+import { parseEnv } from 'node:util';
 import { refuseFatalDenial } from '../container/denials.ts';
 import { loadedByRequire } from '../modules/module-caches.ts';
 import { placeTimeZone } from '../time/time-zone.ts';
 import { current, type Life, onSwitch, perLife, refuse, StrayLife } from './life.ts';
+import { simulateOutput } from './output.ts';
 import { simulateProcessProperties } from './process-properties.ts';
-import { refuseWhileSimulated, simulateValue, whileSimulated } from './replace.ts';
+import { refuseWhileSimulated, separateListeners, simulateValue, whileSimulated } from './replace.ts';
 
 class Exit extends Error {
   override readonly name = 'process.exit';
@@ -69,25 +68,18 @@ function simulateMain(): void {
     (life) => argumentsOf(life).argv ?? argv,
     (life, words) => Object.assign(argumentsOf(life), { argv: words }),
   );
-  simulateValue(process, 'execArgv', (life) => argumentsOf(life).execArgv);
+  simulateValue(
+    process,
+    'execArgv',
+    (life) => argumentsOf(life).execArgv,
+    (life, execArgv) => Object.assign(argumentsOf(life), { execArgv }),
+  );
   simulateValue(process, 'mainModule', ({ main }) => (main === null ? undefined : loadedByRequire(main)));
 }
 
 const eventsOf = perLife(() => new EventEmitter());
 /** Those that Node.js itself tells, and that end the process where it does not listen. */
 const FATAL = /^un(caughtException(Monitor)?|handledRejection)$/;
-
-/** Each process has its own listeners on `shared`, which go with it. */
-function separateListeners(shared: EventEmitter, emitterOf: (life: Life) => EventEmitter): void {
-  const changing = ['on', 'once', 'addListener', 'prependListener', 'prependOnceListener', 'off', 'removeListener', 'removeAllListeners'];
-  const asking = ['listeners', 'rawListeners', 'listenerCount', 'eventNames', 'setMaxListeners', 'getMaxListeners'];
-  for (const name of [...changing, ...asking])
-    whileSimulated(shared, name, (life, args) => {
-      const events = emitterOf(life);
-      const result: unknown = Reflect.apply(Reflect.get(events, name) as () => unknown, events, args);
-      return result === events ? shared : result;
-    });
-}
 
 /** Node.js raises a rejection that nobody handles as an uncaught exception. False: the process does not listen for those either. */
 export function raiseAsUncaught(life: Life, reason: unknown): boolean {
@@ -151,52 +143,6 @@ function simulateExitCode(): void {
     placed = life;
     const next = life === null ? real : codes.get(life);
     if (next !== exitCode) process.exitCode = next;
-  });
-}
-
-/** For a child whose output somebody reads, and so has to be exact. */
-const consoleOf = perLife(() => new Console({ stdout: process.stdout, stderr: process.stderr, ignoreErrors: false }));
-
-const isRedirected = ({ stdio }: Life): boolean => stdio[1] !== undefined || stdio[2] !== undefined;
-
-const callConsole = (life: Life, name: string, args: readonly unknown[]): unknown =>
-  Reflect.apply(Reflect.get(consoleOf(life), name), undefined, args);
-
-function simulateOutput(): void {
-  for (const name of ['group', 'groupCollapsed', 'groupEnd', 'count', 'countReset'])
-    whileSimulated(console, name, (life, args, _, original) => (isRedirected(life) ? callConsole(life, name, args) : original(...args)));
-  for (const name of ['log', 'info', 'warn', 'error', 'debug', 'trace', 'table', 'dir'])
-    whileSimulated(console, name, (life, args) => {
-      if (isRedirected(life)) return callConsole(life, name, args);
-      const text = format(...args);
-      life.diagnostics?.notePrinted(text, name === 'error');
-      life.write(1, text);
-      return life.listener?.printed(name, text);
-    });
-  for (const stream of [process.stdout, process.stderr]) {
-    const emitterOf = perLife(() => new EventEmitter());
-    separateListeners(stream, emitterOf);
-    whileSimulated(stream, 'emit', (life, args) => emitterOf(life).emit(...(args as [string])));
-    whileSimulated(stream, 'write', (life, args) => {
-      const [data, done] = [args[0], args.at(-1)];
-      const text = data instanceof Uint8Array ? Buffer.from(data).toString() : String(data);
-      const fd = stream === process.stderr ? 2 : 1;
-      life.diagnostics?.notePrinted(text, false);
-      if (life.stdio[fd] === undefined) life.write(fd, text);
-      else
-        life.write(
-          fd,
-          data instanceof Uint8Array ? data : Buffer.from(text, typeof args[1] === 'string' ? (args[1] as BufferEncoding) : 'utf8'),
-        );
-      if (typeof done === 'function') life.schedule(0, () => done());
-      return true;
-    });
-    for (const name of ['isTTY', 'columns', 'rows']) simulateValue(stream, name, () => undefined);
-  }
-  whileSimulated(tty, 'isatty', () => false);
-  // Command-line libraries open /dev/tty to measure the terminal, and expect this where there is none.
-  whileSimulated(tty, 'WriteStream', () => {
-    throw Object.assign(new Error('TTY initialization failed: uv_tty_init returned EINVAL'), { code: 'ERR_TTY_INIT_FAILED' });
   });
 }
 

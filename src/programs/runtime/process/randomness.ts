@@ -1,6 +1,9 @@
 /** Randomness of a simulated process: its own seeded stream, wherever Node.js would ask the operating system. */
 import nodeCrypto from 'node:crypto';
-import type { Life } from './life.ts';
+import fs from 'node:fs';
+import path from 'node:path';
+import { type Life, outside } from './life.ts';
+import { requireInternal } from './node-builtins.ts';
 import { whileSimulated } from './replace.ts';
 
 type Done = (error: null, value: unknown) => void;
@@ -26,7 +29,24 @@ function given(life: Life, value: unknown, done: unknown): unknown {
   return undefined;
 }
 
+/** Node.js loads its matcher for the first pattern, and that draws random numbers as it loads. A later run would not draw them. */
+function loadGlobMatcherOutside(): void {
+  const users = [
+    [fs, 'glob'],
+    [fs, 'globSync'],
+    [fs.promises, 'glob'],
+    [path.posix, 'matchesGlob'],
+    [path.win32, 'matchesGlob'],
+  ] as const;
+  for (const [owner, name] of users)
+    whileSimulated(owner, name, (_life, args, _self, original) => {
+      outside(() => requireInternal('internal/deps/minimatch/index'));
+      return original(...args);
+    });
+}
+
 export function simulateRandomness(): void {
+  loadGlobMatcherOutside();
   whileSimulated(Math, 'random', (life) => life.float());
   whileSimulated(nodeCrypto, 'randomBytes', (life, [size, done]) => given(life, fill(life, Buffer.alloc(Number(size))), done));
   whileSimulated(nodeCrypto, 'randomFillSync', (life, [view, from, size]) =>

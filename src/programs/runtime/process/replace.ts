@@ -1,4 +1,5 @@
 /** How functions of Node.js get a second meaning: what they do for a simulated process. For all others they are what they were. */
+import type { EventEmitter } from 'node:events';
 import { current, type Life, refuse } from './life.ts';
 
 type Anything = (...args: readonly unknown[]) => unknown;
@@ -48,4 +49,16 @@ export function refuseWhileSimulated(owner: object, names: readonly string[], wh
       whileSimulated(owner, name, (life) => {
         throw refuse(life.name, what, instead);
       });
+}
+
+/** Each process has its own listeners on `shared`, which go with it. */
+export function separateListeners(shared: EventEmitter, emitterOf: (life: Life) => EventEmitter): void {
+  const changing = ['on', 'once', 'addListener', 'prependListener', 'prependOnceListener', 'off', 'removeListener', 'removeAllListeners'];
+  const asking = ['listeners', 'rawListeners', 'listenerCount', 'eventNames', 'setMaxListeners', 'getMaxListeners'];
+  for (const name of [...changing, ...asking])
+    whileSimulated(shared, name, (life, args) => {
+      const events = emitterOf(life);
+      const result: unknown = Reflect.apply(Reflect.get(events, name) as () => unknown, events, args);
+      return result === events ? shared : result;
+    });
 }

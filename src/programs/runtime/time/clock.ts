@@ -287,18 +287,20 @@ function simulateFormats(): void {
   );
 }
 
+const uptimeMs = ({ nowUs, startUs }: Life): number => (nowUs - startUs) / 1000;
+
 function simulatePerformance(): void {
-  whileSimulated(performance, 'now', (life) => life.nowUs / 1000);
+  whileSimulated(performance, 'now', uptimeMs);
   simulateValue(performance, 'timeOrigin', (life) => life.timeOriginMs);
   const { mark, measure } = performance;
-  whileSimulated(performance, 'mark', ({ nowUs }, [name, options]) =>
-    Reflect.apply(mark, performance, [name as string, { startTime: nowUs / 1000, ...(options as object) }]),
+  whileSimulated(performance, 'mark', (life, [name, options]) =>
+    Reflect.apply(mark, performance, [name as string, { startTime: uptimeMs(life), ...(options as object) }]),
   );
-  whileSimulated(performance, 'measure', ({ nowUs }, [name, from, end]) => {
+  whileSimulated(performance, 'measure', (life, [name, from, end]) => {
     const asked = from as MeasureOptions | string | undefined;
     const options: MeasureOptions =
       typeof asked === 'object' ? asked : { start: asked ?? 0, ...(end === undefined ? {} : { end: end as string }) };
-    const until = options.end === undefined && options.duration === undefined ? { end: nowUs / 1000 } : {};
+    const until = options.end === undefined && options.duration === undefined ? { end: uptimeMs(life) } : {};
     return Reflect.apply(measure, performance, [name as string, { ...options, ...until }]);
   });
   simulateValue(performance, 'nodeTiming', () => ({ name: 'node', entryType: 'node', startTime: 0, duration: performance.now() }));
@@ -317,7 +319,7 @@ export function simulateClock(): void {
   simulateTemporal();
   simulateFormats();
   simulatePerformance();
-  whileSimulated(process, 'uptime', (life) => life.nowUs / 1_000_000);
+  whileSimulated(process, 'uptime', ({ nowUs, startUs }) => (nowUs - startUs) / 1_000_000);
   const { bigint } = process.hrtime;
   whileSimulated(process, 'hrtime', (life, [before]) => {
     const [seconds, nanoseconds] = (before ?? [0, 0]) as readonly [number, number];

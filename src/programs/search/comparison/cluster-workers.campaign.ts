@@ -8,7 +8,7 @@ afterAll(createFolder());
 const WITH_MUTEX = `let queue = Promise.resolve();
   const handle = () => (queue = queue.then(async () => { const n = await load(); await store(n + 1); return n + 1; }));`;
 const WITH_SHARED_VARIABLE = `let latest;
-  const handle = async () => { latest = await redis.incr('n'); await load(); return latest; };`;
+  const handle = async () => { latest = await redis.incr('n'); await load(); await redis.rpush('tickets', latest); return 'ok'; };`;
 const CORRECT = "const handle = () => redis.incr('n');";
 
 const service = (code: string, policy: string): URL =>
@@ -38,10 +38,10 @@ describe.each(['SCHED_RR', 'SCHED_NONE'])('on one node with %s, the comparison',
       { seeds: 1 },
     );
 
-  it('finds a race between two workers', () => expect(check(WITH_MUTEX)).rejects.toThrow(/race:count\+count.*on another instance/s));
+  it('finds a race between two workers', () => expect(check(WITH_MUTEX)).rejects.toThrow(/^race: .*on another instance/s));
 
   it('finds a race within one worker', () =>
-    expect(check(WITH_SHARED_VARIABLE)).rejects.toThrow(/race:count\+count.*on the same instance/s));
+    expect(check(WITH_SHARED_VARIABLE)).rejects.toThrow(/^race: one after the other: tickets has/));
 
   it('passes a correct service', () => expect(check(CORRECT)).resolves.toBeDefined());
 });
