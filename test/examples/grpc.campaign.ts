@@ -146,6 +146,26 @@ describe('a channel of @grpc/grpc-js', () => {
   });
 });
 
+it('a call to a stubbed host that a race repeats is shown with its method and its message', () => {
+  write({
+    'once.js': `import { createServer } from 'node:http';
+      import { credentials } from '@grpc/grpc-js';
+      import { Stock } from './proto.js';
+      const stock = new Stock('stock.example', credentials.createSsl());
+      let isReserved = false;
+      createServer((_, response) => isReserved ? response.end() : stock.reserve({ item: 'lamp' }, () => {
+        isReserved = true;
+        response.end();
+      })).listen(process.env.PORT);`,
+    'once.mjs': `const empty = () => new Response(new Uint8Array(5), { headers: { 'content-type': 'application/grpc' } });
+      export default { entry: './once.js', nodes: 1, faults: [], hosts: { 'https://stock.example': empty },
+        operations: { order: ({ url }) => fetch(url, { method: 'POST' }) } };`,
+  });
+  const out = inOneLine(simulate('./once.mjs'));
+  expect(out).toContain('1 call of gRPC stock.example/shop.v1.Stock/Reserve; overlapping: 2');
+  expect(out).toContain('{"field1":"lamp"}');
+});
+
 it('a NestJS microservice runs from its TypeScript sources, and its race is found', () => {
   write({
     'nest/package.json': '{}',

@@ -80,7 +80,8 @@ it('an operation cannot use the session of another client process', async () => 
 it('`atLeastOnce` refuses an operation that uses HTTP/2', async () => {
   const call = ({ url }: OperationContext) => text(http2.connect(url).request({ ':path': '/set/1' }));
   const program = searchedProgram({ entry: writeService(BACKEND), operations: { call }, atLeastOnce: ['call'] }, 'test', folder);
-  await expect(compareWithSerialRuns(program, { nodes: 1, faults: [], keepGoing: false })).rejects.toThrow(
-    'an operation in `atLeastOnce` uses HTTP/2 or gRPC',
-  );
+  await expect(compareWithSerialRuns(program, { nodes: 1, faults: [], keepGoing: false })).rejects.toMatchObject({
+    code: 'LC_NOT_SIMULATED',
+    message: expect.stringContaining('an operation in `atLeastOnce` uses HTTP/2 or gRPC'),
+  });
 });

@@ -1,4 +1,5 @@
 /** Runs experiments one after the other within one run. The processes live on, and the databases are put back in between. */
+
 import { InvariantViolation, type NodeId } from '../../../core/index.ts';
 import type { FaultControls } from '../../../simulation/index.ts';
 import type { Contents } from '../../databases/contents.ts';
@@ -15,6 +16,7 @@ import type { RunOfProgram } from '../run-of-program.ts';
 import { RECOVERY_MS, staysDown } from '../supervisor.ts';
 import { Caller } from './caller.ts';
 import { type Answer, type Call, callOfMail, type Experiment, type Outcome } from './experiment.ts';
+import { decodeGrpcCall } from './grpc-calls.ts';
 import { Instances, SALT } from './instances.ts';
 import { RedeliveryGroup } from './redelivery-group.ts';
 import { Group, type Stage } from './schedules.ts';
@@ -296,7 +298,7 @@ export class Session implements Stage {
     instances.isSlow = false;
     const [steps, stubState] = [instances.steps.map((step) => throughViews(step, this.#views)), instances.stubWrites.overwritten];
     const outsideCalls = hosts.flatMap(({ origin, requests, earlier }) =>
-      requests.slice(earlier).map((request) => ({ ...request, origin })),
+      requests.slice(earlier).map((request) => ({ ...decodeGrpcCall(request), origin })),
     );
     outsideCalls.push(...this.#run.mail.mailbox.slice(earlierMail).map(callOfMail));
     const probeAnswers = await this.#runProbes(probes, stateOfProbes);

@@ -53,6 +53,7 @@ type Incoming = IncomingMessage | Http2ServerRequest;
 type Outgoing = ServerResponse | Http2ServerResponse;
 
 const HTTP1_HEADER = /^(connection|keep-alive|proxy-connection|transfer-encoding|upgrade)$/;
+const GRPC_TYPE = /^application\/grpc($|[+;])/;
 const GRPC_TRAILER = /^grpc-(status|message|status-details-bin)$/;
 
 /** The stub sees the same headers over either protocol. */
@@ -63,13 +64,25 @@ function headersOf({ headers }: Incoming): { [name: string]: string } {
 
 /** A `Response` has no trailers, so a stub of a gRPC service gives its status as a header. The default is OK. */
 function setHttp2Headers(outgoing: Http2ServerResponse, headers: Headers): void {
-  const isGrpc = /^application\/grpc($|[+;])/.test(headers.get('content-type') ?? '');
+  const isGrpc = GRPC_TYPE.test(headers.get('content-type') ?? '');
   if (isGrpc) outgoing.addTrailers({ 'grpc-status': '0' });
   for (const [name, value] of headers) {
     if (isGrpc && GRPC_TRAILER.test(name)) outgoing.addTrailers({ [name]: value });
     else if (!HTTP1_HEADER.test(name)) outgoing.appendHeader(name, value);
   }
 }
+
+interface RawGrpcCall {
+  readonly body: Buffer;
+  readonly answer: Buffer;
+  /** Its `grpc-status`. */
+  readonly code: number;
+}
+
+const grpcCalls = new WeakMap<HostRequest, RawGrpcCall>();
+
+/** What the text in a request's record has lost. Undefined unless it is a call of gRPC. */
+export const rawGrpcCallOf = (request: HostRequest): RawGrpcCall | undefined => grpcCalls.get(request);
 
 export class StubbedHost {
   readonly requests: HostRequest[] = [];
@@ -118,7 +131,10 @@ export class StubbedHost {
     const answer = Buffer.from(await response.arrayBuffer());
     const lost = this.#losses.length > 0;
     const { status } = response;
-    this.requests.push({ method, path, headers, body: parseBody(String(body)), status, answer: parseBody(String(answer)), lost });
+    const record = { method, path, headers, body: parseBody(String(body)), status, answer: parseBody(String(answer)), lost };
+    this.requests.push(record);
+    if (GRPC_TYPE.test(headers['content-type'] ?? ''))
+      grpcCalls.set(record, { body, answer, code: Number(response.headers.get('grpc-status')) });
     if (lost) {
       this.#losses.shift()?.();
       life.print(`the answer to ${method} ${path} is lost: ${status} ${answer}`);

@@ -1,10 +1,12 @@
 /** Runs the experiments that the comparison asks for. Successive experiments share a run, because starting the services costs most. */
+
 import { LightconeError } from '../../../core/index.ts';
 import { type Plan, type RunResult, type Subject, simulate } from '../../../simulation/index.ts';
 import type { Experiment, Outcome } from '../../run/experiments/experiment.ts';
 import type { ExperimentSource, NextExperiment } from '../../run/experiments/session.ts';
 import { planOfExperiment } from '../../run/experiments/subject.ts';
 import { inTurn } from '../../run/simulation.ts';
+import { refusal } from '../../runtime/process/life.ts';
 
 export interface Request {
   readonly experiment: Experiment;
@@ -79,7 +81,9 @@ class Driver {
     const run = simulate(this.#runner.subjectOf({ first: experiment, next }), planOfExperiment(this.#runner.base, experiment));
     const { violation } = run;
     if (violation !== null && !VIOLATIONS.includes(violation.invariant))
-      throw new LightconeError('LC_BUG', `the serial comparison failed: ${violation.message}; \`compare: false\` turns it off`);
+      throw (
+        refusal() ?? new LightconeError('LC_BUG', `the serial comparison failed: ${violation.message}; \`compare: false\` turns it off`)
+      );
     // An experiment that failed on used processes is tried again in the next run.
     if (count === 0) this.#reply({ outcome: own, isFresh: true, run });
   }

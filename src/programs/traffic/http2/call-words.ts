@@ -14,7 +14,8 @@ const COMPRESSED = 1;
 const TRAILERS = 0x82;
 const MOST_MESSAGES = 20;
 /** The names that Google's API guide gives to methods without an effect, and the like. */
-const READING_METHOD = /^\S+ \/[\w.]+\/(Batch)?(get|list|find|search|query|read|fetch|lookup|count|watch)(?![a-z])/i;
+const READING_METHOD =
+  /^\S+ \/[\w.]+\/(Batch)?([Gg]et|[Ll]ist|[Ff]ind|Search|Query|Read|Fetch|Lookup|Count|Watch)(?![a-z]|\w*(Or|And)[A-Z])/;
 
 const typeOf = ({ headers }: Message): string => headers.get('content-type') ?? '';
 const isGrpc = ({ request }: Call): boolean => /^application\/grpc(?!-web)/.test(typeOf(request));

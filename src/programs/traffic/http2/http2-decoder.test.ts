@@ -5,7 +5,7 @@ import net from 'node:net';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { encodeGoaway, encodePing } from '../../runtime/network/http2/frames.ts';
 import { HttpDecoder } from '../http-decoder.ts';
-import { requestOfCall } from './call-words.ts';
+import { hasReadingName, requestOfCall } from './call-words.ts';
 import { CallReader } from './calls.ts';
 import { ConnectionWords, framesInWords } from './frame-words.ts';
 import { grpcStatusInError, statusOfCode } from './grpc-status.ts';
@@ -113,6 +113,11 @@ it.each([
 ])('the protobuf message %s is read without its schema', (hex, words) => {
   const message = decodeProtobuf(Buffer.from(hex.replaceAll(' ', ''), 'hex'));
   expect(message && protobufInWords(message)).toBe(words);
+});
+
+it('only a method whose whole name says so counts as a read', () => {
+  const names = ['Get', 'GetOrder', 'listItems', 'GetOrCreateUser', 'Listen', 'Charge'];
+  expect(names.filter((name) => hasReadingName(`gRPC /shop.v1.Stock/${name} {}`))).toEqual(['Get', 'GetOrder', 'listItems']);
 });
 
 it('errors of gRPC clients have a status, and other errors with a numeric code have none', () => {

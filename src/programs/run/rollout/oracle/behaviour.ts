@@ -1,7 +1,9 @@
 /** What a release does alone, and what may therefore be expected of a mix of two releases. All of it is plain data, for plans. */
+
 import type { Json } from '../../../databases/contents.ts';
 import { parseBody } from '../../../runtime/network/stubbed-host.ts';
 import { groupBy } from '../../../traffic/group-by.ts';
+import { hasReadingName } from '../../../traffic/http2/call-words.ts';
 import { withoutValues } from '../../../traffic/values.ts';
 import { plainValue } from '../../experiments/plain-value.ts';
 import type { RunOfProgram } from '../../run-of-program.ts';
@@ -102,7 +104,8 @@ export function effectsOf({ messages }: RolloutLog, run: RunOfProgram): readonly
     const { idempotencyKey: key } = exchange;
     if (key !== undefined && idempotencyKeys.has(key)) return [];
     if (key !== undefined) idempotencyKeys.add(key);
-    return message.isDatabase ? effectsOfStatement(message) : READS_ONLY.test(exchange.text) ? [] : [effectOfCall(message)];
+    if (message.isDatabase) return effectsOfStatement(message);
+    return READS_ONLY.test(exchange.text) || hasReadingName(exchange.text) ? [] : [effectOfCall(message)];
   });
 }
 

@@ -3,6 +3,7 @@
 import type { Json } from '../../../databases/contents.ts';
 import type { Outcome } from '../../../run/experiments/experiment.ts';
 import { groupBy } from '../../../traffic/group-by.ts';
+import { GRPC, hasReadingName } from '../../../traffic/http2/call-words.ts';
 import { withoutValues } from '../../../traffic/values.ts';
 import { type Fact, plainFact } from './facts.ts';
 import { expand, isObject, leavesOf } from './values.ts';
@@ -19,6 +20,8 @@ const MESSAGE_ID = /^((event|message|msg|delivery)_?)?id$/i;
 const RELATIVE_CHANGE = /\b(add|append|push|inc|increment|delta)(\b|[A-Z_])/;
 /** Fields by which a receiver can discard an update that arrives late. */
 const ORDERING_FIELD = /version|revision|(^|[._])seq|updated_?at/i;
+
+const isSafe = ({ method, path }: OutsideCall): boolean => SAFE_METHODS.includes(method) || hasReadingName(`${method} ${path}`);
 
 function fieldsOf({ headers, body, path }: OutsideCall): readonly (readonly [string, Json])[] {
   const parsed = expand(body as Json);
@@ -37,7 +40,7 @@ function identityOf(call: OutsideCall, isDisturbed: boolean): string | null {
 
 function factOf({ method, origin, path, body }: OutsideCall): Fact {
   const { host } = new URL(origin);
-  const pattern = (path.split('?')[0] as string).split('/').map(withoutValues).join('/');
+  const pattern = method === GRPC ? path : (path.split('?')[0] as string).split('/').map(withoutValues).join('/');
   const fact = plainFact('called', 'host', host, { method, path, body: expand(body as Json) });
   return { ...fact, title: `${method} ${host}${pattern}` };
 }
@@ -53,7 +56,7 @@ function decidingCalls(calls: readonly OutsideCall[]): readonly OutsideCall[] {
 
 /** `isDisturbed`: a fault may have made the service repeat a call. */
 export function factsOfCalls({ outsideCalls }: Outcome, isDisturbed: boolean): readonly Fact[] {
-  const effective = outsideCalls.filter(({ method, status }) => !SAFE_METHODS.includes(method) && status < 400);
+  const effective = outsideCalls.filter((call) => !isSafe(call) && call.status < 400);
   const distinct = new Map(effective.toReversed().map((call, i) => [identityOf(call, isDisturbed) ?? i, call]));
   const calls = [...distinct.values()].reverse();
   const isReplacing = ({ method, body }: OutsideCall): boolean =>
@@ -83,7 +86,7 @@ export function idsOfStubs({ outsideCalls }: Outcome): ReadonlySet<string> {
 /** `actual` has asked a third party more often, as after two misses of a cache, and got an answer that `expected` never got. */
 export function hasOtherInputs(actual: Outcome, expected: Outcome): boolean {
   const inputsOf = ({ outsideCalls }: Outcome): readonly string[] =>
-    outsideCalls.flatMap(({ method, answer }) => (SAFE_METHODS.includes(method) ? JSON.stringify(answer) : []));
+    outsideCalls.flatMap((call) => (isSafe(call) ? JSON.stringify(call.answer) : []));
   const [own, serial] = [inputsOf(actual), inputsOf(expected)];
   return own.length > serial.length && new Set(own).size > new Set(serial).size && serial.length > 0;
 }
