@@ -80,8 +80,8 @@ describe('the example of the guide', () => {
   it('blames each call on its own request, although all have waited for one channel to connect', () => {
     write({
       'cold.mjs': `import program from './program.mjs';
-        const order = ({ url, id }) => Promise.all([1, 2, 3].map((i) => program.operations.order({ url, id: id + '-' + i })));
-        export default { ...program, faults: [], operations: { order }, check: () => false };`,
+        const order = ({ url, state }) => state.count++ === 0 && Promise.all([1, 2, 3].map((id) => program.operations.order({ url, id })));
+        export default { ...program, faults: [], state: () => ({ count: 0 }), operations: { order }, check: () => false };`,
     });
     const out = inOneLine(simulate('./cold.mjs'));
     const orders = new Map([...out.matchAll(/([A-Z]): POST \/ \S+"(order-[\d-]+)"/g)].map(([, actor, id]) => [actor, id]));
