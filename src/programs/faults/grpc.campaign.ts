@@ -6,9 +6,9 @@ import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { runScript } from '../../src/programs/testing/scripts.ts';
-import { root } from '../../tools/modules.ts';
-import { command } from '../support/installed-package.ts';
+import { command } from '../../../test/support/installed-package.ts';
+import { root } from '../../../tools/modules.ts';
+import { runScript } from '../testing/scripts.ts';
 
 const PACKAGES = {
   '@bufbuild/protobuf': '2.17.0',
