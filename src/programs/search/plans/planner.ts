@@ -1,6 +1,7 @@
 /** Prepares and draws the plans of a program with its own operations. */
 import { LightconeError } from '../../../core/index.ts';
 import { type Plan, type RunControls, type Subject, simulate } from '../../../simulation/index.ts';
+import type { Instance } from '../../definition/deployment.ts';
 import type { CheckedOperations } from '../../definition/operations.ts';
 import type { FaultTargets } from '../../faults/fault-kind.ts';
 import type { ProgramFault } from '../../faults/kinds.ts';
@@ -90,13 +91,9 @@ export function createPlanner(program: CheckedOperations, { subject, services, c
     plan(seed, nodes, faults) {
       const request = calm(seed, nodes, startOf(nodes));
       if (faults.length === 0) return drawOperationsPlan(request);
-      const survey = surveyOf(nodes);
-      const parents = instancesOf(program, nodes).flatMap(({ name, service }) =>
-        survey.parentServices.has(service ?? 'default') ? [name] : [],
-      );
       return awaitingJobs(
-        drawOperationsPlan({ ...request, faults, places: survey.places, targets: { ...request.targets, parents } }),
-        survey,
+        drawOperationsPlan(aimedBy(surveyOf(nodes), { ...request, faults }, instancesOf(program, nodes))),
+        surveyOf(nodes),
       );
     },
     periodicPlan: (seed, nodes, faults) => drawPeriodicPlan({ ...calm(seed, nodes, startOf(nodes)), faults }, workOf(nodes, faults)),
@@ -111,6 +108,12 @@ export function createPlanner(program: CheckedOperations, { subject, services, c
     surveyed: (nodes) => surveys.get(nodes),
     timeZones: (nodes) => starts.get(nodes)?.timeZones,
   };
+}
+
+/** Adds what the survey has seen: the requests, and the instances that start child processes. */
+function aimedBy({ places, parentServices }: Surveyed, request: PlanRequest, instances: readonly Instance[]): PlanRequest {
+  const parents = instances.flatMap(({ name, service }) => (parentServices.has(service ?? 'default') ? [name] : []));
+  return { ...request, places, targets: { ...request.targets, parents } };
 }
 
 interface MeasuredStart {
