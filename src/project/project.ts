@@ -30,7 +30,7 @@ export interface Project extends Services, Migrations {
   readonly testRunner: 'jest' | 'vitest' | 'node';
 }
 
-const UNSUPPORTED = ['kafkajs', 'amqplib', 'nats', '@nats-io/transport-node', 'piscina'];
+const UNSUPPORTED = ['kafkajs', 'amqplib', 'nats', '@nats-io/transport-node'];
 
 const dependenciesOf = ({ dependencies, devDependencies }: Package): readonly string[] =>
   Object.keys({ ...dependencies, ...devDependencies });

@@ -63,6 +63,22 @@ describe('the example of the guide', () => {
     for (const line of shown.split('\n')) expect(out).toContain(inOneLine(line.replace(/^ *([\d.]+ ms|\.\.\.)/, '')).trim());
   });
 
+  it('has the same race when both services run in the workers of a cluster', () => {
+    write({
+      'cluster.js': `import cluster from 'node:cluster';
+        if (cluster.isWorker) await import(process.env.SERVICE);
+        else for (let i = 0; i < 2; i++) cluster.fork().on('exit', () => cluster.fork());`,
+      'clustered.mjs': `import program from './program.mjs';
+        const inCluster = ({ entry, env, ...service }) => ({ ...service, entry: './cluster.js', env: { ...env, SERVICE: entry } });
+        export default { ...program, services: { gateway: inCluster(program.services.gateway), stock: inCluster(program.services.stock) } };`,
+    });
+    const out = inOneLine(simulate('./clustered.mjs'));
+    expect(out).toContain(RACE);
+    expect(out).toMatch(
+      /A: POST \/ \S+ on gateway-1\/worker-\d .* A gRPC stock-1\/shop.v1.Stock\/Reserve .* A \* SELECT .*from stock-1\/worker-\d/,
+    );
+  });
+
   it('passes once it is fixed, also when faults hit its call', () => {
     const out = simulate('./fixed.mjs', 20);
     expect(out).toMatch(/^PASS/m);

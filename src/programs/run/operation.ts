@@ -6,7 +6,9 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { LightconeError, throwIfError } from '../../core/index.ts';
 import type { ProgramDefinition } from '../definition/definition.ts';
-import { grpcStatusInError } from '../traffic/http2/grpc-status.ts';
+import { usesHttp2 } from '../runtime/network/http2/simulate-http2.ts';
+import { current } from '../runtime/process/life.ts';
+import { type GrpcStatus, grpcStatusInError } from '../traffic/http2/grpc-status.ts';
 
 export interface Operation {
   readonly f: 'read' | 'write';
@@ -43,11 +45,18 @@ export const isInOperation = (): boolean => (requests.getStore()?.signal ?? null
 const NOT_FOUND = 404;
 const isOk = (status: number): boolean => status >= 200 && status < 300;
 
+/** Connect also speaks HTTP/1. Its errors there keep the codes that programs and saved runs of earlier releases know. */
+export function grpcStatusOfFailure(error: unknown): GrpcStatus | undefined {
+  const life = current();
+  const isOverHttp1 = (error as Error | undefined)?.name === 'ConnectError' && life !== null && !usesHttp2(life);
+  return isOverHttp1 ? undefined : grpcStatusInError(error);
+}
+
 /** `fetch` names the cause, such as ECONNREFUSED, one level below. An error of gRPC gives its status: `GRPC_NOT_FOUND`. */
 export function codeOf(error: unknown): string {
   const { cause, code } = (error ?? {}) as { readonly cause?: { readonly code?: unknown }; readonly code?: unknown };
   const named = [cause?.code, code].find((one) => typeof one === 'string');
-  const status = grpcStatusInError(error);
+  const status = grpcStatusOfFailure(error);
   return (named as string | undefined) ?? (status === undefined ? String(error) : `GRPC_${status}`);
 }
 

@@ -1,5 +1,6 @@
 /** Tells apart and describes the errors that the user's operations and `check` throw. */
-import { grpcStatusInError, statusOfCode } from '../../traffic/http2/grpc-status.ts';
+import { statusOfCode } from '../../traffic/http2/grpc-status.ts';
+import { grpcStatusOfFailure } from '../operation.ts';
 
 export const isAssertion = (error: unknown): boolean =>
   error instanceof Error && (/Assertion/.test(error.name) || 'matcherResult' in error);
@@ -22,7 +23,7 @@ export function isRequestError(error: unknown): boolean {
 /** The status in an error of an HTTP client other than `fetch`, or the one that an error of gRPC stands for. */
 export function statusesInError(error: unknown): readonly number[] {
   const { response } = Object(error) as { response?: { status?: number; statusCode?: number } };
-  return [response?.status ?? response?.statusCode ?? statusOfCode(`GRPC_${grpcStatusInError(error)}`) ?? []].flat();
+  return [response?.status ?? response?.statusCode ?? statusOfCode(`GRPC_${grpcStatusOfFailure(error)}`) ?? []].flat();
 }
 
 const OWN_FRAME =

@@ -36,7 +36,8 @@ const separated = new WeakSet<ChannelModule>();
 /** A channel that is not connected queues its calls, and later resumes them all for whoever has made it connect. */
 function keepScopesOfQueuedCalls({ InternalChannel: { prototype } }: ChannelModule): void {
   for (const [queue, resume] of Object.entries({ queueCallForConfig: 'getConfig', queueCallForPick: 'doPick' }))
-    whileSimulated(prototype, queue, (_life, [call], _self, original) => {
+    whileSimulated(prototype, queue, (life, [call], _self, original) => {
+      users.add(life.root);
       const scope = captureScope();
       const method = Reflect.get(Object.getPrototypeOf(call), resume) as () => void;
       Reflect.set(call as object, resume, () => scope(() => method.call(call)));
@@ -45,14 +46,13 @@ function keepScopesOfQueuedCalls({ InternalChannel: { prototype } }: ChannelModu
 }
 
 /** Call it for each file that a process loads. The package loads its server after its channel. */
-export function noteGrpcUse(life: Life, url: string): void {
+export function watchGrpcChannels(url: string): void {
   if (!url.endsWith('/@grpc/grpc-js/build/src/server.js')) return;
-  users.add(life.root);
   const loaded = loadedByRequire(fileURLToPath(new URL('internal-channel.js', url))) as { readonly exports: ChannelModule } | undefined;
   if (loaded?.exports.InternalChannel !== undefined) keepScopesOfQueuedCalls(loaded.exports);
 }
 
-/** `life` is the first process of a node. Its further processes count too. */
+/** Whether any process of the node has made a call. `life` is its main process. */
 export const usesGrpc = (life: Life): boolean => users.has(life);
 
 function separateChannels(module: ChannelModule): void {

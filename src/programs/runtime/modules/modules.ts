@@ -15,7 +15,7 @@ import { fileSystemOf } from '../disk/file-system.ts';
 import { current, type Life, outside } from '../process/life.ts';
 import { keepingPatches } from '../process/patches.ts';
 import { compileWithBabel } from './babel-project.ts';
-import { noteGrpcUse } from './grpc-channels.ts';
+import { watchGrpcChannels } from './grpc-channels.ts';
 import { isThreadStream, THREAD_STREAM } from './log-transports.ts';
 import { forgetResolutions, separateModuleCaches } from './module-caches.ts';
 import { compileTypeScript, forgetProjects, isProjectFile, resolveInProject } from './typescript-project.ts';
@@ -122,7 +122,7 @@ export function simulateModules(): void {
       if (life === null) return next(url, context);
       // A large application loads for a long time without any simulated time passing, and is not stuck.
       beat();
-      noteGrpcUse(life, url);
+      watchGrpcChannels(url);
       const isRequired = context.conditions.includes('require');
       const source = isRequired ? undefined : ownBuiltIns.get(url);
       if (source !== undefined) return { format: 'module', source, shortCircuit: true };

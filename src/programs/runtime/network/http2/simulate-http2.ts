@@ -9,6 +9,10 @@ import { createHttp2Module, type Environment, type Http2Module } from './node-mo
 /** Less than an immediate takes. */
 const FLUSH_US = 1;
 
+const users = new WeakSet<Life>();
+
+export const usesHttp2 = (life: Life): boolean => users.has(life);
+
 /** Call it after `simulateClock`. */
 export function simulateHttp2(): void {
   const life = (): Life => current() as Life;
@@ -23,6 +27,7 @@ export function simulateHttp2(): void {
   };
   let copy: Http2Module | undefined;
   const simulated = (): Http2Module => {
+    users.add(life());
     copy ??= createHttp2Module(environment);
     return copy;
   };
