@@ -153,6 +153,8 @@ const streams: Cases = {
   'files as standard streams': `const [input, out] = [fs.openSync(write('in', 'text'), 'r'), fs.openSync(folder + '/out', 'w')];
     const child = spawn('node', [script(async () => { console.log(await text(process.stdin)); console.error('e'); })], { stdio: [input, out, out] });
     fs.closeSync(input); fs.closeSync(out); await watch(child); log(fs.readFileSync(folder + '/out', 'utf8'))`,
+  'code on the command line imports a file of its working directory': `write('own.mjs', 'export default 42');
+    await attempt(() => promisify(execFile)('node', ['-e', 'import own from "./own.mjs"; console.log(own)'], { cwd: folder }))`,
   'exec and execFile': `await attempt(() => promisify(exec)('A="x y" node -p "process.env.A + process.argv[1]" \\\\$z'));
     await attempt(() => promisify(execFile)(process.execPath, ['-e', 'console.log(os.EOL.length, typeof require)']));
     log((await promisify(exec)('node --version')).stdout === process.version + '\\n');

@@ -1,15 +1,11 @@
 /** Recognises the commands that start Node.js, also behind a shell, and runs them in a child process. */
-import fs from 'node:fs';
-import nodeModule, { createRequire } from 'node:module';
-import { basename, join, parse, resolve } from 'node:path';
+import { basename, parse, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { runInThisContext } from 'node:vm';
-import { load } from '../modules/load.ts';
-import { resolveInProject } from '../modules/typescript-project.ts';
 import { type Life, outside, refuse } from '../process/life.ts';
 import { setArguments } from '../process/process.ts';
+import { evaluate, findEntry } from '../start/entry.ts';
 import { launch, loadEnvFiles } from '../start/launch.ts';
-import { parseNodeOptions } from '../start/node-options.ts';
+import { type NodeOption, parseNodeOptions } from '../start/node-options.ts';
 import { describeUnknownOption } from '../start/unknown-options.ts';
 
 /** As Node.js hands them to libuv. `args` begins with the name of the program. */
@@ -74,37 +70,11 @@ export function parseNodeCommand(life: Life, { args, shell }: SpawnOptions): Nod
 /** What reports call the child: the name of its script. */
 export const labelOf = ({ script }: NodeCommand): string => (script === null ? 'node' : parse(script).name.replace(/[^\w.-]/g, '_'));
 
-/** As `require` finds it, or else the TypeScript source of that file. */
-function findEntry(path: string): string {
-  try {
-    return createRequire(path).resolve(path);
-  } catch (error) {
-    const source = outside(() => resolveInProject(path, path));
-    if (source === null) throw error;
-    return fs.realpathSync(source);
-  }
-}
-
-/** As in Node.js, the code has `require`, and the built-in modules as globals. */
-function evaluate({ text, isPrinted }: NonNullable<NodeCommand['code']>, isModule: boolean): unknown {
-  const filename = join(process.cwd(), '[eval]');
-  if (isModule) return load(`data:text/javascript,${encodeURIComponent(text)}`);
-  const module = { exports: {} };
-  const require = createRequire(filename);
-  Object.assign(globalThis, { require, module, exports: module.exports, __filename: '[eval]', __dirname: '.' });
+function runCode({ text, isPrinted }: NonNullable<NodeCommand['code']>, options: readonly NodeOption[]): unknown {
+  // `fork` leaves the code out of the options that it passes on.
   Object.assign(process, { _eval: text });
-  for (const name of nodeModule.builtinModules.filter((one) => /^[a-z][a-z0-9_]*$/.test(one) && !(one in globalThis))) {
-    const set = (value: unknown): unknown => Object.defineProperty(globalThis, name, { value, writable: true, configurable: true });
-    Object.defineProperty(globalThis, name, { get: () => require(name), set, configurable: true });
-  }
-  // A direct `eval` within a function keeps the declarations of the code away from the other processes.
-  const run = runInThisContext('(function () { return eval(arguments[0]); })', {
-    filename: pathToFileURL(filename).href,
-    importModuleDynamically: process.getBuiltinModule('vm').constants.USE_MAIN_CONTEXT_DEFAULT_LOADER,
-  }) as (code: string) => unknown;
-  const result = run(text);
-  if (isPrinted) process.on('exit', () => console.log(result));
-  return undefined;
+  const printing = `((result) => process.on('exit', () => console.log(result)))(eval(${JSON.stringify(text)}))`;
+  return evaluate(isPrinted ? printing : text, '[eval]', options);
 }
 
 /** Within the child. Resolves when its entry has run to the end. */
@@ -122,8 +92,7 @@ export async function runNodeCommand(life: Life, { execArgv, code, script, args 
   if (path !== null) process.argv[1] = path;
   loadEnvFiles(execArgv);
   if (options.some(({ name }) => name === '--expose-gc')) Object.assign(globalThis, { gc: () => undefined });
-  const isModule = options.some(({ name, value }) => name === '--input-type' && value === 'module');
   const ofLaunch = options.filter(({ name }) => name !== '--eval' && name !== '--print');
   const words = ofLaunch.map(({ name, value }) => (value === null ? name : `${name}=${value}`));
-  return await launch(life, words, code === null ? pathToFileURL(life.main as string).href : () => evaluate(code, isModule));
+  return await launch(life, words, code === null ? pathToFileURL(life.main as string).href : () => runCode(code, options));
 }
