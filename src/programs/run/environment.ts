@@ -3,8 +3,11 @@ import { type NodeId, synchronous } from '../../core/index.ts';
 import { databaseAddressesOf, databaseVariables } from '../databases/addresses.ts';
 import type { CheckedService, NodeAddress } from '../definition/definition.ts';
 import { PORT } from '../definition/deployment.ts';
-import { DATA_FOLDER } from '../runtime/disk/disk.ts';
+import { DATA_FOLDER, HOME_FOLDER } from '../runtime/disk/disk.ts';
 import { instancesOf, urlOfInstance } from './start-command.ts';
+
+/** Packages take these for granted. The path has no program, because a search of the real machine's would differ between machines. */
+export const CONTAINER_VARIABLES = { HOME: HOME_FOLDER, PATH: '/lightcone/bin' };
 
 /** The environment of one of `services` instances. */
 export function environmentOf(program: CheckedService, id: NodeId, services: number): { readonly [name: string]: string } {

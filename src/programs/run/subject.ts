@@ -24,6 +24,7 @@ import { LOSE_ANSWER } from '../faults/incident.ts';
 import { setFirstDate } from '../faults/kinds/calendar.ts';
 import { effects, isGeneralFault, type ProgramFault, programFaults } from '../faults/kinds.ts';
 import { forgetDenials } from '../runtime/container/denials.ts';
+import { forgetSharedState } from '../runtime/container/untested.ts';
 import { diskOf, removeDisks } from '../runtime/disk/disks.ts';
 import { Kernel } from '../runtime/network/kernel.ts';
 import { createConnectionQueues, type Segment } from '../runtime/network/segment.ts';
@@ -32,7 +33,7 @@ import { type Life, stopRun } from '../runtime/process/life.ts';
 import { undoPatchesOfEarlierRun } from '../runtime/process/patches.ts';
 import { shortenStackPaths } from '../runtime/process/stack-traces.ts';
 import { type Backends, backendsOf } from './backends.ts';
-import { environmentOf } from './environment.ts';
+import { CONTAINER_VARIABLES, environmentOf } from './environment.ts';
 import { createMailRoutes } from './mail/mail-routes.ts';
 import { NodeOfProgram } from './node-of-program.ts';
 import { carriedOut, type Operation } from './operation.ts';
@@ -98,7 +99,7 @@ function createNode(
   { program, run, backends }: Deployment,
   id: NodeId,
   servers: number,
-  { tcpResets, rollingStart, afterSetup, experiment, periodic }: Settings,
+  { tcpResets, rollingStart, afterSetup, experiment, periodic, containerVariables }: Settings,
 ): Node<Segment, null, Printed> {
   const services = run.resize(servers).length;
   const migrating = run.rollout?.beforeStart(id) ?? null;
@@ -114,7 +115,8 @@ function createNode(
     if (run.production !== null && set === undefined) serverNodeOf(life)?.skipIdleWakeUps();
     if (periodic !== undefined) serverNodeOf(life)?.skipLongIdleTimes();
   };
-  const env = id <= services ? environmentOf(run.rollout?.programOf(id) ?? program, id, services) : { HOSTNAME: name };
+  const usual = containerVariables === true ? CONTAINER_VARIABLES : {};
+  const env = id <= services ? { ...usual, ...environmentOf(run.rollout?.programOf(id) ?? program, id, services) } : { HOSTNAME: name };
   const kernel = run.kernelOf(id, tcpResets === true);
   // The setup ran as node 1 of seed 1, whose ids must not be drawn again.
   const salt = Number(id === 1 && afterSetup === true);
@@ -186,6 +188,7 @@ export function deployed(program: CheckedService): DeployedSubject {
       tcpResets: true,
       relativeStacks: true,
       acceptsMail: true,
+      containerVariables: true,
       ...(program.databases.length > 0 && { databaseRoutes: true }),
       ...(hasCodeInSetup && { afterSetup: true }),
       ...backends.settings,
@@ -197,6 +200,7 @@ export function deployed(program: CheckedService): DeployedSubject {
       releaseRun();
       undoPatchesOfEarlierRun();
       forgetDenials();
+      forgetSharedState();
       return new Invariants();
     },
     operatorActions: [LOSE_ANSWER, ...effects.keys(), ...Object.keys(stepWords)],

@@ -13,7 +13,7 @@ import { OPERATIONS_FIELDS, type OperationsDefinition } from '../definition/oper
 import { redactorOf } from '../definition/secrets/env-secrets.ts';
 import { redactError } from '../definition/secrets/redactor.ts';
 import { describeRelease } from '../run/releases/release.ts';
-import { deniedCalls } from '../runtime/container/denials.ts';
+import { untestedInLatestRun } from '../runtime/container/untested.ts';
 import type { Finding } from './finding.ts';
 import { findingsInWords } from './findings/failure-message.ts';
 import type { JudgedProgram } from './findings/outcome.ts';
@@ -97,7 +97,7 @@ async function search(simulated: SearchedProgram, options: SearchOfTest, frames:
     onFinding: (finding) => void (goesOn && announce(finding, 'looks for more')),
   });
   warnNotTested(subject.model === null && searched.verdict === 'pass' ? searched.result : subject, redact);
-  warnNotTested({ notTested: deniedCalls() }, redact);
+  warnNotTested({ notTested: untestedInLatestRun() }, redact);
   if (searched.verdict === 'unknown') throw errorAt(frames, describeUnknown(simulated, searched, limitMs, frames));
   if (searched.verdict === 'violation') {
     if (!goesOn)

@@ -34,7 +34,7 @@ import { inTurn, prepared } from '../run/simulation.ts';
 import { instancesOf, urlOfInstance } from '../run/start-command.ts';
 import { deployed, drawProgramPlan, faultTargetsOf, serviceSubject } from '../run/subject.ts';
 import { RECOVERY_MS, staysDown } from '../run/supervisor.ts';
-import { deniedCalls } from '../runtime/container/denials.ts';
+import { untestedInLatestRun } from '../runtime/container/untested.ts';
 import { Kernel } from '../runtime/network/kernel.ts';
 import type { HostRequest } from '../runtime/network/stubbed-host.ts';
 import { type Life, sleep } from '../runtime/process/life.ts';
@@ -149,7 +149,7 @@ export async function simulateProgram<T, State = undefined>(
     const run = new Scenario(service, next, settings, scenario as Script<T>);
     const ended = await run.run().catch((error: unknown) => Promise.reject(redactError(error, redact)));
     first ??= run;
-    warnNotTested({ notTested: deniedCalls() }, redact);
+    warnNotTested({ notTested: untestedInLatestRun() }, redact);
     hadFaults ||= run.drawn.length > 0;
     if (typeof ended !== 'string' && 'value' in ended) {
       if (run.deadService !== null) throw nothingTested(run.deadService, next);

@@ -52,6 +52,9 @@ const lives: Cases = {
   'a listener of exit changes the code': "await run(() => { process.on('exit', () => { process.exitCode = 7; }); })",
   'an exit code is one byte': 'await run(() => process.exit(259)); await run(() => { process.exitCode = 4; })',
   'beforeExit can give it more to do': "await run(() => { process.once('beforeExit', () => setTimeout(() => process.send('more'), 1)); })",
+  'a child that prints in beforeExit ends': "log(await output(spawn('node', ['-e', 'process.on(`beforeExit`, () => console.log(1))'])))",
+  'a child yields to its event loop': `await run(async () => {
+      setImmediate(() => process.send('first')); await (await import('node:timers/promises')).scheduler.yield(); process.send('second'); })`,
   'a top-level await that cannot end gives 13': 'await run(() => new Promise(() => {}))',
   'an uncaught error gives 1, and is written to standard error': `for (const work of [
       () => { throw new TypeError('at once'); },

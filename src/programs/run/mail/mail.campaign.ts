@@ -24,8 +24,8 @@ describe('the mail server', () => {
       if (cluster.isPrimary) { cluster.fork(); cluster.fork(); }
       else { ${serving(`await send(${LOCAL}, cluster.worker.id + '@x.example');`)} }`);
     let received: readonly Mail[] = [];
-    const check = ({ mail = [] }: CheckContext): void => {
-      received = mail;
+    const check = ({ mail }: CheckContext): void => {
+      received = mail ?? [];
     };
     await runScript({ entry, nodes: 1, check }, { callsMs: [1000, 1100] });
     expect(received.flatMap(({ to }) => to).toSorted()).toEqual(['1@x.example', '2@x.example']);

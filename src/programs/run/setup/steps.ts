@@ -11,7 +11,7 @@ import type { CheckedStep, CommandStep, Setup } from '../../definition/setup.ts'
 import { nodeOptionsOf, PLAIN_START, startFolderOf } from '../../definition/start-fields.ts';
 import { load } from '../../runtime/modules/load.ts';
 import type { Life } from '../../runtime/process/life.ts';
-import { environmentOf } from '../environment.ts';
+import { CONTAINER_VARIABLES, environmentOf } from '../environment.ts';
 import { instancesOf, prepareEnvironment } from '../start-command.ts';
 import { packageAt } from './package-managers.ts';
 import { runScript, runWords } from './shell.ts';
@@ -44,7 +44,7 @@ export class Steps {
     this.#setup = setup;
     this.#traffic = traffic;
     this.#instance = instancesOf(program, 1)[0] as Instance;
-    this.#env = environmentOf(program, 1, program.nodes);
+    this.#env = { ...CONTAINER_VARIABLES, ...environmentOf(program, 1, program.nodes) };
   }
 
   /** Throws a CommandError, or LC_ENVIRONMENT. */

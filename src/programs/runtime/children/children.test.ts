@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
 import { CHILDREN, childCases } from '../../testing/child-cases.ts';
 import { answersOf, createFolder, folder } from '../../testing.ts';
+import { untestedInLatestRun } from '../container/untested.ts';
 
 afterAll(createFolder());
 
@@ -16,7 +17,19 @@ it.each([
   expect(await loggedBy(childCases[title] as string)).toEqual(expected);
 });
 
+it('a service has HOME and PATH, which are not those of the real machine', async () => {
+  expect(await answersOf('', 'return [process.env.HOME, process.env.PATH];')).toEqual([['/lightcone/home', '/lightcone/bin']]);
+});
+
 describe('a child process', () => {
+  it.each([
+    ['a file', "fs.writeFileSync(process.env.FILE, 'x')"],
+    ['the SQLite database shared', "new (await import('node:sqlite')).DatabaseSync(process.env.FILE); await sleep(100)"],
+  ])('that shares %s leaves its synchronous races untested', async (what, body) => {
+    await loggedBy(`await Promise.all([1, 2].map(() => run(async () => { ${body}; }, { env: { FILE: folder + '/shared' } })))`);
+    expect(untestedInLatestRun()).toEqual([expect.stringContaining(`races between synchronous calls on ${what},`)]);
+  });
+
   it('cannot signal a real process or write a real file', async () => {
     const real = new URL('written-by-child', folder);
     const child = `() => { fs.writeFileSync(new URL('${real}'), 'x');

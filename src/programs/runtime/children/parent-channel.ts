@@ -15,6 +15,7 @@ interface Target extends EventEmitter {
 }
 
 const FIELDS = ['send', 'disconnect', 'connected', 'channel'] as const;
+const EVENT_METHODS = ['on', 'once', 'off', 'removeListener', 'emit', 'listeners', 'listenerCount'];
 const hasRealChannel = process.send !== undefined;
 
 /** The module hooks of a test runner run within simulated processes, and use the real `process.send`, which asks `process.connected`. */
@@ -53,8 +54,14 @@ function connect(pipe: PipeHandle, setupChannel: SetupChannel): Target {
   const serialization = process.env.NODE_CHANNEL_SERIALIZATION_MODE ?? 'json';
   delete process.env.NODE_CHANNEL_FD;
   delete process.env.NODE_CHANNEL_SERIALIZATION_MODE;
-  // It has the events of `process`, and the state of the channel.
-  const target = Object.create(process) as Target;
+  // It has the events of `process`, and the state of the channel. To inherit from `process` would make each switch of processes slow.
+  const forward =
+    (name: string) =>
+    (...args: readonly unknown[]): unknown => {
+      const result: unknown = Reflect.apply(Reflect.get(process, name), process, args);
+      return result === process ? target : result;
+    };
+  const target = Object.fromEntries(EVENT_METHODS.map((name) => [name, forward(name)])) as unknown as Target;
   pipe.unref();
   const control = setupChannel(target, pipe, serialization);
   const [takeSockets] = target.listeners('internalMessage') as [() => void];

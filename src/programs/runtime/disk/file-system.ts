@@ -4,7 +4,8 @@
  */
 import fs from 'node:fs';
 import os from 'node:os';
-import { type Life, outside, refuse } from '../process/life.ts';
+import { noteSharedState } from '../container/untested.ts';
+import { type Life, outside, perLife, refuse } from '../process/life.ts';
 import { binding } from '../process/node-internals.ts';
 import { refuseWhileSimulated, whileSimulated } from '../process/replace.ts';
 import { type Disk, TEMPORARY_FOLDER } from './disk.ts';
@@ -107,6 +108,20 @@ const changesFiles = (name: string, [, flags]: readonly unknown[]): boolean =>
     ? (Number(flags) & (fs.constants.O_CREAT | fs.constants.O_TRUNC)) !== 0
     : /^(write|unlink|rename|mk|rm|ftruncate|copyFile|link)/.test(name);
 
+/** For each file of a node, the child that has last opened it to write synchronously. */
+const writersOn = perLife(() => new Map<string, Life>());
+
+/** Appending is atomic, and so is creating a file that must not exist. */
+function noteSynchronousWrite(life: Life, name: string, args: readonly unknown[]): void {
+  const { O_WRONLY, O_RDWR, O_APPEND, O_EXCL } = fs.constants;
+  const [path] = args;
+  const flags = Number(name === 'open' ? args[1] : name === 'writeFileUtf8' ? args[2] : 0);
+  if (typeof path !== 'string' || (flags & (O_WRONLY | O_RDWR)) === 0 || (flags & (O_APPEND | O_EXCL)) !== 0) return;
+  const writers = writersOn(life.root);
+  if ((writers.get(path) ?? life) !== life) noteSharedState('a file');
+  writers.set(path, life);
+}
+
 function simulateCalls(): void {
   const natives = binding<{ readonly [name: string]: unknown }>('fs');
   const { kUsePromises, FSReqCallback: Callback } = natives as { kUsePromises: unknown; FSReqCallback: new () => object };
@@ -121,6 +136,7 @@ function simulateCalls(): void {
       const at = args.findIndex((arg) => arg === kUsePromises || arg instanceof Callback);
       const plain = at < 0 ? args : args.with(at, undefined);
       const work = (): unknown => onHost(system.disk, () => Reflect.apply(call as Native, system.files, plain));
+      if (at < 0 && life.parent !== null) noteSynchronousWrite(life, name, args);
       if (at < 0) return work();
       if (args[at] === kUsePromises)
         return new Promise((resolve, reject) => {

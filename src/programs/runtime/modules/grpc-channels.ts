@@ -6,7 +6,7 @@
 
 import nodeModule from 'node:module';
 import { fileURLToPath } from 'node:url';
-import { captureScope } from '../network/http2/call-scopes.ts';
+import { captureScope } from '../network/scopes.ts';
 import { type Life, outside, perLife } from '../process/life.ts';
 import { whileSimulated } from '../process/replace.ts';
 import { loadedByRequire } from './module-caches.ts';

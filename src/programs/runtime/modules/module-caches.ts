@@ -107,14 +107,17 @@ function separateCommonJs({ relativeResolveCache }: NodeLoaders): void {
 }
 
 /**
- * Early releases of Node.js 24, such as 24.7, give an imported CommonJS module a reduced `require` if a hook has supplied its source.
- * It has no `cache`, and instrumentation does not see it. Without a source they use the usual loader, which asks the hooks itself.
+ * Releases of Node.js 24 such as 24.7 and 24.16 give an imported CommonJS module a reduced `require` if a hook has supplied its source.
+ * It has no `cache`, and neither hooks nor instrumentation see it. They use the usual loader without a source, or if a flag asks for it.
  */
 function keepUsualRequire({ translators }: NodeLoaders): void {
   const translate = translators.get('commonjs');
-  if (translate === undefined || String(translate).includes('translateContext')) return;
-  translators.set('commonjs', function (url, source, isMain) {
-    return translate.call(this, url, current() === null ? source : null, isMain);
+  const code = String(translate);
+  const hasFlag = code.includes('shouldBeReloadedByCJSLoader');
+  if (translate === undefined || (code.includes('translateContext') && !hasFlag)) return;
+  translators.set('commonjs', function (url, loaded, parent) {
+    const forUsualLoader = hasFlag ? { ...(loaded as object), shouldBeReloadedByCJSLoader: true } : null;
+    return translate.call(this, url, current() === null ? loaded : forUsualLoader, parent);
   });
 }
 

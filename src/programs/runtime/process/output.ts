@@ -36,11 +36,13 @@ function simulateStream(stream: NodeJS.WriteStream, fd: 1 | 2): void {
   whileSimulated(stream, 'write', (life, args) => {
     const done = args.at(-1);
     const error = write(life, fd, args[0], args[1]) ? undefined : brokenPipe();
-    if (typeof done === 'function' || error !== undefined)
-      life.schedule(0, () => {
-        if (typeof done === 'function') done(error);
-        if (error !== undefined) stream.emit('error', error);
-      });
+    const finish = (): void => {
+      if (typeof done === 'function') done(error);
+      if (error !== undefined) stream.emit('error', error);
+    };
+    // An event would keep a child alive that prints in `beforeExit`. Saved runs depend on the event of the main process.
+    if (life.parent !== null) process.nextTick(finish);
+    else if (typeof done === 'function') life.schedule(0, finish);
     return error === undefined;
   });
   whileSimulated(stream, 'end', (life, args) => {

@@ -1,6 +1,6 @@
 /** How long it takes until one thread sees what another has done. The delays come from the seed, so that races between threads show. */
 import { AsyncResource } from 'node:async_hooks';
-import { currentFlow, inFlow } from '../network/flows.ts';
+import { captureScope } from '../network/scopes.ts';
 import type { Life, Scheduled } from '../process/life.ts';
 
 const FASTEST_US = 10;
@@ -14,12 +14,11 @@ export function drawDelayUs({ random }: Life): number {
   return random.between(FASTEST_US, isPreempted ? PREEMPTED_SLOWEST_US : USUAL_SLOWEST_US);
 }
 
-/** As in Node.js, the events of a port or a `Worker` have the async context in which it was created. Only their flow is the sender's. */
+/** As in Node.js, the events of a port or a `Worker` have the async context in which it was created. Only their scope is the sender's. */
 export function captureContext(): (run: () => void) => void {
   const context = new AsyncResource('simulated');
   return (run) => {
-    const flow = currentFlow() ?? {};
-    context.runInAsyncScope(() => inFlow(run, flow));
+    context.runInAsyncScope(captureScope(), undefined, run);
   };
 }
 

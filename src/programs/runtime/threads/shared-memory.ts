@@ -3,6 +3,8 @@
  * stack, so no thread can run while another blocks.
  */
 import { types } from 'node:util';
+import { noteSharedState } from '../container/untested.ts';
+import { callingPackages } from '../process/calling-packages.ts';
 import { type Life, refuse, type Scheduled } from '../process/life.ts';
 import { whileSimulated } from '../process/replace.ts';
 import { drawDelayUs } from './delays.ts';
@@ -47,12 +49,18 @@ function membersOf(value: object): Iterable<unknown> {
   return Reflect.get(value, Symbol.toStringTag) === 'WebAssembly.Memory' ? [Reflect.get(value, 'buffer')] : Object.values(value);
 }
 
+function noteSentBuffer(life: Life, buffer: SharedArrayBuffer): void {
+  // Pools keep counters of their own there.
+  if (callingPackages().length === 0) noteSharedState('a SharedArrayBuffer');
+  sentBuffersOf(life).push(buffer);
+}
+
 /** Records the shared buffers in `copy`, which is a structured clone and so has no getters. */
 export function noteSentMemory(life: Life, copy: unknown): void {
   if (typeof copy !== 'object' || copy === null) return;
   const objects = new Set<object>([copy]);
   for (const object of objects) {
-    if (types.isSharedArrayBuffer(object)) sentBuffersOf(life).push(object);
+    if (types.isSharedArrayBuffer(object)) noteSentBuffer(life, object);
     else for (const member of membersOf(object)) if (typeof member === 'object' && member !== null) objects.add(member);
   }
 }

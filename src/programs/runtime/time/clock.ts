@@ -207,6 +207,7 @@ function simulateTimers(): void {
     for (;;) yield await sleep(life, ms, value, options as SleepOptions);
   });
   whileSimulated(timersPromises.scheduler, 'wait', (life, [ms, options]) => sleep(life, ms, undefined, options as SleepOptions));
+  whileSimulated(timersPromises.scheduler, 'yield', (life) => new Promise<void>((resolve) => new SimulatedImmediate(life, resolve)));
   whileSimulated(AbortSignal, 'timeout', (life, [ms]) => {
     const controller = new AbortController();
     new SimulatedTimeout(life, () => controller.abort(timeoutError()), ms, false);

@@ -27,16 +27,14 @@ const service = (code: string, policy: string): URL =>
 
 describe.each(['SCHED_RR', 'SCHED_NONE'])('on one node with %s, the comparison', (policy) => {
   const check = (code: string): Promise<unknown> =>
-    checkProgram(
-      {
-        entry: service(code, policy),
-        nodes: 1,
-        databases: ['redis'],
-        faults: [],
-        operations: { count: ({ url }) => fetch(url, { method: 'POST' }) },
-      },
-      { seeds: 1 },
-    );
+    checkProgram({
+      entry: service(code, policy),
+      nodes: 1,
+      databases: ['redis'],
+      faults: [],
+      operations: { count: ({ url }) => fetch(url, { method: 'POST' }) },
+      seeds: 1,
+    });
 
   it('finds a race between two workers', () => expect(check(WITH_MUTEX)).rejects.toThrow(/^race: .*on another instance/s));
 

@@ -9,7 +9,7 @@ import { describeUnreached } from '../../faults/periodic/periodic-work.ts';
 import type { Place } from '../../faults/survey.ts';
 import { excusedInGoal } from '../../run/operations/probe.ts';
 import { faultTargetsOf } from '../../run/subject.ts';
-import { deniedCalls } from '../../runtime/container/denials.ts';
+import { untestedInLatestRun } from '../../runtime/container/untested.ts';
 import type { Surveyed } from '../plans/survey-run.ts';
 import { targetsWithTimeZones } from '../plans/time-zones.ts';
 import { isRolloutGoal } from '../rollouts/rollout-coverage.ts';
@@ -71,7 +71,7 @@ export function withUnreached({ goals, model }: Subject, result: CampaignResult)
   const excused = [...result.coverage.keys()].flatMap((goal) => excusedInGoal(goal) ?? []).sort();
   const limits = [
     ...evidence.limits,
-    ...deniedCalls(),
+    ...untestedInLatestRun(),
     ...never.map(({ about }) => `runs in which ${about}`),
     ...excused.map((name) => `whether ${name} works after the heal, because it also gets server errors or timeouts without any fault`),
   ];

@@ -2,6 +2,8 @@
  * With a busy timeout, SQLite blocks until another connection has released its lock. No other thread or process can run during that
  * call, and to fail at once would be a false alarm. So such a wait is refused.
  */
+import { basename } from 'node:path';
+import { noteSharedState } from '../../container/untested.ts';
 import { type Life, outside, perLife, refuse } from '../../process/life.ts';
 import type { SqlConnection } from './known-databases.ts';
 
@@ -22,7 +24,11 @@ export function noteBusyTimeout(database: object, ms: unknown): void {
   if (Number(ms) > 0) withTimeout.add(database);
 }
 
-export const noteOpened = (database: object, opened: Opened): void => void openedOn(opened.life.root).set(database, opened);
+export function noteOpened(database: object, opened: Opened): void {
+  const all = openedOn(opened.life.root).set(database, opened);
+  if ([...all.values()].some(({ life, place }) => life !== opened.life && place === opened.place))
+    noteSharedState(`the SQLite database ${basename(opened.place)}`);
+}
 
 export const noteClosed = (life: Life, database: object): void => void openedOn(life.root).delete(database);
 

@@ -4,21 +4,13 @@
  */
 import { current } from '../../process/life.ts';
 import type { Scope } from '../../process/wiretap.ts';
-import { currentFlow, inFlow } from '../flows.ts';
-
-const runHere: Scope = (work) => work();
+import { inFlow } from '../flows.ts';
+import { runHere } from '../scopes.ts';
 
 /** The scopes of the streams on each socket that has a session. */
 const sockets = new WeakMap<object, (streamId: number) => Scope | undefined>();
 
 export const registerScopes = (socket: object, scopeOf: (streamId: number) => Scope | undefined): void => void sockets.set(socket, scopeOf);
-
-/** The scope of the code that runs now. */
-export function captureScope(): Scope {
-  const flow = currentFlow() ?? {};
-  const traced = current()?.wiretap?.captureScope() ?? runHere;
-  return (work) => inFlow(() => traced(work), flow);
-}
 
 /** Runs `work`, which takes a new stream of a server. The requests of one connection run concurrently, so each begins a flow. */
 export function serveCall(socket: object | null, streamId: number, work: () => void): void {

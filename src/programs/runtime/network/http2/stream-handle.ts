@@ -1,7 +1,7 @@
 /** Stands in for the native `Http2Stream` below Node's stream of that name. Its public members have the names that Node.js calls. */
 
 import { AsyncResource } from 'node:async_hooks';
-import { captureScope } from './call-scopes.ts';
+import { captureScope } from '../scopes.ts';
 import { ErrorCode } from './frames.ts';
 import type { HeaderField } from './hpack.ts';
 import type { Endpoint, Stream } from './protocol/endpoint.ts';
