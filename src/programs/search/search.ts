@@ -2,7 +2,7 @@
 
 import { checkFields, LightconeError, type OptionFields, pickFields } from '../../core/index.ts';
 import { plural } from '../../report/index.ts';
-import { type CampaignResult, noResults, type Plan, runSeed } from '../../simulation/index.ts';
+import { type CampaignResult, evidenceIn, noResults, type Plan, runSeed } from '../../simulation/index.ts';
 import { hasComparison } from '../definition/operations.ts';
 import { Complaints } from '../run/complaints.ts';
 import type { UpgradedProgram } from '../run/releases/release.ts';
@@ -221,5 +221,7 @@ export async function searchProgram(simulated: SimulatedProgram | SearchedProgra
   const early = results.failures.map((failure) => findingOfSeed(simulated, failure));
   if (reason === null || mayHaveRefusedEachOther(simulated, asked, reason)) return new Search(simulated, asked).run({ plan, run }, early);
   const outcome = { findings: [], unconfirmed: early.map((finding) => ({ finding, reason })), accepted: [], acceptedNotSeen: [], left: [] };
-  return verdictOf(withoutEmptyRuns(results), outcome, { seed: asked.firstSeed, gaps: [reason], needsFaults: false, needsSeeds: true });
+  // The run had no faults on purpose, and its evidence lists the simulator's kinds instead of the program's.
+  const calm = withoutEmptyRuns({ ...results, evidence: { ...evidenceIn(results), faults: new Map() } });
+  return verdictOf(calm, outcome, { seed: asked.firstSeed, gaps: [reason], needsFaults: false, needsSeeds: true });
 }

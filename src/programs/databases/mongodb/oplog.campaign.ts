@@ -39,7 +39,18 @@ ${serving(`const _id = Number(request.url.slice(1));
 
 function observeStaleReads(staleRead: (read: StaleRead) => void): TappingObserver {
   const ignore = (): void => undefined;
-  const tap = { connects: ignore, wrote: ignore, arrived: ignore, uncaught: ignore, failedOver: ignore, lostWrite: ignore, staleRead };
+  const runHere = <T>(work: () => T): T => work();
+  const tap = {
+    connects: ignore,
+    wrote: ignore,
+    arrived: ignore,
+    uncaught: ignore,
+    failedOver: ignore,
+    lostWrite: ignore,
+    staleRead,
+    captureScope: () => runHere,
+    scopeOfRequest: () => runHere,
+  };
   return {
     begin: ignore,
     indicated: ignore,

@@ -17,10 +17,6 @@ it.each([
   expect(await loggedBy(childCases[title] as string)).toEqual(expected);
 });
 
-it('a service has HOME and PATH, which are not those of the real machine', async () => {
-  expect(await answersOf('', 'return [process.env.HOME, process.env.PATH];')).toEqual([['/lightcone/home', '/lightcone/bin']]);
-});
-
 describe('a child process', () => {
   it.each([
     ['a file', "fs.writeFileSync(process.env.FILE, 'x')"],

@@ -21,7 +21,12 @@ async function inThree(file: string, head: string, expression: string): Promise<
 }
 
 it.each([
-  ['its environment', "import { env } from 'node:process';", '[env.HOSTNAME, Object.keys(env).length, "PATH" in env]', ['n1', 3, false]],
+  [
+    'its environment',
+    "import { env } from 'node:process';",
+    '[env.HOSTNAME, Object.keys(env).length, env.PATH]',
+    ['n1', 5, '/lightcone/bin'],
+  ],
   ['its machine', "import os from 'node:os';", '[os.hostname(), os.cpus().length, process.ppid]', ['n1', 2, 1]],
   [
     'an event loop that is never late',
