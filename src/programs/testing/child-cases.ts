@@ -148,7 +148,7 @@ const streams: Cases = {
   'standard input as a file': `const child = spawn('node', [script(() => console.log(fs.readFileSync(0, 'utf8')))]);
     child.stdin.end('all'); log(await output(child))`,
   'a paused standard input does not keep a child alive': `const child = spawn('node', [script(() => {
-      process.stdin.once('data', () => process.stdin.pause()); })]);
+      process.stdin.once('data', () => setTimeout(() => process.stdin.pause(), 10)); })]);
     child.stdin.write('x'); log(await output(child))`,
   'the output of one child is the input of another': `const first = spawn('node', ['-p', '6 * 7']);
     const second = spawn('node', [script(async () => console.log('got', await text(process.stdin)))], { stdio: [first.stdout, 'pipe', 'pipe'] });

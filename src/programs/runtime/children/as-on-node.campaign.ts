@@ -12,7 +12,7 @@ afterAll(createFolder());
 it.each(Object.entries(childCases))('as on Node.js: %s', async (_, body) => {
   const real = writeService(`${CHILDREN} ${body};\nconsole.log(JSON.stringify(logged));`);
   const env = { PATH: `${dirname(process.execPath)}:/bin` };
-  const { stdout } = await promisify(execFile)(process.execPath, [fileURLToPath(real)], { env });
+  const { stdout } = await promisify(execFile)(process.execPath, [fileURLToPath(real)], { env, timeout: 60_000 });
   const expected = JSON.parse(stdout);
   expect(expected).not.toEqual([]);
   for (const seed of [1, 2, 3]) expect(await answersOf(CHILDREN, `${body};\nreturn logged;`, { seed })).toEqual([expected]);
