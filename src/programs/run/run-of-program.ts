@@ -220,7 +220,10 @@ export class RunOfProgram implements Deployment {
 
   /** After a start that failed: the process that has ended, or else the first that is not up or seems to be dead. */
   get failedProcess(): StartedProcess | undefined {
-    const all = [...this.#processes].map(([instance, life]) => ({ instance, life }));
+    // A primary may run on, and listen on a port of its own, although its workers cannot start.
+    const workerOf = (instance: Instance): Life | undefined =>
+      this.production?.supervisor.failedWorkerOf(this.#instances.indexOf(instance) + 1);
+    const all = [...this.#processes].map(([instance, life]) => ({ instance, life: workerOf(instance) ?? life }));
     const isLate = ({ instance }: StartedProcess): boolean => !this.#up.has(this.#instances.indexOf(instance) + 1);
     return (
       all.find((one) => one.life.ended !== null && (one.life.exitCode !== 0 || isLate(one))) ??

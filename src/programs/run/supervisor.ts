@@ -49,7 +49,7 @@ interface Process {
   readonly stableAfterUs: number;
   isTerminating: boolean;
   /** The latest of its cluster's workers that has failed, and until when the next may still do the same. */
-  lastWorkerExit?: { readonly text: string; readonly untilUs: number };
+  lastWorkerExit?: { readonly life: Life; readonly untilUs: number };
 }
 
 interface Supervised {
@@ -219,9 +219,9 @@ export class Supervisor implements Supervision {
     // A worker for background jobs never listens.
     const startedUs = startUs + (listeningUs === null ? LONGEST_PROOF_US : listeningUs - life.startUs + START_US);
     const hasHadTroubledStart = this.#troubleSpans.some(({ fromUs, toUs }) => startUs <= toUs && fromUs <= startedUs);
-    this.#judgeEnd(id, { ...main, life, hasHadTroubledStart });
     // The next worker has to outlive this one, as the next main process has to.
-    main.lastWorkerExit = { text: describeExit(life), untilUs: nowUs + STABLE_US + Math.min(LONGEST_PROOF_US, nowUs - startUs) };
+    main.lastWorkerExit = { life, untilUs: nowUs + STABLE_US + Math.min(LONGEST_PROOF_US, nowUs - startUs) };
+    this.#judgeEnd(id, { ...main, life, hasHadTroubledStart });
     this.exits++;
   }
 
@@ -303,6 +303,11 @@ export class Supervisor implements Supervision {
     return this.#ownExitsUs.get(life);
   }
 
+  /** The latest worker of the instance's cluster that has failed. */
+  failedWorkerOf(id: NodeId): Life | undefined {
+    return this.#instances.get(id)?.process.lastWorkerExit?.life;
+  }
+
   isStarting(id: NodeId): boolean {
     return this.#controls.nowUs < (this.#instances.get(id)?.process.startedUs ?? Number.POSITIVE_INFINITY);
   }
@@ -319,8 +324,9 @@ export class Supervisor implements Supervision {
         process.stableAfterUs === 0 || !this.#controls.isUp(id) || this.#controls.nowUs - process.startedUs > process.stableAfterUs;
       if (lastExit !== null && !process.isTerminating && (process.life.ended !== null || !isStable))
         return `${process.life.name} ends after each restart: ${lastExit}`;
-      const { text, untilUs = 0 } = process.lastWorkerExit ?? {};
-      if (this.#controls.nowUs < untilUs) return `a worker of ${process.life.name} ends after each restart: ${text}`;
+      const { lastWorkerExit: exit } = process;
+      if (exit !== undefined && this.#controls.nowUs < exit.untilUs)
+        return `a worker of ${process.life.name} ends after each restart: ${describeExit(exit.life)}`;
     }
     return null;
   }

@@ -72,6 +72,14 @@ describe('the end of a child', () => {
     expect(violation).toMatch(/^stays-down: .* a worker of n1 ends after each restart: process.exit: it ended itself with code 1$/);
   });
 
+  it.each([REPLACE, ''])('explains a failed start, although the primary listens on another port (%#)', async (replace) => {
+    const entry = writeService(`import cluster from 'node:cluster';
+      if (cluster.isWorker) throw new Error('no client id');
+      cluster.fork(); ${replace}
+      (await import('node:net')).createServer().listen(9100);`);
+    await expect(violationOf(entry)).rejects.toThrow(/cannot be started: n1\/worker-\d ended by itself: Error: no client id/);
+  });
+
   it('is no crash if a worker exits with 0, or a forked job fails', async () => {
     const job = JSON.stringify(writeService("throw new Error('bad input')").pathname);
     expect(await violationOf(clustered('setTimeout(() => process.exit(0), 10)'))).toBeNull();

@@ -34,6 +34,7 @@ it.each([
     'Math.round(monitorEventLoopDelay().mean / 1_000_000)',
     10,
   ],
+  ['random bytes by their deprecated name', "import crypto from 'node:crypto';", 'crypto.pseudoRandomBytes(4).length', 4],
   ['an empty standard input', '', '(await process.stdin.toArray()).length', 0],
   ['its globals', 'globalThis.asked = 0;', 'globalThis.asked += 1', 1],
   ['what it made of a usual global', 'globalThis.escape = () => 3;', 'escape()', 3],

@@ -49,6 +49,9 @@ export function simulateRandomness(): void {
   loadGlobMatcherOutside();
   whileSimulated(Math, 'random', (life) => life.float());
   whileSimulated(nodeCrypto, 'randomBytes', (life, [size, done]) => given(life, fill(life, Buffer.alloc(Number(size))), done));
+  // These deprecated names hold the original function.
+  for (const name of ['pseudoRandomBytes', 'prng', 'rng'].filter((alias) => alias in nodeCrypto))
+    Object.defineProperty(nodeCrypto, name, { value: nodeCrypto.randomBytes, writable: true, configurable: true });
   whileSimulated(nodeCrypto, 'randomFillSync', (life, [view, from, size]) =>
     fill(life, view as ArrayBufferView, from as number | undefined, size as number | undefined),
   );
