@@ -34,6 +34,13 @@ describe('a fault', () => {
     expect(requests).toBe(1);
   });
 
+  it('refuses a child that the node has never started', async () => {
+    const faults = [incident('kill-child', 'n1', 900, { options: { process: 'worker2' } })];
+    await expect(runScript({ entry: clustered(), nodes: 1 }, { faults })).rejects.toThrow(
+      'n1 has started no child process "worker2"; its children are: worker-1, worker-2',
+    );
+  });
+
   it('pauses one worker, which answers afterwards', async () => {
     const faults = [incident('pause-child', 'n1', 900, { options: { process: 'worker-2' }, forMs: 2000 })];
     const entry = clustered("console.log('serves')");

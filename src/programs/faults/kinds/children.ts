@@ -1,6 +1,6 @@
 /** The faults that hit one child process of an instance, such as a worker of `cluster`, while the rest of its node runs on. */
-import { type NodeId, Random } from '../../../core/index.ts';
-import type { Life } from '../../runtime/process/life.ts';
+import { LightconeError, type NodeId, Random } from '../../../core/index.ts';
+import { type Life, stopRun } from '../../runtime/process/life.ts';
 import { processTableOf } from '../../runtime/process/process-table.ts';
 import type { EffectContext, Target } from '../effect-context.ts';
 import type { DrawnFault, EffectDefinition, FaultKindDefinition, FaultTargets } from '../fault-kind.ts';
@@ -18,11 +18,22 @@ function childrenOf({ running, controls }: EffectContext, id: NodeId): readonly 
   return processTableOf(main).children.filter(({ isThread }) => !isThread);
 }
 
+/** Another fault may have ended the child or its node. A name that a running node has never given stops the run. */
+function childNamed(context: EffectContext, id: NodeId, wanted: string): Life | undefined {
+  const [node, children, main] = [context.nameOf(id), childrenOf(context, id), context.running.get(id)?.life];
+  const isRunning = main?.ended === null && context.controls.isUp(id) && !context.supervisor.isStarting(id);
+  if (isRunning && !processTableOf(main).hasStarted(wanted)) {
+    const names = children.map(({ name }) => name.slice(node.length + 1)).join(', ') || 'none';
+    stopRun(new LightconeError('LC_USAGE', `${node} has started no child process ${JSON.stringify(wanted)}; its children are: ${names}`));
+  }
+  return children.find(({ name }) => name === `${node}/${wanted}`);
+}
+
 /** The sender of the request at which the incident is aimed, the child that it names, or else any. */
 function chooseChild(context: EffectContext, { options, atMs }: Incident, { id, route }: Target): Life | undefined {
   const children = childrenOf(context, id);
   if (route !== undefined) return children.find((child) => child === route.opener?.process);
-  if (options?.process !== undefined) return children.find(({ name }) => name === `${context.nameOf(id)}/${options.process}`);
+  if (options?.process !== undefined) return childNamed(context, id, options.process);
   return children.length === 0 ? undefined : new Random(context.seed, 'child', atMs).pick(children);
 }
 

@@ -63,6 +63,12 @@ export class ProcessTable {
     return [...this.#children.values()].some(({ hasBegun }) => !hasBegun);
   }
 
+  /** Whether the node has ever started a child of that name, such as `worker-2`. */
+  hasStarted(name: string): boolean {
+    const [, label = '', number] = /^(.*)-([1-9]\d*)$/.exec(name) ?? [];
+    return Number(number) <= (this.#counts.get(label) ?? 0);
+  }
+
   start(parent: Life, options: ChildOptions): Life {
     const { label, env, isThread, startUs } = options;
     if (this.children.length >= MOST_CHILDREN)
