@@ -97,7 +97,7 @@ interface Opened {
 interface Accepted {
   readonly decoder: Decoder;
   actor: Actor | null;
-  /** HTTP/2: by stream. */
+  /** The calls on an HTTP/2 connection, by stream id. */
   readonly calls: Map<number, ServedCall>;
 }
 

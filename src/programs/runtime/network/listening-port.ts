@@ -16,7 +16,7 @@ export interface Peer {
 export interface Acceptor {
   readonly life: Life;
   hasRef(): boolean;
-  /** `socket` is present if the connection had to wait for an acceptor. */
+  /** `socket` is present if the connection has waited in the backlog, and holds the data that arrived meanwhile. */
   accept(connection: Connection, peer: Peer, socket?: SharedSocket): void;
 }
 

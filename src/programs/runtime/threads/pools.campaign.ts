@@ -1,4 +1,4 @@
-/** Packages that run work in threads or child processes, unchanged. It installs them with npm. */
+/** Pools of threads and child processes from npm run unchanged in the simulator. The test installs these packages. */
 import { expect, it } from 'vitest';
 import { installProject, simulateIn } from '../../../../test/support/npm-project.ts';
 

@@ -1,4 +1,4 @@
-/** What the segments of an HTTP/2 connection say, for a diagram. What only keeps the connection going is told as nothing. */
+/** Describes the segments of an HTTP/2 connection for a diagram. Frames that only maintain the connection get an empty description. */
 import { type Frame, FrameReader, FrameType, PREFACE, readGoaway } from '../../runtime/network/http2/frames.ts';
 import { bodyInWords, errorCodeInWords, requestLineOf, statusInWords } from './call-words.ts';
 import { beginsWithPreface, type CallEvent, CallReader } from './calls.ts';

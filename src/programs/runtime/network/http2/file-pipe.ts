@@ -20,7 +20,7 @@ export class FileSource {
     this.#remaining = length < 0 ? Number.POSITIVE_INFINITY : length;
   }
 
-  /** An empty chunk is the end. */
+  /** Returns the next chunk, or an empty buffer at the end of the file. */
   async read(): Promise<Buffer> {
     const chunk = Buffer.alloc(Math.min(CHUNK_SIZE, this.#remaining));
     const length = await new Promise<number>((resolve, reject) =>

@@ -48,7 +48,7 @@ export interface FrameHeader {
 }
 
 export interface Frame extends FrameHeader {
-  /** As on the wire, with padding. `contentOf` removes that. */
+  /** The payload with its padding. `contentOf` returns it without the padding. */
   readonly payload: Buffer;
 }
 
