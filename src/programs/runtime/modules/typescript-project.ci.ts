@@ -111,5 +111,7 @@ it('a refusal names the package that asked, and the one that the service called'
     'node_modules/pool/index.js': "require('@scope/primes')();",
     'node_modules/@scope/primes/index.js': "module.exports = () => require('node:crypto').generatePrimeSync(8);",
   });
-  await expect(run).rejects.toThrow('n1 uses random primes of node:crypto (called by the package @scope/primes, for pool), which');
+  await expect(run).rejects.toThrow(
+    'n1 uses random primes of node:crypto (called by the package @scope/primes, for pool), which is not simulated',
+  );
 });
