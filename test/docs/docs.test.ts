@@ -79,6 +79,15 @@ describe('the manual', () => {
     expect(manual.filter((path) => !index.includes(`](${path.slice('docs/'.length)})`))).toEqual([]);
   });
 
+  it('leads from each guide to services to the next step of the index', () => {
+    const steps = [...read('docs/README.md').matchAll(/^\| (\d+) \| \[[^\]]+\]\(guides\/([\w-]+\.md)\)/gm)];
+    const guides = steps.map(([, , guide]) => guide);
+    const nextOf = (guide?: string) => /^\*\*Next:\*\* \[[^\]]+\]\(([\w-]+\.md)\)/m.exec(read(`docs/guides/${guide}`))?.[1];
+    expect(guides.length).toBeGreaterThan(20);
+    expect(steps.map(([, number]) => Number(number))).toEqual(guides.map((_, i) => i + 1));
+    expect(guides.slice(0, -1).map(nextOf)).toEqual(guides.slice(1));
+  });
+
   it('spells "timeout" and "failover" without a hyphen, except in the names of values', () => {
     const hyphenated = named(/(?<![`-])\b(time-out|fail-over)/gi);
     // That page repeats the names of recorded metrics.
