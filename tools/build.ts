@@ -1,19 +1,17 @@
-/** Compiles the modules to `dist`, and takes out of it what no longer has a source, so that no stale file is published. */
-import { existsSync, readdirSync, rmSync } from 'node:fs';
+/** Writes `dist`: the chunks of code, and a declaration for each source file. Takes out what is stale, so that it is not published. */
+import { existsSync, globSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { writeChunks } from './chunks/write.ts';
 import { root } from './modules.ts';
 import { command } from './suite.ts';
 
-const dist = join(root, 'dist');
-
-function prune(): void {
-  if (!existsSync(dist)) return;
-  for (const path of readdirSync(dist, { recursive: true, encoding: 'utf8' })) {
-    const match = /^(?!\.info|lab[/\\])(.*)\.(?:js|d\.ts)(?:\.map)?$/.exec(path);
-    if (match !== null && !existsSync(join(root, 'src', `${match[1]}.ts`))) rmSync(join(dist, path));
+function pruneDeclarations(): void {
+  for (const path of globSync('**/*.d.ts', { cwd: join(root, 'dist') })) {
+    if (!existsSync(join(root, 'src', path.replace(/\.d\.ts$/, '.ts')))) rmSync(join(root, 'dist', path), { force: true });
   }
 }
 
 const { status } = command('tsc', ['-b']);
-prune();
+pruneDeclarations();
+await writeChunks();
 process.exitCode = status ?? 1;

@@ -7,7 +7,12 @@ import { join } from 'node:path';
 import { isContinuous } from './continuous.ts';
 import { root } from './modules.ts';
 
-const programs = { tsc: 'typescript/bin/tsc', biome: '@biomejs/biome/bin/biome', vitest: 'vitest/vitest.mjs' } as const;
+const programs = {
+  build: 'tools/build.ts',
+  tsc: 'node_modules/typescript/bin/tsc',
+  biome: 'node_modules/@biomejs/biome/bin/biome',
+  vitest: 'node_modules/vitest/vitest.mjs',
+} as const;
 const results = join(root, '.lightcone', 'results');
 /** Tests start hundreds of processes of ours, and each would compile its sources anew. */
 const compiled = { NODE_COMPILE_CACHE: join(root, 'node_modules', '.cache', 'compiled') };
@@ -19,7 +24,7 @@ export function command(
   environment: NodeJS.ProcessEnv = {},
   node = process.execPath,
 ): SpawnSyncReturns<Buffer> {
-  return spawnSync(node, [join(root, 'node_modules', programs[program]), ...args], {
+  return spawnSync(node, [join(root, programs[program]), ...args], {
     cwd: root,
     stdio: ['ignore', 'inherit', 'inherit'],
     env: { ...process.env, ...compiled, ...environment },
@@ -50,7 +55,7 @@ export async function check(
   const startMs = performance.now();
   let [output, failed] = ['', 0];
   for (const [program, ...args] of commands) {
-    const child = spawn(process.execPath, [join(root, 'node_modules', programs[program]), ...args], {
+    const child = spawn(process.execPath, [join(root, programs[program]), ...args], {
       cwd: root,
       stdio: ['ignore', 'pipe', 'pipe'],
       // TypeScript is a Go program, which is quicker if it collects garbage less often.
@@ -77,7 +82,7 @@ export async function runSuite(level: Level, args: readonly string[]): Promise<S
   const progress = join(results, `${level}-progress`);
   for (const old of [file, progress]) rmSync(old, { force: true });
   const startMs = performance.now();
-  const child = spawn(process.execPath, [join(root, 'node_modules', programs.vitest), 'run', '--config', configs[level], ...args], {
+  const child = spawn(process.execPath, [join(root, programs.vitest), 'run', '--config', configs[level], ...args], {
     cwd: root,
     stdio: ['ignore', 'inherit', 'inherit'],
     env: { ...process.env, ...compiled, LIGHTCONE_LEVEL: level, LIGHTCONE_SUITE: level },

@@ -33,7 +33,7 @@ async function main(level: Level, args: readonly string[]): Promise<void> {
   const lacking = isWhole ? prepareServers(process.env) : [];
   if (level === 'all' && mayInstall(process.env)) for (const failure of installFurtherServers()) console.log(`LC_ENVIRONMENT: ${failure}`);
   // Some tests and the other type checks read `dist`, so it is built first.
-  const steps: Step[] = [await check('build', [['tsc', '-b']])];
+  const steps: Step[] = [await check('build', [['build']])];
   const checks = async (): Promise<Step[]> => [
     // The tests keep the cores busy, and several checkers would repeat each other's work.
     await check(

@@ -1,4 +1,5 @@
 /** Tells apart and describes the errors that the user's operations and `check` throw. */
+import { FRAME_FILES } from '../../runtime/process/frame-files.ts';
 import { statusOfCode } from '../../traffic/http2/grpc-status.ts';
 import { grpcStatusOfFailure } from '../operation.ts';
 
@@ -26,8 +27,7 @@ export function statusesInError(error: unknown): readonly number[] {
   return [response?.status ?? response?.statusCode ?? statusOfCode(`GRPC_${grpcStatusOfFailure(error)}`) ?? []].flat();
 }
 
-const OWN_FRAME =
-  /^ +at .*programs[\\/](?:run[\\/](?:operations[\\/](?:attempt|clients|final-check)|preparation[\\/]run-prepare)|runtime[\\/]process[\\/](?:node-internals|life))\.[jt]s/m;
+const OWN_FRAME = new RegExp(`^ +at .*${FRAME_FILES.callers.source}`, 'm');
 
 /** The error's text, and the place in the user's code that threw it. */
 export function describeError(error: unknown): string {
@@ -35,11 +35,7 @@ export function describeError(error: unknown): string {
   const [above = ''] = (error.stack ?? '').split(OWN_FRAME, 1);
   const frames = above
     .split('\n')
-    .filter(
-      (line) =>
-        /^ +at /.test(line) &&
-        !/node_modules|node:|programs[\\/]run[\\/](?:client[\\/]|operation\.)|programs[\\/]databases[\\/](?:\w+[\\/])?queries\./.test(line),
-    );
+    .filter((line) => /^ +at /.test(line) && !/node_modules|node:/.test(line) && !FRAME_FILES.clients.test(line));
   const [, file, line] = /([^/\\(]+\.[cm]?[jt]sx?)(?:\?[^:]*)?:(\d+):\d+\)?$/m.exec(frames.join('\n')) ?? [];
   const text = isAssertion(error) || error.name === 'Error' ? error.message : String(error);
   return `${text.trim()}${file === undefined ? '' : ` (${file}:${line})`}`;

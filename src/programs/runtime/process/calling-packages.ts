@@ -1,5 +1,6 @@
 /** Finds the packages on the call stack of a simulated process, so that a refusal can name who asked. */
 import util from 'node:util';
+import { FRAME_FILES } from './frame-files.ts';
 
 const FRAMES = 100;
 const PACKAGE = /.*[\\/]node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+)/;
@@ -10,7 +11,7 @@ export function callingPackages(): readonly string[] {
   for (const { scriptName } of util.getCallSites(FRAMES)) {
     const name = PACKAGE.exec(scriptName)?.[1];
     // The frames below the simulator are those of the test runner.
-    if (/[\\/]programs[\\/]run[\\/]node-of-program\.[jt]s$/.test(scriptName)) break;
+    if (FRAME_FILES.nodeOfProgram.test(scriptName)) break;
     if (name !== undefined && name !== 'lightcone') names.push(name);
   }
   return [...new Set([...names.slice(0, 1), ...names.slice(-1)])];
