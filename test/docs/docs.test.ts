@@ -88,6 +88,11 @@ describe('the manual', () => {
     expect(guides.slice(0, -1).map(nextOf)).toEqual(guides.slice(1));
   });
 
+  it('leaves the earlier releases of Lightcone to the upgrade notes', () => {
+    const mentions = named(/\b((?:earlier|former)\s+releases?|832b9c7|c06e937|0343bf1b|034662f3)\b/gi);
+    expect(mentions.filter(([path]) => /^docs\/(guides|reference)\//.test(path))).toEqual([]);
+  });
+
   it('spells "timeout" and "failover" without a hyphen, except in the names of values', () => {
     const hyphenated = named(/(?<![`-])\b(time-out|fail-over)/gi);
     // That page repeats the names of recorded metrics.
