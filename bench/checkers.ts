@@ -6,8 +6,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { budgetOf, checkIsolation, checkLinearizability } from '../src/checkers/index.ts';
 import { Random, type Value } from '../src/core/index.ts';
+import { checkHistory } from '../src/runner/index.ts';
 import { HistoryBuilder, NEVER, NONE, OK, readTrace, type TraceView } from '../src/trace/index.ts';
-import { cpuSeconds, type Figure, median } from './measure.ts';
+import { cpuSeconds, type Figure, median, NO_SLOWER, type Side, type Timing } from './measure.ts';
 
 export const name = 'checkers';
 
@@ -151,49 +152,52 @@ export function legalHistory(kind: Kind, operations: number, clients: number, se
   return recorder.view();
 }
 
-function etcd(): Figure[] {
-  const folder = join(import.meta.dirname, '..', '..', 'shared', 'histories');
+/** Empty if the logs are not at hand. */
+function etcdLogs({ checkout }: Side): { readonly path: string; readonly verdict: string }[] {
+  const folder = join(checkout, '..', 'shared', 'histories');
   if (!existsSync(join(folder, 'EXPECTED.tsv'))) return [];
   const lines = readFileSync(join(folder, 'EXPECTED.tsv'), 'utf8').trim().split('\n').slice(1);
-  const logs = lines.map((line) => {
+  return lines.map((line) => {
     const [file, , , , verdict] = line.split('\t') as [string, string, string, string, string];
-    return { verdict, view: readTrace(readFileSync(join(folder, file)), { source: file }) };
+    return { path: join(folder, file), verdict };
   });
-  let right = 0;
-  const all = (explain: boolean): number =>
-    1000 *
-    cpuSeconds(() => {
-      right = 0;
-      for (const { view, verdict } of logs) if (checkLinearizability(view, { model: 'cas-register', explain }).verdict === verdict) right++;
-    });
+}
+
+const NO_LOGS = { value: null, note: 'the logs are not in ../shared/histories' };
+const viewOf = (path: string): TraceView => readTrace(readFileSync(path), { source: path });
+const verdictOf = (view: TraceView): string => checkLinearizability(view, { model: 'cas-register', explain: false }).verdict;
+
+function rightVerdicts(side: Side): Figure {
+  const logs = etcdLogs(side);
+  const right = logs.filter(({ path, verdict }) => verdictOf(viewOf(path)) === verdict).length;
+  return { metric: '30 etcd logs, right verdicts', value: right, unit: 'logs', bar: '= 30', ...(logs.length === 0 && NO_LOGS) };
+}
+
+async function etcdTimings(side: Side): Promise<Timing[]> {
+  const logs = etcdLogs(side);
+  const explained = { metric: '30 etcd logs, from the files to minimal counterexamples', unit: 'ms', bar: '<= 0.4' };
+  const decided = { metric: '30 etcd logs, verdicts', unit: 'ms', bar: NO_SLOWER };
+  if (logs.length === 0) return [explained, decided].map((timing) => ({ ...timing, ...NO_LOGS }));
+  const verdicts: string[] = [];
+  const before = process.cpuUsage();
+  for (const { path } of logs) verdicts.push((await checkHistory({ path, model: 'cas-register' })).verdict);
+  const { user, system } = process.cpuUsage(before);
+  const views = logs.map(({ path }) => viewOf(path));
   // Fewer rounds would measure the compiler of V8, which works for as long as the checkers do.
-  for (let warm = 0; warm < 400; warm++) all(false);
-  const verdicts = median(Array.from({ length: 101 }, () => all(false)));
-  const explained = median(Array.from({ length: 3 }, () => all(true)));
+  for (let warm = 0; warm < 400; warm++) views.forEach(verdictOf);
+  const seconds = Array.from({ length: 101 }, () => cpuSeconds(() => views.forEach(verdictOf)));
   return [
-    { metric: '30 etcd logs, verdicts', value: verdicts, unit: 'ms', bar: '<= 25', note: 'sum after 400 rounds, median of 101' },
-    { metric: '30 etcd logs, right verdicts', value: right, unit: 'logs', bar: '= 30' },
-    {
-      metric: '30 etcd logs with minimal counterexamples',
-      value: explained,
-      unit: 'ms',
-      note: '25 violations minimised and told, median of 3',
-    },
+    { ...explained, value: (user + system) / 1000, work: verdicts.join(), note: '`checkHistory`, without a warm-up' },
+    { ...decided, value: 1000 * median(seconds), note: 'sum after 400 rounds, median of 101' },
   ];
 }
 
 const budget = budgetOf({ steps: 20_000_000, bytes: 512 * 1024 * 1024 });
 
-function passing(metric: string, view: TraceView, runs: number, bar?: string): Figure {
+function checked(metric: string, view: TraceView, runs: number): Omit<Timing, 'bar'> {
   let verdict = '';
   const seconds = Array.from({ length: runs }, () => cpuSeconds(() => (verdict = checkLinearizability(view, { budget }).verdict)));
-  return {
-    metric,
-    value: median(seconds),
-    unit: 's',
-    ...(bar === undefined ? {} : { bar }),
-    note: `verdict ${verdict}, median of ${runs}`,
-  };
+  return { metric, value: median(seconds), unit: 's', note: `verdict ${verdict}, ${runs === 1 ? 'one run' : `median of ${runs}`}` };
 }
 
 /** The same history with one read that answers what was overwritten long before. */
@@ -249,26 +253,34 @@ export function legalTransactions(transactions: number, clients: number, seed: n
   return { header, history: builder.build(), ...nothing, present: new Set(['header', 'op']), timed: false };
 }
 
-function isolated(metric: string, view: TraceView, bar: string): Figure {
+function isolated(metric: string, view: TraceView): Omit<Timing, 'bar'> {
   let verdict = '';
-  const seconds = Array.from({ length: 7 }, () => cpuSeconds(() => (verdict = checkIsolation(view, { budget }).verdict)));
-  return { metric, value: median(seconds), unit: 's', bar, note: `strict-serializable: verdict ${verdict}, median of 7` };
+  const seconds = Array.from({ length: 3 }, () => cpuSeconds(() => (verdict = checkIsolation(view, { budget }).verdict)));
+  return { metric, value: median(seconds), unit: 's', note: `strict-serializable: verdict ${verdict}, median of 3` };
 }
 
-export async function run(): Promise<Figure[]> {
+export async function timings(side: Side): Promise<Timing[]> {
+  const etcd = await etcdTimings(side);
+  const large = [
+    checked('register, unique writes, 1,000,000 operations, 50 clients', legalHistory('register', 1_000_000, 50, 7), 3),
+    checked('counter, increments, 1,000,000 operations, 50 clients', legalHistory('counter', 1_000_000, 50, 7), 1),
+    checked('set of 100 elements, 1,000,000 operations, 50 clients', legalHistory('set', 1_000_000, 50, 7), 1),
+    checked('queue, unique values, 100,000 operations, 20 clients', legalHistory('queue', 100_000, 20, 7), 5),
+    isolated('list-append, 100,000 transactions, 20 clients', legalTransactions(100_000, 20, 7)),
+  ];
+  // The note has the verdict.
+  return [...etcd, ...large.map((timing) => ({ ...timing, bar: NO_SLOWER, work: timing.note ?? '' }))];
+}
+
+export async function run(side: Side): Promise<Figure[]> {
   const million = legalHistory('register', 1_000_000, 50, 7);
   return [
-    ...etcd(),
-    passing('register, unique writes, 1,000,000 operations, 50 clients', million, 5, '<= 2'),
-    passing('the same with one stale read, explained', withStaleRead(million), 3),
-    passing('cas-register, unique values, 100,000 operations, 20 clients', legalHistory('cas-register', 100_000, 20, 7), 5),
-    passing('search: register, 5 values, 20,000 operations, 8 clients', legalHistory('register', 20_000, 8, 7, 5), 3),
-    passing('counter, increments, 1,000,000 operations, 50 clients', legalHistory('counter', 1_000_000, 50, 7), 3, '<= 3'),
-    passing('set of 100 elements, 1,000,000 operations, 50 clients', legalHistory('set', 1_000_000, 50, 7), 3, '<= 3'),
-    passing('queue, unique values, 100,000 operations, 20 clients', legalHistory('queue', 100_000, 20, 7), 5, '<= 0.3'),
-    passing('stack, unique values, 100,000 operations, 20 clients', legalHistory('stack', 100_000, 20, 7), 5),
-    passing('priority queue, unique values, 100,000 operations, 20 clients', legalHistory('priority-queue', 100_000, 20, 7), 5),
-    isolated('list-append, 100,000 transactions, 20 clients', legalTransactions(100_000, 20, 7), '<= 0.6'),
-    passing('search: queue, repeated values, 200 operations, 5 clients', legalHistory('queue', 200, 5, 7, 50), 3),
+    rightVerdicts(side),
+    checked('register, 1,000,000 operations with one stale read, explained', withStaleRead(million), 3),
+    checked('cas-register, unique values, 100,000 operations, 20 clients', legalHistory('cas-register', 100_000, 20, 7), 5),
+    checked('search: register, 5 values, 20,000 operations, 8 clients', legalHistory('register', 20_000, 8, 7, 5), 3),
+    checked('stack, unique values, 100,000 operations, 20 clients', legalHistory('stack', 100_000, 20, 7), 5),
+    checked('priority queue, unique values, 100,000 operations, 20 clients', legalHistory('priority-queue', 100_000, 20, 7), 5),
+    checked('search: queue, repeated values, 200 operations, 5 clients', legalHistory('queue', 200, 5, 7, 50), 3),
   ];
 }

@@ -101,28 +101,29 @@ export async function run(): Promise<Figure[]> {
   );
   const merge = cpuMs(ours, ([a, b]) => a.merge(b.state()));
   const yjsMerge = cpuMs(theirs, ([a, b]) => Y.applyUpdate(a, Y.encodeStateAsUpdate(b)));
-  const perSecond = (count: number, ms: number): number => Math.round((1000 * count) / ms);
+  const perSecond = (count: number, ms: number): string => Math.round((1000 * count) / ms).toLocaleString('en');
+  const unit = 'times the speed of Yjs';
   return [
     {
       metric: 'increments of a counter, each with its change for others',
-      value: perSecond(INCREMENTS, increments),
-      unit: 'per CPU-second',
-      bar: '>= 5,000,000',
-      note: `Yjs ${perSecond(YJS_INCREMENTS, yjsIncrements)}, with a number in a map`,
+      value: INCREMENTS / increments / (YJS_INCREMENTS / yjsIncrements),
+      unit,
+      bar: '>= 42',
+      note: `${perSecond(INCREMENTS, increments)} per CPU-second; Yjs ${perSecond(YJS_INCREMENTS, yjsIncrements)}, with a number in a map`,
     },
     {
       metric: 'elements added to a set',
-      value: perSecond(ELEMENTS, adds),
-      unit: 'per CPU-second',
-      bar: '>= 400,000',
-      note: `Yjs ${perSecond(ELEMENTS, yjsAdds)}: ${(yjsAdds / adds).toFixed(1)} times as long`,
+      value: yjsAdds / adds,
+      unit,
+      bar: '>= 2.3',
+      note: `${perSecond(ELEMENTS, adds)} per CPU-second; Yjs ${perSecond(ELEMENTS, yjsAdds)}`,
     },
     {
       metric: 'two sets of 100,000 elements merged, half of them shared',
-      value: Math.round(merge),
-      unit: 'CPU ms',
-      bar: '<= 250',
-      note: `Yjs ${Math.round(yjsMerge)} ms: ${(yjsMerge / merge).toFixed(1)} times as long`,
+      value: yjsMerge / merge,
+      unit,
+      bar: '>= 1.4',
+      note: `${Math.round(merge)} ms of CPU; Yjs ${Math.round(yjsMerge)} ms`,
     },
     { metric: 'lightcone/crdt in a browser bundle, gzipped', value: Math.round((await bundleKb()) * 10) / 10, unit: 'kB', bar: '<= 15' },
   ];

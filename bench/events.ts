@@ -9,17 +9,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import pg from 'pg';
-import { type Event, type EventStore, openEventStore } from '../src/events/index.ts';
+import { type Event, openEventStore } from '../src/events/index.ts';
 import { hasPostgres, ownPostgres } from '../test/support/own-postgres.ts';
 import { besideEmmett } from './events-emmett.ts';
 import { growth } from './events-growth.ts';
-import { type Figure, median } from './measure.ts';
+import { FASTER, type Figure, median, NO_SLOWER, type Side, type Timing } from './measure.ts';
 
 export const name = 'events';
 
 const ACCOUNTS = 100_000;
 const BATCH = 1000;
-const events = Number(process.env.EVENTS ?? 10_000_000);
+const LONG_HISTORY = Number(process.env.EVENTS ?? 10_000_000);
+/** Each side of `--against` writes its own history. */
+const COMPARED_HISTORY = 500_000;
 
 type Deposited = Event<'Deposited', { readonly amount: number; readonly by: string }>;
 const deposited = (amount: number): Deposited => ({ type: 'Deposited', data: { amount, by: 'ann' } });
@@ -94,7 +96,7 @@ async function appends(what: string, where: string, plain: Plain, batch: number,
   await plain.close();
   const note = `${median(ours).toFixed(2)} ms, plain ${median(theirs).toFixed(2)} ms`;
   const metric = `${what}, ${batch === 1 ? 'single appends' : `appends of ${batch} events`}, speed of plain statements`;
-  return { metric, value: (100 * median(theirs)) / median(ours), unit: '%', bar, note };
+  return { metric, value: (100 * median(theirs)) / median(ours), unit: '% of the plain speed', bar, note };
 }
 
 async function inPostgres(): Promise<Figure[]> {
@@ -109,19 +111,17 @@ async function inPostgres(): Promise<Figure[]> {
   }
 }
 
-async function fill(store: EventStore<Deposited>): Promise<void> {
+async function fill(path: string, events: number): Promise<void> {
+  const store = openEventStore<Deposited>(path);
   for (let i = 0; i < events / BATCH; i++)
     await store.append(
       `account-${i % ACCOUNTS}`,
       Array.from({ length: BATCH }, (_, j) => deposited(j)),
     );
+  await store.close();
 }
 
-async function longHistory(folder: string): Promise<Figure[]> {
-  const path = join(folder, 'long.db');
-  const filling = openEventStore<Deposited>(path);
-  await fill(filling);
-  await filling.close();
+async function readHistory(path: string) {
   const opening = performance.now();
   const store = openEventStore<Deposited>(path);
   const head = await store.head();
@@ -130,7 +130,7 @@ async function longHistory(folder: string): Promise<Figure[]> {
   const times: number[] = [];
   for (let i = 0; i < 200; i++) {
     const start = performance.now();
-    await store.state(balance, { stream: `account-${(i * 37) % Math.min(ACCOUNTS, events / BATCH)}` }, { upToVersion: 500 });
+    await store.state(balance, { stream: `account-${(i * 37) % Math.min(ACCOUNTS, head / BATCH)}` }, { upToVersion: 500 });
     times.push(performance.now() - start);
   }
   let most = 0;
@@ -140,11 +140,27 @@ async function longHistory(folder: string): Promise<Figure[]> {
   const used = process.cpuUsage(before);
   await store.close();
   const size = `${head.toLocaleString('en')} events`;
+  return {
+    opening: { metric: 'opening a store', value: opened, unit: 'ms', note: size },
+    pastState: { metric: 'one account at a past moment, median', value: median(times), unit: 'ms', note: `500 events of it, ${size}` },
+    replay: { metric: 'replay', value: (head * 1e6) / (used.user + used.system), unit: 'events per CPU second', note: size },
+    memory: { metric: 'memory while replaying, most', value: most / 2 ** 20, unit: 'MiB', note: size },
+  };
+}
+
+async function longHistory(folder: string): Promise<Figure[]> {
+  await fill(join(folder, 'long.db'), LONG_HISTORY);
+  return Object.values(await readHistory(join(folder, 'long.db')));
+}
+
+export const prepare = ({ folder }: Side): Promise<void> => fill(join(folder, 'compared.db'), COMPARED_HISTORY);
+
+export async function timings({ folder }: Side): Promise<Timing[]> {
+  const { opening, pastState, replay } = await readHistory(join(folder, 'compared.db'));
   return [
-    { metric: 'opening a store', value: opened, unit: 'ms', bar: '<= 1000', note: size },
-    { metric: 'one account at a past moment, median', value: median(times), unit: 'ms', bar: '<= 5', note: `500 events of it, ${size}` },
-    { metric: 'replay', value: (head * 1e6) / (used.user + used.system), unit: 'events per CPU second', bar: '>= 500000', note: size },
-    { metric: 'memory while replaying, most', value: most / 2 ** 20, unit: 'MiB', note: size },
+    { ...opening, bar: NO_SLOWER, resolution: 20 },
+    { ...pastState, bar: NO_SLOWER },
+    { ...replay, bar: FASTER, isRate: true },
   ];
 }
 

@@ -10,9 +10,10 @@ import { type JoinOptions, Membership } from '../src/membership/index.ts';
 import { gossipRounds } from '../src/planner/index.ts';
 import { spread } from '../src/protocols/gossip/index.ts';
 import { allKnowAll, closeGroup, startGroup, until } from '../tools/soaks/gossip-group.ts';
-import { cpuSeconds, type Figure, median } from './measure.ts';
+import { cpuSeconds, type Figure, median, NO_SLOWER, type Timing } from './measure.ts';
 
 export const name = 'gossip';
+export const rounds = 1;
 
 const MEMBERS = 100;
 const GROUPS = 3;
@@ -60,14 +61,14 @@ async function lifeOfGroup(): Promise<Life> {
   return { joined, noticed: (firstMs - killedMs) / 1000, told: (lastMs - firstMs) / 1000, healed };
 }
 
-async function realGroups(): Promise<Figure[]> {
+async function realGroups(): Promise<Timing[]> {
   const [lives, peers]: [Life[], Partial<Life>[]] = [[], []];
   if (!hasPeer) console.log('  memberlist is not measured: apt-get install golang-go golang-github-hashicorp-memberlist-dev');
   for (let i = 0; i < GROUPS; i++) {
     lives.push(await lifeOfGroup());
     if (hasPeer) peers.push(lifeOfPeer());
   }
-  const figure = (of: keyof Life, metric: string): Figure => {
+  const figure = (of: keyof Life, metric: string): Timing => {
     const [values, theirs] = [lives.map((life) => life[of]), peers.flatMap((life) => life[of] ?? [])];
     const peer =
       theirs.length === 0 ? '' : `; memberlist ${median(theirs).toFixed(2)}: ${(median(theirs) / median(values)).toFixed(1)} times as long`;
@@ -75,38 +76,45 @@ async function realGroups(): Promise<Figure[]> {
     return { metric: `${MEMBERS} members: ${metric}`, value: median(values), unit: 's', note };
   };
   return [
-    { ...figure('joined', 'all know all after a joint start'), bar: '<= 2' },
+    { ...figure('joined', 'all know all after a joint start'), bar: NO_SLOWER, resolution: 0.5 },
     figure('noticed', 'the first knows of a death'),
-    { ...figure('told', 'from then until all know'), bar: '<= 0.3' },
+    { ...figure('told', 'from then until all know'), bar: NO_SLOWER, resolution: 0.1 },
     figure('healed', 'all know all after a restart of all'),
   ];
 }
 
-function largeGroups(): Figure[] {
-  const roundsOf = (members: number): number[] => SEEDS.map((seed) => spread({ members, fanout: FANOUT, seed }).rounds);
-  const before = process.memoryUsage.rss();
-  let rounds = 0;
+const roundsOf = (members: number): number[] => SEEDS.map((seed) => spread({ members, fanout: FANOUT, seed }).rounds);
+const RUNS = `${SEEDS.length} runs, fan-out ${FANOUT}`;
+
+function simulatedRate(): Timing {
+  let total = 0;
   const seconds = cpuSeconds(() => {
-    rounds = roundsOf(100_000).reduce((sum, each) => sum + each);
+    total = roundsOf(100_000).reduce((sum, each) => sum + each);
   });
+  return { metric: '100,000 simulated members', value: total / seconds, unit: 'rounds/CPU-s', isRate: true, bar: NO_SLOWER, note: RUNS };
+}
+
+export const timings = async (): Promise<Timing[]> => [simulatedRate(), ...(await realGroups())];
+
+export async function run(): Promise<Figure[]> {
+  const before = process.memoryUsage.rss();
+  roundsOf(100_000);
   const megabytes = (process.resourceUsage().maxRSS * 1024 - before) / 1e6;
   const missed = (exchangeEvery: number): number =>
     SEEDS.reduce(
       (sum, seed) => sum + spread({ members: 100_000, fanout: FANOUT, rounds: 4, lossPpm: 500_000, exchangeEvery, seed }).missed,
       0,
     );
-  const runs = `${SEEDS.length} runs, fan-out ${FANOUT}`;
   return [
-    { metric: '100,000 simulated members', value: rounds / seconds, unit: 'rounds/CPU-s', bar: '>= 250', note: runs },
     {
-      metric: 'their memory',
+      metric: 'memory of 100,000 simulated members',
       value: megabytes,
       unit: 'MB',
       bar: '<= 64',
       note: 'peak resident memory of the process, less what it had before',
     },
-    { metric: 'missed with 50 % loss', value: missed(5), unit: 'members', bar: '= 0', note: `${runs}; by rumours alone ${missed(0)}` },
-    ...[1000, 10_000, 100_000].map((members) => {
+    { metric: 'missed with 50 % loss', value: missed(5), unit: 'members', bar: '= 0', note: `${RUNS}; by rumours alone ${missed(0)}` },
+    ...[1000, 10_000, 100_000].map((members): Figure => {
       const [measured, theory] = [median(roundsOf(members)), gossipRounds({ members, fanout: FANOUT })];
       const metric = `${members.toLocaleString('en')} members: rounds to reach all, from theory`;
       return {
@@ -118,8 +126,4 @@ function largeGroups(): Figure[] {
       };
     }),
   ];
-}
-
-export async function run(): Promise<Figure[]> {
-  return [...largeGroups(), ...(await realGroups())];
 }

@@ -6,11 +6,13 @@
 import { gzipSync } from 'node:zlib';
 import { labSite, type Site, serveSite } from '../src/report/node/index.ts';
 import { Browser, type OpenPage } from '../web/browser.ts';
-import { type Figure, median } from './measure.ts';
+import { type Figure, median, type Timing } from './measure.ts';
 
 export const name = 'lab';
 
 const FRAMES = 90;
+/** The default protocol, and the two slowest. The list is fixed, because another commit may offer other protocols. */
+const COMPARED = ['raft', 'raft-slow-links', 'tendermint'];
 const gestures = ['.actions .primary', '.link', '.actions .primary', '.link', '.actions .primary', '.actions .last', '.link'];
 
 /** Scripts for the page, as text: this file is compiled without the types of the DOM. */
@@ -55,30 +57,49 @@ async function costsOf(opened: OpenPage, protocol: string): Promise<Costs> {
   return { protocol, gestureMs: median(times), slowestGestureMs: Math.max(...times), frameMs };
 }
 
-export async function run(): Promise<Figure[]> {
+async function withLab<T>(work: (open: () => Promise<OpenPage>, site: Site) => Promise<T>): Promise<T> {
   const site = labSite();
   const server = await serveSite(site, 0);
   const browser = await Browser.launch();
   try {
-    const open = (): Promise<OpenPage> => browser.open(server.url, { width: 1440, height: 900 });
-    const first = await open();
-    const bytes = await firstScreenBytes(first, site);
-    const protocols: string[] = await first.page.evaluate('[...document.querySelectorAll("nav option")].map(({ value }) => value)');
-    await first.page.close();
-    const costs: Costs[] = [];
-    for (const protocol of protocols) costs.push(await costsOf(await open(), protocol));
-    const worst = (metric: string, field: Exclude<keyof Costs, 'protocol'>, bar: string): Figure => {
-      const cost = costs.reduce((a, b) => (b[field] > a[field] ? b : a));
-      return { metric, value: cost[field], unit: 'ms', bar, note: `the slowest of ${costs.length} protocols: ${cost.protocol}` };
-    };
-    return [
-      { metric: 'first screen, gzipped', value: bytes / 1000, unit: 'kB', bar: '<= 300', note: 'with Raft and two fonts' },
-      worst(`a gesture, median of ${gestures.length}`, 'gestureMs', '<= 50'),
-      worst(`a gesture, slowest of ${gestures.length}`, 'slowestGestureMs', '<= 50'),
-      worst(`a frame, mean of ${FRAMES}`, 'frameMs', '<= 10'),
-    ];
+    return await work(() => browser.open(server.url, { width: 1440, height: 900 }), site);
   } finally {
     await browser.close();
     await server.close();
   }
 }
+
+async function slowestOf(open: () => Promise<OpenPage>, protocols: readonly string[]) {
+  const costs: Costs[] = [];
+  for (const protocol of protocols) costs.push(await costsOf(await open(), protocol));
+  const worst = (metric: string, field: Exclude<keyof Costs, 'protocol'>) => {
+    const cost = costs.reduce((a, b) => (b[field] > a[field] ? b : a));
+    return { metric, value: cost[field], unit: 'ms', note: `the slowest of ${costs.length} protocols: ${cost.protocol}` };
+  };
+  return {
+    gesture: worst(`a gesture, median of ${gestures.length}`, 'gestureMs'),
+    slowestGesture: worst(`a gesture, slowest of ${gestures.length}`, 'slowestGestureMs'),
+    frame: worst(`a frame, mean of ${FRAMES}`, 'frameMs'),
+  };
+}
+
+export async function timings(): Promise<Timing[]> {
+  const { gesture, slowestGesture, frame } = await withLab((open) => slowestOf(open, COMPARED));
+  return [
+    { ...gesture, bar: '<= 0.79' },
+    { ...slowestGesture, bar: '<= 0.61' },
+    { ...frame, bar: '<= 0.78' },
+  ];
+}
+
+export const run = (): Promise<Figure[]> =>
+  withLab<Figure[]>(async (open, site) => {
+    const first = await open();
+    const bytes = await firstScreenBytes(first, site);
+    const protocols: string[] = await first.page.evaluate('[...document.querySelectorAll("nav option")].map(({ value }) => value)');
+    await first.page.close();
+    return [
+      { metric: 'first screen, gzipped', value: bytes / 1000, unit: 'kB', bar: '<= 300', note: 'with Raft and two fonts' },
+      ...Object.values(await slowestOf(open, protocols)),
+    ];
+  });

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Address, type Links, loopbackPorts, managedProcesses, programPath, proxyLinks } from '../src/nemesis/index.ts';
 import { type Load, load, loopback, nodes, type Place, serving, startEtcd, url } from './etcd.ts';
-import { type Figure, median } from './measure.ts';
+import { type Figure, median, NO_SLOWER, type Timing } from './measure.ts';
 
 export const name = 'links';
 
@@ -44,9 +44,21 @@ async function etcdFigures(links: Links, place: Place): Promise<Figure[]> {
     const note = `${rate(without).toFixed(0)} puts/s direct, ${rate(withProxy).toFixed(0)} through; p50 ${p50(without).toFixed(2)} and ${p50(withProxy).toFixed(2)} ms`;
     const share = (100 * rate(withProxy)) / rate(without);
     if (clients === 1) {
-      figures.push({ metric: 'etcd, 1 client: p50 added to a put', value: p50(withProxy) - p50(without), unit: 'ms', bar: '<= 0.5', note });
+      figures.push({
+        metric: 'etcd, 1 client: p50 of a put',
+        value: p50(withProxy) / p50(without),
+        unit: 'times that without the proxy',
+        bar: '<= 1.28',
+        note,
+      });
     } else {
-      figures.push({ metric: `etcd, ${clients} clients: puts through it, of direct`, value: share, unit: '%', bar: '>= 85', note });
+      figures.push({
+        metric: `etcd, ${clients} clients: puts through the proxy`,
+        value: share,
+        unit: '% of the plain speed',
+        bar: '>= 85',
+        note,
+      });
     }
   }
   for (const node of nodes) await Promise.all([place.processes.kill(node), place.processes.kill(`direct-${node}`)]);
@@ -111,7 +123,7 @@ async function rawFigures(links: Links): Promise<Figure[]> {
 }
 
 /** A five-node cluster, one node cut off: from the order until all 20 links answer probes as they should. */
-async function cutFigures(links: Links): Promise<Figure[]> {
+async function cuts(links: Links): Promise<{ readonly inForce: Timing; readonly wrong: Figure }> {
   const names = ['c1', 'c2', 'c3', 'c4', 'c5'];
   const pairs = names.flatMap((from) => names.filter((to) => to !== from).map((to) => [from, to] as const));
   const isCut = ([from, to]: readonly [string, string]): boolean => from === 'c1' || to === 'c1';
@@ -127,22 +139,40 @@ async function cutFigures(links: Links): Promise<Figure[]> {
     await links.heal();
   }
   const note = '5 nodes, one cut off, 8 of 20 links; 50 turns';
-  return [
-    { metric: 'a cut is in force on every link, worst', value: Math.max(...inForce), unit: 'ms', bar: '<= 50', note },
-    { metric: 'links that a probe found otherwise', value: wrong, unit: 'links', bar: '= 0', note: '1,000 probes before, 1,000 during' },
-  ];
+  return {
+    inForce: {
+      metric: 'a cut is in force on every link, worst',
+      value: Math.max(...inForce),
+      unit: 'ms',
+      bar: NO_SLOWER,
+      resolution: 10,
+      note,
+    },
+    wrong: {
+      metric: 'links that a probe found otherwise',
+      value: wrong,
+      unit: 'links',
+      bar: '= 0',
+      note: '1,000 probes before, 1,000 during',
+    },
+  };
 }
 
-export async function run(): Promise<Figure[]> {
+async function withLinks<T>(work: (links: Links, place: Place) => Promise<T>): Promise<T> {
   const directory = mkdtempSync(join(tmpdir(), 'lightcone-bench-links-'));
   const ports = loopbackPorts();
   const processes = managedProcesses({ directory });
   const links = await proxyLinks({ processes });
   try {
-    return [...(await etcdFigures(links, { directory, ports, processes })), ...(await rawFigures(links)), ...(await cutFigures(links))];
+    return await work(links, { directory, ports, processes });
   } finally {
     await processes.stopAll(0);
     await Promise.all([links.close(), ports.close()]);
     rmSync(directory, { recursive: true, force: true });
   }
 }
+
+export const timings = (): Promise<Timing[]> => withLinks(async (links) => [(await cuts(links)).inForce]);
+
+export const run = (): Promise<Figure[]> =>
+  withLinks(async (links, place) => [...(await etcdFigures(links, place)), ...(await rawFigures(links)), (await cuts(links)).wrong]);

@@ -21,15 +21,15 @@ import {
 import { digestOf, MAC_BYTES, SessionKey, useNativeHash } from '../src/crypto/index.ts';
 import { type Authentication, defaultPbftConfig, messageSchema, Pbft, PbftClient, type PbftConfig } from '../src/protocols/pbft/index.ts';
 import { drawPlan, simulate } from '../src/simulation/index.ts';
-import { cpuSeconds, type Figure, median } from './measure.ts';
+import { cpuSeconds, FASTER, median, NO_SLOWER, type Timing } from './measure.ts';
 
 export const name = 'pbft';
 
 const REPLICAS: readonly NodeId[] = [1, 2, 3, 4];
 const BATCH = 256;
 const VALUE_BYTES = 256;
-const RUNS = 5;
-const WARM_RUNS = 4;
+const RUNS = 3;
+const WARM_RUNS = 2;
 const WARM_ROUNDS = 10;
 
 /** Counts what it is asked: what is measured is agreement. */
@@ -219,7 +219,7 @@ function rate(authentication: Authentication, bundled: boolean, rounds: number):
 }
 
 /** Simulated events per CPU-second: n = 4, no proofs in the normal case, no faults, all invariants and histories judged. */
-function simulated(seeds: number, rounds: number): Figure {
+function simulated(seeds: number, rounds: number): Timing {
   const subject = pbftSubject();
   const settings = { authentication: 'channel', checkpointEvery: 64, windowCheckpoints: 2 };
   const plans = Array.from({ length: seeds }, (_, i) => drawPlan(subject, i + 1, { nodes: 4, settings, faults: [] }));
@@ -242,24 +242,27 @@ function simulated(seeds: number, rounds: number): Figure {
     metric: 'simulated events, n = 4, all invariants on, no signatures in the normal case',
     value: Math.round(median(rates)),
     unit: 'events per CPU-second',
-    bar: '>= 1000000',
+    isRate: true,
+    bar: '<= 0.74',
+    work: `${steps} events`,
     note: `${seeds} seeds, ${steps} events, ${violations} violations; best round ${Math.round(Math.max(...rates))}`,
   };
 }
 
-export async function run(): Promise<Figure[]> {
+export async function timings(): Promise<Timing[]> {
   useNativeHash();
-  const figure = (metric: string, value: number, bar: string): Figure => ({
+  const figure = (metric: string, value: number, bar: string): Timing => ({
     metric,
     value: Math.round(value),
     unit: 'operations/CPU-s',
+    isRate: true,
     bar,
   });
   return [
-    figure('one client authenticator per batch of 256, MACs', rate('mac', true, 100), '>= 20000'),
-    figure('one client authenticator per batch of 256, Ed25519', rate('signature', true, 60), '>= 5000'),
-    figure('every request authenticated by itself, MACs', rate('mac', false, 20), '>= 8000'),
-    figure('every request authenticated by itself, Ed25519', rate('signature', false, 8), '>= 1200'),
-    simulated(24, 30),
+    figure('one client authenticator per batch of 256, MACs', rate('mac', true, 40), NO_SLOWER),
+    figure('one client authenticator per batch of 256, Ed25519', rate('signature', true, 20), NO_SLOWER),
+    figure('every request authenticated by itself, MACs', rate('mac', false, 10), FASTER),
+    figure('every request authenticated by itself, Ed25519', rate('signature', false, 2), NO_SLOWER),
+    simulated(24, 15),
   ];
 }

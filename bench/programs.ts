@@ -1,6 +1,7 @@
 /**
  * An ordinary Node.js service in the simulator: the notes of `examples/notes-service` on three servers, in the partitions that
  * each seed draws. What the servers ask each other for a client comes on top, and is not counted.
+ * Its floor is the same service on three real processes, with as many requests.
  * Then a lost update, on the real PostgreSQL and on PGlite.
  */
 import { join } from 'node:path';
@@ -10,7 +11,8 @@ import { drawProgramPlan, inTurn, type Simulation, simulatedProgram, simulatePro
 import { simulate } from '../src/simulation/index.ts';
 import { root } from '../tools/modules.ts';
 import { cpuMs } from './cpu-of-family.ts';
-import { type Figure, median } from './measure.ts';
+import { type Figure, median, NO_SLOWER } from './measure.ts';
+import { startNotesServers } from './notes-servers.ts';
 
 export const name = 'programs';
 
@@ -70,33 +72,56 @@ export async function run(): Promise<Figure[]> {
   return [...(await notesService()), ...(await lostUpdate())];
 }
 
-async function notesService(): Promise<Figure[]> {
+interface Round {
+  readonly requests: number;
+  readonly simulatedMs: number;
+  readonly realMs: number;
+}
+
+/** The real servers are idle while the simulator runs. */
+async function notesRounds(): Promise<Round[]> {
   const { program, subject } = simulatedProgram(await defaultExportOf(file), file, pathToFileURL(file));
-  const rounds: { readonly requests: number; readonly seconds: number }[] = [];
-  for (let first = 1; first <= SEEDS; first += SEEDS_OF_ROUND) {
-    const before = process.cpuUsage();
-    let requests = 0;
-    for (let seed = first; seed < first + SEEDS_OF_ROUND; seed++)
-      requests += (await inTurn(() => simulate(subject, drawProgramPlan(subject, seed, program.nodes, program.faults)))).invoked;
-    const { user, system } = process.cpuUsage(before);
-    rounds.push({ requests, seconds: (user + system) / 1e6 });
+  const rounds: Round[] = [];
+  const beforeStart = cpuMs();
+  const servers = await startNotesServers();
+  try {
+    const startMs = cpuMs() - beforeStart;
+    for (let first = 1; first <= SEEDS; first += SEEDS_OF_ROUND) {
+      const before = cpuMs();
+      let requests = 0;
+      for (let seed = first; seed < first + SEEDS_OF_ROUND; seed++)
+        requests += (await inTurn(() => simulate(subject, drawProgramPlan(subject, seed, program.nodes, program.faults)))).invoked;
+      const between = cpuMs();
+      await servers.send(requests);
+      rounds.push({ requests, simulatedMs: between - before, realMs: cpuMs() - between + (first === 1 ? startMs : 0) });
+    }
+    return rounds;
+  } finally {
+    await servers.stop();
   }
-  const rates = rounds.slice(WARM_UP).map(({ requests, seconds }) => requests / seconds);
-  const sum = (of: 'requests' | 'seconds'): number => rounds.reduce((total, round) => total + round[of], 0);
+}
+
+async function notesService(): Promise<Figure[]> {
+  const rounds = await notesRounds();
+  const warm = rounds.slice(WARM_UP);
+  const rate = (side: 'simulatedMs' | 'realMs'): number => Math.round(median(warm.map((round) => (1000 * round.requests) / round[side])));
+  const sum = (of: keyof Round): number => rounds.reduce((total, round) => total + round[of], 0);
+  const seconds = (side: 'simulatedMs' | 'realMs'): string => (sum(side) / 1000).toFixed(1);
+  const unit = 'times the CPU time on real processes';
   return [
     {
-      metric: 'requests of clients',
-      value: Math.round(median(rates)),
-      unit: 'requests per CPU-second',
-      bar: '>= 700',
-      note: `median of ${rates.length} rounds of ${SEEDS_OF_ROUND} seeds; best round ${Math.round(Math.max(...rates))}`,
+      metric: 'a request of a client',
+      value: median(warm.map(({ simulatedMs, realMs }) => simulatedMs / realMs)),
+      unit,
+      bar: NO_SLOWER,
+      note: `${rate('simulatedMs')} and ${rate('realMs')} requests per CPU-second, medians of ${warm.length} rounds of ${SEEDS_OF_ROUND} seeds`,
     },
     {
-      metric: `${SEEDS} seeds in one thread`,
-      value: Math.round(sum('seconds') * 10) / 10,
-      unit: 'CPU-seconds',
-      bar: '<= 30',
-      note: `${sum('requests')} requests, no warm-up`,
+      metric: `${SEEDS} seeds in one thread, without a warm-up`,
+      value: sum('simulatedMs') / sum('realMs'),
+      unit,
+      bar: '<= 1.5',
+      note: `${seconds('simulatedMs')} and ${seconds('realMs')} CPU-seconds for ${sum('requests')} requests; the real processes start once, and have no faults`,
     },
   ];
 }

@@ -3,12 +3,13 @@ import { buildCommand } from './command/simulate.ts';
 import type { Figure } from './measure.ts';
 import { type Bug, bugs } from './real-bugs/catalog.ts';
 import { simulateWithCheck, simulateWithoutCheck, stress } from './real-bugs/children.ts';
-import { earlierRecord, withSlowPartsOf } from './real-bugs/earlier-record.ts';
-import { describeResult, figuresOf, ONLY_CHECK, stressBudget } from './real-bugs/figures.ts';
-import { install } from './real-bugs/install.ts';
+import { exemption, figuresOf, stressBudget } from './real-bugs/figures.ts';
+import { fingerprint, install } from './real-bugs/install.ts';
+import { mergeResults, readKeptResults, writeKeptResults } from './real-bugs/kept-results.ts';
 import { type Outcome, type Part, parts } from './real-bugs/outcome.ts';
 import { type Checkout, currentCheckout, type Result, savedResult, saveResult } from './real-bugs/saved.ts';
 import { readSettings, SEEDS, type Settings } from './real-bugs/settings.ts';
+import { describeResult, summarize } from './real-bugs/summary.ts';
 
 export const name = 'real-bugs';
 
@@ -21,10 +22,9 @@ function resultOf({ reuse, checkout }: Run, bug: Bug, part: Part): Result | unde
 
 /** The seeds or CPU seconds of a part, or why it cannot run. */
 function limitOf(run: Run, bug: Bug, part: Part): number | string {
-  if (part === 'fixed' && bug.fixed === null) return 'no release';
-  if (part === 'without-check' && bug.withoutCheck === null) return ONLY_CHECK;
+  const reason = exemption(bug, part);
+  if (reason !== undefined) return reason;
   if (part !== 'stress') return Math.min(run.seeds, SEEDS[part]);
-  if (!bug.hasStressTest) return 'not compared';
   const affected = resultOf(run, bug, 'affected');
   return affected === undefined ? 'not run: its CPU time is that of the part `affected`, which has no result' : stressBudget(affected);
 }
@@ -42,9 +42,9 @@ async function measure(run: Run, bug: Bug, part: Part): Promise<string> {
   if (saved !== undefined && saved.verdict !== 'unknown' && (isFinal || saved.limit >= limit))
     return `${describeResult(bug, part, saved)}, saved at ${saved.commit}`;
   const program = await install(bug, part === 'fixed' ? 'fixed' : 'affected');
-  const outcome = await runPart(bug, part, program, limit);
-  saveResult(bug, part, { ...outcome, ...run.checkout, limit });
-  return describeResult(bug, part, savedResult(bug, part));
+  const result = { ...(await runPart(bug, part, program, limit)), ...run.checkout, limit };
+  saveResult(bug, part, result);
+  return describeResult(bug, part, result);
 }
 
 /** A stress test needs all cores, for its processes to run at the same time. */
@@ -63,8 +63,11 @@ export async function run(): Promise<Figure[]> {
   const asked: Run = { ...readSettings(process.env), checkout: currentCheckout() };
   if (asked.parts.some((part) => part !== 'stress')) buildCommand();
   for (const part of asked.parts) await measurePart(asked, part);
-  const rows = bugs.map((bug) => ({ bug, ...Object.fromEntries(parts.map((part) => [part, resultOf(asked, bug, part)])) }));
-  const hasStressResults = bugs.some((bug) => savedResult(bug, 'stress') !== undefined);
-  const record = asked.reuse === 'any' && !hasStressResults ? earlierRecord(name) : undefined;
-  return record === undefined ? figuresOf(rows) : withSlowPartsOf(record, figuresOf(rows));
+  const kept = readKeptResults();
+  const rows = bugs.map((bug) => {
+    const fresh = summarize(bug, Object.fromEntries(parts.map((part) => [part, resultOf(asked, bug, part)])));
+    return { bug, ...mergeResults(kept[bug.name] ?? {}, fresh, fingerprint(bug)) };
+  });
+  writeKeptResults(Object.fromEntries(rows.map(({ bug, ...summaries }) => [bug.name, summaries])));
+  return figuresOf(rows);
 }

@@ -4,22 +4,22 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, statSync } from 'node:fs';
+import { rmSync, statSync } from 'node:fs';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Random } from '../src/core/index.ts';
 import { Clients, Recorder } from '../src/runner/index.ts';
 import { HttpExchange, type RunningSystem, type SystemClient } from '../src/systems/index.ts';
 import { type Completion, workloadNamed } from '../src/workloads/index.ts';
-import type { Figure } from './measure.ts';
+import { type Figure, NO_SLOWER, type Side, type Timing } from './measure.ts';
 
 export const name = 'recorder';
 
 const CONNECTIONS = 64;
 const NODES = ['n1', 'n2', 'n3'];
-const TCP_OPERATIONS = 1_000_000;
-const HTTP_OPERATIONS = 200_000;
+const TRACE_OPERATIONS = 1_000_000;
+const TCP_OPERATIONS = 100_000;
+const HTTP_OPERATIONS = 30_000;
 const TCP_SERVER = `require('net').createServer((s) => { s.setNoDelay(true); s.on('data', () => s.write('.')); s.on('error', () => {}); })`;
 const HTTP_SERVER = `require('http').createServer((request, response) => { request.resume(); response.end(); })`;
 const listening = `.listen(0, '127.0.0.1', function () { process.stdout.write(String(this.address().port)); });`;
@@ -53,6 +53,7 @@ async function httpClient(port: number): Promise<SystemClient> {
 
 /** Operations per CPU second of this process. */
 async function work(file: string, operations: number, client: () => Promise<SystemClient>): Promise<number> {
+  rmSync(file, { force: true });
   const running = { version: '1', client } as unknown as RunningSystem;
   const recorder = new Recorder(file, { type: 'header', trace: 1, model: 'register', processNodes: NODES });
   const generator = workloadNamed('register').generator({ seed: 1, clients: CONNECTIONS, keys: 16, readShare: 0.5 });
@@ -88,21 +89,29 @@ async function served<T>(server: string, use: (port: number) => Promise<T>): Pro
   }
 }
 
-export async function run(): Promise<Figure[]> {
-  const folder = mkdtempSync(join(tmpdir(), 'lightcone-bench-'));
+export async function timings({ folder }: Side): Promise<Timing[]> {
+  const file = join(folder, 'timed.jsonl');
+  const tcp = await served(TCP_SERVER, (port) => work(file, TCP_OPERATIONS, () => tcpClient(port)));
+  const http = await served(HTTP_SERVER, (port) => work(file, HTTP_OPERATIONS, () => httpClient(port)));
+  const rate = (metric: string, value: number, operations: number): Timing => ({
+    metric,
+    value: Math.round(value),
+    unit: 'ops per CPU s',
+    isRate: true,
+    bar: NO_SLOWER,
+    note: `${operations.toLocaleString('en')} operations`,
+  });
+  return [
+    rate('operations over raw TCP, 64 connections', tcp, TCP_OPERATIONS),
+    rate('operations over HTTP, 64 connections', http, HTTP_OPERATIONS),
+  ];
+}
+
+export async function run({ folder }: Side): Promise<Figure[]> {
   const file = join(folder, 'tcp.jsonl');
-  const unit = 'ops per CPU s';
-  try {
-    const tcp = await served(TCP_SERVER, (port) => work(file, TCP_OPERATIONS, () => tcpClient(port)));
-    const memory = process.resourceUsage().maxRSS / 1024;
-    const http = await served(HTTP_SERVER, (port) => work(join(folder, 'http.jsonl'), HTTP_OPERATIONS, () => httpClient(port)));
-    return [
-      { metric: 'operations over raw TCP, 64 connections', value: Math.round(tcp), unit, bar: '>= 20000' },
-      { metric: 'operations over HTTP, 64 connections', value: Math.round(http), unit, bar: '>= 8000' },
-      { metric: 'trace of 1,000,000 operations', value: Math.round(statSync(file).size / 1e6), unit: 'MB', bar: '<= 200' },
-      { metric: 'peak resident memory', value: Math.round(memory), unit: 'MiB', bar: '<= 1024' },
-    ];
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  await served(TCP_SERVER, (port) => work(file, TRACE_OPERATIONS, () => tcpClient(port)));
+  return [
+    { metric: 'trace of 1,000,000 operations', value: Math.round(statSync(file).size / 1e6), unit: 'MB', bar: '<= 200' },
+    { metric: 'peak resident memory', value: Math.round(process.resourceUsage().maxRSS / 1024), unit: 'MiB', bar: '<= 1024' },
+  ];
 }

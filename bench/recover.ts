@@ -9,9 +9,11 @@ import { runScene } from '../tools/drills/recover/run-scene.ts';
 import { savedLines } from '../tools/drills/recover/scene.ts';
 import { Stage } from '../tools/drills/table/stage.ts';
 import { root } from '../tools/modules.ts';
-import { type Figure, wallMs } from './measure.ts';
+import { type Figure, NO_SLOWER, type Timing, wallMs } from './measure.ts';
 
 export const name = 'recover';
+export const needsBuild = true;
+export const rounds = 1;
 
 const COMMAND = join(root, 'bench/built-command.js');
 const ROWS = 1_000_000;
@@ -32,7 +34,7 @@ async function recover(stage: Stage, args: readonly string[]): Promise<number> {
   return peakMb;
 }
 
-async function million(changed: number): Promise<readonly Figure[]> {
+async function million(changed: number, bar: string): Promise<readonly Figure[]> {
   const stage = new Stage(new AbortController().signal);
   try {
     const loser = await rewindablePrimary(stage, "wal_keep_size = '4GB'");
@@ -67,7 +69,7 @@ async function million(changed: number): Promise<readonly Figure[]> {
     const [ms, copyMs] = [msOf('save'), msOf('copy')];
     const what = `a million rows, ${changed.toLocaleString('en')} changed`;
     return [
-      { metric: `${what}: save`, value: ms / 1000, unit: 's', bar: '<= 60', note: 'one run; both servers on the same machine' },
+      { metric: `${what}: save`, value: ms / 1000, unit: 's', note: 'one run; both servers on the same machine' },
       {
         metric: `${what}: copy`,
         value: copyMs / 1000,
@@ -77,9 +79,10 @@ async function million(changed: number): Promise<readonly Figure[]> {
       { metric: `${what}: copy beside pg_basebackup`, value: copyMs / backupMs, unit: 'x', note: 'which does not read its copy again' },
       { metric: `${what}: memory`, value: peakMb, unit: 'MB', bar: '<= 300', note: 'peak of the whole command' },
       {
-        metric: `${what}: beside pg_dump`,
+        metric: `${what}: save beside pg_dump`,
         value: ms / peerMs,
         unit: 'x',
+        bar,
         note: 'two sorted dumps and comm, which show neither who changed a row nor conflicts',
       },
     ];
@@ -88,9 +91,8 @@ async function million(changed: number): Promise<readonly Figure[]> {
   }
 }
 
-export async function run(): Promise<Figure[]> {
-  execFileSync(join(root, 'node_modules/.bin/tsc'), ['-b'], { cwd: root });
-  const figures: Figure[] = [];
+export async function timings(): Promise<Timing[]> {
+  const figures: Timing[] = [];
   for (const drill of recoveryDrills.filter((one) => FENCED.includes(one.name))) {
     const { failures, fencedAfterMs } = await runScene(drill, 'undisturbed', new AbortController().signal, COMMAND);
     if (failures.length > 0 || fencedAfterMs === null) throw new Error(`${drill.name}: ${failures.join('; ')}`);
@@ -98,9 +100,12 @@ export async function run(): Promise<Figure[]> {
       metric: `fenced, ${drill.name}`,
       value: fencedAfterMs / 1000,
       unit: 's',
-      bar: '<= 2',
+      bar: NO_SLOWER,
+      resolution: 0.5,
       note: 'one run, from the start of the command',
     });
   }
-  return [...figures, ...(await million(1000)), ...(await million(ROWS))];
+  return figures;
 }
+
+export const run = async (): Promise<Figure[]> => [...(await million(1000, '<= 26')), ...(await million(ROWS, '<= 30'))];

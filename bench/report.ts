@@ -1,24 +1,24 @@
 /**
  * The HTML report of 100,000 operations in headless Chromium: its size, from navigation to fully painted, and what the
- * page's main thread worked for it, whoever else wanted the processor. Medians of nine openings. Needs `chromium`.
+ * page's main thread worked for it, whoever else wanted the processor. Medians of five openings. Needs `chromium`.
  */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { htmlReport } from '../src/report/node/index.ts';
 import { Browser } from '../web/browser.ts';
 import { documentOf, large } from '../web/testing-reports.ts';
-import { type Figure, median } from './measure.ts';
+import { type Figure, median, NO_SLOWER, type Side, type Timing } from './measure.ts';
 
 export const name = 'report';
 
-const OPENINGS = 9;
+const OPENINGS = 5;
+const note = '100,000 operations';
 
-export async function run(): Promise<Figure[]> {
-  const folder = mkdtempSync(join(tmpdir(), 'lightcone-bench-report-'));
+const largeReport = (): string => htmlReport(documentOf(large(100_000), note));
+
+export async function timings({ folder }: Side): Promise<Timing[]> {
   const path = join(folder, 'report.html');
-  const html = htmlReport(documentOf(large(100_000), '100,000 operations'));
-  writeFileSync(path, html);
+  writeFileSync(path, largeReport());
   const browser = await Browser.launch();
   const painted: number[] = [];
   const worked: number[] = [];
@@ -31,12 +31,13 @@ export async function run(): Promise<Figure[]> {
     }
   } finally {
     await browser.close();
-    rmSync(folder, { recursive: true, force: true });
   }
-  const note = '100,000 operations';
   return [
-    { metric: 'report opens, fully painted', value: median(painted), unit: 'ms', bar: '<= 1000', note },
+    { metric: 'report opens, fully painted', value: median(painted), unit: 'ms', bar: NO_SLOWER, note },
     { metric: "of that, the main thread's own work", value: median(worked), unit: 'ms', note },
-    { metric: 'report file', value: html.length / 1e6, unit: 'MB', bar: '<= 3', note },
   ];
+}
+
+export async function run(): Promise<Figure[]> {
+  return [{ metric: 'report file', value: largeReport().length / 1e6, unit: 'MB', bar: '<= 3', note }];
 }

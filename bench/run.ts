@@ -1,34 +1,36 @@
-/** `npm run bench [-- NAME...]`: each benchmark in its own process, a table with the bars, a record of the run. */
-import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { cpus, tmpdir, totalmem } from 'node:os';
+/** `npm run bench [-- [--against REF] NAME...]`: runs benchmarks, prints their figures with the bars, and saves a record of each. */
+import { execFileSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { cpus, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { type BenchRecord, benchPage, meets, newestRecords, recordFile, table } from '../tools/bench-record.ts';
+import { LightconeError } from '../src/core/index.ts';
+import { benchPage } from '../tools/bench-page.ts';
+import {
+  type BenchRecord,
+  newestRecords,
+  type Origin,
+  type Row,
+  recordFile,
+  rowOfFigure,
+  rowOfTiming,
+  table,
+} from '../tools/bench-record.ts';
 import { root } from '../tools/modules.ts';
-import type { Figure } from './measure.ts';
+import { type ComparedTiming, withoutGains } from './against/ratios.ts';
+import { prepareReference } from './against/reference.ts';
+import { alternate, withRunner } from './against/sides.ts';
+import { readRequest } from './command/request.ts';
+import { runTool } from './command/run-tool.ts';
+import { BASELINE, type Benchmark } from './measure.ts';
 
-interface Benchmark {
-  readonly name: string;
-  /** Options for its Node.js, such as `--max-old-space-size=1024`. */
-  readonly nodeOptions?: readonly string[];
-}
+const request = readRequest(process.argv.slice(2));
+/** The bars are set against the baseline, so a comparison with another commit is only printed. */
+const isRecorded = request.against?.startsWith(BASELINE) ?? true;
 
-const folder = join(root, 'bench');
-
-async function benchmarks(): Promise<Map<string, { file: string; nodeOptions: readonly string[] }>> {
-  const found = new Map<string, { file: string; nodeOptions: readonly string[] }>();
-  for (const name of readdirSync(folder).sort()) {
-    if (!name.endsWith('.ts') || name === 'run.ts') continue;
-    const module = (await import(pathToFileURL(join(folder, name)).href)) as Partial<Benchmark>;
-    if (module.name !== undefined) found.set(module.name, { file: join(folder, name), nodeOptions: module.nodeOptions ?? [] });
-  }
-  return found;
-}
-
-function commit(): string {
+function currentCommit(): string {
   try {
-    const git = (...args: string[]): string => execFileSync('git', args, { cwd: root, encoding: 'utf8' }).trim();
+    const git = (...args: string[]): string => execFileSync('git', args, { cwd: root, encoding: 'utf8', stdio: 'pipe' }).trim();
     const changed = git('status', '--porcelain', '--untracked-files=no', '--', 'src', 'bench/*.ts') !== '';
     return `${git('rev-parse', '--short', 'HEAD')}${changed ? '+' : ''}`;
   } catch {
@@ -36,52 +38,70 @@ function commit(): string {
   }
 }
 
-function measure(file: string, nodeOptions: readonly string[]): Figure[] | null {
-  const temporary = mkdtempSync(join(tmpdir(), 'lightcone-bench-'));
-  const result = join(temporary, 'figures.json');
-  try {
-    const child = spawnSync(process.execPath, [...nodeOptions, join(root, 'tools', 'bench-child.ts'), file, result], {
-      stdio: ['ignore', 'inherit', 'inherit'],
-    });
-    return child.status === 0 && existsSync(result) ? (JSON.parse(readFileSync(result, 'utf8')) as Figure[]) : null;
-  } finally {
-    rmSync(temporary, { recursive: true, force: true });
-  }
+const currentOrigin = (): Origin => ({
+  date: new Date().toISOString(),
+  commit: currentCommit(),
+  machine: {
+    cpu: cpus()[0]?.model ?? 'unknown',
+    cores: cpus().length,
+    memoryGiB: Math.round(totalmem() / 2 ** 30),
+    platform: `${process.platform}-${process.arch}`,
+    node: process.version,
+  },
+});
+
+async function loadBenchmarks(): Promise<Benchmark[]> {
+  const all: Benchmark[] = [];
+  for (const name of request.names) all.push(await import(pathToFileURL(join(root, 'bench', `${name}.ts`)).href));
+  const selected = all.filter(({ timings }) => !request.isOnlyTimings || timings !== undefined);
+  if (selected.length === 0)
+    throw new LightconeError('LC_USAGE', `--only-timings leaves nothing to run: there are no timings in ${request.names.join(', ')}.`);
+  return selected;
 }
 
-const found = await benchmarks();
-const wanted = process.argv.length > 2 ? process.argv.slice(2) : [...found.keys()];
-const machine = {
-  cpu: cpus()[0]?.model ?? 'unknown',
-  cores: cpus().length,
-  memoryGiB: Math.round(totalmem() / 2 ** 30),
-  platform: `${process.platform}-${process.arch}`,
-  node: process.version,
-};
-mkdirSync(join(folder, 'records'), { recursive: true });
-let missed = 0;
-let broken = 0;
-for (const name of wanted) {
-  const benchmark = found.get(name);
-  if (benchmark === undefined) {
-    console.error(`LC_USAGE: there is no benchmark ${JSON.stringify(name)}; there are: ${[...found.keys()].join(', ')}`);
-    process.exitCode = 2;
-    break;
-  }
-  console.log(`== ${name}`);
-  const figures = measure(benchmark.file, benchmark.nodeOptions);
-  if (figures === null) {
-    console.log(`  ${name} failed`);
-    broken++;
-    continue;
-  }
-  for (const line of table(figures)) console.log(`  ${line}`);
-  missed += figures.filter((figure) => meets(figure) === false).length;
-  const record: BenchRecord = { name, date: new Date().toISOString(), commit: commit(), machine, figures };
+function measureTimings(benchmark: Benchmark, reference: string | undefined): ComparedTiming[] | null {
+  if (benchmark.timings === undefined) return [];
+  return withRunner(benchmark, root, (ours) =>
+    reference === undefined
+      ? alternate(benchmark, ours, null)
+      : withRunner(benchmark, reference, (theirs) => alternate(benchmark, ours, theirs, request.rounds)),
+  );
+}
+
+/** Null if the benchmark failed. */
+function measure(benchmark: Benchmark, reference: string | undefined): Row[] | null {
+  const { name } = benchmark;
+  const origin = currentOrigin();
+  const timings = measureTimings(benchmark, reference);
+  if (timings === null) return null;
+  const figures = request.isOnlyTimings || benchmark.run === undefined ? [] : withRunner(benchmark, root, (ours) => ours.run());
+  if (figures === null) return null;
+  const rows = [...figures.map(rowOfFigure), ...(isRecorded ? timings : withoutGains(timings)).map(rowOfTiming)];
+  if (!isRecorded) return rows;
+  const kept = request.isOnlyTimings ? newestRecords().find((record) => record.name === name) : undefined;
+  const record: BenchRecord = {
+    ...(kept !== undefined && kept.figures.length > 0 ? kept : { name, ...origin, figures }),
+    ...(timings.length > 0 && { comparison: { ...origin, timings } }),
+  };
   writeFileSync(recordFile(name), `${JSON.stringify(record, null, 2)}\n`);
+  writeFileSync(join(root, 'bench', 'README.md'), benchPage(newestRecords()));
+  return rows;
 }
-if (process.exitCode === undefined) {
-  writeFileSync(join(folder, 'README.md'), benchPage(newestRecords()));
-  if (missed > 0) console.log(`${missed} bars missed`);
-  process.exitCode = broken > 0 ? 5 : missed > 0 ? 4 : 0;
+
+const benchmarks = await loadBenchmarks();
+const isCompared = benchmarks.some(({ timings }) => timings !== undefined);
+const reference = request.against !== undefined && isCompared ? prepareReference(request.against) : undefined;
+if (benchmarks.some(({ needsBuild }) => needsBuild)) runTool('npm', ['run', 'build'], root);
+
+const verdicts: (Row['verdict'] | 'failed')[] = [];
+for (const benchmark of benchmarks) {
+  console.log(`== ${benchmark.name}`);
+  const rows = measure(benchmark, reference);
+  for (const line of rows === null ? [`${benchmark.name} failed`] : table(rows)) console.log(`  ${line}`);
+  verdicts.push(...(rows?.map(({ verdict }) => verdict) ?? ['failed' as const]));
 }
+const count = (wanted: (typeof verdicts)[number]): number => verdicts.filter((verdict) => verdict === wanted).length;
+console.log(`bars: ${count('met')} met, ${count('MISSED')} missed, ${count('not measured')} not measured`);
+if (request.against === undefined && isCompared) console.log(`The bars of timings need --against ${BASELINE}.`);
+if (!isRecorded) console.log(`No record is saved, because the bars of records are set against ${BASELINE}.`);
+process.exitCode = count('failed') > 0 ? 5 : count('MISSED') > 0 ? 4 : count('not measured') > 0 ? 3 : 0;

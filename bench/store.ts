@@ -12,9 +12,10 @@ import { RawClient } from '../src/store/server/testing.ts';
 import { ownEtcd } from '../test/support/own-etcd.ts';
 import { OwnStore } from '../test/support/own-store.ts';
 import { root } from '../tools/modules.ts';
-import { type Figure, median } from './measure.ts';
+import { type Figure, median, NO_SLOWER, type Side, type Timing } from './measure.ts';
 
 export const name = 'store';
+export const needsBuild = true;
 
 const CLIENTS = 64;
 const KEYS = 10_000;
@@ -145,15 +146,15 @@ async function failOver(store: OwnStore): Promise<Figure> {
 }
 
 /** Of the built package, as users run it. */
-async function startTimes(folder: string): Promise<Figure[]> {
-  execFileSync(process.execPath, [join(root, 'tools', 'build.ts')], { cwd: root });
+export async function timings(side: Side): Promise<Timing[]> {
+  const folder = mkdtempSync(join(side.folder, 'up-'));
   const built = (path: string): string => JSON.stringify(pathToFileURL(join(root, 'dist', path)).href);
   const inProcess = `const { startStore } = await import(${built('api/store.js')});
     await fetch('data:,'); const start = performance.now(); const store = await startStore();
     const { ok } = await fetch(store.endpoints[0] + '/v3/kv/put', { method: 'POST', body: '{"key":"YQ=="}' });
     console.log(ok && performance.now() - start); await store.close();`;
   const [ofUp, ofStartStore] = [[], []] as [number[], number[]];
-  for (let at = 0; at < 5; at++) {
+  for (let at = 0; at < 3; at++) {
     ofStartStore.push(Number(execFileSync(process.execPath, ['--input-type=module', '-e', inProcess])));
     const command = `import(${built('cli/shell/process-io.js')}).then((cli) => cli.main(process.argv.slice(1)))`;
     const startMs = performance.now();
@@ -168,13 +169,14 @@ async function startTimes(folder: string): Promise<Figure[]> {
     await once(up, 'exit');
   }
   return [
-    { metric: 'first write after `lightcone up`, three members', value: median(ofUp), unit: 'ms', bar: '<= 2000', note: 'median of 5' },
+    { metric: 'first write after `lightcone up`, three members', value: median(ofUp), unit: 'ms', bar: NO_SLOWER, note: 'median of 3' },
     {
       metric: 'first write after `startStore()`',
       value: median(ofStartStore),
       unit: 'ms',
-      bar: '<= 300',
-      note: 'median of 5 new processes',
+      bar: NO_SLOWER,
+      resolution: 50,
+      note: 'median of 3 new processes',
     },
   ];
 }
@@ -182,7 +184,6 @@ async function startTimes(folder: string): Promise<Figure[]> {
 export async function run(): Promise<Figure[]> {
   const folder = mkdtempSync(join(tmpdir(), 'lightcone-bench-store-'));
   mkdirSync(join(folder, 'etcd'));
-  const starts = await startTimes(folder);
   const store = await OwnStore.start(join(folder, 'store'), { electionTimeoutMs: ELECTION_TIMEOUT_MS });
   const etcd = await ownEtcd(join(folder, 'etcd'));
   try {
@@ -191,9 +192,8 @@ export async function run(): Promise<Figure[]> {
     const note = `beside etcd ${(await etcd.ask('maintenance/status', {})).version}; ${KEYS} keys of 256 B, median of ${ROUNDS} rounds of ${OPERATIONS}`;
     return [
       ...costs,
-      { metric: 'snapshots that a member wrote during these runs', value: Number(snapshots), unit: '', bar: '>= 1', note },
+      { metric: 'snapshots that a member wrote during these runs', value: Number(snapshots), unit: 'snapshots', bar: '>= 1', note },
       await failOver(store),
-      ...starts,
     ];
   } finally {
     await Promise.all([store.end(), etcd.end()]);

@@ -1,11 +1,10 @@
-/** A register history of a million operations: written, read into columns, and from its file to the verdict. CPU time, medians of three runs. */
-import { closeSync, mkdtempSync, openSync, readSync, rmSync, statSync, writeSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+/** A register history of a million operations: written, read into columns, and from its file to the verdict. CPU time. */
+import { closeSync, openSync, readSync, statSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { Random } from '../src/core/index.ts';
 import { checkHistory } from '../src/runner/index.ts';
 import { type OperationRecord, TraceReader, TraceWriter } from '../src/trace/index.ts';
-import { cpuSeconds, type Figure, median } from './measure.ts';
+import { cpuSeconds, type Figure, NO_SLOWER, type Side, type Timing } from './measure.ts';
 
 export const name = 'trace';
 
@@ -57,39 +56,33 @@ function readFile(file: string): number {
   return reader.end().history.count;
 }
 
-export async function run(): Promise<Figure[]> {
-  const folder = mkdtempSync(join(tmpdir(), 'lightcone-bench-'));
-  const file = join(folder, 'register.jsonl');
-  const operations = 1_000_000;
-  try {
-    const writing = cpuSeconds(() => writeRegisterTrace(file, operations, 50, 1));
-    const times = [1, 2, 3].map(() =>
-      cpuSeconds(() => {
-        if (readFile(file) !== operations) throw new Error('operations were lost');
-      }),
-    );
-    const verdicts: number[] = [];
-    for (let i = 0; i < 3; i++) {
-      const before = process.cpuUsage();
-      const { verdict } = await checkHistory({ path: file });
-      const used = process.cpuUsage(before);
-      if (verdict !== 'pass') throw new Error(`the verdict is ${verdict}`);
-      verdicts.push((used.user + used.system) / 1e6);
-    }
-    const megabytes = Math.round(statSync(file).size / 1e6);
-    const note = `${megabytes} MB, 50 clients`;
-    return [
-      { metric: 'write a register trace of 1,000,000 operations', value: writing, unit: 'CPU s', note },
-      { metric: 'read it into columns', value: median(times), unit: 'CPU s', bar: '<= 5', note },
-      { metric: 'from its file to the verdict', value: median(verdicts), unit: 'CPU s', bar: '<= 8', note: 'checkHistory: linearizable' },
-      {
-        metric: 'peak resident memory of the process',
-        value: Math.round(process.resourceUsage().maxRSS / 1024),
-        unit: 'MiB',
-        bar: '<= 600',
-      },
-    ];
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+const OPERATIONS = 1_000_000;
+const fileOf = ({ folder }: Side): string => join(folder, 'register.jsonl');
+const sizeOf = (side: Side): string => `${Math.round(statSync(fileOf(side)).size / 1e6)} MB, 50 clients`;
+
+export const prepare = async (side: Side): Promise<void> => writeRegisterTrace(fileOf(side), OPERATIONS, 50, 1);
+
+export async function timings(side: Side): Promise<Timing[]> {
+  const reading = cpuSeconds(() => {
+    if (readFile(fileOf(side)) !== OPERATIONS) throw new Error('operations were lost');
+  });
+  const before = process.cpuUsage();
+  const { verdict } = await checkHistory({ path: fileOf(side) });
+  const { user, system } = process.cpuUsage(before);
+  if (verdict !== 'pass') throw new Error(`the verdict is ${verdict}`);
+  const time = { unit: 'CPU s', bar: NO_SLOWER };
+  return [
+    { metric: 'read the trace into columns', value: reading, ...time, note: sizeOf(side) },
+    { metric: 'from its file to the verdict', value: (user + system) / 1e6, ...time, note: 'checkHistory: linearizable' },
+  ];
+}
+
+export async function run(side: Side): Promise<Figure[]> {
+  const writing = cpuSeconds(() => writeRegisterTrace(fileOf(side), OPERATIONS, 50, 1));
+  // The peak is that of repeated reading and checking.
+  for (let i = 0; i < 3; i++) await timings(side);
+  return [
+    { metric: 'write a register trace of 1,000,000 operations', value: writing, unit: 'CPU s', note: sizeOf(side) },
+    { metric: 'peak resident memory of the process', value: Math.round(process.resourceUsage().maxRSS / 1024), unit: 'MiB', bar: '<= 600' },
+  ];
 }

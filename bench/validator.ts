@@ -9,8 +9,6 @@ export const name = 'validator';
 export const nodeOptions = ['--max-semi-space-size=64', '--single-threaded-gc'];
 
 const SEEDS = 20;
-/** The same zoo and seeds before all tests shared one procedure. */
-const earlier = (value: number): string => `commit ce543a6f: ${value}`;
 
 /** Runs one test, and prints a verdict that is not right. */
 async function addVerdict(
@@ -47,11 +45,11 @@ export async function run(): Promise<Figure[]> {
       value: shares.filter((share) => share >= 95).length,
       unit: 'targets',
       bar: `= ${broken.length}`,
-      note: `${SEEDS} seeds each, by the test that is meant for the fault; ${earlier(19)}`,
+      note: `${SEEDS} seeds each, by the test that is meant for the fault`,
     },
-    { metric: 'runs that found the hardest target', value: Math.min(...shares), unit: '%', bar: '>= 95', note: earlier(0) },
-    { metric: 'PASS for a broken target', value: passes, unit: 'runs', note: `of ${broken.length * SEEDS}; ${earlier(560)}` },
-    { metric: 'FAIL for a correct target', value: count(correct, 'FAIL'), unit: 'runs', bar: '= 0', note: `${ofCorrect}; ${earlier(80)}` },
-    { metric: 'UNKNOWN for a correct target', value: count(correct, 'UNKNOWN'), unit: 'runs', note: earlier(220) },
+    { metric: 'runs that found the hardest target', value: Math.min(...shares), unit: '% of runs', bar: '>= 95' },
+    { metric: 'PASS for a broken target', value: passes, unit: 'runs', note: `of ${broken.length * SEEDS}` },
+    { metric: 'FAIL for a correct target', value: count(correct, 'FAIL'), unit: 'runs', bar: '= 0', note: ofCorrect },
+    { metric: 'UNKNOWN for a correct target', value: count(correct, 'UNKNOWN'), unit: 'runs' },
   ];
 }

@@ -13,10 +13,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ConsensusHealth } from '../src/monitor/index.ts';
 import { loopbackPorts, managedProcesses, programPath } from '../src/nemesis/index.ts';
 import { nodes, serving, startEtcd, url } from './etcd.ts';
-import { type Figure, median } from './measure.ts';
+import { type Figure, median, NO_SLOWER, type Timing } from './measure.ts';
 import { PASSWORD, postgresStandIn } from './postgres-stand-in.ts';
 
 export const name = 'watch';
+export const needsBuild = true;
+export const rounds = 1;
 
 const CLUSTERS = 40;
 const MEMBERS = 5;
@@ -69,7 +71,7 @@ async function member(cluster: number, own: number, servers: Server[]): Promise<
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** The command as the package has it (`npm run check` builds it): from the sources, it needs more memory for their types. */
+/** The command as the package has it: from the sources, it needs more memory for their types. */
 const PACKAGED = `import(${JSON.stringify(new URL('../dist/cli/shell/process-io.js', import.meta.url).href)}).then(({ main }) => main(process.argv.slice(1)))`;
 
 /** Does the work once the watch sees one truth and has settled. */
@@ -107,8 +109,13 @@ const openPage = (port: number): Promise<IncomingMessage> =>
     ).on('error', reject);
   });
 
+interface Cost {
+  readonly cpu: Timing;
+  readonly memory: Figure;
+}
+
 /** `servers`: the addresses of each cluster. */
-async function costOf(what: string, servers: readonly (readonly string[])[], about: string): Promise<readonly Figure[]> {
+async function costOf(what: string, servers: readonly (readonly string[])[], about: string): Promise<Cost> {
   const folder = mkdtempSync(join(tmpdir(), 'lightcone-bench-watch-'));
   try {
     const file = join(folder, 'watch.json');
@@ -125,22 +132,22 @@ async function costOf(what: string, servers: readonly (readonly string[])[], abo
       return used;
     });
     const note = `${about}, a look a second, with the status page open, for ${MEASURED_MS / 1000} s`;
-    return [
-      { metric: `watching ${what}, of one core`, value: share, unit: '%', bar: '<= 10', note },
-      {
+    return {
+      cpu: { metric: `watching ${what}, of one core`, value: share, unit: '%', bar: NO_SLOWER, note },
+      memory: {
         metric: `watching ${what}, memory`,
         value: memory,
         unit: 'MB',
         bar: '<= 200',
         note: `${(WARM_MS + MEASURED_MS) / 1000} s after the first answers`,
       },
-    ];
+    };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
 }
 
-async function manyServers(): Promise<readonly Figure[]> {
+async function manyServers(): Promise<Cost> {
   const servers: Server[] = [];
   try {
     const cluster = (id: number): Promise<string[]> => Promise.all(Array.from({ length: MEMBERS }, (_, i) => member(id, i + 1, servers)));
@@ -151,7 +158,7 @@ async function manyServers(): Promise<readonly Figure[]> {
   }
 }
 
-async function manyPostgresServers(): Promise<readonly Figure[]> {
+async function manyPostgresServers(): Promise<Cost> {
   const servers: ReturnType<typeof postgresStandIn>[] = [];
   const cluster = async (): Promise<readonly string[]> => {
     const ports: number[] = [];
@@ -192,8 +199,10 @@ async function pairsOf(watch: ChildProcess, count: number, measure: () => Promis
   return pairs;
 }
 
-async function watchedEtcd(): Promise<readonly Figure[]> {
-  if (programPath('etcd') === null) return [];
+async function watchedEtcd(): Promise<Timing> {
+  // A tick of each of the four processes is a third of a percent of a turn.
+  const share = { metric: 'watching one etcd, of one core', unit: '%', bar: NO_SLOWER, resolution: 1 };
+  if (programPath('etcd') === null) return { ...share, value: null, note: 'etcd is not on PATH' };
   const directory = mkdtempSync(join(tmpdir(), 'lightcone-bench-watch-'));
   const [ports, processes] = [loopbackPorts(), managedProcesses({ directory })];
   try {
@@ -204,15 +213,11 @@ async function watchedEtcd(): Promise<readonly Figure[]> {
       pairsOf(watch, CPU_PAIRS, () => shareOf([watch.pid, ...members], CPU_TURN_MS)),
     );
     const turns = (pairs: number, ms: number): string => `median of ${pairs} pairs of turns of ${ms / 1000} s, with and without`;
-    return [
-      {
-        metric: 'watching one etcd, of one core',
-        value: median(used.map(({ alone, watched }) => watched - alone)),
-        unit: '%',
-        bar: '<= 1',
-        note: `the watch and what three members do for it; ${turns(CPU_PAIRS, CPU_TURN_MS)}`,
-      },
-    ];
+    return {
+      ...share,
+      value: median(used.map(({ alone, watched }) => watched - alone)),
+      note: `the watch and what three members do for it; ${turns(CPU_PAIRS, CPU_TURN_MS)}`,
+    };
   } finally {
     await processes.stopAll(0);
     await ports.close();
@@ -220,4 +225,6 @@ async function watchedEtcd(): Promise<readonly Figure[]> {
   }
 }
 
-export const run = async (): Promise<Figure[]> => [...(await manyServers()), ...(await manyPostgresServers()), ...(await watchedEtcd())];
+export const timings = async (): Promise<Timing[]> => [(await manyServers()).cpu, (await manyPostgresServers()).cpu, await watchedEtcd()];
+
+export const run = async (): Promise<Figure[]> => [(await manyServers()).memory, (await manyPostgresServers()).memory];

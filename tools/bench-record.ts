@@ -1,11 +1,11 @@
-/** Records of benchmarks: the figures, the machine and the commit. bench/README.md is generated from them. */
+/** Records of benchmarks: the figures, the machine and the commit, and the verdict on each bar. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Figure } from '../bench/measure.ts';
+import type { ComparedTiming } from '../bench/against/ratios.ts';
+import { COUNTED_UNITS, type Figure, RATIO_UNITS } from '../bench/measure.ts';
 import { root } from './modules.ts';
 
-export interface BenchRecord {
-  readonly name: string;
+export interface Origin {
   /** ISO 8601, UTC. */
   readonly date: string;
   /** The commit, with `+` behind it when the tree had changes of its own. */
@@ -17,42 +17,76 @@ export interface BenchRecord {
     readonly platform: string;
     readonly node: string;
   };
+}
+
+export interface BenchRecord extends Origin {
+  readonly name: string;
   readonly figures: readonly Figure[];
+  /** With the baseline release. It has an origin of its own, because `--only-timings` keeps the figures. */
+  readonly comparison?: Origin & { readonly timings: readonly ComparedTiming[] };
+}
+
+/** A figure or a timing as text. */
+export interface Row {
+  readonly metric: string;
+  readonly value: string;
+  /** The other commit's value of a timing. */
+  readonly reference: string;
+  readonly ratio: string;
+  readonly bar: string;
+  readonly verdict: 'met' | 'MISSED' | 'not measured' | '';
+  readonly note: string;
 }
 
 const records = join(root, 'bench', 'records');
+const UNITS_WITH_BAR: readonly string[] = [...COUNTED_UNITS, ...RATIO_UNITS];
 
-/** Whether a figure meets its bar; null without one. Throws on a bar that is none. */
-export function meets({ value, bar }: Figure): boolean | null {
-  if (bar === undefined) return null;
-  const match = /^(>=|<=|=) *([0-9][0-9_,]*(?:\.[0-9]+)?)$/.exec(bar);
-  if (match === null) throw new Error(`a bar is >=, <= or = and a number, not ${JSON.stringify(bar)}`);
-  const limit = Number(match[2]?.replace(/[_,]/g, ''));
-  return match[1] === '>=' ? value >= limit : match[1] === '<=' ? value <= limit : value === limit;
-}
-
-export const number = (value: number): string =>
+const number = (value: number): string =>
   Number.isInteger(value) ? value.toLocaleString('en-US') : value.toLocaleString('en-US', { maximumSignificantDigits: 4 });
 
-const barText = ({ bar }: Figure): string =>
-  bar === undefined ? '' : bar.replace(/[0-9][0-9_,.]*/, (digits) => number(Number(digits.replace(/[_,]/g, ''))));
+const quantity = (value: number | null, unit: string): string => (value === null ? '' : `${number(value)} ${unit}`);
 
-const verdict = (figure: Figure): string => ({ true: 'met', false: 'MISSED', null: '' })[`${meets(figure)}`];
+function judge(value: number | null, bar: string | undefined): Pick<Row, 'bar' | 'verdict'> {
+  if (bar === undefined) return { bar: '', verdict: '' };
+  const [, relation, digits] = /^(>=|<=|=) *([0-9][0-9_,]*(?:\.[0-9]+)?)$/.exec(bar) ?? [];
+  if (digits === undefined) throw new Error(`a bar is >=, <= or = and a number, not ${JSON.stringify(bar)}`);
+  const limit = Number(digits.replace(/[_,]/g, ''));
+  const text = `${relation} ${number(limit)}`;
+  if (value === null) return { bar: text, verdict: 'not measured' };
+  const isMet = relation === '>=' ? value >= limit : relation === '<=' ? value <= limit : value === limit;
+  return { bar: text, verdict: isMet ? 'met' : 'MISSED' };
+}
+
+/** Throws on a malformed bar, and on a bar in a unit that may depend on the machine's speed. */
+export function rowOfFigure({ metric, value, unit, bar, note = '' }: Figure): Row {
+  if (bar !== undefined && !UNITS_WITH_BAR.includes(unit) && !unit.startsWith('times '))
+    throw new Error(
+      `"${metric}" has a bar in "${unit}": make a time a ratio or a Timing, or add a unit that counts to COUNTED_UNITS in bench/measure.ts`,
+    );
+  return { metric, value: quantity(value, unit), reference: '', ratio: '', ...judge(value, bar), note };
+}
+
+export function rowOfTiming({ metric, value, unit, reference, ratio, bar, note = '' }: ComparedTiming): Row {
+  return {
+    metric,
+    value: quantity(value, unit),
+    reference: reference === undefined ? '' : number(reference),
+    ratio: ratio === undefined ? '' : `${ratio.toFixed(3)}x`,
+    ...judge(ratio ?? null, bar),
+    note,
+  };
+}
 
 /** Lines for the terminal. */
-export function table(figures: readonly Figure[]): string[] {
-  const rows = figures.map((figure) => [
-    figure.metric,
-    number(figure.value),
-    figure.unit,
-    barText(figure),
-    verdict(figure),
-    figure.note ?? '',
-  ]);
-  const width = (i: number): number => Math.max(0, ...rows.map((row) => row[i]?.length ?? 0));
-  return rows.map((row) =>
-    row
-      .map((cell, i) => (i === 1 ? cell.padStart(width(i)) : cell.padEnd(width(i))))
+export function table(rows: readonly Row[]): string[] {
+  const columns = ['metric', 'value', 'reference', 'ratio', 'bar', 'verdict', 'note'] as const;
+  const labelled = rows.map((row) => ({ ...row, reference: row.reference && `against ${row.reference}` }));
+  const widths = columns
+    .map((column) => ({ column, width: Math.max(0, ...labelled.map((row) => row[column].length)) }))
+    .filter(({ width }) => width > 0);
+  return labelled.map((row) =>
+    widths
+      .map(({ column, width }) => row[column].padEnd(width))
       .join('  ')
       .trimEnd(),
   );
@@ -65,30 +99,4 @@ export const recordFile = (name: string): string => join(records, `${name}.json`
 export function newestRecords(): BenchRecord[] {
   const files = existsSync(records) ? readdirSync(records).filter((file) => file.endsWith('.json')) : [];
   return files.sort().map((file) => JSON.parse(readFileSync(join(records, file), 'utf8')) as BenchRecord);
-}
-
-export function benchPage(newest: readonly BenchRecord[]): string {
-  const lines = [
-    '# Benchmarks',
-    '',
-    '`npm run bench` runs all benchmarks, `npm run bench -- NAME...` the named ones, each in a process of its own. A run writes',
-    '`records/NAME.json`, which holds the newest figures, and then this page. Tests do not assert the figures, because machines',
-    'differ. A benchmark is a file in this folder that exports `name` and `run()`; `run` returns `Figure`s (`measure.ts`).',
-    'The methods of `real-bugs` and `zoo`, and how to run parts of them, are in the repository, in the `README.md` of their folders in `bench`.',
-  ];
-  for (const { name, date, commit, machine, figures } of newest) {
-    lines.push(
-      '',
-      `## ${name}`,
-      '',
-      `${date.slice(0, 10)}, commit ${commit}, ${machine.cpu} (${machine.cores} cores), Node.js ${machine.node}`,
-      '',
-    );
-    lines.push('| metric | value | bar | |', '|---|---:|---|---|');
-    for (const figure of figures) {
-      const note = figure.note === undefined ? '' : `<br>${figure.note}`;
-      lines.push(`| ${figure.metric}${note} | ${number(figure.value)} ${figure.unit} | ${barText(figure)} | ${verdict(figure)} |`);
-    }
-  }
-  return `${lines.join('\n')}\n`;
 }

@@ -31,11 +31,14 @@ export function describeRow(row: Row): string {
   return `${isRight(row) ? right : wrong} (${cpuSeconds.toFixed(1)} CPU s)${details === '' ? '' : `: \`${details}\``}`;
 }
 
-function share(counted: readonly Row[], all: readonly Row[]): Pick<Figure, 'value' | 'unit' | 'note'> {
+function share(
+  counted: readonly Row[],
+  all: readonly Row[],
+): { readonly value: number; readonly unit: '% of services'; readonly note: string } {
   const notRun = all.filter(({ result }) => result === undefined).length;
   return {
     value: Math.round((1000 * counted.length) / all.length) / 10,
-    unit: '%',
+    unit: '% of services',
     note: `${counted.length} of ${all.length}${notRun === 0 ? '' : `; ${notRun} did not run`}`,
   };
 }

@@ -4,17 +4,20 @@ import { pathToFileURL } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import type { Figure } from '../../bench/measure.ts';
 import { type Bug, bugs } from '../../bench/real-bugs/catalog.ts';
-import { withSlowPartsOf } from '../../bench/real-bugs/earlier-record.ts';
-import { figuresOf, type Row } from '../../bench/real-bugs/figures.ts';
+import { figuresOf } from '../../bench/real-bugs/figures.ts';
 import { services } from '../../bench/real-bugs/install.ts';
+import { mergeResults, readKeptResults } from '../../bench/real-bugs/kept-results.ts';
+import type { Part } from '../../bench/real-bugs/outcome.ts';
 import type { Result } from '../../bench/real-bugs/saved.ts';
 import { readSettings } from '../../bench/real-bugs/settings.ts';
 import { type Program, programFields } from '../../bench/real-bugs/stress/program.ts';
+import { summarize } from '../../bench/real-bugs/summary.ts';
 import { upgrades, upgradesFolder } from '../../bench/real-bugs/upgrades.ts';
 import { defaultFaults } from '../../src/programs/index.ts';
 import { checkedOperations } from '../../src/programs/testing.ts';
-import { meets } from '../../tools/bench-record.ts';
+import { newestRecords, rowOfFigure } from '../../tools/bench-record.ts';
 
+type Row = { readonly bug: Bug } & { readonly [part in Part]?: Result | undefined };
 type SimulatedProgram = Program & { readonly upgradeFrom?: string; readonly faults?: readonly string[] };
 
 /** Also validates the program, except for its faults and its previous release, which exists only once it is installed. */
@@ -79,14 +82,15 @@ describe('the figures of the benchmark real-bugs', () => {
   const race = { name: 'race:pay+pay:wallets', kind: 'race', summary: 'a lost update', details: [] };
   const withoutCheck: Result = { ...found, findings: [{ ...race, name: 'race:pay+pay:log' }, race] };
   const withReplicas: Row = { bug: { ...bug, needsReplicas: true, hasStressTest: false }, affected: found, fixed: passed };
+  const figuresOfResults = (rows: readonly Row[]): Figure[] => figuresOf(rows.map((row) => ({ bug: row.bug, ...summarize(row.bug, row) })));
   const figuresWith = (changes: Partial<Row>, replicated = withReplicas): Figure[] =>
-    figuresOf([
+    figuresOfResults([
       ...Array(20).fill({ bug, affected: found, 'without-check': withoutCheck, fixed: passed, stress: passed, ...changes }),
       ...Array(5).fill(replicated),
     ]);
   const missedBars = (changes: Partial<Row>, replicated?: Row): string[] =>
     figuresWith(changes, replicated)
-      .filter((figure) => meets(figure) === false)
+      .filter((figure) => rowOfFigure(figure).verdict === 'MISSED')
       .map(({ metric }) => metric);
 
   it('meet all bars if only the simulator finds the bugs', () => {
@@ -132,13 +136,55 @@ describe('the figures of the benchmark real-bugs', () => {
     expect(missedBars({}, { ...withReplicas, affected: passed })).toContain('of these, bugs of replicas and failovers');
   });
 
-  it('keep the slow parts of a record, and count a bug that was added since only once its fixed version has passed', () => {
-    const record = { commit: 'def', figures: figuresOf([{ bug, affected: found, fixed: passed, stress: passed }]) };
-    const added = { bug: { ...bug, name: 'added', hasStressTest: false }, affected: found };
-    const fixedVersions = (row: Row): Figure | undefined =>
-      withSlowPartsOf(record, figuresOf([{ bug, affected: found }, row])).find(({ metric }) => metric.startsWith('fixed versions'));
-    expect(fixedVersions(added)).toMatchObject({ value: 1, bar: '= 2', note: expect.stringContaining('the record of commit def') });
-    expect(fixedVersions({ ...added, fixed: passed })).toMatchObject({ value: 2, bar: '= 2' });
+  it('leave the comparison unmeasured while one stress test is missing', () => {
+    const figures = figuresOfResults([
+      { bug, affected: found, stress: passed },
+      { bug, affected: found },
+    ]);
+    expect(figures.map(rowOfFigure).flatMap(({ metric, verdict }) => (verdict === 'not measured' ? metric : []))).toEqual([
+      'found by the stress test alone',
+      'found by the simulator, against the stress test',
+    ]);
+  });
+
+  it('charge the CPU time of misses to the found bugs, and count only bugs that both sides searched for', () => {
+    const figures = figuresOfResults([
+      { bug, affected: { ...found, cpuSeconds: 20 }, stress: { ...found, cpuSeconds: 4 } },
+      { bug, affected: { ...found, cpuSeconds: 30 }, stress: { ...passed, cpuSeconds: 31 } },
+      { bug, affected: { ...passed, cpuSeconds: 100 }, stress: { ...passed, cpuSeconds: 101 } },
+      { bug, affected: { ...found, cpuSeconds: 1 } },
+    ]);
+    expect(figures.filter(({ metric }) => metric.startsWith('CPU time for each found bug'))).toMatchObject([
+      {
+        value: 75,
+        note: 'found 2 of 3 in 150 CPU s, of which 100 went to its misses; 20.0 CPU s for each of the 1 that both found; results: 3 at abc',
+      },
+      { value: 136, note: expect.stringContaining('found 1 of 3 in 136 CPU s, of which 132 went to its misses; 4.0 CPU s') },
+    ]);
+  });
+
+  it('keep the parts that a run left out, and a stress test beside the search that set its CPU time', () => {
+    const kept = summarize(bug, { affected: found, fixed: passed, stress: passed });
+    const fresh = summarize(bug, { affected: { ...found, cpuSeconds: 5, commit: 'def' } });
+    expect(mergeResults(kept, fresh, '')).toMatchObject({
+      affected: { commit: 'def' },
+      fixed: { commit: 'abc' },
+      stress: { beside: { cpuSeconds: 30, commit: 'abc' } },
+    });
+    expect(mergeResults(kept, fresh, 'a changed service')).toEqual(fresh);
+  });
+
+  it('replace a kept result by a shorter search only if that has a violation', () => {
+    const kept = summarize(bug, { fixed: passed });
+    const commitAfter = (result: Result): string | undefined =>
+      mergeResults(kept, summarize(bug, { fixed: { ...result, limit: 5, count: 5, commit: 'def' } }), '').fixed?.commit;
+    expect([passed, found].map(commitAfter)).toEqual(['abc', 'def']);
+  });
+
+  it('are in the record as the kept results give them', () => {
+    const kept = readKeptResults();
+    const recorded = newestRecords().find(({ name }) => name === 'real-bugs');
+    expect(recorded?.figures).toEqual(figuresOf(bugs.map((each) => ({ bug: each, ...kept[each.name] }))));
   });
 
   it('miss a bar if only the stress test finds a bug', () => {

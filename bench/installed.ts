@@ -1,0 +1,97 @@
+/**
+ * What a user pays for the first import, a first finding, and a repeated search. The package is installed from its tarball into
+ * two projects: the checkout example as the baseline release has it, and `nest-service`. CPU time includes the database servers.
+ */
+import { spawnSync } from 'node:child_process';
+import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { root } from '../tools/modules.ts';
+import { runTool } from './command/run-tool.ts';
+import { cpuMs } from './cpu-of-family.ts';
+import { BASELINE, median, type Side, type Timing } from './measure.ts';
+
+export const name = 'installed';
+export const needsBuild = true;
+
+const CHECKOUT_FILES = ['double-charge.mjs', 'server.js', 'schema.sql'];
+const PG = 'pg@8.23.1';
+const INSTALL = ['install', '--no-save', '--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund'];
+const CACHES = join('node_modules', '.cache', 'lightcone');
+
+const SIMULATE = [join('node_modules', 'lightcone', 'bin', 'lightcone.js'), 'simulate'];
+const IMPORT = ['--input-type=module', '--eval', "import 'lightcone'"];
+const DOUBLE_CHARGE = [...SIMULATE, './double-charge.mjs'];
+const NEST_SEARCH = [...SIMULATE, './program.mjs', '--seeds', '10', '--parallel', '1'];
+
+const foldersOf = ({ folder }: Side) => ({
+  checkout: join(folder, 'checkout'),
+  nest: join(folder, 'nest'),
+  cachesOfFirstSearch: join(folder, 'caches'),
+});
+
+/** Returns the CPU seconds. A command that ends in another way has done other work, so it is an error. */
+function measure(project: string, args: readonly string[], exitCode: number, output: RegExp): number {
+  rmSync(join(project, '.lightcone'), { recursive: true, force: true });
+  const inherited = Object.entries(process.env).filter(([variable]) => !variable.startsWith('LIGHTCONE_'));
+  const env = { ...Object.fromEntries(inherited), LIGHTCONE_ENGINE: 'real', NO_COLOR: '1' };
+  const beforeMs = cpuMs();
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: project, env, encoding: 'utf8' });
+  const seconds = (cpuMs() - beforeMs) / 1000;
+  if (status !== exitCode || !output.test(stdout)) throw new Error(`node ${args.join(' ')} ended with ${status}:\n${stdout}${stderr}`);
+  return seconds;
+}
+
+const findDoubleCharge = (side: Side): number => measure(foldersOf(side).checkout, DOUBLE_CHARGE, 1, /the order was charged \d+ times/);
+const searchNest = (side: Side): number => measure(foldersOf(side).nest, NEST_SEARCH, 0, /\b10 seeds\b/);
+
+function replaceFolder(source: string, target: string): void {
+  rmSync(target, { recursive: true, force: true });
+  if (existsSync(source)) cpSync(source, target, { recursive: true, preserveTimestamps: true });
+}
+
+export async function prepare(side: Side): Promise<void> {
+  const { checkout, nest, cachesOfFirstSearch } = foldersOf(side);
+  runTool('npm', ['pack', '--ignore-scripts', '--pack-destination', side.folder], root);
+  const tarball = join(side.folder, String(readdirSync(side.folder).find((file) => file.endsWith('.tgz'))));
+
+  mkdirSync(checkout);
+  writeFileSync(join(checkout, 'package.json'), JSON.stringify({ private: true, type: 'module' }));
+  for (const file of CHECKOUT_FILES)
+    writeFileSync(join(checkout, file), runTool('git', ['show', `${BASELINE}:examples/checkout/${file}`], side.checkout));
+  runTool('npm', [...INSTALL, tarball, PG], checkout);
+  cpSync(join(root, 'bench', 'nest-service'), nest, { recursive: true, filter: (source) => basename(source) !== 'node_modules' });
+  runTool('npm', [...INSTALL, tarball], nest);
+
+  // These runs also build the native helper, and fill the compile cache of Node.js.
+  findDoubleCharge(side);
+  searchNest(side);
+  replaceFolder(join(nest, CACHES), cachesOfFirstSearch);
+}
+
+export async function timings(side: Side): Promise<Timing[]> {
+  const { checkout, nest, cachesOfFirstSearch } = foldersOf(side);
+  const imported = median(Array.from({ length: 3 }, () => measure(checkout, IMPORT, 0, /^$/)));
+  rmSync(join(checkout, CACHES), { recursive: true, force: true });
+  const cold = findDoubleCharge(side);
+  const warm = findDoubleCharge(side);
+  replaceFolder(cachesOfFirstSearch, join(nest, CACHES));
+  const unit = 'CPU s';
+  return [
+    { metric: "`import 'lightcone'`", value: imported, unit, bar: '<= 0.5', note: 'a whole process, median of 3' },
+    {
+      metric: '`lightcone simulate ./double-charge.mjs`, cold caches',
+      value: cold,
+      unit,
+      bar: '<= 0.55',
+      note: 'to the explained finding; `node_modules/.cache/lightcone` is empty, and the compile cache of Node.js is filled',
+    },
+    { metric: 'the same, warm caches', value: warm, unit },
+    {
+      metric: 'a second search of an unchanged NestJS service',
+      value: searchNest(side),
+      unit,
+      bar: '<= 0.5',
+      note: '`--seeds 10 --parallel 1`; TypeScript, TypeORM and PostgreSQL',
+    },
+  ];
+}
