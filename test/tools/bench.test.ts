@@ -2,12 +2,12 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 import { compareTimings, withoutGains } from '../../bench/against/ratios.ts';
 import { resolveCommit } from '../../bench/against/reference.ts';
 import { alternate, type Runner, withRunner } from '../../bench/against/sides.ts';
 import { benchmarkNames, readRequest } from '../../bench/command/request.ts';
-import { type Figure, NO_SLOWER, type Timing } from '../../bench/measure.ts';
+import { type Figure, NO_SLOWER, type Timing, type UnitWithBar } from '../../bench/measure.ts';
 import { benchPage } from '../../tools/bench-page.ts';
 import { newestRecords, recordFile, rowOfFigure, rowOfTiming, table } from '../../tools/bench-record.ts';
 
@@ -45,9 +45,10 @@ describe('benchmark records', () => {
   });
 
   it.each(['s', 'ms', 'CPU s', 'entries/CPU-s', '%', 'fortnights'] as const)('an absolute bar in "%s" is refused', (unit) => {
-    // @ts-expect-error The type refuses it too, before any run.
-    const absolute: Figure = { metric: 'start', value: 1, unit, bar: '<= 2' };
-    expect(() => rowOfFigure(absolute)).toThrow(`"start" has a bar in "${unit}": make a time a ratio or a Timing`);
+    const absolute = { metric: 'start', value: 1, unit, bar: '<= 2' };
+    // The type refuses each of these units before any run.
+    expectTypeOf<Extract<typeof unit, UnitWithBar>>().toBeNever();
+    expect(() => rowOfFigure(absolute as Figure)).toThrow(`"start" has a bar in "${unit}": make a time a ratio or a Timing`);
   });
 
   it('no record has an absolute bar of time, and no timing may be slower than noise explains', () => {
