@@ -16,6 +16,7 @@ export const root = fileURLToPath(new URL('..', import.meta.url));
 export const layers: { readonly [module: string]: number } = {
   core: 0,
   'real-time': 0,
+  'lazy-packages': 0,
   clocks: 1,
   trace: 1,
   scenario: 1,

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { isAbsolute, join, relative, sep } from 'node:path';
 import { type Plugin, type PluginContext, rolldown } from 'rolldown';
-import { FRAME_FILES } from '../../src/programs/runtime/process/frame-files.ts';
+import { FRAME_FILES } from '../../src/programs/runtime/frame-files.ts';
 import { root } from '../modules.ts';
 import { chunkFolderOf, isUsedWhole, outputNameOf, partition } from './partition.ts';
 import { withOwnUrl, withoutSideEffects } from './rewrite.ts';
@@ -12,12 +12,19 @@ const COMMAND_FILES = ['./dist/cli/shell/process-io.js', './dist/cli/shell/modul
 
 const pathOf = (id: string): string => (isAbsolute(id) ? relative(root, id).replaceAll(sep, '/') : id);
 
+interface Manifest {
+  readonly exports: { readonly [name: string]: { readonly default?: string } };
+  readonly sideEffects: readonly string[];
+}
+
+/** Node.js parses the nearest package.json for each import, and that of the package is long. Bundlers also read the nearest. */
+function shortManifestOf({ sideEffects }: Manifest): string {
+  const scripts = sideEffects.filter((path) => path.startsWith('./dist/')).map((path) => path.replace('./dist/', './'));
+  return `${JSON.stringify({ type: 'module', sideEffects: scripts }, null, 2)}\n`;
+}
+
 /** The source files that are loaded by their path: entry points, and the scripts of threads and processes. */
-function entryFiles(): readonly string[] {
-  const { exports, sideEffects } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
-    readonly exports: { readonly [name: string]: { readonly default?: string } };
-    readonly sideEffects: readonly string[];
-  };
+function entryFiles({ exports, sideEffects }: Manifest): readonly string[] {
   return [...Object.values(exports).flatMap((entry) => entry.default ?? []), ...sideEffects, ...COMMAND_FILES]
     .filter((path) => path.startsWith('./dist/'))
     .map((path) => path.replace('./dist/', 'src/').replace(/\.js$/, '.ts'));
@@ -32,9 +39,10 @@ function partitionOf(context: PluginContext, isSeparate: (path: string) => boole
   });
 }
 
-/** The text of each JavaScript file of the package, by its path below `dist`. */
+/** The text of each file, by its path below `dist`. */
 export async function bundle(): Promise<ReadonlyMap<string, string>> {
-  const entries = entryFiles();
+  const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Manifest;
+  const entries = entryFiles(manifest);
   const isSeparate = (path: string): boolean => entries.includes(path) || Object.values(FRAME_FILES).some((pattern) => pattern.test(path));
   let chunks: ReadonlyMap<string, string> = new Map();
   const plugin: Plugin = {
@@ -72,5 +80,6 @@ export async function bundle(): Promise<ReadonlyMap<string, string>> {
   });
   await build.close();
   const files = output.filter((file) => file.type === 'chunk');
-  return new Map(files.map(({ fileName, code }) => [fileName, isUsedWhole(fileName) ? code : withoutSideEffects(code)]));
+  const scripts = files.map(({ fileName, code }) => [fileName, isUsedWhole(fileName) ? code : withoutSideEffects(code)] as const);
+  return new Map([['package.json', shortManifestOf(manifest)], ...scripts]);
 }

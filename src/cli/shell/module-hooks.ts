@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { transformSync } from 'amaro';
+import { transformTypeScript } from '../../lazy-packages/index.ts';
 
 const inCheckout = import.meta.url.endsWith('.ts');
 const root = new URL('../../../', import.meta.url);
@@ -36,7 +36,7 @@ export function resolve<C, R>(
 /** Throws a SyntaxError with the file and the line. amaro itself throws plain objects. */
 function withoutTypes(text: string, url: string): string {
   try {
-    return transformSync(text, { mode: 'strip-only' }).code;
+    return transformTypeScript(text, { mode: 'strip-only' }).code;
   } catch (error) {
     if (error instanceof Error) throw error;
     const { message, startLine } = error as { readonly message: string; readonly startLine: number };

@@ -1,5 +1,4 @@
 /** The entry point of a thread that runs seeds of a protocol. */
-import * as nodeModule from 'node:module';
 import { useNativeHash } from '../../crypto/index.ts';
 import { type ProtocolDefinition, runSeed, type SwarmOptions } from '../../simulation/index.ts';
 import { defaultExportOf, isModule } from '../shell/user-module.ts';
@@ -14,7 +13,6 @@ export interface ProtocolThreadData {
 }
 
 await serveSeeds(async ({ called, blackBox, options }: ProtocolThreadData) => {
-  nodeModule.enableCompileCache?.();
   useNativeHash();
   const protocol = isModule(called)
     ? ((await defaultExportOf(called)) as ProtocolDefinition)

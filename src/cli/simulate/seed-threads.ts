@@ -169,7 +169,8 @@ class Pool {
   #startThread(slot: number): void {
     const { script, data, seedsPerThread: most = Number.POSITIVE_INFINITY } = this.#options;
     const counters = this.#counters;
-    const thread = new Worker(script, { workerData: { data, counters, most, slot } satisfies ThreadStart, env: SHARE_ENV });
+    const start: ThreadStart = { data, counters, most, slot };
+    const thread = new Worker(threadScript('cached-thread'), { workerData: { ...start, scriptUrl: String(script) }, env: SHARE_ENV });
     let hasRetired = false;
     this.#threads.add(thread);
     thread.on('message', (message: SeedDone) => {

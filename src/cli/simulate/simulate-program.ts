@@ -32,7 +32,6 @@ import { showNotice } from './findings-text.ts';
 import { type SearchAsked, searchAsked } from './program-options.ts';
 import { seedsInThreads } from './program-threads.ts';
 import { redactedIo } from './redacted-io.ts';
-import { repeatSaved } from './repeat-saved.ts';
 import { type FinishedSearch, reportFindings, textIo } from './report-findings.ts';
 import type { SeedsAsked } from './seeds-asked.ts';
 import { announceSearch, reportSearched } from './simulate-report.ts';
@@ -69,7 +68,12 @@ export async function simulateProgram(file: string, exported: unknown, given: Pr
   const safeIo = redactedIo(io, (text) => redact(text), args.has('json'));
   try {
     if (args.has('scenario'))
-      return await repeatSaved(file, (engine, release) => load({ ...(exported as object), engine }, release), args, safeIo);
+      return await (await import('./repeat-saved.ts')).repeatSaved(
+        file,
+        (engine, release) => load({ ...(exported as object), engine }, release),
+        args,
+        safeIo,
+      );
     return await search(file, load(exported, releaseAsked(args)), given, args, safeIo);
   } catch (error) {
     throw redactError(error, redact);

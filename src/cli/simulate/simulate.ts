@@ -28,14 +28,14 @@ import { rerunCommand } from '../shell/rerun.ts';
 import { defaultExportOf, isModule } from '../shell/user-module.ts';
 import type { Io, Verb } from '../shell/verb.ts';
 import { COVERAGE_LIMIT_MS, refuseOptionsOfOperations } from './program-options.ts';
+import { protocolNames } from './protocol-names.ts';
 import { searchProtocol } from './protocol-threads.ts';
-import { type CalledProtocol, protocolNamed, protocolNames } from './protocols.ts';
+import type { CalledProtocol } from './protocols.ts';
 import { DEFAULT_LIMIT_MS, LAST_SEED, seedsAsked, untilMs } from './seeds-asked.ts';
 import { exerciseOptions, simulateExercise } from './simulate-exercise.ts';
 import { exploreProtocolOnce } from './simulate-explore.ts';
 import { simulateProgram } from './simulate-program.ts';
 import { announceSearch, failureJson, reportSearched, saveFailure, showFailure } from './simulate-report.ts';
-import { runScenarioFile } from './simulate-scenario.ts';
 
 const onlyForPrograms = allProgramFaults.filter((kind) => !faultKinds.some((other) => other === kind));
 const DEFAULT_SEEDS = huntBudget.seeds;
@@ -175,7 +175,7 @@ function checkModes(args: Arguments): void {
 
 async function run(args: Arguments, io: Io): Promise<number> {
   const [name = ''] = args.positionals;
-  if (!isModule(name)) return simulateProtocol(protocolNamed(name), args, io);
+  if (!isModule(name)) return simulateProtocol((await import('./protocols.ts')).protocolNamed(name), args, io);
   const exported = await defaultExportOf(name);
   if (isExercise(exported)) {
     const stray = simulateVerb.options.find((option) => args.has(option.name) && !exerciseOptions.includes(option.name));
@@ -202,7 +202,7 @@ async function simulateProtocol(protocol: CalledProtocol, args: Arguments, io: I
   if (args.text('mutant') === 'list') return listMutants(protocol, io, args.has('json'));
   await protocol.load?.();
   checkModes(args);
-  if (args.has('scenario')) return runScenarioFile(protocol, args, io);
+  if (args.has('scenario')) return (await import('./simulate-scenario.ts')).runScenarioFile(protocol, args, io);
   if (args.has('explore')) return exploreProtocolOnce(protocol, args, io, untilMs(args.text('until') ?? '30s'));
   return searchSeeds(protocol, args, io);
 }

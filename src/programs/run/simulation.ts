@@ -2,6 +2,7 @@
 
 import nodeModule, { syncBuiltinESMExports } from 'node:module';
 import { LightconeError } from '../../core/index.ts';
+import { surroundLoads } from '../../lazy-packages/index.ts';
 import type { Subject } from '../../simulation/index.ts';
 import { databasesReady, stopDatabases } from '../databases/databases.ts';
 import { type CheckedProgram, checkedProgram } from '../definition/definition.ts';
@@ -26,7 +27,7 @@ import { simulateHttp2 } from '../runtime/network/http2/simulate-http2.ts';
 import { simulateTcp } from '../runtime/network/tcp-handle.ts';
 import { releaseRun } from '../runtime/process/after-run.ts';
 import { simulateGlobals, takeOffGlobals } from '../runtime/process/globals.ts';
-import { current, onSwitch, takeRefusal } from '../runtime/process/life.ts';
+import { current, onSwitch, takeRefusal, whollyOutside } from '../runtime/process/life.ts';
 import { simulateLocale } from '../runtime/process/locale.ts';
 import { undoingPatches } from '../runtime/process/patches.ts';
 import { simulateProcess } from '../runtime/process/process.ts';
@@ -72,6 +73,7 @@ function install(): void {
   refusePlugAndPlay();
   refuseWithoutModuleHooks();
   installed = true;
+  surroundLoads(whollyOutside);
   restoreRemovedApis();
   simulateTcp();
   simulateClock();

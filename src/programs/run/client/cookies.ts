@@ -1,5 +1,5 @@
 /** The cookies of one client. A browser sees all instances of a service at one address, which a load balancer serves over HTTPS. */
-import { Cookie, defaultPath, domainMatch, pathMatch } from 'tough-cookie';
+import { toughCookie } from '../../../lazy-packages/index.ts';
 
 export interface StoredCookie {
   readonly name: string;
@@ -22,7 +22,7 @@ export const siteOf = ({ hostname }: URL): string => (isOutside(hostname) ? host
 /** A service's `Domain` names its public address, which the simulation does not know. So such a cookie goes to all services. */
 function reaches({ site, domain }: StoredCookie, target: string): boolean {
   if (domain === null) return site === target;
-  return isOutside(site) ? domainMatch(target, domain) === true : !isOutside(target);
+  return isOutside(site) ? toughCookie().domainMatch(target, domain) === true : !isOutside(target);
 }
 
 const isAlive = ({ expiresMs }: StoredCookie): boolean => expiresMs > Date.now();
@@ -34,14 +34,14 @@ export class CookieJar {
   /** Takes the `Set-Cookie` headers of a response from `url`. Like a browser, it ignores a malformed one. */
   store(url: URL, headers: readonly string[]): void {
     for (const header of headers) {
-      const parsed = Cookie.parse(header);
+      const parsed = toughCookie().Cookie.parse(header);
       if (parsed === undefined) continue;
       const cookie: StoredCookie = {
         name: parsed.key,
         value: parsed.value,
         site: siteOf(url),
         domain: parsed.domain,
-        path: parsed.path ?? defaultPath(url.pathname),
+        path: parsed.path ?? toughCookie().defaultPath(url.pathname),
         expiresMs: Date.now() + parsed.TTL(Date.now()),
       };
       const isReplaced = (old: StoredCookie): boolean =>
@@ -53,7 +53,7 @@ export class CookieJar {
   /** The `name=value` pairs for a request, those with longer paths first. */
   pairsFor(url: URL): readonly string[] {
     return this.cookies
-      .filter((cookie) => isAlive(cookie) && reaches(cookie, siteOf(url)) && pathMatch(url.pathname, cookie.path))
+      .filter((cookie) => isAlive(cookie) && reaches(cookie, siteOf(url)) && toughCookie().pathMatch(url.pathname, cookie.path))
       .sort((a, b) => b.path.length - a.path.length)
       .map(({ name, value }) => `${name}=${value}`);
   }

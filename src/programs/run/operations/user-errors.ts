@@ -1,5 +1,5 @@
 /** Tells apart and describes the errors that the user's operations and `check` throw. */
-import { FRAME_FILES } from '../../runtime/process/frame-files.ts';
+import { FRAME_FILES } from '../../runtime/frame-files.ts';
 import { statusOfCode } from '../../traffic/http2/grpc-status.ts';
 import { grpcStatusOfFailure } from '../operation.ts';
 

@@ -9,8 +9,8 @@ import nodeModule from 'node:module';
 import * as nodeProcess from 'node:process';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import * as workerThreads from 'node:worker_threads';
-import { transformSync } from 'amaro';
 import { beat } from '../../../core/index.ts';
+import { transformTypeScript } from '../../../lazy-packages/index.ts';
 import { fileSystemOf } from '../disk/file-system.ts';
 import { current, type Life, outside } from '../process/life.ts';
 import { keepingPatches } from '../process/patches.ts';
@@ -72,7 +72,7 @@ function textOf(life: Life, url: string, isRequired: boolean, read: () => Loaded
     loaded = outside(() => compileTypeScript(path, readFileSync(path, 'utf8')));
   else loaded = (shared && isProjectFile(path) && path.endsWith('.js') ? outside(() => compileWithBabel(path)) : null) ?? read();
   if (loaded.format === 'module-typescript')
-    loaded = { format: 'module', source: transformSync(String(loaded.source), { mode: 'strip-only' }).code };
+    loaded = { format: 'module', source: transformTypeScript(String(loaded.source), { mode: 'strip-only' }).code };
   if (loaded.format === 'module') {
     const source = String(loaded.source);
     loaded = { ...loaded, source: isProjectFile(path) ? source.replace(IMPORT_ASSERTION, '$1with  ') : source };

@@ -8,9 +8,9 @@ import * as nodeModule from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join, parse, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { transformSync } from 'amaro';
 import { createPathsMatcher, getTsconfig, type TsConfigResult } from 'get-tsconfig';
 import { LightconeError, withoutPulse } from '../../../core/index.ts';
+import { transformTypeScript } from '../../../lazy-packages/index.ts';
 
 export interface Compiled {
   readonly format: 'module' | 'commonjs';
@@ -107,12 +107,12 @@ function packageTypeOf(path: string): unknown {
 /** Stripping keeps every line in its place. Transforming also removes imports that are only types, and makes enums. */
 function withoutTypes(text: string, path: string, keepsImports: boolean): string {
   try {
-    if (keepsImports) return transformSync(text, { mode: 'strip-only' }).code;
+    if (keepsImports) return transformTypeScript(text, { mode: 'strip-only' }).code;
   } catch {
     // The transform reports what is wrong, if anything is.
   }
   try {
-    return transformSync(text, { mode: 'transform', transform: { verbatimModuleSyntax: keepsImports } }).code;
+    return transformTypeScript(text, { mode: 'transform', transform: { verbatimModuleSyntax: keepsImports } }).code;
   } catch (error) {
     const { message, startLine } = error as { readonly message: string; readonly startLine?: number };
     throw new SyntaxError(`${relative('.', path)}:${startLine ?? 1}: ${message}`);
@@ -126,7 +126,7 @@ export function sourceMapOf(path: string): string | undefined {
   const { source } = compileTypeScript(path, text);
   if (inline !== undefined && source === outputs.get(path)?.output) return Buffer.from(inline, 'base64').toString();
   const verbatimModuleSyntax = (configOf(path)?.config.compilerOptions ?? { verbatimModuleSyntax: true }).verbatimModuleSyntax === true;
-  const { code, map } = transformSync(text, { mode: 'transform', sourceMap: true, transform: { verbatimModuleSyntax } });
+  const { code, map } = transformTypeScript(text, { mode: 'transform', sourceMap: true, transform: { verbatimModuleSyntax } });
   return source.endsWith(code) ? map : undefined;
 }
 

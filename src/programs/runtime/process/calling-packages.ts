@@ -1,6 +1,6 @@
 /** Finds the packages on the call stack of a simulated process, so that a refusal can name who asked. */
 import util from 'node:util';
-import { FRAME_FILES } from './frame-files.ts';
+import { FRAME_FILES } from '../frame-files.ts';
 
 const FRAMES = 100;
 const PACKAGE = /.*[\\/]node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+)/;

@@ -51,9 +51,17 @@ export const isSimulating = (): boolean => running !== null;
 /** `listener` hears whose code runs next. */
 export const onSwitch = (listener: (life: Life | null) => void): void => void listeners.push(listener);
 
+/** The process whose globals, patches and module cache are in place. `outside` leaves them there. */
+let placed: Life | null = null;
+
+function place(life: Life | null): void {
+  placed = life;
+  for (const listener of listeners) listener(life);
+}
+
 function enter(life: Life | null, hasUserCode: boolean): void {
   running = life;
-  if (hasUserCode) for (const listener of listeners) listener(life);
+  if (hasUserCode) place(life);
 }
 
 /** Does `work` as the real world, in the middle of what a process does. */
@@ -67,6 +75,19 @@ export function outside<T>(work: () => T): T {
     running = inside;
     isOutside = wasOutside;
   }
+}
+
+/** Like `outside`, and with the real globals, functions and module cache in place of those of the process. It costs two switches. */
+export function whollyOutside<T>(work: () => T): T {
+  const life = placed;
+  return outside(() => {
+    if (life !== null) place(null);
+    try {
+      return work();
+    } finally {
+      if (life !== null) enter(life, true);
+    }
+  });
 }
 
 /** The run means nothing from here on, whatever the program makes of this error. */

@@ -4,7 +4,7 @@ import nodeModule from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import vm from 'node:vm';
-import { transformSync } from 'amaro';
+import { transformTypeScript } from '../../../lazy-packages/index.ts';
 import { isProjectFile, resolveInProject } from '../modules/typescript-project.ts';
 import { outside } from '../process/life.ts';
 import { internalBinding, requireInternal } from '../process/node-builtins.ts';
@@ -51,7 +51,7 @@ function runModule(source: string): Promise<unknown> {
 
 function withoutTypes(source: string): string {
   try {
-    return outside(() => transformSync(source, { mode: 'strip-only' }).code);
+    return outside(() => transformTypeScript(source, { mode: 'strip-only' }).code);
   } catch {
     // Compiling it as JavaScript reports the syntax error.
     return source;
