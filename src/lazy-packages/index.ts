@@ -1,5 +1,7 @@
 /** Loads a dependency when it is first used, synchronously, and once for each thread. */
 import { createRequire } from 'node:module';
+import type * as Amaro from 'amaro';
+import type * as ToughCookie from 'tough-cookie';
 
 type Surround = <T>(load: () => T) => T;
 
@@ -18,10 +20,9 @@ function lazyPackage<T>(name: string): () => T {
   };
 }
 
-type Amaro = typeof import('amaro');
-const amaro = lazyPackage<Amaro>('amaro');
+const amaro = lazyPackage<typeof Amaro>('amaro');
 
 /** `transformSync` of amaro, which strips or compiles TypeScript. */
-export const transformTypeScript: Amaro['transformSync'] = (source, options) => amaro().transformSync(source, options);
+export const transformTypeScript: typeof Amaro.transformSync = (source, options) => amaro().transformSync(source, options);
 
-export const toughCookie: () => typeof import('tough-cookie') = lazyPackage('tough-cookie');
+export const toughCookie: () => typeof ToughCookie = lazyPackage('tough-cookie');

@@ -28,6 +28,7 @@ export { adoptSetup, type SharedSetup, shareSetup } from './run/setup/shared-set
 export { inTurn, type SimulatedProgram, simulatedProgram } from './run/simulation.ts';
 export { drawProgramPlan } from './run/subject.ts';
 export { DATA_FOLDER } from './runtime/disk/disk.ts';
+export { FRAME_FILES } from './runtime/frame-files.ts';
 export { isTypeScriptLoader } from './runtime/modules/module-hooks.ts';
 export type { HostRequest, HostStub } from './runtime/network/stubbed-host.ts';
 export { namesFile, parseNodeOptions, splitNodeOptions } from './runtime/start/node-options.ts';

@@ -6,7 +6,11 @@ import type { Rule } from './rule.ts';
 import { importsOf, resolveImport, type SourceFile } from './source.ts';
 
 type Packages = { readonly [name: string]: string };
-const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { dependencies?: Packages; peerDependencies?: Packages };
+const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
+  dependencies?: Packages;
+  peerDependencies?: Packages;
+  sideEffects: readonly string[];
+};
 /** Those that a user may install beside us, too. */
 const dependencies: Packages = { ...manifest.dependencies, ...manifest.peerDependencies };
 
@@ -114,17 +118,14 @@ export const importRules: readonly Rule[] = [
 /** Files of modules that no file imports: they are dead, or missing from the public API. */
 export function neverImported(files: readonly SourceFile[]): string[] {
   const imported = new Set(files.flatMap((file) => importsOf(file).map(({ from }) => resolveImport(file, from))));
-  // What a thread or process of its own runs is named there, not imported.
-  for (const file of files) {
-    for (const [, name] of file.text.matchAll(/\bsiblingModule\('([a-z-]+)'\)/g)) imported.add(resolveImport(file, `./${name}.ts`));
-  }
   // The types of a package are used where the package is.
   const packages = new Set(files.flatMap((file) => importsOf(file).map(({ from }) => from)));
   for (const file of files) {
     const [, name = ''] = /^declare module '([^']+)'/m.exec(file.text) ?? [];
     if (file.path.endsWith('.d.ts') && packages.has(name)) imported.add(file.path);
   }
-  const scripts = ['src/cli/shell/worker.ts', 'src/programs/search/self-test/main.ts'];
+  // What a thread or process of its own runs is named in package.json, not imported.
+  const scripts = manifest.sideEffects.map((path) => path.replace('./dist/', 'src/').replace(/\.js$/, '.ts'));
   const entry = (file: SourceFile): boolean => file.kind === 'api' || file.kind === 'test' || scripts.includes(file.path);
   return files.filter((file) => file.module !== null && !entry(file) && !imported.has(file.path)).map((file) => file.path);
 }

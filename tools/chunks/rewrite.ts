@@ -41,29 +41,45 @@ const MAY_RUN_CODE = /^(Call|New|Member|TaggedTemplate|Binary)Expression$|^(Spre
 const mayRunCode = (tree: Tree): boolean =>
   !IS_FUNCTION.test(tree.type) && (MAY_RUN_CODE.test(tree.type) || childrenOf(tree).some(mayRunCode));
 
-function pureValuesOf(statement: Tree, code: string): Edit[] {
-  const declarations = statement.type === 'VariableDeclaration' ? (statement.declarations as readonly Tree[]) : [];
-  return (
-    declarations
-      .map(({ init }) => init)
-      .filter(isTree)
-      // A class takes its name from its variable.
-      .filter((value) => value.type !== 'ClassExpression' && mayRunCode(value))
-      .map(({ start, end }) => [start, end, `/* @__PURE__ */ (() => (${code.slice(start, end)}))()`])
-  );
+const pure = (body: string): string => `/* @__PURE__ */ (() => ${body})()`;
+const textOf = (tree: unknown, code: string): string => code.slice((tree as Tree).start, (tree as Tree).end);
+
+const hasStaticCode = ({ body }: Tree): boolean =>
+  childrenOf(body as Tree).some((member) => member.type === 'StaticBlock' || (member.static === true && mayRunCode(member)));
+
+/** The same variables, declared so that a bundler drops those that are not used. Null if it does so already. */
+function pureDeclarator({ id, init }: Tree, code: string): string | null {
+  if (!isTree(id) || !isTree(init)) return null;
+  const [name, value] = [textOf(id, code), textOf(init, code)];
+  // `{ a, b: c } = object.field` becomes a variable for each field.
+  if (/^\{[\w$\s,:]+\}$/.test(name) && /^[\w$.]+$/.test(value))
+    return childrenOf(id)
+      .map((field) => `${textOf(field.value, code)} = ${pure(`${value}.${textOf(field.key, code)}`)}`)
+      .join(', ');
+  // A class takes its name from its variable.
+  if (init.type === 'ClassExpression')
+    return hasStaticCode(init) ? `${name} = ${pure(`{ var ${name} = ${value}; return ${name}; }`)}` : null;
+  return mayRunCode(init) ? `${name} = ${pure(`(${value})`)}` : null;
 }
 
 /**
  * A user's bundler drops an unused file whatever it computes, but within a chunk only what it knows to be free of side effects. So
- * this marks the initial values of top-level variables as pure, and lets a private function keep the name that the chunk gave it.
+ * this marks the initial values of top-level variables as pure. A function that was renamed in the chunk gets its name back by a call
+ * of `__name`, which now happens only where its export is used.
  */
 export function withoutSideEffects(code: string): string {
   const { body } = parseAst(code) as unknown as { readonly body: readonly Tree[] };
-  const exported = body.flatMap(({ specifiers, type }) => (type === 'ExportNamedDeclaration' ? (specifiers as readonly Tree[]) : []));
+  const renamedBy = (statement: Tree): string | undefined => /^__name\(([\w$]+),/.exec(textOf(statement, code))?.[1];
+  const renamed = new Set(body.map(renamedBy));
   const editsOf = (statement: Tree): Edit[] => {
-    const renamed = /^__name\(([\w$]+),/.exec(code.slice(statement.start, statement.end))?.[1];
-    if (renamed === undefined) return pureValuesOf(statement, code);
-    return exported.some(({ local }) => (local as Tree).name === renamed) ? [] : [[statement.start, statement.end, '']];
+    const name = renamedBy(statement);
+    if (name !== undefined) return [[statement.start, statement.start, `const ${name}$named = /* @__PURE__ */ `]];
+    return childrenOf(statement).flatMap((part): Edit[] => {
+      const local = part.type === 'ExportSpecifier' ? textOf(part.local, code) : '';
+      if (renamed.has(local)) return [[part.start, part.end, `${local}$named as ${textOf(part.exported, code)}`]];
+      const declarator = part.type === 'VariableDeclarator' ? pureDeclarator(part, code) : null;
+      return declarator === null ? [] : [[part.start, part.end, declarator]];
+    });
   };
   return edited(code, body.flatMap(editsOf));
 }
