@@ -1,0 +1,28 @@
+/** Loads a dependency when it is first used, synchronously, and once for each thread. */
+import { createRequire } from 'node:module';
+import type * as Amaro from 'amaro';
+import type * as ToughCookie from 'tough-cookie';
+
+type Surround = <T>(load: () => T) => T;
+
+let surround: Surround = (load) => load();
+
+/** From now on every load runs inside `next`. The simulator uses it to leave the simulated process that caused the load. */
+export function surroundLoads(next: Surround): void {
+  surround = next;
+}
+
+function lazyPackage<T>(name: string): () => T {
+  let loaded: T | undefined;
+  return () => {
+    loaded ??= surround(() => createRequire(import.meta.url)(name) as T);
+    return loaded;
+  };
+}
+
+const amaro = lazyPackage<typeof Amaro>('amaro');
+
+/** `transformSync` of amaro, which strips or compiles TypeScript. */
+export const transformTypeScript: typeof Amaro.transformSync = (source, options) => amaro().transformSync(source, options);
+
+export const toughCookie: () => typeof ToughCookie = lazyPackage('tough-cookie');
