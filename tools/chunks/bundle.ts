@@ -79,7 +79,8 @@ export async function bundle(): Promise<ReadonlyMap<string, string>> {
     },
   });
   await build.close();
-  const files = output.filter((file) => file.type === 'chunk');
+  // A file that only re-exports leaves an empty chunk, which nothing imports.
+  const files = output.filter((file) => file.type === 'chunk').filter(({ code }) => code.trim() !== 'export {};');
   const scripts = files.map(({ fileName, code }) => [fileName, isUsedWhole(fileName) ? code : withoutSideEffects(code)] as const);
   return new Map([['package.json', shortManifestOf(manifest)], ...scripts]);
 }

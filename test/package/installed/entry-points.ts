@@ -19,11 +19,13 @@ const targetsIn = (path: string, pattern: RegExp): string[] =>
   [...read(path).matchAll(pattern)].map(([, target = '']) => join(dirname(path), target));
 
 const IMPORT = /^(?:(?:import|export) [^;]*?from |import |(?! \*).*\bimport\()["'](\.[^"']+)["']/gm;
+/** The source files that a chunk was made of, such as `core/bytes.ts`. */
+const sourcesIn = (text: string): string[] => [...text.matchAll(/^\/\/ src\/(\S+\.ts)$/gm)].map(([, path = '']) => path);
 const manifest = () => JSON.parse(read('package.json'));
 
 describe('the files of the package', () => {
   it.each([
-    ['import', /^(dist|bin)\/.*\.js$/, IMPORT, 1000],
+    ['import', /^(dist|bin)\/.*\.js$/, IMPORT, 500],
     ['link', /\.md$/, /\]\((?!https?:|#)([^)#\s]+)/g, 100],
   ] as const)('every %s leads to a shipped file', (_, name, pattern, least) => {
     const targets = shipped(name).flatMap((path) => targetsIn(path, pattern).map((target) => ({ path, target })));
@@ -47,27 +49,26 @@ describe('the files of the package', () => {
       ...scripts.map((path: string) => join(path)),
     ]);
     for (const path of reached) for (const target of targetsIn(path, IMPORT)) reached.add(target);
-    // A file of types compiles to its comments and `export {};`.
-    const hasCode = (path: string): boolean =>
-      read(path)
-        .replace(/\/\*.*?\*\//gs, '')
-        .trim() !== 'export {};';
     // The lab's two sites are bundles for the browser.
-    expect(shipped(/^dist\/(?!lab\/|lab-file\/).*\.js$/).filter((path) => !reached.has(path) && hasCode(path))).toEqual([]);
+    expect(shipped(/^dist\/(?!lab\/|lab-file\/).*\.js$/).filter((path) => !reached.has(path))).toEqual([]);
   });
 });
 
 describe('in Node.js', () => {
-  it.each(['lightcone', 'lightcone/programs'])('%s loads no protocol that the simulator has built in', (entry) => {
+  it.each(['lightcone', 'lightcone/programs'])('%s loads few files, no slow package, and no built-in protocol', (entry) => {
     const program = `
       import { registerHooks } from 'node:module';
       registerHooks({ load: (url, context, next) => (console.log(url), next(url, context)) });
       await import('${entry}');`;
     const { code, out, err } = command('node', ['--input-type=module', '-e', program], home);
-    expect([code, err, out]).toEqual([0, '', expect.stringContaining('/dist/programs/search/check-program.js')]);
+    const chunks = out.split('\n').filter((url) => /^file:.*\/lightcone\/dist\//.test(url));
+    const sources = chunks.flatMap((url) => sourcesIn(readFileSync(new URL(url), 'utf8')));
+    expect([code, err, sources]).toEqual([0, '', expect.arrayContaining(['programs/search/check-program.ts'])]);
+    expect(chunks.length).toBeLessThan(150);
+    expect(out).not.toMatch(/\/node_modules\/(amaro|tough-cookie|yaml|pg|ws)\//);
     // The root entry has Membership, which runs the gossip protocol.
-    const unwanted = entry === 'lightcone' ? /\/dist\/(catalog|.*verify\/|protocols\/(?!gossip))/ : /\/dist\/(catalog|protocols|crdt)\//;
-    expect(out.split('\n').filter((url) => unwanted.test(url))).toEqual([]);
+    const unwanted = entry === 'lightcone' ? /^(catalog|.*verify\/|protocols\/(?!gossip))/ : /^(catalog|protocols|crdt)\//;
+    expect(sources.filter((path) => unwanted.test(path))).toEqual([]);
   });
 
   it("the root entry loads silently on the system's own Node.js, which may be 20", () => {
