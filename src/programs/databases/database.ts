@@ -53,6 +53,8 @@ export interface Database {
   contents(defaultDatabase: string | undefined): Promise<readonly Store[]>;
   /** What `contents` needs the server to start with. Other runs go without, so that saved runs repeat. */
   readonly settingsForContents?: { readonly [name: string]: string | boolean };
+  /** What keeps an idle server from waking up for housekeeping. Runs that earlier releases saved go without, and so do replicas. */
+  readonly quietSettings?: { readonly [name: string]: string | boolean };
   /** The real server in simulated time. */
   readonly server: ServerKind;
   readonly settings: ServerSettings;

@@ -24,9 +24,17 @@ export function creationsOf(database: DatabaseName, servers: ServersDefinition |
 
 const textOf = (value: string | number | boolean): string => (typeof value === 'boolean' ? (value ? 'yes' : 'no') : String(value));
 
-/** The user's settings as arguments of the server. `opensContents`: the run will call `openContents`. */
-export function settingArguments(database: DatabaseName, servers: ServersDefinition | undefined, opensContents = false): readonly string[] {
-  const { settings, settingsForContents = {} } = databases[database];
-  const entries = [...Object.entries(servers?.[database]?.settings ?? {}), ...(opensContents ? Object.entries(settingsForContents) : [])];
-  return entries.flatMap(([name, value]) => settings.args(name, textOf(value)));
+/** What a run asks of its servers, besides the user's settings. */
+export interface ServerMode {
+  /** The run will call `openContents`. */
+  readonly opensContents?: boolean;
+  /** The server does less housekeeping while it is idle, unless the user's settings say otherwise. */
+  readonly isQuiet?: boolean;
+}
+
+/** The settings as arguments of the server. A later setting overrides an earlier setting of the same name. */
+export function settingArguments(database: DatabaseName, servers: ServersDefinition | undefined, mode: ServerMode = {}): readonly string[] {
+  const { settings, settingsForContents, quietSettings } = databases[database];
+  const groups = [mode.isQuiet ? quietSettings : {}, servers?.[database]?.settings, mode.opensContents ? settingsForContents : {}];
+  return groups.flatMap((group) => Object.entries(group ?? {})).flatMap(([name, value]) => settings.args(name, textOf(value)));
 }

@@ -8,7 +8,7 @@ import { type RealEngine, realEngine } from '../databases/lockstep/engine.ts';
 import { sentinelServer } from '../databases/redis/sentinel.ts';
 import type { RealServers } from '../databases/replicas/cluster.ts';
 import { type ClusterLayout, databaseNodesOf } from '../databases/replicas/layout.ts';
-import { settingArguments } from '../databases/server-options.ts';
+import { type ServerMode, settingArguments } from '../databases/server-options.ts';
 import type { CheckedService, DatabaseAddresses } from '../definition/definition.ts';
 import type { Setup } from '../definition/setup.ts';
 import { diskOf } from '../runtime/disk/disks.ts';
@@ -20,7 +20,7 @@ export interface Backends {
   /** Part of each plan, so that a saved run gets the same engines. */
   readonly settings: Settings;
   /** What the process of a database does first. `again`: it ran before in this run. */
-  start(name: DatabaseName, life: Life, again: boolean, isExperiment: boolean): void;
+  start(name: DatabaseName, life: Life, again: boolean, mode: ServerMode): void;
   /** Before a run: gives the disks of that many instances the files of the setup. */
   prepareDisks(instances: number): void;
   serversOf(cluster: ClusterLayout): RealServers;
@@ -111,10 +111,10 @@ export function backendsOf(program: CheckedService): Backends {
       ...(engines.size === 0 ? {} : { engines: labelsOf([...engines]) }),
     },
     settings: labelsOf([...engines].filter(([, { isReal }]) => isReal)),
-    start(name, life, again, isExperiment) {
+    start(name, life, again, mode) {
       const result = setup?.result;
       if (result instanceof Error) stopRun(result);
-      else engines.get(name)?.start(life, again, result?.snapshots.get(name), settingArguments(name, program.servers, isExperiment));
+      else engines.get(name)?.start(life, again, result?.snapshots.get(name), settingArguments(name, program.servers, mode));
     },
     prepareDisks(instances) {
       const result = setup?.result;

@@ -24,7 +24,7 @@ import { RECOVERY_MS, Supervisor, staysDown } from './supervisor.ts';
 import { survive } from './survived-violations.ts';
 
 /** Plans that earlier releases saved lack these settings, and run as they did then. */
-export const PRODUCTION = { production: true, masksRandomValues: true } as const;
+export const PRODUCTION = { production: true, masksRandomValues: true, quietServers: true } as const;
 export const isProduction = (settings: Settings): boolean => settings.production === true;
 
 export interface ProductionOptions {

@@ -99,7 +99,7 @@ function createNode(
   { program, run, backends }: Deployment,
   id: NodeId,
   servers: number,
-  { tcpResets, rollingStart, afterSetup, experiment, periodic, containerVariables }: Settings,
+  { tcpResets, rollingStart, afterSetup, experiment, periodic, containerVariables, quietServers }: Settings,
 ): Node<Segment, null, Printed> {
   const services = run.resize(servers).length;
   const migrating = run.rollout?.beforeStart(id) ?? null;
@@ -109,7 +109,7 @@ function createNode(
   const start = (life: Life): void => {
     if (id <= services) run.startInstance(life, id, rollingStart === true);
     else if (isDatabase(name) && program.databases.includes(name))
-      backends.start(name, life, run.startsAgain(id), experiment !== undefined);
+      backends.start(name, life, run.startsAgain(id), { opensContents: experiment !== undefined, isQuiet: quietServers === true });
     else if (set !== undefined) set.start(name, life, run.startsAgain(id));
     else run.hostAt(id)?.start(life);
     if (run.production !== null && set === undefined) serverNodeOf(life)?.skipIdleWakeUps();

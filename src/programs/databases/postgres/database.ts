@@ -28,6 +28,8 @@ export const postgres: Database = {
   contents: (defaultDatabase) => openPostgresStores((name) => postgres.url('postgres', POSTGRES_PORT, name), defaultDatabase),
   server: postgresServer,
   settings: { args: (name, value) => ['-c', `${name}=${value}`], reserved: new RegExp(`^(${RESERVED_SETTINGS.join('|')})$`, 'i') },
+  // The background writer hibernates only after it has scanned all buffers, which takes two minutes at five wake-ups a second.
+  quietSettings: { bgwriter_lru_maxpages: '0' },
   replication: postgresReplication,
   standIn: postgresStandIn,
   realTime: {
