@@ -1,7 +1,7 @@
 /** Shrinks the failing run of a program. */
 import { LightconeError } from '../../core/index.ts';
 import { makeSmall, type SmallFailure } from '../../runner/index.ts';
-import { type Failure, failsAlike, type RunResult } from '../../simulation/index.ts';
+import { type Failure, failsAlike, type Plan, type RunResult } from '../../simulation/index.ts';
 import { hitsFirstStart } from '../faults/fault-coverage.ts';
 import { signatureOf } from '../run/operations/final-check.ts';
 import { UPGRADE } from '../run/rollout/oracle/judge.ts';
@@ -24,6 +24,13 @@ const DEFAULT_SECONDS = 30;
 /** The error that ended a process, without the numbers and ids that differ between runs. */
 const crashOf = ({ violation }: RunResult): string => (violation?.invariant === 'program-ended' ? withoutValues(violation.message) : '');
 
+/** Removes what a program cannot notice: the encoding of messages, and the last clients if they are idle. The first client runs `check`. */
+function withoutIdleParts(plan: Plan): Plan {
+  const { planned } = plan.workload;
+  const needed = planned?.reduce((count, { client }) => Math.max(count, client + 1), 1) ?? plan.clients;
+  return { ...plan, encoded: false, clients: Math.min(plan.clients, needed) };
+}
+
 /** A smaller run does not count if it lacks something that the program needs, such as a node named in `env`. */
 function shrinkUntil(simulated: SearchedProgram, failure: Failure, shouldStop: () => boolean): Promise<SmallFailure> {
   const guarded = failure.result.violation?.invariant === UPGRADE ? guardWithControls(simulated.subject) : null;
@@ -31,10 +38,12 @@ function shrinkUntil(simulated: SearchedProgram, failure: Failure, shouldStop: (
   const { violation, acknowledged, steps } = failure.result;
   const alike = failsAlike(violation?.invariant ?? '');
   // Another assertion of `check` is another failure, and with no operation left many a check fails.
+  const needsOperation = subject.model === null && guarded === null && acknowledged > 0;
   const isSameCheck = (result: RunResult): boolean =>
     subject.model !== null ||
     (signatureOf(result.violation?.message ?? '') === signatureOf(violation?.message ?? '') &&
-      result.acknowledged >= Math.min(guarded === null ? 1 : 0, acknowledged));
+      (!needsOperation || result.acknowledged > 0));
+  const simplify = (plan: Plan): Plan | null => (needsOperation && plan.workload.planned?.length === 0 ? null : withoutIdleParts(plan));
   const isSameCrash = (result: RunResult): boolean => crashOf(result) === crashOf(failure.result);
   // Faults move forward as a run gets shorter. In a migration they would cause another failure.
   const keepsStart = (result: RunResult): boolean => !hitsFirstStart(result.coverage) || hitsFirstStart(failure.result.coverage);
@@ -48,7 +57,7 @@ function shrinkUntil(simulated: SearchedProgram, failure: Failure, shouldStop: (
   const fails = (result: RunResult): boolean => failsAsBefore(result) && control.holds(result) && guarded?.isOfMix(result) !== false;
   const maxSteps = Math.max(SHRINK_STEPS, SHRINK_RUNS * steps);
   return inTurn(() => {
-    const small = makeSmall(control.subject, failure, { maxSteps, shouldStop, found: failure.result }, fails);
+    const small = makeSmall(control.subject, failure, { maxSteps, shouldStop, found: failure.result, simplify }, fails);
     return withFewerRedeliveries(control.subject, small, fails, shouldStop);
   });
 }

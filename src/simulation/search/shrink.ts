@@ -28,9 +28,14 @@ export interface ShrinkOptions {
    * that remove the most. Planned operations with the same key count as one round.
    */
   readonly found?: RunResult;
+  /**
+   * Returns the plan that an attempt runs instead, without the parts that have no effect on the subject. Those parts then need no
+   * attempts of their own. Null skips an attempt that cannot show the failure.
+   */
+  readonly simplify?: (plan: Plan) => Plan | null;
 }
 
-export const SHRINK_FIELDS: OptionFields<ShrinkOptions> = { maxSteps: 'warn', shouldStop: 'warn', found: 'warn' };
+export const SHRINK_FIELDS: OptionFields<ShrinkOptions> = { maxSteps: 'warn', shouldStop: 'warn', found: 'warn', simplify: 'warn' };
 
 export interface Shrunk extends AddedField<'operations', number | null> {
   readonly replay: ReplayFile;
@@ -123,7 +128,7 @@ class Shrinker {
     const rounds = [...new Set(planned.map(({ key }) => key))];
     const only = (from: number, to: number): Plan => this.#withPlanned(planned.filter(({ key }) => rounds.slice(from, to).includes(key)));
     if (this.#try({ ...only(0, 1), faults: [] })) return;
-    this.#try({ ...this.#plan, faults: [] });
+    if (this.#plan.faults.length > 0) this.#try({ ...this.#plan, faults: [] });
     let [passing, failing] = [0, rounds.length];
     while (failing - passing > 1) {
       const middle = (passing + failing) >> 1;
@@ -138,9 +143,12 @@ class Shrinker {
     return lies + this.#plan.faults.length + (this.#plan.workload.planned?.length ?? this.#plan.workload.operations);
   }
 
-  /** Adopt `plan` when it still fails. */
-  #try(plan: Plan): boolean {
+  /** Adopts the plan if it still fails. */
+  #try(proposed: Plan): boolean {
     if (this.#steps >= this.#maxSteps || this.#mustStop()) return false;
+    const { simplify } = this.#options;
+    const plan = simplify === undefined ? proposed : simplify(proposed);
+    if (plan === null) return false;
     if (this.#options.found !== undefined) {
       const key = JSON.stringify(plan);
       if (this.#tried.has(key)) return false;

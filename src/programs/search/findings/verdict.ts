@@ -32,23 +32,27 @@ interface Doubt {
   readonly replacesEmptyRuns?: boolean;
 }
 
-/** Null if the finding holds. The comparison confirms its own findings. */
-async function whyUnconfirmed({ subject }: SearchedProgram, { origin, failure }: Finding, first: FirstRun): Promise<string | null> {
-  if (origin === 'comparison') return null;
-  const unrepeated = await whyNotRepeated(subject, failure.seed, () => failure.plan, failure.result);
-  return unrepeated ?? (subject.model === null ? whyStateLeaks(subject, first.plan.seed, () => first.plan, first.run) : null);
-}
+const cannotRepeat = (error: Error): string => `its run could not be repeated: ${error.message}`;
 
-async function confirm(simulated: SearchedProgram, { findings, first }: EndedSearch, unsteady: Doubt | null) {
-  const unconfirmed: UnconfirmedFinding[] = [];
-  for (const finding of findings) {
-    const isUnsteady = finding.origin === 'seed' && finding.failure.seed === unsteady?.seed;
-    const reason = isUnsteady
-      ? unsteady.reason
-      : await whyUnconfirmed(simulated, finding, first).catch((error: Error) => `its run could not be repeated: ${error.message}`);
-    if (reason !== null) unconfirmed.push({ finding, reason });
+/** Each finding of a seed has to repeat. After them the first run has to repeat, once for all. The comparison confirms its own findings. */
+async function confirm({ subject }: SearchedProgram, { findings, first }: EndedSearch, unsteady: Doubt | null) {
+  const ofSeeds = findings.filter(({ origin }) => origin === 'seed');
+  const reasons = new Map<Finding, string>();
+  for (const finding of ofSeeds) {
+    const { seed, plan, result } = finding.failure;
+    const reason = seed === unsteady?.seed ? unsteady.reason : await whyNotRepeated(subject, seed, () => plan, result).catch(cannotRepeat);
+    if (reason !== null) reasons.set(finding, reason);
   }
-  return { unconfirmed, findings: findings.filter((finding) => !unconfirmed.some((other) => other.finding === finding)) };
+  const repeated = ofSeeds.filter((finding) => !reasons.has(finding));
+  if (repeated.length > 0 && subject.model === null) {
+    const leak = await whyStateLeaks(subject, first.plan.seed, () => first.plan, first.run).catch(cannotRepeat);
+    if (leak !== null) for (const finding of repeated) reasons.set(finding, leak);
+  }
+  const unconfirmed = findings.flatMap((finding): UnconfirmedFinding[] => {
+    const reason = reasons.get(finding);
+    return reason === undefined ? [] : [{ finding, reason }];
+  });
+  return { unconfirmed, findings: findings.filter((finding) => !reasons.has(finding)) };
 }
 
 async function unsteadyDoubt(simulated: SearchedProgram, { seeds: { unsteady: seed }, options }: EndedSearch): Promise<Doubt | null> {
