@@ -2,12 +2,11 @@
  * What a user pays for the first import, a first finding, and a repeated search. The package is installed from its tarball into
  * two projects: the checkout example as the baseline release has it, and `nest-service`. CPU time includes the database servers.
  */
-import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { root } from '../tools/modules.ts';
+import { runNode } from './command/run-node.ts';
 import { runTool } from './command/run-tool.ts';
-import { cpuMs } from './cpu-of-family.ts';
 import { BASELINE, median, type Side, type Timing } from './measure.ts';
 
 export const name = 'installed';
@@ -30,19 +29,18 @@ const foldersOf = ({ folder }: Side) => ({
 });
 
 /** Returns the CPU seconds. A command that ends in another way has done other work, so it is an error. */
-function measure(project: string, args: readonly string[], exitCode: number, output: RegExp): number {
+async function measure(project: string, args: readonly string[], expectedCode: number, expectedOutput: RegExp): Promise<number> {
   rmSync(join(project, '.lightcone'), { recursive: true, force: true });
-  const inherited = Object.entries(process.env).filter(([variable]) => !variable.startsWith('LIGHTCONE_'));
-  const env = { ...Object.fromEntries(inherited), LIGHTCONE_ENGINE: 'real', NO_COLOR: '1' };
-  const beforeMs = cpuMs();
-  const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: project, env, encoding: 'utf8' });
-  const seconds = (cpuMs() - beforeMs) / 1000;
-  if (status !== exitCode || !output.test(stdout)) throw new Error(`node ${args.join(' ')} ended with ${status}:\n${stdout}${stderr}`);
-  return seconds;
+  const settings = Object.keys(process.env).filter((variable) => variable.startsWith('LIGHTCONE_'));
+  const env = { ...Object.fromEntries(settings.map((variable) => [variable, undefined])), LIGHTCONE_ENGINE: 'real', NO_COLOR: '1' };
+  const { exitCode, stdout, stderr, cpuSeconds } = await runNode(args, project, { env });
+  if (exitCode === expectedCode && expectedOutput.test(stdout)) return cpuSeconds;
+  throw new Error(`node ${args.join(' ')} ended with ${exitCode}:\n${stdout}${stderr}`);
 }
 
-const findDoubleCharge = (side: Side): number => measure(foldersOf(side).checkout, DOUBLE_CHARGE, 1, /the order was charged \d+ times/);
-const searchNest = (side: Side): number => measure(foldersOf(side).nest, NEST_SEARCH, 0, /\b10 seeds\b/);
+const findDoubleCharge = (side: Side): Promise<number> =>
+  measure(foldersOf(side).checkout, DOUBLE_CHARGE, 1, /the order was charged \d+ times/);
+const searchNest = (side: Side): Promise<number> => measure(foldersOf(side).nest, NEST_SEARCH, 0, /\b10 seeds\b/);
 
 function replaceFolder(source: string, target: string): void {
   rmSync(target, { recursive: true, force: true });
@@ -63,21 +61,22 @@ export async function prepare(side: Side): Promise<void> {
   runTool('npm', [...INSTALL, tarball], nest);
 
   // These runs also build the native helper, and fill the compile cache of Node.js.
-  findDoubleCharge(side);
-  searchNest(side);
+  await findDoubleCharge(side);
+  await searchNest(side);
   replaceFolder(join(nest, CACHES), cachesOfFirstSearch);
 }
 
 export async function timings(side: Side): Promise<Timing[]> {
   const { checkout, nest, cachesOfFirstSearch } = foldersOf(side);
-  const imported = median(Array.from({ length: 3 }, () => measure(checkout, IMPORT, 0, /^$/)));
+  const imports: number[] = [];
+  while (imports.length < 3) imports.push(await measure(checkout, IMPORT, 0, /^$/));
   rmSync(join(checkout, CACHES), { recursive: true, force: true });
-  const cold = findDoubleCharge(side);
-  const warm = findDoubleCharge(side);
+  const cold = await findDoubleCharge(side);
+  const warm = await findDoubleCharge(side);
   replaceFolder(cachesOfFirstSearch, join(nest, CACHES));
   const unit = 'CPU s';
   return [
-    { metric: "`import 'lightcone'`", value: imported, unit, bar: '<= 0.5', note: 'a whole process, median of 3' },
+    { metric: "`import 'lightcone'`", value: median(imports), unit, bar: '<= 0.5', note: 'a whole process, median of 3' },
     {
       metric: '`lightcone simulate ./double-charge.mjs`, cold caches',
       value: cold,
@@ -88,7 +87,7 @@ export async function timings(side: Side): Promise<Timing[]> {
     { metric: 'the same, warm caches', value: warm, unit },
     {
       metric: 'a second search of an unchanged NestJS service',
-      value: searchNest(side),
+      value: await searchNest(side),
       unit,
       bar: '<= 0.5',
       note: '`--seeds 10 --parallel 1`; TypeScript, TypeORM and PostgreSQL',

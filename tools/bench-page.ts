@@ -10,10 +10,12 @@ The simulator and a stress test on real processes search for the same [publicly 
 **The bugs were chosen among those that Lightcone can simulate,** so these figures do not say what share of all bugs it finds.
 `;
 
-const HEADLINE_METHOD = `* The cost of a side is all its CPU time, with the database servers and with its misses, divided by the bugs that it found.
+const HEADLINE_METHOD = `* The cost of a side is all its CPU time, including that of its misses, divided by the bugs that it found.
   It covers only the bugs that both sides have searched for. The simulator's time includes shrinking and explaining the failure.
 * The stress test injects no faults. It stops after the CPU time that the simulator used on that bug (at least 10 s), so a longer stress test
   might find more, and each of its misses would cost more.
+* The simulator's results of commit 06b96769 and before can lack the time of its database servers, which is a quarter of the whole
+  in the checkout example. They then understate its cost, and the time that the stress test was given.
 * The costs are not those of first tries: some faults were designed for these bugs. A bug is *blind* if it was committed before the simulator
   first searched for it. The first tries say best what to expect of further bugs.
 * False alarms: at the first try, the search without \`check\` reported a finding in 9 of 62 [correct, model-written services](../docs/guides/serial-comparison.md#how-often-it-is-right).

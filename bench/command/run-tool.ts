@@ -1,4 +1,4 @@
-/** Runs git, tar or npm to prepare a benchmark. */
+/** Runs a tool such as git or npm to prepare a benchmark. */
 import { spawnSync } from 'node:child_process';
 import { delimiter, dirname } from 'node:path';
 import { LightconeError } from '../../src/core/index.ts';

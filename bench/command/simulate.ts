@@ -1,7 +1,5 @@
-/** Runs the built `lightcone simulate` on a program, with its default settings and in one thread, and measures its CPU time. */
+/** Runs the built `lightcone simulate` on a program, with its default settings, in one thread and without caches of earlier commands. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { root } from '../../tools/modules.ts';
 import { runNode } from './run-node.ts';
@@ -61,28 +59,21 @@ function parseReport(stdout: string, stderr: string): Report {
 }
 
 export async function simulate(program: string, { seeds, until, shrinks = true, stopsAt }: SimulateOptions): Promise<Simulation> {
-  const temporary = mkdtempSync(join(tmpdir(), 'lightcone-bench-'));
-  const cpuFile = join(temporary, 'cpu-seconds');
-  try {
-    const node = ['--import', import.meta.resolve('./report-cpu-time.ts'), join(root, 'bench', 'built-command.js')];
-    const command = ['simulate', program, '--seeds', String(seeds), '--parallel', '1', '--json', ...(until ? ['--until', until] : [])];
-    const env = { BENCH_CPU_FILE: cpuFile, LIGHTCONE_ENGINE: 'real', ...(!shrinks && { LIGHTCONE_SHRINK_SECONDS: '0' }) };
-    const interruptsAt = (line: string): boolean => {
-      const name = /^found (\S+) /.exec(line)?.[1];
-      return name !== undefined && stopsAt?.(name) === true;
-    };
-    const { stdout, stderr, wasInterrupted } = await runNode([...node, ...command], dirname(program), { env, interruptsAt });
-    const report = parseReport(stdout, stderr);
-    return {
-      verdict: report.verdict,
-      seeds: report.seeds,
-      message: report.violation?.message ?? report.reason ?? '',
-      findings: (report.findings ?? []).map(({ name, kind, summary, details }) => ({ name, kind, summary, details })),
-      // A command that does not respond to the interruption ends without its exit handlers.
-      cpuSeconds: wasInterrupted && !existsSync(cpuFile) ? 0 : Number(readFileSync(cpuFile, 'utf8')),
-      wasInterrupted,
-    };
-  } finally {
-    rmSync(temporary, { recursive: true, force: true });
-  }
+  const command = ['simulate', program, '--seeds', String(seeds), '--parallel', '1', '--json', ...(until ? ['--until', until] : [])];
+  const env = { LIGHTCONE_ENGINE: 'real', LIGHTCONE_CACHE: 'off', ...(!shrinks && { LIGHTCONE_SHRINK_SECONDS: '0' }) };
+  const interruptsAt = (line: string): boolean => {
+    const name = /^found (\S+) /.exec(line)?.[1];
+    return name !== undefined && stopsAt?.(name) === true;
+  };
+  const args = [join(root, 'bench', 'built-command.js'), ...command];
+  const { stdout, stderr, cpuSeconds, wasInterrupted } = await runNode(args, dirname(program), { env, interruptsAt });
+  const report = parseReport(stdout, stderr);
+  return {
+    verdict: report.verdict,
+    seeds: report.seeds,
+    message: report.violation?.message ?? report.reason ?? '',
+    findings: (report.findings ?? []).map(({ name, kind, summary, details }) => ({ name, kind, summary, details })),
+    cpuSeconds,
+    wasInterrupted,
+  };
 }
