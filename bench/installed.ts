@@ -82,7 +82,7 @@ export async function timings(side: Side): Promise<Timing[]> {
       value: cold,
       unit,
       bar: '<= 0.55',
-      note: 'to the explained finding; `node_modules/.cache/lightcone` is empty, and the compile cache of Node.js is filled',
+      note: 'to the explained finding; `node_modules/.cache/lightcone` is empty; the native helper is built, and Node.js has its compile cache',
     },
     { metric: 'the same, warm caches', value: warm, unit },
     {

@@ -48,7 +48,7 @@ describe('benchmark records', () => {
     const absolute = { metric: 'start', value: 1, unit, bar: '<= 2' };
     // The type refuses each of these units before any run.
     expectTypeOf<Extract<typeof unit, UnitWithBar>>().toBeNever();
-    expect(() => rowOfFigure(absolute as Figure)).toThrow(`"start" has a bar in "${unit}": make a time a ratio or a Timing`);
+    expect(() => rowOfFigure(absolute as unknown as Figure)).toThrow(`"start" has a bar in "${unit}": make a time a ratio or a Timing`);
   });
 
   it('no record has an absolute bar of time, and no timing may be slower than noise explains', () => {
