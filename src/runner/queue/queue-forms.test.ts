@@ -4,11 +4,12 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { defineScenario } from '../../scenario/index.ts';
+import { resultSubject } from './large-messages.ts';
 import { queueAddress, withoutSecrets } from './queue-address.ts';
 import { token } from './queue-streams.ts';
 import { packFiles, unpackFiles } from './run-files.ts';
 import { type RunOrder, readOrder, sameModule, systemToken } from './run-order.ts';
-import { ResultCollector, resultSubject } from './run-result.ts';
+import { ResultCollector } from './run-result.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'lightcone-queue-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));

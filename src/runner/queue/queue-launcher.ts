@@ -8,6 +8,7 @@ import { dirname } from 'node:path';
 import { checkFields, LightconeError, type OptionFields } from '../../core/index.ts';
 import type { Launcher, RunRequest } from '../campaign/campaign.ts';
 import type { RunOutcome } from '../campaign/run-outcome.ts';
+import { nextResult, resultsOf } from './large-messages.ts';
 import { type QueueAddress, withoutSecrets } from './queue-address.ts';
 import { makeConsumer, openQueue, type Queue, RESULTS, RUNS, runSubject, subjectsOf, token, WORKERS } from './queue-streams.ts';
 import type { RunOrder } from './run-order.ts';
@@ -118,7 +119,7 @@ export class QueueLauncher implements Launcher {
     const { campaign } = this.#options.orders;
     try {
       await this.#queue.manager.streams.purge(RUNS, { filter: this.#allRuns });
-      if (done) await this.#queue.manager.streams.purge(RESULTS, { filter: `lightcone.results.${token(campaign)}.>` });
+      if (done) await this.#queue.manager.streams.purge(RESULTS, { filter: resultsOf(campaign) });
     } catch {
       // The queue is gone: its streams forget by themselves, and runs done twice are taken once.
     }
@@ -154,11 +155,9 @@ export class QueueLauncher implements Launcher {
     );
   }
 
-  /** Reads the results one by one, by their number. This needs no state that a restarted server could lose. */
   async #take(caughtUp: () => void, failed: (error: unknown) => void): Promise<void> {
-    const next_by_subj = `lightcone.results.${token(this.#options.orders.campaign)}.>`;
     for (let seq = 1; !this.#closed; ) {
-      const message = await this.#queue.manager.direct.getMessage(RESULTS, { seq, next_by_subj }).catch((error) => {
+      const message = await nextResult(this.#queue, this.#options.orders.campaign, seq).catch((error) => {
         // Later ones are waited out; at the beginning they are the end.
         failed(error);
         return null;

@@ -1,20 +1,16 @@
-/**
- * The worker's side of the queue. A worker takes a run, reports regularly that it is busy, sends the result, and only
- * then acknowledges the run. If the worker dies earlier, another worker takes the run. A worker runs only the systems
- * that it was started with, never code that a message names.
- */
+/** The worker's side of a campaign. A worker runs only the systems that it was started with, never code that a message names. */
 
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import type { JsMsg } from '@nats-io/jetstream';
 import { checkFields, type OptionFields } from '../../core/index.ts';
 import type { RunOutcome } from '../campaign/run-outcome.ts';
-import { type QueueAddress, withoutSecrets } from './queue-address.ts';
-import { BEAT_MS, MOST_ATTEMPTS, makeConsumer, openQueue, type Queue, RUNS, subjectsOf, token } from './queue-streams.ts';
+import type { QueueAddress } from './queue-address.ts';
+import { MOST_ATTEMPTS, makeConsumer, type Queue, token } from './queue-streams.ts';
 import { packFiles } from './run-files.ts';
 import { type RunOrder, readOrder } from './run-order.ts';
 import { publishResult } from './run-result.ts';
-import { showPresence } from './worker-presence.ts';
+import { type Job, pullOrder, runWorker, sendUntilStored, type WorkerSettings, type WorkKind } from './worker-loop.ts';
 
 /** A system that this worker may run. */
 export interface WorkerSystem {
@@ -60,12 +56,6 @@ const WORKER_FIELDS: OptionFields<QueueWorkerOptions> = {
   idleMs: 'warn',
 };
 
-const IDLE_LOOK_MS = 500;
-/** The shortest time that the server allows a client to wait for a message. */
-const PULL_MS = 1000;
-const AGAIN_MS = 1000;
-
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 const nothing = (verdict: RunOutcome['verdict'], said: string): RunOutcome => ({ verdict, said, broken: [], figures: {}, tookMs: 0 });
 
 /**
@@ -74,88 +64,41 @@ const nothing = (verdict: RunOutcome['verdict'], said: string): RunOutcome => ({
  */
 export async function workAtQueue(options: QueueWorkerOptions): Promise<number> {
   checkFields('workAtQueue', options, WORKER_FIELDS);
-  const queue = await openQueue(options.address, `lightcone worker ${options.worker}`);
-  const worker = new Worker(options, queue);
-  const sign = () => ({
-    worker: options.worker,
-    slots: options.slots,
-    busy: worker.busy,
-    systems: options.systems.map(({ name }) => name),
-  });
-  const hide = showPresence(queue.connection, sign);
-  try {
-    for (const system of options.systems) await makeConsumer(queue.manager, system.token);
-    await Promise.all(Array.from({ length: options.slots }, () => worker.work()));
-    return worker.done;
-  } finally {
-    hide();
-    await queue.connection.close();
-  }
+  return await runWorker(options, [campaignWork(options)]);
 }
 
-class Worker {
-  readonly #options: QueueWorkerOptions;
-  readonly #queue: Queue;
-  done = 0;
-  busy = 0;
-  #lastMs: number;
-  #reachable = true;
+type CampaignWork = Pick<QueueWorkerOptions, 'systems' | 'version' | 'run'>;
 
-  constructor(options: QueueWorkerOptions, queue: Queue) {
+export const campaignWork = (work: CampaignWork): WorkKind => ({
+  offers: work.systems.map(({ name }) => name),
+  async open(queue, settings) {
+    for (const system of work.systems) await makeConsumer(queue.manager, system.token);
+    const worker = new CampaignWorker({ ...settings, ...work }, queue);
+    return (subjects) => worker.next(subjects);
+  },
+});
+
+class CampaignWorker {
+  readonly #options: CampaignWork & WorkerSettings;
+  readonly #queue: Queue;
+
+  constructor(options: CampaignWork & WorkerSettings, queue: Queue) {
     this.#options = options;
     this.#queue = queue;
-    this.#lastMs = options.nowMs();
-  }
-
-  async work(): Promise<void> {
-    while (!this.#options.stopped()) {
-      try {
-        const message = await this.#next();
-        if (!this.#reachable) this.#options.log('the queue answers again');
-        this.#reachable = true;
-        if (message !== null) await this.#handle(message);
-        else if (this.#idleForLong) return;
-        else await pause(IDLE_LOOK_MS);
-      } catch (error) {
-        if (this.#reachable) this.#options.log(`the queue does not answer: ${withoutSecrets(error, this.#options.address)}; trying again`);
-        this.#reachable = false;
-        if (this.#idleForLong) return;
-        await pause(AGAIN_MS);
-      }
-    }
-  }
-
-  get #idleForLong(): boolean {
-    const { idleMs, nowMs } = this.#options;
-    return idleMs !== undefined && this.busy === 0 && nowMs() - this.#lastMs > idleMs;
   }
 
   /** Asks only for systems with runs in the queue. Waiting for one without runs would delay the others. */
-  async #next(): Promise<JsMsg | null> {
-    const subjects = [...(await subjectsOf(this.#queue.manager, RUNS, 'lightcone.runs.>')).keys()];
+  async next(subjects: readonly string[]): Promise<Job | null> {
     for (const system of this.#options.systems) {
       const prefix = `lightcone.runs.${token(system.token)}.`;
       if (!subjects.some((subject) => subject.startsWith(prefix)) || this.#options.stopped()) continue;
-      const consumer = await this.#queue.streams.consumers.get(RUNS, token(system.token));
-      const message = await consumer.next({ expires: PULL_MS });
-      if (message !== null) return message;
+      const message = await pullOrder(this.#queue, token(system.token));
+      if (message !== null) return { message, carryOut: () => this.#carryOut(message) };
     }
     return null;
   }
 
-  async #handle(message: JsMsg): Promise<void> {
-    const beat = setInterval(() => message.working(), BEAT_MS);
-    this.busy++;
-    try {
-      await this.#carryOut(message);
-    } finally {
-      clearInterval(beat);
-      this.busy--;
-      this.#lastMs = this.#options.nowMs();
-    }
-  }
-
-  async #carryOut(message: JsMsg): Promise<void> {
+  async #carryOut(message: JsMsg): ReturnType<Job['carryOut']> {
     const { log, stopped, worker } = this.#options;
     let order: RunOrder;
     try {
@@ -163,22 +106,15 @@ class Worker {
     } catch (error) {
       // Nobody could ever read it, and nobody can be told: out of the queue.
       log(error instanceof Error ? error.message : String(error));
-      message.term();
-      return;
+      return 'dropped';
     }
     log(`${order.name} of ${order.campaign}: ${order.system}, ${order.scenario.name}, seed ${order.scenario.seed}`);
     const refused = this.#refusal(order, message);
     const { outcome, directory } = refused === null ? await this.#run(order) : { outcome: refused, directory: null };
-    if (stopped() && outcome.verdict !== 'violation') {
-      message.nak();
-      // Sent, before the connection is closed.
-      await this.#queue.connection.flush();
-      return;
-    }
+    if (stopped() && outcome.verdict !== 'violation') return 'returned';
     log(`${order.name} of ${order.campaign}: ${outcome.verdict}${outcome.verdict === 'pass' ? '' : `: ${outcome.said}`}`);
     await this.#send(order, { ...outcome, worker }, outcome.verdict === 'pass' || !order.keeps ? null : directory);
-    await message.ackAck();
-    this.done++;
+    return 'done';
   }
 
   #run(order: RunOrder): ReturnType<QueueWorkerOptions['run']> {
@@ -207,21 +143,11 @@ class Worker {
     return null;
   }
 
-  /** Retries until the server has stored the result. If the process ends first, the run is repeated. */
   async #send(order: RunOrder, outcome: RunOutcome, directory: string | null): Promise<void> {
     const packed = packFiles(directory);
     const attempt = randomBytes(6).toString('hex');
-    for (;;) {
-      try {
-        await publishResult(this.#queue, order, attempt, outcome, packed);
-        // The campaign has it all; what was too large to be sent stays.
-        if (directory !== null && packed.left.length === 0) rmSync(directory, { recursive: true, force: true });
-        return;
-      } catch (error) {
-        this.#options.log(`the result of ${order.name} cannot be sent: ${withoutSecrets(error, this.#options.address)}; trying again`);
-        if (this.#options.stopped()) throw error;
-        await pause(AGAIN_MS);
-      }
-    }
+    await sendUntilStored(this.#options, order.name, () => publishResult(this.#queue, order, attempt, outcome, packed));
+    // A file that was too large to be sent stays.
+    if (directory !== null && packed.left.length === 0) rmSync(directory, { recursive: true, force: true });
   }
 }

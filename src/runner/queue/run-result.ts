@@ -3,8 +3,9 @@
  * counts only when that last message arrives.
  */
 import { asOutcome, type RunOutcome } from '../campaign/run-outcome.ts';
-import { type Queue, token } from './queue-streams.ts';
-import { MOST_BYTES, type PackedFiles, type SentFile, unpackFiles } from './run-files.ts';
+import { PartCollector, publishInParts } from './large-messages.ts';
+import type { Queue } from './queue-streams.ts';
+import { type PackedFiles, type SentFile, unpackFiles } from './run-files.ts';
 import type { RunOrder } from './run-order.ts';
 
 export interface RunResult {
@@ -14,14 +15,6 @@ export interface RunResult {
   readonly sha256: string;
   readonly left: readonly SentFile[];
 }
-
-const MOST_CHUNK = 512 * 1024;
-/** The space in a message for headers and the protocol. */
-const OVERHEAD = 4096;
-
-/** `lightcone.results.CAMPAIGN.NAME.ATTEMPT.part` and `.done`. */
-export const resultSubject = (campaign: string, name: string, attempt: string, what: 'part' | 'done'): string =>
-  `lightcone.results.${token(campaign)}.${token(name)}.${token(attempt)}.${what}`;
 
 /**
  * Resolves when the server has stored all messages. Repeating them has no effect: each message has an id, and the
@@ -35,16 +28,9 @@ export async function publishResult(
   packed: PackedFiles,
 ): Promise<void> {
   const { campaign, name, session } = order;
-  const size = Math.min(MOST_CHUNK, (queue.connection.info?.max_payload ?? MOST_CHUNK) - OVERHEAD);
   const { content, files, sha256, left } = packed;
-  for (let at = 0, i = 0; at < content.length; at += size, i++)
-    await queue.streams.publish(resultSubject(campaign, name, attempt, 'part'), content.subarray(at, at + size), {
-      msgID: `${campaign}.${name}.${attempt}.${i}`,
-    });
-  const result: RunResult = { result: 1, outcome, files, sha256, left };
-  await queue.streams.publish(resultSubject(campaign, name, attempt, 'done'), JSON.stringify(result), {
-    msgID: `${campaign}.${name}.${session}.done`,
-  });
+  const last = JSON.stringify({ result: 1, outcome, files, sha256, left } satisfies RunResult);
+  await publishInParts(queue, { owner: campaign, name, attempt, content, last, lastId: `${campaign}.${name}.${session}.done` });
 }
 
 export interface ArrivedResult {
@@ -56,26 +42,14 @@ export interface ArrivedResult {
 
 /** Reassembles the results of one campaign from their messages, in the order of the stream. */
 export class ResultCollector {
-  readonly #parts = new Map<string, Uint8Array[]>();
-  readonly #sizes = new Map<string, number>();
+  readonly #parts = new PartCollector();
 
   /** Returns the result when it is complete, otherwise null. */
   take(subject: string, data: Uint8Array): ArrivedResult | null {
-    const [, , , name, attempt, what] = subject.split('.');
-    if (name === undefined || attempt === undefined) return null;
-    const key = `${name}.${attempt}`;
-    if (what === 'part') {
-      const size = (this.#sizes.get(key) ?? 0) + data.length;
-      this.#sizes.set(key, size);
-      // More than any worker sends: kept in mind no longer.
-      this.#parts.set(key, size > MOST_BYTES ? [] : [...(this.#parts.get(key) ?? []), data]);
-      return null;
-    }
-    const content = Buffer.concat(this.#parts.get(key) ?? []);
-    // Those of workers that died on it too.
-    for (const other of [...this.#parts.keys()]) if (other.startsWith(`${name}.`)) this.#forget(other);
-    const result = what === 'done' ? readResult(data) : null;
-    if (result === null) return null;
+    const joined = this.#parts.take(subject, data);
+    const result = joined && readResult(joined.last);
+    if (joined === null || result === null) return null;
+    const { name, content } = joined;
     const unpack = (folder: string): string => {
       const whole = unpackFiles(folder, result.files, content, result.sha256);
       if (!whole) return ' (its files did not arrive whole)';
@@ -83,11 +57,6 @@ export class ResultCollector {
       return left === '' ? '' : ` (too large to be sent: ${left}, left on ${result.outcome.worker ?? 'its worker'})`;
     };
     return { name, outcome: result.outcome, unpack };
-  }
-
-  #forget(key: string): void {
-    this.#parts.delete(key);
-    this.#sizes.delete(key);
   }
 }
 
