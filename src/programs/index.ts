@@ -5,6 +5,7 @@ export { acceptedReason, acceptLine } from './definition/acceptance.ts';
 export {
   type CheckedProgram,
   defineProgram,
+  hasOwnOperations,
   isProgram,
   type NodeAddress,
   type ProgramDefinition,
@@ -35,6 +36,9 @@ export { namesFile, parseNodeOptions, splitNodeOptions } from './runtime/start/n
 export { hasStayedInUtc } from './runtime/time/time-zone.ts';
 export { type CheckProgramOptions, checkProgram } from './search/check-program.ts';
 export { compareAgain, isComparisonPlan } from './search/comparison/compare.ts';
+export { listProject, stampsOf } from './search/distributed/project-files.ts';
+export { searchOnWorkers } from './search/distributed/search-on-workers.ts';
+export { TaskRunner } from './search/distributed/task-runner.ts';
 export type { Finding } from './search/finding.ts';
 export { type ExplainedFinding, explainFindings } from './search/findings/explain-findings.ts';
 export type { JudgedProgram, SearchOutcome } from './search/findings/outcome.ts';

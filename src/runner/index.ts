@@ -22,8 +22,12 @@ export { type CheckHistoryOptions, type CheckProgress, checkHistory, readHistory
 export { explainedDocument, failureDocument, historyDocument, ownVersions, scenarioDocument, withExplanation } from './html-sources.ts';
 export { type QueueAddress, queueAddress } from './queue/queue-address.ts';
 export { QueueLauncher, type QueueLauncherOptions } from './queue/queue-launcher.ts';
-export { type QueueWorkerOptions, type WorkerSystem, workAtQueue } from './queue/queue-worker.ts';
+export { campaignWork, type QueueWorkerOptions, type WorkerSystem, workAtQueue } from './queue/queue-worker.ts';
 export { moduleHash, type RunOrder, sameModule, systemToken } from './queue/run-order.ts';
+export { QueuedSearch } from './queue/searches/queued-search.ts';
+export type { TaskAnswer } from './queue/searches/search-messages.ts';
+export { type DescribedSearch, type ProgramSlot, searchWork, type TaskEnd } from './queue/searches/search-worker.ts';
+export { runWorker } from './queue/worker-loop.ts';
 export { placeInScenarioFile, readReplayFile, readScenario, readScenarioFile, scenarioYaml } from './scenario-file.ts';
 export { type FailureSize, makeSmall, type SearchOptions, type SmallFailure, search } from './search.ts';
 export { simulatorTarget } from './simulator-target.ts';

@@ -15,7 +15,7 @@ export const listed = {
   validate: { name: 'validate', group: TEST, summary: 'Run seven standard tests on a protocol, a system or your cluster.' },
   init: { name: 'init', group: SET_UP, summary: 'Write a test for your service, system or protocol, or an exercise.' },
   doctor: { name: 'doctor', group: SET_UP, summary: 'Show what can be tested on this machine, and what is missing.' },
-  worker: { name: 'worker', group: SET_UP, summary: 'Run part of a test campaign on this machine, from a work queue.' },
+  worker: { name: 'worker', group: SET_UP, summary: 'Run part of a search or campaign on this machine, from a work queue.' },
   plan: { name: 'plan', group: OPERATE, summary: 'Compute the latency and availability of a placement of replicas.' },
   watch: { name: 'watch', group: OPERATE, summary: 'Monitor a running cluster for split brains and lost writes.' },
   recover: { name: 'recover', group: OPERATE, summary: 'End a split brain without losing writes.' },

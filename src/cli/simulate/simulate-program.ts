@@ -30,6 +30,7 @@ import { findingsJunit } from './findings-files.ts';
 import { outcomeJson, setupJson } from './findings-json.ts';
 import { showNotice } from './findings-text.ts';
 import { type SearchAsked, searchAsked } from './program-options.ts';
+import { refuseRollouts, searchAtQueue } from './program-queue.ts';
 import { seedsInThreads } from './program-threads.ts';
 import { redactedIo } from './redacted-io.ts';
 import { type FinishedSearch, reportFindings, textIo } from './report-findings.ts';
@@ -87,6 +88,7 @@ function checkOptions(file: string, given: ProgramSeeds, args: Arguments): void 
   const strange = given.faults?.find((kind) => !allProgramFaults.includes(kind));
   if (strange !== undefined)
     throw usageError(`--faults ${strange} cannot be done to a program; there are: ${allProgramFaults.join(', ')}`, { kind: strange });
+  if (args.has('queue') && args.has('upgrade-from')) throw refuseRollouts('--upgrade-from');
   shrinkLimitMs();
 }
 
@@ -101,14 +103,13 @@ async function search(file: string, simulated: SearchedProgram, given: ProgramSe
   if (!args.has('json')) for (const line of setupLinesOf(simulated.program)) io.out(wrapped(`setup: ${line}`, '  ', io.width));
   const startMs = io.nowMs();
   const options = { faults: given.faults, nodes: args.integer('nodes'), jitter: args.has('jitter'), keepGoing };
-  const searched = await searchProgram(simulated, {
+  const request: Parameters<typeof searchProgram>[1] = {
     ...options,
     firstSeed,
     seeds,
     skipComparison,
     only,
     untilCovered,
-    runSeeds: seedsInThreads(file, simulated, options, asked.threads, releaseForThreads(simulated, args)),
     onProgress(progress) {
       io.progress(progress);
       return !io.signal.aborted && io.nowMs() - startMs < asked.limitMs;
@@ -117,7 +118,11 @@ async function search(file: string, simulated: SearchedProgram, given: ProgramSe
       noteViolation(finding.failure.seed);
       if (keepGoing) showNotice(textIo(io, args), finding);
     },
-  });
+  };
+  const inThreads = () => seedsInThreads(file, simulated, options, asked.threads, releaseForThreads(simulated, args));
+  const searched = await (args.has('queue')
+    ? searchAtQueue(file, simulated, request, args, io)
+    : searchProgram(simulated, { ...request, runSeeds: inThreads() }));
   const rerunOf = ({ origin, name, failure }: Finding): string =>
     commandWith(file, simulated, args, origin === 'seed' ? { seed: failure.seed } : { only: name });
   const finished = { file, simulated, searched, keepGoing, seconds: (io.nowMs() - startMs) / 1000, args, io, rerunOf };

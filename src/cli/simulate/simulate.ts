@@ -198,6 +198,7 @@ async function simulateProtocol(protocol: CalledProtocol, args: Arguments, io: I
   if (args.has('jitter'))
     throw usageError(`--jitter is for programs, not for ${protocol.called}, which has no clock of its own: leave it out`);
   if (args.has('junit')) throw usageError(`--junit is for programs, not for ${protocol.called}: leave it out`);
+  if (args.has('queue')) throw usageError(`--queue is for programs, not for ${protocol.called}: split its seeds with --shard instead`);
   refuseOptionsOfOperations(args, protocol.called);
   if (args.text('mutant') === 'list') return listMutants(protocol, io, args.has('json'));
   await protocol.load?.();
@@ -276,6 +277,13 @@ export const simulateVerb: Verb = {
       summary: 'number of seeds at the same time; default: one for each core',
     },
     { name: 'shard', kind: 'text', value: 'I/N', summary: 'run the I-th of N equal parts of --seeds, e.g. 2/4, in one of N jobs of CI' },
+    {
+      name: 'queue',
+      kind: 'text',
+      value: 'URL',
+      excludes: ['parallel', 'scenario'],
+      summary: 'for programs: let workers run the seeds and the comparison, e.g. nats://host:4222; see `lightcone help worker`',
+    },
     { name: 'jitter', kind: 'flag', summary: 'for programs: run each seed twice, once slowed down, and compare the results' },
     { name: 'explore', kind: 'flag', summary: 'search all runs of small clusters, then random ones; stops after --until, or 30s' },
     { name: 'scenario', kind: 'text', value: 'FILE', summary: 'run a scenario (YAML or JSON), or repeat a run from --save' },
@@ -293,6 +301,7 @@ export const simulateVerb: Verb = {
     ['simulate raft --nodes 3 --liars 1', 'adds a Byzantine node, which Raft does not tolerate'],
     ['simulate ./program.mjs', 'tests your Node.js service; `lightcone init program` writes the file'],
     ['simulate ./program.mjs --upgrade-from main', 'tests whether it is safe to roll out over the release on main'],
+    ['simulate ./program.mjs --queue nats://10.0.0.5:4222', 'spreads the search over the machines that run `lightcone worker`'],
     ['simulate ./my-protocol.ts', 'tests a protocol of your own; `lightcone init protocol` writes the file'],
     ['simulate 2pc --faults kill,partition', 'tests two-phase commit with crashes and partitions'],
   ],

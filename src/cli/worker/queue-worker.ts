@@ -1,21 +1,24 @@
 /**
- * `lightcone worker` carries out runs for campaigns on other machines, which publish them with `lightcone check SYSTEM
- * --runs N --queue URL`.
+ * `lightcone worker` works for other machines, which publish their runs with `lightcone check SYSTEM --runs N --queue URL`,
+ * or their seeds with `lightcone simulate FILE --queue URL`.
  */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { exitCodes, LightconeError } from '../../core/index.ts';
+import { hasOwnOperations, isProgram } from '../../programs/index.ts';
 import {
+  campaignWork,
   moduleHash,
   ownVersions,
   queueAddress,
   type RunOrder,
+  runWorker,
   sameModule,
   scenarioYaml,
+  searchWork,
   systemToken,
   type WorkerSystem,
-  workAtQueue,
 } from '../../runner/index.ts';
 import { doctor, systems } from '../../systems/index.ts';
 import { systemOf } from '../check/system-module.ts';
@@ -23,8 +26,10 @@ import { type Arguments, usageError } from '../shell/arguments.ts';
 import { parseTime } from '../shell/duration.ts';
 import { listed } from '../shell/listed.ts';
 import { counted, wrapped } from '../shell/report.ts';
-import { isModule } from '../shell/user-module.ts';
+import { defaultExportOf, isModule } from '../shell/user-module.ts';
 import type { Io, Verb } from '../shell/verb.ts';
+import { PROGRAM_VARIABLE, serveProgram } from './program-process.ts';
+import { WarmSlot } from './program-slot.ts';
 import { type EndedRun, runProcess } from './run-process.ts';
 
 export const workerVerb: Verb = {
@@ -44,70 +49,99 @@ export const workerVerb: Verb = {
       kind: 'text',
       value: 'FILE',
       repeats: true,
-      summary: 'allow this worker to run the system in FILE; give the same path as the campaign',
+      summary: 'allow this worker to run the system or program in FILE; give the same path as `check` or `simulate`',
     },
     { name: 'idle', kind: 'text', value: 'TIME', summary: 'stop after this time without work, e.g. 10m; default: never' },
   ],
   examples: [
     ['worker --queue nats://10.0.0.5:4222', 'runs tests of every system that is installed on this machine'],
     ['worker --queue nats://10.0.0.5:4222 --allow-module ./my-system.ts --parallel 4', 'runs tests of your own system, too'],
+    ['worker --queue nats://10.0.0.5:4222 --allow-module ./program.mjs --parallel 4', 'simulates your Node.js service, too'],
   ],
-  run: async (args, io) => await work(args, io),
+  async run(args, io) {
+    const program = io.environment[PROGRAM_VARIABLE];
+    return await (program === undefined ? work(args, io) : serveProgram(program));
+  },
 };
 
 const TICK_MS = 1000;
+
+interface Allowed {
+  /** With the name or path by which `check` starts each. */
+  readonly systems: ReadonlyMap<WorkerSystem, string>;
+  readonly programs: readonly string[];
+}
 
 /**
  * The systems that are installed here, and the modules that the user named. The worker runs nothing else. Throws
  * LC_USAGE or LC_FILE.
  */
-async function systemsHere(args: Arguments): Promise<ReadonlyMap<WorkerSystem, string>> {
+async function allowedHere(args: Arguments): Promise<Allowed> {
   const here = new Map<WorkerSystem, string>();
+  const programs: string[] = [];
   for (const { system: name, missing } of doctor(Object.values(systems)))
     if (missing.length === 0) here.set({ name, token: systemToken(name, false), module: null }, name);
   for (const path of args.texts('allow-module')) {
     if (!isModule(path))
       throw usageError(`--allow-module takes the file of a system such as ./my-system.ts, not ${JSON.stringify(path)}`, { path });
+    const exported = await defaultExportOf(path);
+    if (isProgram(exported)) programs.push(path);
+    // Only a key-value program also runs on real processes.
+    if (hasOwnOperations(exported)) continue;
     await systemOf(path);
     here.set({ name: sameModule(path), token: systemToken(path, true), module: moduleHash(resolve(path)) }, path);
   }
-  if (here.size === 0)
+  if (here.size + programs.length === 0)
     throw new LightconeError(
       'LC_ENVIRONMENT',
       'no system can be run here: no servers are installed (`lightcone doctor`), and no --allow-module was given',
     );
-  return here;
+  return { systems: here, programs };
+}
+
+function announce(io: Io, queue: string, { systems: here, programs }: Allowed, slots: number): void {
+  const parts = [
+    `Waiting for runs from ${queue}`,
+    ...(here.size === 0 ? [] : [`systems: ${[...here.keys()].map(({ name }) => name).join(', ')}`]),
+    ...(programs.length === 0 ? [] : [`programs: ${programs.map(sameModule).join(', ')}`]),
+    `${counted(slots, 'run')} at a time`,
+  ];
+  io.out(wrapped(parts.join('; '), '', io.width));
 }
 
 async function work(args: Arguments, io: Io): Promise<number> {
   const url = args.text('queue');
   if (url === undefined) throw usageError('worker needs a queue: --queue nats://host:4222');
   const address = queueAddress(url, io.environment);
-  const here = await systemsHere(args);
+  const allowed = await allowedHere(args);
   const idle = args.text('idle');
   const stopped = (): boolean => io.signal.aborted;
   const slots = args.integer('parallel') ?? 1;
-  const names = [...here.keys()].map(({ name }) => name).join(', ');
-  io.out(wrapped(`Waiting for runs from ${address.shown}; systems: ${names}; ${counted(slots, 'run')} at a time`, '', io.width));
+  announce(io, address.shown, allowed, slots);
+  const programs = new Map(allowed.programs.map((path) => [path, Array.from({ length: slots }, () => new WarmSlot(path, stopped))]));
+  const campaigns = campaignWork({
+    systems: [...allowed.systems.keys()],
+    version: ownVersions().lightcone as string,
+    run: (order, system) => runOrder(order, allowed.systems.get(system) as string, stopped),
+  });
   const ticking = setInterval(() => {
     if (stopped()) io.progress('stopping the current runs');
   }, TICK_MS);
   try {
-    const done = await workAtQueue({
+    const settings = {
       address,
-      systems: [...here.keys()],
       slots,
-      version: ownVersions().lightcone as string,
       worker: `${hostname()}-${process.pid}`,
       stopped,
       nowMs: () => io.nowMs(),
       log: (text: string) => io.out(text),
       ...(idle === undefined ? {} : { idleMs: parseTime('idle', idle) }),
-      run: (order, system) => runOrder(order, here.get(system) as string, stopped),
-    });
+    };
+    const done = await runWorker(settings, [campaigns, searchWork(programs)]);
     io.out(`${counted(done, 'run')} done`);
     return stopped() ? exitCodes.interrupted : exitCodes.pass;
   } finally {
+    await Promise.all([...programs.values()].flat().map((slot) => slot.close()));
     clearInterval(ticking);
   }
 }

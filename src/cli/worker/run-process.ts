@@ -37,10 +37,10 @@ const DEFAULT_DURATION_MS = 30_000;
 const STOP_MS = 60_000;
 const KEPT_ERRORS = 4000;
 
-const program = (): string => fileURLToPath(new URL('../../../bin/lightcone.js', import.meta.url));
+export const commandScript = (): string => fileURLToPath(new URL('../../../bin/lightcone.js', import.meta.url));
 
 /** Removes the variables that concern the campaign, so that its runs do not repeat its output. */
-function environment(): NodeJS.ProcessEnv {
+export function environmentOfChild(): NodeJS.ProcessEnv {
   const { GITHUB_ACTIONS: _actions, GITHUB_STEP_SUMMARY: _summary, ...rest } = process.env;
   return { ...rest, LIGHTCONE_PARENT: String(process.pid) };
 }
@@ -61,7 +61,11 @@ export function runProcess({ system, budget, links, stopped }: RunProcessOptions
   const beganMs = performance.now();
   return new Promise((resolve) => {
     // In a group of its own: the terminal's Ctrl-C comes to us, and from us to it, once.
-    const child = spawn(process.execPath, [program(), ...words], { stdio: ['ignore', 'pipe', 'pipe'], env: environment(), detached: true });
+    const child = spawn(process.execPath, [commandScript(), ...words], {
+      stdio: ['ignore', 'pipe', 'pipe'],
+      env: environmentOfChild(),
+      detached: true,
+    });
     const out: Buffer[] = [];
     let err = '';
     let hung = false;

@@ -66,9 +66,19 @@ const SEARCH_FIELDS: OptionFields<ProgramSearch> = {
   onFinding: 'refuse',
 };
 
+/** The parts of a search that other machines do, apart from `runSeeds`. */
+export interface Elsewhere {
+  /** Called once the first run has shown that the program works. */
+  begin(first: FirstRun): void;
+  compare: typeof compareWithSerialRuns;
+  /** Why the search is no pass. */
+  readonly gaps: readonly string[];
+}
+
 class Search {
   readonly #simulated: SearchedProgram;
   readonly #asked: ProgramSearch;
+  readonly #elsewhere: Elsewhere | undefined;
   readonly #keepGoing: boolean;
   readonly #findings: FindingList;
   /** Null for a key-value program. */
@@ -77,8 +87,9 @@ class Search {
   #seeds: SeedsResult;
   #isStopped = false;
 
-  constructor(simulated: SearchedProgram, asked: ProgramSearch) {
+  constructor(simulated: SearchedProgram, asked: ProgramSearch, elsewhere?: Elsewhere) {
     this.#simulated = simulated;
+    this.#elsewhere = elsewhere;
     this.#asked = asked;
     this.#keepGoing = keepsGoing(simulated, asked);
     this.#findings = new FindingList(simulated, asked.onFinding);
@@ -91,6 +102,7 @@ class Search {
     const findings = this.#findings;
     const needsSeeds = this.#asked.only === undefined;
     let error: string | undefined;
+    this.#elsewhere?.begin(first);
     if (this.#keepGoing && needsSeeds) for (const finding of early) findings.add(finding);
     try {
       const compares = hasComparison(ownOperationsOf(this.#simulated)) && this.#asked.skipComparison !== true;
@@ -110,6 +122,7 @@ class Search {
       first,
       seeds: this.#seeds,
       needsSeeds,
+      gapsElsewhere: this.#elsewhere?.gaps ?? [],
       findings: findings.sorted,
       accepted: findings.accepted,
       acceptedNotSeen: error === undefined && this.#isComplete ? findings.acceptedNotSeen : [],
@@ -151,7 +164,7 @@ class Search {
   async #compare(): Promise<void> {
     const { program, rollouts } = this.#simulated;
     const { nodes = program.nodes, faults = faultsOf(program), only } = this.#asked;
-    const compare = rollouts === undefined ? compareWithSerialRuns : compareReleases;
+    const compare = this.#elsewhere?.compare ?? (rollouts === undefined ? compareWithSerialRuns : compareReleases);
     this.#comparison = await compare(this.#simulated, {
       nodes,
       faults,
@@ -189,7 +202,7 @@ class Search {
 }
 
 /** Runs the first seed without faults, which shows mistakes in the definition early. `reason` is set if no operation succeeded. */
-function runWithoutFaults(simulated: SearchedProgram, asked: ProgramSearch) {
+export function runWithoutFaults(simulated: SearchedProgram, asked: RunOptions & Pick<ProgramSearch, 'firstSeed'>) {
   const { firstSeed: seed } = asked;
   const { program, subject, complaints, plan: draw } = simulated;
   const { nodes = program.nodes, faults = faultsOf(program) } = asked;
@@ -217,9 +230,14 @@ function mayHaveRefusedEachOther(simulated: SearchedProgram, { skipComparison }:
 /** Rejects with LC_NOT_SIMULATED or a related code if the program uses an API that is not simulated. */
 export async function searchProgram(simulated: SimulatedProgram | SearchedProgram, asked: ProgramSearch): Promise<JudgedProgram> {
   checkFields('searchProgram', asked, SEARCH_FIELDS);
+  return await searchWith(simulated, asked);
+}
+
+export async function searchWith(simulated: SearchedProgram, asked: ProgramSearch, elsewhere?: Elsewhere): Promise<JudgedProgram> {
   const { plan, run, results, reason } = await runWithoutFaults(simulated, asked);
   const early = results.failures.map((failure) => findingOfSeed(simulated, failure));
-  if (reason === null || mayHaveRefusedEachOther(simulated, asked, reason)) return new Search(simulated, asked).run({ plan, run }, early);
+  if (reason === null || mayHaveRefusedEachOther(simulated, asked, reason))
+    return new Search(simulated, asked, elsewhere).run({ plan, run }, early);
   const outcome = { findings: [], unconfirmed: early.map((finding) => ({ finding, reason })), accepted: [], acceptedNotSeen: [], left: [] };
   // The run had no faults on purpose, and its evidence lists the simulator's kinds instead of the program's.
   const calm = withoutEmptyRuns({ ...results, evidence: { ...evidenceIn(results), faults: new Map() } });

@@ -56,7 +56,7 @@ export async function openQueue(address: QueueAddress, name: string): Promise<Qu
   }
 }
 
-async function makeStreams(manager: JetStreamManager): Promise<void> {
+export async function makeStreams(manager: JetStreamManager): Promise<void> {
   const { RetentionPolicy, StorageType } = await import('@nats-io/jetstream');
   const shared = { storage: StorageType.File, duplicate_window: DUPLICATES_MS * NANOS, max_age: KEPT_MS * NANOS };
   const wanted = [
@@ -81,8 +81,11 @@ async function streamNamed(manager: JetStreamManager, name: string): Promise<Str
   }
 }
 
-/** Creates one consumer for each system, so that a worker receives only runs of systems that it can start. */
-export async function makeConsumer(manager: JetStreamManager, system: string): Promise<string> {
+/**
+ * Creates one consumer for each system or search, so that a worker receives only what it can run. With `keptMs` the
+ * server removes the consumer after that time without use, and never stops delivering an order.
+ */
+export async function makeConsumer(manager: JetStreamManager, system: string, keptMs?: number): Promise<string> {
   const { AckPolicy } = await import('@nats-io/jetstream');
   const durable_name = token(system);
   await manager.consumers.add(RUNS, {
@@ -90,7 +93,7 @@ export async function makeConsumer(manager: JetStreamManager, system: string): P
     filter_subject: `lightcone.runs.${durable_name}.>`,
     ack_policy: AckPolicy.Explicit,
     ack_wait: ACK_WAIT_MS * NANOS,
-    max_deliver: MOST_DELIVERIES,
+    ...(keptMs === undefined ? { max_deliver: MOST_DELIVERIES } : { inactive_threshold: keptMs * NANOS }),
   });
   return durable_name;
 }

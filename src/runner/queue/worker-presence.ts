@@ -32,6 +32,11 @@ export class PresentWorkers {
     return [...this.#seen].flatMap(([name, { sign, atMs }]) => (atMs > sinceMs && sign.systems.includes(system) ? [name] : []));
   }
 
+  /** The slots of those workers together. */
+  slots(system: string): number {
+    return this.able(system).reduce((sum, name) => sum + (this.#seen.get(name)?.sign.slots ?? 0), 0);
+  }
+
   async #listen(subscription: Subscription): Promise<void> {
     for await (const { data } of subscription) {
       const sign = readSign(data);
@@ -44,7 +49,7 @@ function readSign(data: Uint8Array): WorkerSign | null {
   try {
     const { worker, slots, busy, systems } = JSON.parse(new TextDecoder().decode(data)) as { readonly [field: string]: unknown };
     if (typeof worker !== 'string' || !Array.isArray(systems)) return null;
-    return { worker, slots: Number(slots), busy: Number(busy), systems: systems.map(String) };
+    return { worker, slots: Number(slots) || 0, busy: Number(busy), systems: systems.map(String) };
   } catch {
     return null;
   }

@@ -62,7 +62,7 @@ export const createRedactor = (envFiles: readonly string[]): ((text: string) => 
   redactorOfSecrets([...new Set(envFiles)].filter((path) => !isExample(path)).flatMap(secretsIn));
 
 /** The folder and those above it, up to the root of its repository, or else up to the outermost package. */
-function foldersUpFrom(start: string): readonly string[] {
+export function foldersUpFrom(start: string): readonly string[] {
   const folders = [start];
   for (let folder = dirname(start); ![homedir(), dirname(folder)].includes(folder); folder = dirname(folder)) folders.push(folder);
   const root = folders.findIndex((folder) => existsSync(join(folder, '.git')));
@@ -74,7 +74,7 @@ function foldersUpFrom(start: string): readonly string[] {
 export const envFilesAround = (folder: string): readonly string[] =>
   foldersUpFrom(resolve(folder)).flatMap((each) => SUBFOLDERS.flatMap((name) => envFilesIn(join(each, name))));
 
-function envFilesOf(program: CheckedService): readonly string[] {
+export function envFilesOf(program: CheckedService): readonly string[] {
   return (program.instances ?? [program]).flatMap(({ entry, command = PLAIN_START }) => {
     const folder = startFolderOf(entry, command) ?? process.cwd();
     const named = [

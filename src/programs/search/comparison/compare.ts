@@ -9,7 +9,7 @@ import type { Finding } from '../finding.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 import { Comparison } from './comparison.ts';
 import type { ComparisonRequest, ComparisonResult } from './result.ts';
-import { runExperiments } from './runner.ts';
+import { runExperiments, type Work } from './runner.ts';
 
 /** The number of pairs grows with the square of this. */
 const MOST_OPERATIONS = 60;
@@ -53,17 +53,28 @@ function checkOnly(only: string | undefined, { operations }: CheckedOperations):
   );
 }
 
+export interface ComparisonStart {
+  newComparison(): Comparison;
+  /** Carries out the experiments of the work, until `goesOn` returns false. */
+  run(work: Work<void>, goesOn: () => boolean): Promise<void>;
+}
+
 /** Call it outside a turn. Rejects with LC_USAGE if the program is beyond a limit. */
-export async function compareWithSerialRuns(simulated: SearchedProgram, request: ComparisonRequest): Promise<ComparisonResult> {
+export async function startComparison(simulated: SearchedProgram, request: ComparisonRequest): Promise<ComparisonStart> {
   const { program, plan, experiments } = partsOf(simulated);
   checkOnly(request.only, program);
   const base = await inTurn(() => plan(1, request.nodes, []));
-  const comparison = new Comparison(program, base, request);
-  await runExperiments(comparison.run(), {
-    base,
-    subjectOf: experiments,
-    goesOn: () => request.onProgress?.(comparison.coverage) !== false,
-  });
+  return {
+    newComparison: () => new Comparison(program, base, request),
+    run: (work, goesOn) => runExperiments(work, { base, subjectOf: experiments, goesOn }),
+  };
+}
+
+/** The whole comparison in this thread. Call it outside a turn. Rejects with LC_USAGE if the program is beyond a limit. */
+export async function compareWithSerialRuns(simulated: SearchedProgram, request: ComparisonRequest): Promise<ComparisonResult> {
+  const { newComparison, run } = await startComparison(simulated, request);
+  const comparison = newComparison();
+  await run(comparison.run(), () => request.onProgress?.(comparison.coverage) !== false);
   return comparison.result;
 }
 

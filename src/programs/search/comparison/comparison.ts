@@ -1,4 +1,5 @@
 /** One comparison from the survey to its result: goes through the pairs and the retries, and collects the findings. */
+import { hash } from 'node:crypto';
 import { plural } from '../../../report/index.ts';
 import type { Plan } from '../../../simulation/index.ts';
 import { acceptedReason } from '../../definition/acceptance.ts';
@@ -16,6 +17,7 @@ import { isObjection, type Knowledge, type Objection } from './judge.ts';
 import { BrokenRun, Outcomes } from './outcomes.ts';
 import type { ComparisonCoverage, ComparisonRequest, ComparisonResult } from './result.ts';
 import type { Work } from './runner.ts';
+import type { UnitReport } from './unit-report.ts';
 import { comparesRaces, listUnits, type Unit } from './units.ts';
 import { describe } from './words.ts';
 
@@ -25,6 +27,8 @@ interface UnitState {
   isOver: boolean;
   /** A wrong answer or an error. It is reported only if the unit has no wrong data, which would probably be its cause. */
   lesser: Objection | null;
+  /** Some of its cases were left out, because another unit has a finding. */
+  hasLeftOutCases?: boolean;
 }
 
 export class Comparison {
@@ -36,13 +40,15 @@ export class Comparison {
   readonly #findings = new Map<string, Finding>();
   /** The details of each race, by the step that was held, and the place and the kind of its damage. */
   readonly #causes = new Map<string, string[]>();
-  /** The labels of the units that have a finding, also an accepted one. */
   /** The workers of a cluster stand for instances where there is only one. */
   readonly #hasWorkers: boolean;
+  /** The labels of the units that have a finding, also an accepted one. */
   readonly #racing = new Set<string>();
   readonly #examinedCrashes = new Set<string>();
   readonly #notes = new Set<string>();
   readonly #gaps = new Set<string>();
+  /** For each gap that is due to an unconfirmed crash, the name of that crash. */
+  readonly #crashOfGap = new Map<string, string>();
   readonly #done = { pairs: 0, triples: 0, retries: 0, redeliveries: 0 };
   readonly #limits = new Set<string>();
   /** For each operation of `atLeastOnce`, the places that its repetitions change without harm. */
@@ -141,7 +147,7 @@ export class Comparison {
     };
   }
 
-  get #hasToStop(): boolean {
+  get hasToStop(): boolean {
     const { keepGoing, only } = this.#request;
     const names = [...this.#findings.keys()];
     return only === undefined ? !keepGoing && names.some((name) => !this.#isAccepted(name)) : names.includes(only);
@@ -152,20 +158,95 @@ export class Comparison {
   }
 
   *run(): Work<void> {
-    if (!(yield* this.#guarded(this.#survey.run())))
-      return void this.#gaps.add('nothing was compared, because a service failed without any overlap or fault');
-    yield* this.#tryUnits(this.#request);
+    yield* this.survey();
+    yield* this.#tryUnits();
   }
 
-  *#tryUnits(request: ComparisonRequest): Work<void> {
+  /** Learns what the operations do, and lists the `units`. */
+  *survey(): Work<void> {
+    if (yield* this.#guarded(this.#survey.run())) this.#listUnits(this.#request);
+    else this.#gaps.add('nothing was compared, because a service failed without any overlap or fault');
+  }
+
+  get units(): readonly Unit[] {
+    return this.#units ?? [];
+  }
+
+  /** Equal on two machines if their units are the same. */
+  get surveyDigest(): string {
+    return hash('sha256', JSON.stringify([[...this.#survey.profiles.values()], this.units.map(({ kind, label }) => [kind, label])]));
+  }
+
+  #listUnits(request: ComparisonRequest): void {
     const { units, skippedPairs } = listUnits(this.#survey, this.#program, request);
     [this.#units, this.#skippedPairs] = [units, skippedPairs];
-    for (const { kind, label, parts, cases } of units) {
-      if (this.#hasToStop) return;
-      const state = { label, isOver: parts.some((part) => this.#racing.has(part)), lesser: null };
-      if (!state.isOver) yield* this.#guarded(this.#tryUnit(state, cases(this.#contextOf(state))));
-      this.#done[kind]++;
-    }
+  }
+
+  *#tryUnits(): Work<void> {
+    for (const unit of this.units) if (!this.hasToStop) yield* this.#compare(unit);
+  }
+
+  /** Whether the unit would only show the finding of another unit again. */
+  skips({ parts }: Unit): boolean {
+    return parts.some((part) => this.#racing.has(part));
+  }
+
+  *#compare(unit: Unit): Work<UnitState> {
+    const state = { label: unit.label, isOver: this.skips(unit), lesser: null };
+    if (!state.isOver) yield* this.#guarded(this.#tryUnit(state, unit.cases(this.#contextOf(state))));
+    this.#done[unit.kind]++;
+    return state;
+  }
+
+  /** On a worker: compares a unit as if no other unit had found anything. The comparison has no `result` after that. */
+  *report(unit: Unit): Work<UnitReport> {
+    const { outcomes, effects } = this.#knowledge;
+    for (const found of [this.#findings, this.#causes, this.#racing, this.#examinedCrashes]) found.clear();
+    for (const said of [this.#notes, this.#gaps, this.#limits, this.#traces, this.#withoutLogin]) said.clear();
+    this.#missedSteps = 0;
+    outcomes.count = 0;
+    yield* this.#compare(unit);
+    return {
+      findings: [...this.#findings.keys()],
+      experiments: outcomes.count,
+      missedSteps: this.#missedSteps,
+      hasLostLogin: this.#withoutLogin.size > 0,
+      notes: [...this.#notes],
+      gaps: [...this.#gaps].map((text) => ({ text, crash: this.#crashOfGap.get(text) ?? null })),
+      limits: [...this.#limits],
+      traces: this.#traces.get(unit.label) ?? [],
+      unusedPatterns: effects.exclusions.unusedPatterns,
+      refusals: outcomes.preparedRuns.usualRefusals,
+    };
+  }
+
+  /**
+   * On the asking machine: takes the report of the next unit. If the worker found anything new, the unit is compared here,
+   * so that findings and their duplicates follow the same rules as without workers. So is a unit without a report.
+   */
+  *merge(unit: Unit, report: UnitReport | null): Work<void> {
+    if (report === null || this.skips(unit)) return void (yield* this.#compare(unit));
+    for (const { text, crash } of report.gaps) if (crash === null || !this.#findings.has(crash)) this.#gaps.add(text);
+    // Any other finding has ended the worker's unit, whereas a known name does not end it here.
+    const isKnownCrash = (name: string): boolean => this.#findings.has(name) && /^(crash|stays-down):/.test(name);
+    if (report.findings.every(isKnownCrash)) return this.#adopt(unit, report);
+    const { hasLeftOutCases } = yield* this.#compare(unit);
+    if (hasLeftOutCases === true || this.hasToStop || this.#racing.has(unit.label)) return;
+    for (const name of report.findings)
+      if (!this.#findings.has(name) && !this.#isAccepted(name)) this.#gaps.add(`a worker found ${name}, which did not come again here`);
+  }
+
+  #adopt({ kind, label }: Unit, report: UnitReport): void {
+    const { outcomes, effects } = this.#knowledge;
+    outcomes.count += report.experiments;
+    outcomes.preparedRuns.adoptRefusals(report.refusals);
+    effects.exclusions.adoptUse(report.unusedPatterns);
+    this.#missedSteps += report.missedSteps;
+    if (report.hasLostLogin) this.#withoutLogin.add(label);
+    for (const note of report.notes) this.#notes.add(note);
+    for (const limit of report.limits) this.#limits.add(limit);
+    this.#noteTraces(label, report.traces);
+    this.#done[kind]++;
   }
 
   /** Judges a single experiment. If the service no longer takes its step, its operations are compared anew. */
@@ -175,7 +256,9 @@ export class Comparison {
     const work = experiment.schedule.kind === 'serial' ? this.#knowledge.outcomes.of(experiment, true) : this.#attempt(state, experiment);
     yield* this.#guarded(this.#tryUnit(state, work));
     const kind = experiment.schedule.kind === 'redelivery' ? 'redelivery' : 'race';
-    if (this.#missedSteps > 0) yield* this.#tryUnits({ ...this.#request, only: `${kind}:${labelOfExperiment(experiment)}` });
+    if (this.#missedSteps === 0) return;
+    this.#listUnits({ ...this.#request, only: `${kind}:${labelOfExperiment(experiment)}` });
+    yield* this.#tryUnits();
   }
 
   #contextOf(state: UnitState): CaseContext {
@@ -190,8 +273,12 @@ export class Comparison {
       addGap: (reason) => this.#gaps.add(reason),
       addLimit: (limit) => this.#limits.add(limit),
       mayStall: interruptionsOf(faults).includes('stall'),
-      hasFinding: (...operations) => this.#racing.has(labelOf(operations)),
-      isOver: () => state.isOver || this.#hasToStop,
+      hasFinding: (...operations) => {
+        const hasFinding = this.#racing.has(labelOf(operations));
+        state.hasLeftOutCases ||= hasFinding;
+        return hasFinding;
+      },
+      isOver: () => state.isOver || this.hasToStop,
       attempt: (experiment) => this.#attempt(state, experiment),
     };
   }
@@ -217,7 +304,7 @@ export class Comparison {
   }
 
   *#attempt(state: UnitState, experiment: Experiment): Work<Outcome | null> {
-    if (state.isOver || this.#hasToStop) return null;
+    if (state.isOver || this.hasToStop) return null;
     const { outcome, verdict } = yield* this.#examiner.judge(experiment);
     if (hasMissedAim(experiment, outcome)) this.#missedSteps++;
     if (this.#knowledge.outcomes.hasLostLogin(outcome)) this.#withoutLogin.add(state.label);
@@ -228,7 +315,7 @@ export class Comparison {
     else if (experiment.schedule.kind !== 'retry' && outcome.answers.some(({ status }) => status === 500))
       this.#notes.add(`${state.label}: a call can get status 500, and nothing is damaged`);
     yield* this.#examineCrashes();
-    return state.isOver || this.#hasToStop ? null : outcome;
+    return state.isOver || this.hasToStop ? null : outcome;
   }
 
   #noteTraces(operation: string, places: readonly string[]): void {
@@ -268,6 +355,7 @@ export class Comparison {
       this.#examinedCrashes.add(name + JSON.stringify(experiment));
       const finding = yield* this.#examiner.confirmCrash(experiment);
       const gap = `a process that had served earlier experiments crashed (${error}), but a fresh one did not`;
+      this.#crashOfGap.set(gap, name);
       if (finding !== null) this.#add(finding);
       if (this.#findings.has(name)) this.#gaps.delete(gap);
       else if (!this.#isAccepted(name)) this.#gaps.add(gap);

@@ -8,7 +8,7 @@ import { refusesLogin } from '../../run/preparation/logins.ts';
 /** Shorter texts may be part of others by chance. */
 const SHORTEST_VALUE = 8;
 
-interface Refusal extends Pick<Call, 'operation' | 'instance'> {
+export interface Refusal extends Pick<Call, 'operation' | 'instance'> {
   readonly status: Answer['status'];
 }
 
@@ -31,6 +31,15 @@ export class PreparedRuns {
   /** The refusals that operations also get with a new login, as for a wrong password. */
   readonly #usualRefusals = new Map<string, Refusal>();
 
+  get usualRefusals(): readonly Refusal[] {
+    return [...this.#usualRefusals.values()];
+  }
+
+  /** These refusals were seen with a new login, here or on another machine. */
+  adoptRefusals(refusals: readonly Refusal[]): void {
+    for (const refusal of refusals) this.#usualRefusals.set(keyOf(refusal), refusal);
+  }
+
   /** The operations that only the instance of `prepare` accepts, as when it keeps its sessions in memory. */
   get refusedElsewhere(): readonly string[] {
     const refusals = [...this.#usualRefusals.values()].filter((refusal) => !this.#usualRefusals.has(keyOf({ ...refusal, instance: 0 })));
@@ -42,7 +51,7 @@ export class PreparedRuns {
     if (outcome.prepared === undefined) return false;
     const { hasExpired, mayBeGone } = outcome.prepared;
     const refusals = refusalsIn(experiment, outcome);
-    if (isFresh && !mayBeGone) for (const refusal of refusals) this.#usualRefusals.set(keyOf(refusal), refusal);
+    if (isFresh && !mayBeGone) this.adoptRefusals(refusals);
     return hasExpired || refusals.some((refusal) => !this.#usualRefusals.has(keyOf(refusal)));
   }
 

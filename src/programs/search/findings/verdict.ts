@@ -22,6 +22,8 @@ export interface EndedSearch extends Omit<SearchOutcome, 'unconfirmed'> {
   readonly seeds: SeedsResult;
   /** False if only the serial comparison was asked for. */
   readonly needsSeeds: boolean;
+  /** Why the work of other machines is no pass. */
+  readonly gapsElsewhere: readonly string[];
 }
 
 /** A reason for the verdict `unknown`, with the seed that shows it. */
@@ -96,7 +98,7 @@ export function verdictOf(results: CampaignResult, outcome: SearchOutcome, circu
 }
 
 export async function judgeSearch(simulated: SearchedProgram, ended: EndedSearch): Promise<JudgedProgram> {
-  const { options, first, seeds, needsSeeds, ...found } = ended;
+  const { options, first, seeds, needsSeeds, gapsElsewhere, ...found } = ended;
   const { faultCoverage, ...counted } = withFaultEvidence(simulated, options, seeds);
   const result = withUnreached(simulated.subject, counted);
   const unsteady = await unsteadyDoubt(simulated, ended);
@@ -106,6 +108,7 @@ export async function judgeSearch(simulated: SearchedProgram, ended: EndedSearch
   const gaps = [
     ...(doubt === null ? [] : [doubt.reason]),
     ...(found.error === undefined ? [] : [found.error]),
+    ...gapsElsewhere,
     ...(found.rollouts?.gaps ?? []),
     ...new Set([...(found.comparison?.gaps ?? []), ...redeliveryGaps(seeds, ownOperationsOf(simulated)?.atLeastOnce ?? [])]),
     ...(found.left.length === 0 ? [] : [`the search was stopped before it had covered ${found.left.join(', ')}`]),

@@ -103,7 +103,7 @@ class SeedRunner {
   }
 
   /** Its `failures` are those that are neither accepted nor reported already. */
-  async run(seed: number): Promise<SeedsResult> {
+  async run(seed: number, needsFailures = true): Promise<SeedsResult> {
     const { plan, run, results } = await controlCalendar(this.#simulated, {
       run: () => this.#runSeed(seed),
       drawPlan: () => drawSeedPlan(this.#simulated, this.#options, seed),
@@ -112,7 +112,7 @@ class SeedRunner {
     const failures: Failure[] = [];
     for (const violation of [...(run.violation === null ? [] : [run.violation]), ...survivedViolations(run.coverage)]) {
       const name = this.#nameOf(violation);
-      if (!names.has(name) && this.#needsFailure(name))
+      if (needsFailures && !names.has(name) && this.#needsFailure(name))
         failures.push(violation === run.violation ? (results.failures[0] as Failure) : await this.#failureAt(violation, plan));
       names.add(name);
     }
@@ -188,6 +188,10 @@ class SeedRunner {
     return this.#options.jitter !== true || (await inTurn(() => disturbed(() => simulate(this.#simulated.subject, plan)))).hash === hash;
   }
 }
+
+/** Runs a seed without anything that other seeds have shown. The result has no `failures`, but its goals name the findings. */
+export const runSeedAlone = (simulated: SearchedProgram, options: RunOptions, seed: number): Promise<SeedsResult> =>
+  new SeedRunner(simulated, options).run(seed, false);
 
 export function seedsInThisThread(simulated: SimulatedProgram | SearchedProgram, options: RunOptions): RunSeeds {
   checkFields('seedsInThisThread', options, RUN_FIELDS);

@@ -43,6 +43,11 @@ export class Exclusions {
     return this.#patterns.filter((pattern) => !this.#usedPatterns.has(pattern));
   }
 
+  /** Takes the `unusedPatterns` of another machine, on which all other entries have matched. */
+  adoptUse(unused: readonly string[]): void {
+    for (const pattern of this.#patterns) if (!unused.includes(pattern)) this.#usedPatterns.add(pattern);
+  }
+
   /** Whether anything is excluded under one of these names. */
   excludes(...names: readonly string[]): boolean {
     const patterns = this.#patterns.filter((pattern) => names.some((name) => matchesPattern(pattern.replace(/^https?:\/\//, ''), name)));
