@@ -8,7 +8,7 @@ import { expect, vi } from 'vitest';
 import { commandIn, type Started } from '../../src/cli/testing.ts';
 import { loopbackPorts } from '../../src/nemesis/index.ts';
 import { queueAddress } from '../../src/runner/index.ts';
-import { openQueue, type Queue, RESULTS, RUNS, subjectsOf } from '../../src/runner/queue/queue-streams.ts';
+import { openQueue, type Queue, RESULTS, RUNS, subjectsOf } from '../../src/runner/testing.ts';
 import { findBinary } from '../../src/systems/index.ts';
 
 export const natsServer = findBinary({ binary: 'nats-server', paths: ['/usr/sbin'], package: 'nats-server' });

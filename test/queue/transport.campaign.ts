@@ -10,8 +10,7 @@ import {
   type TaskAnswer,
   type TaskEnd,
 } from '../../src/runner/index.ts';
-import { RUNS } from '../../src/runner/queue/queue-streams.ts';
-import { orderSubject } from '../../src/runner/queue/searches/search-messages.ts';
+import { orderSubject, RUNS } from '../../src/runner/testing.ts';
 import { eventually, GREETER, Machines, natsServer, WITHOUT_NATS } from './machines.ts';
 
 vi.setConfig({ testTimeout: 600_000 });
