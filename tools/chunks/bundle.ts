@@ -59,7 +59,8 @@ export async function bundle(): Promise<ReadonlyMap<string, string>> {
     cwd: root,
     input: Object.fromEntries(entries.map((path) => [outputNameOf(path), path])),
     external: /^(?![./]|src\/|\w:)/,
-    platform: 'node',
+    // For Node.js, the bundler's helpers would import `node:module`, also in a browser.
+    platform: 'neutral',
     tsconfig: 'tsconfig.base.json',
     preserveEntrySignatures: 'allow-extension',
     optimization: { inlineConst: false },
