@@ -7,6 +7,8 @@ import { LightconeError } from '../core/index.ts';
 import { run } from './shell/main.ts';
 import type { Io } from './shell/verb.ts';
 
+export { exampleOperations, operationsSource } from './init/definition-template.ts';
+export { programFiles } from './init/templates.ts';
 export { testFileFor } from './init/test-template.ts';
 export { searchProtocol } from './simulate/protocol-threads.ts';
 export { protocolNamed, protocolNames } from './simulate/protocols.ts';

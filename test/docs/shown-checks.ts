@@ -1,9 +1,7 @@
 /** For tests: the code that judges a simulated service, as the manual shows it and as `init` writes it. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { exampleOperations, operationsSource } from '../../src/cli/init/definition-template.ts';
-import { programFiles } from '../../src/cli/init/templates.ts';
-import { testFileFor } from '../../src/cli/init/test-template.ts';
+import { exampleOperations, operationsSource, programFiles, testFileFor } from '../../src/cli/testing.ts';
 import { root } from '../../tools/modules.ts';
 import { allFiles } from '../tidy/source.ts';
 
