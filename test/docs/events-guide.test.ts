@@ -8,7 +8,7 @@ import { root } from '../../tools/modules.ts';
 
 it('the first program of the guide to events has 20 lines of code and prints what stands below it', () => {
   const [, program = '', said = ''] =
-    /```ts\n([\s\S]*?)```\n\nprints (.*)\.\n/.exec(readFileSync(join(root, 'docs/guides/events.md'), 'utf8')) ?? [];
+    /```ts\n([\s\S]*?)```\n\nThis prints (.*)\.\n/.exec(readFileSync(join(root, 'docs/guides/events.md'), 'utf8')) ?? [];
   expect(program.split('\n').filter((line) => line !== '').length).toBeLessThanOrEqual(20);
   const folder = mkdtempSync(join(tmpdir(), 'lightcone-guide-'));
   try {
