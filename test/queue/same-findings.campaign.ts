@@ -40,9 +40,15 @@ function reportOf({ code, out, err }: Ended): Report {
   return JSON.parse(out) as Report;
 }
 
-/** Portions do not share their serial runs, so workers make more experiments than one thread. */
-const withoutExperiments = (report: Report): unknown =>
-  JSON.parse(JSON.stringify(report), (key, value: unknown) => (key === 'experiments' ? undefined : value));
+/**
+ * Portions do not share their serial runs, so workers make more experiments than one thread. The longest time of a hold
+ * follows from the duration of a serial run, which is longer on processes that still have to open their connections.
+ */
+function withoutEffort(report: Report): unknown {
+  const reviver = (key: string, value: object): unknown =>
+    key === 'experiments' ? undefined : key === 'hold' ? { ...value, forMs: 0 } : value;
+  return JSON.parse(JSON.stringify(report), reviver);
+}
 
 describe.skipIf(natsServer === null)(`the findings of a search${WITHOUT_NATS}`, () => {
   const machines = new Machines();
@@ -70,7 +76,7 @@ describe.skipIf(natsServer === null)(`the findings of a search${WITHOUT_NATS}`, 
       expect.stringMatching(/^crash:api:/),
     ]);
     expect(JSON.stringify(local.findings[0])).toContain('The same step also races with restock.');
-    expect(withoutExperiments(withOne)).toEqual(withoutExperiments(local));
+    expect(withoutEffort(withOne)).toEqual(withoutEffort(local));
   });
 
   it('are the same with two workers in other folders as with one', async () => {
