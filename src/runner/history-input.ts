@@ -3,8 +3,7 @@
  * whatever the file's name, and unpacked. Other archives are refused by name. The unpacked size is limited, because a
  * small file can unpack to terabytes.
  */
-import { createReadStream } from 'node:fs';
-import { stat } from 'node:fs/promises';
+import { createReadStream, readFileSync, type Stats, statSync } from 'node:fs';
 import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { LightconeError } from '../core/index.ts';
@@ -31,16 +30,22 @@ export interface HistoryInput {
 
 /** Throws LC_FILE and the file system's errors, as does reading the pieces. */
 export async function openHistory(path: string, source: string, maxUnpackedBytes = MAX_UNPACKED_BYTES): Promise<HistoryInput> {
-  const totalBytes = path === '-' ? null : (await stat(path)).size;
+  const stats = path === '-' ? null : statSync(path);
   let read = 0;
-  const given: AsyncIterable<Uint8Array> = path === '-' ? process.stdin : createReadStream(path, { highWaterMark: PIECE_BYTES });
+  const given: AsyncIterable<Uint8Array> = stats === null ? process.stdin : piecesOfFile(path, stats);
   const counted = async function* (): AsyncGenerator<Uint8Array> {
     for await (const piece of given) {
       read += piece.length;
       yield piece;
     }
   };
-  return { pieces: unpacked(counted(), source, maxUnpackedBytes), read: () => read, totalBytes };
+  return { pieces: unpacked(counted(), source, maxUnpackedBytes), read: () => read, totalBytes: stats?.size ?? null };
+}
+
+/** A stream, and the trips to the thread pool, cost more than the check of a small file. */
+async function* piecesOfFile(path: string, stats: Stats): AsyncGenerator<Uint8Array> {
+  if (stats.isFile() && stats.size > 0 && stats.size <= PIECE_BYTES) yield readFileSync(path);
+  else yield* createReadStream(path, { highWaterMark: PIECE_BYTES });
 }
 
 async function* unpacked(pieces: AsyncGenerator<Uint8Array>, source: string, maxBytes: number): AsyncGenerator<Uint8Array> {

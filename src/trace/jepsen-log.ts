@@ -4,7 +4,6 @@
  * log message may have several lines, such as the test's map, its results or a stack trace. After an operation only a
  * log line is accepted, so that a damaged operation is never lost.
  */
-import type { Value } from '../core/index.ts';
 import { EdnError, EdnParser } from './edn.ts';
 import type { JepsenOperation } from './jepsen.ts';
 import { isNemesis } from './jepsen-clients.ts';
@@ -25,10 +24,22 @@ const ALMOST = /^(?:-?\d+|:[\w-]+)[\t ]*(?:[\t ]:|$)/;
 const BEGUN = /^(?:-?\d+|:nemesis[\w-]*)[\t ]+:|\t:[a-z]|:(?:invoke|ok|fail|info)\t/;
 const QUOTED = /^"(?:\[.*\]|\{.*\}|\(.*\))"/;
 const STACK_TRACE = /^(?:\s+at\s|\s*\.\.\. \d+ (?:more|common frames omitted)|Caused by: |\s*[\w.$]+(?:Exception|Error|Throwable)(?::|$))/;
+/** The values of a register repeat. So many texts of values, each of at most so many characters, are parsed only once. */
+const REMEMBERED_VALUES = 256;
+const REMEMBERED_CHARS = 12;
+
+type ValueAndError = Pick<JepsenOperation, 'value' | 'error'>;
+
+function countOperations(text: string): number {
+  let count = 0;
+  while (WHOLE.test(text)) count++;
+  return count;
+}
 
 export class JepsenLogParser {
   readonly #source: string;
   readonly #limits: ReadLimits;
+  readonly #values = new Map<string, ValueAndError>();
   /**
    * Whether the previous line may continue here: a `message` with any text, an `operation` with the stack trace of its
    * error.
@@ -46,7 +57,7 @@ export class JepsenLogParser {
     const isLogLine = LEVEL.test(text);
     const message = this.#message(text, isLogLine);
     const operation = OPERATION.exec(message);
-    const found = text.match(WHOLE)?.length ?? 0;
+    const found = countOperations(text);
     if (found > 1)
       refuse('LC_TRACE_SYNTAX', this.#source, line, `${found} operations on one line, where the end of a line is lost: ${excerpt(text)}`);
     const goesOn = !isLogLine && this.#before === 'message';
@@ -69,15 +80,25 @@ export class JepsenLogParser {
   }
 
   #operation(parts: RegExpExecArray, line: number): JepsenOperation {
-    const [, process, type, f, rest] = parts as unknown as [string, string, string, string, string | undefined];
+    // Destructuring by index needs no iterator.
+    const { 1: process, 2: type, 3: f, 4: rest } = parts as unknown as [string, string, string, string, string | undefined];
     // What a nemesis says of its fault is text.
     const isText = process.startsWith(':') && (type === ':info' || isNemesis(process));
-    const [value, error] = isText ? [rest ?? null, undefined] : this.#value(rest ?? '', line);
+    const { value, error } = isText ? { value: rest ?? null, error: undefined } : this.#value(rest ?? '', line);
     return { process: process.startsWith(':') ? process : Number(process), type, f, value, error };
   }
 
   /** Returns the value, which is one EDN form, and the error text after it. */
-  #value(rest: string, line: number): readonly [Value, string | undefined] {
+  #value(rest: string, line: number): ValueAndError {
+    if (rest.length > REMEMBERED_CHARS) return this.#parseValue(rest, line);
+    const known = this.#values.get(rest);
+    if (known !== undefined) return known;
+    const parsed = this.#parseValue(rest, line);
+    if (this.#values.size < REMEMBERED_VALUES) this.#values.set(rest, parsed);
+    return parsed;
+  }
+
+  #parseValue(rest: string, line: number): ValueAndError {
     const parser = new EdnParser(rest, this.#limits.maxDepth);
     // A spreadsheet saves [0 1] as "[0 1]": taken as a text, it would be another operation.
     if (QUOTED.test(rest))
@@ -91,7 +112,7 @@ export class JepsenLogParser {
       const value = parser.form();
       const error = rest.slice(parser.at).trim();
       if (error !== '' && !/\s/.test(rest.charAt(parser.at))) throw new EdnError(`${excerpt(error)} follows the value`, parser.at);
-      return [value, error === '' ? undefined : error];
+      return { value, error: error === '' ? undefined : error };
     } catch (error) {
       if (!(error instanceof EdnError)) throw error;
       refuse('LC_TRACE_SYNTAX', this.#source, line, `${error.message}, in the value ${excerpt(rest)}`);

@@ -195,14 +195,11 @@ export class JepsenImporter {
     time: { timeNs?: number },
     line: number,
   ): void {
-    const record: { -readonly [K in keyof OperationRecord]: OperationRecord[K] } = {
-      type: 'op',
-      seq: this.#seq++,
-      ...time,
-      phase,
-      process,
-      f,
-    };
+    const seq = this.#seq++;
+    const { timeNs } = time;
+    // Two literals, because a spread between other fields is slow.
+    const record: { -readonly [K in keyof OperationRecord]: OperationRecord[K] } =
+      timeNs === undefined ? { type: 'op', seq, phase, process, f } : { type: 'op', seq, timeNs, phase, process, f };
     if (operation.final === true) record.final = true;
     // The value of a failed or unknown operation says nothing about the state (`:timed-out`), and may lack its key; but where there are only
     // completions it says what a transaction would have done.
