@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { budgetOf, checkIsolation, checkLinearizability } from '../src/checkers/index.ts';
 import { Random, type Value } from '../src/core/index.ts';
 import { checkHistory } from '../src/runner/index.ts';
-import { HistoryBuilder, NEVER, NONE, OK, readTrace, type TraceView } from '../src/trace/index.ts';
+import { HistoryBuilder, INFO, NEVER, NONE, OK, readTrace, type TraceView } from '../src/trace/index.ts';
 import { cpuSeconds, type Figure, median, NO_SLOWER, type Side, type Timing } from './measure.ts';
 
 export const name = 'checkers';
@@ -272,10 +272,41 @@ export async function timings(side: Side): Promise<Timing[]> {
   return [...etcd, ...large.map((timing) => ({ ...timing, bar: NO_SLOWER, work: timing.note ?? '' }))];
 }
 
+/** Like Jepsen's test of etcd: five clients and five values. A fifth of the updates time out, and some late reads return any value. */
+function jepsenHistory(seed: number): TraceView {
+  const view = legalHistory('cas-register', 85, 5, seed, 5);
+  const { count, f, result, status, complete } = view.history;
+  const random = new Random(seed, 'faults');
+  for (let row = 0; row < count; row++) {
+    if (random.below(5) > 0) continue;
+    if (f[row] !== 0) {
+      status[row] = INFO;
+      complete[row] = NEVER;
+    } else if (row >= count / 2) result[row] = 1 + random.below(5);
+  }
+  return view;
+}
+
+function explainedJepsenHistories(): Figure {
+  const views = Array.from({ length: 100 }, (_, seed) => jepsenHistory(seed));
+  let lengths: number[] = [];
+  const explainAll = (): void => {
+    lengths = views.flatMap((view) => checkLinearizability(view).counterexample?.operations.length ?? []);
+  };
+  const seconds = Array.from({ length: 5 }, () => cpuSeconds(explainAll));
+  return {
+    metric: "cas-register like Jepsen's, 5 values, timeouts: 100 histories of 85 operations, explained",
+    value: median(seconds),
+    unit: 's',
+    note: `${lengths.length} counterexamples with ${lengths.reduce((sum, length) => sum + length, 0)} operations, median of 5`,
+  };
+}
+
 export async function run(side: Side): Promise<Figure[]> {
   const million = legalHistory('register', 1_000_000, 50, 7);
   return [
     rightVerdicts(side),
+    explainedJepsenHistories(),
     checked('register, 1,000,000 operations with one stale read, explained', withStaleRead(million), 3),
     checked('cas-register, unique values, 100,000 operations, 20 clients', legalHistory('cas-register', 100_000, 20, 7), 5),
     checked('search: register, 5 values, 20,000 operations, 8 clients', legalHistory('register', 20_000, 8, 7, 5), 3),

@@ -51,7 +51,7 @@ export class ConfigTable {
     }
     const to = this.count * width;
     if (to + width > this.#rows.length && !this.#growRows()) return false;
-    this.#rows.set(from.subarray(offset, offset + width - 1), to);
+    for (let i = 0; i < width - 1; i++) this.#rows[to + i] = from[offset + i] as number;
     this.#rows[to + width - 1] = head;
     slots[at] = ++this.count;
     return true;

@@ -15,7 +15,7 @@ import { type Part, withMakers } from './part.ts';
 import { decidePriority } from './priority.ts';
 import { decideToggles } from './toggles.ts';
 import { decideUniqueValues } from './unique-values.ts';
-import { type SearchAnswer, searchPart } from './wgl.ts';
+import { type SearchAnswer, searchPart, searchScarceFirst } from './wgl.ts';
 
 export const algorithms = ['zones', 'chains', 'toggles', 'counting', 'fifo', 'lifo', 'priority', 'search'] as const;
 
@@ -111,6 +111,13 @@ export class PartDecider {
     if (fast !== null) return fast;
     const answer = this.#search(part, meter);
     return { ...answer, algorithm: 'search', suspects: answer.verdict === 'violation' ? around(part, answer.stuckAt, []) : [] };
+  }
+
+  /** The verdict alone, for a part in which many updates are weakened. */
+  decideWeakened(part: Part, meter: Meter): Decision['verdict'] {
+    if (!this.#machine.registers) return this.decide(part, meter).verdict;
+    const fast = this.#searchOnly ? null : this.#register(part, meter);
+    return fast?.verdict ?? searchScarceFirst(part, meter);
   }
 
   #search(part: Part, meter: Meter): SearchAnswer {

@@ -15,6 +15,7 @@ import { type Decide, type Minimised, minimise } from './minimise.ts';
 import { CAS, type Model, READ } from './model.ts';
 import { fittingModel, modelNamed, models } from './models.ts';
 import { type Part, partition, withMachine } from './part.ts';
+import { leastMembers } from './register-supply.ts';
 import { smallestWindow, type WindowCounterexample } from './register-window.ts';
 import { firstWrongAnswer, type WrongAnswer } from './sequential-start.ts';
 import { Teller } from './story.ts';
@@ -48,6 +49,8 @@ const OWN_TOLD_MAX = 16;
 const QUICK_STEPS = 60_000;
 const QUICK_STEPS_EACH = 30;
 const SMALL = 6;
+/** Where no set has fewer members than this, every value that an operation needs has several writers. */
+const REPEATED = 3;
 /** A part of up to this many operations is short enough to read. */
 const SHORT = 16;
 /** Steps to see whether another initial value explains everything. */
@@ -118,10 +121,24 @@ function smallest(broken: Broken, decide: Decide, meter: Meter): Found {
   const { part, suspects } = broken;
   const short = shortcut(broken, decide, meter);
   if (short === null) return minimise(part, suspects, decide, meter);
+  const most = mostPreferred(part, short);
+  if (most === 0) return short;
   const share = meter.rest(QUICK_STEPS + QUICK_STEPS_EACH * part.count);
-  const quick = minimise(part, suspects, decide, share);
+  const quick = minimise(part, suspects, decide, share, most);
   meter.add(share);
-  return quick.minimal && quick.members.length <= Math.max(SMALL, 'rows' in short ? short.rows.length + 1 : 0) ? quick : short;
+  return quick.minimal ? quick : short;
+}
+
+/**
+ * The size up to which a set is preferred to `short`, or 0 if no such set exists. Where values repeat, a set mostly lists the writers
+ * of one value, so it has to be shorter than the window.
+ */
+function mostPreferred(part: Part, short: Found): number {
+  if (!('rows' in short)) return SMALL;
+  const length = short.rows.length + 1;
+  const least = leastMembers(part, Math.max(REPEATED, length));
+  if (least < REPEATED || !short.minimal) return Math.max(SMALL, length);
+  return least < length ? length - 1 : 0;
 }
 
 class Run {
@@ -189,7 +206,7 @@ class Run {
     const anomalies: Anomaly[] = [];
     let best: { readonly counterexample: Counterexample; readonly minimal: boolean } | null = null;
     let minimal = 1;
-    const decide = (smaller: Part, test: Meter): Decision['verdict'] => this.#decider.decide(smaller, test).verdict;
+    const decide = (smaller: Part, test: Meter): Decision['verdict'] => this.#decider.decideWeakened(smaller, test);
     const all = this.#meter.rest(Math.max(EXPLAIN_STEPS, EXPLAIN_TIMES * this.#meter.steps));
     // The smallest first: they cost least, and are read most easily.
     const broken = this.#broken.toSorted((x, y) => x.part.count - y.part.count);

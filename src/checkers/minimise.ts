@@ -16,7 +16,7 @@ export interface Minimised {
   readonly part: Part;
   /** Indices of `part`, ascending. */
   readonly members: readonly number[];
-  /** False when the budget ended before every member was shown to be necessary. */
+  /** False when minimising ended before every member was shown to be necessary. */
   readonly minimal: boolean;
 }
 
@@ -31,16 +31,23 @@ interface Kept {
   readonly flags: Uint8Array;
 }
 
-/** Minimises `whole`, which must be a violation, within the first of `suspects` (the likeliest first) that is one, too. */
-export function minimise(whole: Part, suspects: readonly Suspects[], decide: Decide, meter: Meter): Minimised {
+interface Pass extends Kept {
+  readonly outcome: 'minimal' | 'undecided' | 'too large';
+}
+
+/**
+ * Minimises `whole`, which must be a violation, within the first of `suspects` (the likeliest first) that is one, too. Gives up as soon
+ * as more than `most` members are known to be necessary.
+ */
+export function minimise(whole: Part, suspects: readonly Suspects[], decide: Decide, meter: Meter, most = whole.count): Minimised {
   let { part, flags } = firstViolation(whole, suspects, decide, meter);
-  let certain = false;
+  let outcome: Pass['outcome'] = 'undecided';
   let testSteps = TEST_STEPS;
-  for (let round = 0; round < PASSES && !certain && meter.exhausted === null; round++) {
-    ({ part, flags, certain } = deletionPass(part, flags, decide, meter, testSteps));
+  for (let round = 0; round < PASSES && outcome === 'undecided' && meter.exhausted === null; round++) {
+    ({ part, flags, outcome } = deletionPass({ part, flags }, decide, meter, testSteps, most));
     testSteps *= 10;
   }
-  return { part, members: members(flags), minimal: certain };
+  return { part, members: members(flags), minimal: outcome === 'minimal' };
 }
 
 /** The first that is shown to be a violation; those that take too long get ten times as many steps once all others were tried. */
@@ -76,19 +83,12 @@ function weaken(part: Part, kept: Uint8Array): Kept {
   return { part: weakened, flags: new Uint8Array(weakened.count).fill(1, weakened.count - count) };
 }
 
-function deletionPass(
-  from: Part,
-  flagsBefore: Uint8Array,
-  decide: Decide,
-  meter: Meter,
-  testSteps: number,
-): { part: Part; flags: Uint8Array; certain: boolean } {
-  let part = from;
-  let flags = flagsBefore;
+function deletionPass(from: Kept, decide: Decide, meter: Meter, testSteps: number, most: number): Pass {
+  let { part, flags } = from;
   let left = members(flags);
   let chunk = Math.max(1, left.length >>> 1);
   let settled = 0; // how many of `left` are known (or taken) to be necessary
-  let certain = true;
+  let necessary = 0; // how many of those are known to be
   while (settled < left.length) {
     const size = Math.min(chunk, left.length - settled);
     const trial = flags.slice();
@@ -96,7 +96,7 @@ function deletionPass(
     const weakened = weaken(part, trial);
     const test = meter.rest(testSteps);
     const verdict = decide(weakened.part, test);
-    if (!meter.spend(test.steps + size)) return { part, flags, certain: false };
+    if (!meter.spend(test.steps + size)) return { part, flags, outcome: 'undecided' };
     if (verdict === 'violation') {
       ({ part, flags } = weakened);
       left = members(flags);
@@ -106,8 +106,9 @@ function deletionPass(
     if (size > 1) chunk = size >>> 1;
     else {
       settled++;
-      if (verdict === 'unknown') certain = false;
+      if (verdict === 'pass') necessary++;
+      if (necessary > most) return { part, flags, outcome: 'too large' };
     }
   }
-  return { part, flags, certain };
+  return { part, flags, outcome: necessary === settled ? 'minimal' : 'undecided' };
 }

@@ -22,6 +22,8 @@ const REACHES = [0, 1, 2, 3, 4, 6, 8, 16, 32];
 const WINDOWS = REACHES.flatMap((back) => REACHES.map((on) => [back, on] as const)).sort(([a, b], [c, d]) => a + b - c - d);
 const WINDOW_STEPS = 5000;
 
+const fixesValue = (kind: number): boolean => kind === READ || kind === WRITE || kind === CAS;
+
 /** Looks around `stuckAt`, the completion that no order got past. Null: no window there holds a contradiction. */
 export function smallestWindow(part: Part, stuckAt: number, decide: Decide, meter: Meter): WindowCounterexample | null {
   const { kind, call, ret } = part;
@@ -30,20 +32,39 @@ export function smallestWindow(part: Part, stuckAt: number, decide: Decide, mete
   const reach = (REACHES.at(-1) as number) + 1;
   const anchors: number[] = [];
   for (let i = stuck - 1; i >= 0 && anchors.length < reach; i--)
-    if ((ret[i] as number) < stuckAt && [READ, WRITE, CAS].includes(kind[i] as number)) anchors.push(i);
+    if ((ret[i] as number) < stuckAt && fixesValue(kind[i] as number)) anchors.push(i);
   const ends = ret.filter((at) => at >= stuckAt && at !== NEVER).sort();
   const [from, to] = [call[anchors.at(-1) ?? 0] as number, ends[Math.min(reach, ends.length) - 1] as number];
   const near = [...kind.keys()].filter((i) => (ret[i] as number) >= from && (call[i] as number) <= to);
-  for (const [back, on] of WINDOWS) {
-    const [anchor, end] = [anchors[back], ends[on]];
-    if (anchor === undefined || end === undefined) continue;
+  const tryWindow = (anchor: number, end: number): WindowCounterexample | null => {
     const window = windowOf(part, near, anchor, end);
     const test = meter.rest(WINDOW_STEPS);
     const verdict = decide(window, test);
-    if (!meter.spend(test.steps + near.length)) return null;
-    if (verdict === 'violation') return minimised(window, part.row[anchor] as number, decide, meter);
+    if (!meter.spend(test.steps + near.length) || verdict !== 'violation') return null;
+    return minimised(window, part.row[anchor] as number, decide, meter);
+  };
+  for (const [back, on] of WINDOWS) {
+    const [anchor, end] = [anchors[back], ends[on]];
+    if (anchor === undefined || end === undefined) continue;
+    const found = tryWindow(anchor, end);
+    if (found?.minimal === false) return withLaterAnchor(part, found, (later) => tryWindow(later, end));
+    if (found !== null || meter.exhausted !== null) return found;
   }
   return null;
+}
+
+/** If the rows contradict each other whatever the anchor's value is, one of them may be the anchor of a minimal window. */
+function withLaterAnchor(
+  part: Part,
+  found: WindowCounterexample,
+  windowFrom: (anchor: number) => WindowCounterexample | null,
+): WindowCounterexample {
+  for (const row of found.rows.toReversed()) {
+    const anchor = part.row.indexOf(row);
+    const later = fixesValue(part.kind[anchor] as number) ? windowFrom(anchor) : null;
+    if (later?.minimal === true && later.rows.length <= found.rows.length) return later;
+  }
+  return found;
 }
 
 /** The operations between the anchor and `end`, from the anchor's value on. Those that overlap either border are weakened. */

@@ -337,3 +337,31 @@ const otherWorkloads: Workloads = {
 
 /** Workloads by name; what each one aims at is in its name. */
 export const workloads: Workloads = { ...registerWorkloads, ...otherWorkloads };
+
+const JEPSEN_VALUES = 5;
+
+const jepsenRegister: Workload = {
+  reference: referenceOf('cas-register'),
+  keys: noKey,
+  next(random) {
+    const f = random.pick(['read', 'write', 'cas']);
+    if (f === 'read') return { f };
+    const value = random.below(JEPSEN_VALUES);
+    return { f, argument: f === 'write' ? value : [random.below(JEPSEN_VALUES), value] };
+  },
+  result: (random) => random.below(JEPSEN_VALUES),
+};
+
+/**
+ * A history like those of Jepsen's test of etcd: five clients read, write and compare-and-set five values, and some operations time
+ * out. A failed compare-and-set gives no reason. In the second half, every fourth read returns any value.
+ */
+export function jepsenHistory(random: Random, count: number): TestOperation[] {
+  const operations = legalHistory(random, jepsenRegister, { operations: count, processes: 5, infoPpm: 100_000, failPpm: 0 });
+  for (const [index, operation] of operations.entries()) {
+    if (operation.status === 'fail') operation.code = 'no reason given';
+    if (operation.result !== undefined && index >= count / 2 && random.below(4) === 0)
+      operation.result = jepsenRegister.result(random, operation, count);
+  }
+  return operations;
+}

@@ -87,6 +87,12 @@ export function planSearch(part: Part): Plan {
   };
 }
 
+/** A plan for a register in which only the optional updates that make `value` can run out. */
+export function countingOnly(plan: Plan, value: number): Plan {
+  const groups = plan.groups.map((group) => ((group.kind === CAS ? group.b : group.a) === value ? group : { ...group, mask: 0 }));
+  return { ...plan, groups };
+}
+
 /** Without UPDATEs a value only becomes itself. */
 const itself: Growth = { place: (a) => a, from: (state) => state, to: (state) => state + 1, piecesOf: (seen) => (a) => seen.has(a) };
 

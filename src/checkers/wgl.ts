@@ -12,7 +12,7 @@ import { ConfigTable } from './config-table.ts';
 import type { Domain } from './domain.ts';
 import { CAS, ILLEGAL, type Machine, READ, UNSEEN, WRITE } from './model.ts';
 import type { Part } from './part.ts';
-import { type OptionalGroup, type Plan, planSearch, type Sights } from './wgl-plan.ts';
+import { countingOnly, type OptionalGroup, type Plan, planSearch, type Sights } from './wgl-plan.ts';
 
 export interface SearchAnswer {
   readonly verdict: 'pass' | 'violation' | 'unknown';
@@ -38,6 +38,8 @@ const READS_AHEAD = 8;
 const SIGHTS_AFTER = 256;
 /** How many values that a state can become are looked at, to see whether anybody still sees one. */
 const SIGHTS_MAX = 16;
+/** Steps for each operation within which a search of a register mostly finds an order, if one exists. */
+const FIRST_STEPS_EACH = 3;
 
 /** What the model's states hold and cost beside the search (domain.ts). */
 type Made = Pick<Domain, 'bytesMade' | 'work'>;
@@ -46,6 +48,28 @@ const nothingMade: Made = { bytesMade: 0, work: 0 };
 /** Searches `part` within the meter. Needs no precondition. */
 export function searchPart(part: Part, meter: Meter, made: Made = nothingMade): SearchAnswer {
   return new Search(planSearch(part), meter, made).run();
+}
+
+/**
+ * Searches a register with many optional updates. An order is found quickly, but a proof that there is none tries every way to use
+ * the updates up. Mostly one value runs out: the value that a short search got stuck at. So a second search counts only the updates
+ * that make that value, and lets the others repeat. That only adds orders, so its violation is a violation. Otherwise the full search decides.
+ */
+export function searchScarceFirst(part: Part, meter: Meter): SearchAnswer['verdict'] {
+  const plan = planSearch(part);
+  const search = (searched: Plan, steps: number): SearchAnswer => {
+    const share = meter.rest(steps);
+    const answer = new Search(searched, share, nothingMade).run();
+    meter.add(share);
+    return answer;
+  };
+  if (plan.guards.length > 0) {
+    const { verdict, reached } = search(plan, FIRST_STEPS_EACH * part.count);
+    if (verdict !== 'unknown') return verdict;
+    const scarce = part.a[plan.returns[reached] as number] as number;
+    if (search(countingOnly(plan, scarce), meter.share(4)).verdict === 'violation') return 'violation';
+  }
+  return new Search(plan, meter, nothingMade).run().verdict;
 }
 
 class Search {
@@ -224,7 +248,8 @@ class Search {
       const op = this.#seat[seat] as number;
       if (part.kind[op] === WRITE ? part.a[op] === value : part.kind[op] === CAS && part.b[op] === value) return true;
     }
-    return groups.some((group) => (group.kind === CAS ? group.b : group.a) === value && this.#available(at, group));
+    for (const group of groups) if ((group.kind === CAS ? group.b : group.a) === value && this.#available(at, group)) return true;
+    return false;
   }
 
   /** Where no overwrite can come between, what the next reads show must be what the state grows into. */
@@ -335,6 +360,7 @@ class Search {
       const kind = part.kind[op] as number;
       if (kind !== WRITE && part.machine.step(state, kind, part.a[op] as number, part.b[op] as number) !== ILLEGAL) return true;
     }
-    return groups.some((group) => group !== by && group.kind === CAS && group.a === state && this.#available(at, group));
+    for (const group of groups) if (group !== by && group.kind === CAS && group.a === state && this.#available(at, group)) return true;
+    return false;
   }
 }
