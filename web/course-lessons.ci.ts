@@ -6,7 +6,9 @@ import { cardsOf } from './course/model/entry.ts';
 import { type Chosen, initialChoice, isClip, type Lesson, wholeLesson, withinBounds } from './course/model/lesson.ts';
 import { spansOf } from './course/model/prose.ts';
 import { gradeTyped, tiers, unitOf } from './course/model/question.ts';
+import { believedQueue, type Level, levelsUntil, realQueue } from './course/model/queues.ts';
 import { type Clip, markedAt, operationOf, stateOf } from './course/model/runs.ts';
+import { boardModels } from './course/protocols/notice-board.ts';
 import { courseShelf } from './course/shelf.ts';
 import { fragmentOf, openFragment } from './lab/model/sharing.ts';
 import { figure } from './shared/format.ts';
@@ -95,6 +97,47 @@ it.each([
   const entry = entries.filter((each) => 'lesson' in each).find((each) => each.id === id);
   const { explanation = [], variants = [] } = (await entry?.lesson())?.default.exercise(chosen) ?? {};
   expect([...explanation, ...variants.map(({ verdict }) => verdict.text)].join(' ')).toContain(words);
+});
+
+async function cardsOfLesson(id: string, chosen: Chosen = {}): Promise<readonly string[]> {
+  const entry = entries.filter((each) => 'lesson' in each).find((each) => each.id === id);
+  const lesson = (await entry?.lesson())?.default as Lesson;
+  return lesson.exercise({ ...initialChoice(lesson), ...chosen }).variants.map(({ verdict }) => `${verdict.verdict}: ${verdict.text}`);
+}
+
+it('a weak model that keeps its promise gets no red cross', async () => {
+  expect(await cardsOfLesson('consistency-models')).toEqual([
+    'pass: Promise kept, but stale',
+    'pass: Promise kept, but Ana misses her own post',
+    'pass: Promise kept, but out of order',
+    'pass: Promise kept, but slow',
+  ]);
+  expect(await cardsOfLesson('cap')).toEqual([
+    'pass: Promise kept: available, not consistent',
+    'pass: Promise kept: consistent, not available',
+  ]);
+  expect(await cardsOfLesson('quorums')).toEqual(['unknown: No promise: stale read', 'pass: A fresh read']);
+  expect((await cardsOfLesson('speed-of-light')).at(-1)).toBe('unknown: Lost if New York fails now');
+});
+
+it('the run of each consistency model would break the promises of exactly the stronger models', async () => {
+  const { default: lesson, keepsPromise } = await import('./course/lessons/consistency-models.ts');
+  const keptBy = (model: string) => boardModels.filter((each) => keepsPromise(each, lesson.exercise({ model }).variants[0].shows as Clip));
+  expect(boardModels.map(keptBy)).toEqual(boardModels.map((_, i) => boardModels.slice(0, i + 1)));
+});
+
+it('in the herd, the chart’s queues are those of the table of reports, and asynchrony is a related law', async () => {
+  const { default: lesson } = await import('./course/lessons/herd.ts');
+  const { variants, tables: [reports, laws] = [] } = lesson.exercise({ reportMs: 1000 });
+  const { recording } = (variants[0].shows as Clip).run;
+  const rowsOf = (queueOf: (server: number) => readonly Level[], afterUs: number): string[][] =>
+    [1, 2, 3, 4, 5, 6, 7].map((second) => [
+      `${second} s`,
+      ...[1, 2, 3].map((server) => String(levelsUntil(queueOf(server), second * 1e6 + afterUs).at(-1)?.jobs)),
+    ]);
+  expect(rowsOf((server) => realQueue(recording, server), -1)).toEqual(reports?.rows);
+  expect(rowsOf((server) => believedQueue(recording, 4, server), 500_000)).toEqual(reports?.rows);
+  expect([laws?.caption, laws?.rows.map(([name]) => name)]).toEqual(['Related laws', ['Asynchrony', 'Correlated failure', 'Feedback']]);
 });
 
 it('the cascade is drawn with exactly the links that its services use', async () => {

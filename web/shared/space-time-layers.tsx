@@ -165,17 +165,19 @@ export function Operations({
   layout,
   atUs,
   marked,
-}: LayerProps & { readonly atUs: number; readonly marked: readonly number[] }): JSX.Element {
+  marksAllowed,
+}: LayerProps & { readonly atUs: number; readonly marked: readonly number[]; readonly marksAllowed: boolean }): JSX.Element {
   const { x, y, left, width: right, bottom, fromUs, toUs } = layout;
   const taken: { readonly top: number; readonly from: number; readonly to: number }[] = [];
   const shown = recording.operations
     .map((operation, row) => ({ operation, row, isMarked: marked.includes(row) }))
     .filter(({ operation: { startUs, endUs } }) => startUs <= Math.min(atUs, toUs) && (endUs ?? atUs) >= fromUs)
     .sort((a, b) => Number(b.isMarked) - Number(a.isMarked));
+  const [sign, look] = marksAllowed ? ['? ', 'allowed'] : ['✕ ', 'marked'];
   const labels = shown.map(({ operation, row, isMarked }) => {
     const { node, startUs, endUs, outcome } = operation;
     const ended = endUs !== null && endUs <= atUs;
-    const text = (isMarked ? '✕ ' : '') + operationText(operation, atUs);
+    const text = (isMarked ? sign : '') + operationText(operation, atUs);
     const width = text.length * 6 + 14;
     const from = Math.max(left, Math.min(x(startUs), right - width - 4));
     // Below the last lane, the label must end above the times of the axis.
@@ -189,7 +191,7 @@ export function Operations({
     if (top !== undefined) taken.push({ top, from, to: from + width + 2 });
     const edge = y(node) + (top !== undefined && top > y(node) ? 8 : -8);
     return (
-      <g key={row} class={classes('label', ended && outcome === 'ok' && 'ok', isMarked && 'marked')}>
+      <g key={row} class={classes('label', ended && outcome === 'ok' && 'ok', isMarked && look)}>
         <path d={`M${x(startUs)} ${y(node)}V${edge}H${x(ended ? endUs : atUs)}${ended ? `V${y(node)}` : ''}`} />
         {top !== undefined && <rect x={from} y={top} width={width} height={LABEL_HEIGHT} rx={4} />}
         {top !== undefined && (

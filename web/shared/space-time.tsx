@@ -26,6 +26,8 @@ export interface SpaceTimeProps {
   readonly carriesNews?: ((message: RecordedMessage) => boolean) | undefined;
   /** The operations that are marked as offending, by their index. */
   readonly marked?: readonly number[];
+  /** The marked operations break no promise, so they get neither a cross nor the colour of a fault. */
+  readonly marksAllowed?: boolean;
   /** The times at the two edges. Absent: the view follows the playhead, or shows everything if there is none. */
   readonly range?: readonly [fromUs: number, toUs: number];
   /** The scale of a view that follows the playhead. */
@@ -105,7 +107,7 @@ function Diagram(props: SpaceTimeProps & { readonly size: Size; readonly lanes: 
       {cone !== null && <ConeRim {...cone} />}
       {overlay}
       {props.showsValues === true && <Values recording={recording} layout={layout} atUs={atUs} />}
-      <Operations recording={recording} layout={layout} atUs={atUs} marked={marked} />
+      <Operations recording={recording} layout={layout} atUs={atUs} marked={marked} marksAllowed={props.marksAllowed === true} />
       {axes}
       {props.atUs !== undefined && !recording.violations.some((violation) => violation.atUs === atUs) && (
         <g class="label ok" transform={`translate(${x(atUs)} 0)`}>

@@ -86,7 +86,7 @@ function checkBank(model: Model): Check {
 export default defineExercise({
   brief: [
     'A **chat** must never show an answer before its question, and a **document** no edit before its line. A **leaderboard** must show each score as soon as it arrives. All three must take writes offline, and lose none. A **bank** must never pay the same money twice.',
-    'Strong sends every read and write to one primary, which answers only with what a majority has. Causal and eventual merge all writes, and causal keeps each behind those that its writer had seen. Last wins keeps the newest whole copy.',
+    'Strong sends every read and write to one primary, which answers only with what a majority has. Causal and eventual merge all writes, and causal keeps each behind those that its writer had seen. Last wins keeps the newest whole copy. A check fails if the product needs something else than its model promises.',
   ],
   knobs: {
     chat: { label: 'Chat', choices },

@@ -2,7 +2,7 @@
 import { lightCone } from '../../../src/report/index.ts';
 import { during, split } from '../../lab/model/story.ts';
 import quorum from '../../lab/protocols/quorum.ts';
-import { defineLesson, type Variant } from '../model/lesson.ts';
+import { defineLesson, judged, type Variant } from '../model/lesson.ts';
 import { calculation, design, recall } from '../model/question.ts';
 import { type Clip, named, operationOf, runClip } from '../model/runs.ts';
 
@@ -19,9 +19,13 @@ function run(reads: number): Clip {
   return runClip(quorum, story, { selected: 3, fromMs: 200, pauseMs: 2350, endMs: reads === 1 ? 3000 : 5500 });
 }
 
-function variant(rule: string, clip: Clip): Variant {
+/** Each store is judged by the one of the two properties that it promises. */
+function variant(rule: string, clip: Clip, promise: 'available' | 'consistent'): Variant {
   const { outcome, result, took } = operationOf(clip, -1);
-  const verdict = { verdict: 'violation', text: outcome === 'ok' ? 'Available, not consistent' : 'Consistent, not available' } as const;
+  const verdict =
+    promise === 'available'
+      ? judged(outcome === 'ok', 'Promise kept: available, not consistent', 'Promise broken')
+      : judged(outcome !== 'ok' || result === '2', 'Promise kept: consistent, not available', 'Promise broken');
   return { rule, result: outcome === 'ok' ? `x = ${result}` : 'No value', detail: `after ${took}`, verdict, shows: clip };
 }
 
@@ -45,7 +49,10 @@ export default defineLesson({
         `The only other choice is not to answer. With a rule that reads must hear from a majority, the client waits ==${refused.took}== and gets no value.`,
         'That is the CAP theorem: **during a partition**, a store cannot both answer at every node and act like a single copy (be linearizable). It is not “pick two of three”, because you do not get to pick whether the network fails.',
       ],
-      variants: [variant('Any replica answers alone', available), variant('A read waits for a majority', consistent)],
+      variants: [
+        variant('Any replica answers alone', available, 'available'),
+        variant('A read waits for a majority', consistent, 'consistent'),
+      ],
       facts: {
         'both writes are acknowledged before the read': [0, 1].every((i) => {
           const { outcome, endUs } = operationOf(available, i);

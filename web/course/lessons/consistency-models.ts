@@ -39,15 +39,32 @@ const promises: { readonly [Model in BoardModel]: readonly [promise: string, wai
   strong: ['every read sees all writes that were acknowledged before it', 'a leader or a majority', 'locks, balances'],
 };
 
+const converges = (clip: Clip): boolean => [1, 2, 3].every((node) => stateOf(clip, node).value === BOTH);
+
+/** A model is judged by its own promise, which includes those of the weaker models. */
+export function keepsPromise(model: BoardModel, clip: Clip): boolean {
+  const [cem, ana] = [operationOf(clip, CEM).result, operationOf(clip, ANA).result];
+  const eventual = converges(clip);
+  const session = eventual && ana.includes('Lunch?');
+  const causal = session && cem !== 'Yes';
+  return { eventual, session, causal, strong: causal && cem === BOTH && ana === BOTH }[model];
+}
+
+/** What the model's users have to accept in this run. */
+function priceOf(clip: Clip): string {
+  const cem = operationOf(clip, CEM).result;
+  if (cem === BOTH) return 'slow';
+  if (operationOf(clip, ANA).result !== BOTH) return 'Ana misses her own post';
+  return cem === 'Yes' ? 'out of order' : 'stale';
+}
+
 function variant(model: BoardModel, clip: Clip): Variant {
-  const [cem, ana] = [operationOf(clip, CEM), operationOf(clip, ANA)];
-  const harm =
-    ana.result !== BOTH ? 'Even Ana misses her own post' : cem.result === 'Yes' ? 'An answer without its question' : 'In order, but stale';
+  const cem = operationOf(clip, CEM);
   return {
     rule: `Cem under ${model} consistency`,
     result: cem.result,
     detail: `after ${cem.took}`,
-    verdict: judged(cem.result === BOTH, 'Up to date, but it had to wait', harm),
+    verdict: judged(keepsPromise(model, clip), `Promise kept, but ${priceOf(clip)}`, 'Promise broken'),
     shows: clip,
   };
 }
@@ -67,7 +84,7 @@ export default defineLesson({
       options: all.map(([, each]) => ({ label: outcomeOf(each), right: outcomeOf(each) === outcomeOf(clip) })),
       explanation: [
         `n3 cannot know the question. It can show what it has, hide a part of it, or wait. Here Cem gets his answer after ==${operationOf(clip, CEM).took}==, and Ana after ==${operationOf(clip, ANA).took}==.`,
-        'Each model rules out one more surprise. A **session** token makes n3 wait for Ana’s own post. **Causal** consistency also holds “Yes” back until its cause arrives. Only **strong** consistency (linearizability) forbids the empty board, so even Cem must wait.',
+        'All four models keep their promises, and each rules out one more surprise. A **session** token makes n3 wait for Ana’s own post. **Causal** consistency also holds “Yes” back until its cause arrives. Only **strong** consistency (linearizability) forbids the empty board, so even Cem must wait.',
         'Session here means two of the four session guarantees: **read your writes** and **monotonic reads**. The others are monotonic writes, and writes follow reads, which would also hold “Yes” back. Check which ones your store gives.',
       ],
       tables: [
@@ -89,7 +106,8 @@ export default defineLesson({
         ),
         'each model spares Cem one more surprise': results(CEM) === `Yes,Yes,nothing,${BOTH}`,
         'only eventual consistency hides her own post from Ana': results(ANA) === `Yes,${BOTH},${BOTH},${BOTH}`,
-        'all models converge': all.every(([, each]) => [1, 2, 3].every((node) => stateOf(each, node).value === BOTH)),
+        'all models converge': all.every(([, each]) => converges(each)),
+        'each model keeps its promise': all.every((each) => keepsPromise(...each)),
       },
     };
   },

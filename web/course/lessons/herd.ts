@@ -1,17 +1,29 @@
 /** Correlated failures and feedback loops: balancers that act on the same old reports overload one server after another. */
-import { defineLesson, judged, type Variant } from '../model/lesson.ts';
+import { defineLesson, judged, type Table, type Variant } from '../model/lesson.ts';
 import { calculation, design, recall } from '../model/question.ts';
+import { longest, realQueue } from '../model/queues.ts';
 import { type Clip, runClip, stateOf } from '../model/runs.ts';
 import loadBalancers, { type Balancing, CAPACITY, DEMAND, OVERLOAD, reportIntervalsMs, servers } from '../protocols/load-balancers.ts';
 
 const END_MS = 7600;
 
-const run = (settings: Balancing): Clip =>
-  runClip(loadBalancers, { nodes: 6, settings, durationMs: END_MS + 1 }, { selected: 4, pauseMs: 950, endMs: END_MS });
+const run = (settings: Balancing): Clip => ({
+  ...runClip(loadBalancers, { nodes: 6, settings, durationMs: END_MS + 1 }, { selected: 4, pauseMs: 950, endMs: END_MS }),
+  chart: () => import('../view/queue-chart.tsx'),
+});
+
+const relatedLaws: Table = {
+  caption: 'Related laws',
+  head: ['Law', 'In general', 'Here'],
+  rows: [
+    ['Asynchrony', 'a node acts on the past of the others, never on their present', 'a queue changes while its report is in use'],
+    ['Correlated failure', 'nodes that share an input or a rule fail together', 'all balancers choose the same server'],
+    ['Feedback', 'a loop that reacts to its own late effects can swing', 'each choice makes the next report misleading'],
+  ],
+};
 
 const queueOf = ({ value = '0' }: { readonly value?: string }): number => Number.parseInt(value, 10);
-const peaksOf = ({ run: { recording } }: Clip): readonly number[] =>
-  servers.map((id) => Math.max(...(recording.nodes[id - 1]?.states ?? []).map(queueOf)));
+const peaksOf = ({ run: { recording } }: Clip): readonly number[] => servers.map((id) => longest(realQueue(recording, id)));
 /** A server reports before it finishes the job that is due at the same moment. */
 const reportedAt = (clip: Clip, atMs: number): readonly string[] =>
   servers.map((id) => String(queueOf(stateOf(clip, id, atMs * 1000 - 1))));
@@ -50,10 +62,10 @@ export default defineLesson({
       ],
       explanation: [
         `The longest queue has ==${peakOf(clip)} jobs==. The balancers never talk to each other, but they apply the same rule to the same old report. So their mistakes are **correlated**: whenever one queue looks shortest, all ${3 * DEMAND} jobs a second go to a server that can do ${CAPACITY}.${overloaded === 0 ? ' Here the next report comes before that does harm. Try a longer interval.' : ''}`,
-        'Their choice makes the report wrong, and the next report sends them all elsewhere. That is a **feedback loop**, and its swings grow with the delay. Retries and autoscalers form such loops too, when they act again before their last action shows.',
+        'The report is old because of **asynchrony**: news takes time, and the queues change meanwhile. The balancers’ own choice makes the report wrong, and the next report sends them all elsewhere. That is a **feedback loop**, and its swings grow with the delay. Retries and autoscalers form such loops too, when they act again before their last action shows.',
         `To damp it, shorten the delay, or make the nodes act differently. With the better of two random servers, the longest queue is ==${peakOf(two)}==. Taking turns ignores the reports and reaches ==${peakOf(inTurn)}==, but would not notice a slow server.`,
       ],
-      tables: [{ caption: 'The queues at the first reports', head: ['Time', 'A', 'B', 'C'], rows }],
+      tables: [{ caption: 'The queues at the first reports', head: ['Time', 'A', 'B', 'C'], rows }, relatedLaws],
       variants: [
         variant('The shortest reported queue', clip),
         variant('The better of two random servers', two),

@@ -42,10 +42,15 @@ function rival(copies: number, reads: number, writes: number): readonly [reads: 
   return reads < copies ? [reads, copies - reads] : [(copies + 1) / 2, (copies + 1) / 2];
 }
 
-function variant({ clip, readers, writers, isFresh }: Trial): Variant {
+/** Only quorums that overlap promise a fresh read. */
+function variant({ clip, readers, writers, isFresh }: Trial, copies: number): Variant {
   const { result, took } = operationOf(clip, -1);
   const rule = `R = ${readers.length}, W = ${writers.length}`;
-  return { rule, result: `x = ${result}`, detail: `after ${took}`, verdict: judged(isFresh, 'A fresh read', 'A stale read'), shows: clip };
+  const verdict: Variant['verdict'] =
+    isFresh || readers.length + writers.length > copies
+      ? judged(isFresh, 'A fresh read', 'A stale read')
+      : { verdict: 'unknown', text: 'No promise: stale read' };
+  return { rule, result: `x = ${result}`, detail: `after ${took}`, verdict, shows: clip };
 }
 
 const needs = (operation: string, spare: number): string =>
@@ -86,7 +91,7 @@ export default defineLesson({
         `Larger quorums cost availability: ${needs('a write', copies - writes)}, and ${needs('a read', copies - reads)}. A small W costs durability: destroying ==${counted(writes, 'copy', 'copies')}== can lose an acknowledged write.`,
         'R + W > N is still not linearizable. While a write is under way, one reader may see it and a later reader may not.',
       ],
-      variants: [variant(own), variant(other)],
+      variants: [variant(own, copies), variant(other, copies)],
       facts: {
         'the write is acknowledged': operationOf(clip, 1).outcome === 'ok',
         'only the named replicas have it': nodesWhere(clip, ({ value }) => value === 'x = 2', clip.pauseUs).join() === writers.join(),

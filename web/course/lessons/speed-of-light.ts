@@ -81,7 +81,7 @@ export default defineLesson({
           { ...route, near: virginia, answerMs: majority },
           { verdict: 'pass', text: 'Stored in two cities' },
         ),
-        variant('Wait for nobody', { ...route, answerMs: alone }, { verdict: 'violation', text: 'Lost if New York fails now' }),
+        variant('Wait for nobody', { ...route, answerMs: alone }, { verdict: 'unknown', text: 'Lost if New York fails now' }),
       ],
       facts: {
         'the write takes a usual round trip, and 1 ms for the client': Math.abs(both - usualRoundTripMs(km) - 1) < 0.5,

@@ -1,10 +1,11 @@
 /** The part of a run that a page shows, and the questions that lessons ask about it. */
+import type { ComponentChildren, ComponentType } from 'preact';
 import type { NodeId } from '../../../src/core/index.ts';
 import { nameOf, type RecordedMessage, type RecordedOperation, type RecordedState, serversOf, stateAt } from '../../../src/report/index.ts';
 import type { MessageFault } from '../../../src/simulation/index.ts';
 import type { LabProtocol } from '../../lab/model/lab-protocol.ts';
 import { emptyStory, nodeName, runStory, type Story, type StoryRun } from '../../lab/model/story.ts';
-import { type Verdict, verdictAt } from '../../shared/caption.ts';
+import { type Verdict, type Viewpoint, verdictAt } from '../../shared/caption.ts';
 import { duration, hueOf } from '../../shared/drawing.ts';
 import { listed } from './prose.ts';
 
@@ -22,6 +23,12 @@ export interface Framing {
   readonly offending?: number;
 }
 
+export interface ChartProps extends Viewpoint {
+  readonly endUs: number;
+  /** The space-time diagram. */
+  readonly children: ComponentChildren;
+}
+
 export interface Clip {
   readonly protocol: LabProtocol;
   readonly story: Story;
@@ -33,6 +40,8 @@ export interface Clip {
   readonly showsValues?: boolean;
   /** The picture lists the log of each node. */
   readonly showsLogs?: boolean;
+  /** Loads a chart that takes the place of the space-time diagram, and lets the learner switch to the diagram. */
+  readonly chart?: () => Promise<{ readonly default: ComponentType<ChartProps> }>;
   readonly offending?: number | undefined;
 }
 

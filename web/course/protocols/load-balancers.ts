@@ -96,6 +96,7 @@ export default smallProtocol<Message, never, never, Balancing, object>(
   {
     names,
     sizes: [6],
+    legend: { hues: 'A pink server is overloaded. A balancer shows the last reported queues of A, B and C.' },
     isLinked: (a, b) => servers.includes(a) !== servers.includes(b),
     controls: [
       { setting: 'rule', label: 'Choose', choices: balancingRules },

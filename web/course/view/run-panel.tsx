@@ -9,6 +9,7 @@ import { addressOf } from '../../lab/view/tabs.tsx';
 import { beliefOf, truthOf } from '../../shared/caption.ts';
 import { classes } from '../../shared/drawing.ts';
 import type { Playhead } from '../../shared/hooks.ts';
+import { Lazy } from '../../shared/lazy.tsx';
 import { Scrubber } from '../../shared/scrubber.tsx';
 import { SpaceTime } from '../../shared/space-time.tsx';
 import { Stage } from '../../shared/stage.tsx';
@@ -38,6 +39,18 @@ export function RunPanel({ clip, playhead, untilUs = clip.endUs, children }: Run
   const told = useMemo(() => captioned(clip.protocol, recording), [recording]);
   const fromUs = atUs < clip.fromUs ? 0 : clip.fromUs;
   const range = useMemo(() => [fromUs, clip.endUs + (clip.endUs - fromUs) * 0.085] as const, [fromUs, clip.endUs]);
+  const diagram = (
+    <SpaceTime
+      recording={recording}
+      atUs={atUs}
+      selected={selected}
+      range={range}
+      hideFuture
+      showsValues={clip.showsValues ?? false}
+      marked={markedAt(clip, atUs)}
+      label={`Space-time diagram with the past light cone of ${nameOf(recording, selected)}`}
+    />
+  );
   return (
     <section class={classes('panel picture', recording.messages.length < FEW_MESSAGES && 'sparse')} aria-label="The run">
       <div class="picture-top">
@@ -54,16 +67,17 @@ export function RunPanel({ clip, playhead, untilUs = clip.endUs, children }: Run
         )}
       </div>
       {clip.showsLogs === true && <Logs {...viewpoint} />}
-      <SpaceTime
-        recording={recording}
-        atUs={atUs}
-        selected={selected}
-        range={range}
-        hideFuture
-        showsValues={clip.showsValues ?? false}
-        marked={markedAt(clip, atUs)}
-        label={`Space-time diagram with the past light cone of ${nameOf(recording, selected)}`}
-      />
+      {clip.chart === undefined ? (
+        diagram
+      ) : (
+        <Lazy load={clip.chart}>
+          {({ default: Chart }) => (
+            <Chart {...viewpoint} endUs={clip.endUs}>
+              {diagram}
+            </Chart>
+          )}
+        </Lazy>
+      )}
       <Scrubber recording={recording} playhead={playhead} endUs={untilUs} hideLater />
     </section>
   );

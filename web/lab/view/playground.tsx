@@ -80,6 +80,7 @@ export function Playground({ opened, navigation, notify, onFile }: PlaygroundPro
             atUs={atUs}
             selected={selected}
             marked={verdict.marked ?? []}
+            marksAllowed={verdict.verdict !== 'violation'}
             onPick={pick}
             usPerPixel={protocol.usPerPixel}
             label={`Space-time diagram with the past light cone of ${nameOf(recording, selected)}`}
@@ -140,7 +141,8 @@ function World({ session, viewpoint, verdict }: PanelProps): JSX.Element {
   );
 }
 
-function Insight({ session: { protocol, story, run, playhead, commands }, viewpoint, verdict: { sentence } }: PanelProps): JSX.Element {
+function Insight({ session: { protocol, story, run, playhead, commands }, viewpoint, verdict }: PanelProps): JSX.Element {
+  const { sentence } = verdict;
   const { recording, selected } = viewpoint;
   const { experiment } = protocol;
   const told = useMemo(() => captioned(protocol, recording), [recording]);
@@ -161,7 +163,7 @@ function Insight({ session: { protocol, story, run, playhead, commands }, viewpo
         {sentence === undefined ? (
           <span>{truthOf({ ...viewpoint, recording: told })}</span>
         ) : (
-          <span class="red contradiction">{sentence}</span>
+          <span class={verdict.verdict === 'violation' ? 'red contradiction' : 'contradiction'}>{sentence}</span>
         )}
       </h1>
       <div class="suggestion">
