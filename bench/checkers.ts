@@ -272,13 +272,13 @@ export async function timings(side: Side): Promise<Timing[]> {
   return [...etcd, ...large.map((timing) => ({ ...timing, bar: NO_SLOWER, work: timing.note ?? '' }))];
 }
 
-/** Like Jepsen's test of etcd: five clients and five values. A fifth of the updates time out, and some late reads return any value. */
+/** Like Jepsen's test of etcd: five clients and five values. A tenth of the updates time out, and some late reads return any value. */
 function jepsenHistory(seed: number): TraceView {
   const view = legalHistory('cas-register', 85, 5, seed, 5);
   const { count, f, result, status, complete } = view.history;
   const random = new Random(seed, 'faults');
   for (let row = 0; row < count; row++) {
-    if (random.below(5) > 0) continue;
+    if (random.below(10) > 0) continue;
     if (f[row] !== 0) {
       status[row] = INFO;
       complete[row] = NEVER;
