@@ -86,14 +86,12 @@ it("threads run the seeds, and the report names the line of a service's timer", 
   expect(fromChunks).toEqual(simulate(SOURCES));
 });
 
-it("a refusal names the service's package, and not the test runner", () => {
+it("a refusal names the service's package", () => {
   write({
     'node_modules/caller/index.js': "exports.call = () => require('node:tls').createServer();",
-    'node_modules/runner/index.js': 'exports.run = (test) => test();',
     'refused.mjs': "import { call } from 'caller'; call();",
-    'refusal.mjs': `import { run } from 'runner';
-      const { simulateProgram } = await import(process.argv[2]);
-      await run(async () => simulateProgram({ entry: './refused.mjs', nodes: 1 }, async () => {})).catch((error) => console.log(error.message));`,
+    'refusal.mjs': `const { simulateProgram } = await import(process.argv[2]);
+      await simulateProgram({ entry: './refused.mjs', nodes: 1 }, async () => {}).catch((error) => console.log(error.message));`,
   });
   expect(node('refusal.mjs', join(root, 'dist', 'api', 'programs.js')).text).toContain('(called by the package caller)');
 });

@@ -4,6 +4,7 @@ import { join, posix } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { rolldown } from 'rolldown';
 import { describe, expect, it } from 'vitest';
+import { FRAME_FILES } from '../../src/programs/index.ts';
 import { isUsedWhole } from '../../tools/chunks/partition.ts';
 import { withOwnUrl } from '../../tools/chunks/rewrite.ts';
 import { root } from '../../tools/modules.ts';
@@ -18,6 +19,12 @@ describe('the chunks', () => {
     const sources = [...texts.values()].flatMap(sourcesIn);
     expect(sources.length).toBeGreaterThan(1000);
     expect(sources.filter((path, i) => sources.indexOf(path) !== i)).toEqual([]);
+  });
+
+  it.each(Object.entries(FRAME_FILES))('leave the files of the pattern %s under their own names', (_, pattern) => {
+    const sources = [...texts.values()].flatMap(sourcesIn).filter((path) => pattern.test(path));
+    expect(sources).not.toEqual([]);
+    for (const path of sources) expect(sourcesIn(texts.get(path.replace(/^src\/(.*)ts$/, '$1js')) ?? '')).toEqual([path]);
   });
 
   it('have no import cycles, which would change the order in which their files run', () => {
