@@ -293,12 +293,12 @@ function explainedJepsenHistories(): Figure {
   const explainAll = (): void => {
     lengths = views.flatMap((view) => checkLinearizability(view).counterexample?.operations.length ?? []);
   };
-  const seconds = Array.from({ length: 5 }, () => cpuSeconds(explainAll));
+  const seconds = cpuSeconds(explainAll);
   return {
     metric: "cas-register like Jepsen's, 5 values, timeouts: 100 histories of 85 operations, explained",
-    value: median(seconds),
+    value: seconds,
     unit: 's',
-    note: `${lengths.length} counterexamples with ${lengths.reduce((sum, length) => sum + length, 0)} operations, median of 5`,
+    note: `${lengths.length} counterexamples with ${lengths.reduce((sum, length) => sum + length, 0)} operations, one run`,
   };
 }
 

@@ -174,9 +174,9 @@ test('minimising gives up when more members are necessary than the caller wants'
 });
 
 test('a window starts at a later operation if the value of its first anchor does not matter', () => {
-  // The compare-and-set that timed out can explain the read of 2, but nothing explains the read of 4 after that.
-  const operations = sequence(`${'w2 w4 '.repeat(8)}c42 r4 r2 r4`);
+  // The search is stuck at the second read of 2. A window explains that read by the cas that timed out, but not the read after it.
+  const operations = sequence(`${'w2 w4 '.repeat(8)}c42 r2 w4 r4 r2 r4`);
   Object.assign(operations[16] as TestOperation, { process: 1, status: 'info' });
   const { counterexample, stats } = checkLinearizability(registerView(operations));
-  expect([counterexample?.operations, stats.minimal]).toEqual([[18, 19], 1]);
+  expect([counterexample?.operations, stats.minimal]).toEqual([[20, 21], 1]);
 });
