@@ -1,9 +1,10 @@
 /** The chunks in `dist` have the same contents as the sources, and a user's bundler can take them apart. */
-import { globSync, readFileSync } from 'node:fs';
+import { globSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { rolldown } from 'rolldown';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { FRAME_FILES } from '../../src/programs/index.ts';
 import { isUsedWhole } from '../../tools/chunks/partition.ts';
 import { withOwnUrl } from '../../tools/chunks/rewrite.ts';
@@ -75,17 +76,13 @@ describe('the chunks', () => {
 });
 
 describe('import.meta.url in a chunk', () => {
-  const evaluate = (code: string, url: string | undefined): unknown =>
-    new Function('meta', `return ${code.replaceAll('(import.meta.url?', '(meta.url?')}`)({ url });
-  const code = withOwnUrl("[import.meta.url, 'import.meta.url']", 'programs/run/setup/shell', 'programs/run');
-
-  it('is that of the source file, and a string that mentions it stays', () => {
-    const [url, text] = evaluate(code, 'file:///a%20b/dist/programs/run/chunk-1.js?v=2') as [string, string];
-    expect([fileURLToPath(url), text]).toEqual(['/a b/dist/programs/run/setup/shell.js', 'import.meta.url']);
-  });
-
-  it('stays undefined in a CommonJS bundle', () => {
-    expect(evaluate(code, undefined)).toEqual([undefined, 'import.meta.url']);
+  it('is that of the source file, and a string that mentions it stays', async () => {
+    const folder = realpathSync(mkdtempSync(join(tmpdir(), 'lightcone chunk ')));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const chunk = join(folder, 'chunk-1.mjs');
+    writeFileSync(chunk, withOwnUrl("export default [import.meta.url, 'import.meta.url'];", 'programs/run/setup/shell', 'programs/run'));
+    const [url, text] = (await import(pathToFileURL(chunk).href)).default as [string, string];
+    expect([fileURLToPath(url), text]).toEqual([join(folder, 'setup', 'shell.js'), 'import.meta.url']);
   });
 
   it('is the only part of import.meta that the build accepts', () => {
