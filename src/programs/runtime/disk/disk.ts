@@ -73,7 +73,10 @@ function dropThrough<T>(list: T[], last: T | undefined): T[] {
   return last === undefined ? [] : list.splice(0, list.lastIndexOf(last) + 1);
 }
 
-const rootOf = (path: string): string => path.split('/', 2)[1] ?? '';
+function rootOf(path: string): string {
+  const end = path.indexOf('/', 1);
+  return path.slice(1, end < 0 ? undefined : end);
+}
 
 const isFile = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isFile() === true;
 
@@ -97,6 +100,8 @@ export class Disk {
   readonly #inodes = new Map<number, Inode>();
   /** Files of the host that this node has removed. */
   readonly #hidden = new Set<string>();
+  /** The top-level folders below which a file may be hidden. */
+  readonly #hiddenRoots = new Set(MACHINE_PATHS.map(rootOf));
   /** Files of the host that this node has read. */
   readonly #read = new Set<string>();
   /** The top-level folders below which the node may have files of its own. Elsewhere `find` need not ask the host. */
@@ -122,6 +127,7 @@ export class Disk {
   }
 
   #isHidden(path: string): boolean {
+    if (!this.#hiddenRoots.has(rootOf(path))) return false;
     for (let at = path; ; at = dirname(at)) {
       if (this.#hidden.has(at)) return true;
       if (at === dirname(at)) return false;
@@ -208,6 +214,7 @@ export class Disk {
     }
     if (!this.#onHost(path)) return;
     this.#hidden.add(path);
+    this.#hiddenRoots.add(rootOf(path));
     this.#names.push({ undo: () => void this.#hidden.delete(path) });
   }
 

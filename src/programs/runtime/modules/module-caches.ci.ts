@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
+import nodeModule from 'node:module';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { setFlagsFromString } from 'node:v8';
@@ -12,12 +13,15 @@ import { clients, createFolder, folder, store } from '../../testing.ts';
 afterAll(createFolder());
 
 let projects = 0;
+const usualLoad = Reflect.get(nodeModule, '_load');
 
 /** Returns the URL of its `main.mjs`. */
 function project(files: { readonly [name: string]: string }): URL {
   const root = new URL(`${projects++}/`, folder);
-  mkdirSync(root);
-  for (const [name, text] of Object.entries(files)) writeFileSync(new URL(name, root), text);
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(new URL('.', new URL(name, root)), { recursive: true });
+    writeFileSync(new URL(name, root), text);
+  }
   return new URL('main.mjs', root);
 }
 
@@ -60,6 +64,25 @@ const PROJECTS = {
       setImmediate(() => { prototype.require = original; });`,
     'b.cjs': "require('./c.cjs'); module.exports = Object.keys(require);",
     'c.cjs': '',
+  },
+  'the children of a module, a cycle of `require`, and a module that is removed from the cache or throws': {
+    'main.mjs': `import found from './a.cjs'; ${report('[found, events]')}`,
+    'a.cjs': `exports.early = 1; const b = require('./b.cjs'); require('./c.cjs'); require('./c.cjs');
+      delete require.cache[require.resolve('./c.cjs')]; require('./c.cjs');
+      for (const _ of [1, 2]) try { require('./d.cjs'); } catch (error) { ${log('error')} }
+      module.exports = [b, module.children.map(({ id }) => id.split('/').at(-1))];`,
+    'b.cjs': "require('./c.cjs'); module.exports = { ...require('./a.cjs') };",
+    'c.cjs': log('module.parent.id.split("/").at(-1)'),
+    'd.cjs': "throw 'thrown';",
+  },
+  'packages with a main file, JSON and an ES module that is required': {
+    'main.mjs': `import found from './a.cjs'; ${report('found')}`,
+    'a.cjs': "module.exports = [require('one'), require('one/data'), require('one/typeless.js').n, require('one/module.mjs').n];",
+    'node_modules/one/package.json': '{ "main": "main.js" }',
+    'node_modules/one/main.js': "module.exports = [++require('./data.json').n, module.paths.length, this === exports];",
+    'node_modules/one/data.json': '\uFEFF{ "n": 0 }',
+    'node_modules/one/typeless.js': 'export const n = 2;',
+    'node_modules/one/module.mjs': 'export const n = 3;',
   },
   'JSON that is imported and required': {
     'main.mjs': `import data from './a.json' with { type: 'json' }; import required from './b.cjs'; ${report('[++data.n, required.n]')}`,
@@ -108,6 +131,50 @@ it('a module that one node has written is not found by another', async () => {
     return Promise.all(['n1', 'n2', 'n3'].map(async (node) => (await fetch(sim.url(node))).json()));
   });
   expect(answers).toEqual(['n1', 'ERR_MODULE_NOT_FOUND', 'n3']);
+});
+
+it.each([
+  ['its own file', "require('fs').writeFileSync(__dirname + '/node_modules/one/index.js', 'module.exports = 2');"],
+  ['a folder in `module.paths`', "module.paths.unshift(__dirname + '/other');"],
+  [
+    'a patch of the resolver',
+    `const Module = require('module'), usual = Module._resolveFilename;
+    Module._resolveFilename = (name, ...rest) => usual.call(Module, name === 'one' ? './other/one' : name, ...rest);`,
+  ],
+  [
+    'a hook',
+    "require('module').registerHooks({ resolve: (name, context, next) => next(name === 'one' ? './other/one' : name, context) });",
+  ],
+])('`require` finds another module on the one node that has %s', async (_, change) => {
+  const entry = project({
+    'main.mjs': `import found from './a.cjs'; ${report('found')}`,
+    'a.cjs': `if (require('os').hostname() === 'n2') { ${change} } module.exports = Number(require('one'));`,
+    'node_modules/one/index.js': 'module.exports = 1;',
+    'other/one/index.js': 'module.exports = 2;',
+  });
+  const answers = await simulateProgram({ entry, nodes: 3, repeat: false }, async (sim) => {
+    await sim.sleep(100);
+    return Promise.all(['n1', 'n2', 'n3'].map(async (node) => (await fetch(sim.url(node))).json()));
+  });
+  expect(answers).toEqual([1, 2, 1]);
+});
+
+it.runIf(String(usualLoad).includes('internalOptions.resolved'))('only the first process resolves a request of `require`', async () => {
+  const entry = project({
+    'main.mjs': `import found from './a.cjs'; ${report('found')}`,
+    'a.cjs': "module.exports = Number(require('counted'));",
+    'node_modules/counted/index.js': 'module.exports = 1;',
+  });
+  let count = 0;
+  const hooks = nodeModule.registerHooks({
+    resolve(specifier, context, next) {
+      if (specifier === 'counted') count++;
+      return next(specifier, context);
+    },
+  });
+  onTestFinished(() => hooks.deregister());
+  await simulateProgram({ entry, nodes: 3, repeat: false }, (sim) => sim.sleep(100));
+  expect(count).toBe(1);
 });
 
 it('a seed gives the same bytes with empty and with filled caches', async () => {

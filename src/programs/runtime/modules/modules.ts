@@ -16,6 +16,7 @@ import { current, type Life, outside } from '../process/life.ts';
 import { keepingPatches } from '../process/patches.ts';
 import { compileWithBabel } from './babel-project.ts';
 import { watchGrpcChannels } from './grpc-channels.ts';
+import { forgetRequires, reuseRequires } from './known-requires.ts';
 import { isThreadStream, THREAD_STREAM } from './log-transports.ts';
 import { forgetResolutions, separateModuleCaches } from './module-caches.ts';
 import { compileTypeScript, forgetProjects, isProjectFile, resolveInProject } from './typescript-project.ts';
@@ -44,6 +45,7 @@ const ownBuiltIns = new Map([
 export function forgetTexts(): void {
   texts.clear();
   forgetResolutions();
+  forgetRequires();
   forgetProjects();
 }
 
@@ -108,6 +110,12 @@ function resolveAsProject<Found>(
   }
 }
 
+function beforeLoad(url: string): void {
+  // A large application loads for a long time without any simulated time passing, and is not stuck.
+  beat();
+  watchGrpcChannels(url);
+}
+
 export function simulateModules(): void {
   separateModuleCaches();
   nodeModule.registerHooks({
@@ -120,9 +128,7 @@ export function simulateModules(): void {
     load(url, context, next) {
       const life = current();
       if (life === null) return next(url, context);
-      // A large application loads for a long time without any simulated time passing, and is not stuck.
-      beat();
-      watchGrpcChannels(url);
+      beforeLoad(url);
       const isRequired = context.conditions.includes('require');
       const source = isRequired ? undefined : ownBuiltIns.get(url);
       if (source !== undefined) return { format: 'module', source, shortCircuit: true };
@@ -132,4 +138,5 @@ export function simulateModules(): void {
       return { ...textOf(life, url, isRequired, () => next(url, context)), shortCircuit: true } as ReturnType<typeof next>;
     },
   });
+  reuseRequires(beforeLoad);
 }
