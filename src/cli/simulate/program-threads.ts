@@ -1,6 +1,6 @@
 /**
- * Runs the seeds of a user's program in threads. Each thread is replaced after some seeds, or sooner if its heap has grown, because
- * a service may leave memory behind that only the end of its thread frees.
+ * Runs the seeds of a user's program in this thread and in others. A thread is replaced once it is spent, because a service may leave
+ * memory behind that only the end of its thread frees.
  */
 import { availableParallelism } from 'node:os';
 import {
@@ -10,16 +10,15 @@ import {
   type RunSeeds,
   type SearchedProgram,
   seedsInThisThread,
-  shareRollouts,
-  shareSetup,
+  sharePreparation,
 } from '../../programs/index.ts';
 import { noResults } from '../../simulation/index.ts';
 import type { ProgramThreadData } from './program-thread.ts';
 import { type SeedThreads, searchInThreads, threadScript } from './seed-threads.ts';
+import { isSpent } from './spent-thread.ts';
 
 /** Most bugs show within a few seeds, and to start a thread takes longer than those. */
 const FIRST_SEEDS = 10;
-const SEEDS_OF_THREAD = 95;
 
 export function seedsInThreads(
   file: string,
@@ -37,8 +36,7 @@ export function seedsInThreads(
         file,
         options,
         release,
-        setup: shareSetup(simulated.program),
-        rollouts: shareRollouts(simulated),
+        preparation: sharePreparation(simulated),
       } satisfies ProgramThreadData,
       runHere: (seed) => here({ firstSeed: seed, seeds: 1 }),
       // Known only after the first seeds.
@@ -51,7 +49,7 @@ export function seedsInThreads(
         process.env.TZ = 'UTC';
         return true;
       },
-      seedsPerThread: SEEDS_OF_THREAD,
+      isSpent,
       keepGoing: options.keepGoing === true,
     };
     try {

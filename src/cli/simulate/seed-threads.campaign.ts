@@ -33,8 +33,8 @@ it.each([
     return runSeed({ ...options, subject }, seed).results;
   };
   const data: ProtocolThreadData = { called: 'abd', blackBox: false, options };
-  // With a limit for each thread, this one runs only the first seed.
-  const threads = { script, data, runHere, threads: 2, isWorthThreads: () => true, seedsPerThread: 8 };
+  // This thread is spent after the first seed.
+  const threads = { script, data, runHere, threads: 2, isWorthThreads: () => true, isSpent: () => true };
   const alone = campaign({ ...options, subject, ...range });
   expect([alone.failures.length, alone.runs > 2]).toEqual([mutant === undefined ? 0 : 1, true]);
   expect(totals(await searchInThreads(threads, range, noResults(subject)))).toEqual(totals(alone));

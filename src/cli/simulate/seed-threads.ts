@@ -22,8 +22,8 @@ export interface SeedThreads {
   readonly threads: number;
   /** Asked after each seed until it is true. To start a thread takes longer than many searches. */
   isWorthThreads(runs: number): boolean;
-  /** A thread is replaced after this many seeds, and this one runs no more once others do. Absent: there is no limit. */
-  readonly seedsPerThread?: number;
+  /** Asked after each seed of this thread, with their number. After true, another thread takes its place. */
+  isSpent?(seeds: number): boolean;
   /** A failure does not end the search. */
   readonly keepGoing?: boolean;
 }
@@ -43,7 +43,6 @@ const [NEXT, END] = [0, 1];
 interface ThreadStart {
   readonly data: unknown;
   readonly counters: BigInt64Array;
-  readonly most: number;
   readonly slot: number;
 }
 
@@ -63,16 +62,16 @@ function takeSeed(counters: BigInt64Array): number | null {
   return seed < Atomics.load(counters, END) ? Number(seed) : null;
 }
 
-/** The work of a thread. `prepare` gets the data of `SeedThreads`. `needsReplacing` is asked after each seed. */
-export async function serveSeeds<Data>(prepare: (data: Data) => Promise<RunSeed>, needsReplacing = () => false): Promise<void> {
-  const { data, counters, most, slot } = workerData as ThreadStart;
+/** The work of a thread. `prepare` gets the data of `SeedThreads`. `isSpent` is as in `SeedThreads`. */
+export async function serveSeeds<Data>(prepare: (data: Data) => Promise<RunSeed>, isSpent?: SeedThreads['isSpent']): Promise<void> {
+  const { data, counters, slot } = workerData as ThreadStart;
   usePulseSlot(slot);
   const run = await prepare(data as Data);
   for (let done = 1, isLast = false; !isLast; done++) {
     const seed = takeSeed(counters);
     if (seed === null) return;
     const result = await run(seed);
-    isLast = done >= most || needsReplacing();
+    isLast = isSpent?.(done) === true;
     parentPort?.postMessage({ seed, result, isLast } satisfies SeedDone);
   }
 }
@@ -115,6 +114,10 @@ class Pool {
   readonly #results = new Map<number, SeedsResult>();
   readonly #threads = new Set<Worker>();
   #state: 'alone' | 'shared' | 'stopped' = 'alone';
+  #seedsHere = 0;
+  #isSpent = false;
+  /** How many other threads run at a time. */
+  #slots = 0;
   #wake: () => void = () => undefined;
 
   constructor(options: SeedThreads, firstSeed: number, end: number) {
@@ -123,12 +126,25 @@ class Pool {
   }
 
   startIfWorthIt(runs: number): void {
-    const { threads, seedsPerThread, isWorthThreads } = this.#options;
-    const others = seedsPerThread === undefined ? threads - 1 : threads;
-    if (this.#state !== 'alone' || others === 0 || !isWorthThreads(runs)) return;
+    if (this.#state !== 'alone' || this.#slotsNeeded === 0 || !this.#options.isWorthThreads(runs)) return;
     this.#state = 'shared';
     Atomics.add(this.#counters, NEXT, BigInt(runs));
-    for (let i = 0; i < others; i++) this.#startThread(i + 1);
+    this.#fillSlots();
+  }
+
+  get #slotsNeeded(): number {
+    return this.#options.threads - (this.#isSpent ? 0 : 1);
+  }
+
+  #fillSlots(): void {
+    while (this.#state === 'shared' && this.#slots < this.#slotsNeeded) this.#startThread(++this.#slots);
+  }
+
+  async #runHere(seed: number): Promise<SeedsResult> {
+    const result = await this.#options.runHere(seed);
+    this.#isSpent ||= this.#options.isSpent?.(++this.#seedsHere) === true;
+    this.#fillSlots();
+    return result;
   }
 
   async resultOf(seed: number): Promise<SeedsResult> {
@@ -136,13 +152,13 @@ class Pool {
       const result = this.#results.get(seed);
       this.#results.delete(seed);
       if (result !== undefined) return result;
-      if (this.#state !== 'shared') return this.#options.runHere(seed);
+      if (this.#state !== 'shared') return this.#runHere(seed);
       await this.#workOrWait();
     }
   }
 
   async #workOrWait(): Promise<void> {
-    const seed = this.#options.seedsPerThread === undefined ? takeSeed(this.#counters) : null;
+    const seed = this.#isSpent ? null : takeSeed(this.#counters);
     if (seed === null) {
       if (this.#threads.size === 0) return this.stop();
       return new Promise((resolve) => {
@@ -150,7 +166,7 @@ class Pool {
       });
     }
     try {
-      this.#add({ seed, result: await this.#options.runHere(seed) });
+      this.#add({ seed, result: await this.#runHere(seed) });
     } catch {
       // An earlier seed may fail first.
       await this.stop();
@@ -167,9 +183,9 @@ class Pool {
   }
 
   #startThread(slot: number): void {
-    const { script, data, seedsPerThread: most = Number.POSITIVE_INFINITY } = this.#options;
+    const { script, data } = this.#options;
     const counters = this.#counters;
-    const start: ThreadStart = { data, counters, most, slot };
+    const start: ThreadStart = { data, counters, slot };
     const thread = new Worker(threadScript('cached-thread'), { workerData: { ...start, scriptUrl: String(script) }, env: SHARE_ENV });
     let hasRetired = false;
     this.#threads.add(thread);

@@ -5,7 +5,7 @@
 
 import { exitCodes } from '../../core/index.ts';
 import { isExercise } from '../../exercises/index.ts';
-import { allProgramFaults, isProgram, PROGRAM_SEEDS, tooFewSeeds } from '../../programs/index.ts';
+import { allProgramFaults, isProgram, PROGRAM_SEEDS, startReadLog, tooFewSeeds } from '../../programs/index.ts';
 import { htmlReport } from '../../report/node/index.ts';
 import { failureDocument, makeSmall } from '../../runner/index.ts';
 import { type FaultKind, faultKinds } from '../../scenario/index.ts';
@@ -176,6 +176,7 @@ function checkModes(args: Arguments): void {
 async function run(args: Arguments, io: Io): Promise<number> {
   const [name = ''] = args.positionals;
   if (!isModule(name)) return simulateProtocol((await import('./protocols.ts')).protocolNamed(name), args, io);
+  startReadLog();
   const exported = await defaultExportOf(name);
   if (isExercise(exported)) {
     const stray = simulateVerb.options.find((option) => args.has(option.name) && !exerciseOptions.includes(option.name));

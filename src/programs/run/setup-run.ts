@@ -22,6 +22,7 @@ import { MailStore } from './mail/mail-store.ts';
 import type { UpgradedProgram } from './releases/release.ts';
 import { ProcessChain } from './setup/process-chain.ts';
 import { setupError } from './setup/setup-error.ts';
+import { cachedSetup } from './setup/shared-setup.ts';
 import { Steps } from './setup/steps.ts';
 import { Traffic } from './setup/traffic.ts';
 import type { Failure } from './setup/work.ts';
@@ -141,7 +142,7 @@ function runSetup(pending: PendingSetup): SetupResult {
 export function runPendingSetups(): void {
   for (const pending of takePendingSetups()) {
     try {
-      pending.result = runSetup(pending);
+      cachedSetup(pending, () => runSetup(pending));
     } catch (error) {
       pending.result = error instanceof LightconeError ? error : new LightconeError('LC_FILE', `the \`setup\` failed: ${error}`, {}, error);
     }

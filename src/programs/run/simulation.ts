@@ -6,6 +6,7 @@ import { surroundLoads } from '../../lazy-packages/index.ts';
 import type { Subject } from '../../simulation/index.ts';
 import { databasesReady, stopDatabases } from '../databases/databases.ts';
 import { type CheckedProgram, checkedProgram } from '../definition/definition.ts';
+import { readLog } from '../runtime/cache/results.ts';
 import { simulateChildProcesses } from '../runtime/children/child-processes.ts';
 import { simulateContainer } from '../runtime/container/container.ts';
 import { simulateMachine } from '../runtime/container/machine.ts';
@@ -157,6 +158,7 @@ function listening<T>(work: () => T): T {
  * Rejects with LC_NOT_SIMULATED or a related code if a program used an API that is not simulated.
  */
 export async function inTurn<T>(work: () => T): Promise<T> {
+  readLog()?.beginRuns();
   await databasesReady();
   collectIfGrown();
   return new Promise((resolve, reject) => {

@@ -212,7 +212,8 @@ export function runWithoutFaults(simulated: SearchedProgram, asked: RunOptions &
   };
   return inTurn(() => {
     // It has no probe, and a crash ends it. A crash that it survived would look like a mistake of the definition.
-    const first = runPlan(draw?.(seed, nodes, []) ?? drawSeedPlan(simulated, { ...asked, faults: [] }, seed));
+    const runFirst = () => runPlan(draw?.(seed, nodes, []) ?? drawSeedPlan(simulated, { ...asked, faults: [] }, seed));
+    const first = simulated.measurements?.runFirst(seed, nodes, runFirst) ?? runFirst();
     if (first.reason !== null || first.run.violation?.invariant !== 'check') return first;
     // `check` may be waiting for periodic work, of which only the survey knows.
     const awaiting = simulated.awaitingJobs?.(first.plan, nodes, faults) ?? first.plan;

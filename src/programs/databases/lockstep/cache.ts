@@ -1,52 +1,16 @@
-/** The user's cache folder, for what takes seconds to make: the compiled C code, and an empty PostgreSQL cluster. */
+/** Keeps in the user's cache folder what takes seconds to make: the compiled C code, and an empty PostgreSQL cluster. */
 import { createHash } from 'node:crypto';
-import {
-  accessSync,
-  constants,
-  existsSync,
-  lstatSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  renameSync,
-  rmSync,
-  statfsSync,
-  statSync,
-} from 'node:fs';
-import { homedir, tmpdir } from 'node:os';
-import { isAbsolute, join } from 'node:path';
+import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync, statfsSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { cacheFolder } from '../../runtime/cache/folder.ts';
+import { unlogged } from '../../runtime/cache/results.ts';
 
 const UNFINISHED = 'unfinished-';
 const ABANDONED_AFTER_MS = 3_600_000;
-const WRITABLE_BY_OTHERS = 0o022;
 /** An empty cluster of PostgreSQL takes about 30 MB. */
 const ENOUGH_BYTES = 50e6;
 
 export class CacheIsFull extends Error {}
-
-/** Programs are run from the cache, so nobody else may be able to write to it. */
-function createPrivateFolder(path: string): string {
-  mkdirSync(path, { recursive: true, mode: 0o700 });
-  accessSync(path, constants.W_OK);
-  // A link is refused too: in a shared temporary folder, anybody may have made it.
-  const { uid, mode } = lstatSync(path);
-  if (uid !== process.getuid?.() || (mode & WRITABLE_BY_OTHERS) !== 0) throw new Error(`other users can write to ${path}`);
-  return path;
-}
-
-export function temporaryCacheFolder(purpose: string): string {
-  return createPrivateFolder(join(createPrivateFolder(join(tmpdir(), `lightcone-cache-${process.getuid?.()}`)), purpose));
-}
-
-/** Containers often run as a user without a home folder. */
-export function cacheFolder(purpose: string): string {
-  const { XDG_CACHE_HOME: chosen = '' } = process.env;
-  try {
-    return createPrivateFolder(join(isAbsolute(chosen) ? chosen : join(homedir(), '.cache'), 'lightcone', purpose));
-  } catch {
-    return temporaryCacheFolder(purpose);
-  }
-}
 
 function removeAbandoned(cache: string): void {
   for (const name of readdirSync(cache).filter((entry) => entry.startsWith(UNFINISHED))) {
@@ -67,6 +31,11 @@ export function explainFailure(error: unknown, cache: string, freeBytes: number)
  * each makes its own, and the first one wins.
  */
 export function cached(name: string, inputs: readonly (string | Buffer)[], fill: (folder: string) => void): string {
+  // Whether the folder was there before changes no result.
+  return unlogged(() => findOrFill(name, inputs, fill));
+}
+
+function findOrFill(name: string, inputs: readonly (string | Buffer)[], fill: (folder: string) => void): string {
   const hash = createHash('sha256');
   for (const input of inputs) hash.update(input).update('\0');
   const cache = cacheFolder('lockstep');

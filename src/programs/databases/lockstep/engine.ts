@@ -1,4 +1,6 @@
 /** The real servers as engines of a program's databases. */
+import { join } from 'node:path';
+import { observe } from '../../runtime/cache/inputs.ts';
 import type { Engine } from '../engine.ts';
 import { RealServer } from './real-server.ts';
 import { ServerNode } from './server-node.ts';
@@ -40,4 +42,14 @@ export function realEngine(kind: ServerKind, index = 0): RealEngine | Error {
   }
   engines.set(key, engine);
   return engine;
+}
+
+/** Changes when a server of this thread or one of its extensions is installed anew: by Debian, by conda, or from its source. */
+export function statesOfServers(): readonly unknown[] {
+  const installed = [...engines.values()].flatMap((engine) => (engine instanceof Error ? [] : engine.server.installed));
+  return installed.map(({ binary, label }) => [
+    label,
+    ...[binary, '/var/lib/dpkg/status'].map((path) => observe(path, 'content', false)),
+    ...['conda-meta', 'share/extension'].map((name) => observe(join(binary, '..', '..', name), 'entries')),
+  ]);
 }

@@ -20,7 +20,7 @@ import {
 import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
 import { LightconeError } from '../../../core/index.ts';
-import { cacheFolder, temporaryCacheFolder } from '../../databases/lockstep/cache.ts';
+import { cacheFolder, temporaryCacheFolder } from '../../runtime/cache/folder.ts';
 import { isInPackages } from './paths.ts';
 
 export const KEPT_RELEASES = 6;

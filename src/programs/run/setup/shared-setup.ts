@@ -1,10 +1,12 @@
-/** Hands the result of a setup to other threads, which then need not run it again. They would arrive at the same bytes. */
+/** Hands the result of a setup to other threads and to later commands, which then need not run it again. They would arrive at the same bytes. */
 import type { DatabaseName } from '../../databases/databases.ts';
 import type { Snapshot } from '../../databases/engine.ts';
-import type { RealEngine } from '../../databases/lockstep/engine.ts';
+import { type RealEngine, statesOfServers } from '../../databases/lockstep/engine.ts';
 import type { FileTree } from '../../databases/lockstep/folders.ts';
 import type { CheckedService } from '../../definition/definition.ts';
-import { pendingSetupOf, type SetupResult } from '../backends.ts';
+import { CachedResult, readLog } from '../../runtime/cache/results.ts';
+import { type PendingSetup, pendingSetupOf, type SetupResult } from '../backends.ts';
+import { environmentOf } from '../environment.ts';
 
 /** Plain data, for a structured clone. */
 export interface SharedSetup extends Omit<SetupResult, 'snapshots'> {
@@ -43,4 +45,29 @@ export function adoptSetup(program: Program, { databases, files, lines }: Shared
     );
   }
   pending.result = { snapshots, files, lines };
+}
+
+/** The fields of a program that only its searches read. All others count, also those that are added later. */
+const OF_SEARCHES = ['operations', 'accept', 'ignore', 'previous'];
+
+function keyOf({ program, engines }: PendingSetup): unknown {
+  const fields = Object.entries(program).filter(([field]) => !OF_SEARCHES.includes(field));
+  return [fields, environmentOf(program, 1, program.nodes), [...engines.values()].map(({ label }) => label), statesOfServers()];
+}
+
+/** A snapshot refers to the files of the empty database that the setup has left unchanged. */
+const pathsIn = (tree: FileTree): readonly string[] =>
+  [...tree.values()].flatMap((entry) => (typeof entry === 'string' ? entry : Buffer.isBuffer(entry) ? [] : pathsIn(entry)));
+
+/** Gives `pending` the result of an earlier command, or that of `run`, which is then kept. */
+export function cachedSetup(pending: PendingSetup, run: () => SetupResult): void {
+  const log = readLog();
+  const cached = log && new CachedResult<SharedSetup>('setup', () => keyOf(pending));
+  const known = cached?.load();
+  if (known !== undefined) return adoptSetup(pending.program, known.value);
+  pending.result = run();
+  const value = shareSetup(pending.program);
+  if (value === undefined || log?.isComplete !== true) return;
+  for (const path of [...value.databases.values()].flatMap(pathsIn)) log.note(path, 'content');
+  cached?.store({ value, inputs: log.inputsOfRuns });
 }

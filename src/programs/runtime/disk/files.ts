@@ -7,6 +7,7 @@ import * as fs from 'node:fs';
 import { constants as system } from 'node:os';
 import { isAbsolute, join, resolve } from 'node:path';
 import * as util from 'node:util';
+import { readLog } from '../cache/results.ts';
 import { notifyWatchers } from '../container/file-watchers.ts';
 import { workingDirectoryOf } from '../container/working-directory.ts';
 import type { Life } from '../process/life.ts';
@@ -289,6 +290,7 @@ export class Files {
   lstat(given: Path, bigint: boolean, _: undefined, mustExist = true): Stats | undefined {
     const path = this.#path(given);
     const place = this.#disk.find(path);
+    readLog()?.note(place, 'content');
     return this.#stats(binding<Natives>('fs').lstat(place, bigint, undefined, mustExist), place !== path);
   }
 

@@ -2,15 +2,14 @@
  * Runs the TypeScript of a project as its own tools would: imports without extensions, the path aliases of its `tsconfig.json`,
  * and syntax that Node.js does not strip. Decorators and CommonJS output need type information, so the project's own `tsc` compiles those.
  */
-import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import * as nodeModule from 'node:module';
-import { tmpdir } from 'node:os';
-import { dirname, join, parse, relative, resolve } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { createPathsMatcher, getTsconfig, type TsConfigResult } from 'get-tsconfig';
 import { LightconeError, withoutPulse } from '../../../core/index.ts';
 import { transformTypeScript } from '../../../lazy-packages/index.ts';
+import { compileProject, compilerOf } from './project-compiler.ts';
 
 export interface Compiled {
   readonly format: 'module' | 'commonjs';
@@ -19,7 +18,6 @@ export interface Compiled {
 
 const EXTENSIONS = ['.ts', '.mts', '.cts', '.js', '.mjs', '.cjs', '.json'];
 const DECORATOR = /^\s*(export\s+)?@[A-Za-z_$]|[(,]\s*@[A-Za-z_$][\w$.]*\(/m;
-const COMPILER_LIMIT_MS = 300_000;
 
 const configs = new Map<string, TsConfigResult | null>();
 /** By the path of a source. It stays valid between simulations while no file of its project has changed. */
@@ -55,45 +53,11 @@ export function resolveInProject(specifier: string, importer: string): string | 
   return candidates.find((path) => existsSync(path) && statSync(path).isFile()) ?? null;
 }
 
-/** The script and version of the project's own `tsc`, or null. */
-function compilerOf({ path }: TsConfigResult): { readonly script: string; readonly version: string } | null {
-  try {
-    const manifest = nodeModule.createRequire(path).resolve('typescript/package.json');
-    const { bin, version } = JSON.parse(readFileSync(manifest, 'utf8')) as { bin: { tsc: string }; version: string };
-    return { script: join(dirname(manifest), bin.tsc), version };
-  } catch {
-    return null;
-  }
-}
-
-/** Compiles the whole project into `outputs`. Type errors do not stop it, and nothing is written into the project. */
-function runCompiler(config: TsConfigResult, script: string, version: string): void {
-  const [folder, root] = [mkdtempSync(join(tmpdir(), 'lightcone-tsc-')), parse(config.path).root];
-  const off = ['noEmit', 'noEmitOnError', 'emitDeclarationOnly', 'declaration', 'declarationMap', 'composite', 'incremental', 'sourceMap'];
-  const [major = 0, minor = 0] = version.split('.').map(Number);
-  const args = [
-    ...[script, '-p', config.path, '--outDir', folder, '--rootDir', root, '--tsBuildInfoFile', 'null', '--declarationDir', 'null'],
-    ...off.flatMap((option) => [`--${option}`, 'false']),
-    ...['--inlineSourceMap', 'true', '--inlineSources', 'false'],
-    ...(major * 100 + minor >= 506 ? ['--noCheck'] : ['--skipLibCheck']),
-  ];
-  try {
-    execFileSync(process.execPath, args, { stdio: 'ignore', timeout: COMPILER_LIMIT_MS });
-  } catch {
-    // It exits with an error after any diagnostic, and has written its output all the same.
-  }
-  for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((one) => /\.[cm]?js$/.test(one))) {
-    const path = join(root, name.replace(/js$/, 'ts'));
-    if (existsSync(path)) outputs.set(path, { text: readFileSync(path, 'utf8'), output: readFileSync(join(folder, name), 'utf8') });
-  }
-  outputs.set(config.path, { text: readFileSync(config.path, 'utf8'), output: '' });
-  rmSync(folder, { recursive: true, force: true });
-}
-
 function outputOfCompiler(path: string, config: TsConfigResult): string | undefined {
-  const compiler = outputs.has(path) || compiledProjects.has(config.path) ? null : compilerOf(config);
+  const compiler = outputs.has(path) || compiledProjects.has(config.path) ? null : compilerOf(config.path);
   compiledProjects.add(config.path);
-  if (compiler !== null) withoutPulse(() => runCompiler(config, compiler.script, compiler.version));
+  if (compiler !== null)
+    for (const [source, output] of withoutPulse(() => compileProject(config.path, compiler))) outputs.set(source, output);
   return outputs.get(path)?.output;
 }
 

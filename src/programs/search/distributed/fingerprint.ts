@@ -1,10 +1,10 @@
 /** What must be the same on two machines for a seed to mean the same on both, and how two such lists differ. */
 import { createHash, hash } from 'node:crypto';
 import { closeSync, openSync, readSync } from 'node:fs';
-import { join, relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { ownVersions } from '../../../runner/index.ts';
-import { filesIn, textOf } from '../../run/releases/files.ts';
+import { textOf } from '../../run/releases/files.ts';
+import { ownCodeFiles, ownRoot } from '../../runtime/cache/own-code.ts';
 import type { SearchedProgram } from '../searched-program.ts';
 import { IGNORE_FILE, type Project } from './project-files.ts';
 
@@ -38,16 +38,11 @@ function digestOfFile(path: string): string {
 
 let ownBuild: string | undefined;
 
-/** Two builds of one version may judge differently. */
 function buildOfLightcone(): string {
-  const root = fileURLToPath(new URL('../../../../', import.meta.url));
-  const folders = [import.meta.url.endsWith('.ts') ? 'src' : 'dist', 'native'];
-  const isCode = (path: string): boolean => /\.(js|ts|c|h)$/.test(path) && !/\.(d|test|ci|campaign|soak)\.ts$/.test(path);
   ownBuild ??= hash(
     'sha256',
-    folders
-      .flatMap((folder) => filesIn(join(root, folder)))
-      .flatMap(({ path }) => (isCode(path) ? `${relative(root, path)} ${digestOfFile(path)}` : []))
+    ownCodeFiles()
+      .map((path) => `${path} ${digestOfFile(join(ownRoot(), path))}`)
       .join(),
   ).slice(0, SHOWN_DIGITS);
   return ownBuild;

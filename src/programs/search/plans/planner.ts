@@ -15,6 +15,7 @@ import type { RunOfProgram } from '../../run/run-of-program.ts';
 import { instancesOf } from '../../run/start-command.ts';
 import { drawProgramPlan, faultTargetsOf } from '../../run/subject.ts';
 import { type Life, refusal, stopRun, takeRefusal } from '../../runtime/process/life.ts';
+import { type MeasuredStart, Measurements, type Start } from './measurements.ts';
 import { drawOperationsPlan, linksUpTo, type PlanRequest, SLOWEST_LINK_US } from './operations-plan.ts';
 import { aimsOftenAtTicks, awaitingJobs, drawPeriodicPlan } from './periodic-plan.ts';
 import { runSurvey, type Surveyed } from './survey-run.ts';
@@ -24,6 +25,7 @@ const POLL_US = 10_000;
 const TOLERATED_WORKER_CRASHES = 3;
 
 export interface Planner {
+  readonly measurements: Measurements;
   /** Draws the plan of a seed, within a turn. */
   plan(seed: number, nodes: number, faults: readonly ProgramFault[]): Plan;
   /** The plan that replaces it if the seed is aimed at periodic work. Otherwise null. */
@@ -66,8 +68,8 @@ export function createPlanner(program: CheckedOperations, { subject, services, c
       preparedMs,
     };
   };
-  const starts = new Map<number, Start>();
-  const surveys = new Map<number, Surveyed>();
+  const measurements = new Measurements(program);
+  const { starts, surveys } = measurements;
   const startOf = (nodes: number): Start => {
     if (program.instances !== undefined && nodes !== program.nodes)
       throw new LightconeError('LC_USAGE', `${program.name} has \`services\`: set the \`nodes\` of each there`, { nodes });
@@ -76,18 +78,15 @@ export function createPlanner(program: CheckedOperations, { subject, services, c
     let start = starts.get(nodes) ?? findStart([...new Set(instances.map(({ service }) => service as string))], measure, currentRun);
     if (program.prepare !== undefined && start.preparedMs === undefined)
       start = { ...start, preparedMs: measurePrepare(subject, drawOperationsPlan(calm(0, nodes, start))) };
-    starts.set(nodes, start);
-    return start;
+    return measurements.addStart(nodes, start);
   };
-  const surveyOf = (nodes: number): Surveyed => {
-    const survey = surveys.get(nodes) ?? runSurvey(subject, currentRun, calm(0, nodes, startOf(nodes)));
-    surveys.set(nodes, survey);
-    return survey;
-  };
+  const surveyOf = (nodes: number): Surveyed =>
+    measurements.surveyOf(nodes, () => runSurvey(subject, currentRun, calm(0, nodes, startOf(nodes))));
   /** Without faults, only timers make a survey worth its time. */
   const workOf = (nodes: number, faults: readonly ProgramFault[]): PeriodicWork =>
     faults.length > 0 || startOf(nodes).hasTimers === true ? surveyOf(nodes) : NO_PERIODIC_WORK;
   return {
+    measurements,
     plan(seed, nodes, faults) {
       const request = calm(seed, nodes, startOf(nodes));
       if (faults.length === 0) return drawOperationsPlan(request);
@@ -114,22 +113,6 @@ export function createPlanner(program: CheckedOperations, { subject, services, c
 function aimedBy({ places, parentServices }: Surveyed, request: PlanRequest, instances: readonly Instance[]): PlanRequest {
   const parents = instances.flatMap(({ name, service }) => (parentServices.has(service ?? 'default') ? [name] : []));
   return { ...request, places, targets: { ...request.targets, parents } };
-}
-
-interface MeasuredStart {
-  readonly startMs: number;
-  /** The services have set timers that may be those of periodic work. */
-  readonly hasTimers?: boolean;
-}
-
-interface Start extends MeasuredStart {
-  /** Absent: that of the definition. */
-  readonly serviceOrder?: readonly string[] | undefined;
-  /** When `prepare` has ended, counted from the same moment. */
-  readonly preparedMs?: number;
-  readonly timeZones?: readonly (string | undefined)[];
-  /** An instance serves its clients from several workers. */
-  readonly clusterWorkers?: boolean;
 }
 
 /** A service that does not come up may need a later one, so it is tried again behind the others. Throws if it fails there too. */

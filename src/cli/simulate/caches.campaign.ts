@@ -1,0 +1,185 @@
+/** A second command reuses compiled TypeScript, the setup and the preparing runs, and reports what a command without caches reports. */
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, expect, it } from 'vitest';
+import { installLocked } from '../../../test/frameworks/install.ts';
+import { commandIn } from '../testing.ts';
+
+const root = mkdtempSync(join(tmpdir(), 'lightcone-caches-'));
+afterAll(() => rmSync(root, { recursive: true, force: true }));
+const TIME = { timeout: 300_000 };
+
+type Files = { readonly [path: string]: string };
+
+function projectOf(name: string, files: Files) {
+  const folder = join(root, name);
+  const write = (changed: Files): void => {
+    for (const [path, text] of Object.entries(changed)) {
+      mkdirSync(dirname(join(folder, path)), { recursive: true });
+      writeFileSync(join(folder, path), text);
+    }
+  };
+  const simulate = async (env: Files = {}, options = '--seeds 1 --parallel 1') => {
+    const all = { XDG_CACHE_HOME: join(root, 'cache'), NODE_DEBUG: 'lightcone-cache', LIGHTCONE_SHRINK_SECONDS: '0', ...env };
+    const { code, out, err } = await commandIn(folder).started(`simulate ./program.mjs --json ${options}`, all).ended;
+    const { seconds: _, ...report } = JSON.parse(out || '{}');
+    return { code, report, err, reused: [...err.matchAll(/(\w+): reused/g)].map(([, kind]) => kind) };
+  };
+  /** Also checks that the report is that of a command without caches. */
+  const reusedBy = async (verdict: string, env: Files = {}) => {
+    const [cached, plain] = [await simulate(env), await simulate({ ...env, LIGHTCONE_CACHE: 'off' })];
+    expect([cached.report.verdict, plain.reused]).toEqual([verdict, []]);
+    expect(cached.report).toEqual(plain.report);
+    return cached.reused;
+  };
+  write(files);
+  return { folder, write, simulate, reusedBy };
+}
+
+const packages = fileURLToPath(new URL('../../../node_modules', import.meta.url));
+const SHOP: Files = {
+  'server.mjs': `import { createServer } from 'node:http'; import pg from 'pg';
+    const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL }).on('error', () => {});
+    createServer((_, response) => pool.query('SELECT n FROM stock').then(() => response.end(), () => response.writeHead(503).end()))
+      .listen(process.env.PORT);`,
+  'migrate.cjs': `const { existsSync, readdirSync, readFileSync } = require('fs'); const client = new (require('pg').Client)(process.env.DATABASE_URL);
+    const files = readdirSync(__dirname + '/sql').map((name) => __dirname + '/sql/' + name).concat([__dirname + '/extra.sql'].filter(existsSync));
+    client.connect().then(async () => {
+      for (const file of files) await client.query(readFileSync(file, 'utf8'));
+      await client.query('UPDATE stock SET n = n + $1', [Number(process.env.MORE) + require('./more')]);
+      await client.end();
+    });`,
+  'more/index.js': 'module.exports = 0;',
+  'sql/1.sql': 'CREATE TABLE stock (n integer); INSERT INTO stock VALUES (1);',
+  'program.mjs': `export default { entry: './server.mjs', nodes: 1, databases: ['postgres'], faults: ['kill'],
+    setup: { command: 'node migrate.cjs' }, env: () => ({ MORE: process.env.MORE ?? '0' }),
+    operations: { read: ({ url }) => fetch(url) },
+    async check({ sql }) { const [{ n }] = await sql('SELECT n FROM stock'); if (n !== 1) throw new Error('the stock is ' + n); } };`,
+};
+
+function shopOf(name: string) {
+  const shop = projectOf(name, SHOP);
+  symlinkSync(packages, join(shop.folder, 'node_modules'));
+  return shop;
+}
+
+it('an edit of the service or of the program repeats only the preparing runs', TIME, async () => {
+  const { write, simulate, reusedBy } = shopOf('edits');
+  expect((await simulate()).reused).toEqual([]);
+  expect(await reusedBy('pass')).toEqual(['setup', 'measurements']);
+  write({ 'server.mjs': `${SHOP['server.mjs']}\nsetInterval(() => pool.query('UPDATE stock SET n = n').catch(() => {}), 600_000);` });
+  expect(await reusedBy('pass')).toEqual(['setup']);
+  write({ 'program.mjs': SHOP['program.mjs']?.replace('n !== 1', 'n !== 2') as string });
+  expect(await reusedBy('violation')).toEqual(['setup']);
+  expect(await reusedBy('violation')).toEqual(['setup', 'measurements']);
+});
+
+it.each<[string, Files, Files]>([
+  ['an edited file of the same size', { 'sql/1.sql': SHOP['sql/1.sql']?.replace('(1)', '(2)') as string }, {}],
+  ['a new file in a folder that it lists', { 'sql/2.sql': 'UPDATE stock SET n = 2' }, {}],
+  ['a file that it had not found', { 'extra.sql': 'UPDATE stock SET n = 2' }, {}],
+  ['a module that comes before the one that it had found', { 'more.js': 'module.exports = 1;' }, {}],
+  ['a package.json that names another module', { 'more/package.json': '{ "main": "b.js" }', 'more/b.js': 'module.exports = 1;' }, {}],
+  ['another value from the function `env`', {}, { MORE: '1' }],
+])('the setup runs again after %s', TIME, async (name, files, env) => {
+  const { write, simulate } = shopOf(name.replaceAll(/\W/g, '-'));
+  expect((await simulate()).report.verdict).toBe('pass');
+  write(files);
+  const { report, reused } = await simulate(env);
+  expect([report.violation?.message, reused]).toEqual([expect.stringContaining('the stock is 2'), []]);
+});
+
+it('damaged entries are replaced', TIME, async () => {
+  const { simulate, reusedBy } = shopOf('damaged');
+  await simulate();
+  const entries = join(root, 'cache/lightcone/results');
+  for (const name of readdirSync(entries)) writeFileSync(join(entries, name), readFileSync(join(entries, name)).subarray(0, 1000));
+  expect(await reusedBy('pass')).toEqual([]);
+  expect((await simulate()).reused).toEqual(['setup', 'measurements']);
+});
+
+const COUNTING = `import { createServer } from 'node:http';
+  createServer((request, response) => fetch('https://api.example' + request.url).then(() => response.end(), () => response.writeHead(503).end()))
+    .listen(process.env.PORT);`;
+
+it('measurements are dropped if an operation does something else for a reason that no file shows', TIME, async () => {
+  const hidden = join(root, 'hidden');
+  const { simulate, reusedBy } = projectOf('hidden-input', {
+    'server.mjs': COUNTING,
+    'program.mjs': `import { execFileSync } from 'node:child_process';
+      const path = String(execFileSync('cat', [${JSON.stringify(hidden)}]));
+      export default { entry: './server.mjs', nodes: 1, faults: ['reset'], hosts: { 'https://api.example': () => new Response() },
+        operations: { call: ({ url }) => Promise.all(path.split(',').map((one) => fetch(url + one))).then(([first]) => first) }, check() {} };`,
+  });
+  writeFileSync(hidden, '/orders');
+  const before = await simulate({}, '--seeds 3 --parallel 1');
+  writeFileSync(hidden, '/orders,/refunds');
+  const [cached, plain] = [
+    await simulate({}, '--seeds 3 --parallel 1'),
+    await simulate({ LIGHTCONE_CACHE: 'off' }, '--seeds 3 --parallel 1'),
+  ];
+  expect(cached.report).toEqual(plain.report);
+  expect(cached.report).not.toEqual(before.report);
+  expect(await reusedBy(plain.report.verdict)).toEqual(['measurements']);
+});
+
+it('a search without faults does not report the survey that an earlier search has left', TIME, async () => {
+  const { simulate } = projectOf('unneeded-survey', {
+    'server.mjs': COUNTING.replace('fetch(', 'setTimeout(() => {}, 2 ** 30) && fetch('),
+    'program.mjs': `export default { entry: './server.mjs', nodes: 1, faults: ['reset'], hosts: { 'https://api.example': () => new Response() },
+      operations: { call: ({ url }) => fetch(url + '/orders') }, check() {} };`,
+  });
+  expect(JSON.stringify((await simulate()).report)).toContain('a timer');
+  const calm = '--seeds 1 --parallel 1 --faults none';
+  const [cached, plain] = [await simulate({}, calm), await simulate({ LIGHTCONE_CACHE: 'off' }, calm)];
+  expect([cached.reused, cached.report]).toEqual([['measurements'], plain.report]);
+});
+
+it('another thread repeats one run instead of the preparing runs, and the report stays the same', TIME, async () => {
+  const log = join(root, 'prepared.log');
+  const { simulate } = projectOf('threads', {
+    'server.mjs': COUNTING,
+    'program.mjs': `import { appendFileSync } from 'node:fs'; import { threadId } from 'node:worker_threads';
+      const [thread, runs] = [threadId, []];
+      process.on('exit', () => appendFileSync(${JSON.stringify(log)}, runs.length + '\\n'));
+      export default { entry: './server.mjs', nodes: 1, faults: ['reset'], hosts: { 'https://api.example': () => new Response() },
+        prepare() { runs.push(thread); }, operations: { call: ({ url }) => fetch(url + '/orders') }, check() {} };`,
+  });
+  const countRuns = async (threads: number) => {
+    writeFileSync(log, '');
+    const { report } = await simulate({ LIGHTCONE_CACHE: 'off' }, `--seeds 60 --parallel ${threads}`);
+    return { report, counts: readFileSync(log, 'utf8').trim().split('\n').map(Number) };
+  };
+  const [one, two] = [await countRuns(1), await countRuns(2)];
+  expect(two.report).toEqual(one.report);
+  // Whether the other thread gets to its end before the search does depends on timing.
+  const total = two.counts.reduce((sum, count) => sum + count);
+  expect(total).toBeLessThanOrEqual((one.counts[0] as number) + 1);
+});
+
+it('a NestJS service is compiled again when a type changes that only its decorators show', TIME, async () => {
+  const source = new URL('../../../bench/nest-service/', import.meta.url);
+  installLocked(source);
+  const { folder, write, simulate, reusedBy } = projectOf('nest', {});
+  for (const name of ['src', 'package.json', 'tsconfig.json', 'program.mjs'])
+    cpSync(new URL(name, source), join(folder, name), { recursive: true });
+  symlinkSync(new URL('node_modules', source), join(folder, 'node_modules'));
+  const products = readFileSync(join(folder, 'src/products.ts'), 'utf8');
+  const onlyNumbers = "if (Reflect.getMetadata('design:type', NewOrder.prototype, 'count') !== Number) throw new Error('no number');";
+  write({
+    'src/count.d.ts': 'type Count = number;',
+    'src/products.ts': `${products.replace('count!: number', 'count!: Count')}\n${onlyNumbers}`,
+  });
+  expect((await simulate()).reused).toEqual([]);
+  expect(await reusedBy('pass')).toEqual(['setup', 'measurements', 'typescript']);
+  write({ 'src/count.d.ts': 'type Count = string;' });
+  const { code, err, reused } = await simulate();
+  expect([code, err, reused]).toEqual([2, expect.stringContaining('no number'), []]);
+});
+
+it('a value of LIGHTCONE_CACHE other than on and off is refused', async () => {
+  const { code, err } = await shopOf('refused').simulate({ LIGHTCONE_CACHE: 'no' });
+  expect([code, err]).toEqual([2, expect.stringContaining('LIGHTCONE_CACHE must be on or off, not "no"')]);
+});

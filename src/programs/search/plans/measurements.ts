@@ -1,0 +1,104 @@
+/**
+ * What the preparing runs of a program have measured. Other threads and later commands take it over, if they get the same bytes from
+ * the first run: the files of a program may be unchanged while its functions do something else, for example because they read the date.
+ */
+import type { RunResult } from '../../../simulation/index.ts';
+import { statesOfServers } from '../../databases/lockstep/engine.ts';
+import { CachedResult, readLog } from '../../runtime/cache/results.ts';
+import { refusal, takeRefusal } from '../../runtime/process/life.ts';
+import type { Surveyed } from './survey-run.ts';
+
+export interface MeasuredStart {
+  readonly startMs: number;
+  /** The services have set timers that may be those of periodic work. */
+  readonly hasTimers?: boolean;
+}
+
+export interface Start extends MeasuredStart {
+  /** Absent: that of the definition. */
+  readonly serviceOrder?: readonly string[] | undefined;
+  /** When `prepare` has ended, counted from the same moment. */
+  readonly preparedMs?: number;
+  readonly timeZones?: readonly (string | undefined)[];
+  /** An instance serves its clients from several workers. */
+  readonly clusterWorkers?: boolean;
+}
+
+/** Plain data, for a structured clone. The maps are by the number of instances. */
+export interface SharedMeasurements {
+  readonly starts: ReadonlyMap<number, Start>;
+  readonly surveys: ReadonlyMap<number, Surveyed>;
+  /** The run of this seed without faults. */
+  readonly first: { readonly seed: number; readonly nodes: number; readonly hash: string };
+}
+
+/** Shells and `npx` set these anew for each command. */
+const OF_ONE_COMMAND = /^(_|OLDPWD|SHLVL|LIGHTCONE_PARENT)$/;
+
+export class Measurements {
+  readonly #program: object;
+  readonly #starts = new Map<number, Start>();
+  readonly #surveys = new Map<number, Surveyed>();
+  /** The surveys that a plan has needed. Reports show only these, so they do not depend on what was taken over. */
+  readonly #needed = new Map<number, Surveyed>();
+  #first: SharedMeasurements['first'] | undefined;
+  #cached: CachedResult<SharedMeasurements> | null = null;
+
+  constructor(program: object) {
+    this.#program = program;
+  }
+
+  /** Undefined before the first run. A thread that starts later gets what has been measured until then. */
+  get shared(): SharedMeasurements | undefined {
+    return this.#first && { starts: this.#starts, surveys: this.#surveys, first: this.#first };
+  }
+
+  get starts(): ReadonlyMap<number, Start> {
+    return this.#starts;
+  }
+
+  get surveys(): ReadonlyMap<number, Surveyed> {
+    return this.#needed;
+  }
+
+  addStart(nodes: number, start: Start): Start {
+    this.#starts.set(nodes, start);
+    return start;
+  }
+
+  surveyOf(nodes: number, run: () => Surveyed): Surveyed {
+    const known = this.#surveys.get(nodes);
+    const survey = known ?? run();
+    for (const surveys of [this.#surveys, this.#needed]) surveys.set(nodes, survey);
+    if (known === undefined) this.#store();
+    return survey;
+  }
+
+  /** Within a turn. `run` draws and runs the plan of `seed` without faults. `given` is another thread's; the default is the cache's. */
+  runFirst<Ran extends { readonly run: RunResult }>(seed: number, nodes: number, run: () => Ran, given?: SharedMeasurements): Ran {
+    if (this.#starts.size > 0) return run();
+    const variables = Object.entries(process.env).filter(([name]) => !OF_ONE_COMMAND.test(name));
+    this.#cached = readLog() && new CachedResult('measurements', () => [this.#program, statesOfServers(), variables.sort(), seed, nodes]);
+    const known = given ?? this.#cached?.load()?.value;
+    const confirmed = known && this.#tryKnown(known, run);
+    const ran = confirmed ?? run();
+    if (refusal() === null) this.#first = { seed, nodes, hash: ran.run.hash };
+    if (confirmed === undefined) this.#store();
+    return ran;
+  }
+
+  #tryKnown<Ran extends { readonly run: RunResult }>({ starts, surveys, first }: SharedMeasurements, run: () => Ran): Ran | undefined {
+    for (const [nodes, start] of starts) this.#starts.set(nodes, start);
+    for (const [nodes, survey] of surveys) this.#surveys.set(nodes, survey);
+    const ran = run();
+    if (takeRefusal() === null && ran.run.hash === first.hash) return ran;
+    this.#starts.clear();
+    this.#surveys.clear();
+    return undefined;
+  }
+
+  #store(): void {
+    const [value, log] = [this.shared, readLog()];
+    if (value !== undefined && log?.isComplete === true) this.#cached?.store({ value, inputs: log.inputs });
+  }
+}
