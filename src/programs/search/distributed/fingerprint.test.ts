@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import type { Subject } from '../../../simulation/index.ts';
+import type { SearchedProgram } from '../searched-program.ts';
 import { describeDifferences, fingerprintOf } from './fingerprint.ts';
 import { haveChanged, listProject, stampsOf } from './project-files.ts';
 
@@ -23,8 +23,8 @@ function checkout(files: Files): string {
   return join(folder, 'test/program.mjs');
 }
 
-const fingerprint = (file: string, postgres = 'PostgreSQL 15.1', salt = 'search') =>
-  fingerprintOf({ subject: { engines: { postgres } } as unknown as Subject }, listProject(file), salt);
+const fingerprint = (file: string, postgres = 'PostgreSQL 15.1', salt = 'search', faults = ['kill']) =>
+  fingerprintOf({ subject: { engines: { postgres } }, program: { faults } } as unknown as SearchedProgram, listProject(file), salt);
 const differences = (file: string, postgres?: string): string | null =>
   describeDifferences(fingerprint(file, postgres).facts, fingerprint(checkout(FILES)).facts);
 
@@ -58,6 +58,14 @@ describe('the fingerprint of a project', () => {
 
   it('tells another server from the same one', () => {
     expect(differences(checkout(FILES), 'PostgreSQL 16.0')).toContain('postgres is PostgreSQL 16.0 on the worker and PostgreSQL 15.1 on');
+  });
+
+  it('tells a definition with other faults, although its file is the same', () => {
+    const file = checkout(FILES);
+    const withoutFaults = fingerprint(file, undefined, undefined, []);
+    expect(describeDifferences(withoutFaults.facts, fingerprint(file).facts)).toMatch(
+      /^`faults` of the definition is \w{12} on the worker/,
+    );
   });
 
   it('has the files of a linked package, and ends at a cycle of links', () => {

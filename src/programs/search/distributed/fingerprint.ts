@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { ownVersions } from '../../../runner/index.ts';
 import { textOf } from '../../run/releases/files.ts';
 import { ownCodeFiles, ownRoot } from '../../runtime/cache/own-code.ts';
-import type { SearchedProgram } from '../searched-program.ts';
+import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
+import { faultsOf } from '../seeds/seeds.ts';
 import { IGNORE_FILE, type Project } from './project-files.ts';
 
 /** A version or a short hash for each thing, such as `the package pg`. */
@@ -66,16 +67,34 @@ function versionIn(manifest: string): string {
   }
 }
 
+/** A definition may take these from environment variables, and a run without faults does not show them. */
+function settingsOf(simulated: SearchedProgram): Facts {
+  const { accept, ignore, atLeastOnce, compare, settleMs } = ownOperationsOf(simulated) ?? {};
+  const { program } = simulated;
+  const settings = {
+    faults: faultsOf(program),
+    allowUncaught: String(program.allowUncaught),
+    accept,
+    ignore,
+    atLeastOnce,
+    compare,
+    settleMs,
+  };
+  const digestOf = (value: unknown): string => hash('sha256', JSON.stringify([value])).slice(0, SHOWN_DIGITS);
+  return Object.fromEntries(Object.entries(settings).map(([field, value]) => [`\`${field}\` of the definition`, digestOf(value)]));
+}
+
 /** `salt` is the id of the search, so that equal files cannot be recognised from one search to the next. */
-export function fingerprintOf({ subject }: Pick<SearchedProgram, 'subject'>, { files, manifests }: Project, salt: string): Fingerprint {
+export function fingerprintOf(simulated: SearchedProgram, { files, manifests }: Project, salt: string): Fingerprint {
   const digests = [...files].map(([label, path]) => [label, digestOfFile(path)] as const).sort(([a], [b]) => (a < b ? -1 : 1));
   const facts = {
     Lightcone: ownVersions().lightcone as string,
     'the build of Lightcone': buildOfLightcone(),
     'Node.js': process.version,
-    ...Object.fromEntries(Object.entries(subject.engines ?? {}).map(([name, label]) => [`the server of ${name}`, label])),
+    ...Object.fromEntries(Object.entries(simulated.subject.engines ?? {}).map(([name, label]) => [`the server of ${name}`, label])),
     ...Object.fromEntries(digests.map(([label, digest]) => [FILE + label, hash('sha256', salt + digest).slice(0, SHOWN_DIGITS)])),
     ...versionsOfPackages(manifests),
+    ...settingsOf(simulated),
   };
   return { facts, key: hash('sha256', JSON.stringify(['key', salt, digests]), 'buffer') };
 }
