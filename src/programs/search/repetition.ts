@@ -24,21 +24,30 @@ export const notRepeated = (seed: number, where = ''): string =>
 const outcomeOf = ({ violation, steps }: RunResult): string =>
   `${violation === null ? 'passed' : `failed (${violation.message.split('\n', 1)[0]})`} after ${steps} steps`;
 
-/** Null if the seed repeats. `first` is an earlier run, which has no log: if it differs, a third run is compared with the second. */
-async function differenceOf(subject: Subject, plan: () => Plan, first?: RunResult): Promise<string | null> {
-  const run = (): Promise<LoggedRun> => inTurn(() => simulateLogged(subject, plan()));
-  const one = await run();
-  if (first !== undefined && isSameRun(first, one.result)) return null;
-  const other = await run();
-  if (first === undefined && isSameRun(one.result, other.result)) return null;
-  const outcomes = `. The first run ${outcomeOf(first ?? one.result)}, and the next ${outcomeOf((first ? one : other).result)}`;
-  return describeFirstDifference(one.log, other.log) || outcomes;
+function describeDifference(one: LoggedRun, other: LoggedRun, first: RunResult, next: RunResult): string {
+  return describeFirstDifference(one.log, other.log) || `. The first run ${outcomeOf(first)}, and the next ${outcomeOf(next)}`;
 }
 
-/** Null if the seed repeats. `first` is an earlier run of it, if there is one. */
-export async function whyNotRepeated(subject: Subject, seed: number, plan: () => Plan, first?: RunResult): Promise<string | null> {
+/** Null if the seed repeats. `first` is an earlier run, which has no log: if it differs, a third run is compared with the second. */
+async function differenceOf(subject: Subject, plan: () => Plan, first: RunResult): Promise<string | null> {
+  const run = (): Promise<LoggedRun> => inTurn(() => simulateLogged(subject, plan()));
+  const one = await run();
+  return isSameRun(first, one.result) ? null : describeDifference(one, await run(), first, one.result);
+}
+
+/** Null if the seed repeats. `first` is an earlier run of it. */
+export async function whyNotRepeated(subject: Subject, seed: number, plan: () => Plan, first: RunResult): Promise<string | null> {
   const difference = await differenceOf(subject, plan, first);
   return difference === null ? null : notRepeated(seed) + difference;
+}
+
+/** The same for a seed that has passed. `earlier` is the seed's own run, whose plan may have been another: it only saves a run if it is the same. */
+export async function whyPassNotRepeated(subject: Subject, seed: number, plan: () => Plan, earlier?: RunResult): Promise<string | null> {
+  const run = (): Promise<LoggedRun> => inTurn(() => simulateLogged(subject, plan()));
+  const one = await run();
+  if (earlier !== undefined && isSameRun(earlier, one.result)) return null;
+  const other = await run();
+  return isSameRun(one.result, other.result) ? null : notRepeated(seed) + describeDifference(one, other, one.result, other.result);
 }
 
 /** For a seed that differed when it was slowed down at random. */

@@ -47,6 +47,15 @@ describe('the cost of a finding', () => {
     expect([run?.explanation?.kind, run?.result.hash]).toEqual(['race', small.replay.hash]);
   });
 
+  it('a pass takes one run to confirm', async () => {
+    const onSeed = (): boolean => {
+      runs = 0;
+      return true;
+    };
+    const { verdict } = await searchProgram(createCheckout({ check: () => true }), { firstSeed: 1, seeds: 2, onSeed });
+    expect([verdict, runs]).toEqual(['pass', 1]);
+  });
+
   it('two findings take three runs to confirm', async () => {
     const fail = (name: string) => async (context: OperationContext) => {
       await fetch(context.url);

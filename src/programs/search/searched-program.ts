@@ -1,5 +1,5 @@
 /** A program of either form, ready for a search: with `model`, `write` and `read`, or with its own `operations`. */
-import type { Subject } from '../../simulation/index.ts';
+import type { RunResult, Subject } from '../../simulation/index.ts';
 import { type CheckedProgram, type CheckedService, hasOwnOperations } from '../definition/definition.ts';
 import { checkedOperations } from '../definition/operations.ts';
 import { shareRedactor } from '../definition/secrets/env-secrets.ts';
@@ -21,6 +21,8 @@ export interface SearchedProgram extends Partial<Planner> {
   readonly subject: Subject;
   /** Of the latest run. */
   complaints?(): Complaints;
+  /** Gets the run of the first seed that this thread runs. */
+  readonly firstSeed?: { run?: RunResult };
   /** The subject for experiments of the serial comparison. */
   experiments?: Subjects['experiments'];
   /** Present if the program has a previous release. It then draws the seeds, and `plan` runs the new release alone. */
@@ -51,7 +53,7 @@ export function searchedProgram(definition: unknown, source: string, base: URL, 
   const { subject, experiments, currentRun } = subjects;
   const planner = createPlanner(program, subjects);
   const rollouts = program.previous && createRolloutPlanner(program, program.previous, subjects, planner);
-  return { program, subject, experiments, rollouts, complaints: () => currentRun().complaints, ...planner };
+  return { program, subject, experiments, rollouts, firstSeed: {}, complaints: () => currentRun().complaints, ...planner };
 }
 
 /** The definition of a program with its own operations. Null for a key-value program. */

@@ -69,6 +69,12 @@ export class ReadLog {
     return input;
   }
 
+  /** Whether this thread has seen the file in this state. */
+  has({ aspect, path, state, hash }: Input): boolean {
+    const own = this.#inputs.get(`${aspect} ${path}`);
+    return own?.state === state && own.hash === hash;
+  }
+
   /** The inputs of a result that was taken from the cache, or computed by another process. */
   adopt(inputs: readonly Input[]): void {
     for (const input of inputs) {

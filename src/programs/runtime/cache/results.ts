@@ -85,7 +85,7 @@ export class CachedResult<Value> {
   load(): Result<Value> | undefined {
     const name = this.#name;
     const result = name === null ? undefined : (unlogged(() => readEntry(name)) as Result<Value> | undefined);
-    const changed = result && changedIn(result.inputs);
+    const changed = result && changedIn(result.inputs.filter((input) => log?.has(input) !== true));
     debug(`${this.#kind}: ${result === undefined ? 'not there' : changed === undefined ? 'reused' : `${changed} has changed`}`);
     if (result === undefined || changed !== undefined) return undefined;
     log?.adopt(result.inputs);

@@ -3,7 +3,7 @@ import { type CampaignResult, concludeCampaign, evidenceIn, type Plan, type RunR
 import { uncheckedSeed } from '../../run/operations/clients.ts';
 import type { Finding } from '../finding.ts';
 import { redeliveryGaps } from '../redelivery/redelivery-coverage.ts';
-import { whyNotRepeated, whyStateLeaks, whyUnsteady } from '../repetition.ts';
+import { whyNotRepeated, whyPassNotRepeated, whyStateLeaks, whyUnsteady } from '../repetition.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 import { atUsualDate } from '../seeds/calendar-control.ts';
 import { withFaultEvidence, withoutEmptyRuns, withUnreached } from '../seeds/seed-evidence.ts';
@@ -70,7 +70,8 @@ async function doubtOfPass(simulated: SearchedProgram, { seeds, options, first }
   if (unchecked !== undefined) return { seed: Number(uncheckedSeed(unchecked)), reason: unchecked, replacesEmptyRuns: true };
   const { seed } = first.plan;
   // A run at an edge may not have counted, because it was refused.
-  const reason = await whyNotRepeated(simulated.subject, seed, () => atUsualDate(drawSeedPlan(simulated, options, seed)));
+  const plan = (): Plan => atUsualDate(drawSeedPlan(simulated, options, seed));
+  const reason = await whyPassNotRepeated(simulated.subject, seed, plan, simulated.firstSeed?.run);
   return reason === null ? null : { seed, reason };
 }
 

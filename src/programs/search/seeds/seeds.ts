@@ -108,6 +108,7 @@ class SeedRunner {
       run: () => this.#runSeed(seed),
       drawPlan: () => drawSeedPlan(this.#simulated, this.#options, seed),
     });
+    if (this.#simulated.firstSeed !== undefined) this.#simulated.firstSeed.run ??= run;
     const names = new Set<string>();
     const failures: Failure[] = [];
     for (const violation of [...(run.violation === null ? [] : [run.violation]), ...survivedViolations(run.coverage)]) {
