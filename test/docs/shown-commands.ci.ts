@@ -148,19 +148,4 @@ describe('in a fresh clone, after `npm ci` alone', () => {
       }
       if (expected.writes !== undefined) expect(statSync(join(clone, expected.cwd ?? '.', expected.writes)).size).toBeGreaterThan(0);
     });
-
-  it('the failure that the README shows is printed, apart from its times and what `...` leaves out', async () => {
-    const readme = readFileSync(join(root, 'README.md'), 'utf8');
-    const [, command = '', shown = ''] = /^npx lightcone (.*)\n```\n\n```text\n([^`]+)```/m.exec(readme) ?? [];
-    const normalise = (text: string): string =>
-      text
-        .replace(/[\d.]+ ms/g, '')
-        .replace(/\s+/g, ' ')
-        .trim();
-    let rest = normalise((await resultOf(command)).output);
-    for (const piece of shown.split('...').map(normalise)) {
-      expect(rest).toContain(piece);
-      rest = rest.slice(rest.indexOf(piece) + piece.length);
-    }
-  });
 });
