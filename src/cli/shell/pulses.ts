@@ -10,6 +10,8 @@ const KEY = 'lightcone.pulses';
 const SLOTS = 258;
 /** After the slots: whether a violation was found, and its seed. */
 const FOUND = SLOTS * PULSE_WORDS;
+/** Then, for each slot: whether a seed of its thread has failed, and the first such seed. */
+const FAILED = FOUND + 2;
 
 /** Absent if the command runs without the main thread, as in tests. */
 const memory = (): Int32Array | undefined => getEnvironmentData(KEY) as Int32Array | undefined;
@@ -32,10 +34,19 @@ export function noteViolation(seed: number): void {
   memory()?.set([1, seed], FOUND);
 }
 
-/** The seed of the violation that was noted, or null. */
-export function notedViolation(): number | null {
+/** The command's thread may be stuck in a later seed, and never read the result of this one. */
+export function noteFailedSeed(slot: number, seed: number): void {
   const all = memory();
-  return all === undefined || all[FOUND] === 0 ? null : (all[FOUND + 1] as number) >>> 0;
+  if (all?.[FAILED + 2 * slot] === 0) all.set([1, seed], FAILED + 2 * slot);
+}
+
+/** The seed of the violation that was noted, or else the first seed before `stuckSeed` that has failed in any thread, or null. */
+export function notedViolation(stuckSeed = 0): number | null {
+  const all = memory();
+  const seedAt = (at: number): number[] => (all === undefined || all[at] === 0 ? [] : [(all[at + 1] as number) >>> 0]);
+  const failed = Array.from({ length: SLOTS }, (_, slot) => seedAt(FAILED + 2 * slot)).flat();
+  const first = Math.min(...failed);
+  return seedAt(FOUND)[0] ?? (first < stuckSeed ? first : null);
 }
 
 export interface StuckRun {
@@ -47,7 +58,7 @@ export interface StuckRun {
 
 /** Counts looks instead of reading a clock, so a process that was suspended does not seem stuck. */
 export class PulseWatch {
-  readonly #all = new Int32Array(new SharedArrayBuffer((FOUND + 2) * Int32Array.BYTES_PER_ELEMENT));
+  readonly #all = new Int32Array(new SharedArrayBuffer((FAILED + 2 * SLOTS) * Int32Array.BYTES_PER_ELEMENT));
   readonly #slots = Array.from({ length: SLOTS }, (_, slot) => ({ words: wordsOf(this.#all, slot), beats: 0, seed: 0, stillFor: 0 }));
 
   /** Threads that start from now on inherit the memory. */

@@ -33,7 +33,7 @@ export function watchRuns(isInterrupted: () => boolean, giveUp: (text: string, e
     const stuck = watch.look((interrupted ? INTERRUPTED_SECONDS : limit) * LOOKS_PER_SECOND);
     if (stuck === null) return;
     clearInterval(timer);
-    const [text, exit] = told(stuck, notedViolation(), interrupted ? null : limit);
+    const [text, exit] = told(stuck, notedViolation(stuck.seed), interrupted ? null : limit);
     if (interrupted) giveUp(text, exit);
     else void describeStuckPlace().then((lines) => giveUp([text, ...lines].join('\n'), exit));
   }, 1000 / LOOKS_PER_SECOND).unref();

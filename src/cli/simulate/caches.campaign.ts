@@ -1,9 +1,9 @@
 /** A second command reuses compiled TypeScript, the setup and the preparing runs, and reports what a command without caches reports. */
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { installLocked } from '../../../test/frameworks/install.ts';
 import { commandIn } from '../testing.ts';
 
@@ -89,6 +89,29 @@ it.each<[string, Files, Files]>([
   write(files);
   const { report, reused } = await simulate(env);
   expect([report.violation?.message, reused]).toEqual([expect.stringContaining('the stock is 2'), []]);
+});
+
+it('a setup in which the server reads a file is not kept', TIME, async () => {
+  const { write, simulate } = shopOf('server-reads');
+  // PostgreSQL may run as another user.
+  const open = mkdtempSync(join(tmpdir(), 'lightcone-csv-'));
+  onTestFinished(() => rmSync(open, { recursive: true }));
+  chmodSync(open, 0o755);
+  write({ 'sql/1.sql': `CREATE TABLE stock (n integer); COPY stock (n) FROM '${open}/stock.csv';` });
+  const verdictWith = async (stock: string) => {
+    writeFileSync(join(open, 'stock.csv'), stock, { mode: 0o644 });
+    return (await simulate()).report.verdict;
+  };
+  expect([await verdictWith('1'), await verdictWith('2')]).toEqual(['pass', 'violation']);
+});
+
+it('a temporary folder of the definition hides no file beside it', TIME, async () => {
+  const { folder, write, simulate } = shopOf('temporary-folder');
+  const makesFolder = `import { mkdtempSync, rmdirSync } from 'node:fs'; rmdirSync(mkdtempSync(${JSON.stringify(`${folder}/`)}));`;
+  write({ 'program.mjs': makesFolder + SHOP['program.mjs'] });
+  expect((await simulate()).report.verdict).toBe('pass');
+  write({ 'more/index.js': 'module.exports = 1;' });
+  expect((await simulate()).report.verdict).toBe('violation');
 });
 
 it('damaged entries are replaced', TIME, async () => {

@@ -8,7 +8,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { parentPort, SHARE_ENV, Worker, workerData } from 'node:worker_threads';
 import type { SeedsResult } from '../../programs/index.ts';
 import { type CampaignResult, joinResults } from '../../simulation/index.ts';
-import { clearPulseSlot, usePulseSlot } from '../shell/pulses.ts';
+import { clearPulseSlot, noteFailedSeed, usePulseSlot } from '../shell/pulses.ts';
 
 type RunSeed = (seed: number) => SeedsResult | Promise<SeedsResult>;
 
@@ -71,6 +71,7 @@ export async function serveSeeds<Data>(prepare: (data: Data) => Promise<RunSeed>
     const seed = takeSeed(counters);
     if (seed === null) return;
     const result = await run(seed);
+    if (result.failures.length > 0) noteFailedSeed(slot, seed);
     isLast = isSpent?.(done) === true;
     parentPort?.postMessage({ seed, result, isLast } satisfies SeedDone);
   }
@@ -142,6 +143,7 @@ class Pool {
 
   async #runHere(seed: number): Promise<SeedsResult> {
     const result = await this.#options.runHere(seed);
+    if (result.failures.length > 0) noteFailedSeed(0, seed);
     this.#isSpent ||= this.#options.isSpent?.(++this.#seedsHere) === true;
     this.#fillSlots();
     return result;

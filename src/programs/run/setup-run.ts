@@ -12,6 +12,7 @@ import { hostNamesOf } from '../databases/replicas/layout.ts';
 import type { ServersDefinition } from '../databases/server-options.ts';
 import type { CheckedService } from '../definition/definition.ts';
 import { shortPath } from '../definition/setup.ts';
+import { readLog } from '../runtime/cache/results.ts';
 import { diskOf } from '../runtime/disk/disks.ts';
 import { type KeptFiles, sqliteFilesIn, takeKeptFiles } from '../runtime/disk/kept-files.ts';
 import { Kernel } from '../runtime/network/kernel.ts';
@@ -131,6 +132,7 @@ function runSetup(pending: PendingSetup): SetupResult {
   const steps = new Steps(program, setup, traffic);
   const failure = simulateSteps(pending, steps, traffic);
   if (failure !== null) throw setupError(program.name, setup, steps, failure);
+  if (traffic.mayReadOnServer) readLog()?.noteUnknownReads('a database server');
   const files: KeptFiles = setup.isSingle ? new Map() : takeKeptFiles(diskOf(SETUP_NODE));
   const hasConnected = program.databases.some((name) => traffic.ports.has(databases[name].port));
   if (!hasConnected && files.size === 0 && setup.steps.length > 0) throw setupError(program.name, setup, steps, steps.withoutEffect());

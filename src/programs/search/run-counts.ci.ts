@@ -7,7 +7,7 @@ import { inTurn } from '../run/simulation.ts';
 import { type ExplainedFinding, explainFindings } from './findings/explain-findings.ts';
 import { searchProgram } from './search.ts';
 import { searchedProgram } from './searched-program.ts';
-import { drawSeedPlan } from './seeds/seeds.ts';
+import { drawSeedPlan, seedsInThisThread } from './seeds/seeds.ts';
 
 const PAYMENTS = 'https://payments.example';
 let runs = 0;
@@ -73,6 +73,13 @@ describe('the cost of a finding', () => {
     };
     const { findings } = await searchProgram(program, { firstSeed: 1, seeds: 1, faults: [], keepGoing: true, onSeed });
     expect([findings.map(({ name }) => name).sort(), runs]).toEqual([['assertion:a-is-wrong', 'assertion:b-is-wrong'], 3]);
+  });
+
+  it('a finding gives a failure again only for a seed before the one that has reported it', async () => {
+    const runSeeds = seedsInThisThread(createCheckout({ check: () => assert.fail('always') }), { faults: [], keepGoing: true });
+    const counts: number[] = [];
+    for (const firstSeed of [3, 4, 1, 2]) counts.push((await runSeeds({ firstSeed, seeds: 1 })).failures.length);
+    expect(counts).toEqual([1, 0, 1, 0]);
   });
 
   it("an idle PostgreSQL wakes less often, except in a run of an earlier release or with the user's setting", async () => {

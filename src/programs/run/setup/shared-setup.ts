@@ -4,6 +4,7 @@ import type { Snapshot } from '../../databases/engine.ts';
 import { type RealEngine, statesOfServers } from '../../databases/lockstep/engine.ts';
 import type { FileTree } from '../../databases/lockstep/folders.ts';
 import type { CheckedService } from '../../definition/definition.ts';
+import type { Input } from '../../runtime/cache/inputs.ts';
 import { CachedResult, readLog } from '../../runtime/cache/results.ts';
 import { type PendingSetup, pendingSetupOf, type SetupResult } from '../backends.ts';
 import { environmentOf } from '../environment.ts';
@@ -59,6 +60,12 @@ function keyOf({ program, engines }: PendingSetup): unknown {
 const pathsIn = (tree: FileTree): readonly string[] =>
   [...tree.values()].flatMap((entry) => (typeof entry === 'string' ? entry : Buffer.isBuffer(entry) ? [] : pathsIn(entry)));
 
+/** These only compute, or their files are simulated. Any other may read the host's files in native code. */
+const KNOWN_ADDON = /[\\/](bcrypt|argon2|better-sqlite3|sqlite3|@libsql|bufferutil|utf-8-validate|@?msgpackr-extract|@node-rs)[\\/]/;
+
+const isUnknownAddon = ({ path, aspect, state }: Input): boolean =>
+  path.endsWith('.node') && aspect === 'content' && !state.endsWith('missing') && !KNOWN_ADDON.test(path);
+
 /** Gives `pending` the result of an earlier command, or that of `run`, which is then kept. */
 export function cachedSetup(pending: PendingSetup, run: () => SetupResult): void {
   const log = readLog();
@@ -67,7 +74,8 @@ export function cachedSetup(pending: PendingSetup, run: () => SetupResult): void
   if (known !== undefined) return adoptSetup(pending.program, known.value);
   pending.result = run();
   const value = shareSetup(pending.program);
-  if (value === undefined || log?.isComplete !== true) return;
+  if (value === undefined || log === null) return;
+  if (log.inputsOfRuns.some(isUnknownAddon)) log.noteUnknownReads('an addon');
   for (const path of [...value.databases.values()].flatMap(pathsIn)) log.note(path, 'content');
-  cached?.store({ value, inputs: log.inputsOfRuns });
+  cached?.storeLogged(value, log.inputsOfRuns);
 }

@@ -78,10 +78,27 @@ it('a log that has seen two states of a file is not complete', () => {
   const log = new ReadLog();
   log.note(at('a'), 'content');
   log.adopt([observe(at('a'), 'content')]);
-  expect(log.isComplete).toBe(true);
+  expect(log.unknownReader).toBeNull();
   fs.writeFileSync(at('a'), 'longer');
   log.adopt([observe(at('a'), 'content')]);
-  expect(log.isComplete).toBe(false);
+  expect(log.unknownReader).toBe(`a run before the change of ${at('a')}`);
+});
+
+it('a log leaves out only what is inside its temporary folders, and takes /dev/shm for files', () => {
+  const log = new ReadLog();
+  log.ignore(at('made'));
+  const paths = [at('made'), at('made/a'), at('made-by-user/a'), '/dev/shm/project/a', '/dev/null'];
+  expect(paths.map((path) => log.isIgnored(path))).toEqual([true, true, false, false, true]);
+});
+
+it('a log that has noted the environment is not current after a variable has changed', () => {
+  const log = new ReadLog();
+  log.beginRuns();
+  log.noteVariables();
+  vi.stubEnv('OLDPWD', '/elsewhere');
+  expect(log.inputsOfRuns.map(isCurrent)).toEqual([true]);
+  vi.stubEnv('BABEL_ENV', 'other');
+  expect(log.inputsOfRuns.map(isCurrent)).toEqual([false]);
 });
 
 it('an entry is not read after any of its bytes has changed, or its end is lost', () => {

@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 
-/** Of a path: only whether it exists and of which type; all that `stat` and reading show; or the entries of a folder. */
-export type Aspect = 'presence' | 'content' | 'entries';
+/** Of a path: only whether it exists and of which type; all that `stat` and reading show; or the entries of a folder. Or, without a path, the environment. */
+export type Aspect = 'presence' | 'content' | 'entries' | 'variables';
 
 export interface Input {
   readonly path: string;
@@ -30,7 +30,20 @@ const typeOf = (entry: fs.Stats | fs.Dirent): string =>
 
 export const sha256 = (data: string | Uint8Array): string => createHash('sha256').update(data).digest('hex');
 
+/** Shells set the first three anew for each command. The time zone is that of the simulated process that ran last. */
+const CHANGING_VARIABLE = /^(_|OLDPWD|SHLVL|TZ)$/;
+
+export const stateOfVariables = (): string =>
+  sha256(
+    JSON.stringify(
+      Object.entries(process.env)
+        .filter(([name]) => !CHANGING_VARIABLE.test(name))
+        .sort(),
+    ),
+  );
+
 function stateOf(path: string, aspect: Aspect): { readonly state: string; readonly stats?: fs.Stats } {
+  if (aspect === 'variables') return { state: stateOfVariables() };
   try {
     if (aspect === 'entries') {
       const entries = readdirSync(path, { withFileTypes: true }).filter(({ name }) => name !== OWN_OUTPUT);

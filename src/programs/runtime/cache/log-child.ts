@@ -19,11 +19,11 @@ const starters = [
 for (const [owner, name] of starters) {
   const original = Reflect.get(owner, name) as (...args: readonly unknown[]) => unknown;
   Reflect.set(owner, name, function (this: unknown, ...args: readonly unknown[]) {
-    log.isComplete = false;
+    log.noteUnknownReads('another program');
     return Reflect.apply(original, this, args);
   });
 }
 
 process.on('exit', () => {
-  if (log.isComplete) writeFileSync(file, JSON.stringify(log.inputs));
+  if (log.unknownReader === null) writeFileSync(file, JSON.stringify(log.inputs));
 });

@@ -7,7 +7,7 @@ import { binding } from '../process/node-internals.ts';
 import { type Aspect, type Input, observe, presenceOf } from './inputs.ts';
 
 /** These describe this process and this moment. Simulated nodes have their own. */
-const NOT_FILES = /^\/(proc|sys|dev)(\/|$)/;
+const NOT_FILES = /^\/(proc|sys|dev(?!\/shm\/))(\/|$)/;
 /** Classes of open files and requests, and two functions that are called within a simulated process. The loader reads the file that they find. */
 const NOT_WRAPPED = /^(FileHandle|FSReqCallback|legacyMainResolve|getFormatOfExtensionlessFile)$/;
 /** `realpath` calls `lstat`. The disk of a node notes the content too, because a service may look at the size and the times. */
@@ -15,13 +15,13 @@ const ASPECTS: { readonly [call: string]: Aspect } = { readdir: 'entries', lstat
 const READS_TREE = /recursive|^cp|glob/i;
 
 export class ReadLog {
-  /** False after a call that has read more than the path that it was given. */
-  isComplete = true;
+  /** Who has read files that the log lacks. Null while it is complete. */
+  unknownReader: string | null = null;
   readonly #inputs = new Map<string, Input>();
   /** The keys of `#inputs` that were read since `beginRuns`. */
   #ofRuns: Set<string> | null = null;
-  /** The beginnings of paths in temporary folders that this thread has made. */
-  readonly #ownPrefixes: string[] = [];
+  /** The temporary folders that this thread has made, each with a separator at its end. */
+  readonly #ownFolders: string[] = [];
   /** Those whose package.json is among the inputs. */
   readonly #folders = new Set<string>();
   #isPaused = false;
@@ -37,17 +37,24 @@ export class ReadLog {
     }
   }
 
-  ignore(prefix: string): void {
-    if (!this.#ownPrefixes.includes(prefix)) this.#ownPrefixes.push(prefix);
+  /** For a folder that was empty when this command made it. */
+  ignore(folder: string): void {
+    if (!this.#isOwn(folder)) this.#ownFolders.push(resolve(folder) + sep);
   }
 
-  #isIgnored(path: string): boolean {
-    return this.#isPaused || NOT_FILES.test(path) || this.#ownPrefixes.some((prefix) => path.startsWith(prefix));
+  #isOwn(path: string): boolean {
+    const inside = path + sep;
+    return this.#ownFolders.some((folder) => inside.startsWith(folder));
+  }
+
+  isIgnored(path: string): boolean {
+    return this.#isPaused || NOT_FILES.test(path) || this.#isOwn(path);
   }
 
   note(given: string, aspect: Aspect): void {
-    if (this.#isIgnored(given)) return;
+    if (this.#isPaused) return;
     const path = resolve(given);
+    if (this.isIgnored(path)) return;
     const input = this.#add(path, aspect);
     // Node.js reads package.json in native code: that of a folder which it resolves, and the nearest above a module.
     for (let folder = input.state.endsWith('folder') ? path : dirname(path); !this.#folders.has(folder); folder = dirname(folder)) {
@@ -56,9 +63,14 @@ export class ReadLog {
     }
   }
 
-  /** A call has read unknown files below this path. */
-  noteUnknown(path: string): void {
-    if (!this.#isIgnored(path)) this.isComplete = false;
+  /** No later result of this thread can be kept. */
+  noteUnknownReads(reader: string): void {
+    this.unknownReader ??= reader;
+  }
+
+  /** For a tool that runs outside the simulation, and so sees the command's environment. */
+  noteVariables(): void {
+    this.#add('the environment', 'variables');
   }
 
   #add(path: string, aspect: Aspect): Input {
@@ -79,8 +91,7 @@ export class ReadLog {
   adopt(inputs: readonly Input[]): void {
     for (const input of inputs) {
       const key = `${input.aspect} ${input.path}`;
-      // The file has changed while this thread ran.
-      if ((this.#inputs.get(key) ?? input).state !== input.state) this.isComplete = false;
+      if ((this.#inputs.get(key) ?? input).state !== input.state) this.noteUnknownReads(`a run before the change of ${input.path}`);
       this.#inputs.set(key, input);
       this.#ofRuns?.add(key);
     }
@@ -110,9 +121,9 @@ export class ReadLog {
 function noteCall(log: ReadLog, name: string, first: unknown): void {
   if (typeof first !== 'string' && !(first instanceof Uint8Array)) return;
   const path = typeof first === 'string' ? first : Buffer.from(first).toString();
-  if (name === 'mkdtemp') log.ignore(path);
-  else if (READS_TREE.test(name)) log.noteUnknown(path);
-  else log.note(path, ASPECTS[name] ?? 'content');
+  if (name === 'mkdtemp') return;
+  if (!READS_TREE.test(name)) log.note(path, ASPECTS[name] ?? 'content');
+  else if (!log.isIgnored(path)) log.noteUnknownReads(name);
 }
 
 /** From now on. Call it before the simulator wraps the same functions, which then calls these only for the files of the host. */
@@ -123,7 +134,9 @@ export function logReads(log: ReadLog): void {
     natives[name] = new Proxy(original, {
       apply(target, self, args) {
         noteCall(log, name, args[0]);
-        return Reflect.apply(target, self, args);
+        const result: unknown = Reflect.apply(target, self, args);
+        if (name === 'mkdtemp' && typeof result === 'string') log.ignore(result);
+        return result;
       },
       construct(target, args) {
         noteCall(log, name, args[0]);

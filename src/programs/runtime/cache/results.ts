@@ -92,6 +92,12 @@ export class CachedResult<Value> {
     return result;
   }
 
+  /** For a result whose inputs come from the log of this thread. */
+  storeLogged(value: Value, inputs: readonly Input[]): void {
+    if (log?.unknownReader === null) this.store({ value, inputs });
+    else debug(`${this.#kind}: not kept, because the reads of ${log?.unknownReader} are unknown`);
+  }
+
   /** Nothing is kept if a file has changed meanwhile, because the result may come from both of its states. */
   store(result: Result<Value>): void {
     const name = this.#name;

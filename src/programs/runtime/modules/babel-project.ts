@@ -4,6 +4,7 @@ import nodeModule from 'node:module';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { withoutPulse } from '../../../core/index.ts';
+import { readLog } from '../cache/results.ts';
 import type { Compiled } from './typescript-project.ts';
 
 interface Babel {
@@ -31,5 +32,7 @@ export function compileWithBabel(path: string): Compiled | null {
   if (manifest === undefined || !manifest.endsWith('package.json')) return null;
   const options = { filename: path, cwd: dirname(manifest), retainLines: true, sourceMaps: false };
   const source = withoutPulse(() => babelOf(manifest)?.transformSync(text, options)?.code);
+  // Babel's configuration depends on NODE_ENV, and may be code that reads any variable.
+  if (source !== undefined) readLog()?.noteVariables();
   return source === undefined ? null : { format: MODULE_SYNTAX.test(source) ? 'module' : 'commonjs', source };
 }

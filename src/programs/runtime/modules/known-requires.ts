@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { fileSystemOf } from '../disk/file-system.ts';
 import { current, type Life, outside } from '../process/life.ts';
 import { requireInternal } from '../process/node-builtins.ts';
-import { hasModuleHooks } from './module-hooks.ts';
+import { hasHadModuleHooks } from './module-hooks.ts';
 import { isProjectFile } from './typescript-project.ts';
 
 interface CommonJsModule {
@@ -83,7 +83,7 @@ export function reuseRequires(beforeLoad: (url: string) => void): void {
   const { _load: load, _resolveFilename: resolveFilename, _findPath: findPath } = loader;
   const takesSource = String(load).includes('internalOptions.source');
   const resolvesAsUsual = (life: Life): boolean =>
-    loader._resolveFilename === resolveFilename && loader._findPath === findPath && !hasModuleHooks(life);
+    loader._resolveFilename === resolveFilename && loader._findPath === findPath && !hasHadModuleHooks(life);
   /** Receives the URL of the request that Node.js is resolving. */
   let resolving: { url?: string } | null = null;
   nodeModule.registerHooks({

@@ -159,6 +159,24 @@ it.each([
   expect(answers).toEqual([1, 2, 1]);
 });
 
+it("what a deregistered hook made of a package stays in the hook's own process", async () => {
+  const entry = project({
+    'main.mjs': `import found from './a.cjs'; ${report('found')}`,
+    'a.cjs': `const load = (url, context, next) => ({ ...next(url, context), source: 'module.exports = 2;' });
+      const hooks = require('os').hostname() === 'n1' ? require('module').registerHooks({ load }) : null;
+      if (hooks !== null) { require('./node_modules/one'); hooks.deregister(); }
+      module.exports = Number(require('one'));`,
+    'node_modules/one/index.js': 'module.exports = 1;',
+  });
+  const answers = await simulateProgram({ entry, nodes: 3, repeat: false }, async (sim) => {
+    await sim.sleep(100);
+    for (const restart of [sim.kill, sim.start]) restart.call(sim, 'n2');
+    await sim.sleep(100);
+    return Promise.all(['n1', 'n2'].map(async (node) => (await fetch(sim.url(node))).json()));
+  });
+  expect(answers).toEqual([2, 1]);
+});
+
 it.runIf(String(usualLoad).includes('internalOptions.resolved'))('only the first process resolves a request of `require`', async () => {
   const entry = project({
     'main.mjs': `import found from './a.cjs'; ${report('found')}`,

@@ -32,6 +32,11 @@ export const isTypeScriptLoader = (specifier: string): boolean => TYPESCRIPT_LOA
 /** In the order of their registration. The last one is called first. */
 const hooksOf = perLife((): RegisterHooksOptions[] => []);
 
+const hookUsers = new WeakSet<Life>();
+
+/** Also after they were deregistered: its modules may still be what the hooks made of them. */
+export const hasHadModuleHooks = (life: Life): boolean => hookUsers.has(life);
+
 export const hasModuleHooks = (life: Life): boolean => hooksOf(life).length > 0;
 
 function runHooks(step: Step, subject: string, context: object, next: Next): Result {
@@ -55,6 +60,7 @@ function addHooks(life: Life, hooks: RegisterHooksOptions): { deregister(): void
   }
   const [all, own] = [hooksOf(life), { ...hooks }];
   all.push(own);
+  hookUsers.add(life);
   return { ...own, deregister: () => void (all.includes(own) && all.splice(all.indexOf(own), 1)) };
 }
 

@@ -83,7 +83,7 @@ export function compileProject(config: string, compiler: Compiler): Outputs {
   const known = cached.load();
   if (known !== undefined) return known.value;
   const { value, inputs } = runCompiler(config, compiler);
-  if (inputs === null) readLog()?.noteUnknown(config);
+  if (inputs === null) readLog()?.noteUnknownReads('the compiler');
   else {
     readLog()?.adopt(inputs);
     cached.store({ value, inputs });

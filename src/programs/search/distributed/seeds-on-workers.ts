@@ -36,8 +36,7 @@ class SeedsOnWorkers {
     await inTurn(() => drawSeedPlan(this.#simulated, this.#options, firstSeed));
     for (let seed = firstSeed; seed < end; seed++) {
       const answered = await results.take(seed);
-      if (answered?.isAbandoned === true)
-        this.#dispatch.addGap(`seed ${seed} has no result (${answered.reason}): run it without --queue, with --seed ${seed}`);
+      if (answered !== null) this.#noteIfAbandoned(seed, answered);
       if (answered === null || answered.isAbandoned) return await this.#endEarly(results);
       const { unsteady } = await this.#join(seed, answered);
       if (unsteady !== undefined) return { ...this.#total, unsteady: seed };
@@ -72,10 +71,18 @@ class SeedsOnWorkers {
 
   /** A failure that a worker has found further on is not given up. */
   async #endEarly(results: OrderedResults<SeedsResult>): Promise<SeedsResult> {
-    for (const [seed, answered] of results.early)
-      if (!this.#endsAtFailure && answered.result !== null && this.#newFindings(answered.result).length > 0)
-        await this.#join(seed, answered);
+    for (const [seed, answered] of results.early) {
+      if (this.#endsAtFailure) break;
+      this.#noteIfAbandoned(seed, answered);
+      if (answered.result !== null && this.#newFindings(answered.result).length > 0) await this.#join(seed, answered);
+      if (answered.result?.unsteady !== undefined) return { ...this.#total, unsteady: seed };
+    }
     return this.#total;
+  }
+
+  #noteIfAbandoned(seed: number, answered: Answered<SeedsResult>): void {
+    if (answered.isAbandoned)
+      this.#dispatch.addGap(`seed ${seed} has no result (${answered.reason}): run it without --queue, with --seed ${seed}`);
   }
 }
 

@@ -4,6 +4,7 @@
  */
 import type { RunResult } from '../../../simulation/index.ts';
 import { statesOfServers } from '../../databases/lockstep/engine.ts';
+import { stateOfVariables } from '../../runtime/cache/inputs.ts';
 import { CachedResult, readLog } from '../../runtime/cache/results.ts';
 import { refusal, takeRefusal } from '../../runtime/process/life.ts';
 import type { Surveyed } from './survey-run.ts';
@@ -31,9 +32,6 @@ export interface SharedMeasurements {
   /** The run of this seed without faults. */
   readonly first: { readonly seed: number; readonly nodes: number; readonly hash: string };
 }
-
-/** Shells and `npx` set these anew for each command. */
-const OF_ONE_COMMAND = /^(_|OLDPWD|SHLVL|LIGHTCONE_PARENT)$/;
 
 export class Measurements {
   readonly #program: object;
@@ -77,8 +75,9 @@ export class Measurements {
   /** Within a turn. `run` draws and runs the plan of `seed` without faults. `given` is another thread's; the default is the cache's. */
   runFirst<Ran extends { readonly run: RunResult }>(seed: number, nodes: number, run: () => Ran, given?: SharedMeasurements): Ran {
     if (this.#starts.size > 0) return run();
-    const variables = Object.entries(process.env).filter(([name]) => !OF_ONE_COMMAND.test(name));
-    this.#cached = readLog() && new CachedResult('measurements', () => [this.#program, statesOfServers(), variables.sort(), seed, nodes]);
+    this.#cached =
+      readLog() &&
+      new CachedResult('measurements', () => [this.#program, statesOfServers(), stateOfVariables(), process.env.TZ, seed, nodes]);
     const known = given ?? this.#cached?.load()?.value;
     const confirmed = known && this.#tryKnown(known, run);
     const ran = confirmed ?? run();
@@ -99,6 +98,6 @@ export class Measurements {
 
   #store(): void {
     const [value, log] = [this.shared, readLog()];
-    if (value !== undefined && log?.isComplete === true) this.#cached?.store({ value, inputs: log.inputs });
+    if (value !== undefined && log !== null) this.#cached?.storeLogged(value, log.inputs);
   }
 }

@@ -90,8 +90,8 @@ export function drawSeedPlan(simulated: SearchedProgram, options: RunOptions, se
 class SeedRunner {
   readonly #simulated: SearchedProgram;
   readonly #options: RunOptions;
-  /** The findings for which an earlier seed gave a failure. */
-  readonly #reported = new Set<string>();
+  /** For each finding, the lowest seed that gave a failure. A seed may run after higher ones, if its own thread has died. */
+  readonly #reported = new Map<string, number>();
   /** The result of the control, for each operation that the probe has blamed. */
   readonly #failsWithoutFaults = new Map<string, boolean>();
   readonly #rollouts: RolloutSeeds | null;
@@ -113,11 +113,12 @@ class SeedRunner {
     const failures: Failure[] = [];
     for (const violation of [...(run.violation === null ? [] : [run.violation]), ...survivedViolations(run.coverage)]) {
       const name = this.#nameOf(violation);
-      if (needsFailures && !names.has(name) && this.#needsFailure(name))
+      if (needsFailures && !names.has(name) && this.#needsFailure(name, seed))
         failures.push(violation === run.violation ? (results.failures[0] as Failure) : await this.#failureAt(violation, plan));
       names.add(name);
     }
-    if (keepsGoing(this.#simulated, this.#options)) for (const name of names) this.#reported.add(name);
+    if (keepsGoing(this.#simulated, this.#options))
+      for (const name of names) this.#reported.set(name, Math.min(seed, this.#reported.get(name) ?? seed));
     const found = [...names].filter((name) => this.#rollouts?.isOfPrevious(name) !== true);
     const goals = [...aimGoals(plan), ...found.map(findingGoal), ...(this.#rollouts?.goalsOf([...names]) ?? [])];
     const redeliveries = countRedeliveries(run, ownOperationsOf(this.#simulated)?.atLeastOnce ?? []);
@@ -154,8 +155,8 @@ class SeedRunner {
     }
   }
 
-  #needsFailure(name: string): boolean {
-    return !this.#reported.has(name) && !this.#isAccepted(name);
+  #needsFailure(name: string, seed: number): boolean {
+    return seed <= (this.#reported.get(name) ?? seed) && !this.#isAccepted(name);
   }
 
   #isAccepted(name: string): boolean {
