@@ -1,4 +1,6 @@
 /** ORMs and a job queue run unchanged on MariaDB and MongoDB, under the default faults. It installs them with npm. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { generatePrismaClient, installProject, type Strings, simulateIn } from '../../../test/support/npm-project.ts';
 import { threadedServers } from '../../../test/support/threaded-servers.ts';
@@ -117,11 +119,17 @@ export const place = (data, beforeCommit) =>
     await orders.create({ data });
     await items.update({ where: { id: 1 }, data: { stock: { decrement: 1 } } });
     beforeCommit();
-  });`,
+  }, { timeout: 3_600_000 });`,
       },
     );
     generatePrismaClient(folder);
     expectToPass(folder);
+
+    // After its default timeout of 5 s, Prisma sends ROLLBACK, and then the UPDATE of a call that was under way. That UPDATE commits.
+    const orm = join(folder, 'orm.js');
+    writeFileSync(orm, readFileSync(orm, 'utf8').replace(', { timeout: 3_600_000 }', ''));
+    const { code, out } = simulateIn(folder, './program.mjs', '--faults', 'pause', '--seeds', '20');
+    expect([code, out]).toEqual([1, expect.stringContaining('the stock does not match the orders')]);
   });
 
   it('TypeORM commits and rolls back, in the tables of synchronize()', () => {
