@@ -4,6 +4,7 @@ import { homedir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseEnv } from 'node:util';
+import { unlogged } from '../../runtime/cache/results.ts';
 import { outside } from '../../runtime/process/life.ts';
 import type { CheckedService } from '../definition.ts';
 import { readDotenv, readEnvFile, type Variables } from '../env-file.ts';
@@ -72,7 +73,8 @@ export function foldersUpFrom(start: string): readonly string[] {
 
 /** The env files of the project that holds this folder. */
 export const envFilesAround = (folder: string): readonly string[] =>
-  foldersUpFrom(resolve(folder)).flatMap((each) => SUBFOLDERS.flatMap((name) => envFilesIn(join(each, name))));
+  // They only decide what a report hides, so a new file beside them must not outdate a cached result.
+  unlogged(() => foldersUpFrom(resolve(folder)).flatMap((each) => SUBFOLDERS.flatMap((name) => envFilesIn(join(each, name)))));
 
 export function envFilesOf(program: CheckedService): readonly string[] {
   return (program.instances ?? [program]).flatMap(({ entry, command = PLAIN_START }) => {

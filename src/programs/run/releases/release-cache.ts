@@ -21,6 +21,7 @@ import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
 import { LightconeError } from '../../../core/index.ts';
 import { cacheFolder, temporaryCacheFolder } from '../../runtime/cache/folder.ts';
+import { unlogged } from '../../runtime/cache/results.ts';
 import { isInPackages } from './paths.ts';
 
 export const KEPT_RELEASES = 6;
@@ -158,7 +159,12 @@ function explainFailure(error: unknown, cache: string): unknown {
 }
 
 /** The folder of the release, which is made now if the cache lacks it. */
-export function cachedRelease({ keys, fill, onWait }: CacheRequest): string {
+export function cachedRelease(request: CacheRequest): string {
+  // Who else uses the folder, and whether it was there before, changes no result.
+  return unlogged(() => findOrMakeRelease(request));
+}
+
+function findOrMakeRelease({ keys, fill, onWait }: CacheRequest): string {
   const cache = releasesFolder();
   const find = (): string | undefined => keys.reduce<string | undefined>((found, key) => found ?? findRelease(cache, key), undefined);
   const prefix = `${keys[0]}-`;

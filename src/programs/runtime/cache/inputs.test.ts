@@ -74,6 +74,22 @@ it('a log has each package.json above a file, and keeps only the presence of wha
   expect(log.inputs.map(({ path }) => path)).toContain(join(folder, '..', 'package.json'));
 });
 
+it.each([
+  ['{ "main": "dist/index.js" }', 'dist/index.js'],
+  ['{ "main": "main" }', 'main.js'],
+  ['{ "main": "lib" }', 'lib/index.json'],
+  [null, 'index.js'],
+])('a log of a package with the manifest %s is not current once it has %s', (manifest, made) => {
+  const own = at('node_modules/@scope/name');
+  fs.mkdirSync(join(own, made, '..'), { recursive: true });
+  if (manifest !== null) fs.writeFileSync(join(own, 'package.json'), manifest);
+  const log = new ReadLog();
+  log.note(own, 'content');
+  expect(log.inputsOfRuns.every(isCurrent)).toBe(true);
+  fs.writeFileSync(join(own, made), '');
+  expect(log.inputsOfRuns.every(isCurrent)).toBe(false);
+});
+
 it('a log that has seen two states of a file is not complete', () => {
   const log = new ReadLog();
   log.note(at('a'), 'content');

@@ -2,17 +2,40 @@
  * Notes each path that this thread gives to the operating system, also one that turns out to be missing. It wraps every function of
  * Node's own binding, so it sees the module loader, `node:fs` and the disks of simulated nodes alike.
  */
+import fs from 'node:fs';
 import { dirname, join, resolve, sep } from 'node:path';
 import { binding } from '../process/node-internals.ts';
 import { type Aspect, type Input, observe, presenceOf } from './inputs.ts';
 
 /** These describe this process and this moment. Simulated nodes have their own. */
 const NOT_FILES = /^\/(proc|sys|dev(?!\/shm\/))(\/|$)/;
-/** Classes of open files and requests, and two functions that are called within a simulated process. The loader reads the file that they find. */
+/** Classes of open files and requests, and two functions that are called within a simulated process. What they look at is noted with its folder. */
 const NOT_WRAPPED = /^(FileHandle|FSReqCallback|legacyMainResolve|getFormatOfExtensionlessFile)$/;
 /** `realpath` calls `lstat`. The disk of a node notes the content too, because a service may look at the size and the times. */
 const ASPECTS: { readonly [call: string]: Aspect } = { readdir: 'entries', lstat: 'presence' };
 const READS_TREE = /recursive|^cp|glob/i;
+
+const PACKAGE_FOLDER = /node_modules[\\/](@[^\\/]+[\\/])?[^\\/]+$/;
+const EXTENSIONS = ['.js', '.json', '.node'];
+/** A service may replace the functions of `fs` while it runs. */
+const { readFileSync } = fs;
+
+function manifestIn(folder: string): { readonly main?: unknown; readonly exports?: unknown } {
+  try {
+    return Object(JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8').replace(/^\uFEFF/, '')));
+  } catch {
+    return {};
+  }
+}
+
+/** The candidates of Node's `legacyMainResolve`, which it uses for a package without `exports`. */
+function mainFilesOf(folder: string): readonly string[] {
+  const { main, exports } = manifestIn(folder);
+  if (exports !== undefined && exports !== null) return [];
+  const stems = [...(typeof main === 'string' ? [main, `${main}/index`] : []), 'index'];
+  const names = [...(typeof main === 'string' ? [main] : []), ...stems.flatMap((stem) => EXTENSIONS.map((extension) => stem + extension))];
+  return names.map((name) => join(folder, name));
+}
 
 export class ReadLog {
   /** Who has read files that the log lacks. Null while it is complete. */
@@ -56,11 +79,17 @@ export class ReadLog {
     const path = resolve(given);
     if (this.isIgnored(path)) return;
     const input = this.#add(path, aspect);
-    // Node.js reads package.json in native code: that of a folder which it resolves, and the nearest above a module.
     for (let folder = input.state.endsWith('folder') ? path : dirname(path); !this.#folders.has(folder); folder = dirname(folder)) {
       this.#folders.add(folder);
-      this.#add(join(folder, 'package.json'), 'content');
+      this.#addNativeReads(folder);
     }
+  }
+
+  /** Node.js reads a folder's package.json in native code, and there also looks for the main file of a package that is imported. */
+  #addNativeReads(folder: string): void {
+    const manifest = this.#add(join(folder, 'package.json'), 'content');
+    if (manifest.state.endsWith('missing') && !PACKAGE_FOLDER.test(folder)) return;
+    for (const path of this.without(() => mainFilesOf(folder))) this.#add(path, 'presence');
   }
 
   /** No later result of this thread can be kept. */
