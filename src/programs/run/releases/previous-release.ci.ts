@@ -1,4 +1,4 @@
-import { chmodSync, existsSync, readdirSync, readFileSync, realpathSync, rmSync, statSync } from 'node:fs';
+import { appendFileSync, chmodSync, existsSync, readdirSync, readFileSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -217,6 +217,19 @@ describe('a build', () => {
       expect.stringContaining('db.example'),
       project.path('.env'),
     ]);
+  });
+
+  it("runs again after a change of the env file or of a variable, but not of the terminal's variables", () => {
+    const project = createBuiltProject();
+    const build = 'mkdir dist && (grep MODE .env; echo $BUILT_FOR) > dist/server.js';
+    const built = (): string => readIn(project.previous(fields(build)), 'dist/server.js').trim();
+    expect(built()).toBe('');
+    appendFileSync(project.path('.env'), 'MODE=blue\n');
+    expect(built()).toBe('MODE=blue');
+    vi.stubEnv('BUILT_FOR', 'staging');
+    expect(built()).toBe('MODE=blue\nstaging');
+    vi.stubEnv('TERM_SESSION_ID', 'another');
+    expect([built(), project.announced.length]).toEqual(['MODE=blue\nstaging', 3]);
   });
 
   it('that fails gets one sentence without secrets, and leaves no release in the cache', () => {

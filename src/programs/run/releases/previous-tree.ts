@@ -2,20 +2,21 @@
 import { existsSync, lstatSync, mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { exportCommit } from './export-commit.ts';
-import { copyFiles, entriesOf, filesIn, repairLinks } from './files.ts';
+import { copyFiles, entriesOf, filesIn, repairLinks, textOf } from './files.ts';
 import { isTracked, sparsePatternsOf } from './git.ts';
 import { linkLocalFiles, localFilesOf, missingLocalFiles, withLocalFiles } from './local-files.ts';
-import { buildRelease, installationsOf, prismaPackagesOf } from './packages/build.ts';
+import { type Built, buildRelease, installationsOf, prismaPackagesOf } from './packages/build.ts';
 import { installedAround, installedPackageOf, installRootOf, jsonOf, manifestOf } from './packages/packages.ts';
 import { needsGenerating } from './packages/prisma-clients.ts';
 import { differenceOf, installedStateOf } from './packages/same-dependencies.ts';
+import { variablesOfBuilds } from './packages/tools.ts';
 import { type Folders, isInside, packageFolderOf, previousPathOf } from './paths.ts';
 import { cachedRelease, hashOf } from './release-cache.ts';
 import { homeOf, previousEntryOf, type Services } from './services.ts';
 import type { ReleaseSource } from './source.ts';
 
 /** Raise it when the contents of a cached release change. */
-const LAYOUT = 1;
+const LAYOUT = 2;
 const RECORD = 'release.json';
 const MOST_NAMED_FILES = 4;
 
@@ -99,6 +100,29 @@ function describeLocalFiles(files: readonly string[]): readonly string[] {
   return files.length === 0 ? [] : [`It gets ${files.slice(0, MOST_NAMED_FILES).join(', ')}${more} from the working tree.`];
 }
 
+interface TreeParts {
+  readonly origin: string;
+  readonly packagesFrom: string;
+  readonly entries: readonly string[];
+  readonly builtPaths: readonly string[];
+  readonly localFiles: readonly string[];
+}
+
+/** The key of a release in the cache, which depends on how it was made. */
+function keysOf({ source, services, build }: TreeRequest, parts: TreeParts): (how: Omit<Built, 'lines'>) => string {
+  const { origin, packagesFrom, entries, builtPaths, localFiles } = parts;
+  const { current, commit } = source;
+  const files = commit === null ? stateOfFolder(origin) : [commit, sparsePatternsOf(current)];
+  const inputs = [LAYOUT, origin, current, files, entries.map(dirname), builtPaths, build, process.versions.modules];
+  const roots = services.flatMap(
+    ({ entry }) => installRootOf(packagesFrom, previousPathOf({ previous: packagesFrom, current }, entry)) ?? [],
+  );
+  // A release with packages of its own stays valid when those of the working tree change.
+  const ofSharing = [packagesFrom, roots.map(installedStateOf)];
+  const ofBuild = [localFiles.map((path) => [path, textOf(path)]), variablesOfBuilds()];
+  return ({ isSharing, isBuilt }) => hashOf([inputs, isSharing && ofSharing, isBuilt && ofBuild]);
+}
+
 /** Throws LC_ENVIRONMENT or LC_INTERRUPTED. */
 export function provideTree(request: TreeRequest): ProvidedTree {
   const { source, services, build, announce } = request;
@@ -112,21 +136,7 @@ export function provideTree(request: TreeRequest): ProvidedTree {
   const packagesFrom = source.folder !== null && hasOwnPackages(request, asGiven) ? origin : current;
   const foldersIn = (cached: string): Folders => ({ previous: join(cached, 'tree', basename(origin) || 'root'), current });
   const entries = entriesIn(request, asGiven).map((entry) => relative(origin, entry));
-  const inputs = [
-    LAYOUT,
-    origin,
-    current,
-    source.commit === null ? stateOfFolder(origin) : [source.commit, sparsePatternsOf(current)],
-    entries.map(dirname),
-    builtPaths,
-    build,
-    process.versions.modules,
-  ];
-  const roots = services.flatMap(
-    ({ entry }) => installRootOf(packagesFrom, previousPathOf({ previous: packagesFrom, current }, entry)) ?? [],
-  );
-  // A release with packages of its own stays valid when those of the working tree change.
-  const [ownKey, sharingKey] = [hashOf(inputs), hashOf([inputs, packagesFrom, roots.map(installedStateOf)])];
+  const keyOf = keysOf(request, { origin, packagesFrom, entries, builtPaths, localFiles });
 
   const fill = (cached: string): string => {
     const folders = foldersIn(cached);
@@ -149,12 +159,13 @@ export function provideTree(request: TreeRequest): ProvidedTree {
       build,
       announce,
     };
-    const { lines, isSharing } = withLocalFiles(folders, localFiles, () => buildRelease(job));
+    const { lines, ...how } = withLocalFiles(folders, localFiles, () => buildRelease(job));
     writeFileSync(join(cached, RECORD), JSON.stringify({ lines: [...missing, ...lines] }));
-    return isSharing ? sharingKey : ownKey;
+    return keyOf(how);
   };
   const onWait = (): void => announce(`Waiting for another process that prepares the previous release ${label}`);
-  const cached = cachedRelease({ keys: [ownKey, sharingKey], fill, onWait });
+  const keys = [false, true].flatMap((isBuilt) => [false, true].map((isSharing) => keyOf({ isSharing, isBuilt })));
+  const cached = cachedRelease({ keys, fill, onWait });
   const folders = foldersIn(cached);
   const { lines = [] } = jsonOf<{ readonly lines: readonly string[] }>(join(cached, RECORD));
   const ofCopy = source.folder === null ? [] : ['It runs from a copy in the cache.'];

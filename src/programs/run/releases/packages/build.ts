@@ -27,6 +27,8 @@ export interface Built {
   readonly lines: readonly string[];
   /** It has links to packages that are installed elsewhere. */
   readonly isSharing: boolean;
+  /** A build has run, and may have put settings and variables into its output. */
+  readonly isBuilt: boolean;
 }
 
 const ADVICE = 'name a folder in which that release is installed and built';
@@ -83,6 +85,7 @@ class Build {
   readonly #installations: readonly Installation[];
   readonly #installed: string[] = [];
   readonly #lines: string[] = [];
+  #isBuilt = false;
 
   constructor(job: BuildJob) {
     this.#job = job;
@@ -174,6 +177,7 @@ class Build {
   }
 
   #runBuild(command: string, folder: string): void {
+    this.#isBuilt = true;
     this.#lines.push(`It was built with ${this.#run('Building', { command, folder, advice: BUILD_ADVICE })}.`);
   }
 
@@ -206,7 +210,7 @@ class Build {
     const isSharing = this.providePackages(prisma);
     for (const one of prisma) this.generateClient(one);
     this.build();
-    return { lines: this.#lines, isSharing };
+    return { lines: this.#lines, isSharing, isBuilt: this.#isBuilt };
   }
 }
 
