@@ -1,4 +1,4 @@
-/** A second command reuses compiled TypeScript, the setup and the preparing runs, and reports what a command without caches reports. */
+/** A second command reuses compiled TypeScript, the setup and the measured start, and reports what a command without caches reports. */
 import { chmodSync, cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -65,15 +65,14 @@ function shopOf(name: string) {
   return shop;
 }
 
-it('an edit of the service or of the program repeats only the preparing runs', TIME, async () => {
+it('an edit of the service repeats only its start, and an edit of `check` repeats nothing', TIME, async () => {
   const { write, simulate, reusedBy } = shopOf('edits');
   expect((await simulate()).reused).toEqual([]);
-  expect(await reusedBy('pass')).toEqual(['setup', 'measurements']);
+  expect(await reusedBy('pass')).toEqual(['setup', 'start']);
   write({ 'server.mjs': `${SHOP['server.mjs']}\nsetInterval(() => pool.query('UPDATE stock SET n = n').catch(() => {}), 600_000);` });
   expect(await reusedBy('pass')).toEqual(['setup']);
   write({ 'program.mjs': SHOP['program.mjs']?.replace('n !== 1', 'n !== 2') as string });
-  expect(await reusedBy('violation')).toEqual(['setup']);
-  expect(await reusedBy('violation')).toEqual(['setup', 'measurements']);
+  expect(await reusedBy('violation')).toEqual(['setup', 'start']);
 });
 
 it.each<[string, Files, Files]>([
@@ -120,44 +119,48 @@ it('damaged entries are replaced', TIME, async () => {
   const entries = join(root, 'cache/lightcone/results');
   for (const name of readdirSync(entries)) writeFileSync(join(entries, name), readFileSync(join(entries, name)).subarray(0, 1000));
   expect(await reusedBy('pass')).toEqual([]);
-  expect((await simulate()).reused).toEqual(['setup', 'measurements']);
+  expect((await simulate()).reused).toEqual(['setup', 'start']);
 });
 
 const COUNTING = `import { createServer } from 'node:http';
   createServer((request, response) => fetch('https://api.example' + request.url).then(() => response.end(), () => response.writeHead(503).end()))
     .listen(process.env.PORT);`;
 
-it('measurements are dropped if an operation does something else for a reason that no file shows', TIME, async () => {
+const STARTING = `await fetch('https://api.example/settings').then(({ ok }) => ok || process.exit(1)); ${COUNTING}`;
+const NIGHTLY = `setInterval(() => fetch('https://api.example/job').then(({ ok }) => ok || process.exit(1), () => {}), 3_600_000); ${COUNTING}`;
+
+it.each([
+  ['as it starts', STARTING, []],
+  ['in a periodic job', NIGHTLY, ['start']],
+])('a stub that depends on something that no file shows is asked again if the service calls it %s', TIME, async (name, server, kept) => {
   const hidden = join(root, 'hidden');
-  const { simulate, reusedBy } = projectOf('hidden-input', {
-    'server.mjs': COUNTING,
+  const { simulate } = projectOf(name.replaceAll(' ', '-'), {
+    'server.mjs': server,
     'program.mjs': `import { execFileSync } from 'node:child_process';
-      const path = String(execFileSync('cat', [${JSON.stringify(hidden)}]));
-      export default { entry: './server.mjs', nodes: 1, faults: ['reset'], hosts: { 'https://api.example': () => new Response() },
-        operations: { call: ({ url }) => Promise.all(path.split(',').map((one) => fetch(url + one))).then(([first]) => first) }, check() {} };`,
+      const status = Number(execFileSync('cat', [${JSON.stringify(hidden)}]));
+      export default { entry: './server.mjs', nodes: 1, faults: ['delay'],
+        hosts: { 'https://api.example': ({ url }) => new Response('', { status: url.endsWith('/orders') ? 200 : status }) },
+        operations: { call: ({ url }) => fetch(url + '/orders') }, check() {} };`,
   });
-  writeFileSync(hidden, '/orders');
-  const before = await simulate({}, '--seeds 3 --parallel 1');
-  writeFileSync(hidden, '/orders,/refunds');
-  const [cached, plain] = [
-    await simulate({}, '--seeds 3 --parallel 1'),
-    await simulate({ LIGHTCONE_CACHE: 'off' }, '--seeds 3 --parallel 1'),
-  ];
-  expect(cached.report).toEqual(plain.report);
-  expect(cached.report).not.toEqual(before.report);
-  expect(await reusedBy(plain.report.verdict)).toEqual(['measurements']);
+  const options = '--seeds 6 --parallel 1';
+  writeFileSync(hidden, '200');
+  expect((await simulate({}, options)).code).toBe(0);
+  writeFileSync(hidden, '500');
+  const [cached, plain] = [await simulate({}, options), await simulate({ LIGHTCONE_CACHE: 'off' }, options)];
+  expect([cached.code, cached.report, cached.reused]).toEqual([plain.code, plain.report, kept]);
+  expect(plain.code).not.toBe(0);
 });
 
-it('a search without faults does not report the survey that an earlier search has left', TIME, async () => {
-  const { simulate } = projectOf('unneeded-survey', {
-    'server.mjs': COUNTING.replace('fetch(', 'setTimeout(() => {}, 2 ** 30) && fetch('),
-    'program.mjs': `export default { entry: './server.mjs', nodes: 1, faults: ['reset'], hosts: { 'https://api.example': () => new Response() },
-      operations: { call: ({ url }) => fetch(url + '/orders') }, check() {} };`,
+it('the operations run as often with a full cache as without', TIME, async () => {
+  const { simulate } = projectOf('module-variable', {
+    'server.mjs': COUNTING,
+    'program.mjs': `let calls = 0;
+      export default { entry: './server.mjs', nodes: 1, hosts: { 'https://api.example': () => new Response() },
+        prepare() { calls++; }, operations: { call: ({ url }) => (calls++, fetch(url + '/orders')) }, check() { throw new Error('calls: ' + calls); } };`,
   });
-  expect(JSON.stringify((await simulate()).report)).toContain('a timer');
-  const calm = '--seeds 1 --parallel 1 --faults none';
-  const [cached, plain] = [await simulate({}, calm), await simulate({ LIGHTCONE_CACHE: 'off' }, calm)];
-  expect([cached.reused, cached.report]).toEqual([['measurements'], plain.report]);
+  const [cold, warm] = [await simulate(), await simulate()];
+  expect(JSON.stringify(cold.report)).toMatch(/calls: \d+/);
+  expect([warm.reused, warm.report]).toEqual([['start'], cold.report]);
 });
 
 it('another thread repeats one run instead of the preparing runs, and the report stays the same', TIME, async () => {
@@ -196,7 +199,7 @@ it('a NestJS service is compiled again when a type changes that only its decorat
     'src/products.ts': `${products.replace('count!: number', 'count!: Count')}\n${onlyNumbers}`,
   });
   expect((await simulate()).reused).toEqual([]);
-  expect(await reusedBy('pass')).toEqual(['setup', 'measurements', 'typescript']);
+  expect(await reusedBy('pass')).toEqual(['setup', 'start', 'typescript']);
   write({ 'src/count.d.ts': 'type Count = string;' });
   const { code, err, reused } = await simulate();
   expect([code, err, reused]).toEqual([2, expect.stringContaining('no number'), []]);

@@ -183,6 +183,10 @@ export class RunOfProgram implements Deployment {
     return Object.fromEntries((this.#program.checkedHosts ?? []).map(({ key, name }) => [key, this.#hosts.get(name)?.requests ?? []]));
   }
 
+  get hasCalledStubs(): boolean {
+    return [...this.#hosts.values()].some(({ wasCalled }) => wasCalled);
+  }
+
   /** The database or the host to which `to` belongs, if it is such a node and `from` is an instance. */
   backendBetween(from: NodeId, to: NodeId): string | undefined {
     const { length } = this.#instances;

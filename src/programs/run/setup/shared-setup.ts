@@ -1,13 +1,12 @@
 /** Hands the result of a setup to other threads and to later commands, which then need not run it again. They would arrive at the same bytes. */
 import type { DatabaseName } from '../../databases/databases.ts';
 import type { Snapshot } from '../../databases/engine.ts';
-import { type RealEngine, statesOfServers } from '../../databases/lockstep/engine.ts';
+import type { RealEngine } from '../../databases/lockstep/engine.ts';
 import type { FileTree } from '../../databases/lockstep/folders.ts';
 import type { CheckedService } from '../../definition/definition.ts';
-import type { Input } from '../../runtime/cache/inputs.ts';
 import { CachedResult, readLog } from '../../runtime/cache/results.ts';
 import { type PendingSetup, pendingSetupOf, type SetupResult } from '../backends.ts';
-import { environmentOf } from '../environment.ts';
+import { keyOfProgram } from './cache-key.ts';
 
 /** Plain data, for a structured clone. */
 export interface SharedSetup extends Omit<SetupResult, 'snapshots'> {
@@ -48,34 +47,21 @@ export function adoptSetup(program: Program, { databases, files, lines }: Shared
   pending.result = { snapshots, files, lines };
 }
 
-/** The fields of a program that only its searches read. All others count, also those that are added later. */
-const OF_SEARCHES = ['operations', 'accept', 'ignore', 'previous'];
-
-function keyOf({ program, engines }: PendingSetup): unknown {
-  const fields = Object.entries(program).filter(([field]) => !OF_SEARCHES.includes(field));
-  return [fields, environmentOf(program, 1, program.nodes), [...engines.values()].map(({ label }) => label), statesOfServers()];
-}
-
 /** A snapshot refers to the files of the empty database that the setup has left unchanged. */
 const pathsIn = (tree: FileTree): readonly string[] =>
   [...tree.values()].flatMap((entry) => (typeof entry === 'string' ? entry : Buffer.isBuffer(entry) ? [] : pathsIn(entry)));
 
-/** These only compute, or their files are simulated. Any other may read the host's files in native code. */
-const KNOWN_ADDON = /[\\/](bcrypt|argon2|better-sqlite3|sqlite3|@libsql|bufferutil|utf-8-validate|@?msgpackr-extract|@node-rs)[\\/]/;
-
-const isUnknownAddon = ({ path, aspect, state }: Input): boolean =>
-  path.endsWith('.node') && aspect === 'content' && !state.endsWith('missing') && !KNOWN_ADDON.test(path);
-
 /** Gives `pending` the result of an earlier command, or that of `run`, which is then kept. */
 export function cachedSetup(pending: PendingSetup, run: () => SetupResult): void {
   const log = readLog();
-  const cached = log && new CachedResult<SharedSetup>('setup', () => keyOf(pending));
+  const { program, engines } = pending;
+  const labels = [...engines.values()].map(({ label }) => label);
+  const cached = log && new CachedResult<SharedSetup>('setup', () => keyOfProgram(program, program.nodes, labels));
   const known = cached?.load();
-  if (known !== undefined) return adoptSetup(pending.program, known.value);
+  if (known !== undefined) return adoptSetup(program, known.value);
   pending.result = run();
-  const value = shareSetup(pending.program);
+  const value = shareSetup(program);
   if (value === undefined || log === null) return;
-  if (log.inputsOfRuns.some(isUnknownAddon)) log.noteUnknownReads('an addon');
   for (const path of [...value.databases.values()].flatMap(pathsIn)) log.note(path, 'content');
-  cached?.storeLogged(value, log.inputsOfRuns);
+  cached?.storeOfRuns(value);
 }

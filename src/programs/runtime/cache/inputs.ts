@@ -33,7 +33,7 @@ export const sha256 = (data: string | Uint8Array): string => createHash('sha256'
 /** Shells set the first three anew for each command. The time zone is that of the simulated process that ran last. */
 const CHANGING_VARIABLE = /^(_|OLDPWD|SHLVL|TZ)$/;
 
-export const stateOfVariables = (): string =>
+const stateOfVariables = (): string =>
   sha256(
     JSON.stringify(
       Object.entries(process.env)

@@ -38,7 +38,7 @@ export const readLog = (): ReadLog | null => log;
 /** What `work` reads is no input of any result. */
 export const unlogged = <T>(work: () => T): T => (log === null ? work() : log.without(work));
 
-/** Lets this thread keep the results of `setup` and of the preparing runs. Call it before the program's file is loaded. */
+/** Lets this thread keep the result of `setup` and the measured start. Call it before the program's file is loaded. */
 export function startReadLog(): void {
   if (log !== null || !isCacheOn()) return;
   log = new ReadLog();
@@ -58,6 +58,12 @@ function keepingAll(_: string, value: unknown): unknown {
   if (value instanceof Map || value instanceof Set) return [...value];
   return typeof value === 'bigint' || value instanceof RegExp ? String(value) : typeof value === 'function' ? 'function' : value;
 }
+
+/** These only compute, or their files are simulated. Any other may read the host's files in native code. */
+const KNOWN_ADDON = /[\\/](bcrypt|argon2|better-sqlite3|sqlite3|@libsql|bufferutil|utf-8-validate|@?msgpackr-extract|@node-rs)[\\/]/;
+
+const isUnknownAddon = ({ path, aspect, state }: Input): boolean =>
+  path.endsWith('.node') && aspect === 'content' && !state.endsWith('missing') && !KNOWN_ADDON.test(path);
 
 const changedIn = (inputs: readonly Input[]): string | undefined => unlogged(() => inputs.find((input) => !isCurrent(input))?.path);
 
@@ -92,10 +98,13 @@ export class CachedResult<Value> {
     return result;
   }
 
-  /** For a result whose inputs come from the log of this thread. */
-  storeLogged(value: Value, inputs: readonly Input[]): void {
-    if (log?.unknownReader === null) this.store({ value, inputs });
-    else debug(`${this.#kind}: not kept, because the reads of ${log?.unknownReader} are unknown`);
+  /** For the result of simulated runs. Its inputs are all that the runs of this thread have read so far. */
+  storeOfRuns(value: Value): void {
+    if (log === null) return;
+    const inputs = log.inputsOfRuns;
+    const reader = inputs.some(isUnknownAddon) ? 'an addon' : log.unknownReader;
+    if (reader === null) this.store({ value, inputs });
+    else debug(`${this.#kind}: not kept, because the reads of ${reader} are unknown`);
   }
 
   /** Nothing is kept if a file has changed meanwhile, because the result may come from both of its states. */

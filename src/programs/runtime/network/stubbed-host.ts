@@ -86,6 +86,8 @@ export const rawGrpcCallOf = (request: HostRequest): RawGrpcCall | undefined => 
 
 export class StubbedHost {
   readonly requests: HostRequest[] = [];
+  /** Also if the stub has not answered yet. */
+  wasCalled = false;
   readonly #host: CheckedHost;
   readonly #state: unknown;
   /** For each answer that is yet to be lost, whom to tell. */
@@ -126,6 +128,7 @@ export class StubbedHost {
     const headers = headersOf(incoming);
     const hasBody = body.length > 0 && method !== 'GET' && method !== 'HEAD';
     const request = new Request(this.#host.origin + path, { method, headers, body: hasBody ? new Uint8Array(body) : null });
+    this.wasCalled = true;
     const response = await this.#host.stub(request, { state: this.#state, random: life.random });
     if (typeof response?.arrayBuffer !== 'function') throw new TypeError(`it must return a Response, not ${JSON.stringify(response)}`);
     const answer = Buffer.from(await response.arrayBuffer());

@@ -1,11 +1,8 @@
 /**
- * What the preparing runs of a program have measured. Other threads and later commands take it over, if they get the same bytes from
- * the first run: the files of a program may be unchanged while its functions do something else, for example because they read the date.
+ * What the preparing runs of a program have measured. Another thread takes it over if it gets the same bytes from the first run: it has
+ * loaded the definition anew, whose functions may then do something else.
  */
 import type { RunResult } from '../../../simulation/index.ts';
-import { statesOfServers } from '../../databases/lockstep/engine.ts';
-import { stateOfVariables } from '../../runtime/cache/inputs.ts';
-import { CachedResult, readLog } from '../../runtime/cache/results.ts';
 import { refusal, takeRefusal } from '../../runtime/process/life.ts';
 import type { Surveyed } from './survey-run.ts';
 
@@ -34,17 +31,11 @@ export interface SharedMeasurements {
 }
 
 export class Measurements {
-  readonly #program: object;
   readonly #starts = new Map<number, Start>();
   readonly #surveys = new Map<number, Surveyed>();
   /** The surveys that a plan has needed. Reports show only these, so they do not depend on what was taken over. */
   readonly #needed = new Map<number, Surveyed>();
   #first: SharedMeasurements['first'] | undefined;
-  #cached: CachedResult<SharedMeasurements> | null = null;
-
-  constructor(program: object) {
-    this.#program = program;
-  }
 
   /** Undefined before the first run. A thread that starts later gets what has been measured until then. */
   get shared(): SharedMeasurements | undefined {
@@ -65,24 +56,16 @@ export class Measurements {
   }
 
   surveyOf(nodes: number, run: () => Surveyed): Surveyed {
-    const known = this.#surveys.get(nodes);
-    const survey = known ?? run();
+    const survey = this.#surveys.get(nodes) ?? run();
     for (const surveys of [this.#surveys, this.#needed]) surveys.set(nodes, survey);
-    if (known === undefined) this.#store();
     return survey;
   }
 
-  /** Within a turn. `run` draws and runs the plan of `seed` without faults. `given` is another thread's; the default is the cache's. */
+  /** Within a turn. `run` draws and runs the plan of `seed` without faults. `given` is another thread's. */
   runFirst<Ran extends { readonly run: RunResult }>(seed: number, nodes: number, run: () => Ran, given?: SharedMeasurements): Ran {
     if (this.#starts.size > 0) return run();
-    this.#cached =
-      readLog() &&
-      new CachedResult('measurements', () => [this.#program, statesOfServers(), stateOfVariables(), process.env.TZ, seed, nodes]);
-    const known = given ?? this.#cached?.load()?.value;
-    const confirmed = known && this.#tryKnown(known, run);
-    const ran = confirmed ?? run();
+    const ran = (given && this.#tryKnown(given, run)) ?? run();
     if (refusal() === null) this.#first = { seed, nodes, hash: ran.run.hash };
-    if (confirmed === undefined) this.#store();
     return ran;
   }
 
@@ -94,10 +77,5 @@ export class Measurements {
     this.#starts.clear();
     this.#surveys.clear();
     return undefined;
-  }
-
-  #store(): void {
-    const [value, log] = [this.shared, readLog()];
-    if (value !== undefined && log !== null) this.#cached?.storeLogged(value, log.inputs);
   }
 }

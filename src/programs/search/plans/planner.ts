@@ -15,6 +15,7 @@ import type { RunOfProgram } from '../../run/run-of-program.ts';
 import { instancesOf } from '../../run/start-command.ts';
 import { drawProgramPlan, faultTargetsOf } from '../../run/subject.ts';
 import { type Life, refusal, stopRun, takeRefusal } from '../../runtime/process/life.ts';
+import { cachedStart } from './cached-start.ts';
 import { type MeasuredStart, Measurements, type Start } from './measurements.ts';
 import { drawOperationsPlan, linksUpTo, type PlanRequest, SLOWEST_LINK_US } from './operations-plan.ts';
 import { aimsOftenAtTicks, awaitingJobs, drawPeriodicPlan } from './periodic-plan.ts';
@@ -68,14 +69,15 @@ export function createPlanner(program: CheckedOperations, { subject, services, c
       preparedMs,
     };
   };
-  const measurements = new Measurements(program);
+  const measurements = new Measurements();
   const { starts, surveys } = measurements;
   const startOf = (nodes: number): Start => {
     if (program.instances !== undefined && nodes !== program.nodes)
       throw new LightconeError('LC_USAGE', `${program.name} has \`services\`: set the \`nodes\` of each there`, { nodes });
     const measure = (serviceOrder?: readonly string[]): MeasuredStart =>
       measureStart(services, drawOperationsPlan(calm(0, nodes, { startMs: 0, serviceOrder })), currentRun);
-    let start = starts.get(nodes) ?? findStart([...new Set(instances.map(({ service }) => service as string))], measure, currentRun);
+    const find = (): Start => findStart([...new Set(instances.map(({ service }) => service as string))], measure, currentRun);
+    let start = starts.get(nodes) ?? cachedStart({ program, nodes, subject, measure: find, currentRun });
     if (program.prepare !== undefined && start.preparedMs === undefined)
       start = { ...start, preparedMs: measurePrepare(subject, drawOperationsPlan(calm(0, nodes, start))) };
     return measurements.addStart(nodes, start);
