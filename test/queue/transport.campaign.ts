@@ -104,14 +104,17 @@ describe.skipIf(natsServer === null)(`the tasks of a search${WITHOUT_NATS}`, () 
 
   it.each(['kept', 'lost'] as const)('loses no task if the server is killed and its disk is %s', async (disk) => {
     const tasks = ['seed-1', 'seed-2', 'seed-3', 'seed-4'];
-    const restarted = Promise.withResolvers<void>();
+    let noteRestart = (): void => undefined;
+    const restarted = new Promise<void>((resolve) => {
+      noteRestart = resolve;
+    });
     const begun: string[] = [];
-    work(async (task) => (begun.push(task) === 2 ? restarted.promise.then(() => echo(task)) : echo(task)));
+    work(async (task) => (begun.push(task) === 2 ? restarted.then(() => echo(task)) : echo(task)));
     const { answers, until } = await open(tasks);
     await until(() => answers.length === 1 && begun.length === 2);
     await machines.killServer(disk);
     await machines.startServer(SMALL_MESSAGES);
-    restarted.resolve();
+    noteRestart();
     await until(() => answers.length === tasks.length);
     expect(answers.map(({ content }) => String(content)).sort()).toEqual(tasks);
   });

@@ -51,8 +51,9 @@ it.each<[string, string, Aspect, () => void]>([
 
 it('the hash shows an edit that the times of a file do not show', () => {
   const { hash } = observe(at('a'), 'content');
+  expect(hash).toMatch(/^[0-9a-f]{64}$/);
   fs.writeFileSync(at('a'), 'two');
-  expect(isCurrent({ ...observe(at('a'), 'content'), hash })).toBe(false);
+  expect(isCurrent({ ...observe(at('a'), 'content'), hash: String(hash) })).toBe(false);
 });
 
 it('an edit changes no presence, and the folder of findings changes no listing', () => {
