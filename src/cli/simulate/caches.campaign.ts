@@ -163,26 +163,20 @@ it('the operations run as often with a full cache as without', TIME, async () =>
   expect([warm.reused, warm.report]).toEqual([['start'], cold.report]);
 });
 
-it('another thread repeats one run instead of the preparing runs, and the report stays the same', TIME, async () => {
-  const log = join(root, 'prepared.log');
+it('another thread repeats one run instead of the preparing runs', TIME, async () => {
+  const log = join(root, 'threads.log');
+  // The command's own thread is spent after ten seeds. The next thread runs the first run, and the last two seeds.
   const { simulate } = projectOf('threads', {
     'server.mjs': COUNTING,
-    'program.mjs': `import { appendFileSync } from 'node:fs'; import { threadId } from 'node:worker_threads';
-      const [thread, runs] = [threadId, []];
-      process.on('exit', () => appendFileSync(${JSON.stringify(log)}, runs.length + '\\n'));
+    'program.mjs': `import { appendFileSync, existsSync } from 'node:fs';
+      const [isLater, kept] = [existsSync(${JSON.stringify(log)}), []];
+      appendFileSync(${JSON.stringify(log)}, '.');
       export default { entry: './server.mjs', nodes: 1, faults: ['reset'], hosts: { 'https://api.example': () => new Response() },
-        prepare() { runs.push(thread); }, operations: { call: ({ url }) => fetch(url + '/orders') }, check() {} };`,
+        state: () => void kept.push(new ArrayBuffer(50 * 2 ** 20)), prepare() {}, operations: { call: ({ url }) => fetch(url + '/orders') },
+        check() { if (isLater && kept.length > 3) throw new Error('run ' + kept.length + ' of the second thread'); } };`,
   });
-  const countRuns = async (threads: number) => {
-    writeFileSync(log, '');
-    const { report } = await simulate({ LIGHTCONE_CACHE: 'off' }, `--seeds 60 --parallel ${threads}`);
-    return { report, counts: readFileSync(log, 'utf8').trim().split('\n').map(Number) };
-  };
-  const [one, two] = [await countRuns(1), await countRuns(2)];
-  expect(two.report).toEqual(one.report);
-  // Whether the other thread gets to its end before the search does depends on timing.
-  const total = two.counts.reduce((sum, count) => sum + count);
-  expect(total).toBeLessThanOrEqual((one.counts[0] as number) + 1);
+  const { report, err } = await simulate({}, '--seeds 12 --parallel 1');
+  expect([report.verdict, readFileSync(log, 'utf8'), err]).toEqual(['pass', '..', expect.not.stringContaining('Warning')]);
 });
 
 it('a NestJS service is compiled again when a type changes that only its decorators show', TIME, async () => {

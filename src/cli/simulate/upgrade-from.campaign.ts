@@ -39,9 +39,12 @@ it('the output names the release, and threads keep its commit when the branch is
   project.git('branch', 'live');
   const removeBranch = `import { rmSync, writeFileSync } from 'node:fs';
     process.env.LOADED ? (rmSync('.git/refs/heads/live', { force: true }), writeFileSync('thread', '')) : (process.env.LOADED = '1');`;
-  project.write({ 'program.mjs': `${removeBranch}\n${readFileSync(project.path('program.mjs'), 'utf8')}` });
-  const { code, out } = await lightcone('simulate ./program.mjs --upgrade-from live --seeds 20 --parallel 2');
-  expect([code, existsSync(project.path('thread'))]).toEqual([0, true]);
+  // The command's own thread is spent after ten seeds, so another thread has to run the rest.
+  const leaks = 'export default { state: () => void kept.push(new ArrayBuffer(50 * 2 ** 20)),';
+  const definition = readFileSync(project.path('program.mjs'), 'utf8').replace('export default {', leaks);
+  project.write({ 'program.mjs': `${removeBranch}\nconst kept = [];\n${definition}` });
+  const { code, out, err } = await lightcone('simulate ./program.mjs --upgrade-from live --seeds 12 --parallel 1');
+  expect([code, existsSync(project.path('thread')), err]).toEqual([0, true, expect.not.stringContaining('Warning')]);
   expect(out).toContain(`previous release: live (${commit.slice(0, 7)}). It shares the installed packages.`);
   expect(rerunOf(out)).toContain(`--upgrade-from ${commit.slice(0, 12)}`);
 });

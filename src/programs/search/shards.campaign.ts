@@ -94,7 +94,7 @@ it('under node:test, a search without `seeds` takes a third of --test-timeout', 
     await checkProgram(program);`,
   );
   expect(node(['--test', '--test-timeout=90000', 'limit.test.mjs'])).toEqual({
-    code: 0,
-    text: expect.stringContaining('Lightcone: 1 of 200 seeds passed; the time limit of 30 s ended the search. `seeds: 200` runs them all'),
+    code: 1,
+    text: expect.stringMatching(/Too little was tested: .* 24 of the 25 seeds.*The time limit is 30 s\. `seeds: 200` runs without it/s),
   });
 });
