@@ -28,6 +28,8 @@ const routes: { readonly [name: string]: readonly [string, string] } = {
   'module hook': ['modules.registerHooks({ resolve: (name, context, next) => overwrite() ?? next(name, context) })', 'passed'],
   'promise hook': ['v8.promiseHooks.onSettled(overwrite)', 'LC_NOT_SIMULATED'],
   'heap snapshot': ['v8.writeHeapSnapshot(file)', 'LC_NOT_SIMULATED'],
+  "debugger's port": ["process.getBuiltinModule('inspector').open(0)", 'LC_NOT_SIMULATED'],
+  "debugger's port, by the module of promises": ["process.getBuiltinModule('inspector/promises').open(0)", 'LC_NOT_SIMULATED'],
   'compile cache': ["modules.enableCompileCache(file + ' folder')", 'passed'],
   'async hook of a class': ['hooks.createHook(new (class { before() { if (fs.finished) overwrite(); } })()).enable()', 'passed'],
   'store of a channel': ["diagnostics.channel('test').bindStore(new hooks.AsyncLocalStorage(), overwrite)", 'passed'],

@@ -38,6 +38,8 @@ function refuseEngineAccess(): void {
     'a further capture callback',
     "use process.on('uncaughtException')",
   );
+  for (const name of ['inspector', 'inspector/promises'] as const)
+    refuseWhileSimulated(process.getBuiltinModule(name), ['open'], 'the port of a debugger', SWITCH_OFF);
   // Packages call these as they load, and work without them.
   whileSimulated(nodeModule, 'enableCompileCache', () => ({ status: nodeModule.constants.compileCacheStatus.DISABLED }));
   whileSimulated(nodeModule, 'flushCompileCache', () => undefined);
