@@ -1,9 +1,10 @@
 /** The processes of a program: its services with their instances, and the third-party hosts that it calls. */
-import { existsSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { type FieldTable, findFieldMistake, LightconeError, type OptionFields } from '../../core/index.ts';
+import { describesMachine } from '../runtime/disk/machine-files.ts';
 import type { CheckedHost, HostStub } from '../runtime/network/stubbed-host.ts';
 import type { ServiceDefinition } from './definition.ts';
 import { checkedCommand, START_FIELDS, type StartCommand, type StartFields } from './start-fields.ts';
@@ -60,7 +61,11 @@ export function checkedStart(given: { readonly [field: string]: unknown }, path:
   if (env !== undefined && typeof env !== 'function' && (typeof env !== 'object' || env === null)) refuse('env', 'an object or a function');
   const isPath = typeof entry === 'string' && !entry.startsWith('file:');
   const url = isPath ? pathToFileURL(resolve(fileURLToPath(new URL('.', base)), entry)) : new URL(entry);
-  if (url.protocol === 'file:' && existsSync(url)) return url;
+  if (url.protocol === 'file:' && existsSync(url)) {
+    const real = realpathSync(url);
+    if (describesMachine(real)) refuse('entry', `outside /dev, /proc and /sys, which a simulated node has for itself: move ${real}`);
+    return url;
+  }
   throw new LightconeError(
     'LC_FILE',
     `${source}: \`${path}entry\` ${String(entry)} cannot be read: there is no such file${isPath ? ` in ${fileURLToPath(new URL('.', base))}` : ''}`,

@@ -152,6 +152,7 @@ describe('a definition is checked', () => {
     [{ ...program, databases: ['redis', 'redis'] }, 'LC_USAGE: p.ts: `databases` must be a list that has each once, not ["redis","redis"]'],
     [{ ...program, env: 'PORT' }, 'LC_USAGE: p.ts: `env` must be an object or a function'],
     [{ ...program, entry: 'absent.ts' }, 'LC_FILE: p.ts: `entry` absent.ts cannot be read: there is no such file'],
+    [{ ...program, entry: '/dev/null' }, 'LC_USAGE: p.ts: `entry` must be outside /dev, /proc and /sys'],
   ])('%j', (definition, sentence) => {
     expect(refusal(() => simulatedProgram(definition, 'p.ts', folder))).toContain(sentence);
   });
