@@ -1,6 +1,6 @@
 /** Programs are simulated on each supported major version of Node.js. All other tests use 24; `npm run conformance` tries one in full. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -19,6 +19,24 @@ it('the self-test passes on this Node.js', () => expectSelfTestToPass(process.ex
 
 describe.skipIf(!hasOtherNodes).each([22, 26] as const)('on Node.js %i (needs Linux on x86-64)', (major) => {
   it('the self-test passes', () => expectSelfTestToPass(installNode(major)));
+
+  it('an ES module imports the names of TypeScript that is compiled to CommonJS, and that file has the usual `require`', () => {
+    const cwd = mkdtempSync(join(tmpdir(), 'lightcone-mixed-modules-'));
+    onTestFinished(() => rmSync(cwd, { recursive: true }));
+    symlinkSync(join(root, 'node_modules'), join(cwd, 'node_modules'));
+    const files = {
+      'package.json': '{}',
+      'tsconfig.json': '{ "compilerOptions": { "module": "commonjs", "types": [] } }',
+      'answer.ts': 'export const answer: string = typeof require.cache;',
+      'service.mjs': `import { createServer } from 'node:http'; import { answer } from './answer.ts';
+        createServer((_, response) => response.end(answer)).listen(process.env.PORT);`,
+      'run.mjs': `import { simulateProgram } from ${JSON.stringify(join(root, 'src/programs/index.ts'))};
+        console.log(await simulateProgram({ entry: './service.mjs', nodes: 1 }, async (sim) => (await fetch(sim.url('n1'))).text()));`,
+    };
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text);
+    const { stdout, stderr } = spawnSync(installNode(major), ['run.mjs'], { cwd, encoding: 'utf8' });
+    expect(stdout, stderr).toBe('object\n');
+  });
 
   it('the command repeats the violation of a run that Node.js 24 saved, and names both versions if the run differs', () => {
     const node = installNode(major);

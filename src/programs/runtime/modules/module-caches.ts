@@ -108,16 +108,19 @@ function separateCommonJs({ relativeResolveCache }: NodeLoaders): void {
 
 /**
  * Releases of Node.js 24 such as 24.7 and 24.16 give an imported CommonJS module a reduced `require` if a hook has supplied its source.
- * It has no `cache`, and neither hooks nor instrumentation see it. They use the usual loader without a source, or if a flag asks for it.
+ * It has no `cache`, and neither hooks nor instrumentation see it. They use the usual loader if a flag asks for it. Before that flag,
+ * as in 22.19, only the translator for `require(esm)` uses both the usual loader and the supplied source, which may be compiled.
  */
 function keepUsualRequire({ translators }: NodeLoaders): void {
   const translate = translators.get('commonjs');
   const code = String(translate);
   const hasFlag = code.includes('shouldBeReloadedByCJSLoader');
   if (translate === undefined || (code.includes('translateContext') && !hasFlag)) return;
+  const translateSync = translators.get('commonjs-sync') ?? translate;
   translators.set('commonjs', function (url, loaded, parent) {
-    const forUsualLoader = hasFlag ? { ...(loaded as object), shouldBeReloadedByCJSLoader: true } : null;
-    return translate.call(this, url, current() === null ? loaded : forUsualLoader, parent);
+    if (current() === null) return translate.call(this, url, loaded, parent);
+    if (hasFlag) return translate.call(this, url, { ...(loaded as object), shouldBeReloadedByCJSLoader: true }, parent);
+    return translateSync.call(this, url, loaded, parent);
   });
 }
 
