@@ -64,7 +64,7 @@ for (const way of ['stale', 'strong', 'reserve', 'escrow']) {
   const env = (self: { readonly url: string }, nodes: readonly { readonly url: string }[]) => {
     const [home, other] = nodes.map(({ url }) => url) as [string, string];
     const asksHome = self.url !== home && (way === 'strong' || way === 'reserve');
-    return { WAY: way, OTHER: self.url === home ? other : home, ...(asksHome ? { HOME: home } : {}) };
+    return { WAY: way, OTHER: self.url === home ? other : home, ...(asksHome ? { HOME_SHOP: home } : {}) };
   };
   await simulateProgram({ entry, nodes: 2, env, seeds: SEEDS }, async (sim) => {
     const visits = await sale(sim, way, isCut);

@@ -1,13 +1,13 @@
 /**
  * The shop of one region. WAY says how it keeps from selling what is gone:
- * `stale`: it trusts its own copy. `strong`: it asks HOME, which has the stock. `reserve`: HOME puts an item aside while the
+ * `stale`: it trusts its own copy. `strong`: it asks HOME_SHOP, which has the stock. `reserve`: HOME_SHOP puts an item aside while the
  * customer pays. `escrow`: each shop has items of its own, and asks the other one for half of the rest when they are gone.
  */
 import { createServer } from 'node:http';
 import { openEventStore } from 'lightcone/events';
 import { SoldOut, type StockCommand, type StockEvent, stock } from './stock.ts';
 
-const { PORT, WAY, HOME, OTHER, DATA_DIR = '.' } = process.env;
+const { PORT, WAY, HOME_SHOP, OTHER, DATA_DIR = '.' } = process.env;
 const HOLD_MS = 1000;
 const store = openEventStore<StockEvent>(`${DATA_DIR}/stock.db`);
 
@@ -56,8 +56,8 @@ async function answer(path: string): Promise<string> {
 createServer(async (request, response) => {
   const path = String(request.url);
   try {
-    if (HOME === undefined) return response.end(await answer(path));
-    const { status } = await ask(HOME, path);
+    if (HOME_SHOP === undefined) return response.end(await answer(path));
+    const { status } = await ask(HOME_SHOP, path);
     response.statusCode = status;
   } catch (error) {
     response.statusCode = error instanceof SoldOut ? 409 : 503;
