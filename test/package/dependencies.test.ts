@@ -17,6 +17,8 @@ interface Locked {
   readonly resolved?: string;
   readonly link?: boolean;
   readonly inBundle?: boolean;
+  readonly peerDependencies?: { readonly [name: string]: string };
+  readonly peerDependenciesMeta?: { readonly [name: string]: { readonly optional?: boolean } };
   readonly engines?: { readonly node?: string };
 }
 
@@ -73,14 +75,23 @@ describe('dependencies', () => {
     }
   });
 
-  it('at run time are nineteen, as the page says', () => {
-    expect(Object.keys(manifest.dependencies ?? {})).toHaveLength(19);
+  it('at run time are twenty-one, as the page says', () => {
+    expect(Object.keys(manifest.dependencies ?? {})).toHaveLength(21);
   });
 
   it("cannot conflict with a project's packages, nor move their locked versions", () => {
     // As a list, because Yarn 1 crashes on `true`.
     expect(manifest.bundleDependencies).toEqual(Object.keys(manifest.dependencies ?? {}));
     expect(new Set(Object.values(manifest.peerDependencies ?? {}))).toEqual(new Set(['*']));
+  });
+
+  it("include each required peer of a bundled package, because npm packs no peers and a project's `npm ci` would miss it", () => {
+    const peers = Object.values(lock)
+      .filter(({ inBundle }) => inBundle === true)
+      .flatMap(({ peerDependencies = {}, peerDependenciesMeta }) =>
+        Object.keys(peerDependencies).filter((name) => peerDependenciesMeta?.[name]?.optional !== true),
+      );
+    expect(Object.keys(manifest.dependencies ?? {})).toEqual(expect.arrayContaining(peers));
   });
 
   it('at run time accept Node.js 22.19, because Yarn 1 enforces their engines', () => {
