@@ -11,7 +11,7 @@ export function serve(actions) {
       await actions[action](Number(id), argument);
     } catch (error) {
       console.error(`${request.url} failed: ${error.message}`);
-      response.statusCode = 500;
+      response.statusCode = error.status ?? 500;
     }
     response.end();
   }).listen(process.env.PORT);

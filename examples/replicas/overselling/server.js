@@ -8,7 +8,7 @@ serve({
       await tx.query('SELECT pg_advisory_xact_lock($1)', [item]);
       // The fix: a read on which a write depends goes to the primary.
       const { rows } = await (FIXED ? tx : replica).query('SELECT stock FROM items WHERE id = $1', [item]);
-      if (rows[0].stock < 1) throw new Error('sold out');
+      if (rows[0].stock < 1) throw Object.assign(new Error('sold out'), { status: 409 });
       await tx.query('UPDATE items SET stock = stock - 1 WHERE id = $1', [item]);
     }),
 });
