@@ -11,6 +11,7 @@ import { HistoryBuilder, INFO, NEVER, NONE, OK, readTrace, type TraceView } from
 import { cpuSeconds, type Figure, median, NO_SLOWER, type Side, type Timing } from './measure.ts';
 
 export const name = 'checkers';
+export const rounds = 6;
 
 type Kind = keyof typeof functionsOf;
 

@@ -7,6 +7,7 @@ import { explore, exploreProtocol, OrderObserver, WorldModel } from '../src/simu
 import { cpuSeconds, type Figure, median, NO_SLOWER, type Timing } from './measure.ts';
 
 export const name = 'explorer';
+export const rounds = 4;
 
 const SYNOD = 'single-decree Paxos, 2 proposers, 3 acceptors';
 const STATE_RATE = { unit: 'states/CPU-s', isRate: true, bar: NO_SLOWER } as const;

@@ -24,6 +24,7 @@ import { drawPlan, simulate } from '../src/simulation/index.ts';
 import { cpuSeconds, FASTER, median, NO_SLOWER, type Timing } from './measure.ts';
 
 export const name = 'pbft';
+export const rounds = 4;
 
 const REPLICAS: readonly NodeId[] = [1, 2, 3, 4];
 const BATCH = 256;

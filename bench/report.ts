@@ -10,6 +10,7 @@ import { documentOf, large } from '../web/testing-reports.ts';
 import { type Figure, median, NO_SLOWER, type Side, type Timing } from './measure.ts';
 
 export const name = 'report';
+export const rounds = 6;
 
 const OPENINGS = 5;
 const note = '100,000 operations';

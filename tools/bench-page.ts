@@ -35,7 +35,7 @@ measured, and 5 if a benchmark fails. The methods of \`real-bugs\` and \`zoo\` a
 | option | |
 |---|---|
 | \`--against REF\` | also measures the timings on that commit. Only a comparison with ${BASELINE} is recorded; against another commit, each bar of a timing is \`${NO_SLOWER}\` |
-| \`--rounds N\` | how often each side runs. The default is 2, or 1 for the long benchmarks |
+| \`--rounds N\` | how often each side runs. The default is 1 to 6, depending on the benchmark |
 | \`--only-timings\` | runs only what is compared with REF, and keeps the other figures of the record |
 
 ## Bars of time
@@ -45,7 +45,8 @@ Machines differ, so each bar of time is a ratio within one run: to a peer, to th
 * A *timing* is compared with that release. \`--against\` exports, installs and builds the commit once, in \`$XDG_CACHE_HOME/lightcone/against\`
   (by default in \`~/.cache\`). Both sides then run this checkout's benchmarks and workloads, in alternating processes.
 * The ratio is this checkout's time divided by the release's time, also for a rate, so less is better. Each side counts with its best round.
-* Two runs of the same code differ by up to 15 %. So \`${NO_SLOWER}\` means "no slower". A bar that asks for a gain has no such allowance, and is at most
+* Two runs of the same code differ by up to 15 %. So \`${NO_SLOWER}\` means "no slower". On a shared machine a single round can differ by
+  half, so repeat a surprising ratio with more \`--rounds\`. A bar that asks for a gain has no such allowance, and is at most
   \`${FASTER}\`. For short latencies, a row names the difference below which the ratio counts as 1.
 * A timing is *not measured* without \`--against\`, if the other commit cannot run it, or if the two sides did different work. It then never meets its bar.`;
 
