@@ -59,7 +59,7 @@ function keepingAll(_: string, value: unknown): unknown {
   return typeof value === 'bigint' || value instanceof RegExp ? String(value) : typeof value === 'function' ? 'function' : value;
 }
 
-/** These only compute, or their files are simulated. Any other may read the host's files in native code. */
+/** Native addons that read no files, or only simulated files. Any other addon may read the host's files unnoticed. */
 const KNOWN_ADDON = /[\\/](bcrypt|argon2|better-sqlite3|sqlite3|@libsql|bufferutil|utf-8-validate|@?msgpackr-extract|@node-rs)[\\/]/;
 
 const isUnknownAddon = ({ path, aspect, state }: Input): boolean =>

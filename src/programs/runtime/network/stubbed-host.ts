@@ -86,7 +86,7 @@ export const rawGrpcCallOf = (request: HostRequest): RawGrpcCall | undefined => 
 
 export class StubbedHost {
   readonly requests: HostRequest[] = [];
-  /** Also if the stub has not answered yet. */
+  /** True once the stub has been called, even if it has not answered yet. */
   wasCalled = false;
   readonly #host: CheckedHost;
   readonly #state: unknown;

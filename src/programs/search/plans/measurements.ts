@@ -61,7 +61,7 @@ export class Measurements {
     return survey;
   }
 
-  /** Within a turn. `run` draws and runs the plan of `seed` without faults. `given` is another thread's. */
+  /** Call it inside `inTurn`. `run` draws and runs the plan of `seed` without faults. `given` holds another thread's measurements. */
   runFirst<Ran extends { readonly run: RunResult }>(seed: number, nodes: number, run: () => Ran, given?: SharedMeasurements): Ran {
     if (this.#starts.size > 0) return run();
     const ran = (given && this.#tryKnown(given, run)) ?? run();

@@ -52,11 +52,11 @@ export interface ToolContext {
   readonly localFiles: readonly string[];
 }
 
-/** These describe a terminal, a login or one job of CI or of a test runner. Any other variable may end up in built code. */
+/** Environment variables of a terminal, a login, a CI job or a test runner. Any other variable may end up in built code. */
 const SESSION_VARIABLE =
   /^(_|PWD|OLDPWD|SHLVL|TZ|PATH|COLUMNS|LINES|DISPLAY|WINDOWID|STY|NODE_DEBUG|(TERM|ITERM|TMUX|SSH|XDG|DBUS|GNOME|VSCODE|GITHUB|RUNNER|ACTIONS|VITEST|JEST|LIGHTCONE)(_.*)?|CI_.*)$/;
 
-/** Those that a build inherits, and that are the same in the user's next terminal. */
+/** The environment variables that a build inherits, without those that change from one terminal to the next. */
 export const variablesOfBuilds = (): readonly unknown[] =>
   Object.entries(process.env)
     .filter(([name]) => !CALLER_VARIABLE.test(name) && !SESSION_VARIABLE.test(name))
