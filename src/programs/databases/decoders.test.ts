@@ -114,7 +114,7 @@ describe('the decoders', () => {
 
   it('read an HTTP request whose body comes later, without its headers', () => {
     const turns: Turn[] = [
-      [join('POST /a HTTP/1.1\r\nauthorization: secret\r\n\r\n'), join('HTTP/1.1 100 Continue\r\n\r\n')],
+      [join('POST /a HTTP/1.1\r\nauthorization: secret\r\ncontent-length: 8\r\n\r\n'), join('HTTP/1.1 100 Continue\r\n\r\n')],
       [join('{"é":1}'), join('HTTP/1.1 502 Bad Gateway\r\ntransfer-encoding: chunked\r\n\r\n2\r\nno\r\n0\r\n\r\n')],
     ];
     expect(decoded(new HttpDecoder(), turns)).toMatchObject([{ text: 'POST /a {"é":1}', result: '502 no', failed: true, accesses: [] }]);

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../core/index.ts';
 import { encodeCommand } from '../../systems/index.ts';
-import { httpRequests } from '../traffic/requests.ts';
+import { HttpRequests } from '../traffic/requests.ts';
 import { query, startup } from './postgres/messages.ts';
 import { PostgresRequests } from './postgres/requests.ts';
 import { redisRequests } from './redis/requests.ts';
@@ -61,7 +61,7 @@ describe('a request to Redis', () => {
 });
 
 it('an outside call loses its ids and its query, which may hold a secret', () => {
-  const request = httpRequests.read(Buffer.from('POST /orders/812/pay?key=secret HTTP/1.1\r\nhost: a\r\n\r\n'));
+  const request = new HttpRequests().read(Buffer.from('POST /orders/812/pay?key=secret HTTP/1.1\r\nhost: a\r\n\r\n'));
   expect(request).toEqual({ kind: 'call', statement: 'POST /orders/#/pay' });
 });
 
@@ -72,7 +72,7 @@ it('no piece of a request, and no damaged one, makes a reader throw', () => {
     const bytes = Buffer.concat([random.pick(samples), random.pick(samples)]);
     bytes[random.below(bytes.length)] = random.below(256);
     const piece = bytes.subarray(random.pick([0, random.below(bytes.length)]), random.between(1, bytes.length));
-    for (const reader of [new PostgresRequests(), redisRequests, httpRequests])
+    for (const reader of [new PostgresRequests(), redisRequests, new HttpRequests()])
       expect(reader.read(piece)?.statement.length ?? 0, `seed ${seed}`).toBeLessThan(bytes.length);
   }
 });

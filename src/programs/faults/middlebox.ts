@@ -13,7 +13,7 @@ import type { Segment } from '../runtime/network/segment.ts';
 import { SharedSocket } from '../runtime/network/shared-socket.ts';
 import { current, type Life } from '../runtime/process/life.ts';
 import { beginsWithPreface, type Call } from '../traffic/http2/calls.ts';
-import { httpRequests, MAIL, type RequestReader, type ServiceRequest } from '../traffic/requests.ts';
+import { HttpRequests, MAIL, type RequestReader, type ServiceRequest } from '../traffic/requests.ts';
 import type { Moment } from './incident.ts';
 import { HeldAnswers, MultiplexedCalls, type PassingRequest } from './multiplexed-calls.ts';
 
@@ -28,8 +28,8 @@ export interface Passage extends PassingRequest {
 export interface MiddleboxListener {
   /** May call `hold` of the route, which then also holds the segment that is passing. */
   passes(passage: Passage): void;
-  /** New bytes of a connection, before `passes` hears of them. */
-  carries?(route: Route, direction: 'sent' | 'received', data: Buffer): void;
+  /** New bytes of a connection, before `passes` hears of them. `followsGap`: they have overtaken earlier ones, which are left out. */
+  carries?(route: Route, direction: 'sent' | 'received', data: Buffer, followsGap?: boolean): void;
   /** A connection was refused or reset, or a request went into a dead end. */
   failed(): void;
 }
@@ -87,7 +87,7 @@ export class Route {
     this.#last = { ...open, number: 0 };
     this.#wiring = wiring;
     this.#listener = listener;
-    this.#reader = databaseAtPort(open.target)?.createRequestReader() ?? httpRequests;
+    this.#reader = databaseAtPort(open.target)?.createRequestReader() ?? new HttpRequests();
   }
 
   /** The name of the server at its other end, if that is not the node `peer` itself. */
@@ -188,8 +188,9 @@ export class Route {
         return calls.received(data);
       });
     if (segment.number <= this.#received) return [];
+    const followsGap = segment.number > this.#received + 1;
     this.#received = segment.number;
-    if (segment.kind === 'data') this.#listener.carries?.(this, 'received', bytesOf(segment));
+    if (segment.kind === 'data') this.#listener.carries?.(this, 'received', bytesOf(segment), followsGap);
     const request = this.#answered(segment);
     return request === null ? [] : [{ request }];
   }

@@ -4,7 +4,7 @@ import type { Schema } from '../../core/index.ts';
 import { databaseAtPort } from '../databases/databases.ts';
 import type { Replication } from '../databases/replication.ts';
 import { fields, peerPortOf, type Segment } from '../runtime/network/segment.ts';
-import { httpInWords } from '../traffic/http-decoder.ts';
+import { readHttpMessage } from '../traffic/http-reader.ts';
 import { framesInWords } from '../traffic/http2/frame-words.ts';
 import { webSocketInWords } from '../traffic/web-socket.ts';
 
@@ -13,12 +13,17 @@ const MOST_TEXT = 100;
 /** Undefined unless the segment goes between two members of a cluster. */
 const replicationOf = ({ target }: Segment): Replication | undefined => databaseAtPort(target - peerPortOf(0))?.replication;
 
+function httpInWords({ data, fromOpener }: Segment): string | null {
+  const { line, body } = readHttpMessage(data, fromOpener ? 'request' : 'response');
+  return line === '' ? null : `${line} ${body}`;
+}
+
 /** For example `PUT /notes/1 {"text":"a"}`, `ws {"text":"a"}`, `SET lock 1 NX`, `COMMIT`. */
 function said(segment: Segment): string {
   const { data, target, fromOpener } = segment;
   const database = replicationOf(segment) ?? databaseAtPort(target);
   const text = new TextDecoder('latin1').decode(data);
-  return database?.describe(data, fromOpener) ?? webSocketInWords(data) ?? httpInWords(text) ?? framesInWords(data) ?? `... ${text}`;
+  return database?.describe(data, fromOpener) ?? webSocketInWords(data) ?? httpInWords(segment) ?? framesInWords(data) ?? `... ${text}`;
 }
 
 function inWords(segment: Segment): string {

@@ -1,7 +1,8 @@
 /** The requests that a service sends, as far as faults are aimed at them. */
+import { HttpReader, SEND_MAIL } from './http-reader.ts';
 import { withoutValues, withoutValuesAsFormerly } from './values.ts';
 
-export { withoutValues };
+export { SEND_MAIL, withoutValues };
 
 /** Each kind in words, with those first at which a fault most often shows a bug. */
 export const requestKinds = {
@@ -28,8 +29,6 @@ export interface ServiceRequest {
   readonly formerStatement?: string;
 }
 
-/** The statement of each request to the mail server. */
-export const SEND_MAIL = 'SEND mail';
 /** The name of the mail server, which is no node. */
 export const MAIL = 'mail';
 
@@ -65,11 +64,15 @@ export function mostImportant(requests: readonly ServiceRequest[]): ServiceReque
 }
 
 /** For connections to hosts and to other services. */
-export const httpRequests: RequestReader = {
-  read(data) {
-    const [, method, path = ''] = /^([A-Z]+) ([^\s?]+)\S* HTTP\/1/.exec(data.toString('latin1', 0, 2000)) ?? [];
-    if (method === undefined) return null;
+export class HttpRequests implements RequestReader {
+  readonly #reader = new HttpReader(0);
+
+  read(data: Buffer): ServiceRequest | null {
+    const begun = this.#reader.sent(data).find(({ isFirst }) => isFirst);
+    this.#reader.skipResponses();
+    if (begun === undefined) return null;
+    const [method, path = ''] = begun.request.line.split(/[ ?]/);
     const segments = path.split('/').map(withoutValues);
     return createRequest('call', `${method} ${segments.join('/')}`, `${method} ${withoutValuesAsFormerly(path)}`);
-  },
-};
+  }
+}

@@ -8,7 +8,7 @@ import type { CheckedOperations } from '../../definition/operations.ts';
 import { Middlebox, type Passage, type Route, type Wiring } from '../../faults/middlebox.ts';
 import { parseBody } from '../../runtime/network/stubbed-host.ts';
 import type { Life, Scheduled } from '../../runtime/process/life.ts';
-import { httpInWords } from '../../traffic/http-decoder.ts';
+import { asUtf8, type HttpMessage, HttpReader } from '../../traffic/http-reader.ts';
 import { bodyInWords, requestLineOf } from '../../traffic/http2/call-words.ts';
 import type { Call as Http2Call } from '../../traffic/http2/calls.ts';
 import { statusOfCode } from '../../traffic/http2/grpc-status.ts';
@@ -71,7 +71,9 @@ export class Caller implements ClientView {
   readonly #open = new Set<Route>();
   /** The calls of HTTP/2 that pass the gate together are one request. */
   #requests: (string | Http2Call[])[] = [];
-  #response = '';
+  readonly #readers = new Map<Route, HttpReader>();
+  /** The response that began last. Null if something was sent after that. */
+  #response: HttpMessage | null = null;
   /** Null if the latest request was not one of HTTP/2. */
   #lastCall: Http2Call | null = null;
   #restartTimeout = (): void => undefined;
@@ -86,9 +88,7 @@ export class Caller implements ClientView {
       carries: (route, direction, data) => {
         if (!this.#isRunning || this.#repeater.owns(route)) return;
         this.sentRequests.add(route, direction, data);
-        if (route.isMultiplexed) return;
-        if (direction === 'sent') this.#noteRequest(data.toString('latin1', 0, LONGEST_REQUEST));
-        else this.#noteResponse(data.toString('latin1', 0, LONGEST_RESPONSE));
+        if (!route.isMultiplexed) this.#noteBytes(route, direction, data);
       },
       failed: () => undefined,
     });
@@ -123,7 +123,8 @@ export class Caller implements ClientView {
     this.#allowed = 0;
     this.#loses = undefined;
     this.#requests = [];
-    this.#response = '';
+    this.#readers.clear();
+    this.#response = null;
     this.#lastCall = null;
     const { program, run, changed } = this.#parts;
     const isRecorded = program.atLeastOnce.includes(call.operation);
@@ -171,24 +172,27 @@ export class Caller implements ClientView {
     this.#parts.wake();
   }
 
-  #noteResponse(text: string): void {
-    this.#response = text.startsWith('HTTP/1') ? text : this.#response.length < LONGEST_RESPONSE ? this.#response + text : this.#response;
-  }
-
   /** What the operation has returned. Where that says nothing, as with the response of another HTTP client, the body that arrived last. */
   #bodyOf(value: unknown): Json {
     const { headers, data, body } = Object(value) as { readonly headers?: unknown; readonly data?: unknown; readonly body?: unknown };
     const own = plainValue(headers === undefined ? value : (data ?? (typeof body === 'string' ? parseBody(body) : null)));
     if (own === null && this.#lastCall !== null) return plainValue(parseBody(bodyInWords(this.#lastCall.response)));
-    const text = httpInWords(this.#response)?.replace(/^\d+ ?/, '');
-    return own !== null || text === undefined ? own : plainValue(parseBody(Buffer.from(text, 'latin1').toString()));
+    return own !== null || this.#response === null ? own : plainValue(parseBody(asUtf8(this.#response.body)));
   }
 
-  #noteRequest(text: string): void {
-    this.#response = '';
+  /** Bytes that are not HTTP, such as a query of a database, count as a part of the request before them. */
+  #noteBytes(route: Route, direction: 'sent' | 'received', data: Buffer): void {
+    const reader = this.#readers.get(route) ?? new HttpReader(LONGEST_RESPONSE);
+    this.#readers.set(route, reader);
+    const begun = reader[direction](data).findLast(({ isFirst }) => isFirst);
+    if (direction === 'received') {
+      this.#response = begun?.response ?? this.#response;
+      return;
+    }
+    this.#response = null;
     this.#lastCall = null;
-    if (/^[A-Z]+ \S+ HTTP\/1/.test(text) || typeof this.#requests.at(-1) !== 'string')
-      this.#requests.push(text.replace(/^host: .*\r\n/im, ''));
+    const text = data.toString('latin1', 0, LONGEST_REQUEST);
+    if (begun !== undefined || typeof this.#requests.at(-1) !== 'string') this.#requests.push(text.replace(/^host: .*\r\n/im, ''));
     else this.#requests.push(`${this.#requests.pop()}${text}`.slice(0, LONGEST_REQUEST));
   }
 
@@ -197,7 +201,7 @@ export class Caller implements ClientView {
     const earlier = this.#open.has(route) ? this.#requests.findLast((request) => typeof request !== 'string') : undefined;
     if (earlier === undefined) this.#requests.push([call]);
     else earlier.push(call);
-    this.#response = '';
+    this.#response = null;
     this.#lastCall = call;
     return earlier !== undefined;
   }
@@ -275,8 +279,8 @@ export class Caller implements ClientView {
     this.#open.clear();
     for (const route of this.#waiting.splice(0)) this.#break(route);
     // Other clients than `fetch` throw an error of their own for a status.
-    const [, refusal] = /^HTTP\/1\.\d ([45]\d\d)/.exec(this.#response) ?? [];
-    const error = code !== null && code !== 'LC_TIMEOUT' && refusal !== undefined ? `HTTP_${refusal}` : code;
+    const status = this.#response?.status ?? 0;
+    const error = code !== null && code !== 'LC_TIMEOUT' && status >= 400 && status < 600 ? `HTTP_${status}` : code;
     this.answer = {
       id,
       ok: error === null,

@@ -1,5 +1,5 @@
 /** Carries out a schedule with a repeated request. The calls send one request at a time, so the repetition has an exact place among them. */
-import { httpInWords } from '../../traffic/http-decoder.ts';
+import { asUtf8 } from '../../traffic/http-reader.ts';
 import type { Delivery } from '../redelivery/repeater.ts';
 import type { SentRequest } from '../redelivery/sent-requests.ts';
 import type { Caller } from './caller.ts';
@@ -12,10 +12,7 @@ const RETRY_PAUSES_MS = [1000, 10_000, 60_000];
 const BODY_WAIT_MS = 2000;
 const LONGEST_TEXT = 2000;
 
-const textOf = ({ message }: SentRequest): string =>
-  Buffer.from(httpInWords(message.bytes.toString('latin1', 0, message.head.length + LONGEST_TEXT)) ?? '', 'latin1')
-    .toString()
-    .trim();
+const textOf = ({ message: { line, body } }: SentRequest): string => asUtf8(`${line} ${body.slice(0, LONGEST_TEXT)}`).trim();
 
 export class RedeliveryGroup {
   readonly #stage: Stage;

@@ -10,7 +10,7 @@ import { type AdapterLink, type ClientAdapter, MAIL_PORT, type Route } from '../
 import { hostOf } from '../../runtime/network/tcp-handle.ts';
 import { type Life, perLife, stopRun } from '../../runtime/process/life.ts';
 import { oneLine } from '../../traffic/exchange.ts';
-import { SEND_MAIL } from '../../traffic/requests.ts';
+import { readHttpMessage, SEND_MAIL } from '../../traffic/http-reader.ts';
 import type { MailStore } from './mail-store.ts';
 import { parseMail } from './parse-mail.ts';
 import { type Envelope, SmtpSession } from './smtp-session.ts';
@@ -46,7 +46,7 @@ class MailServer {
   #accept(connection: Connection): void {
     let isOpen = true;
     const arrived = (data: Uint8Array | null): void => {
-      const number = data === null ? undefined : /\r\nnumber: (\d+)/.exec(Buffer.from(data).toString())?.[1];
+      const number = data === null ? undefined : readHttpMessage(data, 'request').headers.get('number');
       if (number === undefined) {
         isOpen = false;
         connection.close(false, false);
@@ -114,8 +114,8 @@ function createAdapter(link: AdapterLink, { store, state }: MailContext, host?: 
     fromClient: (data) => session.read(data),
     fromServer(data) {
       // A fault may have cut the answer short.
-      const status = /^HTTP\/1\.1 (\d+)\r\n\r\n$/.exec(data.toString())?.[1];
-      if (status !== undefined) session.resume(`${status} ${status === '250' ? 'OK' : 'The mail is refused'}`);
+      const { status } = readHttpMessage(data, 'response');
+      if (status !== null) session.resume(`${status} ${status === 250 ? 'OK' : 'The mail is refused'}`);
     },
   };
 }

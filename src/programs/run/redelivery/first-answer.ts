@@ -5,8 +5,7 @@
 import type { End } from '../../runtime/network/connection.ts';
 import { hostOf } from '../../runtime/network/tcp-handle.ts';
 import type { Life } from '../../runtime/process/life.ts';
-import { httpInWords } from '../../traffic/http-decoder.ts';
-import { HttpMessage } from './http-message.ts';
+import { HttpMessage } from '../../traffic/http-reader.ts';
 import type { Delivery } from './repeater.ts';
 import type { SentRequest } from './sent-requests.ts';
 
@@ -19,8 +18,7 @@ const isRefusal = ({ status }: HttpMessage): boolean => (status ?? 0) >= 400;
 /** The lower, the surer it is that the service has handled this delivery, and not the other one. */
 function rankOf(response: HttpMessage): number {
   if (isRefusal(response)) return 3;
-  const text = httpInWords(response.bytes.toString('latin1', 0, response.head.length + LONGEST_BODY)) ?? '';
-  if (SAYS_DUPLICATE.test(text.replace(NEGATED_FIELD, ''))) return 2;
+  if (SAYS_DUPLICATE.test(response.body.slice(0, LONGEST_BODY).replace(NEGATED_FIELD, ''))) return 2;
   return response.status === 201 || response.status === 202 ? 0 : 1;
 }
 
@@ -29,7 +27,7 @@ export function giveAnswerOfFirstHandled(life: Life, original: SentRequest, repe
   const connection = hostOf(life).connectionFrom(original.route.port);
   const client = connection?.end;
   if (connection === undefined || client === undefined || client === null) return;
-  const own = new HttpMessage();
+  const own = new HttpMessage(original.message);
   const pieces: Uint8Array[] = [];
   let other: HttpMessage | null = null;
   let endConnection: (() => void) | null = null;
@@ -37,7 +35,7 @@ export function giveAnswerOfFirstHandled(life: Life, original: SentRequest, repe
     if (connection.end !== interceptor) return;
     connection.end = client;
     const better = own.isComplete && other?.isComplete === true && rankOf(other) < rankOf(own) ? other : null;
-    for (const piece of better === null ? pieces : [better.bytes]) client.arrived(piece);
+    for (const piece of better === null ? pieces : [Buffer.from(better.raw, 'latin1')]) client.arrived(piece);
     endConnection?.();
   };
   const mayBeDuplicate = (): boolean => own.isComplete && rankOf(own) >= 2;

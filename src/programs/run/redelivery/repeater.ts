@@ -3,8 +3,8 @@ import type { NodeId } from '../../../core/index.ts';
 import type { Route } from '../../faults/middlebox.ts';
 import { hostOf } from '../../runtime/network/tcp-handle.ts';
 import type { Life } from '../../runtime/process/life.ts';
+import { HttpMessage } from '../../traffic/http-reader.ts';
 import type { RunOfProgram } from '../run-of-program.ts';
-import { HttpMessage } from './http-message.ts';
 import type { SentRequest } from './sent-requests.ts';
 
 export interface Delivery {
@@ -62,8 +62,7 @@ export class Repeater {
     const life = this.#life;
     const host = hostOf(life);
     const port = host.freePort();
-    const response = new HttpMessage();
-    const isHead = request.message.head.startsWith('HEAD ');
+    const response = new HttpMessage(request.message);
     let wasSent = false;
     this.#ports.set(port, Math.floor(instance / this.#run.frontUrls.length));
     this.#openCount++;
@@ -81,7 +80,7 @@ export class Repeater {
       const send = (): void => {
         if (isOver) return;
         wasSent = true;
-        connection.say('data', request.message.bytes);
+        connection.say('data', Buffer.from(request.message.raw, 'latin1'));
       };
       const timeout = life.schedule(this.#timeoutMs * 1000, () => end(false));
       const connection = host.connect(this.#nodeOf(request, instance), port, request.route.target, {
@@ -91,7 +90,7 @@ export class Repeater {
         },
         arrived(data) {
           if (data !== null) response.add(data);
-          if (data === null || response.isComplete || (isHead && response.status !== null)) end(false);
+          if (data === null || response.isComplete) end(false);
         },
         lost: () => end(true),
       });

@@ -51,7 +51,7 @@ export class SeedRedeliveries {
     const client: Client = { repeater: new Repeater(wiring.life, this.#run, this.#program.timeoutMs), requests: null };
     this.#clients.set(wiring.life, client);
     return new Middlebox(wiring, {
-      carries: (route, direction, data) => void (client.repeater.owns(route) || client.requests?.add(route, direction, data)),
+      carries: (route, ...piece) => void (client.repeater.owns(route) || client.requests?.add(route, ...piece)),
       passes: () => undefined,
       failed: () => undefined,
     });

@@ -2,14 +2,13 @@
 import { LightconeError, type NodeId } from '../../../core/index.ts';
 import type { Route } from '../../faults/middlebox.ts';
 import { stopRun } from '../../runtime/process/life.ts';
-import { beginsRequest, HttpMessage } from './http-message.ts';
+import { type HttpMessage, HttpReader } from '../../traffic/http-reader.ts';
 
 export interface SentRequest {
   /** Counts the requests of its operation, from 0. */
   readonly index: number;
   readonly route: Route;
   readonly message: HttpMessage;
-  /** Only its head is kept. */
   readonly response: HttpMessage;
 }
 
@@ -21,7 +20,7 @@ export interface SentRequestListener {
 }
 
 /** The bytes that follow the opening of a WebSocket are no part of it, so it is no message that can be delivered again. */
-const isUpgrade = (data: Buffer): boolean => /^upgrade: *websocket/im.test(data.toString('latin1').split('\r\n\r\n', 1)[0] as string);
+const isUpgrade = ({ headers }: HttpMessage): boolean => /^websocket/i.test(headers.get('upgrade') ?? '');
 
 const NO_HTTP2 =
   'an operation in `atLeastOnce` uses HTTP/2 or gRPC, whose calls cannot be delivered again: take it out of that list, and let it make its call twice';
@@ -31,7 +30,7 @@ export class SentRequests {
   readonly all: SentRequest[] = [];
   readonly #isInstance: (node: NodeId) => boolean;
   readonly #listener: SentRequestListener;
-  readonly #latest = new Map<Route, SentRequest>();
+  readonly #readers = new Map<Route, HttpReader>();
 
   constructor(isInstance: (node: NodeId) => boolean, listener: SentRequestListener = {}) {
     this.#isInstance = isInstance;
@@ -39,26 +38,18 @@ export class SentRequests {
   }
 
   /** Takes the new bytes of a connection. */
-  add(route: Route, direction: 'sent' | 'received', data: Buffer): void {
+  add(route: Route, direction: 'sent' | 'received', data: Buffer, followsGap = false): void {
     if (!this.#isInstance(route.peer)) return;
     if (route.isMultiplexed) return void stopRun(new LightconeError('LC_NOT_SIMULATED', NO_HTTP2));
-    const latest = this.#latest.get(route);
-    if (direction === 'received') {
-      if (latest === undefined || latest.response.status !== null) return;
-      latest.response.add(data);
-      if (latest.response.status !== null) this.#listener.answered?.(latest);
-      return;
+    const reader = this.#readers.get(route) ?? new HttpReader();
+    this.#readers.set(route, reader);
+    if (followsGap) reader.skipResponses();
+    for (const { request: message, response, isFirst } of reader[direction](data)) {
+      if (direction === 'sent' && isFirst && !isUpgrade(message)) this.all.push({ index: this.all.length, route, message, response });
+      const request = this.all.findLast((each) => each.message === message);
+      if (request === undefined) continue;
+      if (direction === 'sent' && message.isComplete) this.#listener.completed?.(request);
+      if (direction === 'received' && isFirst) this.#listener.answered?.(request);
     }
-    const request = latest === undefined || latest.message.isComplete ? this.#begin(route, data) : latest;
-    request?.message.add(data);
-    if (request?.message.isComplete === true) this.#listener.completed?.(request);
-  }
-
-  #begin(route: Route, data: Buffer): SentRequest | undefined {
-    if (!beginsRequest(data) || isUpgrade(data)) return undefined;
-    const request = { index: this.all.length, route, message: new HttpMessage(), response: new HttpMessage() };
-    this.all.push(request);
-    this.#latest.set(route, request);
-    return request;
   }
 }

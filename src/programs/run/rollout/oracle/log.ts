@@ -94,8 +94,10 @@ export class RolloutLog implements InstanceWatcher {
     const messages = new WeakMap<Exchange, Message>();
     return {
       passes() {},
-      carries: (route, direction, data) => {
-        if (!decoders.has(route)) decoders.set(route, createDecoder(route.target));
+      carries: (route, direction, data, followsGap) => {
+        // After a gap in a response, a new decoder of HTTP goes on with the next request.
+        if (!decoders.has(route) || (followsGap === true && decoders.get(route) instanceof HttpDecoder))
+          decoders.set(route, createDecoder(route.target));
         const decoder = decoders.get(route);
         let exchanges: readonly Exchange[] = [];
         try {
