@@ -49,25 +49,32 @@ export const layers: { readonly [module: string]: number } = {
   'store/member': 5,
   'store/client': 5,
   monitor: 5,
+  traffic: 5,
+  contents: 6,
   verify: 6,
   recovery: 6,
   runner: 6,
   'store/server': 6,
   'store/verify': 7,
-  programs: 7,
+  experiments: 7,
+  comparison: 8,
   catalog: 8,
   cases: 8,
   exercises: 8,
-  project: 8,
-  validator: 9,
-  cli: 10,
-  api: 10,
+  programs: 9,
+  project: 10,
+  validator: 11,
+  cli: 12,
+  api: 12,
 };
 
 /** The top folders of a module that has layers of its own, highest first. Each imports only from those after it, types included. */
 export const FOLDER_LAYERS: { readonly [module: string]: readonly string[] } = {
-  programs: ['search', 'real', 'explanation', 'run', 'definition', 'faults', 'databases', 'traffic', 'runtime'],
+  programs: ['search', 'real', 'explanation', 'run', 'definition', 'faults', 'databases', 'runtime'],
 };
+
+/** The serial comparison and the modules below it. They serve every runner, so none imports the simulator, not even through another module. */
+export const WITHOUT_SIMULATOR: readonly string[] = ['comparison', 'experiments', 'contents', 'traffic'];
 
 /** Folders whose subfolders are the modules. */
 const groups: ReadonlySet<string> = new Set(['protocols', 'store']);

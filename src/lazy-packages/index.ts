@@ -1,2 +1,2 @@
 /** Dependencies that load when they are first used. */
-export { surroundLoads, toughCookie, transformTypeScript } from './lazy-packages.ts';
+export { bson, surroundLoads, toughCookie, transformTypeScript } from './lazy-packages.ts';

@@ -1,6 +1,7 @@
 /** Loads a dependency when it is first used, synchronously, and once for each thread. */
 import { createRequire } from 'node:module';
 import type * as Amaro from 'amaro';
+import type { BSON } from 'bson';
 import type * as ToughCookie from 'tough-cookie';
 
 type Surround = <T>(load: () => T) => T;
@@ -26,3 +27,6 @@ const amaro = lazyPackage<typeof Amaro>('amaro');
 export const transformTypeScript: typeof Amaro.transformSync = (source, options) => amaro().transformSync(source, options);
 
 export const toughCookie: () => typeof ToughCookie = lazyPackage('tough-cookie');
+
+/** It draws random bytes as it loads. */
+export const bson: () => typeof BSON = lazyPackage('bson');

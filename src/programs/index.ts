@@ -1,7 +1,8 @@
+export { acceptedReason, acceptLine } from '../comparison/index.ts';
+export type { HostRequest } from '../traffic/index.ts';
 export { databaseNames, diagnoseEngine, type EngineDiagnosis, enginesOfPlan } from './databases/databases.ts';
 export type { Failover } from './databases/replicas/cluster.ts';
 export { type ReplicaCoverage, replicaLines } from './databases/replicas/coverage.ts';
-export { acceptedReason, acceptLine } from './definition/acceptance.ts';
 export {
   type CheckedProgram,
   defineProgram,
@@ -31,7 +32,7 @@ export { startReadLog } from './runtime/cache/results.ts';
 export { DATA_FOLDER } from './runtime/disk/disk.ts';
 export { FRAME_FILES } from './runtime/frame-files.ts';
 export { isTypeScriptLoader } from './runtime/modules/module-hooks.ts';
-export type { HostRequest, HostStub } from './runtime/network/stubbed-host.ts';
+export type { HostStub } from './runtime/network/stubbed-host.ts';
 export { namesFile, parseNodeOptions, splitNodeOptions } from './runtime/start/node-options.ts';
 export { hasStayedInUtc } from './runtime/time/time-zone.ts';
 export { type CheckProgramOptions, checkProgram } from './search/check-program.ts';

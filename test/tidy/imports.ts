@@ -1,7 +1,7 @@
 /** Rules for imports: a module imports only the public API of modules in lower layers. Tests may import every module. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { FOLDER_LAYERS, layerOf, moduleOf, root } from '../../tools/modules.ts';
+import { FOLDER_LAYERS, layerOf, moduleOf, root, WITHOUT_SIMULATOR } from '../../tools/modules.ts';
 import type { Rule } from './rule.ts';
 import { importsOf, resolveImport, type SourceFile } from './source.ts';
 
@@ -48,6 +48,19 @@ export const importRules: readonly Rule[] = [
         if (other === null || other === file.module) continue;
         if (layerOf(other) >= layerOf(file.module))
           complain(at, `${file.module} (layer ${layerOf(file.module)}) imports ${other} (layer ${layerOf(other)})`);
+      }
+    },
+  },
+  {
+    name: 'no-simulator',
+    instead: 'ask for it through `Runner` or `Stage` of src/experiments, and implement that in src/programs',
+    check(file, complain) {
+      if (!WITHOUT_SIMULATOR.includes(file.module ?? '')) return;
+      for (const { from, at } of importsOf(file)) {
+        const other = moduleOf(resolveImport(file, from) ?? '');
+        if (other === null || WITHOUT_SIMULATOR.includes(other)) continue;
+        // Any module of a higher layer may come to import the simulator.
+        if (other === 'simulation' || layerOf(other) > layerOf('simulation')) complain(at, `${file.module} imports ${other}`);
       }
     },
   },

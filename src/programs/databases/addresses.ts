@@ -1,7 +1,7 @@
 /** Where the services of a program find its databases. */
 import type { AddedField } from '../../core/index.ts';
+import { SENTINEL_PORT } from '../../traffic/index.ts';
 import { type DatabaseName, databaseNames, databases } from './databases.ts';
-import { SENTINEL_PORT } from './redis/in-words.ts';
 import { SENTINEL_NAME } from './redis/sentinel.ts';
 import { type ClusterLayout, readerEndpointOf } from './replicas/layout.ts';
 import type { ServersDefinition } from './server-options.ts';

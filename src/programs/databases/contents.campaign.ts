@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { installProject } from '../../../test/support/npm-project.ts';
 import { threadedServers } from '../../../test/support/threaded-servers.ts';
+import { chunksOf } from '../../contents/index.ts';
 import { watchSqlite } from '../runtime/disk/sqlite/watch-sqlite.ts';
 import { current, type Life, outside } from '../runtime/process/life.ts';
 import {
@@ -19,7 +20,6 @@ import {
 import { checkPostgresSchema, checkRedisTypes, checkSqliteSchema, summarize } from '../testing/contents-cases.ts';
 import { collectMysqlAnswers } from '../testing/contents-mysql.ts';
 import { createFolder } from '../testing.ts';
-import { chunksOf } from './store.ts';
 
 afterAll(createFolder());
 

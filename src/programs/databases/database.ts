@@ -1,12 +1,13 @@
 /** All that the module knows of one kind of database. Each has a folder here, and a line in the table of `databases.ts`. */
+
+import type { SqlSession, Store } from '../../contents/index.ts';
 import type { Requirement, StartContext } from '../../systems/index.ts';
-import type { RequestReader } from '../traffic/requests.ts';
+import type { RequestReader } from '../../traffic/index.ts';
 import type { Engine } from './engine.ts';
 import type { RealServer } from './lockstep/real-server.ts';
 import type { ServerKind } from './lockstep/servers.ts';
 import type { SqlFile } from './migrations.ts';
 import type { Replication } from './replication.ts';
-import type { Store } from './store.ts';
 
 /** How long a database has to start. */
 export const START_MS = 10_000;
@@ -16,9 +17,6 @@ export interface RealDatabase {
   /** Resolves when it serves on `port`. */
   start(port: number, context: StartContext): Promise<void>;
 }
-
-/** Runs a statement, and returns its rows. */
-export type SqlSession = (text: string, values: readonly unknown[]) => Promise<unknown[]>;
 
 export interface SqlClient {
   /** The package of the client. The caller loads it, because a simulated process needs its own instance. */

@@ -1,6 +1,7 @@
 /** The databases that a program can ask for, and the choice of their engines. Each is a node that serves the others under its name. */
 import { LightconeError } from '../../core/index.ts';
 import type { Plan } from '../../simulation/index.ts';
+import { SENTINEL_PORT } from '../../traffic/index.ts';
 import type { Database, SqlClient } from './database.ts';
 import type { Engine } from './engine.ts';
 import { realEngine } from './lockstep/engine.ts';
@@ -9,7 +10,6 @@ import { mongodb } from './mongodb/database.ts';
 import { mysql } from './mysql/database.ts';
 import { postgres } from './postgres/database.ts';
 import { redis } from './redis/database.ts';
-import { SENTINEL_PORT } from './redis/in-words.ts';
 
 /** The order is that of lists in messages. */
 export const databases = {

@@ -1,15 +1,15 @@
 /** `sql`, `redis` and `mongodb`: how the code of a test reads and writes the databases, over the simulated network. */
 
 import { inspect } from 'node:util';
+import type { SqlSession } from '../../contents/index.ts';
 import { type AddedField, LightconeError, type OptionFields } from '../../core/index.ts';
+import { isDocument } from '../../traffic/index.ts';
 import { hostOf } from '../runtime/network/tcp-handle.ts';
 import { checkFieldsInRun } from '../runtime/process/check-fields.ts';
 import { current, type Life, stopRun } from '../runtime/process/life.ts';
 import type { ProgramDatabases } from './addresses.ts';
-import type { SqlSession } from './database.ts';
 import { type DatabaseName, databases, sqlDatabases } from './databases.ts';
 import { databaseOfServices } from './logins/database-routes.ts';
-import { isDocument } from './mongodb/messages.ts';
 import { askMongodb } from './mongodb/queries.ts';
 import { DEFAULT_DATABASE } from './mongodb/server.ts';
 import { askRedis } from './redis/queries.ts';

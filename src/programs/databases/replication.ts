@@ -1,5 +1,5 @@
 /** What a cluster needs to know of the replication of one kind of database. */
-import type { Decoder, Exchange } from '../traffic/exchange.ts';
+import type { Decoder, Exchange } from '../../traffic/index.ts';
 import type { ServerNode } from './lockstep/server-node.ts';
 
 export interface MemberSetup {
@@ -11,11 +11,6 @@ export interface MemberSetup {
   readonly follows: string | null;
   /** The number of replicas for which a commit waits. */
   readonly synchronous: number;
-}
-
-export interface RetryableExchange extends Exchange {
-  /** The same for all attempts of a write that the server carries out only once. */
-  readonly writeId?: string;
 }
 
 export interface MemberStatus {

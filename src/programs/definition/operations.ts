@@ -1,10 +1,10 @@
 /** A program with the user's own operations and invariant. */
 
 import type { AddedField, OptionFields, Random } from '../../core/index.ts';
+import type { HostRequest } from '../../traffic/index.ts';
 import type { Queries } from '../databases/queries.ts';
 import type { Failover } from '../databases/replicas/cluster.ts';
 import { defaultFaults, type ProgramFault } from '../faults/kinds.ts';
-import type { HostRequest } from '../runtime/network/stubbed-host.ts';
 import { checkedAtLeastOnce } from './at-least-once.ts';
 import { type CheckedService, checkedService, DEPLOYMENT_FIELDS, type DeploymentDefinition } from './definition.ts';
 import { namedIn, refuseDefinition } from './deployment.ts';

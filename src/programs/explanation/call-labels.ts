@@ -1,8 +1,7 @@
 /** Names the segments of HTTP/2 in a trace by the calls in them. That needs all earlier segments of their connection. */
 import type { NodeId } from '../../core/index.ts';
+import { beginsWithPreface, ConnectionWords } from '../../traffic/index.ts';
 import type { Segment } from '../runtime/network/segment.ts';
-import { beginsWithPreface } from '../traffic/http2/calls.ts';
-import { ConnectionWords } from '../traffic/http2/frame-words.ts';
 
 interface Labelled {
   readonly words: ConnectionWords;

@@ -1,6 +1,6 @@
 /** Finds the statements behind the operations that a violation of a key-value program names. */
 import type { History } from '../../trace/index.ts';
-import { overlapOf } from '../traffic/overlap.ts';
+import { overlapOf } from '../../traffic/index.ts';
 import type { Statement } from './statements.ts';
 import type { Actor } from './traffic.ts';
 

@@ -18,11 +18,11 @@ import {
   simulate,
 } from '../../simulation/index.ts';
 import type { TraceRecord } from '../../trace/index.ts';
+import { type Exchange, oneLine } from '../../traffic/index.ts';
 import { LOSE_ANSWER } from '../faults/incident.ts';
 import { MIGRATION_NODE } from '../run/rollout/settings.ts';
 import { TAP, type Tap, type TappingObserver } from '../run/tap.ts';
 import type { Segment } from '../runtime/network/segment.ts';
-import { type Exchange, oneLine } from '../traffic/exchange.ts';
 import { CallLabels } from './call-labels.ts';
 import { CallSites } from './call-sites.ts';
 import { citedOperationsOf } from './cited-operations.ts';

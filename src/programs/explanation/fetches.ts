@@ -1,5 +1,5 @@
 /** Recognises the statements with which workers ask a database for jobs. */
-import type { Exchange } from '../traffic/exchange.ts';
+import type { Exchange } from '../../traffic/index.ts';
 
 /** These are hardly used for anything else. */
 const CERTAIN = /\bskip locked\b|^(B?[LR]M?POP|B?RPOPLPUSH|B?LMOVE|B?ZM?POP(MIN|MAX)?|SPOP|XREAD(GROUP)?|XAUTOCLAIM) /i;

@@ -5,8 +5,7 @@
  * * The user's code polls. What follows from an answer that delivered a job is that job, up to the answer to the next fetch.
  */
 
-import { groupBy } from '../traffic/group-by.ts';
-import { withoutValues } from '../traffic/values.ts';
+import { groupBy, withoutValues } from '../../traffic/index.ts';
 import type { CallSites, PackageFunction } from './call-sites.ts';
 import { type Fetch, fetchOf, isScript } from './fetches.ts';
 import type { Origin as AnyOrigin } from './origins.ts';

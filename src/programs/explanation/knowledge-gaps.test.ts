@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Explanation } from '../../report/index.ts';
+import { wholeAccess } from '../../traffic/index.ts';
 import type { AcknowledgedWrite, StaleRead } from '../databases/replicas/ledger.ts';
-import { wholeAccess } from '../traffic/exchange.ts';
 import { CallSites } from './call-sites.ts';
 import type { CitedOperation } from './cited-operations.ts';
 import { explanationOf, type FailedRun } from './explanation.ts';

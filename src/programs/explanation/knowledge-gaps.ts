@@ -1,7 +1,7 @@
 /** What a server of a cluster did not know in a failing run: the writes that a read missed, and those that a fail-over lost. */
 import type { Explanation } from '../../report/index.ts';
+import { oneLine } from '../../traffic/index.ts';
 import { type AcknowledgedWrite, type Answered, isChange, type StaleRead } from '../databases/replicas/ledger.ts';
-import { oneLine } from '../traffic/exchange.ts';
 import type { Citation } from './cited-operations.ts';
 import type { Statement } from './statements.ts';
 import type { Actor, Traffic } from './traffic.ts';

@@ -1,5 +1,5 @@
 /** Shows what a job queue sends for itself in a few words. Its scripts and long statements would fill an explanation. */
-import { oneLine } from '../traffic/exchange.ts';
+import { oneLine } from '../../traffic/index.ts';
 import { isScript } from './fetches.ts';
 import type { Statement } from './statements.ts';
 

@@ -1,7 +1,6 @@
 /** Chooses the statements that an explanation shows, of the thousands that a run may have. */
 
-import { groupBy } from '../traffic/group-by.ts';
-import { hasReadingName } from '../traffic/http2/call-words.ts';
+import { groupBy, hasReadingName } from '../../traffic/index.ts';
 import { fetchOf } from './fetches.ts';
 import { type Race, shapeOf } from './races.ts';
 import { isHeldUp, type Statement } from './statements.ts';

@@ -1,7 +1,7 @@
 /** Collects what the services of one run send to databases and over HTTP: each exchange with its connection, request and origin. */
 
 import type { NodeId } from '../../core/index.ts';
-import { createDecoder } from '../databases/decoders.ts';
+import { createDecoder, type Decoder, type Exchange, HttpDecoder, MAIL } from '../../traffic/index.ts';
 import type { Failover } from '../databases/replicas/cluster.ts';
 import type { AcknowledgedWrite, StaleRead } from '../databases/replicas/ledger.ts';
 import type { CitedMessage, Tap } from '../run/tap.ts';
@@ -13,9 +13,6 @@ import { hostOf, TcpHandle } from '../runtime/network/tcp-handle.ts';
 import { current, type Life } from '../runtime/process/life.ts';
 import { withRealPaths } from '../runtime/process/stack-traces.ts';
 import type { Scope } from '../runtime/process/wiretap.ts';
-import type { Decoder, Exchange } from '../traffic/exchange.ts';
-import { HttpDecoder } from '../traffic/http-decoder.ts';
-import { MAIL } from '../traffic/requests.ts';
 import { type Origin, Origins } from './origins.ts';
 
 /** A request that a service got, a job of a worker, or the rest of what one process does. */

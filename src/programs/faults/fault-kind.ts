@@ -4,8 +4,8 @@
  */
 import type { Random } from '../../core/index.ts';
 import type { Fault, FaultAction } from '../../scenario/index.ts';
+import type { ServiceRequest } from '../../traffic/index.ts';
 import type { ClusterLayout } from '../databases/replicas/layout.ts';
-import type { ServiceRequest } from '../traffic/requests.ts';
 import type { EffectContext, Target } from './effect-context.ts';
 import type { Incident, Moment } from './incident.ts';
 import type { Place } from './survey.ts';

@@ -3,7 +3,7 @@
  * time, or, if it is aimed, at the next matching request from then on. So it keeps its place while a failing run is shrunk.
  */
 import type { Fault } from '../../scenario/index.ts';
-import { type RequestKind, requestKinds } from '../traffic/requests.ts';
+import { type RequestKind, requestKinds } from '../../traffic/index.ts';
 
 /** The name of the fault `action` that loses the next answer of a host. */
 export const LOSE_ANSWER = 'lose-answer';

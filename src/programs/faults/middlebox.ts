@@ -4,6 +4,7 @@
  */
 
 import type { NodeId } from '../../core/index.ts';
+import { beginsWithPreface, type Http2Call, HttpRequests, MAIL, type RequestReader, type ServiceRequest } from '../../traffic/index.ts';
 import { databaseAtPort } from '../databases/databases.ts';
 import type { Host } from '../runtime/network/host.ts';
 import { inScopeOfCall } from '../runtime/network/http2/call-scopes.ts';
@@ -12,8 +13,6 @@ import { MAIL_PORT } from '../runtime/network/routes.ts';
 import type { Segment } from '../runtime/network/segment.ts';
 import { SharedSocket } from '../runtime/network/shared-socket.ts';
 import { current, type Life } from '../runtime/process/life.ts';
-import { beginsWithPreface, type Call } from '../traffic/http2/calls.ts';
-import { HttpRequests, MAIL, type RequestReader, type ServiceRequest } from '../traffic/requests.ts';
 import type { Moment } from './incident.ts';
 import { HeldAnswers, MultiplexedCalls, type PassingRequest } from './multiplexed-calls.ts';
 
@@ -228,7 +227,7 @@ export class Route {
   }
 
   /** Keeps only what the server sends for this call. Returns the function that releases it. */
-  holdAnswer({ streamId }: Call): () => void {
+  holdAnswer({ streamId }: Http2Call): () => void {
     const connection = this.#wiring.host().connectionFrom(this.port);
     if (connection?.end != null) this.#heldAnswers ??= new HeldAnswers(connection, connection.end);
     this.#heldAnswers?.hold(streamId);

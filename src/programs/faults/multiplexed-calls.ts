@@ -1,20 +1,18 @@
 /** The calls on a connection of a middlebox that speaks HTTP/2. Any number of them may begin or end in one segment. */
+
+import { CallReader, encodeFrame, FrameReader, type Http2Call, requestOfCall, type ServiceRequest } from '../../traffic/index.ts';
 import type { Connection, End } from '../runtime/network/connection.ts';
-import { encodeFrame, FrameReader } from '../runtime/network/http2/frames.ts';
 import type { Segment } from '../runtime/network/segment.ts';
-import { requestOfCall } from '../traffic/http2/call-words.ts';
-import { type Call, CallReader } from '../traffic/http2/calls.ts';
-import type { ServiceRequest } from '../traffic/requests.ts';
 
 export interface PassingRequest {
   readonly request: ServiceRequest;
   /** Present on HTTP/2. */
-  readonly call?: Call;
+  readonly call?: Http2Call;
 }
 
 export class MultiplexedCalls {
   readonly #reader = new CallReader();
-  readonly #open = new Map<Call, ServiceRequest>();
+  readonly #open = new Map<Http2Call, ServiceRequest>();
   /** Frames can be read only in order, so segments that come before their turn wait here, by their numbers. */
   readonly #early = new Map<number, Uint8Array>();
   #received: number;
@@ -57,7 +55,7 @@ export class MultiplexedCalls {
 
   /** Returns the calls that are answered, and the streams that get a further message. The first message may be all of an answer. */
   received(data: Uint8Array): readonly PassingRequest[] {
-    const answered = new Map<Call, ServiceRequest>();
+    const answered = new Map<Http2Call, ServiceRequest>();
     for (const { kind, call, data: piece } of this.#reader.received(data)) {
       const isAnswer = kind === 'ended' ? call.end !== 'refused' : piece !== undefined && piece.length < call.response.length;
       if (isAnswer) answered.set(call, this.#open.get(call) as ServiceRequest);

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { Random } from '../../core/index.ts';
 import { faultInWords } from '../../report/index.ts';
 import type { Fault } from '../../scenario/index.ts';
-import type { RequestKind } from '../traffic/requests.ts';
+import type { RequestKind } from '../../traffic/index.ts';
 import { allProgramFaults, defaultFaults, effectOf, isIncident, isReplicaFault, type ProgramFault } from './kinds.ts';
 import { drawSchedule } from './schedule.ts';
 

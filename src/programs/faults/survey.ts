@@ -1,6 +1,6 @@
 /** The places at which faults can be aimed: the different requests that the services send in an undisturbed run. */
 
-import { requestKinds, type ServiceRequest } from '../traffic/requests.ts';
+import { requestKinds, type ServiceRequest } from '../../traffic/index.ts';
 import type { Passage } from './middlebox.ts';
 
 export interface Place {

@@ -5,10 +5,10 @@
 
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { LightconeError, throwIfError } from '../../core/index.ts';
+import { type GrpcStatus, grpcStatusInError } from '../../traffic/index.ts';
 import type { ProgramDefinition } from '../definition/definition.ts';
 import { usesHttp2 } from '../runtime/network/http2/simulate-http2.ts';
 import { current } from '../runtime/process/life.ts';
-import { type GrpcStatus, grpcStatusInError } from '../traffic/http2/grpc-status.ts';
 
 export interface Operation {
   readonly f: 'read' | 'write';

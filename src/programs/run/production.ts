@@ -6,6 +6,7 @@
 import type { NodeId } from '../../core/index.ts';
 import { type Fault, momentaryFaults } from '../../scenario/index.ts';
 import type { FaultControls, FaultReactions, Settings } from '../../simulation/index.ts';
+import { asFormerly } from '../../traffic/index.ts';
 import type { EffectContext, Running, Target } from '../faults/effect-context.ts';
 import { Effects } from '../faults/effects.ts';
 import { effectGoal, placeGoal, RESTART_GOAL, sentGoal } from '../faults/fault-coverage.ts';
@@ -16,7 +17,6 @@ import { placeKey } from '../faults/survey.ts';
 import { usesGrpc } from '../runtime/modules/grpc-channels.ts';
 import { currentFlow } from '../runtime/network/flows.ts';
 import type { Life } from '../runtime/process/life.ts';
-import { asFormerly } from '../traffic/requests.ts';
 import type { Program } from './node-of-program.ts';
 import { periodicSettingsOf, TICK_GOAL } from './operations/periodic-settings.ts';
 import type { RunOfProgram } from './run-of-program.ts';

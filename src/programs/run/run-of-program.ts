@@ -1,6 +1,7 @@
 /** What the nodes of a program share during one run, and what outlives their processes: names, kernels, stubbed hosts, start-up. */
 
 import { type NodeId, synchronous } from '../../core/index.ts';
+import type { HostRequest } from '../../traffic/index.ts';
 import { databaseNodesOf, nodesOf } from '../databases/replicas/layout.ts';
 import { ReplicaSets } from '../databases/replicas/replica-sets.ts';
 import type { CheckedService } from '../definition/definition.ts';
@@ -9,7 +10,7 @@ import type { Deployment } from '../faults/effect-context.ts';
 import { countWorkers } from '../runtime/children/cluster.ts';
 import { Kernel } from '../runtime/network/kernel.ts';
 import type { Route } from '../runtime/network/routes.ts';
-import { type HostRequest, StubbedHost } from '../runtime/network/stubbed-host.ts';
+import { StubbedHost } from '../runtime/network/stubbed-host.ts';
 import { hostOf } from '../runtime/network/tcp-handle.ts';
 import { type Life, stopRun } from '../runtime/process/life.ts';
 import { raiseAsUncaught } from '../runtime/process/process.ts';

@@ -1,12 +1,10 @@
 /** How a diagram tells segments: by the HTTP, WebSocket messages or commands in them. */
 
 import type { Schema } from '../../core/index.ts';
+import { framesInWords, readHttpMessage, webSocketInWords } from '../../traffic/index.ts';
 import { databaseAtPort } from '../databases/databases.ts';
 import type { Replication } from '../databases/replication.ts';
 import { fields, peerPortOf, type Segment } from '../runtime/network/segment.ts';
-import { readHttpMessage } from '../traffic/http-reader.ts';
-import { framesInWords } from '../traffic/http2/frame-words.ts';
-import { webSocketInWords } from '../traffic/web-socket.ts';
 
 const MOST_TEXT = 100;
 

@@ -4,7 +4,7 @@
  */
 import type { InvariantViolation } from '../../core/index.ts';
 import type { Plan, Settings, Violation } from '../../simulation/index.ts';
-import { withoutValues } from '../traffic/requests.ts';
+import { withoutValues } from '../../traffic/index.ts';
 
 const GOAL = 'survived ';
 

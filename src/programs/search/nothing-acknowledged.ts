@@ -2,8 +2,8 @@
 
 import type { RunResult, Subject } from '../../simulation/index.ts';
 import { NONE, OK } from '../../trace/index.ts';
+import { statusOfCode } from '../../traffic/index.ts';
 import type { Complaints } from '../run/complaints.ts';
-import { statusOfCode } from '../traffic/http2/grpc-status.ts';
 
 /** A client of gRPC makes this status itself if it cannot connect. */
 const UNREACHED = 'GRPC_UNAVAILABLE';

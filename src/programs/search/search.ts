@@ -3,13 +3,12 @@
 import { checkFields, LightconeError, type OptionFields, pickFields } from '../../core/index.ts';
 import { plural } from '../../report/index.ts';
 import { type CampaignResult, evidenceIn, noResults, type Plan, runSeed } from '../../simulation/index.ts';
+import { statusOfCode } from '../../traffic/index.ts';
 import { hasComparison } from '../definition/operations.ts';
 import { Complaints } from '../run/complaints.ts';
 import type { UpgradedProgram } from '../run/releases/release.ts';
 import { inTurn, type SimulatedProgram } from '../run/simulation.ts';
-import { statusOfCode } from '../traffic/http2/grpc-status.ts';
-import { compareWithSerialRuns } from './comparison/compare.ts';
-import type { ComparisonResult } from './comparison/result.ts';
+import { compareWithSerialRuns, type SimulatedComparisonResult } from './comparison/compare.ts';
 import type { Finding } from './finding.ts';
 import { FindingList } from './findings/finding-list.ts';
 import type { JudgedProgram } from './findings/outcome.ts';
@@ -83,7 +82,7 @@ class Search {
   readonly #findings: FindingList;
   /** Null for a key-value program. */
   readonly #goal: CoverageGoal | null;
-  #comparison: ComparisonResult | undefined;
+  #comparison: SimulatedComparisonResult | undefined;
   #seeds: SeedsResult;
   #isStopped = false;
 

@@ -2,12 +2,12 @@
 import { LightconeError } from '../../core/index.ts';
 import { makeSmall, type SmallFailure } from '../../runner/index.ts';
 import { type Failure, failsAlike, type Plan, type RunResult } from '../../simulation/index.ts';
+import { withoutValues } from '../../traffic/index.ts';
 import { hitsFirstStart } from '../faults/fault-coverage.ts';
 import { signatureOf } from '../run/operations/final-check.ts';
 import { UPGRADE } from '../run/rollout/oracle/judge.ts';
 import { inTurn, type SimulatedProgram } from '../run/simulation.ts';
 import { takeRefusal } from '../runtime/process/life.ts';
-import { withoutValues } from '../traffic/requests.ts';
 import { findingOfSeed } from './findings/seed-findings.ts';
 import { withFewerRedeliveries } from './redelivery/fewer-redeliveries.ts';
 import { guardWithControls } from './rollouts/shrink-guard.ts';

@@ -1,8 +1,7 @@
 /** For tests: reads the clock of a database from a scenario. */
 import assert from 'node:assert/strict';
 import type { DatabaseName } from '../databases/databases.ts';
-import type { ScenarioContext, Simulation } from '../search/simulate-program.ts';
-import { simulateProgram } from '../search/simulate-program.ts';
+import { type ScenarioContext, type Simulation, simulateProgram } from '../search/simulate-program.ts';
 import { writeService } from './scripts.ts';
 
 export interface DatabaseClock {

@@ -1,6 +1,6 @@
 /** For tests: scenarios for `Contents` that run on a real server and on its stand-in. */
 import assert from 'node:assert/strict';
-import type { Change } from '../databases/contents.ts';
+import type { Change } from '../../contents/index.ts';
 import type { Client } from './contents.ts';
 
 export const summarize = (changes: readonly Change[]): unknown[] => changes.map(({ table, before, after }) => [table, before, after]);

@@ -1,8 +1,7 @@
 /** For tests: the same few writes on each kind of database, and the contract that `Contents` keeps on all of them. */
 import { writeFileSync } from 'node:fs';
-import type { Change, Contents, JsonObject } from '../databases/contents.ts';
+import { BINLOG_SETTINGS, type Change, type Contents, type JsonObject } from '../../contents/index.ts';
 import type { DatabaseName } from '../databases/databases.ts';
-import { BINLOG_SETTINGS } from '../databases/mysql/change-log.ts';
 import { openContents } from '../databases/open-contents.ts';
 import type { Queries } from '../databases/queries.ts';
 import { type SimulateProgramOptions, type Simulation, simulateProgram } from '../search/simulate-program.ts';

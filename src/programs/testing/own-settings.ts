@@ -1,6 +1,5 @@
 /** For tests: services that reach their databases with the settings of a project's own env file. */
-import type { SimulateProgramOptions } from '../search/simulate-program.ts';
-import { simulateProgram } from '../search/simulate-program.ts';
+import { type SimulateProgramOptions, simulateProgram } from '../search/simulate-program.ts';
 import { writeService } from './scripts.ts';
 
 /** Functions for the code of such a service. Each opens a connection, and returns the result of one request. */

@@ -1,13 +1,14 @@
 /** The routes by which a project's own settings reach the databases of a program: any host, user and password, with or without TLS. */
+
+import { bson } from '../../../lazy-packages/index.ts';
+import { SENTINEL_PORT } from '../../../traffic/index.ts';
 import type { AdapterLink, ClientAdapter, Route } from '../../runtime/network/routes.ts';
 import { hostOf } from '../../runtime/network/tcp-handle.ts';
 import type { Life } from '../../runtime/process/life.ts';
 import type { ProgramDatabases } from '../addresses.ts';
 import { type DatabaseName, databases } from '../databases.ts';
-import { bson } from '../mongodb/messages.ts';
 import { DEFAULT_DATABASE as MONGODB_DATABASE } from '../mongodb/server.ts';
 import { DEFAULT_DATABASE as MYSQL_DATABASE } from '../mysql/server.ts';
-import { SENTINEL_PORT } from '../redis/in-words.ts';
 import { nodesOf } from '../replicas/layout.ts';
 import { Logins } from './logins.ts';
 import { MongodbLogin } from './mongodb-login.ts';

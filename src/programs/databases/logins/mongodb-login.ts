@@ -2,11 +2,13 @@
  * Answers the login of a client of MongoDB in place of the server, which demands none. It also gives the replica set the name that the
  * client expects, and notes which databases the client uses.
  */
+
 import { createHmac } from 'node:crypto';
+import { bson } from '../../../lazy-packages/index.ts';
+import { type Document, encodeCommand, MongodbMessages } from '../../../traffic/index.ts';
 import { LOGIN_SALT, loginKey } from '../../runtime/crypto/login-salt.ts';
 import type { AdapterLink, ClientAdapter } from '../../runtime/network/routes.ts';
 import { type Life, perLife } from '../../runtime/process/life.ts';
-import { bson, type Document, encodeCommand, Messages } from '../mongodb/messages.ts';
 import { REPLICA_SET } from '../mongodb/server.ts';
 import type { Logins } from './logins.ts';
 
@@ -47,7 +49,7 @@ function renameSet(message: Buffer, name: string): Buffer {
   const field = (value: string): Buffer => Buffer.from(bson().serialize({ setName: value }).subarray(4, -1));
   const [old, renamed] = [field(REPLICA_SET), field(name)];
   const at = message.indexOf(old);
-  if (at < 0 || new Messages().add(message)[0]?.body?.setName !== REPLICA_SET) return message;
+  if (at < 0 || new MongodbMessages().add(message)[0]?.body?.setName !== REPLICA_SET) return message;
   const changed = Buffer.concat([message.subarray(0, at), renamed, message.subarray(at + old.length)]);
   const bodyAt = BODY_AT[message.readInt32LE(12) === OP_REPLY ? OP_REPLY : OP_MSG];
   for (const lengthAt of [0, bodyAt]) changed.writeInt32LE(message.readInt32LE(lengthAt) + renamed.length - old.length, lengthAt);
@@ -96,7 +98,7 @@ export class MongodbLogin implements ClientAdapter {
   /** Returns null for a command that the server has to answer. */
   #answerLogin(message: Buffer): Document | null {
     const command = commandOf(message);
-    const readBody = (): Document => new Messages().add(message)[0]?.body ?? {};
+    const readBody = (): Document => new MongodbMessages().add(message)[0]?.body ?? {};
     if (command === 'authenticate') return {};
     if (command === 'saslStart') return this.#start(readBody());
     return command === 'saslContinue' ? this.#finish(readBody()) : null;

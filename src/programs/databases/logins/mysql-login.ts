@@ -1,8 +1,9 @@
 /** Offers TLS to a client of MySQL, and repeats a login that failed for its user, its password or its database as `root`. */
+
+import { SYSTEM_DATABASE } from '../../../contents/index.ts';
+import { commands, errorIn, Fields, marks, Packets, sqlIn } from '../../../traffic/index.ts';
 import type { AdapterLink, ClientAdapter } from '../../runtime/network/routes.ts';
 import { knowsMysqlCollations, translateCommand } from '../mysql/mariadb-syntax.ts';
-import { commands, errorIn, Fields, marks, Packets, sqlIn } from '../mysql/packets.ts';
-import { SYSTEM_DATABASE } from '../mysql/schema.ts';
 import type { Logins } from './logins.ts';
 
 const ADMINISTRATOR = 'root';

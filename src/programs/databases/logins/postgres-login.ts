@@ -1,6 +1,7 @@
 /** Offers TLS to a client of PostgreSQL, and repeats a login that failed for its role or its database with ones that exist. */
+
+import { type Message, messagesIn, startup, textsIn, VERSION } from '../../../traffic/index.ts';
 import type { AdapterLink, ClientAdapter } from '../../runtime/network/routes.ts';
-import { type Message, messagesIn, startup, textsIn, VERSION } from '../postgres/messages.ts';
 import type { Logins } from './logins.ts';
 
 const ADMINISTRATOR = 'postgres';

@@ -1,12 +1,22 @@
 /** Asks a member of a MongoDB replica set for its role and its oplog. */
-import type { Exchange } from '../../traffic/exchange.ts';
+import {
+  type Document,
+  documentsIn,
+  type Exchange,
+  encodeCommand,
+  foundIn,
+  isDocument,
+  MONGODB_PORT,
+  type MongodbExchange,
+  MongodbMessages,
+  type Oplog,
+  type OpTime,
+  timestampOf,
+  timestampValue,
+} from '../../../traffic/index.ts';
 import { LocalSession } from '../lockstep/local-session.ts';
 import type { ServerNode } from '../lockstep/server-node.ts';
 import type { Agent, MemberStatus } from '../replication.ts';
-import type { MongodbExchange } from './decoder.ts';
-import { documentsIn, foundIn, MONGODB_PORT } from './in-words.ts';
-import { type Document, encodeCommand, isDocument, Messages, timestampOf, timestampValue } from './messages.ts';
-import type { Oplog, OpTime } from './oplog.ts';
 import { REPLICA_SET } from './server.ts';
 
 /** Half of MongoDB's default, so that a run with a failover is shorter. */
@@ -29,7 +39,7 @@ function roleOf({ isWritablePrimary, secondary, lastWrite }: Document): Role {
 function openSession(server: ServerNode, onAnswer?: (answer: Document) => void): LocalSession<Document> {
   return new LocalSession(server, {
     createReader() {
-      const messages = new Messages();
+      const messages = new MongodbMessages();
       return (data) => {
         const answers = documentsIn(messages.add(data).map(({ body }) => body));
         for (const answer of answers) onAnswer?.(answer);

@@ -1,9 +1,9 @@
 /** MongoDB as a database of programs. */
+
+import { openMongodbStore } from '../../../contents/index.ts';
+import { MONGODB_PORT, MongodbRequests, mongodbInWords } from '../../../traffic/index.ts';
 import type { Database } from '../database.ts';
-import { openMongodbStore } from './contents.ts';
-import { MONGODB_PORT, mongodbInWords } from './in-words.ts';
 import { mongodbReplication } from './replication.ts';
-import { MongodbRequests } from './requests.ts';
 import { DEFAULT_DATABASE, dropStartupLog, mongodbServer, REPLICA_SET } from './server.ts';
 
 export const mongodb: Database = {
@@ -12,7 +12,9 @@ export const mongodb: Database = {
   urlVariable: 'MONGODB_URL',
   describe: mongodbInWords,
   createRequestReader: () => new MongodbRequests(),
-  contents: async (defaultDatabase) => [await openMongodbStore(defaultDatabase)],
+  contents: async (defaultDatabase = DEFAULT_DATABASE) => [
+    await openMongodbStore({ host: 'mongodb', port: MONGODB_PORT }, defaultDatabase),
+  ],
   server: mongodbServer,
   beforeSnapshot: dropStartupLog,
   replication: mongodbReplication,

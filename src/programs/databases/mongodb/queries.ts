@@ -1,11 +1,20 @@
 /** The connection behind `mongodb`. */
 import { connect } from 'node:net';
-import { documentsIn, errorIn, foundIn, MONGODB_PORT } from './in-words.ts';
-import { type Document, encodeCommand, isDocument, Messages, withOwnTypes } from './messages.ts';
+import {
+  type Document,
+  documentsIn,
+  encodeCommand,
+  errorInReply,
+  foundIn,
+  isDocument,
+  MONGODB_PORT,
+  MongodbMessages,
+  withOwnTypes,
+} from '../../../traffic/index.ts';
 
 /** Runs a command. Returns all documents if it opens a cursor, and otherwise a list of its one reply. */
 export async function askMongodb(command: Document, database: string): Promise<readonly Document[]> {
-  const [messages, found] = [new Messages(), [] as (readonly Document[])[]];
+  const [messages, found] = [new MongodbMessages(), [] as (readonly Document[])[]];
   const $db = command.$db ?? database;
   // Encoding can throw, and must not leave a socket without a listener for its errors.
   const request = encodeCommand(withOwnTypes({ ...command, $db }) as Document);
@@ -14,7 +23,7 @@ export async function askMongodb(command: Document, database: string): Promise<r
   for await (const piece of socket) {
     const [reply] = documentsIn(messages.add(piece as Buffer).map(({ body }) => body));
     if (reply === undefined) continue;
-    const [error, { cursor }] = [errorIn(reply), reply];
+    const [error, { cursor }] = [errorInReply(reply), reply];
     if (error !== undefined) throw Object.assign(new Error(String(error.errmsg)), { code: error.code });
     if (!isDocument(cursor)) return [reply];
     found.push(foundIn(reply) ?? []);

@@ -1,10 +1,8 @@
 /** A replica set of MongoDB. All members begin with the same files, so none needs an initial sync. */
+
+import { type Document, foundIn, isDocument, MONGODB_PORT, MongodbDecoder, MongodbMessages, Oplog } from '../../../traffic/index.ts';
 import type { Replication } from '../replication.ts';
 import { MongodbAgent } from './agent.ts';
-import { MongodbDecoder } from './decoder.ts';
-import { foundIn, MONGODB_PORT } from './in-words.ts';
-import { type Document, isDocument, Messages } from './messages.ts';
-import { Oplog } from './oplog.ts';
 import { DEFAULT_DATABASE, memberAddress, memberArgs, REPLICA_SET } from './server.ts';
 
 const URL_OPTIONS = {
@@ -24,7 +22,7 @@ function describeMessage(body: Document): string {
 
 function describe(data: Uint8Array): string {
   try {
-    const messages = new Messages().add(data);
+    const messages = new MongodbMessages().add(data);
     if (messages.length > 0) return messages.flatMap(({ body }) => describeMessage(body ?? {}) || []).join(' ');
   } catch {
     // Only a batch of the oplog is long enough to come in pieces.

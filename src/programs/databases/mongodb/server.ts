@@ -1,11 +1,10 @@
 /** How the real MongoDB is found, created and started. Its settings are the defaults, except where a comment says why not. */
 import { constants } from 'node:os';
+import { encodeCommand, MONGODB_PORT, MongodbMessages, mongodbInWords } from '../../../traffic/index.ts';
 import type { FileTree } from '../lockstep/folders.ts';
 import type { RealServer } from '../lockstep/real-server.ts';
 import type { ServerKind } from '../lockstep/servers.ts';
 import { awaitStep, CREATED_AT_US, templateOf } from '../lockstep/template.ts';
-import { MONGODB_PORT, mongodbInWords } from './in-words.ts';
-import { encodeCommand, Messages } from './messages.ts';
 
 export const REPLICA_SET = 'rs0';
 export const DEFAULT_DATABASE = 'test';
@@ -51,7 +50,7 @@ export function dropStartupLog(server: RealServer): void {
   server.carryOut({ kind: 'open', id }, server.nowUs);
   const sent = server.carryOut({ kind: 'send', id, data: encodeCommand({ drop: 'startup_log', $db: 'local' }) }, server.nowUs);
   const answered = server.runUntil(sent, ({ output }) => output.has(id), server.nowUs + DROP_LIMIT_US);
-  const reply = new Messages().add(Buffer.concat(answered.output.get(id) ?? []))[0]?.body;
+  const reply = new MongodbMessages().add(Buffer.concat(answered.output.get(id) ?? []))[0]?.body;
   if (reply?.ok !== 1) throw server.cannotRun(`it does not drop local.startup_log: ${reply?.errmsg ?? server.lastLogLine()}`);
 }
 

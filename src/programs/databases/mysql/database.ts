@@ -1,11 +1,9 @@
 /** MariaDB as the database `mysql` of programs. */
+
+import { BINLOG_SETTINGS, type ConnectMysql, openMysqlStore, SYSTEM_DATABASE } from '../../../contents/index.ts';
+import { MYSQL_PORT, MysqlRequests, mysqlInWords } from '../../../traffic/index.ts';
 import type { Database } from '../database.ts';
-import { BINLOG_SETTINGS } from './change-log.ts';
-import { openMysqlStore } from './contents.ts';
-import { MYSQL_PORT, mysqlInWords } from './in-words.ts';
-import { connectMysql, MYSQL_LIBRARY } from './queries.ts';
-import { MysqlRequests } from './requests.ts';
-import { SYSTEM_DATABASE } from './schema.ts';
+import { connectMysql, loadMysql, MYSQL_LIBRARY } from './queries.ts';
 import { DEFAULT_DATABASE, mysqlServer } from './server.ts';
 import { runSqlFiles } from './setup-sql.ts';
 
@@ -15,13 +13,18 @@ const RESERVED_SETTINGS = [
   'innodb_(page_size|\\w+_file_path|\\w+_dir(ectory)?|use_native_aio|flush_method)|lower_case_table_names|thread_handling|wsrep\\w*',
 ];
 
+const connectAsRoot: ConnectMysql = async (options) =>
+  (await loadMysql()).createConnection({ uri: mysql.url('mysql', MYSQL_PORT, 'mysql'), ...options });
+
 export const mysql: Database = {
   port: MYSQL_PORT,
   url: (host, port, database = DEFAULT_DATABASE) => `mysql://root@${host}:${port}/${encodeURI(database)}`,
   urlVariable: 'MYSQL_URL',
   describe: mysqlInWords,
   createRequestReader: () => new MysqlRequests(),
-  contents: async (defaultDatabase) => [await openMysqlStore(mysql.url('mysql', MYSQL_PORT, 'mysql'), defaultDatabase)],
+  contents: async (defaultDatabase = DEFAULT_DATABASE) => [
+    await openMysqlStore({ host: 'mysql', port: MYSQL_PORT }, connectAsRoot, defaultDatabase),
+  ],
   settingsForContents: BINLOG_SETTINGS,
   server: mysqlServer,
   settings: {

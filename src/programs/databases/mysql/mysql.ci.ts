@@ -3,12 +3,11 @@ import { connect } from 'node:net';
 import mysql from 'mysql2/promise';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { threadedServers } from '../../../../test/support/threaded-servers.ts';
+import { type Exchange, MysqlDecoder } from '../../../traffic/index.ts';
 import { withServer } from '../../testing/real-servers.ts';
 import { createFolder, folder } from '../../testing.ts';
-import type { Exchange } from '../../traffic/exchange.ts';
 import { RealServer } from '../lockstep/real-server.ts';
 import { createQueries } from '../queries.ts';
-import { MysqlDecoder } from './decoder.ts';
 import { mysqlServer } from './server.ts';
 
 afterAll(createFolder());

@@ -1,7 +1,7 @@
 /** The session behind `sql`. No public declaration may reach this file, because it needs the types of `mysql2`. */
 import { pathToFileURL } from 'node:url';
+import type { SqlSession } from '../../../contents/index.ts';
 import { load } from '../../runtime/modules/load.ts';
-import type { SqlSession } from '../database.ts';
 import { libraryPath } from '../libraries.ts';
 
 export const MYSQL_LIBRARY = 'mysql2/promise';

@@ -2,11 +2,11 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { constants } from 'node:os';
 import { dirname, join } from 'node:path';
+import { MYSQL_PORT, mysqlInWords } from '../../../traffic/index.ts';
 import type { FileTree } from '../lockstep/folders.ts';
 import { type RealServer, STANDARD_INPUT } from '../lockstep/real-server.ts';
 import type { ServerKind } from '../lockstep/servers.ts';
 import { awaitStep, CREATED_AT_US, templateOf } from '../lockstep/template.ts';
-import { MYSQL_PORT, mysqlInWords } from './in-words.ts';
 
 export const DEFAULT_DATABASE = 'test';
 

@@ -1,11 +1,7 @@
 import fc from 'fast-check';
 import { escapeId, escape as quote } from 'mysql2';
 import { expect, it } from 'vitest';
-import { tokensOf } from '../../traffic/sql-text.ts';
-import { inStandardSql } from './dialect.ts';
-import { mysqlInWords } from './in-words.ts';
-import { Packets } from './packets.ts';
-import { MysqlRequests } from './requests.ts';
+import { inStandardSql, MysqlRequests, mysqlInWords, Packets, tokensOf } from '../../../traffic/index.ts';
 import { statementsOf } from './setup-sql.ts';
 
 const awkward = fc.string({ unit: fc.constantFrom(...'a\'"`\\?;#-/*$\n\0 ', 'DELIMITER ') });

@@ -1,10 +1,9 @@
 /** Administers a PostgreSQL of a cluster. A write is identified by the ids of the transactions that committed with it. */
 
+import { PostgresMessages, query, startup, valuesAt } from '../../../traffic/index.ts';
 import { LocalSession } from '../lockstep/local-session.ts';
 import type { ServerNode } from '../lockstep/server-node.ts';
 import type { Agent, MemberStatus } from '../replication.ts';
-import { Messages, query, startup } from './messages.ts';
-import { valuesAt } from './values.ts';
 
 type Row = readonly (string | null)[];
 /** Null after an error. */
@@ -22,7 +21,7 @@ const committedAmong = (ids: TransactionIds): string => `SELECT id FROM unnest('
   WHERE CASE WHEN id < pg_snapshot_xmax(pg_current_snapshot()) THEN pg_xact_status(id) = 'committed' END`;
 
 function createReader(): (data: Buffer) => readonly Rows[] {
-  const messages = new Messages();
+  const messages = new PostgresMessages();
   let rows: Row[] | null = [];
   return (data) => {
     const answers: Rows[] = [];

@@ -1,11 +1,11 @@
 /** PostgreSQL as a database of programs. */
+
+import { openPostgresStores } from '../../../contents/index.ts';
 import { systemNamed } from '../../../systems/index.ts';
+import { POSTGRES_PORT, PostgresRequests, postgresInWords } from '../../../traffic/index.ts';
 import { type Database, START_MS } from '../database.ts';
-import { openPostgresStores } from './contents.ts';
-import { POSTGRES_PORT, postgresInWords } from './in-words.ts';
 import { connectPostgres } from './queries.ts';
 import { postgresReplication } from './replication.ts';
-import { PostgresRequests } from './requests.ts';
 import { postgresServer } from './server.ts';
 import { runSqlFiles } from './setup-sql.ts';
 import { postgresStandIn } from './stand-in/stand-in.ts';
@@ -25,7 +25,8 @@ export const postgres: Database = {
   urlVariable: 'DATABASE_URL',
   describe: postgresInWords,
   createRequestReader: () => new PostgresRequests(),
-  contents: (defaultDatabase) => openPostgresStores((name) => postgres.url('postgres', POSTGRES_PORT, name), defaultDatabase),
+  contents: (defaultDatabase) =>
+    openPostgresStores((name, onEnd) => connectPostgres(postgres.url('postgres', POSTGRES_PORT, name), onEnd), defaultDatabase),
   server: postgresServer,
   settings: { args: (name, value) => ['-c', `${name}=${value}`], reserved: new RegExp(`^(${RESERVED_SETTINGS.join('|')})$`, 'i') },
   // The background writer hibernates only after it has scanned all buffers, which takes two minutes at five wake-ups a second.

@@ -1,7 +1,7 @@
 /** The session behind `sql`. No public declaration may reach this file, because it needs the types of `pg`. */
 import { createRequire } from 'node:module';
+import type { SqlSession } from '../../../contents/index.ts';
 import { outside } from '../../runtime/process/life.ts';
-import type { SqlSession } from '../database.ts';
 
 export async function connectPostgres(url: string, onEnd: () => void): Promise<SqlSession> {
   const pg = outside(() => createRequire(import.meta.url)('pg') as typeof import('pg'));

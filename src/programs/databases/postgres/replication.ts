@@ -1,9 +1,8 @@
 /** Streaming replication of PostgreSQL. A standby begins with the files of its primary. */
 
+import { messagesIn, PostgresDecoder } from '../../../traffic/index.ts';
 import type { Replication } from '../replication.ts';
 import { PostgresAgent } from './agent.ts';
-import { PostgresDecoder } from './decoder.ts';
-import { messagesIn } from './messages.ts';
 import { postgresServer } from './server.ts';
 
 /** No node has this address. */

@@ -2,13 +2,12 @@
 import { cpSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { constants, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
+import { fatal, POSTGRES_PORT, postgresInWords } from '../../../traffic/index.ts';
 import { cached } from '../lockstep/cache.ts';
 import type { Conductor } from '../lockstep/conductor.ts';
 import { createServerFolder, listFolder } from '../lockstep/folders.ts';
 import { type NativeCode, runTool } from '../lockstep/native.ts';
 import { type ServerKind, serverUser } from '../lockstep/servers.ts';
-import { POSTGRES_PORT, postgresInWords } from './in-words.ts';
-import { fatal } from './messages.ts';
 
 /** The length of SSLRequest and GSSENCRequest. */
 const ENCRYPTION_REQUEST_BYTES = 8;

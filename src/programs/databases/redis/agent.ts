@@ -1,9 +1,9 @@
 /** Administers a Redis of a cluster. A write is identified by its place in the replication stream: a replication id and an offset. */
 import { encodeCommand, RespParser, type RespValue } from '../../../systems/index.ts';
+import { REDIS_PORT } from '../../../traffic/index.ts';
 import { LocalSession } from '../lockstep/local-session.ts';
 import type { ServerNode } from '../lockstep/server-node.ts';
 import type { Agent, MemberStatus } from '../replication.ts';
-import { REDIS_PORT } from './in-words.ts';
 
 export interface StreamPosition {
   readonly history: string;

@@ -1,12 +1,11 @@
 /** Redis as a database of programs. */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { openRedisStore } from '../../../contents/index.ts';
+import { REDIS_PORT, redisInWords, redisRequests } from '../../../traffic/index.ts';
 import { type Database, START_MS } from '../database.ts';
 import { HOST, listens } from '../listening.ts';
-import { openRedisStore } from './contents.ts';
-import { REDIS_PORT, redisInWords } from './in-words.ts';
 import { redisReplication } from './replication.ts';
-import { redisRequests } from './requests.ts';
 import { redisServer } from './server.ts';
 import { redisStandIn } from './stand-in/stand-in.ts';
 
@@ -23,7 +22,7 @@ export const redis: Database = {
   urlVariable: 'REDIS_URL',
   describe: (data) => redisInWords(new TextDecoder('latin1').decode(data)),
   createRequestReader: () => redisRequests,
-  contents: async () => [await openRedisStore()],
+  contents: async () => [await openRedisStore({ host: 'redis', port: REDIS_PORT })],
   server: redisServer,
   settings: { args: (name, value) => [`--${name}`, value], reserved: new RegExp(`^(${RESERVED_SETTINGS.join('|')})$`, 'i') },
   replication: redisReplication,

@@ -1,7 +1,7 @@
 /** The connection behind `redis`. */
 import { connect } from 'node:net';
 import { encodeCommand, RespError, RespParser, type RespValue } from '../../../systems/index.ts';
-import { REDIS_PORT } from './in-words.ts';
+import { REDIS_PORT } from '../../../traffic/index.ts';
 
 function replyOf(value: RespValue): unknown {
   if (value instanceof RespError) return new Error(value.text);

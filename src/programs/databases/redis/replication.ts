@@ -1,9 +1,8 @@
 /** Replication of Redis. A replica begins empty, and gets a full copy from its primary. */
 
+import { REDIS_PORT, RedisDecoder, redisInWords } from '../../../traffic/index.ts';
 import type { Replication } from '../replication.ts';
 import { RedisAgent } from './agent.ts';
-import { RedisDecoder } from './decoder.ts';
-import { REDIS_PORT, redisInWords } from './in-words.ts';
 import { redisServer } from './server.ts';
 
 /** Sentinels have the server rewrite it, so that it keeps its role when it restarts. */

@@ -1,10 +1,10 @@
 /** How a real Sentinel is started, asked and listened to. It is the program of Redis with another argument. */
 import { createHash } from 'node:crypto';
 import { encodeCommand } from '../../../systems/index.ts';
+import { REDIS_PORT, SENTINEL_PORT } from '../../../traffic/index.ts';
 import type { ServerNode } from '../lockstep/server-node.ts';
 import type { ServerKind } from '../lockstep/servers.ts';
 import { redisSession } from './agent.ts';
-import { REDIS_PORT, SENTINEL_PORT } from './in-words.ts';
 import { redisServer } from './server.ts';
 
 /** The name in the example configuration of Redis, and so in most services. */

@@ -1,8 +1,8 @@
 /** How the real Redis is found and started. Its settings are the defaults, except where a comment says why not. */
 import { constants } from 'node:os';
+import { REDIS_PORT, redisInWords } from '../../../traffic/index.ts';
 import { NO_FILES } from '../lockstep/folders.ts';
 import type { ServerKind } from '../lockstep/servers.ts';
-import { REDIS_PORT, redisInWords } from './in-words.ts';
 import { InfoFilter } from './redis-info.ts';
 
 export const redisServer: ServerKind = {

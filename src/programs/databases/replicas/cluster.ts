@@ -16,8 +16,7 @@ import { type ClientWatcher, type Membership, ServerNode } from '../lockstep/ser
 import type { Agent, MemberSetup, Replication } from '../replication.ts';
 import { type ReplicaEvent, replicaGoal } from './coverage.ts';
 import { type ClusterLayout, orchestratorOf } from './layout.ts';
-import type { AcknowledgedWrite, StaleRead } from './ledger.ts';
-import { Ledger } from './ledger.ts';
+import { type AcknowledgedWrite, Ledger, type StaleRead } from './ledger.ts';
 import { type Administered, onNode, type Procedure } from './procedure.ts';
 
 /** A change of the primary. */

@@ -2,12 +2,17 @@
 import { BSONRegExp } from 'bson';
 import { describe, expect, it } from 'vitest';
 import { encodeCommand } from '../../../systems/index.ts';
+import {
+  type Document,
+  encodeCommand as encodeMessage,
+  PostgresDecoder,
+  query,
+  RedisDecoder,
+  startup,
+  timestampOf,
+} from '../../../traffic/index.ts';
 import type { ServerNode } from '../lockstep/server-node.ts';
-import { type Document, encodeCommand as encodeMessage, timestampOf } from '../mongodb/messages.ts';
 import { mongodbReplication } from '../mongodb/replication.ts';
-import { PostgresDecoder } from '../postgres/decoder.ts';
-import { query, startup } from '../postgres/messages.ts';
-import { RedisDecoder } from '../redis/decoder.ts';
 import type { Agent } from '../replication.ts';
 import { Ledger } from './ledger.ts';
 

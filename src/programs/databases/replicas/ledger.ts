@@ -3,9 +3,8 @@
  * lost. The servers themselves are asked; the statements are read only to tell who wrote, and whether a read concerns a write.
  */
 
-import type { Access, Decoder, Exchange } from '../../traffic/exchange.ts';
-import { overlapOf } from '../../traffic/overlap.ts';
-import type { Agent, RetryableExchange } from '../replication.ts';
+import { type Access, type Decoder, type Exchange, overlapOf } from '../../../traffic/index.ts';
+import type { Agent } from '../replication.ts';
 import { type Effect, type Outcome, Session } from './session.ts';
 
 /** A statement or command that a server has answered. */
@@ -13,7 +12,7 @@ export interface Answered {
   readonly server: string;
   /** The node that sent it, and its port. */
   readonly client: { readonly address: string; readonly port: number };
-  readonly exchange: RetryableExchange;
+  readonly exchange: Exchange;
   readonly atUs: number;
 }
 

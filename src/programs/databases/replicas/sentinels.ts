@@ -1,9 +1,9 @@
 /** The real Sentinels of a Redis cluster. They decide on fail-overs themselves; this only causes the faults, and follows what they do. */
 import type { NodeId } from '../../../core/index.ts';
+import { SENTINEL_PORT } from '../../../traffic/index.ts';
 import { addressOf } from '../../runtime/network/host.ts';
 import type { Life } from '../../runtime/process/life.ts';
 import { type Membership, ServerNode } from '../lockstep/server-node.ts';
-import { SENTINEL_PORT } from '../redis/in-words.ts';
 import { SentinelAgent, sentinelFiles, sentinelServer } from '../redis/sentinel.ts';
 import type { Cluster, Member, RealServers } from './cluster.ts';
 import { type FailoverRequest, type Orchestrator, strike } from './failover-steps.ts';

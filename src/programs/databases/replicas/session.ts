@@ -2,9 +2,7 @@
  * Follows the state of one database connection: its transaction, savepoints, search path and temporary tables. So it knows where
  * each statement read and wrote, and which writes were undone. It does not see what a function or a role's settings change.
  */
-import type { Access, Exchange } from '../../traffic/exchange.ts';
-import { accessesOf } from '../../traffic/sql-access.ts';
-import { type Token, tokensOf } from '../../traffic/sql-text.ts';
+import { type Access, accessesOf, type Exchange, type Token, tokensOf } from '../../../traffic/index.ts';
 
 /** What one statement did. A later rollback to a savepoint changes it. */
 export interface Effect {

@@ -1,6 +1,6 @@
 /** A file of SQL on its way to a server, and the lexical rules that tell its statements from its strings and comments. */
 import { LightconeError } from '../../../core/index.ts';
-import { PLAIN_COMMENT, QUOTED } from '../mysql/dialect.ts';
+import { PLAIN_COMMENT, QUOTED } from '../../../traffic/index.ts';
 
 export type Dialect = 'postgres' | 'mysql' | 'sqlite';
 

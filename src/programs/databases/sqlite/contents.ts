@@ -1,10 +1,10 @@
 /** Reads and undoes the changes in the SQLite databases of the instances, by comparing dumps. */
+
+import { type Change, changesOf, checkChangeCount, heldOpen, type RowDelta, retryWhileBusy, type Store } from '../../../contents/index.ts';
 import type { NodeId } from '../../../core/index.ts';
 import { diskOf } from '../../runtime/disk/disks.ts';
 import { databasesOn, type KnownDatabase, type SqlConnection } from '../../runtime/disk/sqlite/known-databases.ts';
 import { outside } from '../../runtime/process/life.ts';
-import type { Change } from '../contents.ts';
-import { changesOf, checkChangeCount, heldOpen, type RowDelta, retryWhileBusy, type Store } from '../store.ts';
 import { COUNTERS_TABLE, type Dump, differenceOf, NO_DATABASE, readDump, rowOf, type TableDump } from './dump.ts';
 import { statementsToAdvance, statementsToRestore, writeUnnoticed } from './writes.ts';
 

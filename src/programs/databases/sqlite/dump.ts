@@ -1,7 +1,7 @@
 /** All rows of an SQLite database as text that is quick to compare, and from which each value can be written again exactly. */
+
+import { checkSize, exactNumber, type Json, type JsonObject, parseExactJson } from '../../../contents/index.ts';
 import type { SqlConnection } from '../../runtime/disk/sqlite/known-databases.ts';
-import type { Json, JsonObject } from '../contents.ts';
-import { checkSize, exactNumber, parseExactJson } from '../store.ts';
 
 /** A database is read wholly whenever something was written to it. */
 export const MOST_ROWS = 50_000;

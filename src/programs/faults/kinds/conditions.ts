@@ -1,5 +1,5 @@
 /** What the kinds of fault commonly ask of a program, and of the place at which they are aimed. */
-import { SEND_MAIL, type ServiceRequest } from '../../traffic/requests.ts';
+import { SEND_MAIL, type ServiceRequest } from '../../../traffic/index.ts';
 import type { FaultTargets } from '../fault-kind.ts';
 import type { Place } from '../survey.ts';
 

@@ -1,26 +1,21 @@
 /** A client process that runs one call at a time. Its requests wait at a gate, so that a schedule can order them, whatever the HTTP client. */
 
+import type { Json } from '../../../contents/index.ts';
 import { Random } from '../../../core/index.ts';
-import type { Json } from '../../databases/contents.ts';
+import { type Answer, Choices, type GatedClient, type OperationCall, plainValue, type Turn } from '../../../experiments/index.ts';
+import { asUtf8, bodyInWords, type Http2Call, type HttpMessage, HttpReader, requestLineOf, statusOfCode } from '../../../traffic/index.ts';
 import { databaseAtPort } from '../../databases/databases.ts';
 import { createQueries, type Queries } from '../../databases/queries.ts';
 import type { CheckedOperations } from '../../definition/operations.ts';
 import { Middlebox, type Passage, type Route, type Wiring } from '../../faults/middlebox.ts';
 import { parseBody } from '../../runtime/network/stubbed-host.ts';
 import type { Life, Scheduled } from '../../runtime/process/life.ts';
-import { asUtf8, type HttpMessage, HttpReader } from '../../traffic/http-reader.ts';
-import { bodyInWords, requestLineOf } from '../../traffic/http2/call-words.ts';
-import type { Call as Http2Call } from '../../traffic/http2/calls.ts';
-import { statusOfCode } from '../../traffic/http2/grpc-status.ts';
 import { attemptOperation, type Ending } from '../operations/attempt.ts';
 import { giveAnswerOfFirstHandled } from '../redelivery/first-answer.ts';
-import { type Delivery, Repeater } from '../redelivery/repeater.ts';
+import { Repeater } from '../redelivery/repeater.ts';
 import { type SentRequest, SentRequests } from '../redelivery/sent-requests.ts';
 import type { RunOfProgram } from '../run-of-program.ts';
-import { Choices } from './choices.ts';
-import type { Answer, Call, Turn } from './experiment.ts';
 import type { ClientView } from './instances.ts';
-import { plainValue } from './plain-value.ts';
 
 export interface CallerParts {
   readonly program: CheckedOperations;
@@ -50,15 +45,12 @@ function textOfCall(call: Http2Call): string {
   return `${requestLineOf(call)} HTTP/2\r\n${headers.join('')}\r\n${bodyInWords(call.request)}`;
 }
 
-export class Caller implements ClientView {
+export class Caller implements ClientView, GatedClient {
   readonly middlebox: Middlebox;
   streamName: ClientView['streamName'] = null;
-  /** Of the latest call. Null while it runs. */
   answer: Answer | null = null;
-  /** The number of requests of the call that have passed the gate. */
   sent = 0;
-  /** Of the latest call, if its operation is in `atLeastOnce`. */
-  sentRequests = new SentRequests(() => false);
+  #sentRequests = new SentRequests(() => false);
   readonly #repeater: Repeater;
   readonly #parts: CallerParts;
   readonly #life: Life;
@@ -87,7 +79,7 @@ export class Caller implements ClientView {
       passes: (passage) => this.#passes(passage),
       carries: (route, direction, data) => {
         if (!this.#isRunning || this.#repeater.owns(route)) return;
-        this.sentRequests.add(route, direction, data);
+        this.#sentRequests.add(route, direction, data);
         if (!route.isMultiplexed) this.#noteBytes(route, direction, data);
       },
       failed: () => undefined,
@@ -98,7 +90,10 @@ export class Caller implements ClientView {
     return this.#open.size > 0 || this.#repeater.hasOpenRequest;
   }
 
-  /** The call has ended, or can go on only when more requests are allowed. */
+  get recordedRequests(): readonly SentRequest[] {
+    return this.#sentRequests.all;
+  }
+
   get isAtRest(): boolean {
     return this.answer !== null || (this.#waiting.length > 0 && this.sent >= this.#allowed && this.#open.size === 0);
   }
@@ -114,7 +109,7 @@ export class Caller implements ClientView {
   }
 
   /** Starts the operation. Its first request waits for `allow`. */
-  begin(call: Call, options: CallOptions): void {
+  begin(call: OperationCall, options: CallOptions): void {
     this.streamName = options.streamName;
     this.answer = null;
     this.#isRunning = true;
@@ -128,11 +123,10 @@ export class Caller implements ClientView {
     this.#lastCall = null;
     const { program, run, changed } = this.#parts;
     const isRecorded = program.atLeastOnce.includes(call.operation);
-    this.sentRequests = new SentRequests((node) => isRecorded && run.isInstance(node), { completed: changed });
+    this.#sentRequests = new SentRequests((node) => isRecorded && run.isInstance(node), { completed: changed });
     this.#within(() => void this.#perform(call, options));
   }
 
-  /** Lets so many further requests pass. With `loses`, the last of them and all after it fail. */
   allow(requests = Number.POSITIVE_INFINITY, loses?: Turn['loses']): void {
     this.#allowed = this.sent + requests;
     this.#loses = loses;
@@ -142,14 +136,14 @@ export class Caller implements ClientView {
     });
   }
 
-  /** Sends a request again, past the gate. With `releasesOriginal`, the original is waiting there, and both are sent together. */
-  repeat(request: SentRequest, options: { instance: number; releasesOriginal: boolean }, onEnd: (delivery: Delivery) => void): void {
+  repeat(index: number, options: { instance: number; releasesOriginal: boolean }, onEnd: (status: number | null) => void): void {
+    const request = this.recordedRequests[index] as SentRequest;
     const { instance, releasesOriginal } = options;
     this.#within(() => {
       const delivery = this.#repeater.repeat(request, { instance, ...(releasesOriginal && { onConnected: () => this.allow(1) }) });
       if (request.response.status === null) giveAnswerOfFirstHandled(this.#life, request, delivery, this.#parts.program.timeoutMs / 2);
       void delivery.then((ended) => {
-        onEnd(ended);
+        onEnd(ended.response.status);
         this.#parts.changed();
       });
     });
@@ -240,7 +234,7 @@ export class Caller implements ClientView {
     });
   }
 
-  async #perform({ operation: name, id, variant, instance }: Call, { streamName, state, delayMs }: CallOptions): Promise<void> {
+  async #perform({ operation: name, id, variant, instance }: OperationCall, { streamName, state, delayMs }: CallOptions): Promise<void> {
     const { program, run } = this.#parts;
     const life = this.#life;
     const { frontUrls, urls } = run;

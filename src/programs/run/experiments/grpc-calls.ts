@@ -1,8 +1,7 @@
 /** A call of gRPC to a stubbed host as the comparison reads it: with its messages as data, and the HTTP status that its own stands for. */
-import { type HostRequest, rawGrpcCallOf } from '../../runtime/network/stubbed-host.ts';
-import { GRPC } from '../../traffic/http2/call-words.ts';
-import { grpcStatusOf, statusOfCode } from '../../traffic/http2/grpc-status.ts';
-import { decodeProtobuf, type ProtobufValue } from '../../traffic/http2/protobuf.ts';
+
+import { decodeProtobuf, GRPC, grpcStatusOf, type HostRequest, type ProtobufValue, statusOfCode } from '../../../traffic/index.ts';
+import { rawGrpcCallOf } from '../../runtime/network/stubbed-host.ts';
 
 const ENVELOPE_BYTES = 5;
 

@@ -1,5 +1,15 @@
 /** The instances during experiments: records their steps, and holds or breaks the step that is aimed at. */
 import { type NodeId, Random } from '../../../core/index.ts';
+import {
+  type Aim,
+  type Crash,
+  type ServiceStep,
+  type StepContent,
+  type StepControl,
+  StepReader,
+  sqliteStep,
+  unansweredStep,
+} from '../../../experiments/index.ts';
 import { holdStream } from '../../databases/replicas/lag.ts';
 import type { MiddleboxListener, Passage, Route } from '../../faults/middlebox.ts';
 import { watchSqlite } from '../../runtime/disk/sqlite/watch-sqlite.ts';
@@ -8,8 +18,6 @@ import { callingPackages } from '../../runtime/process/calling-packages.ts';
 import type { Life } from '../../runtime/process/life.ts';
 import type { InstanceWatcher, Production } from '../production.ts';
 import type { RunOfProgram } from '../run-of-program.ts';
-import type { Aim, Crash, Step } from './experiment.ts';
-import { type StepContent, StepReader, sqliteStep, unansweredStep } from './step-reader.ts';
 import { StubWrites } from './test-state.ts';
 
 /** What the instances know of the client at a node. */
@@ -23,7 +31,7 @@ export interface ClientView {
 
 interface Armed extends Aim {
   readonly effect: 'hold' | 'kill' | 'reset';
-  readonly onHit: (step: Step) => void;
+  readonly onHit: (step: ServiceStep) => void;
 }
 
 /** The use of random numbers that most salts have. */
@@ -34,13 +42,12 @@ const CATCH_UP_US = 20_000;
 /** In a twin each answer takes this much longer, so that measured durations show as noise. */
 const TWIN_DELAY_US = 3000;
 
-export class Instances implements InstanceWatcher {
+export class Instances implements InstanceWatcher, StepControl {
   /** Since `beginPhase`. */
-  steps: Step[] = [];
+  steps: ServiceStep[] = [];
   stubWrites: StubWrites;
   readonly crashes: Crash[] = [];
   isSlow = false;
-  /** While it is true, statements for which no client waits are held. */
   postponesBackground = false;
   readonly #run: RunOfProgram;
   readonly #production: Production;
@@ -69,19 +76,16 @@ export class Instances implements InstanceWatcher {
     this.#startUs = this.#production.effects.controls.nowUs;
   }
 
-  /** The occurrences of `aim` count from now. */
   arm(aim: Aim, effect: Armed['effect'], onHit: Armed['onHit']): void {
     this.#armed = { ...aim, occurrence: aim.occurrence + (this.#occurrences.get(aim.signature) ?? 0), effect, onHit };
   }
 
-  /** Ends all holds, and withdraws an aim that has not been hit. */
   release(): void {
     this.#armed = null;
     this.postponesBackground = false;
     for (const release of this.#held.splice(0)) release();
   }
 
-  /** All replicas get nothing from their primaries for that long. */
   delayReplication(ms: number): void {
     const clusters = new Set(this.#run.servers.flatMap((node) => this.#run.replicas.of(node)?.cluster ?? []));
     for (const cluster of clusters) for (const replica of cluster.replicas) cluster.controls.after(ms * 1000, holdStream(cluster, replica));
@@ -132,7 +136,7 @@ export class Instances implements InstanceWatcher {
   }
 
   crashed(id: NodeId, error: string): void {
-    this.crashes.push({ service: this.#run.serviceOf(id), error });
+    this.crashes.push({ service: this.#run.serviceOf(id), error, summary: `a process ended by itself: ${error}` });
   }
 
   #peerName(id: NodeId, { peer, serverName }: Route): string {
@@ -165,7 +169,7 @@ export class Instances implements InstanceWatcher {
     return stream;
   }
 
-  #add(id: NodeId, { statement, ...content }: StepContent, isBackground: boolean): Step {
+  #add(id: NodeId, { statement, ...content }: StepContent, isBackground: boolean): ServiceStep {
     // A poll that finds a job is another step than the polls before it.
     const role = isBackground ? (content.isEmpty ? 'idle' : 'background') : 'request';
     const signature = `${this.#run.serviceOf(id)} ${role}: ${statement}`;
@@ -190,7 +194,7 @@ export class Instances implements InstanceWatcher {
     return this.#hits({ ...unansweredStep(this.#peerName(id, route), request), ...place }) !== null;
   }
 
-  #hits(step: Step): Armed | null {
+  #hits(step: ServiceStep): Armed | null {
     const armed = this.#armed;
     if (armed?.signature !== step.signature || armed.occurrence !== step.occurrence) return null;
     this.#armed = null;
@@ -198,7 +202,7 @@ export class Instances implements InstanceWatcher {
     return armed;
   }
 
-  #answered(id: NodeId, passage: Passage, step: Step): void {
+  #answered(id: NodeId, passage: Passage, step: ServiceStep): void {
     const effect = this.#hits(step)?.effect;
     const { effects } = this.#production;
     if (effect === 'hold') this.#held.push(this.#holdAnswer(id, passage));

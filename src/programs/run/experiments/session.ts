@@ -1,13 +1,24 @@
 /** Runs experiments one after the other within one run. The processes live on, and the databases are put back in between. */
 
-import { InvariantViolation, type NodeId } from '../../../core/index.ts';
+import type { Contents } from '../../../contents/index.ts';
+import { InvariantViolation, LightconeError, type NodeId } from '../../../core/index.ts';
+import {
+  type Answer,
+  callOfMail,
+  type Experiment,
+  type OperationCall,
+  type Outcome,
+  runSchedule,
+  type Stage,
+  type Timing,
+  throughViews,
+} from '../../../experiments/index.ts';
 import type { FaultControls } from '../../../simulation/index.ts';
-import type { Contents } from '../../databases/contents.ts';
 import { openContents } from '../../databases/open-contents.ts';
 import type { CheckedOperations } from '../../definition/operations.ts';
 import type { Wiring } from '../../faults/middlebox.ts';
 import { Kernel } from '../../runtime/network/kernel.ts';
-import { type Life, outside, sleep, stopRun } from '../../runtime/process/life.ts';
+import { EPOCH_MS, type Life, outside, sleep, stopRun } from '../../runtime/process/life.ts';
 import { NodeOfProgram } from '../node-of-program.ts';
 import { Preparation, prepareFailed } from '../preparation/run-prepare.ts';
 import { snapshotState } from '../preparation/state-snapshot.ts';
@@ -15,12 +26,8 @@ import type { Production } from '../production.ts';
 import type { RunOfProgram } from '../run-of-program.ts';
 import { RECOVERY_MS, staysDown } from '../supervisor.ts';
 import { Caller } from './caller.ts';
-import { type Answer, type Call, callOfMail, type Experiment, type Outcome } from './experiment.ts';
 import { decodeGrpcCall } from './grpc-calls.ts';
 import { Instances, SALT } from './instances.ts';
-import { RedeliveryGroup } from './redelivery-group.ts';
-import { Group, type Stage } from './schedules.ts';
-import { throughViews } from './step-reader.ts';
 import { copyState, resetState } from './test-state.ts';
 
 export interface NextExperiment {
@@ -35,6 +42,23 @@ export interface ExperimentSource {
   /** Returns the next experiment, or null to end the run. The run may also end without doing it. */
   next(outcome: Outcome): NextExperiment | null;
 }
+
+/** Saved runs depend on these values. */
+export const SIMULATED_TIMING: Timing = {
+  setupDateMs: EPOCH_MS - 3_600_000,
+  roundTripMs: 3,
+  quietMs: 50,
+  slackMs: 300,
+  retryMs: 1000,
+  // Shorter than the usual timeouts and leases. A stall is longer.
+  longestHoldMs: 3000,
+  stallMs: 8000,
+  // Usual under load, and shorter than the time for which services commonly read from the primary after a write.
+  lagMs: 500,
+  // Outlasts the 30 seconds of a job's lock, and a timer of each minute.
+  longWaitMs: 65_000,
+  recoveryMs: RECOVERY_MS,
+};
 
 /** Caches in memory commonly last for up to five minutes. */
 const REST_MS = 310_000;
@@ -54,6 +78,7 @@ const IDS_BEFORE_TWIN = 500;
 
 export class Session implements Stage {
   readonly instances: Instances;
+  readonly timing = SIMULATED_TIMING;
   /** The first crash of the current experiment, or an instance that stays down. */
   violation: InvariantViolation | null = null;
   readonly #program: CheckedOperations;
@@ -122,6 +147,7 @@ export class Session implements Stage {
   }
 
   #fail(error: unknown): void {
+    if (error instanceof LightconeError) stopRun(error);
     this.#controls.after(0, () => {
       throw error;
     });
@@ -137,7 +163,7 @@ export class Session implements Stage {
     return this.#callers.get(this.#directorId + id) as Caller;
   }
 
-  begin(call: Call, delayMs: number): void {
+  begin(call: OperationCall, delayMs: number): void {
     this.callerOf(call.id).begin(call, { streamName: () => `${call.id} ${this.#isTwin}`, state: this.#run.state, delayMs });
   }
 
@@ -236,7 +262,7 @@ export class Session implements Stage {
   }
 
   /** Runs a call of the prefix, or a probe. */
-  async #callAlone(call: Call, state: unknown): Promise<Answer> {
+  async #callAlone(call: OperationCall, state: unknown): Promise<Answer> {
     const caller = this.callerOf(0);
     // A process may remember the tokens of earlier experiments, so these must not come again. Salts may, which saves computing slow hashes.
     const streamName = (use: string): string => `before ${call.id} ${this.#isTwin} ${use === SALT ? 0 : this.#count}`;
@@ -246,7 +272,7 @@ export class Session implements Stage {
     return caller.answer as Answer;
   }
 
-  async #runPrefix(prefix: readonly Call[]): Promise<Outcome['prefixAnswers']> {
+  async #runPrefix(prefix: readonly OperationCall[]): Promise<Outcome['prefixAnswers']> {
     const answers: Outcome['prefixAnswers'][number][] = [];
     for (const call of prefix) {
       this.instances.beginPhase();
@@ -261,7 +287,7 @@ export class Session implements Stage {
   }
 
   /** Each probe is sent twice, because an answer may say whether it came from a cache. */
-  async #runProbes(probes: readonly Call[], state: unknown): Promise<readonly Answer[]> {
+  async #runProbes(probes: readonly OperationCall[], state: unknown): Promise<readonly Answer[]> {
     const answers: Answer[] = [];
     for (const probe of probes) {
       await this.#callAlone(probe, copyState(state));
@@ -289,9 +315,7 @@ export class Session implements Stage {
     const startMs = life.dateMs;
     instances.beginPhase();
     instances.isSlow = isTwin;
-    const group = await (schedule.kind === 'redelivery'
-      ? new RedeliveryGroup(this, calls, schedule).run()
-      : new Group(this, calls).run(schedule));
+    const group = await runSchedule(this, calls, schedule);
     const groupEndMs = life.dateMs;
     await this.sleep(settleMs);
     await this.recover();
@@ -305,8 +329,7 @@ export class Session implements Stage {
     const logins = this.#describeLogins(probes.length === 0 ? groupEndMs : life.dateMs);
     const changes = await contents.takeChanges();
     const crashes = instances.crashes.splice(0);
-    if (crashes[0] !== undefined)
-      this.violation = new InvariantViolation('program-ended', `a process ended by itself: ${crashes[0].error}`);
+    if (crashes[0] !== undefined) this.violation = new InvariantViolation('program-ended', crashes[0].summary);
     const durationMs = life.dateMs - prefixStartMs;
     return {
       ...group,

@@ -1,10 +1,10 @@
 /** Experiments as plans of the simulator, so that they are saved, explained and shown like any other run. */
 import { hash } from 'node:crypto';
 import { InvariantViolation, type Value } from '../../../core/index.ts';
+import { type Experiment, MOST_CALLS, type Outcome } from '../../../experiments/index.ts';
 import { Invariants, type Plan, type Settings, type Subject } from '../../../simulation/index.ts';
 import type { CheckedOperations } from '../../definition/operations.ts';
 import type { DeployedSubject } from '../subject.ts';
-import { type Experiment, MOST_CALLS, type Outcome } from './experiment.ts';
 import { type ExperimentSource, Session } from './session.ts';
 
 /** An outcome that the serial comparison has found wrong. A run that ends in the same way has this violation. */

@@ -4,13 +4,12 @@
  * request in the form of HTTP, so that faults, the comparison and explanations treat it like any outside call.
  */
 import { LightconeError } from '../../../core/index.ts';
+import { oneLine, readHttpMessage, SEND_MAIL } from '../../../traffic/index.ts';
 import type { Mail, MailHost } from '../../definition/mail.ts';
 import type { Connection } from '../../runtime/network/connection.ts';
 import { type AdapterLink, type ClientAdapter, MAIL_PORT, type Route } from '../../runtime/network/routes.ts';
 import { hostOf } from '../../runtime/network/tcp-handle.ts';
 import { type Life, perLife, stopRun } from '../../runtime/process/life.ts';
-import { oneLine } from '../../traffic/exchange.ts';
-import { readHttpMessage, SEND_MAIL } from '../../traffic/http-reader.ts';
 import type { MailStore } from './mail-store.ts';
 import { parseMail } from './parse-mail.ts';
 import { type Envelope, SmtpSession } from './smtp-session.ts';

@@ -1,10 +1,10 @@
 /** Runs one of the user's operations, and decides whether it was acknowledged. */
 
 import { isError, LightconeError } from '../../../core/index.ts';
+import { statusOfCode } from '../../../traffic/index.ts';
 import type { OperationResult } from '../../definition/operations.ts';
 import { parseBody } from '../../runtime/network/stubbed-host.ts';
 import { stopRun } from '../../runtime/process/life.ts';
-import { statusOfCode } from '../../traffic/http2/grpc-status.ts';
 import { codeOf, type Requests, withRequests } from '../operation.ts';
 import { describeError, isMistake } from './user-errors.ts';
 

@@ -3,11 +3,11 @@
 import { InvariantViolation, LightconeError, type NodeId, Random, type Reply } from '../../../core/index.ts';
 import type { Fault } from '../../../scenario/index.ts';
 import { type Goal, Invariants, type PlannedOperation, type Settings } from '../../../simulation/index.ts';
+import { statusOfCode } from '../../../traffic/index.ts';
 import { createQueries } from '../../databases/queries.ts';
 import type { CheckContext, CheckedOperations, OperationResult } from '../../definition/operations.ts';
 import { LONGEST_BACKOFF_MS } from '../../runtime/modules/grpc-channels.ts';
 import { type Life, perLife, sleep } from '../../runtime/process/life.ts';
-import { statusOfCode } from '../../traffic/http2/grpc-status.ts';
 import { type Requests, withRequests } from '../operation.ts';
 import { LOGIN_ADVICE } from '../preparation/logins.ts';
 import { Preparation, prepareFailed } from '../preparation/run-prepare.ts';

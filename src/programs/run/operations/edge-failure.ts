@@ -1,11 +1,11 @@
 /** An operation that fails only at an edge of the calendar. A run cannot tell that by itself, so its plan names those that a control has blamed. */
 import { InvariantViolation } from '../../../core/index.ts';
+import { plainValue } from '../../../experiments/index.ts';
 import type { Plan, Settings } from '../../../simulation/index.ts';
+import { oneLine } from '../../../traffic/index.ts';
 import type { OperationResult } from '../../definition/operations.ts';
 import type { Deployment } from '../../faults/effect-context.ts';
 import { formatDate } from '../../faults/kinds/calendar-edges.ts';
-import { oneLine } from '../../traffic/exchange.ts';
-import { plainValue } from '../experiments/plain-value.ts';
 import { isServerFailure } from './probe.ts';
 
 export const EDGE_FAILURE = 'calendar';

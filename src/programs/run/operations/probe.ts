@@ -4,12 +4,11 @@
  */
 
 import { InvariantViolation } from '../../../core/index.ts';
+import { plainValue } from '../../../experiments/index.ts';
 import type { Plan, Settings } from '../../../simulation/index.ts';
+import { oneLine, statusOfCode } from '../../../traffic/index.ts';
 import type { OperationResult } from '../../definition/operations.ts';
 import { type Life, sleep } from '../../runtime/process/life.ts';
-import { oneLine } from '../../traffic/exchange.ts';
-import { statusOfCode } from '../../traffic/http2/grpc-status.ts';
-import { plainValue } from '../experiments/plain-value.ts';
 import type { Ending } from './attempt.ts';
 
 /** Outlasts a lease of 15 minutes, and the 924 seconds after which Linux gives up a connection to a silent peer. */

@@ -1,6 +1,7 @@
 /** Tells apart and describes the errors that the user's operations and `check` throw. */
+
+import { statusOfCode } from '../../../traffic/index.ts';
 import { FRAME_FILES } from '../../runtime/frame-files.ts';
-import { statusOfCode } from '../../traffic/http2/grpc-status.ts';
 import { grpcStatusOfFailure } from '../operation.ts';
 
 export const isAssertion = (error: unknown): boolean =>

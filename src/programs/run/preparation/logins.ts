@@ -1,10 +1,7 @@
 /** The logins that `prepare` has left in `state`: when they expire, and which values they consist of. */
+import { refusesLogin } from '../../../experiments/index.ts';
 import { jarOf } from '../client/client.ts';
 import { containersOf, membersOf } from './state-snapshot.ts';
-
-/** How services refuse a login that has expired or is unknown. 419 and 440 are those of Laravel's and Microsoft's conventions. */
-const REFUSALS: readonly (number | null)[] = [401, 403, 419, 440];
-export const refusesLogin = (status: number | null): boolean => REFUSALS.includes(status);
 
 const JSON_WEB_TOKEN = /\beyJ[\w-]+\.(eyJ[\w-]+)\./g;
 /** What expires sooner is a message for the next page, or the like. */

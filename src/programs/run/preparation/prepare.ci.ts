@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { afterAll, describe, expect, it } from 'vitest';
+import { PreparedRuns } from '../../../comparison/index.ts';
+import type { Outcome } from '../../../experiments/index.ts';
 import {
   type CheckContext,
   type Client,
@@ -14,10 +16,8 @@ import {
   searchedProgram,
 } from '../../index.ts';
 import { compareWithSerialRuns } from '../../search/comparison/compare.ts';
-import { PreparedRuns } from '../../search/comparison/prepared-runs.ts';
 import { incident, runScript, serving, writeService } from '../../testing/scripts.ts';
 import { createFolder, folder } from '../../testing.ts';
-import type { Outcome } from '../experiments/experiment.ts';
 
 afterAll(createFolder());
 

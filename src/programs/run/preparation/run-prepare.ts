@@ -1,9 +1,9 @@
 /** Runs the user's `prepare` in a client process, and words its failure. */
 import { isError, LightconeError } from '../../../core/index.ts';
+import { oneLine } from '../../../traffic/index.ts';
 import { createQueries } from '../../databases/queries.ts';
 import type { CheckedOperations } from '../../definition/operations.ts';
 import { type Life, sleep } from '../../runtime/process/life.ts';
-import { oneLine } from '../../traffic/exchange.ts';
 import { codeOf, withRequests } from '../operation.ts';
 import { describeError } from '../operations/user-errors.ts';
 import type { RunOfProgram } from '../run-of-program.ts';

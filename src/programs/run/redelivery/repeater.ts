@@ -1,9 +1,9 @@
 /** Sends the bytes of a recorded request again, on a new connection of a client process. No code of the operation runs. */
 import type { NodeId } from '../../../core/index.ts';
+import { HttpMessage } from '../../../traffic/index.ts';
 import type { Route } from '../../faults/middlebox.ts';
 import { hostOf } from '../../runtime/network/tcp-handle.ts';
 import type { Life } from '../../runtime/process/life.ts';
-import { HttpMessage } from '../../traffic/http-reader.ts';
 import type { RunOfProgram } from '../run-of-program.ts';
 import type { SentRequest } from './sent-requests.ts';
 

@@ -1,8 +1,8 @@
 /** Records the HTTP requests that a client process sends to the services. It reads their bytes, so it works with any HTTP client. */
 import { LightconeError, type NodeId } from '../../../core/index.ts';
+import { type HttpMessage, HttpReader } from '../../../traffic/index.ts';
 import type { Route } from '../../faults/middlebox.ts';
 import { stopRun } from '../../runtime/process/life.ts';
-import { type HttpMessage, HttpReader } from '../../traffic/http-reader.ts';
 
 export interface SentRequest {
   /** Counts the requests of its operation, from 0. */

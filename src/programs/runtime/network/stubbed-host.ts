@@ -1,27 +1,13 @@
 /** A third-party API as a node of the simulation. The user's function answers its requests, and a fault can lose an answer. */
+
 import { createServer, type IncomingMessage, ServerResponse } from 'node:http';
 import http2, { type Http2ServerRequest, type Http2ServerResponse } from 'node:http2';
 import type { Socket } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { LightconeError, type Random } from '../../../core/index.ts';
+import type { HostRequest } from '../../../traffic/index.ts';
 import { type Life, stopRun } from '../process/life.ts';
 import { divertHttp2 } from './http2/accept-http2.ts';
-
-/** A request that a stubbed host has answered. */
-export interface HostRequest {
-  readonly method: string;
-  /** With the query. */
-  readonly path: string;
-  /** Names are in lower case. */
-  readonly headers: { readonly [name: string]: string };
-  /** Parsed if it is JSON, otherwise the text. */
-  readonly body: unknown;
-  readonly status: number;
-  /** The body of the response, in the same form. */
-  readonly answer: unknown;
-  /** The host carried the request out, but the service never got the response. */
-  readonly lost: boolean;
-}
 
 /** Answers the requests to a host. Whatever it remembers belongs in `state`, which is new for each run. */
 export type HostStub<State = unknown> = {

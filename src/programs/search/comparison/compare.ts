@@ -1,15 +1,35 @@
-/** The serial comparison: a service is its own specification. What overlapping requests do has to be what some serial order of them does. */
+/** The serial comparison of a simulated program. */
+
+import { Comparison, type ComparisonCoverage, type ComparisonOptions, type ComparisonResult } from '../../../comparison/index.ts';
 import { LightconeError } from '../../../core/index.ts';
+import type { Experiment, Interruption } from '../../../experiments/index.ts';
 import type { Plan } from '../../../simulation/index.ts';
 import type { CheckedOperations } from '../../definition/operations.ts';
-import type { Experiment } from '../../run/experiments/experiment.ts';
+import type { ProgramFault } from '../../faults/kinds.ts';
 import { experimentIn } from '../../run/experiments/subject.ts';
 import { inTurn } from '../../run/simulation.ts';
 import type { Finding } from '../finding.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
-import { Comparison } from './comparison.ts';
-import type { ComparisonRequest, ComparisonResult } from './result.ts';
-import { runExperiments, type Work } from './runner.ts';
+import { SimulatedRunner } from './simulated-runner.ts';
+
+export interface ComparisonRequest extends Pick<ComparisonOptions, 'keepGoing' | 'only'> {
+  readonly nodes: number;
+  readonly faults: readonly ProgramFault[];
+  /** Called after each experiment, outside the simulation but within a turn. False ends the comparison. */
+  onProgress?(coverage: ComparisonCoverage): boolean;
+  /** Called once for each finding, also for an accepted one, as soon as it is confirmed. */
+  onFinding?(finding: Finding): void;
+}
+
+export type SimulatedComparisonResult = ComparisonResult<Finding>;
+
+/** The kinds of fault that ask for each interruption. */
+const FAULTS: { readonly [interruption in Interruption]: readonly ProgramFault[] } = {
+  lag: ['replica-lag'],
+  kill: ['kill', 'power-loss', 'restart'],
+  reset: ['reset', 'loss', 'terminate', 'half-open'],
+  stall: ['delay', 'pause', 'partition'],
+};
 
 /** The number of pairs grows with the square of this. */
 const MOST_OPERATIONS = 60;
@@ -54,28 +74,41 @@ function checkOnly(only: string | undefined, { operations }: CheckedOperations):
 }
 
 export interface ComparisonStart {
+  readonly runner: SimulatedRunner;
   newComparison(): Comparison;
-  /** Carries out the experiments of the work, until `goesOn` returns false. */
-  run(work: Work<void>, goesOn: () => boolean): Promise<void>;
+  resultOf(comparison: Comparison): SimulatedComparisonResult;
 }
 
-/** Call it outside a turn. Rejects with LC_USAGE if the program is beyond a limit. */
-export async function startComparison(simulated: SearchedProgram, request: ComparisonRequest): Promise<ComparisonStart> {
+/** `base` is a plan without faults. Must not be called within `inTurn`. Rejects with LC_USAGE if the program is beyond a limit. */
+export async function startComparison(simulated: SearchedProgram, request: ComparisonRequest, base?: Plan): Promise<ComparisonStart> {
   const { program, plan, experiments } = partsOf(simulated);
-  checkOnly(request.only, program);
-  const base = await inTurn(() => plan(1, request.nodes, []));
+  const { nodes, faults, keepGoing, only } = request;
+  checkOnly(only, program);
+  const runner = new SimulatedRunner(program, nodes, base ?? (await inTurn(() => plan(1, nodes, []))), experiments);
+  const interruptions = (Object.keys(FAULTS) as Interruption[]).filter((each) => FAULTS[each].some((kind) => faults.includes(kind)));
+  const options: ComparisonOptions = {
+    interruptions,
+    keepGoing,
+    only,
+    onFinding: (finding) => request.onFinding?.(runner.withReplay(finding)),
+  };
   return {
-    newComparison: () => new Comparison(program, base, request),
-    run: (work, goesOn) => runExperiments(work, { base, subjectOf: experiments, goesOn }),
+    runner,
+    newComparison: () => new Comparison(program, runner, options),
+    resultOf: ({ result }) => ({ ...result, findings: result.findings.map((finding) => runner.withReplay(finding)) }),
   };
 }
 
-/** The whole comparison in this thread. Call it outside a turn. Rejects with LC_USAGE if the program is beyond a limit. */
-export async function compareWithSerialRuns(simulated: SearchedProgram, request: ComparisonRequest): Promise<ComparisonResult> {
-  const { newComparison, run } = await startComparison(simulated, request);
+/** The whole comparison in this thread, as `startComparison` begins it. */
+export async function compareWithSerialRuns(
+  simulated: SearchedProgram,
+  request: ComparisonRequest,
+  base?: Plan,
+): Promise<SimulatedComparisonResult> {
+  const { runner, newComparison, resultOf } = await startComparison(simulated, request, base);
   const comparison = newComparison();
-  await run(comparison.run(), () => request.onProgress?.(comparison.coverage) !== false);
-  return comparison.result;
+  await runner.run(comparison.run(), () => request.onProgress?.(comparison.coverage) !== false);
+  return resultOf(comparison);
 }
 
 /** Whether a saved run comes from the serial comparison. */
@@ -83,20 +116,17 @@ export const isComparisonPlan = ({ settings }: Plan): boolean => experimentIn(se
 
 /** Runs a saved run of the comparison and its serial runs again. Returns the findings that it still gives. Call it outside a turn. */
 export async function compareAgain(simulated: SearchedProgram, saved: Plan): Promise<readonly Finding[]> {
-  const { program, experiments } = partsOf(simulated);
+  const { program } = partsOf(simulated);
   const { wrongOutcome: _, ...settings } = saved.settings;
-  const base = { ...saved, settings };
   const experiment = experimentIn(settings) as Experiment;
   const unknown = [...experiment.prefix, ...experiment.calls, ...experiment.probes].find(
     ({ operation }) => !Object.hasOwn(program.operations, operation),
   );
   if (unknown !== undefined)
     throw new LightconeError('LC_USAGE', `the run has the operation ${unknown.operation}, which \`operations\` lacks`);
-  const comparison = new Comparison(program, base, {
-    nodes: saved.names?.length ?? program.nodes,
-    faults: program.faults,
-    keepGoing: true,
-  });
-  await runExperiments(comparison.repeat(experiment), { base, subjectOf: experiments, goesOn: () => true });
-  return comparison.result.findings;
+  const request = { nodes: saved.names?.length ?? program.nodes, faults: program.faults, keepGoing: true };
+  const { runner, newComparison, resultOf } = await startComparison(simulated, request, { ...saved, settings });
+  const comparison = newComparison();
+  await runner.run(comparison.repeat(experiment), () => true);
+  return resultOf(comparison).findings;
 }

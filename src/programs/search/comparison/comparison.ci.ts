@@ -4,8 +4,7 @@ import type { OperationContext } from '../../index.ts';
 import { serving, writeService } from '../../testing/scripts.ts';
 import { createFolder, folder } from '../../testing.ts';
 import { searchedProgram } from '../searched-program.ts';
-import { compareAgain, compareWithSerialRuns } from './compare.ts';
-import type { ComparisonRequest } from './result.ts';
+import { type ComparisonRequest, compareAgain, compareWithSerialRuns } from './compare.ts';
 
 afterAll(createFolder());
 

@@ -4,8 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
-import { compareWithSerialRuns } from '../comparison/compare.ts';
-import type { ComparisonResult } from '../comparison/result.ts';
+import { compareWithSerialRuns, type SimulatedComparisonResult } from '../comparison/compare.ts';
 import { type SearchedProgram, searchedProgram } from '../searched-program.ts';
 import { compareOnWorkers } from './comparison-on-workers.ts';
 import { readTask } from './description.ts';
@@ -70,7 +69,7 @@ async function onWorkers(simulated: SearchedProgram, change = (result: PortionRe
   return { result, notices, portions };
 }
 
-const summaryOf = ({ findings, coverage, ...rest }: ComparisonResult) => ({
+const summaryOf = ({ findings, coverage, ...rest }: SimulatedComparisonResult) => ({
   ...rest,
   findings: findings.map(({ name, details, failure }) => [name, details, failure.result.hash]),
   coverage: { ...coverage, experiments: 0 },

@@ -1,6 +1,6 @@
 /** Runs the portions of the serial comparison on workers, and merges their reports in the order of the units. */
-import { startComparison } from '../comparison/compare.ts';
-import type { ComparisonRequest, ComparisonResult } from '../comparison/result.ts';
+
+import { type ComparisonRequest, type SimulatedComparisonResult, startComparison } from '../comparison/compare.ts';
 import type { SearchedProgram } from '../searched-program.ts';
 import { type Dispatch, OrderedResults } from './ordered-results.ts';
 import { MOST_PORTIONS, portionOf } from './portions.ts';
@@ -10,8 +10,8 @@ export async function compareOnWorkers(
   simulated: SearchedProgram,
   request: ComparisonRequest,
   dispatch: Dispatch,
-): Promise<ComparisonResult> {
-  const { newComparison, run } = await startComparison(simulated, request);
+): Promise<SimulatedComparisonResult> {
+  const { runner, newComparison, resultOf } = await startComparison(simulated, request);
   const comparison = newComparison();
   let [isSurveyed, isStopped] = [false, false];
   const goesOn = (): boolean => {
@@ -23,7 +23,7 @@ export async function compareOnWorkers(
   const results = new OrderedResults<PortionResult>({ ...dispatch, goesOn }, range);
   // The workers then make their surveys while this machine makes its own.
   await results.exchange(0);
-  await run(comparison.survey(), goesOn);
+  await runner.run(comparison.survey(), goesOn);
   isSurveyed = true;
   const digest = comparison.surveyDigest;
   for (let index = 0; index < MOST_PORTIONS && !isStopped && !comparison.hasToStop; index++) {
@@ -38,7 +38,7 @@ export async function compareOnWorkers(
       dispatch.onNotice(`portion ${index} runs here, because the operations did something else on ${answered.worker}`);
     const reports = answered?.result?.survey === digest ? answered.result.reports : [];
     for (const [i, unit] of units.entries())
-      if (!isStopped && !comparison.hasToStop) await run(comparison.merge(unit, reports[i] ?? null), goesOn);
+      if (!isStopped && !comparison.hasToStop) await runner.run(comparison.merge(unit, reports[i] ?? null), goesOn);
   }
-  return comparison.result;
+  return resultOf(comparison);
 }

@@ -2,10 +2,10 @@
  * Divides the units of a comparison into portions, which depend only on the number of units. A worker begins each portion
  * on fresh processes, and with exactly the knowledge of the survey. So a report does not depend on what else that worker did.
  */
-import { type ComparisonStart, startComparison } from '../comparison/compare.ts';
-import type { ComparisonRequest } from '../comparison/result.ts';
-import type { Reply, Work } from '../comparison/runner.ts';
-import type { UnitReport } from '../comparison/unit-report.ts';
+
+import { type UnitReport } from '../../../comparison/index.ts';
+import type { ExperimentReply, Work } from '../../../experiments/index.ts';
+import { type ComparisonRequest, type ComparisonStart, startComparison } from '../comparison/compare.ts';
 import type { SearchedProgram } from '../searched-program.ts';
 import type { PortionResult } from './results.ts';
 
@@ -18,7 +18,7 @@ export function portionOf<Unit>(units: readonly Unit[], index: number): readonly
   return units.slice(index * size, (index + 1) * size);
 }
 
-function* recording(work: Work<void>, replies: Reply[]): Work<void> {
+function* recording(work: Work<void>, replies: ExperimentReply[]): Work<void> {
   for (let step = work.next(); step.done !== true; ) {
     const reply = yield step.value;
     replies.push(reply);
@@ -30,17 +30,17 @@ function* recording(work: Work<void>, replies: Reply[]): Work<void> {
 export class Portions {
   readonly #start: ComparisonStart;
   /** The outcomes of the survey's experiments. Given to a new comparison, they bring it into the same state without any run. */
-  readonly #replies: readonly Reply[];
+  readonly #replies: readonly ExperimentReply[];
 
-  private constructor(start: ComparisonStart, replies: readonly Reply[]) {
+  private constructor(start: ComparisonStart, replies: readonly ExperimentReply[]) {
     this.#start = start;
     this.#replies = replies;
   }
 
   static async survey(simulated: SearchedProgram, request: ComparisonRequest): Promise<Portions> {
     const start = await startComparison(simulated, request);
-    const replies: Reply[] = [];
-    await start.run(recording(start.newComparison().survey(), replies), () => true);
+    const replies: ExperimentReply[] = [];
+    await start.runner.run(recording(start.newComparison().survey(), replies), () => true);
     return new Portions(start, replies);
   }
 
@@ -53,7 +53,7 @@ export class Portions {
     function* reportUnits(): Work<void> {
       for (const unit of portionOf(comparison.units, index)) reports.push(yield* comparison.report(unit));
     }
-    await this.#start.run(reportUnits(), () => true);
+    await this.#start.runner.run(reportUnits(), () => true);
     return { survey: comparison.surveyDigest, reports };
   }
 }

@@ -5,7 +5,7 @@
 import { existsSync, realpathSync, type Stats, statSync } from 'node:fs';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { matchesPattern } from '../../definition/acceptance.ts';
+import { matchesPattern } from '../../../comparison/index.ts';
 import type { CheckedService } from '../../definition/definition.ts';
 import { envFilesAround, envFilesOf, foldersUpFrom } from '../../definition/secrets/env-secrets.ts';
 import { startFolderOf } from '../../definition/start-fields.ts';

@@ -5,9 +5,8 @@
  */
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { deserialize, serialize } from 'node:v8';
+import type { Refusal, UnitReport } from '../../../comparison/index.ts';
 import type { CampaignResult } from '../../../simulation/index.ts';
-import type { Refusal } from '../comparison/prepared-runs.ts';
-import type { UnitReport } from '../comparison/unit-report.ts';
 import type { SeedsResult } from '../seeds/seeds.ts';
 import { amount, counts, fields, flag, listOf, nullable, optional, type Shape, text } from './shapes.ts';
 

@@ -1,7 +1,8 @@
 /** The message of the error that `checkProgram` throws for a violation. */
+
+import { acceptLine } from '../../../comparison/index.ts';
 import { explanationLines, plural } from '../../../report/index.ts';
 import { type Subject, storyOf } from '../../../simulation/index.ts';
-import { acceptLine } from '../../definition/acceptance.ts';
 import type { Finding } from '../finding.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 import { shrinkLimitMs } from '../shrinking.ts';

@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
-import { acceptedReason, unusedEntries } from '../../definition/acceptance.ts';
-import { crashName } from '../crash-name.ts';
+import { acceptedReason, crashName, unusedEntries } from '../../../comparison/index.ts';
 import type { SearchedProgram } from '../searched-program.ts';
 import { classifyViolation } from './seed-findings.ts';
 

@@ -1,6 +1,7 @@
 /** The sentences about a search that the command and `checkProgram` both print. */
+
+import type { ComparisonCoverage } from '../../../comparison/index.ts';
 import { plural } from '../../../report/index.ts';
-import type { ComparisonCoverage } from '../comparison/result.ts';
 import { describeRollouts } from '../rollouts/rollout-coverage.ts';
 import type { SearchOutcome } from './outcome.ts';
 

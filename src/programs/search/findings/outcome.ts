@@ -1,7 +1,8 @@
 /** What the search of a program gives. */
+
 import type { CampaignResult, Failure, JudgedCampaign } from '../../../simulation/index.ts';
 import type { FaultCoverage } from '../../faults/fault-coverage.ts';
-import type { ComparisonResult } from '../comparison/result.ts';
+import { type SimulatedComparisonResult } from '../comparison/compare.ts';
 import type { Finding } from '../finding.ts';
 import type { RolloutCoverage } from '../rollouts/rollout-coverage.ts';
 
@@ -25,7 +26,7 @@ export interface SearchOutcome {
   /** The entries of `accept` that nothing matched. Empty unless the search was complete. */
   readonly acceptedNotSeen: readonly string[];
   /** Absent: the serial comparison did not run to a result. */
-  readonly comparison?: ComparisonResult | undefined;
+  readonly comparison?: SimulatedComparisonResult | undefined;
   /** Present if each seed was a rollout. */
   readonly rollouts?: RolloutCoverage | undefined;
   /** What the search had to cover and did not, because it was stopped. */

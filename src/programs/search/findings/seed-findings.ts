@@ -1,13 +1,13 @@
 /** Turns the failure of a seed into a finding, whose name depends on its cause alone. */
+
+import { crashName, type FindingKind, joinName, nameWords } from '../../../comparison/index.ts';
 import type { Failure } from '../../../simulation/index.ts';
 import { EDGE_FAILURE, operationAtEdge } from '../../run/operations/edge-failure.ts';
 import { signatureOf } from '../../run/operations/final-check.ts';
 import { brokenOperation } from '../../run/operations/probe.ts';
 import { parseViolation, UPGRADE } from '../../run/rollout/oracle/judge.ts';
 import type { SurvivedViolation } from '../../run/survived-violations.ts';
-import { crashName } from '../crash-name.ts';
-import type { Finding, FindingKind } from '../finding.ts';
-import { joinName, nameWords } from '../name-words.ts';
+import { type Finding } from '../finding.ts';
 import type { SearchedProgram } from '../searched-program.ts';
 
 /** The first line of `assert.ok` without a message. The expression follows. */

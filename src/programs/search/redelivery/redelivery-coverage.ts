@@ -1,4 +1,5 @@
 /** How many requests the seeds have repeated, and which operations of `atLeastOnce` they have left untested. */
+import { noRequestToRepeat } from '../../../comparison/index.ts';
 import type { CampaignResult, RunResult } from '../../../simulation/index.ts';
 import { redeliveredGoal } from '../../run/redelivery/planned-redelivery.ts';
 
@@ -12,9 +13,6 @@ export function countRedeliveries({ coverage }: RunResult, atLeastOnce: readonly
   const count = atLeastOnce.reduce((sum, operation) => sum + (coverage.get(redeliveredGoal(operation).name) ?? 0), 0);
   return count === 0 ? [] : [[TOTAL, count]];
 }
-
-export const noRequestToRepeat = (operation: string): string =>
-  `\`atLeastOnce\` was not tested for ${operation}, which sent no HTTP request to a service that could be repeated`;
 
 /** Why the seeds are no pass. */
 export function redeliveryGaps({ runs, coverage }: CampaignResult, atLeastOnce: readonly string[]): readonly string[] {

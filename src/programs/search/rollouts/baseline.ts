@@ -1,13 +1,13 @@
 /** Learns what each release does alone, from undisturbed runs. Call its methods within a turn. */
 import { Random } from '../../../core/index.ts';
 import type { Plan } from '../../../simulation/index.ts';
+import { groupBy } from '../../../traffic/index.ts';
 import type { Subjects } from '../../run/operations/subject.ts';
 import type { UpgradedProgram } from '../../run/releases/release.ts';
 import { type Behaviour, commonExpectations, type Expectations, expectationsOfScript } from '../../run/rollout/oracle/behaviour.ts';
 import { releasesOf } from '../../run/rollout/releases.ts';
 import type { Release, RolloutSettings } from '../../run/rollout/settings.ts';
 import { surviving } from '../../run/survived-violations.ts';
-import { groupBy } from '../../traffic/group-by.ts';
 import { linksUpTo, SLOWEST_LINK_US } from '../plans/operations-plan.ts';
 import {
   checkRepeatable,

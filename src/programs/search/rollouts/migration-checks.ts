@@ -1,5 +1,6 @@
 /** Whether the steps that a rollout takes for migrations are migrations, and have done their work. Tools may exit with 0 although they have not. */
 import { LightconeError } from '../../../core/index.ts';
+import { groupBy, oneLine } from '../../../traffic/index.ts';
 import type { ProgramDatabases } from '../../databases/addresses.ts';
 import { createQueries } from '../../databases/queries.ts';
 import { isServerFailure } from '../../run/operations/probe.ts';
@@ -8,8 +9,6 @@ import { lacksSchema } from '../../run/rollout/oracle/causes.ts';
 import type { Message, RolloutLog } from '../../run/rollout/oracle/log.ts';
 import type { Release } from '../../run/rollout/settings.ts';
 import { stopRun } from '../../runtime/process/life.ts';
-import { oneLine } from '../../traffic/exchange.ts';
-import { groupBy } from '../../traffic/group-by.ts';
 
 export const NAME_MIGRATIONS = "name the steps that a deployment runs, as in `upgradeFrom: { migrate: { command: 'npm run migrate' } }`";
 

@@ -1,10 +1,9 @@
 /** The serial comparison during a rollout: the first instance runs the new release, and the second the old one, on the new schema. */
-import type { Plan } from '../../../simulation/index.ts';
+
 import type { Release } from '../../run/rollout/settings.ts';
 import { inTurn } from '../../run/simulation.ts';
 import { instancesOf } from '../../run/start-command.ts';
-import { compareWithSerialRuns } from '../comparison/compare.ts';
-import type { ComparisonRequest, ComparisonResult } from '../comparison/result.ts';
+import { type ComparisonRequest, compareWithSerialRuns, type SimulatedComparisonResult } from '../comparison/compare.ts';
 import type { Finding } from '../finding.ts';
 import type { SearchedProgram } from '../searched-program.ts';
 import { describeOfPrevious } from './rollout-coverage.ts';
@@ -15,7 +14,7 @@ function describeOrigin(hasOld: boolean | undefined, hasNew: boolean | undefined
 }
 
 /** A finding that the previous release has, and the new one has not, is what the release fixes. */
-export async function compareReleases(simulated: SearchedProgram, request: ComparisonRequest): Promise<ComparisonResult> {
+export async function compareReleases(simulated: SearchedProgram, request: ComparisonRequest): Promise<SimulatedComparisonResult> {
   const { program, rollouts } = simulated;
   const { nodes } = request;
   const instances = instancesOf(program, nodes);
@@ -23,16 +22,15 @@ export async function compareReleases(simulated: SearchedProgram, request: Compa
   const second = instances.filter(({ service }) => service === front?.service)[1];
   // Without a database server, each instance has its own data.
   if (rollouts === undefined || second === undefined || program.databases.length === 0) return compareWithSerialRuns(simulated, request);
-  const compare = (plan: Plan, asked: ComparisonRequest): Promise<ComparisonResult> =>
-    compareWithSerialRuns({ ...simulated, plan: () => plan }, asked);
   const { onFinding: _, ...quiet } = request;
-  const mixed = await compare(await inTurn(() => rollouts.standingPlan(nodes, 'new', [second.name])), { ...quiet, keepGoing: true });
+  const mixedPlan = await inTurn(() => rollouts.standingPlan(nodes, 'new', [second.name]));
+  const mixed = await compareWithSerialRuns(simulated, { ...quiet, keepGoing: true }, mixedPlan);
   /** Undefined if the search was stopped first. */
   const hasAlone = async (release: Release, { name }: Finding): Promise<boolean | undefined> => {
     const onProgress = (): boolean => request.onProgress?.(mixed.coverage) !== false;
     if (!onProgress()) return undefined;
     const plan = await inTurn(() => rollouts.standingPlan(nodes, release, []));
-    const { findings } = await compare(plan, { nodes, faults: request.faults, keepGoing: true, only: name, onProgress });
+    const { findings } = await compareWithSerialRuns(simulated, { ...quiet, keepGoing: true, only: name, onProgress }, plan);
     return findings.some((other) => other.name === name) || (onProgress() ? false : undefined);
   };
   const [findings, notes] = [[] as Finding[], [...mixed.notes]];

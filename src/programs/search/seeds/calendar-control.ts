@@ -3,21 +3,21 @@
  * same plan on an ordinary day after the edge, and at the usual date. Only the edge can explain what happens at neither.
  */
 
+import { acceptedReason } from '../../../comparison/index.ts';
 import { LightconeError } from '../../../core/index.ts';
+import { refusesLogin } from '../../../experiments/index.ts';
 import { evidenceIn, type Plan, type RunResult, runSeed, type Subject, simulate } from '../../../simulation/index.ts';
 import { NONE, OK } from '../../../trace/index.ts';
-import { acceptedReason } from '../../definition/acceptance.ts';
+import { statusOfCode } from '../../../traffic/index.ts';
 import { effectGoal } from '../../faults/fault-coverage.ts';
 import { CALENDAR, type CalendarIncident, calendarOf, meetEdge } from '../../faults/kinds/calendar.ts';
 import { ordinaryDayAfter } from '../../faults/kinds/calendar-edges.ts';
 import type { PeriodicWork } from '../../faults/periodic/periodic-work.ts';
 import { blamingEdge, EDGE_FAILURE, operationAtEdge } from '../../run/operations/edge-failure.ts';
 import { isServerFailure } from '../../run/operations/probe.ts';
-import { refusesLogin } from '../../run/preparation/logins.ts';
 import { inTurn } from '../../run/simulation.ts';
 import { survivedViolations, surviving } from '../../run/survived-violations.ts';
 import { EPOCH_MS } from '../../runtime/time/wall-clock.ts';
-import { statusOfCode } from '../../traffic/http2/grpc-status.ts';
 import { classifyViolation } from '../findings/seed-findings.ts';
 import { untilJobsHaveRun } from '../plans/jobs-at-edge.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';

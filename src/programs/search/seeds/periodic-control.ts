@@ -5,10 +5,10 @@
  */
 import type { Fault } from '../../../scenario/index.ts';
 import { type Plan, type RunResult, simulate } from '../../../simulation/index.ts';
+import { oneLine } from '../../../traffic/index.ts';
 import { type PeriodicSettings, periodicSettingsOf } from '../../run/operations/periodic-settings.ts';
 import { instancesOf } from '../../run/start-command.ts';
 import { type SurvivedViolation, survivedViolations, surviving } from '../../run/survived-violations.ts';
-import { oneLine } from '../../traffic/exchange.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 
 /** What each violation relies on. A crash needs no control. */

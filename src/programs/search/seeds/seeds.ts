@@ -1,4 +1,6 @@
 /** Runs the seeds of a program in this thread. */
+
+import { acceptedReason } from '../../../comparison/index.ts';
 import { checkFields, type OptionFields } from '../../../core/index.ts';
 import type { SearchOptions } from '../../../runner/index.ts';
 import {
@@ -13,7 +15,6 @@ import {
   runSeed,
   simulate,
 } from '../../../simulation/index.ts';
-import { acceptedReason } from '../../definition/acceptance.ts';
 import type { ProgramFault } from '../../faults/kinds.ts';
 import { brokenOperation, withProbe } from '../../run/operations/probe.ts';
 import { rolloutIn } from '../../run/rollout/settings.ts';

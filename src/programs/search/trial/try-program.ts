@@ -1,15 +1,15 @@
 /** The trial run of `init program`: starts a program without faults, and then lets a function use it, or runs each operation once. */
 import type { NodeId } from '../../../core/index.ts';
+import type { Experiment, Work } from '../../../experiments/index.ts';
 import type { Plan, Subject } from '../../../simulation/index.ts';
 import { type CheckedOperations, checkedOperations, type PrepareContext } from '../../definition/operations.ts';
 import { setupLinesOf } from '../../run/backends.ts';
-import type { Experiment } from '../../run/experiments/experiment.ts';
 import { withRequests } from '../../run/operation.ts';
 import { operationsSubjects, type Subjects } from '../../run/operations/subject.ts';
 import { inTurn, prepared } from '../../run/simulation.ts';
 import { isTelemetryHost } from '../../runtime/container/denials.ts';
 import type { Life } from '../../runtime/process/life.ts';
-import { runExperiments, type Work } from '../comparison/runner.ts';
+import { SimulatedRunner } from '../comparison/simulated-runner.ts';
 import { createPlanner } from '../plans/planner.ts';
 
 type Definition = { readonly [field: string]: unknown };
@@ -145,6 +145,7 @@ export function tryProgram<T>(
 export function tryOperations(definition: Definition, base: URL): Promise<Trial<ReadonlyMap<string, string>>> {
   return runTrial(definition, base, async ({ program, subjects, plan }) => {
     const errors = new Map<string, string>();
+    const runner = new SimulatedRunner(program, program.nodes, plan, subjects.experiments);
     const instance = subjects.currentRun().frontUrls.length - 1;
     function* runAfter(earlier: readonly string[], operation: string): Work<string | null> {
       const createCall = (name: string, id: number) => ({ operation: name, id, variant: 0, instance, settleMs: SETTLE_MS });
@@ -152,8 +153,8 @@ export function tryOperations(definition: Definition, base: URL): Promise<Trial<
       const schedule = { kind: 'serial', turns: [{ id: 1 }] } as const;
       const calls = [createCall(operation, 1)];
       const experiment: Experiment = { prefix, calls, schedule, settleMs: SETTLE_MS, probes: [], hasShortIds: true };
-      const { outcome, run } = yield { experiment, processes: 'any' };
-      return outcome === null ? (run?.violation?.message ?? 'no answer') : (outcome.answers[0]?.error ?? null);
+      const { outcome, runId = 0 } = yield { experiment, processes: 'any' };
+      return outcome === null ? (runner.runs[runId]?.violation?.message ?? 'no answer') : (outcome.answers[0]?.error ?? null);
     }
     function* runEach(): Work<void> {
       const acknowledged: string[] = [];
@@ -165,7 +166,7 @@ export function tryOperations(definition: Definition, base: URL): Promise<Trial<
         else errors.set(operation, error);
       }
     }
-    await runExperiments(runEach(), { base: plan, subjectOf: subjects.experiments, goesOn: () => true });
+    await runner.run(runEach(), () => true);
     return errors;
   });
 }

@@ -3,8 +3,7 @@ import { once } from 'node:events';
 import http2 from 'node:http2';
 import net from 'node:net';
 import { Duplex, PassThrough } from 'node:stream';
-import { contentOf, type Frame, FrameReader, FrameType, PREFACE } from '../../runtime/network/http2/frames.ts';
-import { HeaderDecoder } from '../../runtime/network/http2/hpack.ts';
+import { contentOf, type Frame, FrameReader, FrameType, HeaderDecoder, PREFACE } from '../../../traffic/index.ts';
 import type { Http2Module } from '../../runtime/network/http2/node-module.ts';
 
 type Side = 'client' | 'server';

@@ -4,6 +4,7 @@ import {
   encodeData,
   encodeFrame,
   encodeGoaway,
+  encodeHeaders,
   encodeHeadersFrames,
   encodePing,
   encodePushPromise,
@@ -13,8 +14,7 @@ import {
   encodeWindowUpdate,
   Flag,
   FrameType,
-} from '../../runtime/network/http2/frames.ts';
-import { encodeHeaders } from '../../runtime/network/http2/hpack.ts';
+} from '../../../traffic/index.ts';
 import type { Case, Cases } from './bench.ts';
 
 type Fields = { readonly [name: string]: string };

@@ -7,7 +7,7 @@ import { pathToFileURL } from 'node:url';
 import type { PGlite } from '@electric-sql/pglite';
 import { LightconeError } from '../../../../core/index.ts';
 import { findOptionalPackage, type InstalledPackage } from '../../../../systems/index.ts';
-import { query, startup } from '../messages.ts';
+import { query, startup } from '../../../../traffic/index.ts';
 import { firstState, type Machine } from './first-state.ts';
 
 export interface Engine {

@@ -3,7 +3,7 @@
  * everybody's, and who waits for another session would wait for itself.
  */
 
-import { type Message, textsIn } from '../messages.ts';
+import { type Message, textsIn } from '../../../../traffic/index.ts';
 
 const TEXTS = /\be'(?:\\.|''|[^'\\])*'|'(?:''|[^'])*'|"(?:""|[^"])*"|--[^\n]*|\/\*[\s\S]*?\*\//gi;
 const BODIES = /\$(\w*)\$[\s\S]*?\$\1\$/g;

@@ -3,8 +3,8 @@
  * one waits for its end.
  */
 import { createServer, type Server, type Socket } from 'node:net';
+import { fatal, type Message, messagesIn, PostgresMessages, query, textsIn, VERSION } from '../../../../traffic/index.ts';
 import { wentOnTo } from '../../../runtime/network/flows.ts';
-import { fatal, type Message, Messages, messagesIn, query, textsIn, VERSION } from '../messages.ts';
 import type { Engine } from './engine.ts';
 import { isSetting, refusedIn } from './one-session.ts';
 
@@ -25,7 +25,7 @@ export type Refuse = (client: Socket, what: string, instead?: string) => never;
 class Session {
   readonly #postgres: Postgres;
   readonly #socket: Socket;
-  readonly #messages = new Messages();
+  readonly #messages = new PostgresMessages();
   #started = false;
   /** What it has set for itself, in SQL. */
   settings = '';

@@ -1,7 +1,8 @@
 /** PGlite as an engine. */
+
+import { POSTGRES_PORT } from '../../../../traffic/index.ts';
 import type { Engine } from '../../engine.ts';
 import { refuses } from '../../stand-ins.ts';
-import { POSTGRES_PORT } from '../in-words.ts';
 import { pgliteVersion, prepareEngine, readyEngine } from './engine.ts';
 import { createPostgres } from './server.ts';
 

@@ -2,9 +2,6 @@
 import type { Keyspace } from './keyspace.ts';
 import type { Reply } from './reply.ts';
 
-/** Its first word is `all`, `named` or `changed`, and names follow. `changed` adds the keys that were written since the last read. */
-export const READ_KEYS = 'LIGHTCONE.READKEYS';
-
 function contentOf(keys: Keyspace, name: string): Reply {
   const kind = keys.kindOf(name);
   if (kind === 'hash') return [...keys.read(name, kind)].flat();
@@ -14,6 +11,7 @@ function contentOf(keys: Keyspace, name: string): Reply {
   return members.flatMap(([member, score]) => [member, String(score).replace('Infinity', 'inf')]);
 }
 
+/** Answers READ_KEYS. The mode `changed` adds the keys that were written since the last read. */
 export function readKeys(databases: readonly Keyspace[], [mode, ...given]: readonly string[]): Reply {
   const changed = mode === 'named' ? [] : databases.flatMap((keys) => keys.takeChangedNames());
   const wanted = [...new Set([...given, ...changed])];

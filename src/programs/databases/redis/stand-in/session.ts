@@ -1,9 +1,11 @@
 /** What one client's connection has for itself: its protocol, its database, its transaction, its channels, and its patience. */
+
+import { READ_KEYS } from '../../../../contents/index.ts';
 import { blockingCommands, patienceMs } from './blocking-commands.ts';
 import { fits, Unsupported } from './command.ts';
 import { commands } from './commands.ts';
 import { Keyspace } from './keyspace.ts';
-import { READ_KEYS, readKeys } from './read-keys.ts';
+import { readKeys } from './read-keys.ts';
 import { encode, Failure, NO_LIST, OK, type Reply, Status } from './reply.ts';
 import { sessionCommands } from './session-commands.ts';
 

@@ -1,7 +1,8 @@
 /** The small Redis of this folder as an engine. */
+
+import { REDIS_PORT } from '../../../../traffic/index.ts';
 import type { Engine } from '../../engine.ts';
 import { refuses } from '../../stand-ins.ts';
-import { REDIS_PORT } from '../in-words.ts';
 import { createRedis } from './server.ts';
 
 export const redisStandIn: Engine = {

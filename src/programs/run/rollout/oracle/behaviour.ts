@@ -1,11 +1,9 @@
 /** What a release does alone, and what may therefore be expected of a mix of two releases. All of it is plain data, for plans. */
 
-import type { Json } from '../../../databases/contents.ts';
+import type { Json } from '../../../../contents/index.ts';
+import { plainValue } from '../../../../experiments/index.ts';
+import { groupBy, hasReadingName, withoutValues } from '../../../../traffic/index.ts';
 import { parseBody } from '../../../runtime/network/stubbed-host.ts';
-import { groupBy } from '../../../traffic/group-by.ts';
-import { hasReadingName } from '../../../traffic/http2/call-words.ts';
-import { withoutValues } from '../../../traffic/values.ts';
-import { plainValue } from '../../experiments/plain-value.ts';
 import type { RunOfProgram } from '../../run-of-program.ts';
 import type { LoggedOperation, Message, RolloutLog } from './log.ts';
 import { commonShape, type Shape, shapeOf } from './shapes.ts';

@@ -1,5 +1,5 @@
 /** Finds the migration, or the write of the other release, that a process could not handle. */
-import { type Access, oneLine } from '../../../traffic/exchange.ts';
+import { type Access, oneLine } from '../../../../traffic/index.ts';
 import type { Message, Process, RolloutLog } from './log.ts';
 
 export interface Cause {

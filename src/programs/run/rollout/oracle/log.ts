@@ -1,13 +1,11 @@
 /** What happens during a rollout, with the release of each process: operations, statements and calls, printed errors and exits. */
 import type { NodeId } from '../../../../core/index.ts';
 import type { FaultControls } from '../../../../simulation/index.ts';
-import { createDecoder } from '../../../databases/decoders.ts';
+import { createDecoder, type Decoder, type Exchange, HttpDecoder } from '../../../../traffic/index.ts';
 import type { OperationResult } from '../../../definition/operations.ts';
 import type { MiddleboxListener, Route } from '../../../faults/middlebox.ts';
 import { currentFlow } from '../../../runtime/network/flows.ts';
 import type { Life } from '../../../runtime/process/life.ts';
-import type { Decoder, Exchange } from '../../../traffic/exchange.ts';
-import { HttpDecoder } from '../../../traffic/http-decoder.ts';
 import type { InstanceWatcher } from '../../production.ts';
 import type { RunOfProgram } from '../../run-of-program.ts';
 import type { Release } from '../settings.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import type { Json } from '../../../../contents/index.ts';
 import { Random } from '../../../../core/index.ts';
-import type { Json } from '../../../databases/contents.ts';
 import { commonShape, defectsOf, shapeOf } from './shapes.ts';
 
 const order = (item: object): Json => ({ id: 1, items: [{ name: 'tea', price: 3, ...item }] });

@@ -2,7 +2,7 @@
  * What all of some JSON values have in common. Code that misreads the other release's data rarely throws: a field that it does not find
  * becomes null, is left out, or is printed as `undefined`.
  */
-import type { Json } from '../../../databases/contents.ts';
+import type { Json } from '../../../../contents/index.ts';
 
 /** By the path of each object: its fields that are never null, each as `name`, and as `name:type` if it has only one type. */
 export type Shape = { readonly [path: string]: readonly string[] };

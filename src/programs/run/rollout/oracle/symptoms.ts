@@ -2,9 +2,9 @@
  * What a run with two releases does that neither does alone. A symptom is only a suspicion: the search confirms it with control runs
  * of the same plan on each release alone.
  */
-import { oneLine } from '../../../traffic/exchange.ts';
-import { withoutValues } from '../../../traffic/values.ts';
-import { plainValue } from '../../experiments/plain-value.ts';
+
+import { plainValue } from '../../../../experiments/index.ts';
+import { oneLine, withoutValues } from '../../../../traffic/index.ts';
 import type { RunOfProgram } from '../../run-of-program.ts';
 import {
   countEffects,

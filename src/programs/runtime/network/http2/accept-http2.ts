@@ -1,6 +1,6 @@
 /** Lets a server of `node:http` hand over the connections on which a client speaks HTTP/2. */
 import net from 'node:net';
-import { matchesPreface } from './frames.ts';
+import { matchesPreface } from '../../../../traffic/index.ts';
 
 /** Moves the handle to a new socket, because the HTTP/1 parser cannot be taken off the old one. */
 function takeOver(socket: net.Socket): net.Socket {

@@ -1,9 +1,16 @@
 /** Stands in for the native `Http2Session` below Node's session. Node.js calls its lower half, and the protocol its `on` methods. */
 import { AsyncResource } from 'node:async_hooks';
+import {
+  encodeFrame,
+  encodePing,
+  encodeSettings,
+  FrameType,
+  type Goaway,
+  type HeaderField,
+  readSettings,
+} from '../../../../traffic/index.ts';
 import { current, refuse } from '../../process/life.ts';
 import { registerScopes, serveCall } from './call-scopes.ts';
-import { encodeFrame, encodePing, encodeSettings, FrameType, type Goaway, readSettings } from './frames.ts';
-import type { HeaderField } from './hpack.ts';
 import { Endpoint, type EndpointListener, HeadersCategory, LibraryError } from './protocol/endpoint.ts';
 import { OutgoingBody } from './protocol/outgoing-body.ts';
 import { MAX_WINDOW_SIZE, type SessionOptions } from './protocol/settings.ts';

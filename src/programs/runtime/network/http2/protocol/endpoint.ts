@@ -1,6 +1,5 @@
 /** The state of one side of an HTTP/2 connection: its streams, settings and windows. `Sender` and `Receiver` change it. */
-import { ErrorCode, type Goaway } from '../frames.ts';
-import type { HeaderField } from '../hpack.ts';
+import { ErrorCode, type Goaway, type HeaderField } from '../../../../../traffic/index.ts';
 import { IncomingMessage } from './message-rules.ts';
 import type { OutgoingBody } from './outgoing-body.ts';
 import { ReceiveWindow } from './receive-window.ts';

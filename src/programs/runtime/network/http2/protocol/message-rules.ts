@@ -1,5 +1,5 @@
 /** What makes a received request or response malformed (RFC 9113, section 8), as nghttp2 checks it for Node.js. */
-import type { HeaderField } from '../hpack.ts';
+import type { HeaderField } from '../../../../../traffic/index.ts';
 
 const TOKEN = /^[\w!#$%&'*+.^`|~-]+$/;
 const VALUE = /^[\t\x20-\x7e\x80-\xff]*$/;

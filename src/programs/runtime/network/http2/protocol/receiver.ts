@@ -2,6 +2,7 @@
 
 import {
   contentOf,
+  DEFAULT_TABLE_SIZE,
   ErrorCode,
   encodePing,
   encodeSettingsAck,
@@ -10,14 +11,15 @@ import {
   type FrameHeader,
   FrameReader,
   FrameType,
+  HeaderDecoder,
+  HpackError,
   hasFlag,
   readGoaway,
   readResetCode,
   readSettings,
   readWindowIncrement,
   type Setting,
-} from '../frames.ts';
-import { DEFAULT_TABLE_SIZE, HeaderDecoder, HpackError } from '../hpack.ts';
+} from '../../../../../traffic/index.ts';
 import { type Endpoint, LibraryError } from './endpoint.ts';
 import type { Sender } from './sender.ts';
 import { isValidSetting, MAX_WINDOW_SIZE, overflowsWindow, UNLIMITED } from './settings.ts';

@@ -5,17 +5,19 @@
 
 import {
   DEFAULT_MAX_FRAME_SIZE,
+  DEFAULT_TABLE_SIZE,
   ErrorCode,
   encodeData,
   encodeGoaway,
+  encodeHeaders,
   encodeHeadersFrames,
   encodePushPromise,
   encodeReset,
   encodeWindowUpdate,
   FrameType,
+  type HeaderField,
   PREFACE,
-} from '../frames.ts';
-import { DEFAULT_TABLE_SIZE, encodeHeaders, type HeaderField } from '../hpack.ts';
+} from '../../../../../traffic/index.ts';
 import { type Endpoint, LibraryError, type Stream } from './endpoint.ts';
 import type { OutgoingBody, WriteCallback } from './outgoing-body.ts';
 

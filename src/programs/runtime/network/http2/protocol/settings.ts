@@ -1,6 +1,5 @@
 /** The settings of one side of a connection, and the options of a session, with the defaults of nghttp2 and Node.js. */
-import { DEFAULT_MAX_FRAME_SIZE, type Setting } from '../frames.ts';
-import { DEFAULT_TABLE_SIZE } from '../hpack.ts';
+import { DEFAULT_MAX_FRAME_SIZE, DEFAULT_TABLE_SIZE, type Setting } from '../../../../../traffic/index.ts';
 
 export const DEFAULT_WINDOW_SIZE = 65_535;
 /** Also the highest stream id. */

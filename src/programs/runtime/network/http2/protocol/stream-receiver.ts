@@ -1,7 +1,15 @@
 /** Receives the frames that carry requests and responses: complete header blocks, and DATA. Throws the errors of `violations.ts`. */
 
-import { contentOf, ErrorCode, Flag, type Frame, hasFlag, readPromisedId } from '../frames.ts';
-import { type HeaderField, sizeOfField } from '../hpack.ts';
+import {
+  contentOf,
+  ErrorCode,
+  Flag,
+  type Frame,
+  type HeaderField,
+  hasFlag,
+  readPromisedId,
+  sizeOfField,
+} from '../../../../../traffic/index.ts';
 import { type Endpoint, HeadersCategory, LibraryError, type Stream } from './endpoint.ts';
 import type { FieldRules } from './message-rules.ts';
 import type { Sender } from './sender.ts';

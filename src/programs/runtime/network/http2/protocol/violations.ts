@@ -1,6 +1,6 @@
 /** How a receiver reports that its peer has broken the protocol. */
 
-import { ErrorCode } from '../frames.ts';
+import { ErrorCode } from '../../../../../traffic/index.ts';
 import { LibraryError } from './endpoint.ts';
 
 /** Ends the connection with a GOAWAY that has this code, and the session with this error of nghttp2. */

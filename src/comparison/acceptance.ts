@@ -1,0 +1,21 @@
+/** Matches the names of findings with the entries of `accept`, in which `*` stands for any text. */
+
+/** The user's reasons, by the names of findings. */
+export type Accept = { readonly [name: string]: string };
+
+const escapeRegExp = (text: string): string => text.replace(/[\\^$.+?()[\]{}|]/g, '\\$&');
+
+export const matchesPattern = (entry: string, name: string): boolean =>
+  new RegExp(`^${entry.split('*').map(escapeRegExp).join('.*')}$`).test(name);
+
+/** The user's reason for accepting the finding, or undefined if it is not accepted. An exact name wins over a pattern. */
+export function acceptedReason(accept: Accept, name: string): string | undefined {
+  return Object.hasOwn(accept, name) ? accept[name] : Object.entries(accept).find(([entry]) => matchesPattern(entry, name))?.[1];
+}
+
+/** The entries that match none of the names. */
+export const unusedEntries = (accept: Accept, names: readonly string[]): readonly string[] =>
+  Object.keys(accept).filter((entry) => !names.some((name) => matchesPattern(entry, name)));
+
+/** The line that accepts a finding, to paste into the definition. */
+export const acceptLine = (name: string): string => `accept: { '${name.replace(/['\\]/g, '\\$&')}': 'your reason' }`;

@@ -1,0 +1,74 @@
+/** What the lists of experiments share. */
+import type { Aim, Experiment, OperationCall, Outcome, ServiceStep, Work } from '../../experiments/index.ts';
+import type { Trial } from '../effects/effects.ts';
+import type { Outcomes } from '../outcomes.ts';
+import { soloRun } from '../serial-orders.ts';
+import { intersects, joinUses } from './data-use.ts';
+import type { Action, Profile, Survey } from './survey.ts';
+
+export interface CaseContext {
+  readonly survey: Survey;
+  readonly outcomes: Outcomes;
+  /** The number of instances that clients ask. */
+  readonly instances: number;
+  /** Some service has more than one instance. */
+  readonly hasSeveralInstances: boolean;
+  /** The program's faults include long delays. */
+  readonly mayStall: boolean;
+  /** Whether the pair of these operations has a finding. */
+  hasFinding(first: string, second: string): boolean;
+  /** No more experiments are needed, because there is a finding. */
+  isOver(): boolean;
+  /** Says why the comparison is no pass. */
+  addGap(reason: string): void;
+  /** Names something that was not tested. */
+  addLimit(limit: string): void;
+  /** Runs and judges an experiment. Null if `isOver`, or if the runner cannot carry it out. */
+  attempt(experiment: Experiment): Work<Outcome | null>;
+}
+
+/** A step in a loop is aimed at only in its first rounds. */
+export const MOST_OCCURRENCES = 3;
+export const isEarlyOccurrence = ({ occurrence }: ServiceStep): boolean => occurrence < MOST_OCCURRENCES;
+
+export const needsOf = ({ needs }: Profile, variant = 0): readonly Action[] => needs.map((operation) => ({ operation, variant }));
+
+/** Each action of the lists once. */
+export const mergeActions = (survey: Survey, ...lists: readonly (readonly Action[])[]): readonly Action[] => [
+  ...new Map(lists.flat().map((action) => [`${survey.callOf(action, 0).variant} ${action.operation}`, action])).values(),
+];
+
+/** The readers that show whether a cache is stale after these operations. */
+export function probesFor({ survey, outcomes, instances }: CaseContext, profiles: readonly Profile[]): readonly OperationCall[] {
+  const { writes } = joinUses(profiles.map(({ data }) => data));
+  const readers = [...survey.profiles.values()].filter(({ isCached, data }) => isCached && intersects(data.reads, writes));
+  return readers.flatMap(({ operation }) =>
+    Array.from({ length: outcomes.statefulOperations.has(operation) ? instances : 1 }, (_, i) =>
+      survey.callOf({ operation, variant: 0 }, 1, i),
+    ),
+  );
+}
+
+/** For each call of the group, the run that it has alone. */
+export function* solosOf({ outcomes }: CaseContext, group: Experiment): Work<readonly Trial[]> {
+  const solos: Trial[] = [];
+  for (const call of group.calls) {
+    const experiment = soloRun(group, call);
+    solos.push({ experiment, outcome: yield* outcomes.of(experiment) });
+  }
+  return solos;
+}
+
+/** Holds the first of `calls` at `step`. `others` are the runs that the rest have alone. */
+export function overlapAt(
+  { survey }: CaseContext,
+  group: Experiment,
+  { signature, occurrence, isBefore }: Aim,
+  calls: readonly OperationCall[],
+  others: readonly Trial[],
+  { leadMs = 0, holdsAgain = false } = {},
+): Experiment {
+  const eachMs = survey.timing.slackMs + Math.ceil(2 * Math.max(0, ...others.map(({ outcome }) => outcome.answers[0]?.durationMs ?? 0)));
+  const hold = { aim: { signature, occurrence, ...(isBefore === true && { isBefore }) }, forMs: leadMs + (calls.length - 1) * eachMs };
+  return { ...group, calls, schedule: { kind: 'overlap', hold, leadMs, holdsAgain } };
+}

@@ -1,0 +1,36 @@
+/** Which tables, keys and hosts an operation reads and writes. Operations that share none of them cannot race. */
+import type { Change } from '../../contents/index.ts';
+import type { Outcome, ServiceStep } from '../../experiments/index.ts';
+import { withoutValues } from '../../traffic/index.ts';
+
+/** Each name is `PEER NAME`, as in a step. */
+export type DataUse = Pick<ServiceStep, 'reads' | 'writes'>;
+
+export const MEMORY = 'process memory';
+
+/** A statement may name a table with its schema, and a change with its database or instance. */
+function meet(a: string, b: string): boolean {
+  const [[peer, name = ''], [otherPeer, otherName = '']] = [a, b].map((each) => each.split(/ (.*)/)) as [string[], string[]];
+  const unqualified = (text: string): string | undefined => (peer === 'redis' ? text : text.split(/[./]/).at(-1));
+  return peer === otherPeer && (name === '*' || otherName === '*' || unqualified(name) === unqualified(otherName));
+}
+
+export const intersects = (names: readonly string[], others: readonly string[]): boolean =>
+  names.some((a) => others.some((b) => meet(a, b)));
+
+export const conflicts = (a: DataUse, b: DataUse): boolean =>
+  intersects(a.writes, [...b.reads, ...b.writes]) || intersects(a.reads, b.writes);
+
+export const joinUses = (uses: readonly DataUse[]): DataUse => ({
+  reads: [...new Set(uses.flatMap(({ reads }) => reads))],
+  writes: [...new Set(uses.flatMap(({ writes }) => writes))],
+});
+
+export const nameOfChange = ({ store, table }: Change): string =>
+  `${store} ${(store === 'redis' ? withoutValues(table) : table).toLowerCase()}`;
+
+/** What was written although no statement names it: by triggers, cascades, functions and scripts. */
+export function hiddenWrites(steps: readonly ServiceStep[], { changes }: Outcome): readonly string[] {
+  const named = joinUses(steps).writes;
+  return [...new Set(changes.map(nameOfChange))].filter((name) => !intersects([name], named));
+}

@@ -1,0 +1,107 @@
+/** The steps of an operation after which it is worth letting another one run. */
+import type { Change } from '../../contents/index.ts';
+import { type Outcome, type RowFilter, type ServiceStep, SQLITE } from '../../experiments/index.ts';
+import { leavesOf } from '../effects/values.ts';
+import { isEarlyOccurrence } from './context.ts';
+import { conflicts, type DataUse, hiddenWrites, intersects, joinUses, nameOfChange } from './data-use.ts';
+import type { Survey } from './survey.ts';
+
+/** An ORM may send a hundred statements for one request. */
+const MOST_POINTS = { small: 16, large: 4 };
+const PLAIN_VALUE = /^[\w@.-]+$/;
+const SHORTEST_GENERATED = 6;
+
+/** A call as it runs alone. */
+interface Solo {
+  readonly steps: readonly ServiceStep[];
+  readonly changes: readonly Change[];
+  /** Values that its prefix has stored. They may be others in another run. */
+  readonly generated: ReadonlySet<string>;
+}
+
+function soloOf(survey: Survey, outcome: Outcome): Solo {
+  const stored = outcome.prefixChanges.flatMap(({ after }) => [...leavesOf(after, '').values()].flat());
+  return {
+    steps: survey.stepsOf(outcome),
+    changes: outcome.changes,
+    generated: new Set(stored.filter(({ length }) => length >= SHORTEST_GENERATED)),
+  };
+}
+
+/** False only if the filter certainly selects the row neither before nor after its change. */
+function maySelect({ name, equalities }: RowFilter, generated: Solo['generated'], change: Change): boolean {
+  const mayEqual = (value: string, stored: unknown): boolean => {
+    const isComparable = (typeof stored === 'string' || typeof stored === 'number') && PLAIN_VALUE.test(value) && !generated.has(value);
+    return (
+      !isComparable ||
+      String(stored).toLowerCase().startsWith(value.toLowerCase()) ||
+      Number(stored) === Number(value) ||
+      /^(t|f|true|false)$/.test(value)
+    );
+  };
+  const rows = [change.before, change.after].flatMap((row) => (row === null ? [] : [row]));
+  return (
+    intersects([name], [nameOfChange(change)]) &&
+    rows.some((row) => Object.entries(equalities).every(([column, values]) => values.some((value) => mayEqual(value, row[column]))))
+  );
+}
+
+/** Whether a step that shares a table with the other call may also share a row. */
+function mayShareRows(step: ServiceStep, own: Solo, other: Solo): boolean {
+  const hasOnlyFilters = ({ reads, writes, filters }: ServiceStep): boolean =>
+    [...reads, ...writes].every((name) => filters.some((filter) => filter.name === name));
+  if (!hasOnlyFilters(step)) return true;
+  if (step.filters.some((filter) => other.changes.some((change) => maySelect(filter, own.generated, change)))) return true;
+  const written = own.changes.filter((change) => intersects([nameOfChange(change)], step.writes));
+  return other.steps.some((each) =>
+    hasOnlyFilters(each)
+      ? each.filters.some((filter) => written.some((change) => maySelect(filter, other.generated, change)))
+      : each.kind !== 'commit' && intersects(step.writes, each.reads),
+  );
+}
+
+function conflictingSteps(survey: Survey, held: Outcome, other: Outcome, otherUse: DataUse): readonly ServiceStep[] {
+  const [own, others] = [soloOf(survey, held), soloOf(survey, other)];
+  const hidden = hiddenWrites(own.steps, held);
+  const use = joinUses([otherUse, survey.useOf(other)]);
+  // A call that is refused when it runs alone may take other steps in the middle of the held one.
+  const knowsRows = hidden.length === 0 && other.answers.every(({ ok }) => ok);
+  const steps = own.steps.filter(
+    (step) =>
+      conflicts({ reads: step.reads, writes: [...step.writes, ...(step.kind === 'read' ? [] : hidden)] }, use) &&
+      (!knowsRows || mayShareRows(step, own, others)),
+  );
+  return steps.some(({ kind }) => kind !== 'commit') ? steps : [];
+}
+
+/** First the reads that a write follows, since its decision may rest on them; then the first step, and the writes that others can see. */
+function mostPromising(points: readonly ServiceStep[], steps: readonly ServiceStep[], most: number): readonly ServiceStep[] {
+  const rankOf = (step: ServiceStep): number => {
+    const isWrite = step.writes.length > 0;
+    if (!isWrite && (steps[steps.indexOf(step) + 1]?.writes.length ?? 0) > 0) return 0;
+    return step === points[0] ? 1 : isWrite && !step.isInTransaction ? 2 : 3;
+  };
+  const ranked = points.toSorted((a, b) => rankOf(a) - rankOf(b));
+  const chosen = new Set([ranked[0], points[0], ...ranked]);
+  return [...chosen].slice(0, most).flatMap((step) => step ?? []);
+}
+
+/**
+ * `held` and `other` are the runs that the two calls have alone. Memory and locks can connect steps in ways that their texts
+ * do not show, so a small program tries all steps. A large one tries those that conflict with the other call and have such a step after them.
+ */
+export function holdPoints(
+  survey: Survey,
+  held: Outcome,
+  other: Outcome,
+  otherUse: DataUse,
+  isSameInstance: boolean,
+): readonly ServiceStep[] {
+  const steps = survey.isSmall
+    ? survey.stepsOf(held).filter(({ kind }) => kind !== 'begin')
+    : conflictingSteps(survey, held, other, otherUse);
+  const points = (survey.isSmall && isSameInstance ? steps : steps.slice(0, -1)).filter(
+    (step) => step.peer !== SQLITE && isEarlyOccurrence(step),
+  );
+  return mostPromising(points, steps, survey.isSmall ? MOST_POINTS.small : MOST_POINTS.large);
+}

@@ -1,0 +1,64 @@
+/** Which operations depend on the memory of a process. Experiments share processes, and only the databases are put back between them. */
+
+import type { Work } from '../../experiments/index.ts';
+import type { Trial } from '../effects/effects.ts';
+import { leavesOf } from '../effects/values.ts';
+import { joinUses, MEMORY } from './data-use.ts';
+import type { Profile, Survey } from './survey.ts';
+
+/** Finds out whether the operation ends otherwise when the databases are put back and the processes are not. */
+export function* examineMemory(survey: Survey, operation: string, first: Trial): Work<void> {
+  const { effects, outcomes, abilities } = survey.knowledge;
+  const { experiment } = first;
+  if (survey.stepsOf(first.outcome).length === 0) return void outcomes.statefulOperations.add(operation);
+  const second = yield* survey.tryOut(experiment);
+  if (!effects.differBeyondChance(first, second)) return;
+  // The first run may only have been slower, because it opened connections.
+  const hasSameShape =
+    first.outcome.answers[0]?.ok === second.outcome.answers[0]?.ok && effects.factsOf(first).length === effects.factsOf(second).length;
+  if (hasSameShape && !effects.differBeyondChance(second, yield* survey.tryOut(experiment))) return;
+  // A large program is slow to start, so it is worth waiting for its caches to expire instead.
+  const rested =
+    survey.isSmall || !abilities.includes('skip-time')
+      ? null
+      : { experiment, outcome: (yield* outcomes.run(experiment, 'rested')).outcome };
+  const expires = rested !== null && !effects.differBeyondChance(first, rested);
+  (expires ? outcomes.cachingOperations : outcomes.statefulOperations).add(operation);
+}
+
+/** Only the answers of `reader` show which operations change the memory that it reads. If none does, it is a health check or the like. */
+export function* findWritersOfMemory(survey: Survey, reader: Profile): Work<void> {
+  const { outcomes } = survey.knowledge;
+  const others = [...survey.profiles.values()].filter((each) => each !== reader);
+  const names = [
+    ...reader.needs,
+    reader.operation,
+    reader.operation,
+    ...others.flatMap(({ needs, operation }) => [...needs, operation, reader.operation]),
+  ];
+  const { prefixAnswers } = (yield* outcomes.run(
+    survey.experimentOf(
+      names.map((operation) => ({ operation, variant: 0 })),
+      [],
+    ),
+    'fresh',
+  )).outcome;
+  const [first, ...later] = prefixAnswers.flatMap(({ status, body }, i) =>
+    names[i] === reader.operation ? [leavesOf({ status, body }, '')] : [],
+  );
+  const changesOf = (a: typeof first, b: typeof first): readonly string[] =>
+    [...new Set([...(a?.keys() ?? []), ...(b?.keys() ?? [])])].filter((path) => String(a?.get(path)) !== String(b?.get(path)));
+  const alwaysChanging = changesOf(first, later[0]);
+  const writers = others.filter((_, i) => changesOf(later[i], later[i + 1]).some((path) => !alwaysChanging.includes(path)));
+  for (const writer of writers) {
+    outcomes.statefulOperations.add(writer.operation);
+    survey.profiles.set(writer.operation, {
+      ...writer,
+      isReader: false,
+      data: joinUses([writer.data, { reads: [MEMORY], writes: [MEMORY] }]),
+    });
+  }
+  if (writers.length > 0 || alwaysChanging.length > 0 || reader.data.reads.length > 1) return;
+  outcomes.statefulOperations.delete(reader.operation);
+  survey.profiles.set(reader.operation, { ...reader, isCached: false, data: { reads: [], writes: [] } });
+}

@@ -1,0 +1,258 @@
+/** Finds out for each operation what has to come before it, which data it uses, how long its background work takes, and where its limit is. */
+
+import {
+  type Experiment,
+  MOST_CALLS,
+  type OperationCall,
+  type Outcome,
+  type ServiceStep,
+  type Timing,
+  type Work,
+} from '../../experiments/index.ts';
+import { groupBy } from '../../traffic/index.ts';
+import type { Trial } from '../effects/effects.ts';
+import { isReader, type Knowledge } from '../judge.ts';
+import { type DataUse, hiddenWrites, intersects, joinUses, MEMORY } from './data-use.ts';
+import { examineMemory, findWritersOfMemory } from './memory.ts';
+
+/** An operation with the choices of its `random`. */
+export interface Action {
+  readonly operation: string;
+  readonly variant: number;
+}
+
+export interface Profile {
+  readonly operation: string;
+  /** The operations after which it succeeds and has an effect. */
+  readonly needs: readonly string[];
+  readonly data: DataUse;
+  readonly settleMs: number;
+  readonly hasChoices: boolean;
+  readonly isReader: boolean;
+  /** A reader whose answer may come from a cache, so that the databases do not show it. */
+  readonly isCached: boolean;
+  /** After these repetitions, one more succeeds. `nextVariants` are those of two further calls. Null: no limit was met. */
+  readonly nearLimit: { readonly repetitions: readonly Action[]; readonly nextVariants: readonly [number, number] } | null;
+}
+
+const LONGEST_POLL_MS = 10_000;
+const MOST_REPEATED_BYTES = 4_000_000;
+const REPETITIONS = { small: 26, large: 12 };
+/** A program with more operations gets fewer experiments for each pair. */
+const SMALL_PROGRAM = 8;
+
+const actionsOf = (operations: readonly string[]): readonly Action[] => operations.map((operation) => ({ operation, variant: 0 }));
+const succeeded = ({ outcome }: Trial): boolean => outcome.answers.every(({ ok }) => ok);
+
+export class Survey {
+  readonly profiles = new Map<string, Profile>();
+  /** For each operation that never succeeded, its first error. */
+  readonly failures = new Map<string, string>();
+  readonly isSmall: boolean;
+  /** The longest pause between two polls of a worker. */
+  pollMs = 0;
+  readonly knowledge: Knowledge;
+  readonly timing: Timing;
+  readonly #operations: readonly string[];
+  readonly #leastSettleMs: number;
+  /** The signatures of the steps that the services take without any operation. */
+  readonly #routine = new Set<string>();
+  /** What each cached reader no longer reads when it is repeated, if no Redis holds that for it. */
+  readonly #cachedInMemory = new Map<string, readonly string[]>();
+  #hasShortIds: true | undefined;
+
+  /** `settleMs` is that of the definition. */
+  constructor(knowledge: Knowledge, operations: readonly string[], settleMs = 0) {
+    this.knowledge = knowledge;
+    this.timing = knowledge.timing;
+    this.#operations = operations;
+    this.#leastSettleMs = settleMs;
+    this.isSmall = operations.length <= SMALL_PROGRAM;
+  }
+
+  get hasPeriodicWork(): boolean {
+    return this.#routine.size > 0;
+  }
+
+  /** Whether a worker also takes this step when there is no job, and then finds nothing. */
+  isPoll({ signature }: ServiceStep): boolean {
+    return this.#routine.has(signature.replace(' background: ', ' idle: '));
+  }
+
+  /** Without the polls and heartbeats. */
+  stepsOf({ steps }: Outcome): readonly ServiceStep[] {
+    return steps.filter(({ signature }) => !this.#routine.has(signature));
+  }
+
+  useOf(outcome: Outcome): DataUse {
+    const steps = this.stepsOf(outcome);
+    return joinUses([...steps, { reads: [], writes: hiddenWrites(steps, outcome) }]);
+  }
+
+  callOf({ operation, variant }: Action, id: number, instance = 0): OperationCall {
+    const profile = this.profiles.get(operation);
+    if (profile === undefined) return { operation, id, variant, instance, settleMs: this.timing.quietMs };
+    const tables = profile.data.writes.flatMap((name) => /^mysql (.+)/.exec(name)?.[1] ?? []);
+    return { operation, id, variant: profile.hasChoices ? variant : 0, instance, settleMs: profile.settleMs, tables };
+  }
+
+  /** A serial run of `calls`. */
+  experimentOf(before: readonly Action[], calls: readonly OperationCall[], probes: readonly OperationCall[] = []): Experiment {
+    return {
+      prefix: before.map((action, i) => this.callOf(action, MOST_CALLS + 1 + i)),
+      calls,
+      schedule: { kind: 'serial', turns: calls.map(({ id }) => ({ id })) },
+      settleMs: Math.max(this.timing.quietMs, ...calls.map(({ settleMs }) => settleMs)),
+      probes,
+      hasShortIds: this.#hasShortIds,
+    };
+  }
+
+  /** Operations that need others may come before them in the definition, so those that fail are tried again while others succeed. */
+  *run(): Work<void> {
+    yield* this.#learnRoutine();
+    const tried = new Map(this.#operations.map((operation) => [operation, new Map<string, Trial>()]));
+    for (const mustHaveEffect of [true, false])
+      for (let known = -1; known < this.profiles.size; ) {
+        known = this.profiles.size;
+        for (const [operation, attempts] of tried) {
+          const found = this.profiles.has(operation) ? undefined : yield* this.#findNeeds(operation, attempts, mustHaveEffect);
+          if (found !== undefined) this.profiles.set(operation, yield* this.#profile(operation, found));
+        }
+      }
+    for (const [operation, attempts] of tried)
+      if (!this.profiles.has(operation)) this.failures.set(operation, attempts.get('')?.outcome.answers[0]?.error ?? 'no answer');
+    for (const profile of [...this.profiles.values()])
+      if (profile.isReader && profile.data.reads.includes(MEMORY)) yield* findWritersOfMemory(this, profile);
+    const { writes } = joinUses([...this.profiles.values()].map(({ data }) => data));
+    for (const [operation, reads] of this.isSmall ? this.#cachedInMemory : [])
+      if (intersects(reads, writes)) this.knowledge.outcomes.statefulOperations.add(operation);
+  }
+
+  *tryOut(experiment: Experiment): Work<Trial> {
+    const { outcomes } = this.knowledge;
+    // What one operation has left in memory may decide the result of another.
+    const isFresh = outcomes.needsFreshProcesses(experiment) || (this.isSmall && outcomes.statefulOperations.size > 0);
+    return { experiment, outcome: (yield* outcomes.run(experiment, isFresh ? 'fresh' : 'any')).outcome };
+  }
+
+  *#learnRoutine(): Work<void> {
+    const { effects } = this.knowledge;
+    const idle = yield* this.tryOut({ ...this.experimentOf([], []), settleMs: this.timing.longWaitMs });
+    effects.exclusions.learnIdle(effects.factsOf(idle));
+    for (const { signature } of idle.outcome.steps) this.#routine.add(signature);
+    for (const steps of groupBy(idle.outcome.steps, ({ node, signature }) => `${node} ${signature}`).values()) {
+      const periodMs = Math.max(...steps.map(({ atUs }, i) => (atUs - (steps[i - 1]?.atUs ?? 0)) / 1000));
+      if (steps.length > 1 && periodMs <= LONGEST_POLL_MS * 1.1) this.pollMs = Math.max(this.pollMs, Math.ceil(periodMs));
+    }
+  }
+
+  /** The lists of operations that may prepare another one: each known writer with its own needs, and then all of them. */
+  #preparations(): readonly (readonly string[])[] {
+    const chains = [...this.profiles.values()].flatMap((profile) =>
+      profile.isReader && !this.isSmall ? [] : [[...profile.needs, profile.operation]],
+    );
+    return [
+      [],
+      ...chains.toReversed().sort((a, b) => a.length - b.length),
+      ...chains.map((_, i) => [...new Set(chains.slice(0, i + 1).flat())]),
+    ];
+  }
+
+  /** Returns a run in which the operation succeeds. With `mustHaveEffect` it also has to change something, or find data if it only reads. */
+  *#findNeeds(operation: string, attempts: Map<string, Trial>, mustHaveEffect: boolean): Work<Trial | undefined> {
+    const { effects } = this.knowledge;
+    const findsData = (trial: Trial): boolean => isReader(effects, trial) && this.stepsOf(trial.outcome).every((step) => !step.isEmpty);
+    for (const needs of this.#preparations()) {
+      const alone = attempts.get('');
+      const last = this.profiles.get(needs.at(-1) ?? '');
+      if (
+        alone !== undefined &&
+        succeeded(alone) &&
+        last !== undefined &&
+        !this.isSmall &&
+        !intersects(last.data.writes, this.useOf(alone.outcome).reads)
+      )
+        continue;
+      const trial =
+        attempts.get(needs.join()) ??
+        (yield* this.#tryWithFittingIds(this.experimentOf(actionsOf(needs), [this.callOf({ operation, variant: 0 }, 1)])));
+      attempts.set(needs.join(), trial);
+      const hasEffect = effects.factsOf(trial).length > 0;
+      if (succeeded(trial) && (hasEffect || findsData(trial))) return trial;
+    }
+    if (mustHaveEffect) return undefined;
+    // A refusal that writes, such as a failed login, can race too.
+    const trials = [...attempts.values()];
+    const isWritingRefusal = (trial: Trial): boolean =>
+      (trial.outcome.answers[0]?.status ?? 500) < 500 && effects.factsOf(trial).length > 0;
+    const successes = trials.filter(succeeded);
+    const found = (trial: Trial): number => this.stepsOf(trial.outcome).filter((step) => !step.isEmpty).length;
+    return successes.sort((a, b) => found(b) - found(a))[0] ?? trials.find(isWritingRefusal);
+  }
+
+  /** Runs the experiment. If it gets a server error only because of the long ids of experiments, all get short ones from now on. */
+  *#tryWithFittingIds(experiment: Experiment): Work<Trial> {
+    const errorsOf = ({ outcome }: Trial): number => outcome.answers.filter(({ status }) => (status ?? 0) >= 500).length;
+    const trial = yield* this.tryOut(experiment);
+    if (errorsOf(trial) === 0 || this.#hasShortIds === true || trial.outcome.steps.every(({ writes }) => writes.length === 0)) return trial;
+    const short = yield* this.tryOut({ ...experiment, hasShortIds: true });
+    if (errorsOf(short) >= errorsOf(trial)) return trial;
+    this.#hasShortIds = true;
+    return short;
+  }
+
+  *#profile(operation: string, found: Trial): Work<Profile> {
+    const { effects, outcomes } = this.knowledge;
+    yield* examineMemory(this, operation, found);
+    const long = yield* this.tryOut({ ...found.experiment, settleMs: this.timing.longWaitMs });
+    const lastUs = Math.max(0, ...this.stepsOf(long.outcome).flatMap(({ isBackground, atUs }) => (isBackground ? atUs : [])));
+    const backgroundMs = Math.max(this.#leastSettleMs, Math.ceil((2 * lastUs) / 1000) + this.pollMs + 4 * this.timing.quietMs);
+    const settleMs = lastUs === 0 ? this.timing.quietMs : Math.min(backgroundMs, Math.max(this.timing.longWaitMs, this.#leastSettleMs));
+    effects.learnNoise(lastUs === 0 ? found : long, yield* this.tryOut({ ...found.experiment, settleMs, isTwin: true }));
+    const needs = found.experiment.prefix.map((call) => call.operation);
+    const hasChoices = found.outcome.answers.some((answer) => answer.hasChoices);
+    const isOnlyReading = isReader(effects, long);
+    const inMemory = outcomes.statefulOperations.has(operation) ? [MEMORY] : [];
+    const data = joinUses([
+      this.useOf(found.outcome),
+      this.useOf(long.outcome),
+      { reads: inMemory, writes: isOnlyReading ? [] : inMemory },
+    ]);
+    const profile = { operation, needs, data, settleMs, hasChoices, isReader: isOnlyReading, isCached: false, nearLimit: null };
+    this.profiles.set(operation, profile);
+    // A service that cuts ids off gives two rows the same one.
+    const twice = [1, 2].map((id) => this.callOf({ operation, variant: 0 }, id));
+    if (found.outcome.changes.some(({ before }) => before === null))
+      yield* this.#tryWithFittingIds(this.experimentOf(actionsOf(needs), twice));
+    return { ...profile, ...(yield* this.#repeat(profile, found)) };
+  }
+
+  /** Repeats the operation until it is refused or takes other steps. */
+  *#repeat(
+    { operation, needs, hasChoices, isReader: isOnlyReading, data }: Profile,
+    found: Trial,
+  ): Work<Pick<Profile, 'isCached' | 'nearLimit'>> {
+    // If each call appends to one row, the work grows with the square of the count.
+    const affordable = Math.max(2, Math.floor(Math.sqrt(MOST_REPEATED_BYTES / JSON.stringify(found.outcome.changes).length)));
+    const count = Math.min(affordable, this.isSmall ? REPETITIONS.small : isOnlyReading ? 2 : REPETITIONS.large);
+    let isCached = false;
+    for (const hasOwnVariants of hasChoices && !isOnlyReading ? [false, true] : [false]) {
+      const actions = Array.from({ length: count }, (_, i) => ({ operation, variant: hasOwnVariants ? i : 0 }));
+      const { outcome } = yield* this.tryOut(this.experimentOf([...actionsOf(needs), ...actions], []));
+      const answers = outcome.prefixAnswers.slice(needs.length);
+      const savesSteps = (answers[1]?.signatures.length ?? 0) < found.outcome.steps.filter(({ isBackground }) => !isBackground).length;
+      const usesRedis = intersects(data.reads, ['redis *']);
+      isCached = isOnlyReading && answers[1]?.ok === true && (savesSteps || data.reads.includes(MEMORY));
+      if (isCached && !usesRedis) this.#cachedInMemory.set(operation, data.reads);
+      const shapes = answers.map(({ ok, signatures }) => `${ok} ${[...new Set(signatures)]}`);
+      const limit = shapes.findIndex((shape, i) => i >= 2 && shape !== shapes[i - 1]);
+      if (limit < 0) continue;
+      return {
+        isCached,
+        nearLimit: { repetitions: actions.slice(0, limit - 1), nextVariants: hasOwnVariants ? [limit - 1, limit] : [0, 0] },
+      };
+    }
+    return { isCached, nearLimit: null };
+  }
+}

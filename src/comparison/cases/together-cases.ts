@@ -1,0 +1,32 @@
+/** The experiments in which requests begin together. They also reach what cannot be held: SQLite, timers and memory. */
+import { type Experiment, type OperationCall, SQLITE, type Timing, type Work } from '../../experiments/index.ts';
+import type { Trial } from '../effects/effects.ts';
+import { type CaseContext, MOST_OCCURRENCES } from './context.ts';
+
+/** How much later the second call begins: at once, and in each further pause between the statements of the first. */
+function offsetsUs({ outcome }: Trial, { roundTripMs }: Timing): readonly number[] {
+  const steps = outcome.steps.filter(({ isBackground }) => !isBackground);
+  const [first = 0, ...times] = new Set(steps.flatMap(({ peer, atUs }) => (peer === SQLITE ? atUs : [])));
+  const waitedUs = 1000 * ((outcome.answers[0]?.durationMs ?? 0) - roundTripMs);
+  const afterStatements = times.slice(0, Math.min(MOST_OCCURRENCES, times.length - 1)).map((atUs) => atUs - first + 1);
+  return [0, ...afterStatements, ...(steps.length === 0 && waitedUs > 0 ? [Math.floor(waitedUs / 2)] : [])];
+}
+
+export function* togetherCases(context: CaseContext, group: Experiment, solos: readonly Trial[]): Work<void> {
+  const { survey } = context;
+  const [a, b] = group.calls as readonly [OperationCall, OperationCall];
+  const [ofA, ofB] = solos as readonly [Trial, Trial];
+  const isSame = a.operation === b.operation;
+  const canBeHeld = solos.every(({ outcome }) => outcome.steps.length > 0 && outcome.steps.every(({ peer }) => peer !== SQLITE));
+  if (canBeHeld && !isSame && !survey.isSmall) return;
+  const counts = solos.map(({ outcome }) => Math.max(1, outcome.answers[0]?.requests.length ?? 1));
+  const attempt = (calls: readonly OperationCall[], leading: readonly number[], offsetUs: number): Work<unknown> =>
+    context.attempt({ ...group, calls, schedule: { kind: 'together', offsetUs, leading } });
+  for (let request = 0; request < Math.max(...counts); request++) {
+    const [beforeA = 0, beforeB = 0] = counts.map((count) => Math.min(request, count - 1));
+    for (const offsetUs of offsetsUs(ofA, survey.timing)) yield* attempt([a, b], [beforeA, beforeB], offsetUs);
+    if (!isSame && !canBeHeld) for (const offsetUs of offsetsUs(ofB, survey.timing)) yield* attempt([b, a], [beforeB, beforeA], offsetUs);
+    if (isSame && survey.isSmall && survey.profiles.get(a.operation)?.isReader === false)
+      yield* attempt([a, b, { ...a, id: 3 }], [beforeA, beforeB, beforeA], 0);
+  }
+}

@@ -1,0 +1,375 @@
+/** One comparison from the survey to its result: goes through the pairs and the retries, and collects the findings. */
+import { hash } from 'node:crypto';
+import { abilityNeededBy, type Experiment, hasMissedAim, type Outcome, type Runner, type Work } from '../experiments/index.ts';
+import { plural } from '../report/index.ts';
+import { acceptedReason } from './acceptance.ts';
+import type { CaseContext } from './cases/context.ts';
+import { Survey } from './cases/survey.ts';
+import { crashName } from './crash-name.ts';
+import { Effects } from './effects/effects.ts';
+import { Examiner, findingOfBreakdown } from './examiner.ts';
+import { type ComparisonFinding, kindOf, labelOf, labelOfExperiment, nameOf, placeOf } from './finding.ts';
+import { isObjection, type Knowledge, type Objection } from './judge.ts';
+import { BrokenRun, Outcomes } from './outcomes.ts';
+import type { ComparedProgram, ComparisonCoverage, ComparisonOptions, ComparisonResult } from './result.ts';
+import type { UnitReport } from './unit-report.ts';
+import { comparesRaces, listUnits, type Unit } from './units.ts';
+
+const ABILITY_WORDS = {
+  together: 'with requests that begin together',
+  kill: 'with a process that is killed',
+  reset: 'with an answer that is lost',
+  stall: 'with a step that stalls',
+  lag: 'with replication lag',
+  redelivery: 'with a repeated request',
+} as const;
+
+/** What is known of the unit that is being tried. */
+interface UnitState {
+  readonly label: string;
+  isOver: boolean;
+  /** A wrong answer or an error. It is reported only if the unit has no wrong data, which would probably be its cause. */
+  lesser: Objection | null;
+  /** Some of its cases were left out, because another unit has a finding. */
+  hasLeftOutCases?: boolean;
+}
+
+export class Comparison {
+  readonly #program: ComparedProgram;
+  readonly #request: ComparisonOptions;
+  readonly #runner: Runner;
+  readonly #knowledge: Knowledge;
+  readonly #survey: Survey;
+  readonly #examiner: Examiner;
+  readonly #findings = new Map<string, ComparisonFinding>();
+  /** The details of each race, by the step that was held, and the place and the kind of its damage. */
+  readonly #causes = new Map<string, string[]>();
+  /** The labels of the units that have a finding, also an accepted one. */
+  readonly #racing = new Set<string>();
+  readonly #examinedCrashes = new Set<string>();
+  readonly #notes = new Set<string>();
+  readonly #gaps = new Set<string>();
+  /** For each gap that is due to an unconfirmed crash, the name of that crash. */
+  readonly #crashOfGap = new Map<string, string>();
+  readonly #done = { pairs: 0, triples: 0, retries: 0, redeliveries: 0 };
+  readonly #limits = new Set<string>();
+  /** For each operation of `atLeastOnce`, the places that its repetitions change without harm. */
+  readonly #traces = new Map<string, readonly string[]>();
+  /** Null during the survey. */
+  #units: readonly Unit[] | null = null;
+  #skippedPairs = 0;
+  #missedSteps = 0;
+  /** The labels of the units with an experiment that lost its login. */
+  readonly #withoutLogin = new Set<string>();
+
+  constructor(program: ComparedProgram, runner: Runner, request: ComparisonOptions) {
+    this.#program = program;
+    this.#request = request;
+    this.#runner = runner;
+    const { timing, abilities, instanceNames } = runner;
+    this.#knowledge = {
+      outcomes: new Outcomes(),
+      effects: new Effects(program.ignore, instanceNames, timing.setupDateMs),
+      timing,
+      abilities,
+      isAccepted: (name) => this.#isAccepted(name),
+    };
+    this.#survey = new Survey(this.#knowledge, Object.keys(program.operations), program.settleMs);
+    this.#examiner = new Examiner(this.#knowledge);
+  }
+
+  get coverage(): ComparisonCoverage {
+    const progressOf = (kind: Unit['kind']) => ({
+      done: this.#done[kind],
+      total: this.#units?.filter((unit) => unit.kind === kind).length ?? 0,
+    });
+    const total = Object.keys(this.#program.operations).length;
+    return {
+      operations: { done: this.#units === null ? this.#survey.profiles.size : total, total },
+      pairs: progressOf('pairs'),
+      skippedPairs: this.#skippedPairs,
+      triples: progressOf('triples'),
+      retries: progressOf('retries'),
+      ...(this.#program.comparesRedelivery && { redeliveries: progressOf('redeliveries') }),
+      experiments: this.#knowledge.outcomes.count,
+    };
+  }
+
+  get result(): ComparisonResult {
+    const { coverage } = this;
+    const { failures, profiles } = this.#survey;
+    const { abilities, timing } = this.#runner;
+    const { idlePlaces, unusedPatterns } = this.#knowledge.effects.exclusions;
+    const parts = [
+      [coverage.operations, 'operation', ''],
+      [coverage.redeliveries ?? { done: 0, total: 0 }, 'operation', 'the redeliveries of '],
+      [coverage.pairs, 'pair', ''],
+      [coverage.triples, 'triple', ''],
+      [coverage.retries, 'operation', 'the retries of '],
+    ] as const;
+    const left = parts.flatMap(([{ done, total }, noun, what]) => (done < total ? `${what}${total - done} of ${plural(total, noun)}` : []));
+    const describeFailure = ([operation, error]: readonly [string, string]): string =>
+      `${operation}, which never succeeded alone or after other operations (${error})`;
+    const never = [...failures].map(describeFailure);
+    const neverRepeated = [...failures].filter(([operation]) => this.#program.atLeastOnce.includes(operation)).map(describeFailure);
+    const hasRaces = comparesRaces(this.#program);
+    const { refusedElsewhere } = this.#knowledge.outcomes.preparedRuns;
+    const isComplete = left.length === 0 && this.#request.only === undefined;
+    return {
+      findings: [...this.#findings.values()],
+      coverage,
+      left: this.#units === null && left.length === 0 ? ['all pairs'] : left,
+      gaps: [
+        ...this.#gaps,
+        ...(this.#units !== null && profiles.size === 0
+          ? [`nothing was compared: ${never.join('; ')}`]
+          : neverRepeated.map((operation) => `\`atLeastOnce\` was not compared for ${operation}`)),
+      ],
+      notTested: [
+        ...this.#limits,
+        ...(abilities.includes('skip-time') ? [] : [`work that begins more than ${timing.longWaitMs / 1000} s after an answer`]),
+        ...never.map((operation) => `${hasRaces ? 'the races of' : 'repetitions after'} ${operation}`),
+        ...(idlePlaces.length > 0
+          ? [
+              `${hasRaces ? 'races' : 'what repetitions change'} in ${idlePlaces.join(', ')}, which the services also write without any operation`,
+            ]
+          : []),
+        ...(refusedElsewhere.length > 0
+          ? [`races of ${refusedElsewhere.join(', ')} between instances, because only the first accepts the login of \`prepare\``]
+          : []),
+        ...(this.#withoutLogin.size > 0
+          ? [`some cases of ${[...this.#withoutLogin].join(', ')}, in which a login of \`prepare\` expired or was lost with a process`]
+          : []),
+        ...(this.#missedSteps > 0 ? [`${plural(this.#missedSteps, 'step')} that did not come again when an operation was repeated`] : []),
+      ],
+      notes: [
+        ...this.#notes,
+        ...[...this.#traces].map(
+          ([operation, places]) => `${operation}: a repetition also changes ${places.join(', ')}, which is taken for a harmless trace`,
+        ),
+        ...(isComplete ? unusedPatterns.map((pattern) => `\`ignore\` has ${JSON.stringify(pattern)}, which matched nothing`) : []),
+      ],
+    };
+  }
+
+  get hasToStop(): boolean {
+    const { keepGoing, only } = this.#request;
+    const names = [...this.#findings.keys()];
+    return only === undefined ? !keepGoing && names.some((name) => !this.#isAccepted(name)) : names.includes(only);
+  }
+
+  #isAccepted(name: string): boolean {
+    return acceptedReason(this.#program.accept, name) !== undefined;
+  }
+
+  *run(): Work<void> {
+    yield* this.survey();
+    yield* this.#tryUnits();
+  }
+
+  /** Learns what the operations do, and lists the `units`. */
+  *survey(): Work<void> {
+    if (yield* this.#guarded(this.#survey.run())) this.#listUnits(this.#request);
+    else this.#gaps.add('nothing was compared, because a service failed without any overlap or fault');
+  }
+
+  get units(): readonly Unit[] {
+    return this.#units ?? [];
+  }
+
+  /** Equal on two machines if their units are the same. */
+  get surveyDigest(): string {
+    return hash('sha256', JSON.stringify([[...this.#survey.profiles.values()], this.units.map(({ kind, label }) => [kind, label])]));
+  }
+
+  #listUnits(request: ComparisonOptions): void {
+    const { units, skippedPairs } = listUnits(this.#survey, this.#program, request);
+    [this.#units, this.#skippedPairs] = [units, skippedPairs];
+  }
+
+  *#tryUnits(): Work<void> {
+    for (const unit of this.units) if (!this.hasToStop) yield* this.#compare(unit);
+  }
+
+  /** Whether the unit would only show the finding of another unit again. */
+  skips({ parts }: Unit): boolean {
+    return parts.some((part) => this.#racing.has(part));
+  }
+
+  *#compare(unit: Unit): Work<UnitState> {
+    const state = { label: unit.label, isOver: this.skips(unit), lesser: null };
+    if (!state.isOver) yield* this.#guarded(this.#tryUnit(state, unit.cases(this.#contextOf(state))));
+    this.#done[unit.kind]++;
+    return state;
+  }
+
+  /** On a worker: compares a unit as if no other unit had found anything. The comparison has no `result` after that. */
+  *report(unit: Unit): Work<UnitReport> {
+    const { outcomes, effects } = this.#knowledge;
+    for (const found of [this.#findings, this.#causes, this.#racing, this.#examinedCrashes]) found.clear();
+    for (const said of [this.#notes, this.#gaps, this.#limits, this.#traces, this.#withoutLogin]) said.clear();
+    this.#missedSteps = 0;
+    outcomes.count = 0;
+    yield* this.#compare(unit);
+    return {
+      findings: [...this.#findings.keys()],
+      experiments: outcomes.count,
+      missedSteps: this.#missedSteps,
+      hasLostLogin: this.#withoutLogin.size > 0,
+      notes: [...this.#notes],
+      gaps: [...this.#gaps].map((text) => ({ text, crash: this.#crashOfGap.get(text) ?? null })),
+      limits: [...this.#limits],
+      traces: this.#traces.get(unit.label) ?? [],
+      unusedPatterns: effects.exclusions.unusedPatterns,
+      refusals: outcomes.preparedRuns.usualRefusals,
+    };
+  }
+
+  /**
+   * On the asking machine: takes the report of the next unit. If the worker found anything new, the unit is compared here,
+   * so that findings and their duplicates follow the same rules as without workers. So is a unit without a report.
+   */
+  *merge(unit: Unit, report: UnitReport | null): Work<void> {
+    if (report === null || this.skips(unit)) return void (yield* this.#compare(unit));
+    for (const { text, crash } of report.gaps) if (crash === null || !this.#findings.has(crash)) this.#gaps.add(text);
+    // Any other finding has ended the worker's unit, whereas a known name does not end it here.
+    const isKnownCrash = (name: string): boolean => this.#findings.has(name) && /^(crash|stays-down):/.test(name);
+    if (report.findings.every(isKnownCrash)) return this.#adopt(unit, report);
+    const { hasLeftOutCases } = yield* this.#compare(unit);
+    if (hasLeftOutCases === true || this.hasToStop || this.#racing.has(unit.label)) return;
+    for (const name of report.findings)
+      if (!this.#findings.has(name) && !this.#isAccepted(name)) this.#gaps.add(`a worker found ${name}, which did not come again here`);
+  }
+
+  #adopt({ kind, label }: Unit, report: UnitReport): void {
+    const { outcomes, effects } = this.#knowledge;
+    outcomes.count += report.experiments;
+    outcomes.preparedRuns.adoptRefusals(report.refusals);
+    effects.exclusions.adoptUse(report.unusedPatterns);
+    this.#missedSteps += report.missedSteps;
+    if (report.hasLostLogin) this.#withoutLogin.add(label);
+    for (const note of report.notes) this.#notes.add(note);
+    for (const limit of report.limits) this.#limits.add(limit);
+    this.#noteTraces(label, report.traces);
+    this.#done[kind]++;
+  }
+
+  /** Judges a single experiment. If the service no longer takes its step, its operations are compared anew. */
+  *repeat(experiment: Experiment): Work<void> {
+    if (!(yield* this.#guarded(this.#survey.run()))) return;
+    const state = { label: '', isOver: false, lesser: null };
+    const work = experiment.schedule.kind === 'serial' ? this.#knowledge.outcomes.of(experiment, true) : this.#attempt(state, experiment);
+    yield* this.#guarded(this.#tryUnit(state, work));
+    const kind = experiment.schedule.kind === 'redelivery' ? 'redelivery' : 'race';
+    if (this.#missedSteps === 0) return;
+    this.#listUnits({ ...this.#request, only: `${kind}:${labelOfExperiment(experiment)}` });
+    yield* this.#tryUnits();
+  }
+
+  #contextOf(state: UnitState): CaseContext {
+    return {
+      survey: this.#survey,
+      outcomes: this.#knowledge.outcomes,
+      instances: this.#runner.frontCount,
+      hasSeveralInstances: this.#runner.hasSeveralInstances,
+      addGap: (reason) => this.#gaps.add(reason),
+      addLimit: (limit) => this.#limits.add(limit),
+      mayStall: this.#request.interruptions.includes('stall'),
+      hasFinding: (...operations) => {
+        const hasFinding = this.#racing.has(labelOf(operations));
+        state.hasLeftOutCases ||= hasFinding;
+        return hasFinding;
+      },
+      isOver: () => state.isOver || this.hasToStop,
+      attempt: (experiment) => this.#attempt(state, experiment),
+    };
+  }
+
+  /** Returns false if a service has ended a run, which is then a finding. */
+  *#guarded(work: Work<void>): Work<boolean> {
+    try {
+      yield* work;
+      yield* this.#examineCrashes();
+      return true;
+    } catch (error) {
+      if (!(error instanceof BrokenRun)) throw error;
+      this.#add(findingOfBreakdown(error.breakdown, error.evidence));
+      return false;
+    }
+  }
+
+  *#tryUnit(state: UnitState, cases: Work<unknown>): Work<void> {
+    yield* cases;
+    if (!state.isOver && state.lesser !== null) yield* this.#examine(state, state.lesser);
+  }
+
+  *#attempt(state: UnitState, experiment: Experiment): Work<Outcome | null> {
+    if (state.isOver || this.hasToStop) return null;
+    const needed = abilityNeededBy(experiment);
+    if (needed !== null && !this.#runner.abilities.includes(needed)) {
+      this.#limits.add(`${state.label} ${ABILITY_WORDS[needed]}, which this runner cannot arrange`);
+      return null;
+    }
+    const { outcome, verdict } = yield* this.#examiner.judge(experiment);
+    if (hasMissedAim(experiment, outcome)) this.#missedSteps++;
+    if (this.#knowledge.outcomes.hasLostLogin(outcome)) this.#withoutLogin.add(state.label);
+    if (verdict.kind === 'repetition') this.#notes.add(`${state.label}: both calls can be acknowledged, with the effect of one`);
+    else if (verdict.kind === 'traces') this.#noteTraces(state.label, verdict.places);
+    else if (verdict.kind === 'answer' || verdict.kind === 'error') state.lesser ??= verdict;
+    else if (isObjection(verdict)) yield* this.#examine(state, verdict);
+    else if (experiment.schedule.kind !== 'retry' && outcome.answers.some(({ status }) => status === 500))
+      this.#notes.add(`${state.label}: a call can get status 500, and nothing is damaged`);
+    yield* this.#examineCrashes();
+    return state.isOver || this.hasToStop ? null : outcome;
+  }
+
+  #noteTraces(operation: string, places: readonly string[]): void {
+    if (places.length > 0) this.#traces.set(operation, [...new Set([...(this.#traces.get(operation) ?? []), ...places])]);
+  }
+
+  *#examine(state: UnitState, objection: Objection): Work<void> {
+    if (this.#findings.has(nameOf(objection))) return;
+    const { experiment, outcome } = objection.trial;
+    const [kind, place] = [kindOf(objection), placeOf(objection)];
+    const { extra = [], missing = [] } = 'difference' in objection ? objection.difference : {};
+    const damage = [extra, missing].map((lines) => [...new Set(lines.map(({ fact }) => fact.kind))].sort()).join('|');
+    const cause =
+      kind === 'race' && outcome.hit !== null ? `${experiment.calls[0]?.operation} ${outcome.hit.step.signature} ${place} ${damage}` : null;
+    const known = cause === null ? undefined : this.#causes.get(cause);
+    if (known !== undefined) {
+      this.#racing.add(state.label);
+      known.push(`The same step also races with ${experiment.calls[1]?.operation}.`);
+      state.isOver = true;
+      return;
+    }
+    const finding = yield* this.#examiner.confirm(objection, this.#survey.hasPeriodicWork);
+    if (finding === null) return;
+    this.#racing.add(state.label);
+    const details = [...finding.details];
+    this.#add({ ...finding, details });
+    // Behind an accepted finding there may be another.
+    if (this.#isAccepted(finding.name) || (this.#request.only ?? finding.name) !== finding.name) return;
+    if (cause !== null) this.#causes.set(cause, details);
+    state.isOver = true;
+  }
+
+  *#examineCrashes(): Work<void> {
+    for (const { service, error, experiment } of this.#knowledge.outcomes.crashes.splice(0)) {
+      const name = crashName(service, error);
+      if (this.#findings.has(name) || this.#examinedCrashes.has(name + JSON.stringify(experiment))) continue;
+      this.#examinedCrashes.add(name + JSON.stringify(experiment));
+      const finding = yield* this.#examiner.confirmCrash(experiment);
+      const gap = `a process that had served earlier experiments crashed (${error}), but a fresh one did not`;
+      this.#crashOfGap.set(gap, name);
+      if (finding !== null) this.#add(finding);
+      if (this.#findings.has(name)) this.#gaps.delete(gap);
+      else if (!this.#isAccepted(name)) this.#gaps.add(gap);
+    }
+  }
+
+  #add(finding: ComparisonFinding): void {
+    if (this.#findings.has(finding.name)) return;
+    this.#findings.set(finding.name, finding);
+    this.#request.onFinding?.(finding);
+  }
+}

@@ -1,0 +1,131 @@
+/** Compares the effects of two experiments, with all that has been learnt about the program. */
+import type { Answer, Experiment, Outcome } from '../../experiments/index.ts';
+import { withoutCounters, withoutRowIds } from './counters.ts';
+import { Comparer, type Difference, isEmpty, type Line, type Owners, overwritingTokens, type Side } from './difference.ts';
+import { Exclusions } from './exclusions.ts';
+import { type Fact, factsOfChanges, factsOfProbes, plainFact } from './facts.ts';
+import { type Circumstances, harmlessLines, withoutBookkeeping, withoutNames } from './harmless.ts';
+import { Noise } from './noise.ts';
+import { factsOfCalls, factsOfStubs, hasOtherInputs, idsOfStubs } from './outside-calls.ts';
+import { expand, printValue } from './values.ts';
+
+/** An experiment with its outcome. */
+export interface Trial {
+  readonly experiment: Experiment;
+  readonly outcome: Outcome;
+}
+
+/** A longer hold may end a lease or run into a timeout. */
+const SHORTEST_STALL_MS = 1000;
+
+export const operationOf = ({ calls }: Experiment, { id }: Answer): string => calls.find((call) => call.id === id)?.operation ?? '';
+
+function circumstancesOf({ experiment: { calls, schedule }, outcome }: Trial): Circumstances {
+  return {
+    isDisturbed: schedule.kind === 'retry' || (calls.length > 1 && outcome.heldMs > SHORTEST_STALL_MS) || outcome.crashes.length > 0,
+    isRetried: outcome.answers.length > calls.length,
+    isRedelivered: schedule.kind === 'redelivery',
+    hasRefusal: outcome.answers.some(({ ok }) => !ok),
+  };
+}
+
+export class Effects {
+  readonly noise: Noise;
+  readonly exclusions: Exclusions;
+  readonly #instanceNames: readonly string[];
+
+  /** `ignore` is that of the definition. */
+  constructor(ignore: readonly string[], instanceNames: readonly string[], setupDateMs: number) {
+    this.noise = new Noise(setupDateMs);
+    this.exclusions = new Exclusions(ignore);
+    this.#instanceNames = instanceNames;
+  }
+
+  /** What the group has stored and sent. */
+  factsOf({ outcome }: Pick<Trial, 'outcome'>, isDisturbed = false): readonly Fact[] {
+    return this.exclusions.apply([...factsOfChanges(outcome.changes, outcome.durationMs), ...factsOfCalls(outcome, isDisturbed)]);
+  }
+
+  #answerFacts({ experiment }: Trial, answers: readonly Answer[]): readonly Fact[] {
+    return this.exclusions.apply(
+      answers.map((answer) => plainFact('read', 'answer', operationOf(experiment, answer), { body: expand(answer.body) })),
+    );
+  }
+
+  #side({ outcome }: Trial, facts: readonly Fact[]): Side {
+    const { startMs, durationMs, prefixChanges } = outcome;
+    const names = new Set([...this.#instanceNames, ...idsOfStubs(outcome)]);
+    return { facts: withoutNames(facts, names), earlier: factsOfChanges(prefixChanges, durationMs), startMs, durationMs };
+  }
+
+  #allFacts(trial: Trial): readonly Fact[] {
+    const { experiment, outcome } = trial;
+    const rest = [...factsOfProbes(experiment, outcome), ...factsOfStubs(outcome), ...this.#answerFacts(trial, outcome.answers)];
+    return this.#side(trial, [...this.factsOf(trial), ...rest]).facts;
+  }
+
+  learnNoise(trial: Trial, twin: Trial): void {
+    this.noise.learn(this.#allFacts(trial), this.#allFacts(twin));
+  }
+
+  /** Whether two runs of one experiment differ in more than ids, tokens and times. */
+  differBeyondChance(a: Trial, b: Trial): boolean {
+    const [facts, others, noise] = [this.#allFacts(a), this.#allFacts(b), new Noise(this.noise.setupDateMs)];
+    noise.learn(facts, others);
+    const shapeOf = (trial: Trial, all: readonly Fact[]): string =>
+      [trial.outcome.answers.map(({ status }) => status), all.map(({ value, scope }) => printValue(value, scope, () => '')).sort()].join();
+    return noise.hasShortValues || shapeOf(a, facts) !== shapeOf(b, others);
+  }
+
+  /** `solos`: for each call of a group, the run that it has alone. */
+  ownersOf(solos: readonly Trial[]): Owners {
+    const tokens = solos.flatMap((solo) =>
+      overwritingTokens(this.noise, this.factsOf(solo)).map(([token]) => [token, solo.experiment.calls[0]?.id ?? 0] as const),
+    );
+    const owners = new Map(tokens);
+    for (const [token, id] of tokens) if (owners.get(token) !== id) owners.delete(token);
+    return owners;
+  }
+
+  /** What `actual` has done otherwise than `expected`, without noise and harmless differences. */
+  differenceOf(actual: Trial, expected: Trial, owners?: Owners): Difference {
+    const circumstances = circumstancesOf(actual);
+    const hasSameCalls = actual.outcome.outsideCalls.length === expected.outcome.outsideCalls.length;
+    // Calls that arrive together look like one write to `state`.
+    const isComparable = ({ title }: Fact): boolean =>
+      hasSameCalls && [actual, expected].every(({ outcome }) => title in outcome.stubState);
+    const sideOf = (trial: Trial): Side => {
+      const later = [...factsOfProbes(trial.experiment, trial.outcome), ...factsOfStubs(trial.outcome).filter(isComparable)];
+      return this.#side(trial, withoutRowIds([...this.factsOf(trial, circumstances.isDisturbed), ...this.exclusions.apply(later)]));
+    };
+    const [own, other] = [sideOf(actual), sideOf(expected)];
+    const [facts, otherFacts] = withoutBookkeeping(...withoutCounters(own.facts, other.facts), circumstances);
+    const comparer = new Comparer(this.noise, { ...own, facts }, { ...other, facts: otherFacts }, owners);
+    const difference = comparer.ofValues();
+    if (isEmpty(difference)) return comparer.ofLinks();
+    // Any value may follow from such an answer, so only the numbers of rows and calls can be compared.
+    const shapeOf = (lines: readonly Line[]): string =>
+      lines
+        .map(({ fact }) => `${fact.kind} ${fact.scope}`)
+        .sort()
+        .join();
+    const isOfInputs = hasOtherInputs(actual.outcome, expected.outcome) && shapeOf(difference.extra) === shapeOf(difference.missing);
+    if (isOfInputs) return { ...difference, extra: [], missing: [] };
+    const harmless = harmlessLines(difference, circumstances);
+    const isHarmful = (line: Line): boolean => !harmless.has(line);
+    return { ...difference, extra: difference.extra.filter(isHarmful), missing: difference.missing.filter(isHarmful) };
+  }
+
+  /** Compares the bodies of the answers to one call. */
+  differenceOfAnswers(actual: Trial, expected: Trial, id: number): Difference {
+    const sideOf = (trial: Trial): Side =>
+      this.#side(
+        trial,
+        this.#answerFacts(
+          trial,
+          trial.outcome.answers.filter((answer) => answer.id === id),
+        ),
+      );
+    return new Comparer(this.noise, sideOf(actual), sideOf(expected)).ofValues();
+  }
+}

@@ -1,0 +1,72 @@
+/** What the comparison leaves out: what the user ignores, what services write while they are idle, and the bookkeeping of job queues. */
+import { matchesPattern } from '../acceptance.ts';
+import { changedFields, type Fact, mapFact } from './facts.ts';
+import { isObject } from './values.ts';
+
+/** The tables and keys of BullMQ, Bull, bee-queue, pg-boss, graphile-worker and Agenda. */
+const QUEUE_PLACE = /^(\{?(bull|bq)\}?:|pgboss\.|graphile_worker\.|agendaJobs$)/;
+const JOB_FIELDS = ['name', 'data', 'payload'];
+
+/** Of a queue only the jobs count, without their states and attempts. */
+function withoutQueueState(fact: Fact): readonly Fact[] {
+  if (!QUEUE_PLACE.test(fact.title)) return [fact];
+  const row = fact.store === 'redis' ? fact.value.value : fact.value;
+  if (fact.kind !== 'inserted' || !isObject(row) || (row.data ?? row.payload ?? null) === null) return [];
+  return [{ ...fact, title: fact.place, keyColumns: [], value: Object.fromEntries(JOB_FIELDS.map((name) => [name, row[name] ?? null])) }];
+}
+
+export class Exclusions {
+  readonly #patterns: readonly string[];
+  readonly #usedPatterns = new Set<string>();
+  /** Places, and columns as `place.column`. */
+  readonly #idle = new Set<string>();
+
+  /** `ignore` is that of the definition. */
+  constructor(ignore: readonly string[]) {
+    this.#patterns = ignore;
+  }
+
+  /** Takes the facts of a run without operations: heartbeats, and the work of periodic jobs. */
+  learnIdle(facts: readonly Fact[]): void {
+    for (const fact of this.apply(facts)) {
+      const isOfColumns = fact.kind === 'updated' && fact.store !== 'redis';
+      for (const name of isOfColumns ? changedFields(fact).map((column) => `${fact.place}.${column}`) : [fact.place]) this.#idle.add(name);
+    }
+  }
+
+  get idlePlaces(): readonly string[] {
+    return [...this.#idle];
+  }
+
+  /** The entries of `ignore` that have matched nothing. */
+  get unusedPatterns(): readonly string[] {
+    return this.#patterns.filter((pattern) => !this.#usedPatterns.has(pattern));
+  }
+
+  /** Takes the `unusedPatterns` of another machine, on which all other entries have matched. */
+  adoptUse(unused: readonly string[]): void {
+    for (const pattern of this.#patterns) if (!unused.includes(pattern)) this.#usedPatterns.add(pattern);
+  }
+
+  /** Whether anything is excluded under one of these names. */
+  excludes(...names: readonly string[]): boolean {
+    const patterns = this.#patterns.filter((pattern) => names.some((name) => matchesPattern(pattern.replace(/^https?:\/\//, ''), name)));
+    for (const pattern of patterns) this.#usedPatterns.add(pattern);
+    return patterns.length > 0 || names.some((name) => this.#idle.has(name));
+  }
+
+  apply(facts: readonly Fact[]): readonly Fact[] {
+    return facts.flatMap(withoutQueueState).flatMap((fact) => {
+      const { place, title, scope } = fact;
+      if (this.#patterns.length + this.#idle.size === 0) return fact;
+      if (this.excludes(place, title)) return [];
+      const kept = mapFact(fact, (value, path) => {
+        const field = path.slice(scope.length);
+        // The content of a key or a call is named without its wrapper: `cart:*.updatedAt`.
+        const inner = field.replace(/^\.(value|body)\./, '.');
+        return this.excludes(place + field, title + field, place + inner, title + inner) ? undefined : value;
+      });
+      return kept.kind === 'updated' && changedFields(kept).length === 0 ? [] : kept;
+    });
+  }
+}

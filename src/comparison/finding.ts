@@ -1,0 +1,85 @@
+/** Findings and their names. A name is made from data, so rewording a message cannot change it. */
+import type { Experiment, Outcome } from '../experiments/index.ts';
+import { leadingFact } from './effects/difference.ts';
+import type { Trial } from './effects/effects.ts';
+import type { Objection } from './judge.ts';
+
+/** In the order in which findings are listed: wrong data first. */
+export const findingKinds = [
+  'upgrade',
+  'race',
+  'retry',
+  'redelivery',
+  'check',
+  'assertion',
+  'answer',
+  'error',
+  'calendar',
+  'broken',
+  'stays-down',
+  'crash',
+] as const;
+
+export type FindingKind = (typeof findingKinds)[number];
+
+/** One cause of failures. */
+export interface DescribedFinding {
+  /** Begins with the kind, such as `race:checkout+checkout:payments.example`. It does not depend on seeds, line numbers or generated values. */
+  readonly name: string;
+  readonly kind: FindingKind;
+  /** One sentence. */
+  readonly summary: string;
+  /** The lines below the summary, such as the rows that differ. */
+  readonly details: readonly string[];
+}
+
+/** What fresh processes did. It is plain data, and can be read without running anything. */
+export interface Evidence {
+  readonly experiment: Experiment;
+  /** Null if a service kept the experiment from ending. */
+  readonly outcome: Outcome | null;
+  /** The nearest serial run. Absent for a crash. */
+  readonly serial?: Trial;
+  /** That of the runner's reply. */
+  readonly runId: number | undefined;
+}
+
+export interface ComparisonFinding extends DescribedFinding {
+  readonly evidence: Evidence;
+}
+
+/** The operations of an experiment as part of a name. A third call counts only if it is of a third operation. */
+export function labelOf(operations: readonly string[]): string {
+  const distinct = [...new Set(operations)];
+  return (distinct.length > 1 ? distinct : operations.slice(0, 2)).sort().join('+');
+}
+
+/** The races of an operation with its own job are found with its pair. */
+export function labelOfExperiment({ calls, schedule }: Experiment): string {
+  const operations = calls.map(({ operation }) => operation);
+  if (schedule.kind === 'redelivery') return operations[0] as string;
+  return labelOf(schedule.kind === 'retry' ? operations : [...operations, ...operations]);
+}
+
+export function kindOf({ kind, trial }: Objection): FindingKind {
+  const { schedule } = trial.experiment;
+  if (schedule.kind === 'redelivery') return 'redelivery';
+  if (kind === 'error' || kind === 'answer') return kind;
+  return schedule.kind === 'retry' && schedule.fault !== 'lag' ? 'retry' : 'race';
+}
+
+/** The table, key or host that differs, or the status that a repeated request keeps getting. Empty if only answers differ. */
+export function placeOf(objection: Objection): string {
+  if (objection.kind === 'effects') return leadingFact(objection.difference).place;
+  if (objection.kind === 'results') return objection.difference.actual.map(({ fact }) => fact.place).sort()[0] ?? '';
+  if (objection.kind === 'answer' || objection.failure.kind !== 'repetition') return '';
+  return objection.failure.status === null ? 'no-answer' : `status-${objection.failure.status}`;
+}
+
+/** A table, the pattern of a key or a host, as the last part of a finding's name. */
+export const placeInName = (place: string): string => place.replace(/[:._-]?#/g, '') || 'key';
+
+export function nameOf(objection: Objection): string {
+  const place = placeOf(objection);
+  return [kindOf(objection), labelOfExperiment(objection.trial.experiment), ...(place === '' ? [] : [placeInName(place)])].join(':');
+}

@@ -1,0 +1,10 @@
+/** The serial comparison: which experiment comes next, the judge, and its findings. */
+export { acceptedReason, acceptLine, matchesPattern, unusedEntries } from './acceptance.ts';
+export { Comparison } from './comparison.ts';
+export { crashName } from './crash-name.ts';
+export { type ComparisonFinding, type DescribedFinding, type FindingKind, findingKinds } from './finding.ts';
+export { joinName, nameWords } from './name-words.ts';
+export { PreparedRuns, type Refusal } from './prepared-runs.ts';
+export { noRequestToRepeat } from './redelivery/redelivery-cases.ts';
+export { type ComparisonCoverage, type ComparisonOptions, type ComparisonResult } from './result.ts';
+export { type UnitReport } from './unit-report.ts';

@@ -1,0 +1,258 @@
+/** Decides whether a serial run explains an experiment. Serial runs are made only as they are needed. */
+import type {
+  Ability,
+  Answer,
+  Experiment,
+  OperationCall,
+  Outcome,
+  RetrySchedule,
+  ServiceStep,
+  Timing,
+  Work,
+} from '../experiments/index.ts';
+import { AnswerJudge, answerOf, isHarmlessRepetition, type WrongAnswer } from './answers.ts';
+import { type Difference, isEmpty, type Line, type Owners } from './effects/difference.ts';
+import type { Effects, Trial } from './effects/effects.ts';
+import { isNumber } from './effects/values.ts';
+import type { Outcomes } from './outcomes.ts';
+import { judgeRedelivery } from './redelivery/redelivery-judge.ts';
+import { interleavings, retimings, retryOrders, soloRun, wholeOrders } from './serial-orders.ts';
+
+/** A serial run, and how the effects of the experiment differ from it. */
+interface Candidate {
+  readonly order: Trial;
+  readonly difference: Difference;
+  /** The calls were acknowledged and refused as in the experiment. */
+  readonly hasSameResults: boolean;
+}
+
+export type Verdict =
+  | { readonly kind: 'explained' }
+  /** More calls succeeded than in a serial run, without harm. */
+  | { readonly kind: 'repetition' }
+  /** A repeated request has changed these places, without harm. */
+  | { readonly kind: 'traces'; readonly places: readonly string[] }
+  | Objection;
+
+export type Objection = { readonly trial: Trial; readonly order: Trial } & (
+  | { readonly kind: 'effects'; readonly difference: Difference }
+  /** The effects are those of `order`, but other calls were acknowledged. */
+  | { readonly kind: 'results'; readonly difference: Difference }
+  | { readonly kind: 'answer'; readonly wrong: WrongAnswer }
+  /** Calls that succeed in every serial order have failed, and the service did not mean to refuse them. */
+  | { readonly kind: 'error'; readonly failure: CallFailure }
+);
+
+export type CallFailure =
+  /** One of the overlapping calls has failed after a collision, or all of them have. */
+  | { readonly kind: NonNullable<ServiceStep['collision']> | 'all' }
+  /** The only call has failed while the replicas lagged. */
+  | { readonly kind: 'lag' }
+  /** A repeated request keeps getting this status. */
+  | { readonly kind: 'repetition'; readonly status: number | null };
+
+export interface Knowledge {
+  readonly outcomes: Outcomes;
+  readonly effects: Effects;
+  readonly timing: Timing;
+  readonly abilities: readonly Ability[];
+  /** Whether the definition accepts the finding of that name. */
+  isAccepted(name: string): boolean;
+}
+
+const EXPLAINED: Verdict = { kind: 'explained' };
+const TRY_AGAIN: readonly Answer['status'][] = [425, 429, 503];
+
+export const isObjection = (verdict: Verdict): verdict is Objection => 'order' in verdict;
+const fits = ({ difference, hasSameResults }: Candidate): boolean => hasSameResults && isEmpty(difference);
+const successesOf = ({ answers }: Outcome): number => answers.filter(({ ok }) => ok).length;
+const hasServerError = ({ ok, status }: Outcome['answers'][number]): boolean => !ok && (status ?? 500) >= 500;
+
+/** A call that has no effect, apart from filling a cache. */
+export function isReader(effects: Effects, solo: Trial): boolean {
+  const isSafe = solo.outcome.answers.every(({ requests }) => requests.every((request) => /^(GET|HEAD) /.test(request)));
+  const facts = effects.factsOf(solo);
+  const hasWritten = solo.outcome.steps.some(({ isBackground, writes }) => !isBackground && writes.length > 0);
+  return isSafe
+    ? facts.every(({ store, kind }) => store === 'redis' && kind !== 'deleted')
+    : facts.length === 0 && !hasWritten && solo.outcome.steps.length > 0;
+}
+
+/** A status other than 500, or the failure of a serializable transaction, is how a service refuses under contention. */
+function unintendedFailure({ experiment: { schedule }, outcome: { answers, steps } }: Trial): CallFailure | null {
+  const failed = answers.filter(({ status, error }) => status === 500 || error === 'LC_TIMEOUT');
+  const collision = steps.find((step) => step.collision !== null)?.collision ?? null;
+  if (failed.length === 0 || (schedule.kind === 'overlap' && schedule.leadMs > 0)) return null;
+  if (collision !== null) return { kind: collision };
+  return failed.length === answers.length && answers.length > 1 ? { kind: 'all' } : null;
+}
+
+/** Noise can change values, but not the number of rows. */
+const mayBeNoise = ({ extra, missing }: Difference): boolean =>
+  extra.length === 0 || missing.length === 0
+    ? [...extra, ...missing].every(({ fact }) => fact.kind === 'updated')
+    : extra.some(({ fact }) => missing.some((line) => line.fact.scope === fact.scope));
+
+/** An updated row ends with another amount. */
+function losesAmount({ extra, missing }: Difference): boolean {
+  const differs = (a: Line, b: Line): boolean =>
+    [...a.leaves].some(([path, text]) => isNumber(text) && isNumber(b.leaves.get(path)) && b.leaves.get(path) !== text);
+  return (
+    extra.length === missing.length && extra.some((line) => line.fact.kind === 'updated' && missing.some((other) => differs(line, other)))
+  );
+}
+
+export class Judge {
+  readonly #knowledge: Knowledge;
+  readonly #trial: Trial;
+  readonly #needsFreshRuns: boolean;
+  readonly #candidates: Candidate[] = [];
+  #owners: Owners | undefined;
+
+  /** With `needsFreshRuns`, all serial runs get fresh processes. */
+  constructor(knowledge: Knowledge, trial: Trial, needsFreshRuns = false) {
+    this.#knowledge = knowledge;
+    this.#trial = trial;
+    this.#needsFreshRuns = needsFreshRuns;
+  }
+
+  *judge(): Work<Verdict> {
+    const { schedule } = this.#trial.experiment;
+    if (schedule.kind === 'redelivery') return yield* judgeRedelivery(this.#knowledge, this.#trial, (other) => this.#run(other));
+    return schedule.kind === 'retry' ? yield* this.#judgeRetry(schedule) : yield* this.#judgeOverlap();
+  }
+
+  *#run(experiment: Experiment): Work<Trial> {
+    return { experiment, outcome: yield* this.#knowledge.outcomes.of(experiment, this.#needsFreshRuns) };
+  }
+
+  *#learnNoise(order: Trial): Work<void> {
+    this.#knowledge.effects.learnNoise(order, yield* this.#run({ ...order.experiment, isTwin: true }));
+  }
+
+  #hasSameResults(order: Trial): boolean {
+    const { calls, schedule } = this.#trial.experiment;
+    return calls.every(({ id }) => {
+      const [own, serial] = [answerOf(this.#trial, id), answerOf(order, id)];
+      // A server error promises nothing, but a retry has to get beyond it.
+      return own?.ok === (serial?.ok ?? false) || (own !== undefined && hasServerError(own) && schedule.kind !== 'retry');
+    });
+  }
+
+  #compare(order: Trial): Candidate {
+    return {
+      order,
+      difference: this.#knowledge.effects.differenceOf(this.#trial, order, this.#owners),
+      hasSameResults: this.#hasSameResults(order),
+    };
+  }
+
+  /** Returns the first of the runs that fits. */
+  *#try(experiments: readonly Experiment[]): Work<Candidate | undefined> {
+    const tried: Candidate[] = [];
+    for (const experiment of experiments) {
+      const candidate = this.#compare(yield* this.#run(experiment));
+      if (fits(candidate)) return candidate;
+      tried.push(candidate);
+    }
+    for (const { order, difference } of tried) {
+      const needsTwin = !isEmpty(difference) && mayBeNoise(difference);
+      if (needsTwin) yield* this.#learnNoise(order);
+      const candidate = this.#compare(order);
+      if (fits(candidate)) return candidate;
+      this.#candidates.push(candidate);
+    }
+    return undefined;
+  }
+
+  /** The objection against the nearest of the serial runs that were tried. */
+  #objection(): Objection {
+    const distanceOf = ({ difference: { extra, missing }, hasSameResults, order }: Candidate): number => {
+      const leftOut = this.#trial.experiment.calls.length - order.experiment.calls.length;
+      // Where either the database or a third party is wrong, the database is taken to be right.
+      const weights = [...extra, ...missing].map(({ fact }) =>
+        ['called', 'remembered', 'read'].includes(fact.kind) || fact.expires ? 0.9 : 1,
+      );
+      return weights.reduce((a, b) => a + b, 0) + (hasSameResults ? 0 : 0.5) + 0.1 * leftOut;
+    };
+    const [nearest] = this.#candidates.toSorted((a, b) => distanceOf(a) - distanceOf(b));
+    const { order, difference } = nearest as Candidate;
+    return { kind: isEmpty(difference) ? 'results' : 'effects', trial: this.#trial, order, difference };
+  }
+
+  *#judgeRetry({ waitMs, fault }: RetrySchedule): Work<Verdict> {
+    const orders = retryOrders(this.#trial, waitMs);
+    const hasLostNoRequest = fault === 'lag' && this.#trial.outcome.answers.length === 1;
+    if ((yield* this.#try(hasLostNoRequest ? orders.slice(0, 1) : orders)) === undefined) return this.#objection();
+    return fault === 'lag' ? yield* this.#judgeAnswerUnderLag() : EXPLAINED;
+  }
+
+  /** A client has to see its own writes, unless it is asked to try again. */
+  *#judgeAnswerUnderLag(): Work<Verdict> {
+    const trial = this.#trial;
+    const { id, ok, status, requests } = trial.outcome.answers[0] as Answer;
+    const order = yield* this.#run(soloRun(trial.experiment, trial.experiment.calls[0] as OperationCall));
+    if (answerOf(order, id)?.ok !== true || TRY_AGAIN.includes(status)) return EXPLAINED;
+    if (!ok) return { kind: 'error', trial, order, failure: { kind: 'lag' } };
+    // The answer to a write may hold stale extras, and one that falls back to the primary may say so.
+    const hasReadBack = requests.length > 1 && trial.outcome.steps.findLast((step) => !step.isBackground)?.isOnReplica === true;
+    if (!hasReadBack) return EXPLAINED;
+    yield* this.#learnNoise(order);
+    const difference = this.#knowledge.effects.differenceOfAnswers(trial, order, id);
+    return isEmpty(difference) ? EXPLAINED : { kind: 'answer', trial, order, wrong: { id, order, difference } };
+  }
+
+  *#judgeOverlap(): Work<Verdict> {
+    const trial = this.#trial;
+    const { experiment } = trial;
+    const { effects } = this.#knowledge;
+    const solos: Trial[] = [];
+    for (const call of experiment.calls) solos.push(yield* this.#run(soloRun(experiment, call)));
+    this.#owners = effects.ownersOf(solos);
+    // A call that gets the same refusal when it runs alone, such as a wrong password, has to have its usual effect.
+    const usual = solos
+      .flatMap(({ outcome }) => outcome.answers)
+      .filter((own) => !own.ok && !hasServerError(own) && answerOf(trial, own.id)?.error === own.error && own.requests.length === 1);
+    const whole = wholeOrders(trial).filter(({ calls }) => usual.every(({ id }) => calls.some((call) => call.id === id)));
+    const hasBackgroundWork = solos.some(({ outcome }) =>
+      outcome.steps.some(({ isBackground, isEmpty: isIdle }) => isBackground && !isIdle),
+    );
+    const retimed = whole.flatMap((order) => retimings(trial, order, hasBackgroundWork));
+    const readers = solos.filter((solo) => isReader(effects, solo)).map((solo) => solo.experiment.calls[0]?.id ?? 0);
+    const match = (yield* this.#try(whole)) ?? (yield* this.#try(retimed));
+    if (match !== undefined) return yield* this.#judgeAnswers(match.order, whole, retimed, readers);
+    const objection = this.#objection();
+    const mostSuccesses = Math.max(...this.#candidates.map(({ order }) => successesOf(order.outcome)));
+    const exceedsLimit = successesOf(trial.outcome) > mostSuccesses;
+    const repeats = ({ order, difference }: Candidate): boolean => isEmpty(difference) && isHarmlessRepetition(effects, trial, order);
+    if (this.#candidates.some(repeats)) return { kind: 'repetition' };
+    // An operation of several requests need not be atomic. But taking turns must neither get around a limit nor lose an update.
+    const isOverwritten = solos.some((solo) => isEmpty(effects.differenceOf(trial, solo)));
+    const losesUpdate = objection.kind === 'effects' && (isOverwritten || losesAmount(objection.difference));
+    if (exceedsLimit || (losesUpdate && trial.outcome.answers.every(({ ok }) => ok))) return objection;
+    const turns = interleavings(trial);
+    const interleaved =
+      (yield* this.#try(turns)) ?? (yield* this.#try(turns.flatMap((order) => retimings(trial, order, hasBackgroundWork))));
+    return interleaved === undefined ? this.#objection() : EXPLAINED;
+  }
+
+  *#judgeAnswers(match: Trial, whole: readonly Experiment[], retimed: readonly Experiment[], readers: readonly number[]): Work<Verdict> {
+    const trial = this.#trial;
+    const { effects } = this.#knowledge;
+    const { answers } = trial.outcome;
+    const failure = unintendedFailure(trial);
+    const hasSameBodies = answers.every(({ id, ok }) => !ok || isEmpty(effects.differenceOfAnswers(trial, match, id)));
+    if (hasSameBodies && failure === null) return EXPLAINED;
+    const orders: Trial[] = [];
+    for (const experiment of whole) orders.push(yield* this.#run(experiment));
+    const complete = orders.filter(({ experiment }) => experiment.calls.length === answers.length);
+    if (failure !== null && complete.every(({ outcome }) => successesOf(outcome) === answers.length))
+      return { kind: 'error', failure, trial, order: complete[0] as Trial };
+    const find = (): WrongAnswer | null => new AnswerJudge(effects, trial, orders, readers).find();
+    if (find() === null) return EXPLAINED;
+    for (const order of orders) yield* this.#learnNoise(order);
+    for (const experiment of [...retimed, ...interleavings(trial)]) if (find() !== null) orders.push(yield* this.#run(experiment));
+    const wrong = find();
+    return wrong === null ? EXPLAINED : { kind: 'answer', trial, order: wrong.order, wrong };
+  }
+}

@@ -1,0 +1,62 @@
+/** What the serial comparison is asked to do, and what it reports. */
+import type { Interruption } from '../experiments/index.ts';
+import type { Accept } from './acceptance.ts';
+import type { ComparisonFinding } from './finding.ts';
+
+export interface Progress {
+  readonly done: number;
+  readonly total: number;
+}
+
+export interface ComparisonCoverage {
+  /** Operations of which it is known what they need, read and write. The other totals are 0 until all are. */
+  readonly operations: Progress;
+  /** Pairs of operations that share data. */
+  readonly pairs: Progress;
+  /** Pairs that share none. */
+  readonly skippedPairs: number;
+  /** Orders of three operations, in a program with few operations. */
+  readonly triples: Progress;
+  /** Operations that were interrupted at each of their writes, and then retried. */
+  readonly retries: Progress;
+  /** Operations of `atLeastOnce` whose requests were repeated. Absent in a program without any. */
+  readonly redeliveries?: Progress;
+  /** Serial, overlapping and interrupted runs of operations. */
+  readonly experiments: number;
+}
+
+/** The fields of a checked definition that the comparison reads. */
+export interface ComparedProgram {
+  readonly operations: { readonly [name: string]: unknown };
+  readonly atLeastOnce: readonly string[];
+  readonly compare: boolean;
+  readonly comparesRedelivery: boolean;
+  readonly ignore: readonly string[];
+  readonly accept: Accept;
+  readonly settleMs?: number | undefined;
+}
+
+export interface ComparisonOptions {
+  /** What the program has to survive, in the order in which it is tried. */
+  readonly interruptions: readonly Interruption[];
+  /** False: it ends with the first finding that the definition does not accept. */
+  readonly keepGoing: boolean;
+  /** The name of a finding: only its operations are compared. */
+  readonly only?: string | undefined;
+  /** Called once for each finding, also for an accepted one, as soon as it is confirmed. */
+  onFinding?(finding: ComparisonFinding): void;
+}
+
+export interface ComparisonResult<Finding = ComparisonFinding> {
+  /** With the accepted ones. */
+  readonly findings: readonly Finding[];
+  readonly coverage: ComparisonCoverage;
+  /** What was not reached because the comparison ended early, such as `3 of 10 pairs`. Empty if it is complete. */
+  readonly left: readonly string[];
+  /** Why a comparison without findings is no pass, such as that no operation ever succeeded. */
+  readonly gaps: readonly string[];
+  /** Limits of a pass, such as an operation that never succeeded. */
+  readonly notTested: readonly string[];
+  /** Sentences about differences from serial runs that did no harm. */
+  readonly notes: readonly string[];
+}

@@ -1,0 +1,111 @@
+/** Describes an objection as a bug report would: what was expected, what happened, and the rows that differ. */
+
+import { type Answer, type Experiment, type SerialSchedule, type Timing } from '../experiments/index.ts';
+import { groupBy } from '../traffic/index.ts';
+import { answerOf } from './answers.ts';
+import { contrast, LONGEST_ROW, linesInWords, show } from './effects/difference-words.ts';
+import { operationOf, type Trial } from './effects/effects.ts';
+import { leavesOf } from './effects/values.ts';
+import { placeOf } from './finding.ts';
+import type { Objection } from './judge.ts';
+import { describeRedelivery } from './redelivery/redelivery-words.ts';
+
+export interface Description {
+  readonly summary: string;
+  readonly details: readonly string[];
+}
+
+const hasLag = ({ experiment: { schedule } }: Trial): boolean => schedule.kind === 'retry' && schedule.fault === 'lag';
+const resultOf = ({ status, error }: Answer): string => String(status ?? error);
+const resultsOf = ({ experiment, outcome }: Trial): string =>
+  outcome.answers.map((answer) => `${operationOf(experiment, answer)} ${resultOf(answer)}`).join(', ') || 'no request';
+
+function prefixInWords({ prefix }: Experiment): readonly string[] {
+  const counts = [...groupBy(prefix, ({ operation }) => operation)].map(([name, { length }]) =>
+    length > 1 ? `${name} (${length} times)` : name,
+  );
+  return counts.length === 0 ? [] : [`First: ${counts.join(', ')}.`];
+}
+
+function scheduleInWords({ experiment: { calls, schedule }, outcome }: Trial, { lagMs, stallMs }: Timing): string {
+  const [first, ...others] = calls.map(({ operation }) => operation);
+  const where = new Set(calls.map(({ instance }) => instance)).size > 1 ? 'on another instance' : 'on the same instance';
+  const step = outcome.hit?.step.text;
+  if (schedule.kind === 'overlap') {
+    const waits = schedule.leadMs > 0 ? `waits ${(outcome.heldMs / 1000).toFixed(1)} s` : 'waits';
+    const who = outcome.hit?.step.isBackground === true ? `The background work of ${first}` : first;
+    if (others.length === 0)
+      return `${who} ${waits} ${schedule.hold.aim.isBefore === true ? 'before' : 'for the answer to'} ${step}, while the workers go on.`;
+    return `${who} ${waits} for the answer to ${step}, while ${others.join(' and then ')} ${others.length > 1 ? 'run' : 'runs'} ${where}.`;
+  }
+  if (schedule.kind !== 'retry') return `${[first, ...others].join(' and ')} begin together.`;
+  if (schedule.fault === 'lag') return `The replicas lag by ${lagMs} ms, and are read before they have ${step}.`;
+  const fault = { kill: 'the process is killed', reset: 'its answer is lost', stall: `its answer takes ${stallMs / 1000} s` }[
+    schedule.fault
+  ];
+  return `After ${step}, ${fault}.${outcome.answers.length > 1 ? ' The client tries again.' : ''}`;
+}
+
+function headline(objection: Objection, [serially, actually]: readonly [string, string]): string {
+  const { trial, order } = objection;
+  const isRetry = trial.experiment.schedule.kind === 'retry';
+  if (objection.kind === 'error') {
+    const { kind } = objection.failure;
+    const first = trial.outcome.answers[0] as Answer;
+    if (kind === 'lag') return `${serially}: it succeeds; ${actually}: it gets ${resultOf(first)} ${show(first.body, LONGEST_ROW)}`;
+    const failure = kind === 'all' ? 'all fail' : `one fails after ${kind === 'deadlock' ? 'a deadlock' : 'a duplicate key'}`;
+    return `${serially}: all succeed; ${actually}: ${failure}`;
+  }
+  if (objection.kind === 'answer') {
+    const { id, difference, sharedPath } = objection.wrong;
+    const operation = trial.experiment.calls.find((call) => call.id === id)?.operation;
+    const shared = leavesOf(answerOf(trial, id)?.body ?? null, '').get(sharedPath ?? '');
+    const { serial, own } =
+      sharedPath === undefined
+        ? contrast(difference)
+        : { serial: `each ${operation} gets its own ${sharedPath.slice(1) || 'answer'}`, own: `two get ${shared}` };
+    return `${serially}: ${serial}; ${actually}: ${own}`;
+  }
+  const last = trial.outcome.answers.at(-1);
+  const stuck = isRetry && last?.ok === false ? `, and the retry still gets ${resultOf(last)}` : '';
+  const [successes, serialSuccesses] = [trial, order].map(({ outcome }) => outcome.answers.filter(({ ok }) => ok).length) as [
+    number,
+    number,
+  ];
+  if (objection.kind === 'effects') {
+    const surplus = !isRetry && successes > serialSuccesses ? `, and ${successes} calls succeed instead of ${serialSuccesses}` : '';
+    const { serial, own } = contrast(objection.difference);
+    return `${serially}: ${serial}; ${actually}: ${own}${stuck}${surplus}`;
+  }
+  const place = placeOf(objection);
+  if (stuck !== '') return `${serially}: it succeeds; ${actually}: it fails${stuck}`;
+  const same = place === '' ? '' : `, with the same effect on ${place}`;
+  return `${serially}: ${serialSuccesses} acknowledged; ${actually}: ${successes === serialSuccesses ? 'another one' : successes}${same}`;
+}
+
+export function describe(objection: Objection, timing: Timing): Description {
+  const { trial, order } = objection;
+  if (trial.experiment.schedule.kind === 'redelivery') {
+    const described = describeRedelivery(objection);
+    return { ...described, details: [...prefixInWords(trial.experiment), ...described.details] };
+  }
+  const isRetry = trial.experiment.schedule.kind === 'retry';
+  const losesRequest = (order.experiment.schedule as SerialSchedule).turns.some(({ loses }) => loses !== undefined);
+  const sides = isRetry
+    ? ([losesRequest ? 'sent twice' : 'undisturbed', hasLag(trial) ? 'with replication lag' : 'interrupted'] as const)
+    : (['one after the other', 'overlapping'] as const);
+  const { extra = [], missing = [] } = 'difference' in objection ? objection.difference : {};
+  const bodies =
+    objection.kind === 'answer'
+      ? ([order, trial] as const).map((each) => ` ${show(answerOf(each, objection.wrong.id)?.body, LONGEST_ROW)}`)
+      : ['', ''];
+  const details = [
+    ...prefixInWords(trial.experiment),
+    scheduleInWords(trial, timing),
+    `Answers, ${sides[0]}: ${resultsOf(order)}${bodies[0]}`,
+    `Answers, ${sides[1]}: ${resultsOf(trial)}${bodies[1]}`,
+    ...linesInWords(`Only ${sides[0]}:`, missing),
+    ...linesInWords(`Only ${sides[1]}:`, extra),
+  ];
+  return { summary: headline(objection, sides), details };
+}

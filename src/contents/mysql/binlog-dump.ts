@@ -1,0 +1,82 @@
+/** Fetches a part of the binary log as a replica does. The server ends the connection after each dump. */
+import { connect } from 'node:net';
+import { commands, errorIn, marks, Packets } from '../../traffic/index.ts';
+import { cannotCompare, type ServerAddress } from '../store.ts';
+
+export interface Position {
+  readonly file: string;
+  readonly offset: number;
+}
+
+export interface BinlogEvent {
+  readonly type: number;
+  /** Without the common header. */
+  readonly body: Buffer;
+}
+
+const BINLOG_DUMP = 0x12;
+const STOP_AT_END = 1;
+const ROTATE_EVENT = 4;
+const EVENT_HEADER = { typeAt: 4, endOffsetAt: 13, length: 19 };
+/** CLIENT_MYSQL, PROTOCOL_41, SECURE_CONNECTION and PLUGIN_AUTH. */
+const CAPABILITIES = 0x1 | 0x2_00 | 0x80_00 | 0x8_00_00;
+const UTF8MB4 = 45;
+/** Without it, the server rewrites the events that old replicas do not know. */
+const DECLARE_CAPABILITY = 'SET @mariadb_slave_capability = 4';
+
+function packetOf(sequence: number, fixed: Buffer, text: string): Buffer {
+  const packet = Buffer.concat([Buffer.of(0, 0, 0, sequence), fixed, Buffer.from(text)]);
+  packet.writeUIntLE(packet.length - 4, 0, 3);
+  return packet;
+}
+
+function loginPacket(): Buffer {
+  const fixed = Buffer.alloc(32);
+  fixed.writeUInt32LE(CAPABILITIES);
+  fixed.writeUInt8(UTF8MB4, 8);
+  return packetOf(1, fixed, 'root\0\0mysql_native_password\0');
+}
+
+function dumpPacket({ file, offset }: Position): Buffer {
+  const fixed = Buffer.alloc(11);
+  fixed.writeUInt8(BINLOG_DUMP);
+  fixed.writeUInt32LE(offset, 1);
+  fixed.writeUInt16LE(STOP_AT_END, 5);
+  return packetOf(0, fixed, file);
+}
+
+/** Returns each event from `start` to the end of the log, with its header. */
+function dumpFrom({ host, port }: ServerAddress, start: Position): Promise<readonly Buffer[]> {
+  const requests = [loginPacket(), packetOf(0, Buffer.of(commands.query), DECLARE_CAPABILITY), dumpPacket(start)];
+  const packets = new Packets();
+  const events: Buffer[] = [];
+  return new Promise((resolve, reject) => {
+    const socket = connect(port, host).setNoDelay(true);
+    const receive = (payload: Buffer): void => {
+      if (payload[0] === marks.error) {
+        const reason = `MySQL does not send its binary log to the comparison with serial runs (${errorIn(payload).message})`;
+        reject(cannotCompare(reason, 'let root open one more connection without a password'));
+      } else if (requests.length > 0) socket.write(requests.shift() as Buffer);
+      else if (payload[0] === marks.end) resolve(events);
+      else events.push(payload.subarray(1));
+    };
+    socket.on('data', (data: Buffer) => {
+      for (const { payload } of packets.add(data)) receive(payload);
+    });
+    socket.on('error', reject);
+    socket.on('close', () => reject(new Error('MySQL closed the connection before the end of its binary log')));
+  });
+}
+
+export async function fetchEvents(address: ServerAddress, start: Position, end: Position): Promise<readonly BinlogEvent[]> {
+  if (start.file === end.file && start.offset === end.offset) return [];
+  const events: BinlogEvent[] = [];
+  let file = start.file;
+  for (const event of await dumpFrom(address, start)) {
+    if (file === end.file && event.readUInt32LE(EVENT_HEADER.endOffsetAt) > end.offset) break;
+    const [type, body] = [event.readUInt8(EVENT_HEADER.typeAt), event.subarray(EVENT_HEADER.length)];
+    if (type === ROTATE_EVENT) file = body.toString('utf8', 8);
+    else events.push({ type, body });
+  }
+  return events;
+}

@@ -1,0 +1,269 @@
+/**
+ * Reads and undoes the changes in MySQL. The binary log names the rows that were written, and a second session, which keeps a snapshot from
+ * the opening, reads their originals. Cascades are not logged, so the foreign keys are followed here.
+ */
+
+import { type Change, COUNTER_RANGE } from '../contents.ts';
+import {
+  type Counters,
+  changesOf,
+  checkChangeCount,
+  heldOpen,
+  type RowDelta,
+  retryWhileBusy,
+  type ServerAddress,
+  type Store,
+  wholeTableChange,
+} from '../store.ts';
+import { ChangeLog, COUNT_DDL, guardTriggers, keyIn, mayCascade, READ_POSITION, watchTransactions } from './change-log.ts';
+import {
+  type ConnectMysql,
+  connectOwnSession,
+  isServerError,
+  type OwnSession,
+  type Rows,
+  runWhenFree,
+  tryWhenFree,
+} from './own-session.ts';
+import { autoIncrementsQuery, type Counter, readSchema, type Schema, tableFilterOf, viewNamesQuery } from './schema.ts';
+import { columnsNamed, idOf, project, rowOf, type Table } from './tables.ts';
+import { WrittenRows } from './written-rows.ts';
+
+const STORE = 'mysql';
+/** It releases the metadata locks of the snapshot's reads, which would block the DDL of a service. */
+const RELEASE_LOCKS = 'ROLLBACK TO SAVEPOINT opening';
+
+/** For each table, keys with whether their deletion or update may have cascaded. */
+type Keys = Map<WrittenRows, Map<string, boolean>>;
+
+function addKey(keys: Keys, rows: WrittenRows, key: string, isCascading: boolean): void {
+  const known = keys.get(rows) ?? new Map<string, boolean>();
+  keys.set(rows, known.set(key, isCascading || known.get(key) === true));
+}
+
+/** Runs several groups of SELECTs in one round trip, and returns the lines of each group. */
+async function selectLines(
+  session: OwnSession,
+  groups: readonly (readonly string[])[],
+  after: readonly string[] = [],
+): Promise<string[][]> {
+  const results = await session([...groups.flat(), ...after]);
+  return groups.map((group) => results.splice(0, group.length).flatMap((rows) => rows.map(([line = '']) => line)));
+}
+
+const setCounter = ({ id, isSequence }: Counter, value: string | number): string =>
+  isSequence ? `ALTER SEQUENCE ${id} RESTART WITH ${value}` : `ALTER TABLE ${id} AUTO_INCREMENT = ${value}`;
+
+const wordsOf = (text: string): string => ` ${text.toLowerCase().replace(/[^\p{L}\p{N}_$]+/gu, ' ')} `;
+const mentions = (sql: string, name: string): boolean => wordsOf(sql).includes(wordsOf(name));
+
+class MysqlStore implements Store {
+  readonly counters: Counters;
+  readonly #session: OwnSession;
+  readonly #snapshot: OwnSession;
+  readonly #defaultDatabase: string;
+  readonly #countersAtOpening: readonly Counter[];
+  readonly #tables = new Map<string, WrittenRows>();
+  readonly #findOpenTransaction: () => Promise<'busy' | 'idle'>;
+  readonly #log: ChangeLog;
+  #schema: Schema;
+  #ddlCount: string | undefined;
+  #isRestorable = true;
+
+  constructor(session: OwnSession, snapshot: OwnSession, schema: Schema, log: ChangeLog, defaultDatabase: string) {
+    this.#log = log;
+    this.#findOpenTransaction = watchTransactions(session);
+    this.#session = session;
+    this.#snapshot = snapshot;
+    this.#schema = schema;
+    this.#defaultDatabase = defaultDatabase;
+    this.#countersAtOpening = schema.counters;
+    this.counters = { count: schema.counters.length, advance: (nextValues, tables) => this.#advanceCounters(nextValues, tables) };
+  }
+
+  async start(): Promise<void> {
+    if ((await retryWhileBusy(this.#findOpenTransaction)) === 'busy') throw heldOpen('MySQL');
+    for (const table of this.#schema.tables.values()) this.#tables.set(table.id, new WrittenRows(table));
+    const whole = [...this.#tables.values()].filter((rows) => rows.isReadWholly);
+    const originals = await this.#selectOriginals(whole.map((rows) => rows.select([''])));
+    for (const [i, rows] of whole.entries()) rows.setOriginals([''], originals[i] ?? []);
+    this.#ddlCount = (await this.#session([COUNT_DDL]))[0]?.[0]?.[0];
+  }
+
+  async takeChanges(): Promise<readonly Change[]> {
+    const [position = [], ddl = []] = await this.#session([READ_POSITION, COUNT_DDL]);
+    return this.#changesUpTo(position, ddl);
+  }
+
+  async restore(): Promise<boolean> {
+    if ((await retryWhileBusy(this.#findOpenTransaction)) === 'busy') return false;
+    const autoIncrements = autoIncrementsQuery(tableFilterOf(this.#defaultDatabase));
+    const [position = [], ddl = [], counters = []] = await this.#session([READ_POSITION, COUNT_DDL, autoIncrements]);
+    await this.#changesUpTo(position, ddl);
+    if (!this.#isRestorable) return false;
+    const nextValues = new Map(counters.map(([database = '', table = '', value]) => [idOf(database, table), value]));
+    const moved = this.#countersAtOpening.filter(({ id, nextValue }) => nextValues.get(id) !== nextValue);
+    const writes = [...this.#tables.values()].flatMap((rows) => rows.statementsToRestore());
+    const statements = [
+      ...(writes.length > 0 ? ['BEGIN', ...writes, 'COMMIT'] : []),
+      ...moved.map((each) => setCounter(each, each.nextValue)),
+    ];
+    try {
+      if (!(await tryWhenFree(this.#session, statements))) return false;
+    } catch (error) {
+      if (isServerError(error)) return false;
+      throw error;
+    }
+    for (const rows of this.#tables.values()) rows.markRestored();
+    return true;
+  }
+
+  async viewNames(): Promise<readonly string[]> {
+    const [views = []] = await this.#session([viewNamesQuery(tableFilterOf(this.#defaultDatabase))]);
+    return views.map(([name = '']) => name);
+  }
+
+  async #advanceCounters(nextValues: readonly number[], tables?: readonly string[]): Promise<void> {
+    const isWanted = ({ isSequence, database, name }: Counter): boolean =>
+      isSequence || tables === undefined || [name, `${database}.${name}`].some((each) => tables.includes(each.toLowerCase()));
+    // ALTER TABLE never sets a counter below the highest value in its column.
+    const statements = nextValues.flatMap((value, i) => {
+      const counter = this.#countersAtOpening[i] as Counter;
+      const fits = Number(counter.nextValue) < value && value + COUNTER_RANGE <= counter.highest;
+      if (!fits || !isWanted(counter) || !this.#schema.definitions.has(counter.id)) return [];
+      return [counter.isSequence ? `DO SETVAL(${counter.id}, ${value}, 0)` : setCounter(counter, value)];
+    });
+    await runWhenFree(this.#session, statements);
+  }
+
+  #nameOf({ database, name }: Table): string {
+    return database === this.#defaultDatabase ? name : `${database}.${name}`;
+  }
+
+  #selectOriginals(groups: readonly (readonly string[])[]): Promise<string[][]> {
+    return selectLines(this.#snapshot, groups, groups.flat().length > 0 ? [RELEASE_LOCKS] : []);
+  }
+
+  async #changesUpTo(position: Rows, ddl: Rows): Promise<Change[]> {
+    const { writes, renames } = await this.#log.readUpTo(position);
+    let keys: Keys = new Map();
+    const events = ddl[0]?.[0] === this.#ddlCount ? [] : await this.#followDdl(keys, renames);
+    this.#ddlCount = ddl[0]?.[0];
+    for (const write of writes) {
+      const rows = this.#tables.get(write.tableId);
+      if (rows === undefined) continue;
+      const isCascading = mayCascade(write, rows.table);
+      for (const image of [write.before, write.after]) if (image !== null) addKey(keys, rows, keyIn(image, rows.table), isCascading);
+    }
+    const deltas: RowDelta[][] = [];
+    const followed: Keys = new Map();
+    while (keys.size > 0) {
+      const reread = await this.#reread(keys);
+      deltas.push(reread.deltas);
+      keys = await this.#findChildren(reread.cascading, followed);
+    }
+    checkChangeCount(Math.ceil(deltas.flat().reduce((sum, { count }) => sum + Math.abs(count), 0) / 2));
+    return [...events, ...changesOf(STORE, deltas.flat())];
+  }
+
+  /** Also returns each known version of the rows whose change may have cascaded. */
+  async #reread(keys: Keys): Promise<{ deltas: RowDelta[]; cascading: Map<WrittenRows, string[]> }> {
+    const tables = [...keys].map(([rows, flags]) => {
+      const written = [...flags.keys()];
+      return { rows, written, unknown: written.filter((key) => !rows.has(key)), cascading: written.filter((key) => flags.get(key)) };
+    });
+    const [originals, currents] = await Promise.all([
+      this.#selectOriginals(tables.map(({ rows, unknown }) => rows.select(unknown))),
+      selectLines(
+        this.#session,
+        tables.map(({ rows, written }) => rows.select(written)),
+      ),
+    ]);
+    const versions = new Map<WrittenRows, string[]>();
+    const deltas = tables.flatMap(({ rows, written, unknown, cascading }, i) => {
+      const table = { name: this.#nameOf(rows.table), keyColumns: rows.table.primaryKey.map(({ name }) => name) };
+      rows.setOriginals(unknown, originals[i] ?? []);
+      const previous = cascading.flatMap((key) => rows.linesOf(key));
+      const difference = rows.setCurrent(written, currents[i] ?? []);
+      if (cascading.length > 0) versions.set(rows, [...previous, ...cascading.flatMap((key) => rows.linesOf(key))]);
+      if (rows.table.isVersioned) this.#isRestorable = false;
+      return difference.map(([line, count]) => ({ table, row: rowOf(rows.table, line), count }));
+    });
+    return { deltas, cascading: versions };
+  }
+
+  /** The rows that refer or have referred to one of `parents`, except those in `followed`, to which they are added. */
+  async #findChildren(parents: ReadonlyMap<WrittenRows, readonly string[]>, followed: Keys): Promise<Keys> {
+    const searches = [...parents].flatMap(([{ table }, lines]) =>
+      table.cascades.flatMap(({ childId, childColumns, parentColumns }) => {
+        const child = this.#tables.get(childId);
+        if (child === undefined) return [];
+        const values = new Set(lines.map((line) => project(table, line, columnsNamed(table, parentColumns))));
+        return [{ child, selects: child.isReadWholly ? [] : child.selectWhere(columnsNamed(child.table, childColumns), [...values]) }];
+      }),
+    );
+    const groups = searches.map(({ selects }) => selects);
+    const [originals, currents] = await Promise.all([this.#selectOriginals(groups), selectLines(this.#session, groups)]);
+    const children: Keys = new Map();
+    for (const [i, { child }] of searches.entries()) {
+      // A row that was written since the opening may have referred to the parent only in between.
+      const found = [...child.keys, ...[...(originals[i] ?? []), ...(currents[i] ?? [])].map((line) => child.keyOf(line))];
+      for (const key of found.filter((each) => !followed.get(child)?.has(each))) {
+        addKey(children, child, key, true);
+        addKey(followed, child, key, true);
+      }
+    }
+    return children;
+  }
+
+  /** The snapshot cannot read a table that was truncated or rebuilt. */
+  async #findRebuilt(ids: readonly string[]): Promise<string[]> {
+    try {
+      await this.#selectOriginals([ids.map((id) => `SELECT 1 FROM ${id} LIMIT 1`)]);
+      return [];
+    } catch (error) {
+      if (!isServerError(error)) throw error;
+      await this.#snapshot([RELEASE_LOCKS]);
+      if (ids.length === 1) return [...ids];
+      const half = ids.length >> 1;
+      return [...(await this.#findRebuilt(ids.slice(0, half))), ...(await this.#findRebuilt(ids.slice(half)))];
+    }
+  }
+
+  /** From here on, a new or rewritten table is read wholly, and all its rows count as inserted. Adds what has to be read to `keys`. */
+  async #followDdl(keys: Keys, renames: readonly string[]): Promise<Change[]> {
+    const [old, schema] = [this.#schema, await readSchema(this.#session, tableFilterOf(this.#defaultDatabase))];
+    this.#schema = schema;
+    // Two tables with the same definition may have swapped their names.
+    const isIntact = ({ id, name }: Table): boolean =>
+      old.definitions.get(id) === schema.definitions.get(id) && !renames.some((sql) => mentions(sql, name));
+    const intact = [...schema.tables.values()].filter(isIntact).map(({ id }) => id);
+    const rebuilt = await this.#findRebuilt(intact.filter((id) => this.#tables.get(id)?.isReadWholly === false));
+    const lost = [...this.#tables.values()].filter(({ table }) => !intact.includes(table.id) || rebuilt.includes(table.id));
+    for (const { table } of lost) this.#tables.delete(table.id);
+    const added = [...schema.tables.values()].filter(({ id }) => !this.#tables.has(id)).map((table) => ({ ...table, lookupKey: [] }));
+    for (const table of added) {
+      const rows = new WrittenRows(table);
+      rows.setOriginals([''], []);
+      this.#tables.set(table.id, rows);
+    }
+    for (const rows of this.#tables.values()) if (rows.isReadWholly) addKey(keys, rows, '', false);
+    const outline = ({ definitions, triggers }: Schema): string => JSON.stringify([[...definitions], triggers]);
+    if (lost.length > 0 || outline(old) !== outline(schema)) this.#isRestorable = false;
+    return lost.map(({ table }) => wholeTableChange(STORE, this.#nameOf(table), schema.tables.has(table.id) ? 'rewritten' : 'dropped'));
+  }
+}
+
+export async function openMysqlStore(address: ServerAddress, connect: ConnectMysql, defaultDatabase: string): Promise<Store> {
+  const session = await connectOwnSession(connect, 'READ COMMITTED');
+  const snapshot = await connectOwnSession(connect, 'REPEATABLE READ');
+  const schema = await readSchema(session, tableFilterOf(defaultDatabase));
+  await guardTriggers(session, schema.triggers);
+  // A sequence tells only where its cached values end, so it starts from there.
+  const restarts = schema.counters.filter(({ isSequence }) => isSequence).map((counter) => setCounter(counter, counter.nextValue));
+  await runWhenFree(session, restarts);
+  const [position = []] = await snapshot(['START TRANSACTION READ ONLY, WITH CONSISTENT SNAPSHOT', 'SAVEPOINT opening', READ_POSITION]);
+  const store = new MysqlStore(session, snapshot, schema, new ChangeLog(address, position), defaultDatabase);
+  await store.start();
+  return store;
+}

@@ -1,0 +1,110 @@
+/** Reads and undoes the changes in each database of PostgreSQL, through the functions of `change-log.ts`. */
+
+import type { Change, JsonObject } from '../contents.ts';
+import {
+  changesOf,
+  checkChangeCount,
+  heldOpen,
+  parseExactJson,
+  retryWhileBusy,
+  type SqlSession,
+  type Store,
+  wholeTableChange,
+} from '../store.ts';
+import { INSTALL, SESSION_SETTINGS } from './change-log.ts';
+
+const STORE = 'postgres';
+const FIRST_DATABASE = 'postgres';
+/** lock_not_available and deadlock_detected. */
+const BUSY_CODES = ['55P03', '40P01'];
+
+const VIEW_NAMES = `SELECT relname FROM pg_class JOIN pg_namespace n ON n.oid = relnamespace
+  WHERE relkind IN ('v', 'm') AND nspname NOT IN ('pg_catalog', 'information_schema', 'lightcone')`;
+
+interface LoggedRow {
+  readonly schema_name: string;
+  readonly table_name: string;
+  readonly key_columns: readonly string[];
+  readonly delta: number;
+  /** Null: the table was dropped. */
+  readonly row_json: string | null;
+}
+
+/** `onEnd` is called when the connection has ended. */
+type Connect = (database: string, onEnd: () => void) => Promise<SqlSession>;
+
+type Query = <Row>(sql: string) => Promise<Row[] | 'busy'>;
+
+/** Connects on first use, and again after the connection has ended. */
+function createQuery(connect: Connect, database: string): Query {
+  let session: SqlSession | null = null;
+  return async <Row>(sql: string) => {
+    if (session === null) {
+      const opened: SqlSession = await connect(database, () => {
+        session = null;
+      });
+      await opened(SESSION_SETTINGS, []);
+      session = opened;
+    }
+    try {
+      return (await session(sql, [])) as Row[];
+    } catch (error) {
+      if (BUSY_CODES.includes((error as { readonly code: string }).code)) return 'busy';
+      throw error;
+    }
+  };
+}
+
+async function queryWhenFree<Row>(query: Query, sql: string): Promise<Row[]> {
+  const rows = await retryWhileBusy(() => query<Row>(sql));
+  if (rows === 'busy') throw heldOpen('PostgreSQL');
+  return rows;
+}
+
+/** `database` is null for the default database. */
+async function openDatabase(query: Query, database: string | null): Promise<Store> {
+  const [installed] = await queryWhenFree<{ readonly count: number }>(query, INSTALL);
+  const nameOf = ({ schema_name: schema, table_name: table }: LoggedRow): string =>
+    database !== null ? `${database}.${schema}.${table}` : schema === 'public' ? table : `${schema}.${table}`;
+  return {
+    async takeChanges(): Promise<readonly Change[]> {
+      const logged = await queryWhenFree<LoggedRow>(query, 'SELECT * FROM lightcone.take()');
+      checkChangeCount(Math.ceil(logged.reduce((sum, { delta }) => sum + Math.abs(delta), 0) / 2));
+      const dropped = logged.filter((row) => row.row_json === null).map((row) => wholeTableChange(STORE, nameOf(row), 'dropped'));
+      const deltas = logged.flatMap((row) => {
+        const table = { name: nameOf(row), keyColumns: row.key_columns };
+        return row.row_json === null ? [] : [{ table, row: parseExactJson(row.row_json) as JsonObject, count: row.delta }];
+      });
+      return [...dropped, ...changesOf(STORE, deltas)];
+    },
+    viewNames: async () => (await queryWhenFree<{ readonly relname: string }>(query, VIEW_NAMES)).map(({ relname }) => relname),
+    counters: {
+      count: installed?.count ?? 0,
+      advance: async (nextValues) => void (await queryWhenFree(query, `SELECT lightcone.advance_counters('{${nextValues.join()}}')`)),
+    },
+    async restore(): Promise<boolean> {
+      const attempt = async (): Promise<string | undefined> => {
+        const rows = await query<{ readonly result: string }>('SELECT lightcone.restore() AS result');
+        return rows === 'busy' ? rows : rows[0]?.result;
+      };
+      try {
+        return (await retryWhileBusy(attempt)) === 'restored';
+      } catch (error) {
+        // The server has refused a row, for example because of a constraint that is NOT VALID.
+        if (error instanceof Error && 'severity' in error) return false;
+        throw error;
+      }
+    },
+  };
+}
+
+export async function openPostgresStores(connect: Connect, defaultDatabase = FIRST_DATABASE): Promise<readonly Store[]> {
+  const first = createQuery(connect, FIRST_DATABASE);
+  const list = 'SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate ORDER BY datname';
+  const stores: Store[] = [];
+  for (const { datname } of await queryWhenFree<{ readonly datname: string }>(first, list)) {
+    const query = datname === FIRST_DATABASE ? first : createQuery(connect, datname);
+    stores.push(await openDatabase(query, datname === defaultDatabase ? null : datname));
+  }
+  return stores;
+}

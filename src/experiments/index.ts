@@ -1,0 +1,37 @@
+/** Experiments and their outcomes as data, and the interface of a runner. */
+export { Choices } from './choices.ts';
+export {
+  type Aim,
+  type Answer,
+  type Crash,
+  callOfMail,
+  type Experiment,
+  hasMissedAim,
+  type Interruption,
+  MOST_CALLS,
+  type OperationCall,
+  type Outcome,
+  type OutsideCall,
+  type RedeliverySchedule,
+  type Repetition,
+  type RetrySchedule,
+  type RowFilter,
+  refusesLogin,
+  type SerialSchedule,
+  type ServiceStep,
+  type Turn,
+} from './experiment.ts';
+export { plainValue } from './plain-value.ts';
+export {
+  type Ability,
+  abilityNeededBy,
+  type Breakdown,
+  type ExperimentReply,
+  type ExperimentRequest,
+  type Runner,
+  type Timing,
+  type Work,
+} from './runner.ts';
+export { runSchedule } from './schedules.ts';
+export { type GatedClient, type Stage, type StepControl } from './stage.ts';
+export { SQLITE, type StepContent, StepReader, sqliteStep, throughViews, unansweredStep } from './step-reader.ts';

@@ -1,0 +1,75 @@
+/**
+ * The interface between the comparison, which decides on experiments, and a runner, which carries them out.
+ *
+ * 1. The work yields an `ExperimentRequest`.
+ * 2. The runner puts the databases back, and carries the experiment out on the processes that the request asks for.
+ * 3. The runner resumes the work with an `ExperimentReply`. That repeats until the work returns.
+ */
+import type { Crash, Experiment, Interruption, Outcome } from './experiment.ts';
+
+export interface ExperimentRequest {
+  readonly experiment: Experiment;
+  /**
+   * `any` processes may have served earlier experiments, and `rested` ones have been idle since then. `fresh` processes have served
+   * none, and `own` processes serve no later one either.
+   */
+  readonly processes: 'any' | 'rested' | 'fresh' | 'own';
+}
+
+/** A service has kept an experiment from ending. */
+export interface Breakdown extends Crash {
+  readonly kind: 'crash' | 'stays-down';
+}
+
+export type ExperimentReply = {
+  readonly isFresh: boolean;
+  /** Names what else the runner has kept of the run, such as a replay. */
+  readonly runId?: number;
+} & ({ readonly outcome: Outcome } | { readonly outcome: null; readonly breakdown: Breakdown });
+
+/** A generator, because the simulator needs the next experiment in the middle of a synchronous run. */
+export type Work<T> = Generator<ExperimentRequest, T, ExperimentReply>;
+
+/** Every runner orders requests and holds steps. With `skip-time`, minutes of waiting cost nothing, and processes can be `rested`. */
+export type Ability = Interruption | 'together' | 'redelivery' | 'skip-time';
+
+export interface Timing {
+  /** The date at which `setup` began, or earlier. Stored times from then on stand for "now". */
+  readonly setupDateMs: number;
+  /** A request and its answer take about this long without any work. */
+  readonly roundTripMs: number;
+  /** The time after its answer that an operation without background work gets. */
+  readonly quietMs: number;
+  /** What a call gets in addition to its usual time before it counts as blocked. */
+  readonly slackMs: number;
+  /** The least time before a client tries again. */
+  readonly retryMs: number;
+  /** The longest hold that counts as no fault. */
+  readonly longestHoldMs: number;
+  /** How long the interruptions `stall` and `lag` last. */
+  readonly stallMs: number;
+  readonly lagMs: number;
+  /** How long background work is waited for. */
+  readonly longWaitMs: number;
+  /** How long a service gets to mend the damage of an interruption. */
+  readonly recoveryMs: number;
+}
+
+export interface Runner {
+  readonly abilities: readonly Ability[];
+  readonly timing: Timing;
+  /** Of the instances of all services. Stored rows may hold these names. */
+  readonly instanceNames: readonly string[];
+  /** The number of instances, or workers of a cluster, that clients can ask. */
+  readonly frontCount: number;
+  /** Some service has more than one instance or worker. */
+  readonly hasSeveralInstances: boolean;
+  /** `goesOn` is called after each experiment, and false ends the work early. */
+  run(work: Work<void>, goesOn: () => boolean): Promise<void>;
+}
+
+/** Null if every runner can carry the experiment out. */
+export function abilityNeededBy({ schedule, calls }: Experiment): Exclude<Ability, 'skip-time'> | null {
+  if (schedule.kind === 'overlap') return schedule.leadMs > 0 && calls.length > 1 ? 'stall' : null;
+  return schedule.kind === 'serial' ? null : schedule.kind === 'retry' ? schedule.fault : schedule.kind;
+}

@@ -1,0 +1,130 @@
+/** Describes the statements and calls of a service as steps: which data they touch, and whether they did anything. */
+import {
+  type Access,
+  accessesOf,
+  createDecoder,
+  type Decoder,
+  type Exchange,
+  oneLine,
+  REDIS_PORT,
+  requestOfSql,
+  type ServiceRequest,
+  tokensOf,
+  withoutValues,
+} from '../traffic/index.ts';
+import type { ServiceStep } from './experiment.ts';
+
+export type StepContent = Omit<ServiceStep, 'signature' | 'occurrence' | 'node' | 'atUs' | 'isBackground'> &
+  Pick<ServiceRequest, 'statement'>;
+
+export const SQLITE = 'sqlite';
+const LONGEST_TEXT = 100;
+const NOTHING_FOUND = /^(no (rows|documents?)|nil|\[\]|0)(?!\S)/;
+const DEADLOCK = /deadlock/i;
+const DUPLICATE = /^error:? (23505|1062|11000|ER_DUP_ENTRY)\b|E11000|duplicate (key|entry)/i;
+/** Statements that name no table, and certainly touch none. */
+const WITHOUT_DATA =
+  /^(begin|start transaction|commit|end|rollback|savepoint|release|set |show |pragma |select [^(]*$|multi|exec$|ping|unwatch)/i;
+const SAFE_METHOD = /^(GET|HEAD|OPTIONS) /;
+
+function dataOf(
+  peer: string,
+  { kind, statement }: ServiceRequest,
+  accesses: readonly Access[],
+): Pick<ServiceStep, 'reads' | 'writes' | 'filters'> {
+  const anything = [`${peer} *`];
+  if (kind === 'call')
+    return { filters: [], ...(SAFE_METHOD.test(statement) ? { reads: anything, writes: [] } : { reads: [], writes: anything }) };
+  const isUnknown = kind === 'script' || (accesses.length === 0 && !WITHOUT_DATA.test(statement));
+  const nameOf = ({ name }: Access): string => `${peer} ${name.toLowerCase()}`;
+  return {
+    reads: [...accesses.map(nameOf), ...(isUnknown ? anything : [])],
+    writes: accesses.filter(({ writes }) => writes).map(nameOf),
+    filters: accesses.map((access) => ({ name: nameOf(access), equalities: Object.fromEntries(access.where) })),
+  };
+}
+
+/** Reads one connection of a service. */
+export class StepReader {
+  readonly #peer: string;
+  readonly #hasKeys: boolean;
+  /** Null after bytes that it could not read. */
+  #decoder: Decoder | null;
+  #answered: Exchange[] = [];
+  /** What the open transaction has written. Null: none is open. */
+  #written: string[] | null = null;
+
+  /** `peer`: the name of the database, host or service at `port`. */
+  constructor(peer: string, port: number) {
+    this.#peer = peer;
+    this.#hasKeys = port === REDIS_PORT;
+    this.#decoder = createDecoder(port);
+  }
+
+  add(direction: keyof Decoder, data: Uint8Array): void {
+    try {
+      const exchanges = this.#decoder?.[direction](data) ?? [];
+      if (direction === 'received') this.#answered.push(...exchanges);
+    } catch {
+      this.#decoder = null;
+    }
+  }
+
+  /** The step whose answer has just been added. On HTTP/2, the answers of other streams may have come with it. */
+  take(request: ServiceRequest, streamId?: number): StepContent {
+    const exchanges = this.#answered.filter((exchange) => exchange.streamId === streamId);
+    this.#answered = this.#answered.filter((exchange) => exchange.streamId !== streamId);
+    const accesses = exchanges
+      .flatMap((exchange) => exchange.accesses)
+      .map((access) => (this.#hasKeys ? { ...access, name: withoutValues(access.name) } : access));
+    const { reads, writes: own, filters } = dataOf(this.#peer, request, accesses);
+    if (exchanges.some(({ control, transaction }) => control === 'begin' || control === 'snapshot' || transaction !== undefined))
+      this.#written ??= [];
+    this.#written?.push(...own);
+    const writes = request.kind === 'commit' ? (this.#written ?? own) : own;
+    if (exchanges.some(({ control }) => control === 'commit' || control === 'rollback')) this.#written = null;
+    const last = exchanges.at(-1);
+    const errors = exchanges.flatMap(({ failed, result }) => (failed ? result : [])).join();
+    return {
+      kind: request.kind,
+      statement: request.statement,
+      peer: this.#peer,
+      text: oneLine(last?.text || request.statement, LONGEST_TEXT),
+      isInTransaction: this.#written !== null,
+      isEmpty:
+        request.kind === 'commit'
+          ? writes.length === 0
+          : (own.length === 0 || request.kind === 'script') && NOTHING_FOUND.test(last?.result ?? ''),
+      collision: DEADLOCK.test(errors) ? 'deadlock' : DUPLICATE.test(errors) ? 'duplicate' : null,
+      reads,
+      writes,
+      filters,
+    };
+  }
+}
+
+export function unansweredStep(peer: string, request: ServiceRequest): StepContent {
+  return {
+    ...request,
+    ...dataOf(peer, request, []),
+    peer,
+    text: request.statement,
+    isInTransaction: false,
+    isEmpty: false,
+    collision: null,
+  };
+}
+
+/** SQLite runs within the service, and its results are not seen. */
+export function sqliteStep(sql: string, isInTransaction: boolean): StepContent {
+  const request = requestOfSql(sql);
+  const { own, inner } = accessesOf(tokensOf(sql, []));
+  const data = dataOf(SQLITE, request, [...own, ...inner]);
+  return { ...request, ...data, peer: SQLITE, text: oneLine(sql, LONGEST_TEXT), isInTransaction, isEmpty: false, collision: null };
+}
+
+/** A step that reads one of these views may read any table. */
+export function throughViews(step: ServiceStep, views: readonly string[]): ServiceStep {
+  const readsView = step.reads.some((name) => views.includes(name.split(/[ .]/).at(-1) as string));
+  return readsView ? { ...step, reads: [...step.reads, `${step.peer} *`] } : step;
+}

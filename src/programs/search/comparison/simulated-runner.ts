@@ -1,0 +1,106 @@
+/** The simulator as a runner of experiments. Successive experiments share a run, because starting the services costs most. */
+import type { ComparisonFinding } from '../../../comparison/index.ts';
+import { LightconeError } from '../../../core/index.ts';
+import type { Ability, Breakdown, ExperimentReply, ExperimentRequest, Outcome, Runner, Work } from '../../../experiments/index.ts';
+import { type Plan, type RunResult, replayOf, type Subject, simulate } from '../../../simulation/index.ts';
+import type { CheckedOperations } from '../../definition/operations.ts';
+import { type ExperimentSource, type NextExperiment, SIMULATED_TIMING } from '../../run/experiments/session.ts';
+import { digestOf, planOfExperiment } from '../../run/experiments/subject.ts';
+import { inTurn } from '../../run/simulation.ts';
+import { instancesOf } from '../../run/start-command.ts';
+import { refusal } from '../../runtime/process/life.ts';
+import type { Finding } from '../finding.ts';
+
+/** Bounds the memory of a run, and the time until Ctrl-C is noticed. */
+const EXPERIMENTS_PER_RUN = 120;
+
+export class SimulatedRunner implements Runner {
+  readonly abilities: readonly Ability[] = ['kill', 'reset', 'stall', 'lag', 'together', 'redelivery', 'skip-time'];
+  readonly timing = SIMULATED_TIMING;
+  readonly instanceNames: readonly string[];
+  readonly frontCount: number;
+  readonly hasSeveralInstances: boolean;
+  /** The runs that had only one experiment, by their `runId`. */
+  readonly runs: RunResult[] = [];
+  readonly #program: CheckedOperations;
+  readonly #base: Plan;
+  readonly #subjectOf: (source: ExperimentSource) => Subject;
+  readonly #serviceOf: (text: string) => string;
+
+  /** `base` is a plan of the program without faults. */
+  constructor(program: CheckedOperations, nodes: number, base: Plan, subjectOf: (source: ExperimentSource) => Subject) {
+    this.#program = program;
+    this.#base = base;
+    this.#subjectOf = subjectOf;
+    const instances = instancesOf(program, nodes);
+    const front = instances.find(({ port }) => port !== null);
+    // The workers of a cluster stand for instances where there is only one.
+    const hasWorkers = base.settings.clusterWorkers === true;
+    this.instanceNames = instances.map(({ name }) => name);
+    this.frontCount = Math.max(hasWorkers ? 2 : 1, instances.filter(({ service }) => service === front?.service).length);
+    this.hasSeveralInstances = hasWorkers || new Set(instances.map(({ service }) => service)).size < instances.length;
+    this.#serviceOf = (text) => instances.find(({ name }) => text.split(/[ ,/]/).includes(name))?.service ?? 'default';
+  }
+
+  async run(work: Work<void>, goesOn: () => boolean): Promise<void> {
+    let request = work.next().value ?? null;
+    const errors: unknown[] = [];
+    // An error of the work must not pass through the simulation.
+    const resume = (reply: ExperimentReply): ExperimentRequest | null => {
+      try {
+        const next = work.next(reply).value ?? null;
+        request = goesOn() ? next : null;
+      } catch (error) {
+        request = null;
+        errors.push(error);
+      }
+      return request;
+    };
+    while (request !== null) await inTurn(() => this.#runOnce(request as ExperimentRequest, resume));
+    if (errors.length > 0) throw errors[0];
+  }
+
+  /** Carries out the request, and as many further ones as can share its run. */
+  #runOnce({ experiment, processes }: ExperimentRequest, resume: (reply: ExperimentReply) => ExperimentRequest | null): void {
+    let count = 0;
+    let own: Outcome | null = null;
+    const next = (outcome: Outcome): NextExperiment | null => {
+      if (processes === 'own') {
+        own = outcome;
+        return null;
+      }
+      const request = resume({ outcome, isFresh: count++ === 0 });
+      if (request === null || request.processes === 'fresh' || request.processes === 'own' || count >= EXPERIMENTS_PER_RUN) return null;
+      return { experiment: request.experiment, needsRest: request.processes === 'rested' };
+    };
+    const run = simulate(this.#subjectOf({ first: experiment, next }), planOfExperiment(this.#base, experiment));
+    const breakdown = this.#breakdownOf(run);
+    // An experiment that failed on used processes is tried again in the next run.
+    if (count > 0) return;
+    const runId = this.runs.push(run) - 1;
+    resume(
+      own === null ? { outcome: null, breakdown: breakdown as Breakdown, isFresh: true, runId } : { outcome: own, isFresh: true, runId },
+    );
+  }
+
+  /** Throws unless the run has passed, or a service has ended it. */
+  #breakdownOf({ violation }: RunResult): Breakdown | null {
+    if (violation === null) return null;
+    const summary = violation.message.replace(/^[\w-]+: /, '');
+    const kind = violation.invariant === 'program-ended' ? 'crash' : violation.invariant;
+    if (kind === 'crash' || kind === 'stays-down') return { kind, service: this.#serviceOf(summary), error: violation.message, summary };
+    throw refusal() ?? new LightconeError('LC_BUG', `the serial comparison failed: ${violation.message}; \`compare: false\` turns it off`);
+  }
+
+  /** Adds a replay to the finding. A run cannot know by itself that its outcome is wrong, so its plan says so. That changes none of its events. */
+  withReplay({ evidence: { experiment, outcome, serial, runId }, ...finding }: ComparisonFinding): Finding {
+    const run = this.runs[runId as number] as RunResult;
+    const { kind: invariant, summary } = finding;
+    const wrong = serial && { digest: digestOf(outcome as Outcome), invariant, message: summary };
+    const plan = planOfExperiment(this.#base, experiment, wrong);
+    const violation = wrong ? { invariant, message: `${invariant}: ${summary}`, step: run.steps, timeUs: run.timeUs } : run.violation;
+    const result = { ...run, violation };
+    const failure = { seed: plan.seed, plan, result, replay: replayOf(this.#program.name, plan, result) };
+    return { ...finding, failure, origin: 'comparison' };
+  }
+}

@@ -1,0 +1,65 @@
+/** A statement, command or HTTP request with its answer, as a decoder reads it from the bytes of a connection. */
+
+/** Values by column. */
+export type Row = ReadonlyMap<string, string>;
+
+/** What a statement does to one table, or a command to one key. */
+export interface Access {
+  /** The table or the key. */
+  readonly name: string;
+  readonly writes: boolean;
+  /** It concerns all rows of the table, or it is a key. */
+  readonly isWhole: boolean;
+  /** The columns that the WHERE clause compares for equality, each with its alternatives. */
+  readonly where: ReadonlyMap<string, readonly string[]>;
+  /** Rows that it inserted or returned. The columns of an INSERT that names none are `#1`, `#2` and so on. */
+  readonly rows: readonly Row[];
+  /** `upsert`: it has ON CONFLICT, or it broke a unique index. */
+  readonly insert?: 'plain' | 'upsert';
+  /** MongoDB: the database of `name`, if the command names one besides its own. */
+  readonly database?: string;
+  /** Where `name` is looked up: the database of the server, and the search path. A `Session` adds it. */
+  readonly scope?: { readonly database: string; readonly schemas: readonly string[] };
+}
+
+export interface Exchange {
+  text: string;
+  /** What `text` may have shortened. Two exchanges are the same only if this is. */
+  whole?: string;
+  /** Null until it is answered. */
+  result: string | null;
+  failed: boolean;
+  accesses: readonly Access[];
+  /** `snapshot` begins a transaction whose reads all see the same moment. */
+  control?: 'begin' | 'snapshot' | 'commit' | 'rollback';
+  /** HTTP: the value of a header such as `Idempotency-Key`. */
+  idempotencyKey?: string;
+  /** HTTP/2: the stream that carries it. */
+  streamId?: number;
+  /** Redis and MongoDB: the database in which it ran. */
+  database?: string;
+  /** MongoDB: the transaction that it belongs to, whose commands may use several connections. */
+  transaction?: string;
+  /** MongoDB: the same for all attempts of a write that the server carries out only once. */
+  readonly writeId?: string;
+  /** MongoDB: the `operationTime` of its answer. */
+  operationTime?: bigint;
+  /** PostgreSQL: the parameters with which its connection was opened. `whole` is then the JSON of its SQL and its values. */
+  login?: { readonly [name: string]: string };
+}
+
+/** Reads one connection. Bytes may come in pieces of any size. */
+export interface Decoder {
+  /** Returns the exchanges that these bytes of the client begin. */
+  sent(data: Uint8Array): readonly Exchange[];
+  /** Returns the exchanges that these bytes of the server end, in order. */
+  received(data: Uint8Array): readonly Exchange[];
+}
+
+export const wholeAccess = (name: string, writes: boolean): Access => ({ name, writes, isWhole: true, where: new Map(), rows: [] });
+
+/** One line of at most `most` characters, without control characters. */
+export function oneLine(text: string, most: number): string {
+  const line = text.replace(/[\s\p{Cc}]+/gu, ' ').trim();
+  return line.length > most ? `${line.slice(0, most - 3)}...` : line;
+}

@@ -1,0 +1,84 @@
+/** Statements and calls as typed data, and the decoders of each protocol. */
+export { createDecoder } from './decoders.ts';
+export { type Access, type Decoder, type Exchange, oneLine, wholeAccess } from './exchange.ts';
+export { groupBy } from './group-by.ts';
+export { HttpDecoder } from './http-decoder.ts';
+export { asUtf8, HttpMessage, HttpReader, readHttpMessage, SEND_MAIL } from './http-reader.ts';
+export { bodyInWords, GRPC, hasReadingName, requestLineOf, requestOfCall } from './http2/call-words.ts';
+export { beginsWithPreface, CallReader, type Http2Call } from './http2/calls.ts';
+export { ConnectionWords, framesInWords } from './http2/frame-words.ts';
+export {
+  contentOf,
+  DEFAULT_MAX_FRAME_SIZE,
+  ErrorCode,
+  encodeData,
+  encodeFrame,
+  encodeGoaway,
+  encodeHeadersFrames,
+  encodePing,
+  encodePushPromise,
+  encodeReset,
+  encodeSettings,
+  encodeSettingsAck,
+  encodeWindowUpdate,
+  Flag,
+  type Frame,
+  type FrameHeader,
+  FrameReader,
+  FrameType,
+  type Goaway,
+  hasFlag,
+  matchesPreface,
+  PREFACE,
+  readGoaway,
+  readPromisedId,
+  readResetCode,
+  readSettings,
+  readWindowIncrement,
+  type Setting,
+} from './http2/frames.ts';
+export { type GrpcStatus, grpcStatusInError, grpcStatusOf, statusOfCode } from './http2/grpc-status.ts';
+export { DEFAULT_TABLE_SIZE, encodeHeaders, HeaderDecoder, type HeaderField, HpackError, sizeOfField } from './http2/hpack.ts';
+export { decodeProtobuf, type ProtobufValue } from './http2/protobuf.ts';
+export { MongodbDecoder, type MongodbExchange } from './mongodb/decoder.ts';
+export { documentsIn, errorInReply, foundIn, MONGODB_PORT, mongodbInWords } from './mongodb/in-words.ts';
+export {
+  type Document,
+  encodeCommand,
+  isDocument,
+  MongodbMessages,
+  timestampOf,
+  timestampValue,
+  withOwnTypes,
+} from './mongodb/messages.ts';
+export { Oplog, type OpTime } from './mongodb/oplog.ts';
+export { MongodbRequests } from './mongodb/requests.ts';
+export { MysqlDecoder } from './mysql/decoder.ts';
+export { decodeWithBinaryStrings, inStandardSql, PLAIN_COMMENT, QUOTED } from './mysql/dialect.ts';
+export { MYSQL_PORT, mysqlInWords } from './mysql/in-words.ts';
+export { commands, errorIn, Fields, marks, Packets, sqlIn } from './mysql/packets.ts';
+export { MysqlRequests } from './mysql/requests.ts';
+export { type Overlap, overlapOf } from './overlap.ts';
+export { PostgresDecoder } from './postgres/decoder.ts';
+export { POSTGRES_PORT, postgresInWords } from './postgres/in-words.ts';
+export { fatal, type Message, messagesIn, PostgresMessages, query, startup, textsIn, VERSION } from './postgres/messages.ts';
+export { PostgresRequests } from './postgres/requests.ts';
+export { valuesAt } from './postgres/values.ts';
+export { RedisDecoder } from './redis/decoder.ts';
+export { REDIS_PORT, redisInWords, SENTINEL_PORT } from './redis/in-words.ts';
+export { redisRequests } from './redis/requests.ts';
+export {
+  asFormerly,
+  type HostRequest,
+  HttpRequests,
+  MAIL,
+  type RequestKind,
+  type RequestReader,
+  requestKinds,
+  type ServiceRequest,
+} from './requests.ts';
+export { accessesOf } from './sql-access.ts';
+export { requestOfSql } from './sql-requests.ts';
+export { type Token, tokensOf } from './sql-text.ts';
+export { withoutValues, withoutValuesInNames } from './values.ts';
+export { webSocketInWords } from './web-socket.ts';

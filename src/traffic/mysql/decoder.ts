@@ -1,0 +1,187 @@
+/**
+ * Reads the statements of one connection to MySQL or MariaDB, and their results: the text protocol and prepared statements, also
+ * pipelined. What the client has asked for at its login decides the layout of some packets.
+ */
+
+import type { Decoder, Exchange } from '../exchange.ts';
+import { SqlExecution, type Values } from '../sql-execution.ts';
+import { tokensOf } from '../sql-text.ts';
+import { inStandardSql } from './dialect.ts';
+import { commands, errorIn, Fields, marks, Packets, sqlIn } from './packets.ts';
+import { LATEST_STATEMENT } from './requests.ts';
+import { binaryValues, UNSIGNED } from './values.ts';
+
+const capabilities = { noEndAfterColumns: 1 << 24, queryAttributes: 1 << 27 } as const;
+/** Among MariaDB's own capabilities. */
+const CACHES_COLUMNS = 1 << 4;
+const HAS_PARAMETER_COUNT = 8;
+const MORE_RESULTS = 8;
+const UNSIGNED_COLUMN = 32;
+const DUPLICATE_ENTRY = 1062;
+const UNANSWERED: readonly unknown[] = [commands.quit, commands.longData, commands.closeStatement];
+
+interface Column {
+  readonly name: string;
+  readonly type: number;
+}
+
+interface Prepared {
+  readonly sql: string;
+  /** A client need not send them again. */
+  parameterTypes: readonly number[];
+  columns: readonly Column[];
+}
+
+/** Takes the packets of one answer, and returns the exchanges that it ends. */
+type Answer = Generator<undefined, readonly Exchange[], Buffer>;
+
+function columnOf(payload: Buffer): Column {
+  const fields = new Fields(payload);
+  const [name] = Array.from({ length: 5 }, () => fields.text()).slice(-1);
+  const isUnsigned = (payload.readUInt16LE(payload.length - 5) & UNSIGNED_COLUMN) !== 0;
+  return { name: name ?? '', type: payload.readUInt8(payload.length - 6) | (isUnsigned ? UNSIGNED : 0) };
+}
+
+const execution = (sql: string, values: Values = []): SqlExecution =>
+  new SqlExecution(tokensOf(sql, values), JSON.stringify([sql, values]));
+
+function fail(statement: SqlExecution, payload: Buffer): readonly Exchange[] {
+  const { code, message } = errorIn(payload);
+  statement.fail(String(code), message, code === DUPLICATE_ENTRY);
+  return [statement.exchange];
+}
+
+function readOk(payload: Buffer): { readonly changed: number; readonly status: number } {
+  const fields = new Fields(payload, 1);
+  const [changed] = [fields.count(), fields.count()];
+  return { changed, status: fields.number(2) };
+}
+
+export class MysqlDecoder implements Decoder {
+  readonly #fromClient = new Packets();
+  readonly #fromServer = new Packets();
+  readonly #answers: Answer[] = [];
+  readonly #prepared = new Map<number, Prepared>();
+  #capabilities: number | null = null;
+  #cachesColumns = false;
+
+  sent(data: Uint8Array): readonly Exchange[] {
+    return this.#fromClient.add(data).flatMap(({ sequence, payload }) => {
+      if (sequence === 0) return this.#begin(payload)?.exchange ?? [];
+      if (this.#capabilities === null) this.#cachesColumns = (payload.readUInt32LE(28) & CACHES_COLUMNS) !== 0;
+      this.#capabilities ??= payload.readUInt32LE();
+      return [];
+    });
+  }
+
+  received(data: Uint8Array): readonly Exchange[] {
+    return this.#fromServer.add(data).flatMap(({ payload }) => {
+      const step = this.#answers[0]?.next(payload);
+      if (step?.done !== true) return [];
+      this.#answers.shift();
+      return step.value;
+    });
+  }
+
+  #has(capability: number): boolean {
+    return ((this.#capabilities ?? 0) & capability) !== 0;
+  }
+
+  #begin(payload: Buffer): SqlExecution | null {
+    const [command] = payload;
+    let statement: SqlExecution | null = null;
+    if (command === commands.query) {
+      statement = execution(inStandardSql(sqlIn(payload)));
+      this.#expect(this.#results(statement, null));
+    } else if (command === commands.prepare) {
+      const prepared = { sql: inStandardSql(sqlIn(payload)), parameterTypes: [], columns: [] };
+      this.#prepared.set(LATEST_STATEMENT, prepared);
+      this.#expect(this.#preparation(prepared));
+    } else if (command === commands.execute) {
+      const prepared = this.#prepared.get(payload.readUInt32LE(1)) ?? { sql: 'EXECUTE', parameterTypes: [], columns: [] };
+      statement = execution(prepared.sql, this.#parameters(payload, prepared));
+      this.#expect(this.#results(statement, prepared));
+    } else if (!UNANSWERED.includes(command)) this.#expect(this.#otherAnswer());
+    return statement;
+  }
+
+  #expect(answer: Answer): void {
+    answer.next();
+    this.#answers.push(answer);
+  }
+
+  #parameters(payload: Buffer, prepared: Prepared): Values {
+    const fields = new Fields(payload, 10);
+    const known = tokensOf(prepared.sql).filter(({ kind, value }) => kind === 'sign' && /^\$\d+$/.test(value)).length;
+    const hasNames = this.#has(capabilities.queryAttributes);
+    const count = hasNames && (known > 0 || payload.readUInt8(5) & HAS_PARAMETER_COUNT) ? fields.count() : known;
+    if (count === 0) return [];
+    const nulls = fields.bytes((count + 7) >> 3);
+    if (fields.number(1) === 1)
+      prepared.parameterTypes = Array.from({ length: count }, () => {
+        const type = fields.number(2);
+        if (hasNames) fields.text();
+        return type;
+      });
+    return binaryValues(fields, nulls, 0, prepared.parameterTypes);
+  }
+
+  *#otherAnswer(): Answer {
+    // A change of the user is a new login, which takes several packets.
+    for (let [mark] = yield; mark !== marks.ok && mark !== marks.error; ) [mark] = yield;
+    return [];
+  }
+
+  *#columns(count: number, areSent = true): Generator<undefined, readonly Column[], Buffer> {
+    const columns: Column[] = [];
+    while (areSent && columns.length < count) columns.push(columnOf(yield));
+    if (count > 0 && !this.#has(capabilities.noEndAfterColumns)) yield;
+    return columns;
+  }
+
+  *#preparation(prepared: Prepared): Answer {
+    const head = yield;
+    if (head[0] === marks.error) return fail(execution(prepared.sql), head);
+    this.#prepared.set(head.readUInt32LE(1), prepared);
+    yield* this.#columns(head.readUInt16LE(7));
+    prepared.columns = yield* this.#columns(head.readUInt16LE(5));
+    return [];
+  }
+
+  /** Of several results, as from a procedure, the last one counts. */
+  *#results(statement: SqlExecution, prepared: Prepared | null): Answer {
+    for (let status = MORE_RESULTS; status & MORE_RESULTS; ) {
+      const head = yield;
+      if (head[0] === marks.error) return fail(statement, head);
+      // The client sends the file of LOAD DATA LOCAL now.
+      if (head[0] === marks.null) continue;
+      const end = head[0] === marks.ok ? head : yield* this.#rows(statement, prepared, new Fields(head));
+      if (end[0] === marks.error) return fail(statement, end);
+      status = end[0] === marks.end && !this.#has(capabilities.noEndAfterColumns) ? end.readUInt16LE(3) : readOk(end).status;
+      const isCounted = /^(insert|update|delete|replace)\b/i.test(statement.exchange.text);
+      if (end === head) statement.complete({ names: [], count: isCounted ? readOk(end).changed : undefined, changesRows: true });
+    }
+    return [statement.exchange];
+  }
+
+  /** Returns the packet that ends them. */
+  *#rows(statement: SqlExecution, prepared: Prepared | null, head: Fields): Generator<undefined, Buffer, Buffer> {
+    const count = head.count();
+    const areSent = !this.#cachesColumns || head.number(1) === 1;
+    const sent = yield* this.#columns(count, areSent);
+    if (prepared !== null && areSent) prepared.columns = sent;
+    const columns = prepared?.columns ?? sent;
+    const types = columns.map(({ type }) => type);
+    for (let row = yield; ; row = yield) {
+      // A row begins with the mark of the end only if its first value has 16 MB.
+      if (row[0] === marks.error || (row[0] === marks.end && row.length < 0xff_ff_ff)) {
+        statement.complete({ names: columns.map(({ name }) => name), count: statement.rowCount, changesRows: false });
+        return row;
+      }
+      const fields = new Fields(row, prepared === null ? 0 : 1);
+      statement.addRow(() =>
+        prepared === null ? types.map(() => fields.text()) : binaryValues(fields, fields.bytes((count + 9) >> 3), 2, types),
+      );
+    }
+  }
+}
