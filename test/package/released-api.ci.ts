@@ -8,7 +8,7 @@ import { build, withProgram } from './api-guard/compiler.ts';
 import { loadRelease, readDeclarations, releaseNames } from './api-guard/declarations.ts';
 
 /** Each release kept the API of those before it, so CI compares only with the newest. */
-const NEWEST = '034662f3';
+const NEWEST = '04e750d8';
 const names = byLevel({ test: [NEWEST], all: releaseNames() });
 const patterns = accepted.flatMap(({ differences }) => differences);
 let breaks: string[][] = [];
@@ -19,7 +19,7 @@ beforeAll(() => {
 });
 
 it('all releases are guarded: add a new one here, and as NEWEST', () => {
-  expect(new Set(releaseNames())).toEqual(new Set(['832b9c7', 'c06e937', '0343bf1b', NEWEST]));
+  expect(new Set(releaseNames())).toEqual(new Set(['832b9c7', 'c06e937', '0343bf1b', '034662f3', NEWEST]));
 });
 
 it.each(names)('programs written against %s still compile: restore what differs, or give a reason in api-guard/accepted.ts', (name) => {
