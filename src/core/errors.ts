@@ -126,10 +126,13 @@ export class InvariantViolation extends Error {
   override readonly name = 'InvariantViolation';
   /** Stable name of the invariant, such as `election-safety`. */
   readonly invariant: string;
+  /** Plain data from which the message was made. */
+  declare readonly facts?: object;
 
-  constructor(invariant: string, message: string) {
+  constructor(invariant: string, message: string, facts?: object) {
     super(`${invariant}: ${message}`);
     this.invariant = invariant;
+    if (facts !== undefined) this.facts = facts;
   }
 }
 

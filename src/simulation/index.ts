@@ -65,7 +65,7 @@ export { Beliefs } from './judging/beliefs.ts';
 export { validateSpec } from './judging/check-spec.ts';
 export { decided, promisedChecks, runChecks } from './judging/workload-checks.ts';
 export type { Distances, LivenessPlan, MessageFault, Plan, PlannedOperation, WorkloadPlan } from './plans/plan.ts';
-export { parseReplay, REPLAY_VERSION, type ReplayFile, replayOf } from './plans/replay-file.ts';
+export { parseReplay, REPLAY_VERSION, type ReplayFile, replayOf, withoutFacts } from './plans/replay-file.ts';
 export { operationNames, withScript } from './plans/script.ts';
 export { type Script, scriptedPlan } from './plans/scripted-plan.ts';
 export { drawPlan, type SwarmOptions } from './plans/swarm.ts';

@@ -18,7 +18,7 @@ export function findingJson({ finding, small, run, cutShort, rerun }: Omit<Repor
     origin,
     seed: origin === 'seed' ? failure.seed : null,
     accept: acceptLine(name),
-    violation: failure.result.violation,
+    violation: failure.replay.violation,
     explanation: run?.explanation ?? null,
     shrinking_cut_short: cutShort !== null,
     replay: small.replay,

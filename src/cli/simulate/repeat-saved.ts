@@ -57,7 +57,7 @@ async function repeatComparison(file: string, simulated: SearchedProgram, saved:
       verdict,
       engines: subject.engines,
       ...releaseJson(simulated),
-      violation: findings[0]?.failure.result.violation ?? null,
+      violation: findings[0]?.failure.replay.violation ?? null,
       saved: saved.violation,
       other_node: otherNode,
       name: findings[0]?.name,

@@ -1,8 +1,9 @@
 /** `lightcone simulate --scenario FILE` for a file that `--save` wrote: repeats that run step by step. */
+
 import { type Conclusion, conclude } from '../../checkers/index.ts';
 import { exitCodes } from '../../core/index.ts';
 import type { ExplainedRun, SearchOutcome } from '../../programs/index.ts';
-import { type JudgedRun, type ReplayFile, type Subject, simulate } from '../../simulation/index.ts';
+import { type JudgedRun, type ReplayFile, type Subject, simulate, withoutFacts } from '../../simulation/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { annotate, counted, figure, wrapped } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';
@@ -53,15 +54,14 @@ export function runReplay(
   const { verdict, reason, notTested } = conclusionOf(result, saved);
   const again = commandToRepeat(protocol.called, path, args);
   if (args.has('json')) {
-    const { violation, hash } = result;
     const fields = {
       verdict,
       reason,
       not_tested: notTested,
       engines: subject.engines,
       ...protocol.fields,
-      violation,
-      hash,
+      violation: withoutFacts(result.violation),
+      hash: result.hash,
       as_saved: same,
       other_node: otherNode,
       saved: saved.violation,

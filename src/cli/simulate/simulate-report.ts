@@ -215,7 +215,7 @@ export function failureJson(failure: Failure, small: SmallFailure, rerun: string
     verdict: 'violation',
     seed: failure.seed,
     seeds,
-    violation: failure.result.violation,
+    violation: failure.replay.violation,
     before: small.before,
     after: small.after,
     replay: small.replay,

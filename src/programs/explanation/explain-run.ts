@@ -5,6 +5,7 @@
 
 import type { NodeId } from '../../core/index.ts';
 import type { Explanation, TraceDetails } from '../../report/index.ts';
+import type { Fault } from '../../scenario/index.ts';
 import {
   descriptions,
   faultRecordInWords,
@@ -128,6 +129,9 @@ class TrafficRecorder extends Recorder implements TappingObserver {
   }
 }
 
+const stringsIn = (value: unknown): readonly string[] =>
+  typeof value === 'string' ? [value] : Object.values(value ?? {}).flatMap(stringsIn);
+
 /** A fault that reports its own effect is shown by that report alone. */
 function faultsIn(records: readonly Record[], names: readonly string[]): readonly FaultMoment[] {
   const reported = new Set(
@@ -141,12 +145,12 @@ function faultsIn(records: readonly Record[], names: readonly string[]): readonl
       return [{ atUs, text: record.text, isEnd: false, nodes: [node, ...names.filter((name) => record.text.startsWith(`${name} `))] }];
     if (record.type !== 'fault') return [];
     if (record.phase === 'start' && reported.has(record.timeNs)) return [];
-    const detail = JSON.stringify(record.detail ?? null);
+    const fault = record.detail as unknown as Fault;
     // Other actions wait for their moment, and report it.
-    if (record.fault === 'action' && (record.phase === 'end' || !detail.includes(JSON.stringify(LOSE_ANSWER)))) return [];
+    if (fault.fault === 'action' && (record.phase === 'end' || fault.name !== LOSE_ANSWER)) return [];
     // A restart has no end. Where a fail-over's own fault ends, the report that the old primary rejoins says more.
     if (record.phase === 'end' && (record.fault === 'restart' || reported.has(record.timeNs))) return [];
-    const nodes = names.filter((name) => detail.includes(JSON.stringify(name)));
+    const nodes = names.filter((name) => stringsIn(fault).includes(name));
     return [{ atUs, text: faultRecordInWords(record), isEnd: record.phase === 'end', nodes }];
   });
 }

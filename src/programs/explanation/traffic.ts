@@ -320,12 +320,12 @@ export class Traffic implements Tap {
     return this.origins.scopeOf({ ...this.origins.here(), request, parent: null });
   }
 
-  uncaught(life: Life, error: unknown): void {
+  uncaught(life: Life, error: unknown, exitCode: number | null = null): void {
     if (life.listener !== null || life.ended !== null) return;
     const isChosen = !(error instanceof Error) || error.name === 'process.exit';
     if (isChosen && this.#replaced.has(life.root.name)) return;
     // A child that has done its work exits with 0.
-    if (isChosen && life.parent !== null && !/with code [1-9]/.test(String(error))) return;
+    if (isChosen && life.parent !== null && !(error instanceof Error && (exitCode ?? 0) > 0)) return;
     const [message, stack] =
       error instanceof Error ? [`${error.name}: ${error.message}`, withRealPaths(String(error.stack))] : [String(error), ''];
     this.crashes.push({

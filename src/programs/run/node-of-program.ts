@@ -27,12 +27,14 @@ import { type ProcessTable, processTableOf } from '../runtime/process/process-ta
 import type { Wiretap } from '../runtime/process/wiretap.ts';
 import { USUAL_CLOCK, type WallClocks } from '../runtime/time/wall-clock.ts';
 import { Complaints } from './complaints.ts';
+import { programEnded } from './violations.ts';
 
 type Out = Effects<Segment, null, Printed>;
 
 export interface Program extends HostOptions {
   readonly id: NodeId;
   readonly name: string;
+  readonly service?: string;
   readonly env: { readonly [name: string]: string };
   /** Nodes by their names. */
   readonly names: ReadonlyMap<string, NodeId>;
@@ -99,8 +101,8 @@ export class NodeOfProgram implements Node<Segment, null, Printed> {
     const why = refusal();
     if (why !== null) throw why;
     if (life.ended === null) return out.timer(WAKE, life.isSupervised && !hasChildren ? life.nextUs : dueUs);
-    const { ended } = this.#program;
-    if (ended === undefined) throw new InvariantViolation('program-ended', `${life.name} ended by itself: ${life.ended}`);
+    const { ended, service = 'default' } = this.#program;
+    if (ended === undefined) throw programEnded(life.name, service, life.ended);
     this.#hasEnded = true;
     if (!ended()) for (const { to, message } of this.killed()) out.send(to, message, 0);
   }

@@ -21,7 +21,6 @@ import type { Program } from './node-of-program.ts';
 import { periodicSettingsOf, TICK_GOAL } from './operations/periodic-settings.ts';
 import type { RunOfProgram } from './run-of-program.ts';
 import { RECOVERY_MS, Supervisor, staysDown } from './supervisor.ts';
-import { survive } from './survived-violations.ts';
 
 /** Plans that earlier releases saved lack these settings, and run as they did then. */
 export const PRODUCTION = { production: true, masksRandomValues: true, quietServers: true } as const;
@@ -76,13 +75,14 @@ export class Production implements FaultReactions {
     this.#awaitsRecovery = settings.awaitsRecovery === true;
     this.#masksRandomValues = settings.masksRandomValues === true;
     this.supervisor = new Supervisor(controls, {
+      serviceOf: (id) => run.serviceOf(id),
       allows: (id, error) => {
         if (typeof allowUncaught === 'boolean' ? allowUncaught : error.search(allowUncaught) >= 0) return true;
         this.#watcher?.crashed?.(id, error);
         return this.#watcher?.crashed !== undefined;
       },
       survives: (crash, isOfWorker) =>
-        (isOfWorker && ++this.#workerCrashes <= (this.#watcher?.toleratedWorkerCrashes ?? 0)) || survive(settings, crash, reach),
+        (isOfWorker && ++this.#workerCrashes <= (this.#watcher?.toleratedWorkerCrashes ?? 0)) || run.survive(crash),
       firstStartUs: Number(settings.startMs ?? 0) * 1000,
       restarted: () => reach(RESTART_GOAL),
     });
@@ -195,9 +195,9 @@ export class Production implements FaultReactions {
   }
 
   #awaitRecovery(deadlineUs: number): void {
-    const why = this.#run.notRecovered();
-    if (why === null) return this.#controls.stop();
-    if (this.#controls.nowUs >= deadlineUs) throw staysDown(why);
+    const outage = this.#run.notRecovered();
+    if (outage === null) return this.#controls.stop();
+    if (this.#controls.nowUs >= deadlineUs) throw staysDown(outage);
     this.#controls.after(POLL_US, () => this.#awaitRecovery(deadlineUs));
   }
 

@@ -1,6 +1,7 @@
 /** What the nodes of a program share during one run, and what outlives their processes: names, kernels, stubbed hosts, start-up. */
 
 import { type NodeId, synchronous } from '../../core/index.ts';
+import type { Settings } from '../../simulation/index.ts';
 import type { HostRequest } from '../../traffic/index.ts';
 import { databaseNodesOf, nodesOf } from '../databases/replicas/layout.ts';
 import { ReplicaSets } from '../databases/replicas/replica-sets.ts';
@@ -25,7 +26,9 @@ import type { Production } from './production.ts';
 import type { Rollout } from './rollout/rollout.ts';
 import { MIGRATION_NODE } from './rollout/settings.ts';
 import { instancesOf, runStartCommand, urlOfInstance } from './start-command.ts';
+import type { Outage } from './supervisor.ts';
 import type { Tap } from './tap.ts';
+import { isSurvived, type SeenViolation } from './violations.ts';
 
 const POLL_US = 5000;
 /** Instances that start together are at most one of these apart. */
@@ -36,6 +39,8 @@ const WORKER_START_US = 500_000;
 const OTHER_WORKERS_US = 1_000_000;
 /** A worker may never come to rest, and a service may wait for a later one before it listens. */
 const LONGEST_START_US = 10_000_000;
+
+const outageOf = ({ service }: Instance, why: string): Outage => ({ service: service ?? 'default', why });
 
 export class RunOfProgram implements Deployment {
   /** What the definition's `state` made. */
@@ -63,6 +68,11 @@ export class RunOfProgram implements Deployment {
   isPreparing = false;
   /** The servers that are reached at the addresses of the project's own settings. Empty in runs that earlier releases saved. */
   readonly routes: Route[] = [];
+  /** The violations that did not end the run, by their messages. */
+  readonly survived = new Map<string, SeenViolation>();
+  /** The clients could not check the run, for a reason that may be a bug. */
+  mayHideViolation = false;
+  readonly #settings: Settings;
   readonly #program: CheckedService;
   readonly #databaseNodes: readonly string[];
   #instances: readonly Instance[] = [];
@@ -75,11 +85,20 @@ export class RunOfProgram implements Deployment {
   /** Why the latest process of an instance seems to have died, although its exit code is 0. */
   readonly #doubts = new Map<Instance, string>();
 
-  constructor(program: CheckedService) {
+  constructor(program: CheckedService, settings: Settings) {
+    this.#settings = settings;
     this.#program = program;
     this.#databaseNodes = databaseNodesOf(program);
     this.state = synchronous(program.state?.(), '`state` of a program');
     this.#hosts = new Map(program.checkedHosts?.map((host) => [host.name, new StubbedHost(host, this.state)]));
+  }
+
+  /** Records the violation if the run survives it. Returns false if it ends the run. */
+  survive({ invariant, message, facts }: SeenViolation): boolean {
+    const violation = { invariant, message, facts };
+    if (!isSurvived(this.#settings, violation)) return false;
+    this.survived.set(message, violation);
+    return true;
   }
 
   /** Sets the number of servers, which only the plan knows, and returns the instances among them. */
@@ -218,9 +237,11 @@ export class RunOfProgram implements Deployment {
   }
 
   /** In a rolling start: what is missing until all instances have been up, or null. */
-  starting(): string | null {
+  starting(): Outage | null {
+    const ofReplicas = this.replicas.starting();
+    if (ofReplicas !== null) return { service: 'default', why: ofReplicas };
     const late = this.#instances.find((_, i) => !this.#up.has(i + 1));
-    return this.replicas.starting() ?? (late === undefined ? null : this.complaints.whyNotListening(late));
+    return late === undefined ? null : outageOf(late, this.complaints.whyNotListening(late));
   }
 
   /** After a start that failed: the process that has ended, or else the first that is not up or seems to be dead. */
@@ -238,21 +259,21 @@ export class RunOfProgram implements Deployment {
   }
 
   /** After the faults: what is missing until clients can ask all instances again, or null. */
-  restarting(): string | null {
+  restarting(): Outage | null {
     const [late] =
       [...this.#processes].find(([one, life]) => one.port !== null && this.#front.includes(one) && !hostOf(life).listensOn(one.port)) ?? [];
-    if (late !== undefined) return `${late.name} does not listen again after the faults have healed`;
+    if (late !== undefined) return outageOf(late, `${late.name} does not listen again after the faults have healed`);
     const [deaf] =
       [...this.#processes].find(([{ port, mustListen }, life]) => mustListen && !hostOf(life).hasListenedOn(port ?? PORT)) ?? [];
-    return deaf === undefined ? null : `${deaf.name} does not listen on port ${deaf.port} (a worker has \`port: null\`)`;
+    return deaf === undefined ? null : outageOf(deaf, `${deaf.name} does not listen on port ${deaf.port} (a worker has \`port: null\`)`);
   }
 
   /** After a fault: an instance that is not back, and why; or null. */
-  notRecovered(): string | null {
+  notRecovered(): Outage | null {
     const supervisor = this.production?.supervisor;
     if (supervisor?.hasHadFault !== true) return supervisor?.notRecovered() ?? null;
     const [deaf] = [...this.#processes].find(([one, life]) => this.#front.includes(one) && !hostOf(life).listensOn(one.port)) ?? [];
-    return supervisor.notRecovered() ?? (deaf === undefined ? null : `${deaf.name} runs, but no longer listens`);
+    return supervisor.notRecovered() ?? (deaf === undefined ? null : outageOf(deaf, `${deaf.name} runs, but no longer listens`));
   }
 
   /** Why one of the services seems to be dead, or null. */

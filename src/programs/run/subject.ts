@@ -120,7 +120,19 @@ function createNode(
   const kernel = run.kernelOf(id, tcpResets === true);
   // The setup ran as node 1 of seed 1, whose ids must not be drawn again.
   const salt = Number(id === 1 && afterSetup === true);
-  return new NodeOfProgram({ id, name, env, salt, ...run.network, ...run.listeners, kernel, start, ...run.production?.hooksOf(id) });
+  const service = run.serviceOf(id);
+  return new NodeOfProgram({
+    id,
+    name,
+    service,
+    env,
+    salt,
+    ...run.network,
+    ...run.listeners,
+    kernel,
+    start,
+    ...run.production?.hooksOf(id),
+  });
 }
 
 /** The steps of a rollout stand among the faults of a plan. */
@@ -194,8 +206,9 @@ export function deployed(program: CheckedService): DeployedSubject {
       ...backends.settings,
     }),
     mustConverge: () => false,
-    invariants() {
-      run = new RunOfProgram(program);
+    afterRun: () => ({ survived: [...run.survived.values()], mayHideViolation: run.mayHideViolation }),
+    invariants(_reach, _world, settings) {
+      run = new RunOfProgram(program, settings);
       removeDisks();
       releaseRun();
       undoPatchesOfEarlierRun();

@@ -6,13 +6,14 @@
 
 import type { EventEmitter } from 'node:events';
 import { constants } from 'node:os';
-import { InvariantViolation, type NodeId } from '../../core/index.ts';
+import type { InvariantViolation, NodeId } from '../../core/index.ts';
 import type { FaultControls } from '../../simulation/index.ts';
 import type { Supervision } from '../faults/effect-context.ts';
 import { isWorker, listensSinceUs } from '../runtime/children/cluster.ts';
 import { hostOf } from '../runtime/network/tcp-handle.ts';
 import type { Life, UncaughtError } from '../runtime/process/life.ts';
 import { processTableOf } from '../runtime/process/process-table.ts';
+import { createViolation, programEnded } from './violations.ts';
 
 const SECOND_US = 1_000_000;
 /** The default of `terminationGracePeriodSeconds`. */
@@ -62,7 +63,15 @@ interface Supervised {
   readonly whenUp: (() => void)[];
 }
 
+/** A service of which an instance, or a worker of its cluster, is not up. */
+export interface Outage {
+  readonly service: string;
+  readonly isOfWorker?: boolean;
+  readonly why: string;
+}
+
 export interface SupervisorOptions {
+  serviceOf(id: NodeId): string;
   /** Whether the program allows an uncaught error with this text. */
   allows(id: NodeId, error: string): boolean;
   /** Is told of an end that is not allowed. True: the process is restarted all the same, and the run goes on. */
@@ -227,19 +236,13 @@ export class Supervisor implements Supervision {
 
   #judgeEnd(id: NodeId, process: Process): void {
     const { life } = process;
-    const objection = this.#objectionToEnd(id, process);
-    if (objection === null) return;
-    const crash = new InvariantViolation('program-ended', `${life.name} ended by itself: ${objection}`);
+    const error = errorThatEnded(process);
+    if (error === null ? this.hasHadFault : this.#failsFast(process, error) || this.#options.allows(id, error.text)) return;
+    const note = error?.wasFatal === false ? ' (its handler of uncaught errors then ended it)' : '';
+    const crash = programEnded(life.name, this.#options.serviceOf(id), error?.text ?? String(life.ended), note);
     if (this.#options.survives?.(crash, life.parent !== null) !== true) throw crash;
     // To the other processes, a crash is a fault.
     this.hasHadFault = true;
-  }
-
-  #objectionToEnd(id: NodeId, process: Process): string | null {
-    const error = errorThatEnded(process);
-    if (error === null) return this.hasHadFault ? null : process.life.ended;
-    if (this.#failsFast(process, error) || this.#options.allows(id, error.text)) return null;
-    return error.wasFatal ? error.text : `${error.text} (its handler of uncaught errors then ended it)`;
   }
 
   #failsFast({ hasHadTroubledStart }: Process, { text, atUs }: UncaughtError): boolean {
@@ -317,27 +320,28 @@ export class Supervisor implements Supervision {
   }
 
   /** An instance that has ended by itself and has not run well since, although nothing is away; or null. */
-  keepsEnding(): string | null {
+  keepsEnding(): Outage | null {
     if (this.#troubles > 0) return null;
     for (const [id, { process, lastExit }] of this.#instances) {
+      const service = this.#options.serviceOf(id);
       const isStable =
         process.stableAfterUs === 0 || !this.#controls.isUp(id) || this.#controls.nowUs - process.startedUs > process.stableAfterUs;
       if (lastExit !== null && !process.isTerminating && (process.life.ended !== null || !isStable))
-        return `${process.life.name} ends after each restart: ${lastExit}`;
+        return { service, why: `${process.life.name} ends after each restart: ${lastExit}` };
       const { lastWorkerExit: exit } = process;
       if (exit !== undefined && this.#controls.nowUs < exit.untilUs)
-        return `a worker of ${process.life.name} ends after each restart: ${describeExit(exit.life)}`;
+        return { service, isOfWorker: true, why: `a worker of ${process.life.name} ends after each restart: ${describeExit(exit.life)}` };
     }
     return null;
   }
 
   /** An instance that has not recovered from the faults, and why; or null. */
-  notRecovered(): string | null {
-    for (const { process, wasUp } of this.#instances.values()) {
-      const { name } = process.life;
-      if (process.isTerminating) return `${name} is still shutting down`;
+  notRecovered(): Outage | null {
+    for (const [id, { process, wasUp }] of this.#instances) {
+      const [{ name }, service] = [process.life, this.#options.serviceOf(id)];
+      if (process.isTerminating) return { service, why: `${name} is still shutting down` };
       if (process.startedUs === Number.POSITIVE_INFINITY && (wasUp || this.hasHadFault))
-        return this.keepsEnding() ?? `${name} was started, but does not listen`;
+        return this.keepsEnding() ?? { service, why: `${name} was started, but does not listen` };
     }
     return this.keepsEnding();
   }
@@ -351,6 +355,6 @@ export class Supervisor implements Supervision {
   }
 }
 
-/** `why` is what `notRecovered` says at the end of the time. */
-export const staysDown = (why: string): InvariantViolation =>
-  new InvariantViolation('stays-down', `${RECOVERY_MS / 1000} s after the faults have healed, ${why}`);
+/** For what `notRecovered` returns at the end of the time. */
+export const staysDown = ({ why, ...outage }: Outage): InvariantViolation =>
+  createViolation({ kind: 'stays-down', ...outage, text: `${RECOVERY_MS / 1000} s after the faults have healed, ${why}` });

@@ -2,13 +2,14 @@
 
 import { checkFields, LightconeError, type OptionFields, pickFields } from '../../core/index.ts';
 import { plural } from '../../report/index.ts';
-import { type CampaignResult, evidenceIn, noResults, type Plan, runSeed } from '../../simulation/index.ts';
+import { type CampaignResult, evidenceIn, noResults, type Plan, type RunResult, runSeed } from '../../simulation/index.ts';
 import { statusOfCode } from '../../traffic/index.ts';
 import { hasComparison } from '../definition/operations.ts';
 import { Complaints } from '../run/complaints.ts';
 import type { UpgradedProgram } from '../run/releases/release.ts';
 import { inTurn, type SimulatedProgram } from '../run/simulation.ts';
 import { compareWithSerialRuns, type SimulatedComparisonResult } from './comparison/compare.ts';
+import { endingsOf } from './endings.ts';
 import type { Finding } from './finding.ts';
 import { FindingList } from './findings/finding-list.ts';
 import type { JudgedProgram } from './findings/outcome.ts';
@@ -194,7 +195,7 @@ class Search {
   }
 
   #noteSeeds(sofar: CampaignResult): void {
-    for (const failure of sofar.failures.slice(this.#seeds.failures.length)) this.#findings.add(findingOfSeed(this.#simulated, failure));
+    for (const failure of sofar.failures.slice(this.#seeds.failures.length)) this.#findings.add(findingOfSeed(failure));
     for (const name of seedsByFinding(sofar.coverage).keys()) this.#findings.noteIfAccepted(name);
     this.#seeds = sofar;
   }
@@ -221,9 +222,9 @@ export function runWithoutFaults(simulated: SearchedProgram, asked: RunOptions &
 }
 
 /** One operation can make the service refuse all others, as wrong passwords do. The comparison runs each operation alone, and so finds out. */
-function mayHaveRefusedEachOther(simulated: SearchedProgram, { skipComparison }: ProgramSearch, reason: string): boolean {
+function mayHaveRefusedEachOther(simulated: SearchedProgram, { skipComparison }: ProgramSearch, run: RunResult): boolean {
   const { compare = false, operations = {} } = ownOperationsOf(simulated) ?? {};
-  const isRefusal = reason.match(/(HTTP|GRPC)_\w+/g)?.some((code) => String(statusOfCode(code)).startsWith('4')) === true;
+  const isRefusal = String(statusOfCode(endingsOf(run)[0]?.code ?? null)).startsWith('4');
   return compare && skipComparison !== true && Object.keys(operations).length > 1 && isRefusal;
 }
 
@@ -235,8 +236,8 @@ export async function searchProgram(simulated: SimulatedProgram | SearchedProgra
 
 export async function searchWith(simulated: SearchedProgram, asked: ProgramSearch, elsewhere?: Elsewhere): Promise<JudgedProgram> {
   const { plan, run, results, reason } = await runWithoutFaults(simulated, asked);
-  const early = results.failures.map((failure) => findingOfSeed(simulated, failure));
-  if (reason === null || mayHaveRefusedEachOther(simulated, asked, reason))
+  const early = results.failures.map(findingOfSeed);
+  if (reason === null || mayHaveRefusedEachOther(simulated, asked, run))
     return new Search(simulated, asked, elsewhere).run({ plan, run }, early);
   const outcome = { findings: [], unconfirmed: early.map((finding) => ({ finding, reason })), accepted: [], acceptedNotSeen: [], left: [] };
   // The run had no faults on purpose, and its evidence lists the simulator's kinds instead of the program's.

@@ -1,12 +1,13 @@
 /** Shrinks the failing run of a program. */
+
 import { LightconeError } from '../../core/index.ts';
 import { makeSmall, type SmallFailure } from '../../runner/index.ts';
 import { type Failure, failsAlike, type Plan, type RunResult } from '../../simulation/index.ts';
 import { withoutValues } from '../../traffic/index.ts';
 import { hitsFirstStart } from '../faults/fault-coverage.ts';
-import { signatureOf } from '../run/operations/final-check.ts';
 import { UPGRADE } from '../run/rollout/oracle/judge.ts';
 import { inTurn, type SimulatedProgram } from '../run/simulation.ts';
+import { factsOf } from '../run/violations.ts';
 import { takeRefusal } from '../runtime/process/life.ts';
 import { findingOfSeed } from './findings/seed-findings.ts';
 import { withFewerRedeliveries } from './redelivery/fewer-redeliveries.ts';
@@ -24,6 +25,13 @@ const DEFAULT_SECONDS = 30;
 /** The error that ended a process, without the numbers and ids that differ between runs. */
 const crashOf = ({ violation }: RunResult): string => (violation?.invariant === 'program-ended' ? withoutValues(violation.message) : '');
 
+/** The place of a failed assertion, and how it went on. Empty if neither is known. */
+function signatureOf({ violation }: RunResult): string {
+  const facts = violation && factsOf(violation);
+  if (facts?.kind !== 'check' && facts?.kind !== 'assertion') return '';
+  return [facts.sourceLine, facts.waitedMs, facts.passedLater || undefined].join(' ').trim();
+}
+
 /** Removes what a program cannot notice: the encoding of messages, and the last clients if they are idle. The first client runs `check`. */
 function withoutIdleParts(plan: Plan): Plan {
   const { planned } = plan.workload;
@@ -40,17 +48,15 @@ function shrinkUntil(simulated: SearchedProgram, failure: Failure, shouldStop: (
   // Another assertion of `check` is another failure, and with no operation left many a check fails.
   const needsOperation = subject.model === null && guarded === null && acknowledged > 0;
   const isSameCheck = (result: RunResult): boolean =>
-    subject.model !== null ||
-    (signatureOf(result.violation?.message ?? '') === signatureOf(violation?.message ?? '') &&
-      (!needsOperation || result.acknowledged > 0));
+    subject.model !== null || (signatureOf(result) === signatureOf(failure.result) && (!needsOperation || result.acknowledged > 0));
   const simplify = (plan: Plan): Plan | null => (needsOperation && plan.workload.planned?.length === 0 ? null : withoutIdleParts(plan));
   const isSameCrash = (result: RunResult): boolean => crashOf(result) === crashOf(failure.result);
   // Faults move forward as a run gets shorter. In a migration they would cause another failure.
   const keepsStart = (result: RunResult): boolean => !hitsFirstStart(result.coverage) || hitsFirstStart(failure.result.coverage);
-  const nameOf = (result: RunResult): string => findingOfSeed(simulated, { ...failure, result }).name;
+  const nameOf = (result: RunResult): string => findingOfSeed({ ...failure, result }).name;
   // The place of an assertion says more than its words, which may depend on values.
   const keepsName = (result: RunResult): boolean =>
-    subject.model !== null || signatureOf(violation?.message ?? '') !== '' || nameOf(result) === nameOf(failure.result);
+    subject.model !== null || signatureOf(failure.result) !== '' || nameOf(result) === nameOf(failure.result);
   const control = controlOfShrinking(subject, failure.result);
   const failsAsBefore = (result: RunResult): boolean =>
     takeRefusal() === null && alike(result) && isSameCheck(result) && isSameCrash(result) && keepsStart(result) && keepsName(result);

@@ -278,10 +278,10 @@ class Scenario<T> implements Simulation {
       this.deadService = run.deadService();
       const deadlineUs = life.nowUs + RECOVERY_MS * 1000;
       const stopWhenStable = (): void => {
-        const why = run.production?.supervisor.keepsEnding() ?? null;
+        const outage = run.production?.supervisor.keepsEnding() ?? null;
         const isLate = life.nowUs >= Math.min(deadlineUs, (this.#plan.durationMs - 2 * LINGER_MS) * 1000);
-        if (why === null) this.#controls?.stop();
-        else if (isLate) fail(new Error(staysDown(why).message));
+        if (outage === null) this.#controls?.stop();
+        else if (isLate) fail(new Error(staysDown(outage).message));
         else life.schedule(LINGER_MS * 1000, stopWhenStable);
       };
       // What the scenario has begun and not awaited may still fail.

@@ -24,6 +24,7 @@ import type { TraceView } from '../../trace/index.ts';
 import type { FaultReactions, RunParts } from '../faults/caused-faults.ts';
 import type { Beliefs } from '../judging/beliefs.ts';
 import type { PlannedOperation } from '../plans/plan.ts';
+import type { RunResult } from '../run/simulate.ts';
 import type { Queue } from '../world/network.ts';
 import type { WatchedWorld } from '../world/observer.ts';
 import type { World } from '../world/world.ts';
@@ -233,6 +234,8 @@ export interface Subject<M = unknown, R = unknown, I = unknown> {
    * the run goes on, unless the world is stopped before.
    */
   healed?(world: World): number;
+  /** What the subject adds to the result of the run that has just ended. */
+  afterRun?(): Pick<RunResult, 'survived' | 'mayHideViolation'>;
   /** Failures are told from the first operation on, with every message that is no repetition. Absent: by the last messages. */
   readonly tellsWholeStory?: boolean;
   /** Answers the effect `load`. */

@@ -24,6 +24,10 @@ export interface ReplayFile {
   readonly node?: string;
 }
 
+/** A violation as saved runs and JSON output have it. */
+export const withoutFacts = (violation: Violation | null): Violation | null =>
+  violation && { invariant: violation.invariant, message: violation.message, step: violation.step, timeUs: violation.timeUs };
+
 /** Creates the replay file for `result`, the result of `plan`. */
 export function replayOf(subject: string, plan: Plan, result: RunResult, mutant?: string): ReplayFile {
   return {
@@ -31,7 +35,7 @@ export function replayOf(subject: string, plan: Plan, result: RunResult, mutant?
     subject,
     ...(mutant === undefined ? {} : { mutant }),
     plan: { ...plan, faults: result.resolved },
-    violation: result.violation,
+    violation: withoutFacts(result.violation),
     hash: result.hash,
   };
 }

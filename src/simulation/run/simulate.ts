@@ -63,6 +63,8 @@ export interface Violation {
    */
   readonly invariant: string;
   readonly message: string;
+  /** Plain data from which the message was made. Saved runs and JSON output leave it out. */
+  readonly facts?: object | undefined;
   /** The number of steps before the violation. */
   readonly step: number;
   readonly timeUs: number;
@@ -70,6 +72,10 @@ export interface Violation {
 
 export interface RunResult {
   readonly violation: Violation | null;
+  /** The violations that did not end the run, in the order in which they first happened. */
+  readonly survived?: readonly Omit<Violation, 'step' | 'timeUs'>[];
+  /** The run could not be checked, for a reason that may be a bug. */
+  readonly mayHideViolation?: boolean;
   readonly steps: number;
   readonly timeUs: number;
   readonly acknowledged: number;
@@ -211,6 +217,7 @@ class Run implements Director, FaultListener, WatchedWorld {
       evidence,
       afterHeal: this.#faults.afterHeal,
       violation,
+      ...this.#subject.afterRun?.(),
       steps: this.#world.steps,
       timeUs: this.#world.now,
       acknowledged: this.#workload.acknowledged,
@@ -298,10 +305,10 @@ class Run implements Director, FaultListener, WatchedWorld {
   /** A bug of a protocol shows as a broken invariant, or as whatever its code threw. */
   #report(error: unknown): void {
     if (error instanceof LightconeError && error.code.startsWith('LC_SCENARIO')) throw error;
-    const { invariant, message } = nodeFailure(error);
+    const failure = nodeFailure(error);
     if (this.#firstViolation !== null) return;
-    this.#firstViolation = { invariant, message, step: this.#world.steps, timeUs: this.#world.now };
-    this.#options.observer?.violated?.(invariant, message, []);
+    this.#firstViolation = { ...failure, step: this.#world.steps, timeUs: this.#world.now };
+    this.#options.observer?.violated?.(failure.invariant, failure.message, []);
   }
 
   #judge(history: History): Violation | null {

@@ -25,6 +25,8 @@ export interface CampaignEvidence {
   readonly limits: readonly string[];
   /** The reads of all runs together. */
   readonly reads?: ReadCounts;
+  /** The first of the runs that tested nothing for which other runs do not make up. */
+  readonly unchecked?: { readonly seed: number; readonly reason: string } | undefined;
 }
 
 export const noEvidence: CampaignEvidence = { passed: 0, empty: new Map(), open: new Map(), faults: new Map(), limits: [] };
@@ -60,6 +62,7 @@ export const joinEvidence = (sofar: CampaignEvidence, next: CampaignEvidence): C
   faults: sumCounts(sofar.faults, next.faults),
   limits: [...new Set([...sofar.limits, ...next.limits])],
   reads: sumReads(sofar.reads, next.reads),
+  ...((sofar.unchecked ?? next.unchecked) && { unchecked: sofar.unchecked ?? next.unchecked }),
 });
 
 /** Whether the caller asked for certain faults, and did not leave them to the seeds. */
@@ -75,15 +78,17 @@ export function evidenceOfRun(subject: Subject, plan: Plan, run: JudgedRun, opti
   const { liars, undecided, operations, limits = [] } = run.evidence;
   const open = run.verdict === 'unknown' ? conclude('pass', { liars, undecided }).reason : undefined;
   const once = (reason: string | undefined): Counts => new Map(reason === undefined ? [] : [[reason, 1]]);
+  const empty = open === undefined ? run.reason : undefined;
   // A single server has no link that a partition could cut.
   const occurred = new Set(run.resolved.map(({ fault }) => fault).filter((kind) => kind !== 'partition' || plan.nodes > 1));
   return {
     passed: run.verdict === 'pass' ? 1 : 0,
-    empty: once(open === undefined ? run.reason : undefined),
+    empty: once(empty),
     open: once(open),
     faults: new Map(wantedFaults(subject, plan, options).map((kind) => [kind, occurred.has(kind) ? 1 : 0])),
     limits,
     reads: operations?.reads ?? noReads,
+    ...(run.mayHideViolation === true && empty !== undefined && { unchecked: { seed: plan.seed, reason: empty } }),
   };
 }
 

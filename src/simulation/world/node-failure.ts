@@ -5,9 +5,10 @@ import { InvariantViolation, isRefusedPromise } from '../../core/index.ts';
 const FRAME = /^ +at .*[/\\]([^/\\]+\.[cm]?[jt]s)(?:\?[^:]*)?:(\d+):\d+\)?$/m;
 
 /** The message names the file without its folder, so that a saved run reads the same on every machine. */
-export function nodeFailure(error: unknown, hint = ''): { readonly invariant: string; readonly message: string } {
+export function nodeFailure(error: unknown, hint = ''): Pick<InvariantViolation, 'invariant' | 'message' | 'facts'> {
   if (isRefusedPromise(error)) throw error;
-  if (error instanceof InvariantViolation) return { invariant: error.invariant, message: error.message };
+  if (error instanceof InvariantViolation)
+    return { invariant: error.invariant, message: error.message, ...(error.facts && { facts: error.facts }) };
   const frame = error instanceof Error ? FRAME.exec(error.stack ?? '') : null;
   const place = frame === null ? '' : `, at ${frame[1]}:${frame[2]}`;
   return { invariant: 'node-failed', message: `node-failed: ${String(error)}${place}${hint}` };

@@ -24,7 +24,8 @@ import { Preparation, prepareFailed } from '../preparation/run-prepare.ts';
 import { snapshotState } from '../preparation/state-snapshot.ts';
 import type { Production } from '../production.ts';
 import type { RunOfProgram } from '../run-of-program.ts';
-import { RECOVERY_MS, staysDown } from '../supervisor.ts';
+import { type Outage, RECOVERY_MS, staysDown } from '../supervisor.ts';
+import { programEnded } from '../violations.ts';
 import { Caller } from './caller.ts';
 import { decodeGrpcCall } from './grpc-calls.ts';
 import { Instances, SALT } from './instances.ts';
@@ -194,9 +195,9 @@ export class Session implements Stage {
   }
 
   async recover(): Promise<void> {
-    const missing = (): string | null => this.#run.starting() ?? this.#run.notRecovered();
+    const missing = (): Outage | null => this.#run.starting() ?? this.#run.notRecovered();
     for (let waitedMs = 0; missing() !== null; waitedMs += POLL_MS) {
-      if (waitedMs > RECOVERY_MS) throw staysDown(missing() as string);
+      if (waitedMs > RECOVERY_MS) throw staysDown(missing() as Outage);
       await this.sleep(POLL_MS);
     }
     const { aftereffects, mayBeBackingOff } = this.#production;
@@ -329,7 +330,7 @@ export class Session implements Stage {
     const logins = this.#describeLogins(probes.length === 0 ? groupEndMs : life.dateMs);
     const changes = await contents.takeChanges();
     const crashes = instances.crashes.splice(0);
-    if (crashes[0] !== undefined) this.violation = new InvariantViolation('program-ended', crashes[0].summary);
+    if (crashes[0] !== undefined) this.violation = programEnded('a process', crashes[0].service, crashes[0].error);
     const durationMs = life.dateMs - prefixStartMs;
     return {
       ...group,

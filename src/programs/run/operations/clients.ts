@@ -1,6 +1,6 @@
 /** The user's operations and `check` within one run. They are code of simulated client processes, which reach every node. */
 
-import { InvariantViolation, LightconeError, type NodeId, Random, type Reply } from '../../../core/index.ts';
+import { type InvariantViolation, LightconeError, type NodeId, Random, type Reply } from '../../../core/index.ts';
 import type { Fault } from '../../../scenario/index.ts';
 import { type Goal, Invariants, type PlannedOperation, type Settings } from '../../../simulation/index.ts';
 import { statusOfCode } from '../../../traffic/index.ts';
@@ -17,14 +17,14 @@ import { beginBalancedOperation } from '../rollout/clients.ts';
 import { judgeRollout } from '../rollout/oracle/judge.ts';
 import type { RunOfProgram } from '../run-of-program.ts';
 import { RECOVERY_MS, staysDown } from '../supervisor.ts';
-import { survive } from '../survived-violations.ts';
+import { createViolation } from '../violations.ts';
 import { attemptOperation, type Ending } from './attempt.ts';
 import { edgeFailure } from './edge-failure.ts';
 import { CHECK_LIMIT_MS, type CheckOutcome, FinalCheck } from './final-check.ts';
 import { periodicSettingsOf } from './periodic-settings.ts';
 import { excusedOf, isServerFailure, type ProbeCall, probe } from './probe.ts';
 import { repeatFaults } from './repeat-faults.ts';
-import { describeError, isAssertion, isRequestError, statusesInError } from './user-errors.ts';
+import { describeError, isAssertion, isRequestError, locateError, statusesInError } from './user-errors.ts';
 
 const POLL_MS = 20;
 /** `check` runs again while it meets the aftereffects of faults, but not for ever. */
@@ -38,9 +38,13 @@ export const acknowledgedGoal = (name: string): Goal => ({ name: `${name} acknow
 /** Of a database or a host. */
 export const usedGoal = (name: string): Goal => ({ name: `${name} used`, about: `a service used ${name}` });
 
-/** The seed in a run's reason for not having been checked. Undefined: it is another reason. */
-export const uncheckedSeed = (reason: string): string | undefined =>
-  /(?:`check`|`prepare`|the final probe) .*? in seed (\d+)/.exec(reason)?.[1];
+interface Unchecked {
+  readonly reason: string;
+  /** The service may be broken, so other seeds do not make up for this one. */
+  readonly mayHideViolation?: boolean | undefined;
+}
+
+const suspicious = (reason: string): Unchecked => ({ reason, mayHideViolation: true });
 
 export class Clients extends Invariants {
   readonly preparation: Preparation;
@@ -61,7 +65,7 @@ export class Clients extends Invariants {
   /** The faults have healed, and all instances and replicas are back. */
   #hasRecovered = false;
   #violation: InvariantViolation | null = null;
-  #unchecked: string | null;
+  #unchecked: Unchecked | null;
   /** What ends a run, for messages. */
   readonly #lastStep: string;
 
@@ -75,7 +79,7 @@ export class Clients extends Invariants {
     this.preparation = new Preparation(program, run);
     this.redeliveries = new SeedRedeliveries(program, run, reach, settings);
     this.#lastStep = program.check === undefined ? 'the final probe' : '`check`';
-    this.#unchecked = `${this.#lastStep} never ran`;
+    this.#unchecked = { reason: `${this.#lastStep} never ran` };
   }
 
   get isPrepared(): boolean {
@@ -88,7 +92,8 @@ export class Clients extends Invariants {
     const production = run.production as Production;
     const { supervisor } = production;
     const seed = Number(this.#settings.seed);
-    const missing = (): string | null => run.starting() ?? run.notRecovered() ?? (supervisor.hasTrouble ? 'a fault still lasts' : null);
+    const missing = (): string | null =>
+      (run.starting() ?? run.notRecovered())?.why ?? (supervisor.hasTrouble ? 'a fault still lasts' : null);
     await this.#waitUntilNull(life, missing, RECOVERY_MS);
     await sleep(life, production.aftereffects > 0 ? RECONNECT_MS : WARM_UP_MS);
     const why = await this.#waitUntilNull(life, missing, RECOVERY_MS);
@@ -97,8 +102,8 @@ export class Clients extends Invariants {
     if (failure !== null && !supervisor.hasHadFault) throw prepareFailed(failure);
     const down = why === null || supervisor.hasTrouble ? null : run.notRecovered();
     if (down !== null) [this.#violation, this.#unchecked] = [staysDown(down), null];
-    else if (failure === null) this.#unchecked = `\`prepare\` never ran in seed ${seed}, because ${why}`;
-    else this.#unchecked = `\`prepare\` failed after a fault of the start in seed ${seed}: ${failure}`;
+    else if (failure === null) this.#unchecked = suspicious(`\`prepare\` never ran in seed ${seed}, because ${why}`);
+    else this.#unchecked = suspicious(`\`prepare\` failed after a fault of the start in seed ${seed}: ${failure}`);
     production.effects.controls.stop();
   }
 
@@ -113,12 +118,12 @@ export class Clients extends Invariants {
 
   /** Only assertions count: requests that nobody awaits may fail under faults. */
   uncaughtInOperation(error: unknown): void {
-    if (isAssertion(error)) this.#violate(new InvariantViolation('assertion', describeError(error)));
+    if (isAssertion(error)) this.#violate(createViolation({ kind: 'assertion', ...locateError(error), text: describeError(error) }));
   }
 
   #violate(violation: InvariantViolation): void {
     if (periodicSettingsOf(this.#settings)?.notJudged !== undefined) return;
-    if (!survive(this.#settings, violation, this.#reach)) this.#violation ??= violation;
+    if (!this.#run.survive(violation)) this.#violation ??= violation;
   }
 
   /** `isLastRound`: the operation is the run's last chance of a success. */
@@ -196,7 +201,7 @@ export class Clients extends Invariants {
   }
 
   /** Returns what `missing` says when it is null, or else when the time is up. */
-  async #waitUntilNull(life: Life, missing: () => string | null, limitMs = CHECK_LIMIT_MS): Promise<string | null> {
+  async #waitUntilNull<T>(life: Life, missing: () => T | null, limitMs = CHECK_LIMIT_MS): Promise<T | null> {
     const startUs = life.nowUs;
     // Runs that earlier releases saved poll at a fixed rate.
     const pauseMs = (): number =>
@@ -220,9 +225,10 @@ export class Clients extends Invariants {
     if (rollout !== null) await this.#waitUntilNull(life, () => (rollout.isOver ? null : 'the rollout'), Number.POSITIVE_INFINITY);
     const unsettled = await this.#waitUntilNull(life, () => replicas.settling(), RECOVERY_MS);
     if (this.#run.production !== null && !(await this.#recovers(life))) return;
-    const missing = unsettled ?? (await this.#waitUntilNull(life, () => this.#run.starting() ?? this.#run.restarting()));
-    this.#unchecked = `${this.#lastStep} ${missing === null ? 'did not run to its end' : `never ran, because ${missing}`} in seed ${seed}`;
-    if (missing !== null) return;
+    const missing = unsettled ?? (await this.#waitUntilNull(life, () => this.#run.starting() ?? this.#run.restarting()))?.why;
+    const end = missing === undefined ? 'did not run to its end' : `never ran, because ${missing}`;
+    this.#unchecked = suspicious(`${this.#lastStep} ${end} in seed ${seed}`);
+    if (missing !== undefined) return;
     this.#hasRecovered = true;
     while (this.#history.includes(null)) await sleep(life, 10 * POLL_MS);
     if (this.redeliveries.hasWorkLeft) await this.redeliveries.finish(life);
@@ -232,25 +238,26 @@ export class Clients extends Invariants {
     if (rollout !== null)
       for (const violation of await judgeRollout(life, this.#run, this.#program.accept, this.#reach)) this.#violate(violation);
     if (this.#violation !== null) return;
-    const { notJudged, tickMs } = periodicSettingsOf(settings) ?? {};
+    const { notJudged, mayHideViolation } = periodicSettingsOf(settings) ?? {};
     if (notJudged !== undefined) {
-      this.#unchecked = notJudged;
+      this.#unchecked = { reason: notJudged, mayHideViolation };
       return;
     }
     const outcome = await this.#runCheck(life);
-    if (outcome.kind === 'failed') this.#violate(new InvariantViolation('check', outcome.message));
+    if (outcome.kind === 'failed') this.#violate(createViolation({ kind: 'check', ...outcome.failure, text: outcome.text }));
     if (outcome.kind === 'failed') this.#unchecked = null;
-    else if (outcome.kind === 'undecided' && tickMs !== undefined) this.#unchecked = this.#whyUndecidedAfterTick(outcome.message);
-    else if (outcome.kind === 'undecided') this.#unchecked = `\`check\` could not decide in seed ${seed}: ${outcome.message}`;
+    else if (outcome.kind === 'undecided') this.#unchecked = this.#undecided('`check`', outcome.text, outcome.lacksLogin);
     else if (outcome.kind === 'passed') this.#unchecked = this.#whyPassIsEmpty(seed);
     const excused = excusedOf(settings);
     if (excused !== undefined && this.#violation === null) await this.#probe(life, seed, excused, faults);
   }
 
-  /** It names no seed, so other seeds make up for this one: logins and data may well be gone after hours. */
-  #whyUndecidedAfterTick(message: string): string {
-    const why = message.endsWith(LOGIN_ADVICE) ? `a login of \`prepare\` may have expired: ${LOGIN_ADVICE}` : message;
-    return `\`check\` could not decide after periodic work: ${why}`;
+  /** Other seeds make up for one with periodic work: logins and data may well be gone after hours. */
+  #undecided(step: string, why: string, lacksLogin = false): Unchecked {
+    if (periodicSettingsOf(this.#settings)?.tickMs === undefined)
+      return suspicious(`${step} could not decide in seed ${this.#settings.seed}: ${why}`);
+    const cause = lacksLogin ? `a login of \`prepare\` may have expired: ${LOGIN_ADVICE}` : why;
+    return { reason: `${step} could not decide after periodic work: ${cause}` };
   }
 
   /** A definition with `settleMs` has said itself how long its work takes. A `check` that sends requests needs its logins. */
@@ -275,22 +282,21 @@ export class Clients extends Invariants {
     const repetitions = production !== null && check === undefined ? await repeatFaults(production, faults, request) : undefined;
     const { logins } = this.preparation;
     if (logins?.hasExpired(life.dateMs) === true) {
-      this.#unchecked ??= check === undefined ? `a login of \`prepare\` had expired before the final probe: ${LOGIN_ADVICE}` : null;
+      if (check === undefined) this.#unchecked ??= { reason: `a login of \`prepare\` had expired before the final probe: ${LOGIN_ADVICE}` };
       return;
     }
     const lacksLogin = ({ error }: Ending): boolean =>
       error !== null && logins?.mayBeGone([statusOfCode(error) ?? Number(/\d+$/.exec(error))], life.dateMs, false) === true;
     const ending = await probe(life, { ...request, repetitions, lacksLogin });
-    const when = periodicSettingsOf(this.#settings)?.tickMs === undefined ? `in seed ${seed}` : 'after periodic work';
-    if (typeof ending === 'string') this.#unchecked = `the final probe could not decide ${when}: ${ending}; ${LOGIN_ADVICE}`;
+    if (typeof ending === 'string') this.#unchecked = this.#undecided('the final probe', `${ending}; ${LOGIN_ADVICE}`);
     else this.#violation ??= ending;
   }
 
   /** Waits until all instances are up. If one stays down, that is the violation. */
   async #recovers(life: Life): Promise<boolean> {
-    const why = await this.#waitUntilNull(life, () => this.#run.notRecovered(), RECOVERY_MS);
-    if (why !== null) [this.#violation, this.#unchecked] = [this.#violation ?? staysDown(why), null];
-    return why === null;
+    const outage = await this.#waitUntilNull(life, () => this.#run.notRecovered(), RECOVERY_MS);
+    if (outage !== null) [this.#violation, this.#unchecked] = [this.#violation ?? staysDown(outage), null];
+    return outage === null;
   }
 
   /**
@@ -309,10 +315,10 @@ export class Clients extends Invariants {
       const before = production?.aftereffects;
       const requests = { seen: [] as number[], signal: null };
       const hasFailedRequest = (error: unknown): boolean => requests.seen.some((status) => status >= 500) || isRequestError(error);
-      let lackedLogin = false;
+      let lacksLogin = false;
       let awaitsBackoff = false;
       const isDisturbed = (error: unknown): boolean => {
-        lackedLogin = this.#mayLackLogin(life, [...requests.seen, ...statusesInError(error)]);
+        lacksLogin = this.#mayLackLogin(life, [...requests.seen, ...statusesInError(error)]);
         const hasMetAftereffect = attempt < CHECK_ATTEMPTS && production?.aftereffects !== before;
         awaitsBackoff = !hasMetAftereffect && !hasAwaitedBackoff && production?.mayBeBackingOff === true;
         return (hasMetAftereffect || awaitsBackoff) && hasFailedRequest(error);
@@ -322,24 +328,28 @@ export class Clients extends Invariants {
       const outcome = await this.#finalCheck.run(life, once, settleMs === undefined, isDisturbed, () =>
         this.#jobWaitMs(life, requests.seen.length > 0),
       );
-      if (outcome.kind === 'failed' && lackedLogin)
-        return { kind: 'undecided', message: `${outcome.message}. A login of \`prepare\` may have expired or been lost: ${LOGIN_ADVICE}` };
+      if (outcome.kind === 'failed' && lacksLogin)
+        return {
+          kind: 'undecided',
+          lacksLogin,
+          text: `${outcome.text}. A login of \`prepare\` may have expired or been lost: ${LOGIN_ADVICE}`,
+        };
       if (outcome.kind !== 'disturbed') return outcome;
       if (awaitsBackoff) await sleep(life, LONGEST_BACKOFF_MS);
       hasAwaitedBackoff ||= awaitsBackoff;
     }
   }
 
-  #whyPassIsEmpty(seed: number): string | null {
+  #whyPassIsEmpty(seed: number): Unchecked | null {
     const dead = this.#run.deadService();
-    if (dead !== null) return `${this.#lastStep} passed in seed ${seed}, but ${dead}`;
+    if (dead !== null) return suspicious(`${this.#lastStep} passed in seed ${seed}, but ${dead}`);
     const isHost = (id: NodeId): boolean => this.#run.hostAt(id) !== undefined;
     // Operations may also leave work for a service: in a database, or in the `state` of a stub.
     const usedNames = [...this.#used].map((id) => this.#run.backendBetween(1, id));
     const isReached =
       [...this.#asked].some((id) => this.#run.isInstance(id) || (usedNames.includes(this.#run.backendBetween(1, id)) && !isHost(id))) ||
       (this.#run.state !== undefined && [...this.#used].some(isHost));
-    return isReached ? null : 'no operation reached a service, or a database that a service uses: does it send its request?';
+    return isReached ? null : { reason: 'no operation reached a service, or a database that a service uses: does it send its request?' };
   }
 
   override sent(from: NodeId, to: NodeId): void {
@@ -353,10 +363,11 @@ export class Clients extends Invariants {
   }
 
   override finished(): void {
+    this.#run.mayHideViolation = this.#unchecked?.mayHideViolation === true;
     if (this.#violation !== null) throw this.#violation;
   }
 
   override uncheckedBecause(): string | null {
-    return this.#unchecked;
+    return this.#unchecked?.reason ?? null;
   }
 }

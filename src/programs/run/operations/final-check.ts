@@ -8,7 +8,8 @@ import { LightconeError, type OptionFields, throwIfError } from '../../../core/i
 import { type CheckContext, LONGEST_MS } from '../../definition/operations.ts';
 import { checkFieldsInRun } from '../../runtime/process/check-fields.ts';
 import { type Life, sleep, stopRun } from '../../runtime/process/life.ts';
-import { describeError, isLanguageError, isMistake } from './user-errors.ts';
+import type { FailedAssertion } from '../violations.ts';
+import { describeError, isLanguageError, isMistake, locateError, withSourceLine } from './user-errors.ts';
 
 /** For `check` itself, and by default for each `eventually`. */
 export const CHECK_LIMIT_MS = 120_000;
@@ -26,12 +27,14 @@ const PASSED_LATER =
 const stillFailed = (ms: number): string =>
   `. It still failed after ${ms / 1000} s in \`eventually\`; if the work may take longer, as when a job stays locked, raise its \`timeoutMs\``;
 
-/** The part of a failure's message that has to stay the same while it is shrunk: the assertion's place, and how it went on. */
-export const signatureOf = (message: string): string => /(\(\S+:\d+\))?(\. It (passed two|still failed) .*)?$/.exec(message)?.[0] ?? '';
+function describeFailure({ error, sourceLine, waitedMs, passedLater }: FailedAssertion): string {
+  return withSourceLine(error, sourceLine) + (waitedMs !== undefined ? stillFailed(waitedMs) : passedLater === true ? PASSED_LATER : '');
+}
 
 export type CheckOutcome =
   | { readonly kind: 'passed' | 'unfinished' | 'disturbed' }
-  | { readonly kind: 'failed' | 'undecided'; readonly message: string };
+  | { readonly kind: 'failed'; readonly text: string; readonly failure: FailedAssertion }
+  | { readonly kind: 'undecided'; readonly text: string; readonly lacksLogin?: boolean };
 type Check = (eventually: CheckContext['eventually']) => unknown;
 
 type EventuallyOptions = Parameters<CheckContext['eventually']>[1];
@@ -46,7 +49,7 @@ export type JobWait = () => number;
 /** One call of `check`. */
 class Attempt {
   /** How long `eventually` had retried when it gave up, by the error that it threw. */
-  readonly #gaveUp = new Map<unknown, number>();
+  readonly gaveUp = new Map<unknown, number>();
   readonly #life: Life;
   readonly #jobWaitMs: JobWait;
   #deadlineMs: number;
@@ -63,10 +66,6 @@ class Attempt {
     return this.#life.nowUs / 1000;
   }
 
-  get hasWaitedInVain(): boolean {
-    return this.#gaveUp.size > 0;
-  }
-
   /** Rejects with what `check` threw. False: it did not end in time. */
   run(check: Check): Promise<boolean> {
     return new Promise((resolve, reject) => {
@@ -78,11 +77,6 @@ class Attempt {
 
   uncaught(error: unknown): void {
     this.#fail(error);
-  }
-
-  describe(error: unknown): string {
-    const waitedMs = this.#gaveUp.get(error);
-    return describeError(error) + (waitedMs === undefined ? '' : stillFailed(waitedMs));
   }
 
   async #complete(check: Check): Promise<void> {
@@ -123,7 +117,7 @@ class Attempt {
             endMs = this.#nowMs + extraMs;
             if (extraMs > 0) this.#deadlineMs = Math.max(this.#deadlineMs, endMs + CHECK_LIMIT_MS);
           }
-          if (this.#nowMs >= endMs) this.#gaveUp.set(error, timeoutMs + (extraMs ?? 0));
+          if (this.#nowMs >= endMs) this.gaveUp.set(error, timeoutMs + (extraMs ?? 0));
           if (this.#nowMs >= endMs || isMistake(error)) throw error;
         }
         await sleep(this.#life, Math.ceil(Math.min(pauseMs, endMs - this.#nowMs)));
@@ -154,10 +148,11 @@ export class FinalCheck {
       return { kind: (await first.run(check)) ? 'passed' : 'unfinished' };
     } catch (error) {
       if (isDisturbed(error)) return { kind: 'disturbed' };
-      if (isLanguageError(error)) return { kind: 'undecided', message: describeError(error) + TWO_CAUSES };
+      if (isLanguageError(error)) return { kind: 'undecided', text: describeError(error) + TWO_CAUSES };
       if (isMistake(error)) throw new LightconeError('LC_USAGE', `\`check\` has a mistake: ${describeError(error)}`);
-      const passesLater = explains && !first.hasWaitedInVain && (await this.#passesLater(life, check));
-      return { kind: 'failed', message: first.describe(error) + (passesLater ? PASSED_LATER : '') };
+      const passedLater = explains && first.gaveUp.size === 0 && (await this.#passesLater(life, check));
+      const failure = { ...locateError(error), waitedMs: first.gaveUp.get(error), passedLater };
+      return { kind: 'failed', text: describeFailure(failure), failure };
     }
   }
 

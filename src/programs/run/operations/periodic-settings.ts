@@ -11,6 +11,8 @@ export type PeriodicSettings = {
   readonly tickMs?: number;
   /** Present if only crashes count in this run: why `check`, assertions and the probe say nothing. */
   readonly notJudged?: string;
+  /** Other seeds do not make up for this run, which was not judged. */
+  readonly mayHideViolation?: boolean;
 };
 
 export const periodicSettingsOf = ({ periodic }: Settings): PeriodicSettings | undefined => periodic as PeriodicSettings | undefined;

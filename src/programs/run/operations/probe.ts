@@ -9,6 +9,7 @@ import type { Plan, Settings } from '../../../simulation/index.ts';
 import { oneLine, statusOfCode } from '../../../traffic/index.ts';
 import type { OperationResult } from '../../definition/operations.ts';
 import { type Life, sleep } from '../../runtime/process/life.ts';
+import { createViolation } from '../violations.ts';
 import type { Ending } from './attempt.ts';
 
 /** Outlasts a lease of 15 minutes, and the 924 seconds after which Linux gives up a connection to a silent peer. */
@@ -37,10 +38,6 @@ export const withProbe = (plan: Plan, excused: readonly string[]): Plan => ({
 /** Undefined if the plan has no probe. */
 export const excusedOf = ({ probe }: Settings): readonly string[] | undefined =>
   (probe as { readonly excused: readonly string[] } | undefined)?.excused;
-
-/** The operation in a violation of the probe. */
-export const brokenOperation = (message: string): string | undefined =>
-  /^(?:broken: )?the operation (.*?) worked before/.exec(message)?.[1];
 
 /** The excused operation that kept failing in a run with this goal. Undefined for any other goal. */
 export const excusedInGoal = (goal: string): string | undefined =>
@@ -143,7 +140,7 @@ class Probe {
 }
 
 function violationOf({ url, failing }: Target, attempts: number, waitedMs: number, repetitions?: Repetitions): InvariantViolation {
-  const [[name, ending] = []] = failing;
+  const [[name = '', ending] = []] = failing;
   const where = url === '' ? '' : ` on ${new URL(url).hostname}`;
   const others = failing.size === 1 ? '' : `. These fail too: ${[...failing.keys()].slice(1).join(', ')}`;
   const tried = `${attempts} attempts in the ${Math.round(waitedMs / 60_000)} minutes after the heal`;
@@ -151,10 +148,8 @@ function violationOf({ url, failing }: Target, attempts: number, waitedMs: numbe
   const answer = body === '' ? '' : `\nIts last answer: ${oneLine(JSON.stringify(body), LONGEST_ANSWER)}`;
   const hits = repetitions?.mostHits ?? 0;
   const leak = hits < 2 ? '' : `\nFirst the same fault broke ${hits} more connections, one at a time. Does a pool never get them back?`;
-  return new InvariantViolation(
-    'broken',
-    `the operation ${name} worked before, but keeps failing${where} with ${ending?.error} (${tried})${others}${answer}${leak}`,
-  );
+  const text = `the operation ${name} worked before, but keeps failing${where} with ${ending?.error} (${tried})${others}${answer}${leak}`;
+  return createViolation({ kind: 'broken', operation: name, text });
 }
 
 /** Resolves with null if all is well, which costs one call of each operation on each instance. A text says why it cannot decide. */

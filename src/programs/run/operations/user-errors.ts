@@ -3,6 +3,7 @@
 import { statusOfCode } from '../../../traffic/index.ts';
 import { FRAME_FILES } from '../../runtime/frame-files.ts';
 import { grpcStatusOfFailure } from '../operation.ts';
+import type { FailedAssertion } from '../violations.ts';
 
 export const isAssertion = (error: unknown): boolean =>
   error instanceof Error && (/Assertion/.test(error.name) || 'matcherResult' in error);
@@ -31,13 +32,21 @@ export function statusesInError(error: unknown): readonly number[] {
 const OWN_FRAME = new RegExp(`^ +at .*${FRAME_FILES.callers.source}`, 'm');
 
 /** The error's text, and the place in the user's code that threw it. */
-export function describeError(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
+export function locateError(error: unknown): FailedAssertion {
+  if (!(error instanceof Error)) return { error: String(error) };
   const [above = ''] = (error.stack ?? '').split(OWN_FRAME, 1);
   const frames = above
     .split('\n')
     .filter((line) => /^ +at /.test(line) && !/node_modules|node:/.test(line) && !FRAME_FILES.clients.test(line));
   const [, file, line] = /([^/\\(]+\.[cm]?[jt]sx?)(?:\?[^:]*)?:(\d+):\d+\)?$/m.exec(frames.join('\n')) ?? [];
   const text = isAssertion(error) || error.name === 'Error' ? error.message : String(error);
-  return `${text.trim()}${file === undefined ? '' : ` (${file}:${line})`}`;
+  return { error: text.trim(), sourceLine: file && `${file}:${line}` };
+}
+
+export const withSourceLine = (text: string, sourceLine: string | undefined): string =>
+  sourceLine === undefined ? text : `${text} (${sourceLine})`;
+
+export function describeError(thrown: unknown): string {
+  const { error, sourceLine } = locateError(thrown);
+  return withSourceLine(error, sourceLine);
 }

@@ -404,7 +404,7 @@ export class Life {
 
   /** The process ends without an uncaught error. `code` is null if a signal ends it. */
   exits(reason: unknown, code: number | null): void {
-    this.wiretap?.uncaught(this, reason);
+    this.wiretap?.uncaught(this, reason, code);
     if (this.listener !== null) return this.listener.failed(reason);
     if (this.ended === null && !this.#isExiting) this.exitCause = handledError.getStore() ?? null;
     this.#end(reason, code);

@@ -14,5 +14,5 @@ export interface Wiretap {
   /** The scope of a request of HTTP/2 that has arrived at a server. */
   scopeOfRequest(socket: object, streamId: number): Scope;
   /** A process ends by an error, an exit or a signal. One with a `listener` is a client of the test, and does not end. */
-  uncaught(process: object, error: unknown): void;
+  uncaught(process: object, error: unknown, exitCode?: number | null): void;
 }

@@ -1,4 +1,5 @@
 /** The simulator as a runner of experiments. Successive experiments share a run, because starting the services costs most. */
+
 import type { ComparisonFinding } from '../../../comparison/index.ts';
 import { LightconeError } from '../../../core/index.ts';
 import type { Ability, Breakdown, ExperimentReply, ExperimentRequest, Outcome, Runner, Work } from '../../../experiments/index.ts';
@@ -8,11 +9,21 @@ import { type ExperimentSource, type NextExperiment, SIMULATED_TIMING } from '..
 import { digestOf, planOfExperiment } from '../../run/experiments/subject.ts';
 import { inTurn } from '../../run/simulation.ts';
 import { instancesOf } from '../../run/start-command.ts';
+import { factsOf } from '../../run/violations.ts';
 import { refusal } from '../../runtime/process/life.ts';
 import type { Finding } from '../finding.ts';
 
 /** Bounds the memory of a run, and the time until Ctrl-C is noticed. */
 const EXPERIMENTS_PER_RUN = 120;
+
+/** Throws unless the run has passed, or a service has ended it. */
+function breakdownOf({ violation }: RunResult): Breakdown | null {
+  if (violation === null) return null;
+  const facts = factsOf(violation);
+  if (facts.kind === 'program-ended') return { kind: 'crash', service: facts.service, error: facts.error, summary: facts.text };
+  if (facts.kind === 'stays-down') return { kind: facts.kind, service: facts.service, error: '', summary: facts.text };
+  throw refusal() ?? new LightconeError('LC_BUG', `the serial comparison failed: ${violation.message}; \`compare: false\` turns it off`);
+}
 
 export class SimulatedRunner implements Runner {
   readonly abilities: readonly Ability[] = ['kill', 'reset', 'stall', 'lag', 'together', 'redelivery', 'skip-time'];
@@ -25,7 +36,6 @@ export class SimulatedRunner implements Runner {
   readonly #program: CheckedOperations;
   readonly #base: Plan;
   readonly #subjectOf: (source: ExperimentSource) => Subject;
-  readonly #serviceOf: (text: string) => string;
 
   /** `base` is a plan of the program without faults. */
   constructor(program: CheckedOperations, nodes: number, base: Plan, subjectOf: (source: ExperimentSource) => Subject) {
@@ -39,7 +49,6 @@ export class SimulatedRunner implements Runner {
     this.instanceNames = instances.map(({ name }) => name);
     this.frontCount = Math.max(hasWorkers ? 2 : 1, instances.filter(({ service }) => service === front?.service).length);
     this.hasSeveralInstances = hasWorkers || new Set(instances.map(({ service }) => service)).size < instances.length;
-    this.#serviceOf = (text) => instances.find(({ name }) => text.split(/[ ,/]/).includes(name))?.service ?? 'default';
   }
 
   async run(work: Work<void>, goesOn: () => boolean): Promise<void> {
@@ -74,22 +83,13 @@ export class SimulatedRunner implements Runner {
       return { experiment: request.experiment, needsRest: request.processes === 'rested' };
     };
     const run = simulate(this.#subjectOf({ first: experiment, next }), planOfExperiment(this.#base, experiment));
-    const breakdown = this.#breakdownOf(run);
+    const breakdown = breakdownOf(run);
     // An experiment that failed on used processes is tried again in the next run.
     if (count > 0) return;
     const runId = this.runs.push(run) - 1;
     resume(
       own === null ? { outcome: null, breakdown: breakdown as Breakdown, isFresh: true, runId } : { outcome: own, isFresh: true, runId },
     );
-  }
-
-  /** Throws unless the run has passed, or a service has ended it. */
-  #breakdownOf({ violation }: RunResult): Breakdown | null {
-    if (violation === null) return null;
-    const summary = violation.message.replace(/^[\w-]+: /, '');
-    const kind = violation.invariant === 'program-ended' ? 'crash' : violation.invariant;
-    if (kind === 'crash' || kind === 'stays-down') return { kind, service: this.#serviceOf(summary), error: violation.message, summary };
-    throw refusal() ?? new LightconeError('LC_BUG', `the serial comparison failed: ${violation.message}; \`compare: false\` turns it off`);
   }
 
   /** Adds a replay to the finding. A run cannot know by itself that its outcome is wrong, so its plan says so. That changes none of its events. */

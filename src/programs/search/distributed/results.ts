@@ -36,6 +36,7 @@ export const isSeedResult = fields<SeedsResult>({
     open: counts,
     faults: counts,
     limits: listOf(text),
+    unchecked: optional(fields<NonNullable<Evidence['unchecked']>>({ seed: amount, reason: text })),
     reads: optional(
       fields<NonNullable<Evidence['reads']>>({
         invoked: amount,

@@ -1,60 +1,43 @@
 /** Turns the failure of a seed into a finding, whose name depends on its cause alone. */
 
-import { crashName, type FindingKind, joinName, nameWords } from '../../../comparison/index.ts';
+import { crashName, joinName, nameWords } from '../../../comparison/index.ts';
 import type { Failure } from '../../../simulation/index.ts';
-import { EDGE_FAILURE, operationAtEdge } from '../../run/operations/edge-failure.ts';
-import { signatureOf } from '../../run/operations/final-check.ts';
-import { brokenOperation } from '../../run/operations/probe.ts';
-import { parseViolation, UPGRADE } from '../../run/rollout/oracle/judge.ts';
 import type { SurvivedViolation } from '../../run/survived-violations.ts';
+import { factsOf, type SeenViolation } from '../../run/violations.ts';
 import { type Finding } from '../finding.ts';
-import type { SearchedProgram } from '../searched-program.ts';
 
 /** The first line of `assert.ok` without a message. The expression follows. */
 const FALSY_EXPRESSION = /^The expression evaluated to a falsy value:\s+(assert(\.ok)?\()?/;
 
-const serviceOf = ({ program }: SearchedProgram, instance: string | undefined): string =>
-  program.instances?.find(({ name }) => name === instance?.split('/', 1)[0])?.service ?? 'default';
+const errorWords = (error: string): string => nameWords(error.replace(FALSY_EXPRESSION, '')) || 'failed';
 
-function assertionWords(text: string): string {
-  const withoutPlace = text.slice(0, text.length - signatureOf(text).length);
-  return nameWords(withoutPlace.replace(FALSY_EXPRESSION, '')) || 'failed';
-}
-
-const textOf = ({ invariant, message }: SurvivedViolation): string =>
-  message.startsWith(`${invariant}: `) ? message.slice(invariant.length + 2) : message;
-
-export function classifyViolation(
-  simulated: SearchedProgram,
-  violation: SurvivedViolation,
-): { readonly kind: FindingKind; readonly name: string } {
-  const { invariant } = violation;
-  const text = textOf(violation);
-  switch (invariant) {
+export function classifyViolation(violation: SeenViolation): Pick<Finding, 'kind' | 'name'> {
+  const facts = factsOf(violation);
+  const { kind } = facts;
+  switch (kind) {
     case 'program-ended':
-      return { kind: 'crash', name: crashName(serviceOf(simulated, text.split(' ', 1)[0]), text) };
+      return { kind: 'crash', name: crashName(facts.service, facts.error) };
     case 'stays-down':
-      return { kind: invariant, name: joinName(invariant, serviceOf(simulated, /healed, (\S+)/.exec(text)?.[1])) };
+      // Users have accepted the name without a service for the workers of a cluster.
+      return { kind, name: facts.isOfWorker === true ? kind : joinName(kind, facts.service) };
     case 'broken':
-      return { kind: invariant, name: `broken:${brokenOperation(text)}` };
-    case EDGE_FAILURE:
-      return { kind: invariant, name: `${invariant}:${operationAtEdge(text)}` };
+    case 'calendar':
+      return { kind, name: `${kind}:${facts.operation}` };
     case 'check':
     case 'assertion':
-      return { kind: invariant, name: `${invariant}:${assertionWords(text)}` };
-    case UPGRADE:
-      return { kind: invariant, name: `${invariant}:${parseViolation(text).name}` };
-    case 'node-failed':
-      return { kind: 'error', name: `error:${assertionWords(text)}` };
-    default:
-      return { kind: 'check', name: `check:${invariant}` };
+      return { kind, name: `${kind}:${errorWords(facts.error)}` };
+    case 'upgrade':
+      return { kind, name: `${kind}:${facts.name}` };
+    case 'other':
+      if (violation.invariant === 'node-failed') return { kind: 'error', name: `error:${errorWords(facts.text)}` };
+      return { kind: 'check', name: `check:${violation.invariant}` };
   }
 }
 
-export function findingOfSeed(simulated: SearchedProgram, failure: Failure): Finding {
+export const nameOfViolation = (violation: SeenViolation): string => classifyViolation(violation).name;
+
+export function findingOfSeed(failure: Failure): Finding {
   const violation = failure.result.violation ?? { invariant: '', message: '' };
-  const [summary = '', ...details] = (violation.invariant === UPGRADE ? parseViolation(textOf(violation)).text : textOf(violation)).split(
-    '\n',
-  );
-  return { ...classifyViolation(simulated, violation), summary, details, failure, origin: 'seed' };
+  const [summary = '', ...details] = factsOf(violation).text.split('\n');
+  return { ...classifyViolation(violation), summary, details, failure, origin: 'seed' };
 }

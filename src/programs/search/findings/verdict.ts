@@ -1,6 +1,5 @@
 /** The verdict of a search. Nothing that happens only sometimes is one: runs are repeated at the end, and have to give the same bytes. */
 import { type CampaignResult, concludeCampaign, evidenceIn, type Plan, type RunResult } from '../../../simulation/index.ts';
-import { uncheckedSeed } from '../../run/operations/clients.ts';
 import type { Finding } from '../finding.ts';
 import { redeliveryGaps } from '../redelivery/redelivery-coverage.ts';
 import { whyNotRepeated, whyPassNotRepeated, whyStateLeaks, whyUnsteady } from '../repetition.ts';
@@ -66,8 +65,8 @@ async function unsteadyDoubt(simulated: SearchedProgram, { seeds: { unsteady: se
 async function doubtOfPass(simulated: SearchedProgram, { seeds, options, first }: EndedSearch): Promise<Doubt | null> {
   if (seeds.runs === 0) return null;
   // A service that keeps `check` from ending may be broken, so other seeds do not make up for such a run.
-  const unchecked = [...evidenceIn(seeds).empty.keys()].find((reason) => uncheckedSeed(reason));
-  if (unchecked !== undefined) return { seed: Number(uncheckedSeed(unchecked)), reason: unchecked, replacesEmptyRuns: true };
+  const { unchecked } = evidenceIn(seeds);
+  if (unchecked !== undefined) return { ...unchecked, replacesEmptyRuns: true };
   const { seed } = first.plan;
   // A run at an edge may not have counted, because it was refused.
   const plan = (): Plan => atUsualDate(drawSeedPlan(simulated, options, seed));

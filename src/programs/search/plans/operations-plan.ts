@@ -11,7 +11,7 @@ import { isIncident, type ProgramFault, slowsStart } from '../../faults/kinds.ts
 import { drawSchedule } from '../../faults/schedule.ts';
 import type { Place } from '../../faults/survey.ts';
 import { PRODUCTION } from '../../run/production.ts';
-import { surviving } from '../../run/survived-violations.ts';
+import { surviving } from '../../run/violations.ts';
 
 /** The first client runs `check`, and the others the operations. */
 const CLIENTS = 7;

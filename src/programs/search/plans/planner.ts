@@ -1,4 +1,5 @@
 /** Prepares and draws the plans of a program with its own operations. */
+
 import { LightconeError } from '../../../core/index.ts';
 import { type Plan, type RunControls, type Subject, simulate } from '../../../simulation/index.ts';
 import type { Instance } from '../../definition/deployment.ts';
@@ -14,6 +15,7 @@ import { prepareFailed } from '../../run/preparation/run-prepare.ts';
 import type { RunOfProgram } from '../../run/run-of-program.ts';
 import { instancesOf } from '../../run/start-command.ts';
 import { drawProgramPlan, faultTargetsOf } from '../../run/subject.ts';
+import { factsOf } from '../../run/violations.ts';
 import { type Life, refusal, stopRun, takeRefusal } from '../../runtime/process/life.ts';
 import { cachedStart } from './cached-start.ts';
 import { type MeasuredStart, Measurements, type Start } from './measurements.ts';
@@ -142,14 +144,14 @@ function measurePrepare(subject: Subject, plan: Plan): number {
   const { timeUs, violation } = simulate({ ...subject, healed: () => 0 }, alone);
   const refused = refusal();
   if (refused !== null) throw refused;
-  if (violation !== null) throw stopRun(prepareFailed(violation.message.replace(/^[\w-]+: /, '')));
+  if (violation !== null) throw stopRun(prepareFailed(factsOf(violation).text));
   return Math.ceil((1.1 * timeUs) / 100_000) * 100;
 }
 
 /** Starts the services once on the slowest links, and returns a time by which they are up in any seed. */
 function measureStart(services: Subject, plan: Plan, currentRun: () => RunOfProgram): MeasuredStart {
   const timers = new TimerOrigins();
-  const starting = (): string | null => currentRun().starting() ?? currentRun().deadService();
+  const starting = (): string | null => currentRun().starting()?.why ?? currentRun().deadService();
   let controls: RunControls | undefined;
   const poll = (life: Life): void => void (starting() === null ? controls?.stop() : life.schedule(POLL_US, () => poll(life)));
   const subject: Subject = {
@@ -181,7 +183,7 @@ function measureStart(services: Subject, plan: Plan, currentRun: () => RunOfProg
   const { timeUs, violation } = simulate(subject, idle, { control });
   const refused = refusal();
   if (refused !== null) throw refused;
-  const problem = violation?.message.replace(/^program-ended: /, '') ?? starting();
+  const problem = violation?.invariant === 'program-ended' ? factsOf(violation).text : (violation?.message ?? starting());
   const hasTimers = timers.all.some(({ role, dueMs }) => role !== 'housekeeping' && Number.isFinite(dueMs));
   if (problem === null) return { startMs: Math.ceil((1.25 * timeUs) / 100_000) * 100 + 100, hasTimers };
   throw stopRun(errorOfStart(services.name, problem, currentRun().failedProcess));

@@ -6,7 +6,7 @@ import { type Plan, type RunResult, type Subject, simulate } from '../../../simu
 import { symptomsIn } from '../../run/rollout/oracle/judge.ts';
 import { changeRollout, type Release } from '../../run/rollout/settings.ts';
 import { inTurn } from '../../run/simulation.ts';
-import { type SurvivedViolation, survivedViolations, surviving } from '../../run/survived-violations.ts';
+import { type SeenViolation, surviving, violationsOf } from '../../run/violations.ts';
 
 /** `alone`: one release does it too. `rare`: it came too seldom to be tied to the mix. */
 export type Blame = 'mix' | 'alone' | 'rare';
@@ -25,7 +25,7 @@ export const controlOf = (plan: Plan, release: Release): Plan => changeRollout(s
 export class Controls {
   readonly #subject: Subject;
   readonly #plan: Plan;
-  readonly #runs = new Map<string, Pick<RunResult, 'coverage' | 'violation'>>();
+  readonly #runs = new Map<string, RunResult>();
 
   constructor(subject: Subject, plan: Plan) {
     this.#subject = subject;
@@ -33,12 +33,12 @@ export class Controls {
   }
 
   /** Without a release, the plan runs with both. */
-  async #run(timing: number, release?: Release): Promise<Pick<RunResult, 'coverage' | 'violation'>> {
+  async #run(timing: number, release?: Release): Promise<RunResult> {
     const key = `${timing} ${release}`;
     const plan = withTiming(release === undefined ? this.#plan : controlOf(this.#plan, release), timing);
-    const { coverage, violation } = this.#runs.get(key) ?? (await inTurn(() => simulate(this.#subject, plan)));
-    this.#runs.set(key, { coverage, violation });
-    return { coverage, violation };
+    const run = this.#runs.get(key) ?? (await inTurn(() => simulate(this.#subject, plan)));
+    this.#runs.set(key, run);
+    return run;
   }
 
   /** The keys of all symptoms that the control runs so far have shown. */
@@ -63,10 +63,9 @@ export class Controls {
   }
 
   /** Whether a release alone has such a violation, as a crash or a failed `check`. */
-  async hasViolation(release: Release, isSame: (violation: SurvivedViolation) => boolean): Promise<boolean> {
+  async hasViolation(release: Release, isSame: (violation: SeenViolation) => boolean): Promise<boolean> {
     for (let timing = 0; timing < CONTROLS_IF_STEADY; timing++) {
-      const { violation, coverage } = await this.#run(timing, release);
-      if ([...(violation === null ? [] : [violation]), ...survivedViolations(coverage)].some(isSame)) return true;
+      if (violationsOf(await this.#run(timing, release)).some(isSame)) return true;
     }
     return false;
   }

@@ -6,7 +6,7 @@ import type { Subjects } from '../../run/operations/subject.ts';
 import { type Behaviour, behaviourOf } from '../../run/rollout/oracle/behaviour.ts';
 import type { RolloutLog } from '../../run/rollout/oracle/log.ts';
 import type { Rollout } from '../../run/rollout/rollout.ts';
-import { survivedViolations } from '../../run/survived-violations.ts';
+import { violationsOf } from '../../run/violations.ts';
 import { Kernel } from '../../runtime/network/kernel.ts';
 import { type Life, refusal, sleep } from '../../runtime/process/life.ts';
 import { readColumns } from './migration-checks.ts';
@@ -53,7 +53,7 @@ export function observe(program: CheckedService, { subject, currentRun }: Subjec
       return new NodeOfProgram({ id, name: 'a client of the test', env: {}, ...currentRun().network, kernel: new Kernel(), start });
     },
   };
-  const { violation, coverage } = simulate(observing, { ...plan, clients: plan.clients + 1, durationMs: A_DAY_MS });
+  const result = simulate(observing, { ...plan, clients: plan.clients + 1, durationMs: A_DAY_MS });
   const refused = refusal();
   if (refused !== null) throw refused;
   const run = currentRun();
@@ -62,7 +62,7 @@ export function observe(program: CheckedService, { subject, currentRun }: Subjec
     behaviour: behaviourOf(log, run),
     log,
     stepsMs: durationsMs,
-    violations: survivedViolations(coverage).length + Number(violation !== null),
+    violations: violationsOf(result).length,
     jobs: run.instanceIds.filter((id) => run.hasFinished(id)).map((id) => run.servers[id - 1] as string),
     columns,
   };

@@ -2,8 +2,8 @@
 import type { Plan, RunResult } from '../../../simulation/index.ts';
 import { suspectsIn, UPGRADE } from '../../run/rollout/oracle/judge.ts';
 import { changeRollout } from '../../run/rollout/settings.ts';
-import { type SurvivedViolation, survivedViolations, surviving } from '../../run/survived-violations.ts';
-import { classifyViolation } from '../findings/seed-findings.ts';
+import { type SeenViolation, surviving, violationsOf } from '../../run/violations.ts';
+import { nameOfViolation } from '../findings/seed-findings.ts';
 import type { SearchedProgram } from '../searched-program.ts';
 import { type Blame, Controls } from './controls.ts';
 import { ofPreviousGoal, rareGoal } from './rollout-coverage.ts';
@@ -51,11 +51,11 @@ export class RolloutSeeds {
       else this.#blames.set(symptom, blame);
       if (blame !== 'mix') return false;
     }
-    const nameOf = (violation: SurvivedViolation): string => classifyViolation(this.#simulated, violation).name;
-    const violations = [...(run.violation === null ? [] : [run.violation]), ...survivedViolations(run.coverage)];
-    for (const name of violations.filter(({ invariant }) => invariant !== UPGRADE).map(nameOf)) {
+    for (const name of violationsOf(run)
+      .filter(({ invariant }) => invariant !== UPGRADE)
+      .map(nameOfViolation)) {
       if (this.#isOfPrevious.has(name)) continue;
-      const isSame = (violation: SurvivedViolation): boolean => nameOf(violation) === name;
+      const isSame = (violation: SeenViolation): boolean => nameOfViolation(violation) === name;
       const isOfPrevious = (await controls.hasViolation('old', isSame)) && !(await controls.hasViolation('new', isSame));
       this.#isOfPrevious.set(name, isOfPrevious);
       if (isOfPrevious && plan.settings.survives !== true) return false;

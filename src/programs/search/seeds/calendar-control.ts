@@ -13,12 +13,12 @@ import { effectGoal } from '../../faults/fault-coverage.ts';
 import { CALENDAR, type CalendarIncident, calendarOf, meetEdge } from '../../faults/kinds/calendar.ts';
 import { ordinaryDayAfter } from '../../faults/kinds/calendar-edges.ts';
 import type { PeriodicWork } from '../../faults/periodic/periodic-work.ts';
-import { blamingEdge, EDGE_FAILURE, operationAtEdge } from '../../run/operations/edge-failure.ts';
+import { blamingEdge } from '../../run/operations/edge-failure.ts';
 import { isServerFailure } from '../../run/operations/probe.ts';
 import { inTurn } from '../../run/simulation.ts';
-import { survivedViolations, surviving } from '../../run/survived-violations.ts';
+import { factsOf, surviving, violationsOf } from '../../run/violations.ts';
 import { EPOCH_MS } from '../../runtime/time/wall-clock.ts';
-import { classifyViolation } from '../findings/seed-findings.ts';
+import { nameOfViolation } from '../findings/seed-findings.ts';
 import { untilJobsHaveRun } from '../plans/jobs-at-edge.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 import { withLatestPlan } from './latest-plan.ts';
@@ -66,8 +66,8 @@ interface Symptoms {
 
 function symptomsOf(simulated: SearchedProgram, { run, results }: SeedRun): Symptoms {
   const accept = ownOperationsOf(simulated)?.accept ?? {};
-  const grave = [...(run.violation === null ? [] : [run.violation]), ...survivedViolations(run.coverage)]
-    .map((violation) => classifyViolation(simulated, violation).name)
+  const grave = violationsOf(run)
+    .map(nameOfViolation)
     .flatMap((name) => (acceptedReason(accept, name) === undefined ? [finds(name)] : []));
   if (run.violation === null && evidenceIn(results).passed === 0) grave.push(TESTS_NOTHING);
   const isRefusal = (ending: string | null): boolean => refusesLogin(statusOfCode(ending));
@@ -189,11 +189,11 @@ export interface ShrinkControl {
 
 /** Without the operations that it needs, an operation may get a server error on any day. */
 export function controlOfShrinking(subject: Subject, { violation }: RunResult): ShrinkControl {
-  if (violation?.invariant !== EDGE_FAILURE) return { subject, holds: () => true };
-  const name = operationAtEdge(violation.message) as string;
+  const facts = violation && factsOf(violation);
+  if (facts?.kind !== 'calendar') return { subject, holds: () => true };
   const watched = withLatestPlan(subject);
   return {
     subject: watched.subject,
-    holds: () => !failingOperations(simulate(subject, surviving(onOrdinaryDay(watched.latestPlan())))).includes(name),
+    holds: () => !failingOperations(simulate(subject, surviving(onOrdinaryDay(watched.latestPlan())))).includes(facts.operation),
   };
 }

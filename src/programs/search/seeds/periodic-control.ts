@@ -3,12 +3,15 @@
  * have deleted old rows by design, and keys have expired. So before such a seed blames the service, the same operations and the same
  * time have to pass with one instance of each service, without faults, and without operations that meet the job.
  */
+
 import type { Fault } from '../../../scenario/index.ts';
 import { type Plan, type RunResult, simulate } from '../../../simulation/index.ts';
 import { oneLine } from '../../../traffic/index.ts';
 import { type PeriodicSettings, periodicSettingsOf } from '../../run/operations/periodic-settings.ts';
+import { withSourceLine } from '../../run/operations/user-errors.ts';
 import { instancesOf } from '../../run/start-command.ts';
 import { type SurvivedViolation, survivedViolations, surviving } from '../../run/survived-violations.ts';
+import { factsOf, type SeenViolation, surviving, violationsOf } from '../../run/violations.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 
 /** What each violation relies on. A crash needs no control. */
@@ -22,8 +25,7 @@ const LONGEST_MESSAGE = 200;
 /** Operations that met the job come this long before the heal. */
 const BEFORE_HEAL_MS = 5000;
 
-const violationsOf = ({ violation, coverage }: RunResult): readonly SurvivedViolation[] =>
-  [...(violation === null ? [] : [violation]), ...survivedViolations(coverage)].filter(({ invariant }) => JUDGES[invariant] !== undefined);
+const judgedIn = (run: RunResult): readonly SeenViolation[] => violationsOf(run).filter(({ invariant }) => JUDGES[invariant] !== undefined);
 
 function controlPlan({ program }: SearchedProgram, plan: Plan, tickMs: number): Plan {
   const instances = instancesOf(program, plan.nodes - (plan.backends?.length ?? 0));
@@ -39,18 +41,18 @@ function controlPlan({ program }: SearchedProgram, plan: Plan, tickMs: number): 
 /** If the control fails too: the same plan, in which only crashes count. Otherwise null. Call it within a turn. */
 export function planIfTimeAloneFails(simulated: SearchedProgram, plan: Plan, run: RunResult): Plan | null {
   const settings = periodicSettingsOf(plan.settings);
-  const seen = violationsOf(run).map(({ invariant }) => invariant);
+  const seen = judgedIn(run).map(({ invariant }) => invariant);
   if (settings?.tickMs === undefined || seen.length === 0) return null;
-  const control = violationsOf(simulate(simulated.subject, controlPlan(simulated, plan, settings.tickMs)));
+  const control = judgedIn(simulate(simulated.subject, controlPlan(simulated, plan, settings.tickMs)));
   const alike = control.find(({ invariant }) => seen.includes(invariant));
   if (alike === undefined) return null;
-  const line = /\(\S+:\d+\)/.exec(alike.message)?.[0];
-  const judge = `${JUDGES[alike.invariant]}${line === undefined ? '' : ` ${line}`}`;
-  // Only the user knows whether the job or `check` is wrong, and says so with `settleMs`. Until then the reason names the seed, and so is no pass.
+  const facts = factsOf(alike);
+  const judge = withSourceLine(JUDGES[alike.invariant] as string, 'sourceLine' in facts ? facts.sourceLine : undefined);
+  // Only the user knows whether the job or `check` is wrong, and says so with `settleMs`. Until then the search is no pass.
   const isOpen = alike.invariant === 'check' && ownOperationsOf(simulated)?.settleMs === undefined;
   const notJudged = isOpen
     ? `\`check\` fails after periodic work in seed ${plan.seed}, even with one instance and no fault (${oneLine(alike.message, LONGEST_MESSAGE)}). ${SET_SETTLE_MS}`
     : `${judge} fails after periodic work even with one instance and no fault, so only crashes counted`;
-  const periodic: PeriodicSettings = { ...settings, notJudged };
+  const periodic: PeriodicSettings = { ...settings, notJudged, ...(isOpen && { mayHideViolation: true }) };
   return { ...plan, settings: { ...plan.settings, periodic } };
 }

@@ -5,7 +5,7 @@
 import { type Plan, type PlannedOperation, simulate } from '../../../simulation/index.ts';
 import { NONE } from '../../../trace/index.ts';
 import { isServerFailure } from '../../run/operations/probe.ts';
-import { surviving } from '../../run/survived-violations.ts';
+import { surviving } from '../../run/violations.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 
 /** More operations than any seed has. */

@@ -1,10 +1,10 @@
 /** Decides how the saved run of a seed is repeated, now that the service or `accept` may have changed. */
 import { type Plan, simulate } from '../../../simulation/index.ts';
 import { inTurn } from '../../run/simulation.ts';
-import { endingAt, type SurvivedViolation, survivedViolations, surviving } from '../../run/survived-violations.ts';
+import { endingAt, type SeenViolation, surviving } from '../../run/violations.ts';
 import { FindingList } from '../findings/finding-list.ts';
 import type { AcceptedFinding } from '../findings/outcome.ts';
-import { classifyViolation } from '../findings/seed-findings.ts';
+import { nameOfViolation } from '../findings/seed-findings.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 
 export interface RepeatedSeed {
@@ -19,12 +19,12 @@ export async function planOfSavedSeed(simulated: SearchedProgram, saved: Plan): 
   const unchanged = { plan: saved, accepted: [], endsAtAccepted: false };
   if (saved.settings.survives !== true && Object.keys(ownOperationsOf(simulated)?.accept ?? {}).length === 0) return unchanged;
   const findings = new FindingList(simulated);
-  const isAccepted = (violation: SurvivedViolation): boolean => findings.noteIfAccepted(classifyViolation(simulated, violation).name);
+  const isAccepted = (violation: SeenViolation): boolean => findings.noteIfAccepted(nameOfViolation(violation));
   const asSaved = await inTurn(() => simulate(simulated.subject, saved));
   if (asSaved.violation !== null && !isAccepted(asSaved.violation)) return unchanged;
   const plan = asSaved.violation === null ? saved : surviving(saved);
-  const { violation, coverage } = plan === saved ? asSaved : await inTurn(() => simulate(simulated.subject, plan));
-  const [other] = survivedViolations(coverage).filter((survived) => !isAccepted(survived));
+  const { violation, survived = [] } = plan === saved ? asSaved : await inTurn(() => simulate(simulated.subject, plan));
+  const [other] = survived.filter((each) => !isAccepted(each));
   const endsAtAccepted = other === undefined && violation !== null && isAccepted(violation);
   return { plan: other === undefined ? plan : endingAt(plan, other), accepted: findings.accepted, endsAtAccepted };
 }

@@ -2,7 +2,6 @@
 import type { Plan } from '../../../simulation/index.ts';
 import { isIncident } from '../../faults/kinds.ts';
 import { isSymptomGoal } from '../../run/rollout/oracle/judge.ts';
-import { isSurvivedGoal } from '../../run/survived-violations.ts';
 
 type Goals = ReadonlyMap<string, number>;
 
@@ -26,6 +25,4 @@ export const seedsByFinding = (goals: Goals): Goals =>
   new Map([...goals].flatMap(([goal, seeds]) => (goal.startsWith(FINDING) ? [[goal.slice(FINDING.length), seeds] as const] : [])));
 
 export const withoutSearchGoals = (goals: Goals): Goals =>
-  new Map(
-    [...goals].filter(([goal]) => !goal.startsWith(FINDING) && !goal.startsWith(AIM) && !isSurvivedGoal(goal) && !isSymptomGoal(goal)),
-  );
+  new Map([...goals].filter(([goal]) => !goal.startsWith(FINDING) && !goal.startsWith(AIM) && !isSymptomGoal(goal)));

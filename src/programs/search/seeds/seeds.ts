@@ -16,11 +16,11 @@ import {
   simulate,
 } from '../../../simulation/index.ts';
 import type { ProgramFault } from '../../faults/kinds.ts';
-import { brokenOperation, withProbe } from '../../run/operations/probe.ts';
+import { withProbe } from '../../run/operations/probe.ts';
 import { rolloutIn } from '../../run/rollout/settings.ts';
 import { inTurn, type SimulatedProgram } from '../../run/simulation.ts';
-import { endingAt, type SurvivedViolation, survivedViolations, surviving } from '../../run/survived-violations.ts';
-import { classifyViolation } from '../findings/seed-findings.ts';
+import { endingAt, factsOf, type SeenViolation, surviving, violationsOf } from '../../run/violations.ts';
+import { nameOfViolation } from '../findings/seed-findings.ts';
 import { drawKeyValuePlan } from '../plans/key-value-plan.ts';
 import { drawRedeliveries } from '../redelivery/draw-redeliveries.ts';
 import { countRedeliveries } from '../redelivery/redelivery-coverage.ts';
@@ -112,8 +112,8 @@ class SeedRunner {
     if (this.#simulated.firstSeed !== undefined) this.#simulated.firstSeed.run ??= run;
     const names = new Set<string>();
     const failures: Failure[] = [];
-    for (const violation of [...(run.violation === null ? [] : [run.violation]), ...survivedViolations(run.coverage)]) {
-      const name = this.#nameOf(violation);
+    for (const violation of violationsOf(run)) {
+      const name = nameOfViolation(violation);
       if (needsFailures && !names.has(name) && this.#needsFailure(name, seed))
         failures.push(violation === run.violation ? (results.failures[0] as Failure) : await this.#failureAt(violation, plan));
       names.add(name);
@@ -148,10 +148,10 @@ class SeedRunner {
         return unjudged === null ? first : runPlan(unjudged);
       });
       if ((await this.#rollouts?.holds(ran.plan, ran.run)) === false) continue;
-      const name = ran.run.violation?.invariant === 'broken' ? brokenOperation(ran.run.violation.message) : undefined;
-      if (name === undefined || this.#failsWithoutFaults.has(name)) return ran;
-      const fails = await inTurn(() => failsWithoutFaults(this.#simulated, this.#options.nodes ?? program.nodes, name));
-      this.#failsWithoutFaults.set(name, fails);
+      const facts = ran.run.violation && factsOf(ran.run.violation);
+      if (facts?.kind !== 'broken' || this.#failsWithoutFaults.has(facts.operation)) return ran;
+      const fails = await inTurn(() => failsWithoutFaults(this.#simulated, this.#options.nodes ?? program.nodes, facts.operation));
+      this.#failsWithoutFaults.set(facts.operation, fails);
       if (!fails) return ran;
     }
   }
@@ -165,24 +165,20 @@ class SeedRunner {
     return acceptedReason(ownOperationsOf(this.#simulated)?.accept ?? {}, name) !== undefined;
   }
 
-  #nameOf(violation: SurvivedViolation): string {
-    return classifyViolation(this.#simulated, violation).name;
-  }
-
   /** A run that ended at an accepted violation has tested nothing, unless only the probe was left. */
   #evidenceOf({ violation }: RunResult, results: CampaignResult): NonNullable<CampaignResult['evidence']> {
     const evidence = evidenceIn(results);
-    if (violation === null || !this.#isAccepted(this.#nameOf(violation))) return evidence;
+    if (violation === null || !this.#isAccepted(nameOfViolation(violation))) return evidence;
     if (violation.invariant === 'broken') return { ...evidence, passed: 1 };
-    return { ...evidence, empty: new Map([[`the accepted finding ${this.#nameOf(violation)} ended the run`, 1]]) };
+    return { ...evidence, empty: new Map([[`the accepted finding ${nameOfViolation(violation)} ended the run`, 1]]) };
   }
 
   /** Runs the plan again up to the violation. If it does not come again, the failure still says what was seen. */
-  async #failureAt(seen: SurvivedViolation, survivingPlan: Plan): Promise<Failure> {
+  async #failureAt(seen: SeenViolation, survivingPlan: Plan): Promise<Failure> {
     const { subject } = this.#simulated;
     const plan = endingAt(survivingPlan, seen);
     const run = await inTurn(() => simulate(subject, plan));
-    const hasRepeated = run.violation !== null && this.#nameOf(run.violation) === this.#nameOf(seen);
+    const hasRepeated = run.violation !== null && nameOfViolation(run.violation) === nameOfViolation(seen);
     const result = hasRepeated ? run : { ...run, violation: { ...seen, step: run.steps, timeUs: run.timeUs } };
     return { seed: plan.seed, plan, result, replay: replayOf(subject.name, plan, result) };
   }

@@ -5,6 +5,7 @@ import { InvariantViolation } from '../../../../core/index.ts';
 import type { CheckedOperations } from '../../../definition/operations.ts';
 import { type Life, sleep } from '../../../runtime/process/life.ts';
 import type { RunOfProgram } from '../../run-of-program.ts';
+import { createViolation } from '../../violations.ts';
 import type { Rollout } from '../rollout.ts';
 import { type Evidence, missingEffects, symptomsOf } from './symptoms.ts';
 
@@ -23,12 +24,6 @@ export const isSymptomGoal = (goal: string): boolean => goal.startsWith(SYMPTOM)
 export const symptomsIn = (coverage: ReadonlyMap<string, number>): readonly string[] => goalsWith(SYMPTOM, coverage);
 /** The keys of the symptoms that became violations. */
 export const suspectsIn = (coverage: ReadonlyMap<string, number>): readonly string[] => goalsWith(SUSPECT, coverage);
-
-/** Separates the name of the finding from the text of a violation. */
-export function parseViolation(text: string): { readonly name: string; readonly text: string } {
-  const [, name = '', rest = text] = /^\[(.*?)\] (.*)$/s.exec(text) ?? [];
-  return { name, text: rest };
-}
 
 /**
  * Waits for work that is still missing, and returns the violations. What follows the first symptom may be its consequence, and only
@@ -60,7 +55,7 @@ export async function judgeRollout(
     seen.add(symptom.key);
     const { name, lines, messages } = symptom.describe();
     if (violations.has(name)) continue;
-    const violation = new InvariantViolation(UPGRADE, `[${name}] ${lines.join('\n')}`);
+    const violation = createViolation({ kind: UPGRADE, name, text: lines.join('\n') });
     violations.set(name, violation);
     reach(SUSPECT + symptom.key);
     const cited = messages.map(({ process, exchange, sentUs }) => ({ node: process.node, text: exchange.text, sentUs }));

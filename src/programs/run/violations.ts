@@ -1,0 +1,64 @@
+/**
+ * The violations of a program, as data. Names and verdicts follow from their facts, and never from their messages.
+ * A run can go on after a crash, a failed assertion or a failed `check`, so that none hides what comes after it. To show one of
+ * them, the same plan runs again and ends at it.
+ */
+import { InvariantViolation } from '../../core/index.ts';
+import type { Plan, RunResult, Settings, Violation } from '../../simulation/index.ts';
+import { withoutValues } from '../../traffic/index.ts';
+
+export interface FailedAssertion {
+  /** The text of the error that the user's code threw. */
+  readonly error: string;
+  /** Such as `program.ts:12`. */
+  readonly sourceLine?: string | undefined;
+  /** How long `eventually` had retried. */
+  readonly waitedMs?: number | undefined;
+  /** `check` passed when it ran once more. */
+  readonly passedLater?: boolean;
+}
+
+/** `kind` is the name of the invariant. `text` is for people: the message without that name. */
+export type ViolationFacts = { readonly text: string } & (
+  | { readonly kind: 'program-ended'; readonly service: string; readonly error: string }
+  | { readonly kind: 'stays-down'; readonly service: string; readonly isOfWorker?: boolean }
+  | { readonly kind: 'broken' | 'calendar'; readonly operation: string }
+  | ({ readonly kind: 'check' | 'assertion' } & FailedAssertion)
+  | { readonly kind: 'upgrade'; readonly name: string }
+);
+
+export type SeenViolation = Omit<Violation, 'step' | 'timeUs'>;
+
+export const createViolation = (facts: ViolationFacts): InvariantViolation =>
+  new InvariantViolation(facts.kind, facts.kind === 'upgrade' ? `[${facts.name}] ${facts.text}` : facts.text, facts);
+
+/** `process` is the name of the process. `note` follows the error in the message. */
+export const programEnded = (process: string, service: string, error: string, note = ''): InvariantViolation =>
+  createViolation({ kind: 'program-ended', service, error, text: `${process} ended by itself: ${error}${note}` });
+
+/** The simulator's own violations, such as `linearizability`, have only their text. */
+export const factsOf = ({ invariant, message, facts }: SeenViolation): ViolationFacts | { readonly kind: 'other'; readonly text: string } =>
+  (facts as ViolationFacts | undefined) ?? { kind: 'other', text: message.slice(`${invariant}: `.length) };
+
+/** The violation that ended a run, and then those that it survived. */
+export const violationsOf = ({ violation, survived = [] }: RunResult): readonly SeenViolation[] =>
+  violation === null ? survived : [violation, ...survived];
+
+/** Saved plans contain it. It stays the same while the run is shrunk. `check` fails at most once in a run. */
+const keyOf = ({ invariant, message }: SeenViolation): string =>
+  invariant === 'check' ? invariant : withoutValues(message.split('\n', 1)[0] as string);
+
+/** The same plan, which survives all violations that a run can survive. */
+export function surviving(plan: Plan): Plan {
+  const { endsAt, ...settings } = plan.settings;
+  return { ...plan, settings: { ...settings, survives: true } };
+}
+
+/** The same plan, which ends at this violation. It survives the others as before. */
+export const endingAt = (plan: Plan, violation: SeenViolation): Plan => ({
+  ...plan,
+  settings: { ...plan.settings, endsAt: keyOf(violation) },
+});
+
+export const isSurvived = ({ survives, endsAt }: Settings, violation: SeenViolation): boolean =>
+  survives === true && keyOf(violation) !== endsAt;
