@@ -6,6 +6,8 @@ const EFFECT = 'fault ';
 const PLACE = 'place ';
 const SENT = 'sent ';
 export const RESTART_GOAL = 'restarted by the supervisor';
+/** Reached by each run that is aimed at a tick. */
+export const TICK_GOAL = 'waited for periodic work';
 
 export const effectGoal = (kind: string, where: string): string => `${EFFECT}${kind}: ${where}`;
 export const placeGoal = (key: string): string => PLACE + key;

@@ -5,11 +5,11 @@
 
 import type { NodeId } from '../../core/index.ts';
 import { type Fault, momentaryFaults } from '../../scenario/index.ts';
-import type { FaultControls, FaultReactions, Settings } from '../../simulation/index.ts';
+import type { FaultControls, FaultReactions } from '../../simulation/index.ts';
 import { asFormerly } from '../../traffic/index.ts';
 import type { EffectContext, Running, Target } from '../faults/effect-context.ts';
 import { Effects } from '../faults/effects.ts';
-import { effectGoal, placeGoal, RESTART_GOAL, sentGoal } from '../faults/fault-coverage.ts';
+import { effectGoal, placeGoal, RESTART_GOAL, sentGoal, TICK_GOAL } from '../faults/fault-coverage.ts';
 import { type Incident, placeInWords } from '../faults/incident.ts';
 import { effectOf, isIncident } from '../faults/kinds.ts';
 import { Middlebox, type MiddleboxListener, type Passage } from '../faults/middlebox.ts';
@@ -18,17 +18,11 @@ import { usesGrpc } from '../runtime/modules/grpc-channels.ts';
 import { currentFlow } from '../runtime/network/flows.ts';
 import type { Life } from '../runtime/process/life.ts';
 import type { Program } from './node-of-program.ts';
-import { periodicSettingsOf, TICK_GOAL } from './operations/periodic-settings.ts';
 import type { RunOfProgram } from './run-of-program.ts';
 import { RECOVERY_MS, Supervisor, staysDown } from './supervisor.ts';
 
-/** Plans that earlier releases saved lack these settings, and run as they did then. */
-export const PRODUCTION = { production: true, masksRandomValues: true, quietServers: true } as const;
-export const isProduction = (settings: Settings): boolean => settings.production === true;
-
 export interface ProductionOptions {
   readonly seed: number;
-  readonly settings: Settings;
   readonly reach: (goal: string) => void;
   readonly allowUncaught: boolean | RegExp | undefined;
 }
@@ -60,20 +54,15 @@ export class Production implements FaultReactions {
   readonly #running = new Map<NodeId, Running>();
   readonly #effects: Effects;
   readonly #troubles = new Map<Fault, () => void>();
-  /** No `check` waits for the services at the end of the run. */
-  readonly #awaitsRecovery: boolean;
-  readonly #masksRandomValues: boolean;
   #armed: Armed[] = [];
   #lateResets = 0;
   #workerCrashes = 0;
   #watcher: InstanceWatcher | null = null;
 
-  constructor(run: RunOfProgram, controls: FaultControls, { seed, settings, reach, allowUncaught = false }: ProductionOptions) {
+  constructor(run: RunOfProgram, controls: FaultControls, { seed, reach, allowUncaught = false }: ProductionOptions) {
     this.#run = run;
     this.#controls = controls;
     this.#reach = reach;
-    this.#awaitsRecovery = settings.awaitsRecovery === true;
-    this.#masksRandomValues = settings.masksRandomValues === true;
     this.supervisor = new Supervisor(controls, {
       serviceOf: (id) => run.serviceOf(id),
       allows: (id, error) => {
@@ -83,12 +72,12 @@ export class Production implements FaultReactions {
       },
       survives: (crash, isOfWorker) =>
         (isOfWorker && ++this.#workerCrashes <= (this.#watcher?.toleratedWorkerCrashes ?? 0)) || run.survive(crash),
-      firstStartUs: Number(settings.startMs ?? 0) * 1000,
+      firstStartUs: run.settings.startMs * 1000,
       restarted: () => reach(RESTART_GOAL),
     });
     this.#effects = new Effects({ run, controls, supervisor: this.supervisor, running: this.#running, seed });
-    if (periodicSettingsOf(settings)?.tickMs !== undefined) reach(TICK_GOAL);
-    if (settings.burst === true) reach(effectGoal('burst', 'in one round'));
+    if (run.settings.periodic?.tickMs !== undefined) reach(TICK_GOAL);
+    if (run.settings.burst === true) reach(effectGoal('burst', 'in one round'));
   }
 
   /** Grows whenever a service still feels a fault: a process ends, or finds that a connection is gone. */
@@ -128,7 +117,7 @@ export class Production implements FaultReactions {
       ...watcher,
       passes: (passage) => {
         watcher?.passes(passage);
-        this.#passes(id, this.#masksRandomValues ? passage : { ...passage, request: asFormerly(passage.request) });
+        this.#passes(id, this.#run.settings.masksRandomValues ? passage : { ...passage, request: asFormerly(passage.request) });
       },
       failed: () => {
         if (this.supervisor.hasHadFault) this.#lateResets++;
@@ -189,7 +178,7 @@ export class Production implements FaultReactions {
     this.#armed = [];
     this.supervisor.healed();
     this.#effects.heal();
-    if (!this.#awaitsRecovery || this.#run.notRecovered() === null) return false;
+    if (!this.#run.settings.awaitsRecovery || this.#run.notRecovered() === null) return false;
     this.#awaitRecovery(this.#controls.nowUs + RECOVERY_MS * 1000);
     return true;
   }

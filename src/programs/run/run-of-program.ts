@@ -1,7 +1,6 @@
 /** What the nodes of a program share during one run, and what outlives their processes: names, kernels, stubbed hosts, start-up. */
 
 import { type NodeId, synchronous } from '../../core/index.ts';
-import type { Settings } from '../../simulation/index.ts';
 import type { HostRequest } from '../../traffic/index.ts';
 import { databaseNodesOf, nodesOf } from '../databases/replicas/layout.ts';
 import { ReplicaSets } from '../databases/replicas/replica-sets.ts';
@@ -25,6 +24,7 @@ import type { Program } from './node-of-program.ts';
 import type { Production } from './production.ts';
 import type { Rollout } from './rollout/rollout.ts';
 import { MIGRATION_NODE } from './rollout/settings.ts';
+import type { ProgramSettings } from './settings.ts';
 import { instancesOf, runStartCommand, urlOfInstance } from './start-command.ts';
 import type { Outage } from './supervisor.ts';
 import type { Tap } from './tap.ts';
@@ -43,6 +43,7 @@ const LONGEST_START_US = 10_000_000;
 const outageOf = ({ service }: Instance, why: string): Outage => ({ service: service ?? 'default', why });
 
 export class RunOfProgram implements Deployment {
+  readonly settings: ProgramSettings;
   /** What the definition's `state` made. */
   readonly state: unknown;
   /** Null in runs that earlier releases saved. */
@@ -60,10 +61,6 @@ export class RunOfProgram implements Deployment {
   tap: Tap | null = null;
   /** No instance waits for another one's first start. */
   startsTogether = false;
-  /** Present if some services need others in order to start. Each then waits for those before it. */
-  serviceOrder: readonly string[] | undefined;
-  /** A first start lasts until the instance listens, or has no more statements to send. False in runs that earlier releases saved. */
-  awaitsStartUp = false;
   /** `prepare` is running. No fault is aimed at its requests. */
   isPreparing = false;
   /** The servers that are reached at the addresses of the project's own settings. Empty in runs that earlier releases saved. */
@@ -72,7 +69,6 @@ export class RunOfProgram implements Deployment {
   readonly survived = new Map<string, SeenViolation>();
   /** The clients could not check the run, for a reason that may be a bug. */
   mayHideViolation = false;
-  readonly #settings: Settings;
   readonly #program: CheckedService;
   readonly #databaseNodes: readonly string[];
   #instances: readonly Instance[] = [];
@@ -85,8 +81,8 @@ export class RunOfProgram implements Deployment {
   /** Why the latest process of an instance seems to have died, although its exit code is 0. */
   readonly #doubts = new Map<Instance, string>();
 
-  constructor(program: CheckedService, settings: Settings) {
-    this.#settings = settings;
+  constructor(program: CheckedService, settings: ProgramSettings) {
+    this.settings = settings;
     this.#program = program;
     this.#databaseNodes = databaseNodesOf(program);
     this.state = synchronous(program.state?.(), '`state` of a program');
@@ -96,7 +92,7 @@ export class RunOfProgram implements Deployment {
   /** Records the violation if the run survives it. Returns false if it ends the run. */
   survive({ invariant, message, facts }: SeenViolation): boolean {
     const violation = { invariant, message, facts };
-    if (!isSurvived(this.#settings, violation)) return false;
+    if (!isSurvived(this.settings, violation)) return false;
     this.survived.set(message, violation);
     return true;
   }
@@ -281,8 +277,9 @@ export class RunOfProgram implements Deployment {
     return this.#doubts.values().next().value ?? null;
   }
 
-  /** With `rolling`, an instance first starts when the one before it is up, as in a deployment. Their migrations then do not collide. */
-  startInstance(life: Life, id: NodeId, rolling: boolean): void {
+  /** In a rolling start, an instance first starts when the one before it is up, as in a deployment. Their migrations then do not collide. */
+  startInstance(life: Life, id: NodeId): void {
+    const rolling = this.settings.rollingStart;
     const start = (): void => this.#start(life, id, rolling);
     const awaitTurn = (): void => {
       const hasToWait = rolling && !this.#awaitedBy(id).every((other) => this.#up.has(other));
@@ -298,7 +295,7 @@ export class RunOfProgram implements Deployment {
 
   /** The instances that have to be up before this one first starts. */
   #awaitedBy(id: NodeId): readonly NodeId[] {
-    const rank = (one: NodeId): number => this.serviceOrder?.indexOf(this.serviceOf(one)) ?? 0;
+    const rank = (one: NodeId): number => this.settings.serviceOrder?.indexOf(this.serviceOf(one)) ?? 0;
     return this.instanceIds.filter((other) => rank(other) < rank(id) || (!this.startsTogether && rank(other) === rank(id) && other < id));
   }
 
@@ -349,7 +346,7 @@ export class RunOfProgram implements Deployment {
     const instance = this.#instances[id - 1] as Instance;
     const [isFront, startUs] = [this.#front.includes(instance), life.nowUs];
     const supervisor = this.production?.supervisor;
-    const isAwaited = this.awaitsStartUp && rolling && !this.#up.has(id);
+    const isAwaited = this.settings.awaitsStartUp && rolling && !this.#up.has(id);
     let quietPolls = 0;
     const isWorkerUp = (waitedUs: number): boolean => {
       quietPolls = this.production?.isBusy(id) === true || processTableOf(life).hasUnbegunChild ? 0 : quietPolls + 1;

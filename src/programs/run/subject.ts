@@ -10,7 +10,6 @@ import {
   Invariants,
   type Plan,
   type Printed,
-  type Settings,
   type Subject,
 } from '../../simulation/index.ts';
 import { chooseEngine, type DatabaseName, databases } from '../databases/databases.ts';
@@ -37,12 +36,13 @@ import { CONTAINER_VARIABLES, environmentOf } from './environment.ts';
 import { createMailRoutes } from './mail/mail-routes.ts';
 import { NodeOfProgram } from './node-of-program.ts';
 import { carriedOut, type Operation } from './operation.ts';
-import { isProduction, Production } from './production.ts';
+import { Production } from './production.ts';
 import { releasesOf } from './rollout/releases.ts';
 import { type Releases, Rollout } from './rollout/rollout.ts';
-import { isRolloutStep, MIGRATION_NODE, rolloutIn, stepWords } from './rollout/settings.ts';
+import { isRolloutStep, MIGRATION_NODE, stepWords } from './rollout/settings.ts';
 import { RunOfProgram } from './run-of-program.ts';
 import { segments } from './segment-words.ts';
+import { settingsOf } from './settings.ts';
 import { instancesOf, urlOfInstance } from './start-command.ts';
 import { tapOf } from './tap.ts';
 
@@ -95,31 +95,27 @@ interface Deployment {
   readonly releases?: Releases | undefined;
 }
 
-function createNode(
-  { program, run, backends }: Deployment,
-  id: NodeId,
-  servers: number,
-  { tcpResets, rollingStart, afterSetup, experiment, periodic, containerVariables, quietServers }: Settings,
-): Node<Segment, null, Printed> {
+function createNode({ program, run, backends }: Deployment, id: NodeId, servers: number): Node<Segment, null, Printed> {
+  const { tcpResets, afterSetup, experiment, periodic, containerVariables, quietServers } = run.settings;
   const services = run.resize(servers).length;
   const migrating = run.rollout?.beforeStart(id) ?? null;
   if (migrating !== null) return migrating;
   const name = run.servers[id - 1] as string;
   const set = run.replicas.of(name);
   const start = (life: Life): void => {
-    if (id <= services) run.startInstance(life, id, rollingStart === true);
+    if (id <= services) run.startInstance(life, id);
     else if (isDatabase(name) && program.databases.includes(name))
-      backends.start(name, life, run.startsAgain(id), { opensContents: experiment !== undefined, isQuiet: quietServers === true });
+      backends.start(name, life, run.startsAgain(id), { opensContents: experiment !== undefined, isQuiet: quietServers });
     else if (set !== undefined) set.start(name, life, run.startsAgain(id));
     else run.hostAt(id)?.start(life);
     if (run.production !== null && set === undefined) serverNodeOf(life)?.skipIdleWakeUps();
     if (periodic !== undefined) serverNodeOf(life)?.skipLongIdleTimes();
   };
-  const usual = containerVariables === true ? CONTAINER_VARIABLES : {};
+  const usual = containerVariables ? CONTAINER_VARIABLES : {};
   const env = id <= services ? { ...usual, ...environmentOf(run.rollout?.programOf(id) ?? program, id, services) } : { HOSTNAME: name };
-  const kernel = run.kernelOf(id, tcpResets === true);
+  const kernel = run.kernelOf(id, tcpResets);
   // The setup ran as node 1 of seed 1, whose ids must not be drawn again.
-  const salt = Number(id === 1 && afterSetup === true);
+  const salt = Number(id === 1 && afterSetup);
   const service = run.serviceOf(id);
   return new NodeOfProgram({
     id,
@@ -146,13 +142,11 @@ function withSteps(reactions: FaultReactions, rollout: Rollout): FaultReactions 
 
 /** Sets a run up as its plan says, before any node starts. */
 function beginRun({ program, run, backends, releases }: Deployment, parts: RunParts, reach: (goal: string) => void): FaultReactions | null {
-  const { settings } = parts.world.plan;
+  const { settings } = run;
   setFirstDate(run.clocks, parts.world.plan.faults);
-  run.serviceOrder = settings.serviceOrder as readonly string[] | undefined;
-  run.awaitsStartUp = settings.awaitsStartUp === true;
-  if (settings.relativeStacks === true) shortenStackPaths((instancesOf(program, 1)[0] as Instance).entry, releases?.previous.folders);
-  if (settings.databaseRoutes === true) run.routes.push(...createDatabaseRoutes(program));
-  if (settings.acceptsMail === true) run.routes.push(...createMailRoutes(program.mailHosts ?? [], { store: run.mail, state: run.state }));
+  if (settings.relativeStacks) shortenStackPaths((instancesOf(program, 1)[0] as Instance).entry, releases?.previous.folders);
+  if (settings.databaseRoutes) run.routes.push(...createDatabaseRoutes(program));
+  if (settings.acceptsMail) run.routes.push(...createMailRoutes(program.mailHosts ?? [], { store: run.mail, state: run.state }));
   run.tap = tapOf(parts.observer);
   const controls = new CausedFaults(parts);
   run.hasMigrationNode = parts.world.plan.backends?.at(-1) === MIGRATION_NODE;
@@ -160,10 +154,10 @@ function beginRun({ program, run, backends, releases }: Deployment, parts: RunPa
   const idOf = (name: string): NodeId => run.servers.indexOf(name) + 1;
   for (const layout of program.clusters ?? [])
     run.replicas.add({ layout, servers: backends.serversOf(layout), controls, listener: run.tap, idOf, reach });
-  run.production = isProduction(settings)
-    ? new Production(run, controls, { seed: parts.world.plan.seed, settings, reach, allowUncaught: program.allowUncaught })
+  run.production = settings.production
+    ? new Production(run, controls, { seed: parts.world.plan.seed, reach, allowUncaught: program.allowUncaught })
     : null;
-  const rollout = rolloutIn(settings);
+  const { rollout } = settings;
   if (rollout === undefined || run.production === null) return run.production;
   if (releases === undefined) throw new LightconeError('LC_USAGE', 'the run is a rollout: name its previous release with --upgrade-from');
   run.rollout = new Rollout(releases, rollout, run, controls, reach);
@@ -183,7 +177,7 @@ export function deployed(program: CheckedService): DeployedSubject {
   const backends = backendsOf(program);
   const releases = releasesOf(program);
   const oldBackends = releases && backendsOf({ ...releases.previous.program, name: `${program.name} at ${releases.previous.label}` });
-  const backendsIn = (settings: Settings): Backends => (rolloutIn(settings)?.from === 'old' ? (oldBackends ?? backends) : backends);
+  const backendsOfRun = (): Backends => (run.settings.rollout?.from === 'old' ? (oldBackends ?? backends) : backends);
   const hasCodeInSetup = [program, releases?.previous.program].some((one) => one?.setupSteps?.steps.some(({ kind }) => kind !== 'sql'));
   const subject: Subject = {
     name: program.name,
@@ -208,7 +202,7 @@ export function deployed(program: CheckedService): DeployedSubject {
     mustConverge: () => false,
     afterRun: () => ({ survived: [...run.survived.values()], mayHideViolation: run.mayHideViolation }),
     invariants(_reach, _world, settings) {
-      run = new RunOfProgram(program, settings);
+      run = new RunOfProgram(program, settingsOf({ settings }));
       removeDisks();
       releaseRun();
       undoPatchesOfEarlierRun();
@@ -217,8 +211,8 @@ export function deployed(program: CheckedService): DeployedSubject {
       return new Invariants();
     },
     operatorActions: [LOSE_ANSWER, ...effects.keys(), ...Object.keys(stepWords)],
-    reactToFaults: (parts, reach) => beginRun({ program, run, backends: backendsIn(parts.world.plan.settings), releases }, parts, reach),
-    createQueues: (settings) => (isProduction(settings) ? createConnectionQueues() : undefined),
+    reactToFaults: (parts, reach) => beginRun({ program, run, backends: backendsOfRun(), releases }, parts, reach),
+    createQueues: (settings) => (settingsOf({ settings }).production ? createConnectionQueues() : undefined),
     faulted(id, fault, phase) {
       const disk = diskOf(id);
       if (fault === 'action' && phase === 'start' && run.production === null) run.hostAt(id)?.loseNextAnswer();
@@ -231,7 +225,7 @@ export function deployed(program: CheckedService): DeployedSubject {
     answerWhileDown: (id, segment) => run.kernelOf(id)?.answer(segment as Segment) ?? null,
     ...backends.ofSubject,
     backends: [...databaseNodesOf(program), ...faultTargetsOf(program, 0).hosts],
-    create: (id, { length }, settings) => createNode({ program, run, backends: backendsIn(settings) }, id, length, settings),
+    create: (id, { length }) => createNode({ program, run, backends: backendsOfRun() }, id, length),
     client: () => null,
   };
   return { subject: { ...subject, beyond: goalsOf(subject).map(({ name }) => name) }, currentRun: () => run };
@@ -244,14 +238,14 @@ export function programSubject(program: CheckedProgram): DeployedSubject {
   const subject: Subject = {
     ...services,
     model: program.model,
-    client(id, [server = 1], { tcpResets }) {
+    client(id, [server = 1]) {
       const url = urlOfInstance(instancesOf(program, server).at(-1) as Instance);
       return new NodeOfProgram({
         id,
         name: `the client of n${server}`,
         env: {},
         ...currentRun().listeners,
-        kernel: tcpResets === true ? new Kernel() : undefined,
+        kernel: currentRun().settings.tcpResets ? new Kernel() : undefined,
         names: new Map([[`n${server}`, server]]),
         start: () => undefined,
         ask: (life, request, answer) => ask(program, url, life, request, answer),

@@ -3,9 +3,11 @@
  * A run can go on after a crash, a failed assertion or a failed `check`, so that none hides what comes after it. To show one of
  * them, the same plan runs again and ends at it.
  */
+
 import { InvariantViolation } from '../../core/index.ts';
-import type { Plan, RunResult, Settings, Violation } from '../../simulation/index.ts';
+import type { Plan, RunResult, Violation } from '../../simulation/index.ts';
 import { withoutValues } from '../../traffic/index.ts';
+import { type ProgramSettings, withSettings } from './settings.ts';
 
 export interface FailedAssertion {
   /** The text of the error that the user's code threw. */
@@ -49,16 +51,10 @@ const keyOf = ({ invariant, message }: SeenViolation): string =>
   invariant === 'check' ? invariant : withoutValues(message.split('\n', 1)[0] as string);
 
 /** The same plan, which survives all violations that a run can survive. */
-export function surviving(plan: Plan): Plan {
-  const { endsAt, ...settings } = plan.settings;
-  return { ...plan, settings: { ...settings, survives: true } };
-}
+export const surviving = (plan: Plan): Plan => withSettings(plan, { survives: true, endsAt: undefined });
 
 /** The same plan, which ends at this violation. It survives the others as before. */
-export const endingAt = (plan: Plan, violation: SeenViolation): Plan => ({
-  ...plan,
-  settings: { ...plan.settings, endsAt: keyOf(violation) },
-});
+export const endingAt = (plan: Plan, violation: SeenViolation): Plan => withSettings(plan, { endsAt: keyOf(violation) });
 
-export const isSurvived = ({ survives, endsAt }: Settings, violation: SeenViolation): boolean =>
+export const isSurvived = ({ survives, endsAt }: ProgramSettings, violation: SeenViolation): boolean =>
   survives === true && keyOf(violation) !== endsAt;

@@ -28,8 +28,8 @@ import { CALENDAR } from '../faults/kinds/calendar.ts';
 import { drawFault, type ProgramFault } from '../faults/kinds.ts';
 import { NodeOfProgram } from '../run/node-of-program.ts';
 import { LINGER_MS } from '../run/operations/final-check.ts';
-import { PRODUCTION } from '../run/production.ts';
 import type { RunOfProgram } from '../run/run-of-program.ts';
+import { PRODUCTION, withSettings } from '../run/settings.ts';
 import { inTurn, prepared } from '../run/simulation.ts';
 import { instancesOf, urlOfInstance } from '../run/start-command.ts';
 import { deployed, drawProgramPlan, faultTargetsOf, serviceSubject } from '../run/subject.ts';
@@ -220,8 +220,7 @@ class Scenario<T> implements Simulation {
     const plan = drawProgramPlan(subject, seed, service.nodes, []);
     const workload = { ...plan.workload, planned: [] };
     this.#plan = {
-      ...plan,
-      settings: { ...plan.settings, ...PRODUCTION },
+      ...withSettings(plan, PRODUCTION),
       names: this.#targets.services,
       clients: 1,
       durationMs: settings.limitMs,

@@ -2,7 +2,7 @@
 
 import { type InvariantViolation, LightconeError, type NodeId, Random, type Reply } from '../../../core/index.ts';
 import type { Fault } from '../../../scenario/index.ts';
-import { type Goal, Invariants, type PlannedOperation, type Settings } from '../../../simulation/index.ts';
+import { type Goal, Invariants, type PlannedOperation } from '../../../simulation/index.ts';
 import { statusOfCode } from '../../../traffic/index.ts';
 import { createQueries } from '../../databases/queries.ts';
 import type { CheckContext, CheckedOperations, OperationResult } from '../../definition/operations.ts';
@@ -21,8 +21,7 @@ import { createViolation } from '../violations.ts';
 import { attemptOperation, type Ending } from './attempt.ts';
 import { edgeFailure } from './edge-failure.ts';
 import { CHECK_LIMIT_MS, type CheckOutcome, FinalCheck } from './final-check.ts';
-import { periodicSettingsOf } from './periodic-settings.ts';
-import { excusedOf, isServerFailure, type ProbeCall, probe } from './probe.ts';
+import { isServerFailure, type ProbeCall, probe } from './probe.ts';
 import { repeatFaults } from './repeat-faults.ts';
 import { describeError, isAssertion, isRequestError, locateError, statusesInError } from './user-errors.ts';
 
@@ -52,7 +51,6 @@ export class Clients extends Invariants {
   readonly #program: CheckedOperations;
   readonly #run: RunOfProgram;
   readonly #reach: (name: string) => void;
-  readonly #settings: Settings;
   readonly #queriesOf = perLife(() => createQueries(this.#program));
   /** Null while the operation runs. */
   readonly #history: (OperationResult | null)[] = [];
@@ -70,14 +68,13 @@ export class Clients extends Invariants {
   readonly #lastStep: string;
 
   /** `reach` is told the name of each goal that the run reaches. */
-  constructor(program: CheckedOperations, run: RunOfProgram, reach: (name: string) => void, settings: Settings) {
+  constructor(program: CheckedOperations, run: RunOfProgram, reach: (name: string) => void) {
     super();
     this.#program = program;
     this.#run = run;
     this.#reach = reach;
-    this.#settings = settings;
     this.preparation = new Preparation(program, run);
-    this.redeliveries = new SeedRedeliveries(program, run, reach, settings);
+    this.redeliveries = new SeedRedeliveries(program, run, reach);
     this.#lastStep = program.check === undefined ? 'the final probe' : '`check`';
     this.#unchecked = { reason: `${this.#lastStep} never ran` };
   }
@@ -91,7 +88,7 @@ export class Clients extends Invariants {
     const run = this.#run;
     const production = run.production as Production;
     const { supervisor } = production;
-    const seed = Number(this.#settings.seed);
+    const { seed } = run.settings;
     const missing = (): string | null =>
       (run.starting() ?? run.notRecovered())?.why ?? (supervisor.hasTrouble ? 'a fault still lasts' : null);
     await this.#waitUntilNull(life, missing, RECOVERY_MS);
@@ -122,20 +119,20 @@ export class Clients extends Invariants {
   }
 
   #violate(violation: InvariantViolation): void {
-    if (periodicSettingsOf(this.#settings)?.notJudged !== undefined) return;
+    if (this.#run.settings.periodic?.notJudged !== undefined) return;
     if (!this.#run.survive(violation)) this.#violation ??= violation;
   }
 
-  /** `isLastRound`: the operation is the run's last chance of a success. */
-  async perform(life: Life, seed: number, planned: PlannedOperation, isLastRound: boolean): Promise<Pick<Reply, 'outcome' | 'code'>> {
+  async perform(life: Life, planned: PlannedOperation): Promise<Pick<Reply, 'outcome' | 'code'>> {
     const { key: round, value: id } = planned;
+    const { seed, lastRound } = this.#run.settings;
     const name = (planned.op as { readonly f: string }).f;
     const operation = this.#program.operations[name];
     if (operation === undefined) throw new LightconeError('LC_USAGE', `the run has the operation ${name}, which \`operations\` lacks`);
     const row = this.#history.push(null) - 1;
     this.#firstRound = Math.min(this.#firstRound, round);
     while (this.#run.starting() !== null) await sleep(life, POLL_MS);
-    if (isLastRound) await this.#awaitRecoveryIfUntested(life, round);
+    if (round === lastRound) await this.#awaitRecoveryIfUntested(life, round);
     const balanced = this.#run.hasMigrationNode ? await beginBalancedOperation(life, this.#run, seed, id) : undefined;
     const random = balanced?.random ?? new Random(seed, 'operation', id);
     const context = { ...this.#surroundings(life), url: balanced?.url ?? random.pick(this.#run.readyUrls), round, id, random };
@@ -161,7 +158,7 @@ export class Clients extends Invariants {
       endMs: life.nowUs / 1000,
     };
     balanced?.end(this.#history[row]);
-    const atEdge = edgeFailure(this.#settings, this.#run, this.#history[row]);
+    const atEdge = edgeFailure(this.#run, this.#history[row]);
     if (atEdge !== null) this.#violate(atEdge);
     if (error !== null) return { outcome: 'info', code: error };
     this.#reach(acknowledgedGoal(name).name);
@@ -217,10 +214,8 @@ export class Clients extends Invariants {
 
   /** Resolves when the run can end. `faults` are those of its plan. */
   async check(life: Life, faults: readonly Fault[]): Promise<void> {
-    const settings = this.#settings;
-    const seed = Number(settings.seed);
-    const { settleMs } = this.#program;
-    const { replicas, rollout } = this.#run;
+    const { replicas, rollout, settings } = this.#run;
+    const { seed } = settings;
     replicas.settle();
     if (rollout !== null) await this.#waitUntilNull(life, () => (rollout.isOver ? null : 'the rollout'), Number.POSITIVE_INFINITY);
     const unsettled = await this.#waitUntilNull(life, () => replicas.settling(), RECOVERY_MS);
@@ -234,11 +229,11 @@ export class Clients extends Invariants {
     if (this.redeliveries.hasWorkLeft) await this.redeliveries.finish(life);
     const skewedMs = this.#run.clocks.settledMs - life.nowUs / 1000;
     if (this.#violation === null && skewedMs > 0) await sleep(life, skewedMs);
-    if (this.#violation === null) await sleep(life, settleMs ?? Number(settings.settleMs));
+    if (this.#violation === null) await sleep(life, this.#program.settleMs ?? settings.settleMs);
     if (rollout !== null)
       for (const violation of await judgeRollout(life, this.#run, this.#program.accept, this.#reach)) this.#violate(violation);
     if (this.#violation !== null) return;
-    const { notJudged, mayHideViolation } = periodicSettingsOf(settings) ?? {};
+    const { notJudged, mayHideViolation } = settings.periodic ?? {};
     if (notJudged !== undefined) {
       this.#unchecked = { reason: notJudged, mayHideViolation };
       return;
@@ -248,14 +243,13 @@ export class Clients extends Invariants {
     if (outcome.kind === 'failed') this.#unchecked = null;
     else if (outcome.kind === 'undecided') this.#unchecked = this.#undecided('`check`', outcome.text, outcome.lacksLogin);
     else if (outcome.kind === 'passed') this.#unchecked = this.#whyPassIsEmpty(seed);
-    const excused = excusedOf(settings);
-    if (excused !== undefined && this.#violation === null) await this.#probe(life, seed, excused, faults);
+    if (settings.probe !== undefined && this.#violation === null) await this.#probe(life, seed, settings.probe.excused, faults);
   }
 
   /** Other seeds make up for one with periodic work: logins and data may well be gone after hours. */
   #undecided(step: string, why: string, lacksLogin = false): Unchecked {
-    if (periodicSettingsOf(this.#settings)?.tickMs === undefined)
-      return suspicious(`${step} could not decide in seed ${this.#settings.seed}: ${why}`);
+    if (this.#run.settings.periodic?.tickMs === undefined)
+      return suspicious(`${step} could not decide in seed ${this.#run.settings.seed}: ${why}`);
     const cause = lacksLogin ? `a login of \`prepare\` may have expired: ${LOGIN_ADVICE}` : why;
     return { reason: `${step} could not decide after periodic work: ${cause}` };
   }
@@ -265,7 +259,7 @@ export class Clients extends Invariants {
     if (this.#program.settleMs !== undefined) return 0;
     const expiresMs = (sendsRequests ? this.preparation.logins?.expiresMs : undefined) ?? Number.POSITIVE_INFINITY;
     const leftMs = Math.floor((expiresMs - life.dateMs - RECONNECT_MS) / 1000) * 1000;
-    return Math.max(0, Math.min(periodicSettingsOf(this.#settings)?.jobWaitMs ?? 0, leftMs));
+    return Math.max(0, Math.min(this.#run.settings.periodic?.jobWaitMs ?? 0, leftMs));
   }
 
   /** A run without a fault and without a server error needs no probe. */

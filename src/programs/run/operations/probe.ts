@@ -5,7 +5,6 @@
 
 import { InvariantViolation } from '../../../core/index.ts';
 import { plainValue } from '../../../experiments/index.ts';
-import type { Plan, Settings } from '../../../simulation/index.ts';
 import { oneLine, statusOfCode } from '../../../traffic/index.ts';
 import type { OperationResult } from '../../definition/operations.ts';
 import { type Life, sleep } from '../../runtime/process/life.ts';
@@ -28,16 +27,6 @@ const EXCUSED_GOAL = 'probe gave up ';
 export const isServerFailure = (code: string | null): boolean =>
   (statusOfCode(code) ?? 0) >= 500 ||
   /^(LC_TIMEOUT|ECONN|EPIPE|ETIMEDOUT|UND_ERR|ERR_BAD_RESPONSE|ERR_HTTP2|TimeoutError)/.test(code ?? '');
-
-/** The same plan with the probe. `excused` are the operations that also fail without any fault. Plans of earlier releases have no probe. */
-export const withProbe = (plan: Plan, excused: readonly string[]): Plan => ({
-  ...plan,
-  settings: { ...plan.settings, probe: { excused } },
-});
-
-/** Undefined if the plan has no probe. */
-export const excusedOf = ({ probe }: Settings): readonly string[] | undefined =>
-  (probe as { readonly excused: readonly string[] } | undefined)?.excused;
 
 /** The excused operation that kept failing in a run with this goal. Undefined for any other goal. */
 export const excusedInGoal = (goal: string): string | undefined =>

@@ -42,7 +42,7 @@ export function operationsSubjects(program: CheckedOperations): Subjects {
     invariants(reach, world, settings) {
       services.invariants?.(reach, world, settings);
       checker = null;
-      clients = new Clients(program, currentRun(), reach, settings);
+      clients = new Clients(program, currentRun(), reach);
       return clients;
     },
     isReady: (world) => world.plan.clients === 0 || clients.isPrepared,
@@ -56,7 +56,7 @@ export function operationsSubjects(program: CheckedOperations): Subjects {
       if (count > 0) world.invoke(checker, { id: 0, session: 0, op: null, mode: 'admin' });
       return count === 0 ? 0 : AFTER_HEAL_US;
     },
-    client: (id, _servers, settings) =>
+    client: (id) =>
       new NodeOfProgram({
         id,
         name: 'a client of the test',
@@ -77,9 +77,8 @@ export function operationsSubjects(program: CheckedOperations): Subjects {
           if (program.prepare !== undefined && id === currentRun().serverCount + 1) clients.prepare(life).catch(stopRun);
         },
         ask(life, { op }, answer) {
-          const planned = op as unknown as PlannedOperation;
           if (op === null) clients.check(life, faults).then(stop, stopRun);
-          else clients.perform(life, Number(settings.seed), planned, planned.key === settings.lastRound).then(answer, stopRun);
+          else clients.perform(life, op as unknown as PlannedOperation).then(answer, stopRun);
         },
       }),
   };

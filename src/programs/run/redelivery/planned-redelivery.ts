@@ -1,6 +1,4 @@
-/** The repetitions in the plan of a seed, and the goals that count them. */
-import type { Value } from '../../../core/index.ts';
-import type { Goal, Plan, Settings } from '../../../simulation/index.ts';
+import type { Goal } from '../../../simulation/index.ts';
 
 /** A plan does not know how many requests an operation sends, so it names them by their index modulo this. */
 export const REQUEST_SLOTS = 4;
@@ -16,15 +14,6 @@ export interface PlannedRedelivery {
   /** 0 is the instance of the original, and 1 the next one of its service. */
   readonly instance: number;
 }
-
-/** Plans that earlier releases saved have none. */
-export const redeliveriesIn = ({ redeliveries = [] }: Settings): readonly PlannedRedelivery[] =>
-  redeliveries as unknown as readonly PlannedRedelivery[];
-
-export const withRedeliveries = (plan: Plan, redeliveries: readonly PlannedRedelivery[]): Plan => ({
-  ...plan,
-  settings: { ...plan.settings, redeliveries: redeliveries as unknown as Value },
-});
 
 /** A run reaches it once for each repetition. */
 export const redeliveredGoal = (operation: string): Goal => ({

@@ -1,11 +1,9 @@
-/** Carries out the repetitions that the plan of a seed has. They are no operations, and nobody sees their responses. */
-import type { Settings } from '../../../simulation/index.ts';
 import type { CheckedOperations } from '../../definition/operations.ts';
 import { Middlebox, type Wiring } from '../../faults/middlebox.ts';
 import { type Life, sleep } from '../../runtime/process/life.ts';
 import type { RunOfProgram } from '../run-of-program.ts';
 import { giveAnswerOfFirstHandled } from './first-answer.ts';
-import { type PlannedRedelivery, REQUEST_SLOTS, redeliveredGoal, redeliveriesIn } from './planned-redelivery.ts';
+import { type PlannedRedelivery, REQUEST_SLOTS, redeliveredGoal } from './planned-redelivery.ts';
 import { type Delivery, Repeater } from './repeater.ts';
 import { type SentRequest, SentRequests } from './sent-requests.ts';
 
@@ -38,11 +36,11 @@ export class SeedRedeliveries {
   /** The repetitions that wait for their time or their response. */
   #pendingCount = 0;
 
-  constructor(program: CheckedOperations, run: RunOfProgram, reach: (goal: string) => void, settings: Settings) {
+  constructor(program: CheckedOperations, run: RunOfProgram, reach: (goal: string) => void) {
     this.#program = program;
     this.#run = run;
     this.#reach = reach;
-    this.#planned = redeliveriesIn(settings);
+    this.#planned = run.settings.redeliveries;
   }
 
   /** Returns what records the requests of a client process, if the plan has repetitions. */

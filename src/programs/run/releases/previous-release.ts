@@ -1,4 +1,5 @@
 /** Gets the previous release of a program, from the git ref or the folder that `upgradeFrom` names. */
+
 import { relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { LightconeError } from '../../../core/index.ts';
@@ -6,6 +7,7 @@ import type { Plan } from '../../../simulation/index.ts';
 import type { CheckedOperations } from '../../definition/operations.ts';
 import { createRedactor, envFilesAround } from '../../definition/secrets/env-secrets.ts';
 import { shortPath } from '../../definition/setup.ts';
+import { settingsOf } from '../settings.ts';
 import { filesIn, textOf } from './files.ts';
 import { equalsWorkingTree, isIgnored, untrackedIn } from './git.ts';
 import { type Given, otherPathsOf, previousProgramOf } from './previous-program.ts';
@@ -26,7 +28,8 @@ export interface ReleaseOptions {
 }
 
 /** The previous release of a saved run. A run that is no rollout needs none. */
-export function releaseOfSavedRun(path: string, { settings: { upgradeFrom } }: Plan): ReleaseOptions {
+export function releaseOfSavedRun(path: string, plan: Plan): ReleaseOptions {
+  const { upgradeFrom } = settingsOf(plan);
   return { from: typeof upgradeFrom === 'string' ? upgradeFrom : null, savedIn: path };
 }
 

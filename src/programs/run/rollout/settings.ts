@@ -1,7 +1,8 @@
 /** A rollout as part of a plan: its settings, and its steps, which stand among the faults. */
-import type { Value } from '../../../core/index.ts';
+
 import type { Fault } from '../../../scenario/index.ts';
-import type { Plan, Settings } from '../../../simulation/index.ts';
+import type { Plan } from '../../../simulation/index.ts';
+import { settingsOf, withSettings } from '../settings.ts';
 import type { Expectations } from './oracle/behaviour.ts';
 
 /** `old` is the previous release, and `new` the working tree. */
@@ -42,12 +43,6 @@ export interface RolloutSettings {
   readonly excused?: readonly string[];
 }
 
-export const rolloutIn = (settings: Settings): RolloutSettings | undefined => settings.rollout as unknown as RolloutSettings | undefined;
-
-export const rolloutSetting = (rollout: RolloutSettings): Settings => ({ rollout: rollout as unknown as Value });
-
 /** The same plan with some of the settings of its rollout changed. */
-export const changeRollout = (plan: Plan, change: Partial<RolloutSettings>): Plan => ({
-  ...plan,
-  settings: { ...plan.settings, ...rolloutSetting({ ...(rolloutIn(plan.settings) as RolloutSettings), ...change }) },
-});
+export const changeRollout = (plan: Plan, change: Partial<RolloutSettings>): Plan =>
+  withSettings(plan, { rollout: { ...(settingsOf(plan).rollout as RolloutSettings), ...change } });

@@ -1,10 +1,11 @@
 /** A seed at an edge of the calendar is over within seconds. A nightly job meets the 31st, or the repeated hour, only in a longer run. */
+
 import type { Plan } from '../../../simulation/index.ts';
 import { turnOfSeed } from '../../faults/cycle.ts';
 import { CALENDAR, edgesOfProgram } from '../../faults/kinds/calendar.ts';
 import { definitionOf, isPossible } from '../../faults/kinds.ts';
 import { DAY_MS, JOB_MS, type PeriodicWork } from '../../faults/periodic/periodic-work.ts';
-import { type PeriodicSettings, periodicSettingsOf } from '../../run/operations/periodic-settings.ts';
+import { settingsOf, withSettings } from '../../run/settings.ts';
 import type { PlanRequest } from './operations-plan.ts';
 
 const MOST_STEPS = 12_000;
@@ -34,9 +35,9 @@ export function untilJobsHaveRun(plan: Plan, { jobs, notReached, stepsPerMs }: P
   if (longestMs === 0) return null;
   const wantedMs = (longestMs >= RARE_MS ? DAY_MS : longestMs) + JOB_MS;
   const forMs = Math.min(wantedMs, Math.floor(MOST_STEPS / stepsPerMs));
-  const periodic: PeriodicSettings = { jobWaitMs: 0, ...periodicSettingsOf(plan.settings) };
+  const periodic = { jobWaitMs: 0, ...settingsOf(plan).periodic };
   return {
-    plan: { ...plan, durationMs: plan.durationMs + forMs, settings: { ...plan.settings, periodic } },
+    plan: { ...withSettings(plan, { periodic }), durationMs: plan.durationMs + forMs },
     cutShortAtMs: forMs < Math.min(wantedMs, longestMs) ? forMs : null,
   };
 }

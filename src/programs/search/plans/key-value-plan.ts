@@ -1,10 +1,11 @@
 /** The plan of a seed for a key-value service: the simulator's own, in the surroundings of production. */
+
 import { Random } from '../../../core/index.ts';
 import type { Plan, Subject } from '../../../simulation/index.ts';
 import type { CheckedService } from '../../definition/definition.ts';
 import { isGeneralFault, type ProgramFault } from '../../faults/kinds.ts';
 import { drawSchedule } from '../../faults/schedule.ts';
-import { PRODUCTION } from '../../run/production.ts';
+import { PRODUCTION, withSettings } from '../../run/settings.ts';
 import { drawProgramPlan } from '../../run/subject.ts';
 import { targetsWithTimeZones } from './time-zones.ts';
 
@@ -22,7 +23,7 @@ export function drawKeyValuePlan(
   // The simulator's own schedules find the bugs of replication, so they keep two of three seeds.
   const hasIncidents = general.length < kinds.length && (general.length === 0 || seed % 3 === 0);
   const drawn = drawProgramPlan(subject, seed, nodes, hasIncidents ? [] : general);
-  const plan = { ...drawn, settings: { ...drawn.settings, ...PRODUCTION, awaitsRecovery: true } };
+  const plan = withSettings(drawn, { ...PRODUCTION, awaitsRecovery: true });
   if (!hasIncidents) return plan;
   const random = new Random(seed, 'incidents');
   const roundsMs = Array.from({ length: MOMENTS }, () => random.between(plan.durationMs >> 2, plan.durationMs >> 1)).sort((a, b) => a - b);

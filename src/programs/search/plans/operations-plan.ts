@@ -10,7 +10,7 @@ import type { FaultTargets } from '../../faults/fault-kind.ts';
 import { isIncident, type ProgramFault, slowsStart } from '../../faults/kinds.ts';
 import { drawSchedule } from '../../faults/schedule.ts';
 import type { Place } from '../../faults/survey.ts';
-import { PRODUCTION } from '../../run/production.ts';
+import { changeSettings, PRODUCTION, withSettings } from '../../run/settings.ts';
 import { surviving } from '../../run/violations.ts';
 
 /** The first client runs `check`, and the others the operations. */
@@ -109,10 +109,9 @@ function drawRounds(random: Random, request: PlanRequest, startMs: number, first
 
 export function withOperations({ base, targets }: PlanRequest, planned: readonly PlannedOperation[], links: Plan['links']): Plan {
   return {
-    ...base,
+    ...withSettings(base, { ...PRODUCTION, rollingStart: true }),
     names: targets.services,
     clients: Math.max(CLIENTS, ...planned.map(({ client }) => client + 1)),
-    settings: { ...base.settings, ...PRODUCTION, rollingStart: true },
     links,
     clientLinks: links,
     clockOffsetUs: 0,
@@ -139,8 +138,7 @@ export function drawOperationsPlan(request: PlanRequest): Plan {
   );
   const plan = withOperations(request, planned, links);
   const settleMs = hitsWorker ? LONG_SETTLE_MS : drawnSettleMs;
-  // Plans that earlier releases saved lack `lastRound`, so their last round never waits.
-  const settings = { ...plan.settings, settleMs, startMs, lastRound: starts.length, ...(hasBurst && { burst: true }) };
+  const settings = changeSettings(plan.settings, { settleMs, startMs, lastRound: starts.length, burst: hasBurst || undefined });
   const durationMs = Math.max(endMs, (starts.at(-1) as number) + 100) + 1;
   return { ...plan, settings, durationMs, faults, ...(readyMs !== undefined && { readyMs }) };
 }

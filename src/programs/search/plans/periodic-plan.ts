@@ -2,13 +2,14 @@
  * The plan of a seed that is aimed at periodic work. It repeats the operations of the survey, so that the job has the same data to
  * work on, waits for a tick, disturbs it, and waits for the next one.
  */
+
 import { Random } from '../../../core/index.ts';
 import type { Plan, PlannedOperation } from '../../../simulation/index.ts';
 import { cycleOf } from '../../faults/cycle.ts';
 import { isPossible } from '../../faults/kinds.ts';
 import { JOB_MS, type Job, type PeriodicWork } from '../../faults/periodic/periodic-work.ts';
 import { drawTickFaults } from '../../faults/periodic/tick-faults.ts';
-import { type PeriodicSettings, periodicSettingsOf } from '../../run/operations/periodic-settings.ts';
+import { changeSettings, settingsOf, withSettings } from '../../run/settings.ts';
 import { meetsNewEdge } from './jobs-at-edge.ts';
 import { drawOperations, linksUpTo, type PlanRequest, SLOWEST_LINK_US, surveyPlan, withOperations } from './operations-plan.ts';
 
@@ -55,8 +56,7 @@ export function awaitingJobs(plan: Plan, { jobs }: PeriodicWork): Plan {
   // A job that is first sent long after the operations waits for data of that age.
   const longestMs = Math.max(...jobs.map((job) => Math.max(lastSentMs(job), job.periodMs) + job.periodMs + JOB_MS));
   const jobWaitMs = 1000 * Math.ceil(longestMs / 1000);
-  const periodic: PeriodicSettings = { ...periodicSettingsOf(plan.settings), jobWaitMs };
-  return { ...plan, settings: { ...plan.settings, periodic } };
+  return withSettings(plan, { periodic: { ...settingsOf(plan).periodic, jobWaitMs } });
 }
 
 /** Adds rounds at these times. Each has the number of an earlier round, so that it works on the same data as the job. */
@@ -88,8 +88,7 @@ export function drawPeriodicPlan(request: PlanRequest, work: PeriodicWork): Plan
   const links = linksUpTo(random.pick([500, 2000, SLOWEST_LINK_US]));
   const planOf = (planned: readonly PlannedOperation[], faults: Plan['faults'], tickMs: number, durationMs: number): Plan => {
     const plan = withOperations(request, planned, links);
-    const periodic: PeriodicSettings = { jobWaitMs: 0, tickMs };
-    const settings = { ...plan.settings, settleMs: SETTLE_MS, startMs: request.startMs, periodic };
+    const settings = changeSettings(plan.settings, { settleMs: SETTLE_MS, startMs: request.startMs, periodic: { jobWaitMs: 0, tickMs } });
     const { preparedMs } = request;
     return awaitingJobs({ ...plan, settings, faults, durationMs, ...(preparedMs !== undefined && { readyMs: preparedMs }) }, work);
   };

@@ -13,6 +13,7 @@ import { NodeOfProgram } from '../../run/node-of-program.ts';
 import type { Subjects } from '../../run/operations/subject.ts';
 import { prepareFailed } from '../../run/preparation/run-prepare.ts';
 import type { RunOfProgram } from '../../run/run-of-program.ts';
+import { withSettings } from '../../run/settings.ts';
 import { instancesOf } from '../../run/start-command.ts';
 import { drawProgramPlan, faultTargetsOf } from '../../run/subject.ts';
 import { factsOf } from '../../run/violations.ts';
@@ -50,26 +51,9 @@ export function createPlanner(program: CheckedOperations, { subject, services, c
   const workers = instances.filter(({ service }) => service !== instances[0]?.service).map(({ name }) => name);
   const calm = (seed: number, nodes: number, { startMs, serviceOrder, preparedMs, timeZones, clusterWorkers }: Start): PlanRequest => {
     const drawn = drawProgramPlan(subject, seed, nodes, []);
-    const base = {
-      ...drawn,
-      settings: {
-        ...drawn.settings,
-        seed,
-        awaitsStartUp: true,
-        ...(serviceOrder !== undefined && { serviceOrder }),
-        ...(clusterWorkers === true && { clusterWorkers }),
-      },
-    };
-    return {
-      base,
-      operations,
-      faults: [],
-      places: [],
-      workers,
-      targets: { ...faultTargetsOf(program, nodes), timeZones },
-      startMs,
-      preparedMs,
-    };
+    const base = withSettings(drawn, { seed, awaitsStartUp: true, serviceOrder, clusterWorkers: clusterWorkers || undefined });
+    const targets = { ...faultTargetsOf(program, nodes), timeZones };
+    return { base, operations, faults: [], places: [], workers, targets, startMs, preparedMs };
   };
   const measurements = new Measurements();
   const { starts, surveys } = measurements;

@@ -1,7 +1,9 @@
 /** Adds repetitions of requests to the plan of a seed. They have random numbers of their own, so the rest of the plan stays as it is. */
+
 import { Random } from '../../../core/index.ts';
 import type { Plan } from '../../../simulation/index.ts';
-import { type PlannedRedelivery, REQUEST_SLOTS, withRedeliveries } from '../../run/redelivery/planned-redelivery.ts';
+import { type PlannedRedelivery, REQUEST_SLOTS } from '../../run/redelivery/planned-redelivery.ts';
+import { withSettings } from '../../run/settings.ts';
 
 /** The share of the requests that is repeated, by seed. A repetition can also mend what a fault has lost, so some seeds have none. */
 const RATES_PPM = [0, 500_000, 200_000, 700_000];
@@ -29,5 +31,5 @@ export function drawRedeliveries(plan: Plan, atLeastOnce: readonly string[]): Pl
       if (random.chance(THIRD_DELIVERY_PPM)) draw(id, request, ['after-operation', 'at-end']);
     }
   }
-  return withRedeliveries(plan, redeliveries);
+  return withSettings(plan, { redeliveries });
 }

@@ -1,7 +1,9 @@
 /** The last step of shrinking: removes the repetitions that a failure does not need. */
+
 import type { SmallFailure } from '../../../runner/index.ts';
 import { type RunResult, replayOf, type Subject, simulate } from '../../../simulation/index.ts';
-import { type PlannedRedelivery, redeliveriesIn, withRedeliveries } from '../../run/redelivery/planned-redelivery.ts';
+import type { PlannedRedelivery } from '../../run/redelivery/planned-redelivery.ts';
+import { settingsOf, withSettings } from '../../run/settings.ts';
 
 /** Call it within a turn. */
 export function withFewerRedeliveries(
@@ -11,10 +13,10 @@ export function withFewerRedeliveries(
   shouldStop: () => boolean,
 ): SmallFailure {
   let small = given;
-  const current = (): readonly PlannedRedelivery[] => redeliveriesIn(small.replay.plan.settings);
+  const current = (): readonly PlannedRedelivery[] => settingsOf(small.replay.plan).redeliveries;
   const tryOnly = (kept: readonly PlannedRedelivery[]): boolean => {
     if (kept.length === current().length || shouldStop()) return false;
-    const plan = withRedeliveries(small.replay.plan, kept);
+    const plan = withSettings(small.replay.plan, { redeliveries: kept });
     const result = simulate(subject, plan);
     small = { ...small, attempts: small.attempts + 1 };
     if (!fails(result)) return false;

@@ -1,10 +1,11 @@
 /** `atLeastOnce` with each kind of client, and on handlers in the styles that senders of webhooks document. */
+
 import { writeFileSync } from 'node:fs';
 import { request as httpRequest } from 'node:http';
 import { Readable } from 'node:stream';
 import { afterAll, describe, expect, it } from 'vitest';
 import { type CheckContext, createClient, type OperationContext } from '../../index.ts';
-import { redeliveriesIn } from '../../run/redelivery/planned-redelivery.ts';
+import { settingsOf } from '../../run/settings.ts';
 import { runWithRedeliveries } from '../../testing/redelivery.ts';
 import { serving, writeService } from '../../testing/scripts.ts';
 import { createFolder, folder } from '../../testing.ts';
@@ -146,7 +147,7 @@ describe('in a seed', { timeout: 120_000 }, () => {
     expect(comparison).toBeUndefined();
     expect(findings).toHaveLength(1);
     for await (const { small, run } of explainFindings(program, findings, { limitMs: 1e9, nowMs: () => 0 })) {
-      expect(redeliveriesIn(small.replay.plan.settings)).toHaveLength(1);
+      expect(settingsOf(small.replay.plan).redeliveries).toHaveLength(1);
       expect(run?.explanation?.headline).toMatch(/^The redelivery: [AB] is [AB] delivered again\./);
     }
     const { verdict, result } = await searchProgram(programOf(CREDIT_ONCE, { check, compare: false }), { firstSeed: 1, seeds: 4 });

@@ -1,4 +1,5 @@
 /** Learns what each release does alone, from undisturbed runs. Call its methods within a turn. */
+
 import { Random } from '../../../core/index.ts';
 import type { Plan } from '../../../simulation/index.ts';
 import { groupBy } from '../../../traffic/index.ts';
@@ -7,6 +8,7 @@ import type { UpgradedProgram } from '../../run/releases/release.ts';
 import { type Behaviour, commonExpectations, type Expectations, expectationsOfScript } from '../../run/rollout/oracle/behaviour.ts';
 import { releasesOf } from '../../run/rollout/releases.ts';
 import type { Release, RolloutSettings } from '../../run/rollout/settings.ts';
+import { settingsOf } from '../../run/settings.ts';
 import { surviving } from '../../run/survived-violations.ts';
 import { surviving } from '../../run/violations.ts';
 import { linksUpTo, SLOWEST_LINK_US } from '../plans/operations-plan.ts';
@@ -143,9 +145,7 @@ export class BaselineRuns {
     const run = this.#subjects.currentRun();
     const { newServices = [] } = this.#program.previous ?? {};
     const nameOf = (id: number): string => run.servers[id - 1] as string;
-    const order = RELEASES.map((release) => this.#basePlan(release).settings.serviceOrder as readonly string[] | undefined).findLast(
-      Boolean,
-    );
+    const order = RELEASES.map((release) => settingsOf(this.#basePlan(release)).serviceOrder).findLast(Boolean);
     const ids = run.instanceIds.toSorted((a, b) => (order?.indexOf(run.serviceOf(a)) ?? 0) - (order?.indexOf(run.serviceOf(b)) ?? 0));
     const leading = [
       ...new Set([...ids.filter((id) => jobs.includes(nameOf(id))), ...ids.filter((id) => newServices.includes(run.serviceOf(id)))]),

@@ -1,8 +1,10 @@
 /** Puts the steps of a rollout and its waves of operations on one timeline. */
+
 import type { Random } from '../../../core/index.ts';
 import type { Fault } from '../../../scenario/index.ts';
 import type { Plan, PlannedOperation } from '../../../simulation/index.ts';
-import { MIGRATION_NODE, type RolloutSettings, type RolloutStep, rolloutSetting, type StepName } from '../../run/rollout/settings.ts';
+import { MIGRATION_NODE, type RolloutSettings, type RolloutStep, type StepName } from '../../run/rollout/settings.ts';
+import { settingsOf, withSettings } from '../../run/settings.ts';
 import { type Call, WAVES, type Waves } from './workloads.ts';
 
 /** What undisturbed runs have shown. */
@@ -69,10 +71,9 @@ const asFault = (step: Step, atMs: number): Fault => ({ fault: 'action', ...step
 /** The same plan with the node of the migrations, and with these steps among its faults. */
 function withRollout(plan: Plan, steps: readonly Fault[], rollout: RolloutSettings): Plan {
   return {
-    ...plan,
+    ...withSettings(plan, { rollout }),
     nodes: plan.nodes + 1,
     backends: [...(plan.backends ?? []), MIGRATION_NODE],
-    settings: { ...plan.settings, ...rolloutSetting(rollout) },
     faults: [...plan.faults, ...steps].sort((a, b) => a.atMs - b.atMs),
   };
 }
@@ -97,9 +98,8 @@ class Timeline {
   #stepsEndMs = 0;
 
   constructor(request: TimelineRequest) {
-    const { readyMs, settings } = request.base;
     this.#request = request;
-    this.nowMs = (readyMs ?? Number(settings.startMs)) + 1;
+    this.nowMs = (request.base.readyMs ?? settingsOf(request.base).startMs) + 1;
   }
 
   get endMs(): number {
@@ -167,10 +167,9 @@ export function planTimeline(request: TimelineRequest): Plan {
   }
   const planned = timeline.planned.toSorted((a, b) => a.atUs - b.atUs);
   const plan: Plan = {
-    ...base,
+    ...withSettings(base, { lastRound: 0 }),
     // An operation that is still waiting for its client at the end is left out.
     durationMs: Math.ceil(timeline.endMs + Math.max(1000, ...request.timing.operationsMs.values())),
-    settings: { ...base.settings, lastRound: 0 },
     workload: { ...base.workload, operations: planned.length, planned },
   };
   return withRollout(plan, timeline.steps, rollout);

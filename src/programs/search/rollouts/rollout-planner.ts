@@ -2,12 +2,14 @@
  * Draws the seeds of a program with a previous release. They take turns: a script, whose results on each release alone are known;
  * operations that overlap; and, if the program names faults, an ordinary seed with a rollout among its faults.
  */
+
 import { Random } from '../../../core/index.ts';
 import type { Plan, Subject } from '../../../simulation/index.ts';
 import type { ProgramFault } from '../../faults/kinds.ts';
 import type { Subjects } from '../../run/operations/subject.ts';
 import type { PreviousRelease, UpgradedProgram } from '../../run/releases/release.ts';
-import { type Release, type RolloutSettings, rolloutSetting } from '../../run/rollout/settings.ts';
+import type { Release, RolloutSettings } from '../../run/rollout/settings.ts';
+import { changeSettings, withSettings } from '../../run/settings.ts';
 import { createPlanner, type Planner } from '../plans/planner.ts';
 import { type Baseline, BaselineRuns } from './baseline.ts';
 import { drawSlots, planAmongFaults, planTimeline } from './rollout-plan.ts';
@@ -45,7 +47,7 @@ function ofOldRelease(subjects: Subjects, { label }: PreviousRelease): Subjects 
   const change = (subject: Subject): Subject => ({
     ...subject,
     name: `${subject.name} at ${label}`,
-    drawSettings: (...args) => ({ ...subject.drawSettings(...args), ...rolloutSetting({ from: 'old', to: 'old' }) }),
+    drawSettings: (...args) => changeSettings(subject.drawSettings(...args), { rollout: { from: 'old', to: 'old' } }),
   });
   return { ...subjects, subject: change(subjects.subject), services: change(subjects.services) };
 }
@@ -58,7 +60,7 @@ export function createRolloutPlanner(
 ): RolloutPlanner {
   const planners = { old: createPlanner(program, ofOldRelease(subjects, previous)), new: planner };
   const baselines = new Map<number, Baseline>();
-  const named = (plan: Plan): Plan => ({ ...plan, settings: { ...plan.settings, upgradeFrom: previous.commit ?? previous.label } });
+  const named = (plan: Plan): Plan => withSettings(plan, { upgradeFrom: previous.commit ?? previous.label });
   const runsOf = (nodes: number): BaselineRuns => new BaselineRuns(program, subjects, (release) => planners[release].plan(0, nodes, []));
   function baseline(nodes: number): Baseline {
     const known = baselines.get(nodes) ?? runsOf(nodes).learn();
@@ -71,16 +73,13 @@ export function createRolloutPlanner(
     const random = new Random(seed, 'rollout');
     const upgrade: RolloutSettings = { from: 'old', to: 'new' };
     const faulty = seedOfFaults(seed, faults);
-    if (faulty !== null) {
-      const ordinary = drawOrdinary(faulty);
-      return planAmongFaults({ ...ordinary, seed, settings: { ...ordinary.settings, seed } }, random, groups, upgrade);
-    }
+    if (faulty !== null) return planAmongFaults({ ...withSettings(drawOrdinary(faulty), { seed }), seed }, random, groups, upgrade);
     const number = Math.floor(Math.max(0, seed - 1) / (faults.length > 0 ? 2 : 1));
     const turn = Math.floor(number / 2);
     const rollsBack = turn < 2 ? turn === 1 : random.below(3) === 0;
     const drawn = planners.old.plan(seed, nodes, []);
     const hasWorkers = groups.services.length > 1;
-    const base = { ...drawn, settings: { ...drawn.settings, ...(hasWorkers && { settleMs: SETTLE_MS_WITH_WORKERS }) } };
+    const base = hasWorkers ? withSettings(drawn, { settleMs: SETTLE_MS_WITH_WORKERS }) : drawn;
     const request = { base, random, timing, slots: drawSlots(random, groups, rollsBack) };
     if (number % 2 === 1 || common.length === 0) {
       const rollout = { ...upgrade, spreadsRequests, expected: learned.expectations };
@@ -94,9 +93,7 @@ export function createRolloutPlanner(
     plan: (seed) => named(plan(seed)),
     baseline,
     baselines,
-    standingPlan(nodes, from, oldInstances) {
-      const base = planners[from].plan(1, nodes, []);
-      return named({ ...base, settings: { ...base.settings, ...rolloutSetting({ from, to: from, oldInstances }) } });
-    },
+    standingPlan: (nodes, from, oldInstances) =>
+      named(withSettings(planners[from].plan(1, nodes, []), { rollout: { from, to: from, oldInstances } })),
   };
 }

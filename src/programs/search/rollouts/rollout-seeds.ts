@@ -1,7 +1,9 @@
 /** Runs the seed of a rollout until only violations are left for which the new release, or the mix, is to blame. */
+
 import type { Plan, RunResult } from '../../../simulation/index.ts';
 import { suspectsIn, UPGRADE } from '../../run/rollout/oracle/judge.ts';
 import { changeRollout } from '../../run/rollout/settings.ts';
+import { settingsOf } from '../../run/settings.ts';
 import { type SeenViolation, surviving, violationsOf } from '../../run/violations.ts';
 import { nameOfViolation } from '../findings/seed-findings.ts';
 import type { SearchedProgram } from '../searched-program.ts';
@@ -58,7 +60,7 @@ export class RolloutSeeds {
       const isSame = (violation: SeenViolation): boolean => nameOfViolation(violation) === name;
       const isOfPrevious = (await controls.hasViolation('old', isSame)) && !(await controls.hasViolation('new', isSame));
       this.#isOfPrevious.set(name, isOfPrevious);
-      if (isOfPrevious && plan.settings.survives !== true) return false;
+      if (isOfPrevious && settingsOf(plan).survives !== true) return false;
     }
     return true;
   }

@@ -13,8 +13,8 @@ import { effectGoal } from '../../faults/fault-coverage.ts';
 import { CALENDAR, type CalendarIncident, calendarOf, meetEdge } from '../../faults/kinds/calendar.ts';
 import { ordinaryDayAfter } from '../../faults/kinds/calendar-edges.ts';
 import type { PeriodicWork } from '../../faults/periodic/periodic-work.ts';
-import { blamingEdge } from '../../run/operations/edge-failure.ts';
 import { isServerFailure } from '../../run/operations/probe.ts';
+import { withSettings } from '../../run/settings.ts';
 import { inTurn } from '../../run/simulation.ts';
 import { factsOf, surviving, violationsOf } from '../../run/violations.ts';
 import { EPOCH_MS } from '../../runtime/time/wall-clock.ts';
@@ -119,7 +119,8 @@ async function judgeEdge(simulated: SearchedProgram, atEdge: SeedRun): Promise<S
   const consequences = [TESTS_NOTHING, ...failing.map((name) => finds(`broken:${name}`))];
   const suspects = ownOperationsOf(simulated) !== null && symptoms.grave.every((symptom) => consequences.includes(symptom)) ? failing : [];
   const blamed = await workOnOrdinaryDay(subject, ordinary, suspects);
-  const counted = blamed.length === 0 ? atEdge : await run(blamingEdge(atEdge.plan, blamed));
+  // The probe would find these operations again.
+  const counted = blamed.length === 0 ? atEdge : await run(withSettings(atEdge.plan, { probe: undefined, failAtEdge: blamed }));
   return aged === undefined ? counted : withLimit(counted, becauseOfAge('some operations at edges of the calendar', aged));
 }
 

@@ -1,10 +1,10 @@
 /** When the seeds of a search have covered enough. It depends on their results alone, so any machine ends at the same seed. */
+
 import { plural } from '../../../report/index.ts';
 import type { CampaignResult } from '../../../simulation/index.ts';
 import { cycleOf } from '../../faults/cycle.ts';
-import { splitCoverage } from '../../faults/fault-coverage.ts';
+import { splitCoverage, TICK_GOAL } from '../../faults/fault-coverage.ts';
 import { isPossible, type ProgramFault } from '../../faults/kinds.ts';
-import { TICK_GOAL } from '../../run/operations/periodic-settings.ts';
 import { faultTargetsOf } from '../../run/subject.ts';
 import { seedOfFaults } from '../rollouts/rollout-planner.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';

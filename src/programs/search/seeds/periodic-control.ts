@@ -9,6 +9,7 @@ import { type Plan, type RunResult, simulate } from '../../../simulation/index.t
 import { oneLine } from '../../../traffic/index.ts';
 import { type PeriodicSettings, periodicSettingsOf } from '../../run/operations/periodic-settings.ts';
 import { withSourceLine } from '../../run/operations/user-errors.ts';
+import { settingsOf, withSettings } from '../../run/settings.ts';
 import { instancesOf } from '../../run/start-command.ts';
 import { type SurvivedViolation, survivedViolations, surviving } from '../../run/survived-violations.ts';
 import { factsOf, type SeenViolation, surviving, violationsOf } from '../../run/violations.ts';
@@ -29,7 +30,7 @@ const judgedIn = (run: RunResult): readonly SeenViolation[] => violationsOf(run)
 
 function controlPlan({ program }: SearchedProgram, plan: Plan, tickMs: number): Plan {
   const instances = instancesOf(program, plan.nodes - (plan.backends?.length ?? 0));
-  const atMs = plan.readyMs ?? Number(plan.settings.startMs);
+  const atMs = plan.readyMs ?? settingsOf(plan).startMs;
   const faults = instances
     .filter(({ service }, i) => instances.findIndex((other) => other.service === service) < i)
     .map(({ name }): Fault => ({ fault: 'kill', node: name, atMs }));
@@ -40,10 +41,10 @@ function controlPlan({ program }: SearchedProgram, plan: Plan, tickMs: number): 
 
 /** If the control fails too: the same plan, in which only crashes count. Otherwise null. Call it within a turn. */
 export function planIfTimeAloneFails(simulated: SearchedProgram, plan: Plan, run: RunResult): Plan | null {
-  const settings = periodicSettingsOf(plan.settings);
+  const { periodic } = settingsOf(plan);
   const seen = judgedIn(run).map(({ invariant }) => invariant);
-  if (settings?.tickMs === undefined || seen.length === 0) return null;
-  const control = judgedIn(simulate(simulated.subject, controlPlan(simulated, plan, settings.tickMs)));
+  if (periodic?.tickMs === undefined || seen.length === 0) return null;
+  const control = judgedIn(simulate(simulated.subject, controlPlan(simulated, plan, periodic.tickMs)));
   const alike = control.find(({ invariant }) => seen.includes(invariant));
   if (alike === undefined) return null;
   const facts = factsOf(alike);
@@ -53,6 +54,5 @@ export function planIfTimeAloneFails(simulated: SearchedProgram, plan: Plan, run
   const notJudged = isOpen
     ? `\`check\` fails after periodic work in seed ${plan.seed}, even with one instance and no fault (${oneLine(alike.message, LONGEST_MESSAGE)}). ${SET_SETTLE_MS}`
     : `${judge} fails after periodic work even with one instance and no fault, so only crashes counted`;
-  const periodic: PeriodicSettings = { ...settings, notJudged, ...(isOpen && { mayHideViolation: true }) };
-  return { ...plan, settings: { ...plan.settings, periodic } };
+  return withSettings(plan, { periodic: { ...periodic, notJudged, ...(isOpen && { mayHideViolation: true }) } });
 }

@@ -2,9 +2,11 @@
  * The control for the probe. Some services refuse with a server error, as when a key is taken or the stock is sold out. So before
  * the probe blames an operation, a run without faults and without overlap has to show that the operation can be repeated.
  */
+
 import { type Plan, type PlannedOperation, simulate } from '../../../simulation/index.ts';
 import { NONE } from '../../../trace/index.ts';
 import { isServerFailure } from '../../run/operations/probe.ts';
+import { settingsOf, withSettings } from '../../run/settings.ts';
 import { surviving } from '../../run/violations.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 
@@ -24,7 +26,7 @@ function controlRounds(operations: readonly string[], name: string): readonly (r
 }
 
 function controlPlan(calm: Plan, rounds: readonly (readonly string[])[]): Plan {
-  const startMs = calm.readyMs ?? Number(calm.settings.startMs);
+  const startMs = calm.readyMs ?? settingsOf(calm).startMs;
   const planned = rounds
     .flatMap((names, index) => names.map((f) => ({ f, round: index + 1 })))
     .map(({ f, round }, index): PlannedOperation => {
@@ -32,8 +34,7 @@ function controlPlan(calm: Plan, rounds: readonly (readonly string[])[]): Plan {
       return { atUs, client: 1, f: 'call', key: round, value: index + 1, expected: null, op: { f, value: { round } } };
     });
   return surviving({
-    ...calm,
-    settings: { ...calm.settings, lastRound: 0 },
+    ...withSettings(calm, { lastRound: 0 }),
     durationMs: startMs + planned.length * (GAP_MS + LONGEST_DELAY_MS),
     workload: { ...calm.workload, operations: planned.length, planned },
   });

@@ -1,5 +1,7 @@
 /** Decides how the saved run of a seed is repeated, now that the service or `accept` may have changed. */
+
 import { type Plan, simulate } from '../../../simulation/index.ts';
+import { settingsOf } from '../../run/settings.ts';
 import { inTurn } from '../../run/simulation.ts';
 import { endingAt, type SeenViolation, surviving } from '../../run/violations.ts';
 import { FindingList } from '../findings/finding-list.ts';
@@ -17,7 +19,7 @@ export interface RepeatedSeed {
 
 export async function planOfSavedSeed(simulated: SearchedProgram, saved: Plan): Promise<RepeatedSeed> {
   const unchanged = { plan: saved, accepted: [], endsAtAccepted: false };
-  if (saved.settings.survives !== true && Object.keys(ownOperationsOf(simulated)?.accept ?? {}).length === 0) return unchanged;
+  if (settingsOf(saved).survives !== true && Object.keys(ownOperationsOf(simulated)?.accept ?? {}).length === 0) return unchanged;
   const findings = new FindingList(simulated);
   const isAccepted = (violation: SeenViolation): boolean => findings.noteIfAccepted(nameOfViolation(violation));
   const asSaved = await inTurn(() => simulate(simulated.subject, saved));

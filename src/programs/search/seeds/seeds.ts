@@ -16,8 +16,7 @@ import {
   simulate,
 } from '../../../simulation/index.ts';
 import type { ProgramFault } from '../../faults/kinds.ts';
-import { withProbe } from '../../run/operations/probe.ts';
-import { rolloutIn } from '../../run/rollout/settings.ts';
+import { settingsOf, withSettings } from '../../run/settings.ts';
 import { inTurn, type SimulatedProgram } from '../../run/simulation.ts';
 import { endingAt, factsOf, type SeenViolation, surviving, violationsOf } from '../../run/violations.ts';
 import { nameOfViolation } from '../findings/seed-findings.ts';
@@ -78,12 +77,12 @@ export function drawSeedPlan(simulated: SearchedProgram, options: RunOptions, se
   const acceptsAny = Object.keys(ownOperationsOf(simulated)?.accept ?? {}).length > 0;
   const complete = (bare: Plan): Plan => {
     // The results of a rollout's script are known only without repetitions.
-    const repeated = rolloutIn(bare.settings)?.script === undefined ? (ownOperationsOf(simulated)?.atLeastOnce ?? []) : [];
+    const repeated = settingsOf(bare).rollout?.script === undefined ? (ownOperationsOf(simulated)?.atLeastOnce ?? []) : [];
     const repeating = drawRedeliveries(bare, repeated);
     return simulated.awaitingJobs?.(repeating, nodes, faults) ?? repeating;
   };
   const drawOrdinary = (own: number): Plan =>
-    withProbe(simulated.periodicPlan?.(own, nodes, faults) ?? complete(plan(own, nodes, faults)), excused);
+    withSettings(simulated.periodicPlan?.(own, nodes, faults) ?? complete(plan(own, nodes, faults)), { probe: { excused } });
   const drawn = rollouts === undefined ? drawOrdinary(seed) : rollouts.plan({ seed, nodes, faults, drawOrdinary, complete });
   return acceptsAny || keepsGoing(simulated, options) ? surviving(drawn) : drawn;
 }
