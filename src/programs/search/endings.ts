@@ -1,8 +1,11 @@
 /** How the operations of a run ended. */
+
 import type { RunResult } from '../../simulation/index.ts';
 import { NONE, OK } from '../../trace/index.ts';
+import { groupBy } from '../../traffic/index.ts';
+import { isServerFailure } from '../run/operations/probe.ts';
 
-export interface OperationEnding {
+interface OperationEnding {
   readonly operation: string;
   /** Null for a success. */
   readonly code: string | null;
@@ -13,3 +16,12 @@ export const endingsOf = ({ history: { f, functions, status, code, codes } }: Ru
     operation: functions[index] as string,
     code: status[row] === OK ? null : (codes?.[code?.[row] ?? NONE] ?? 'no answer'),
   }));
+
+/** The operations whose calls ended with such codes, in the order of their first calls. */
+export const operationsWhere = (run: RunResult, holds: (codes: readonly (string | null)[]) => boolean): readonly string[] =>
+  [...groupBy(endingsOf(run), ({ operation }) => operation)].flatMap(([name, calls]) =>
+    holds(calls.map(({ code }) => code)) ? [name] : [],
+  );
+
+/** The operations of which a call got a server error. */
+export const failingOperations = (run: RunResult): readonly string[] => operationsWhere(run, (codes) => codes.some(isServerFailure));

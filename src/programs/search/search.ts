@@ -2,13 +2,14 @@
 
 import { checkFields, LightconeError, type OptionFields, pickFields } from '../../core/index.ts';
 import { plural } from '../../report/index.ts';
-import { type CampaignResult, evidenceIn, noResults, type Plan, type RunResult, runSeed } from '../../simulation/index.ts';
+import { type CampaignResult, evidenceIn, noResults, type Plan, type RunResult } from '../../simulation/index.ts';
 import { statusOfCode } from '../../traffic/index.ts';
 import { hasComparison } from '../definition/operations.ts';
 import { Complaints } from '../run/complaints.ts';
 import type { UpgradedProgram } from '../run/releases/release.ts';
 import { inTurn, type SimulatedProgram } from '../run/simulation.ts';
 import { compareWithSerialRuns, type SimulatedComparisonResult } from './comparison/compare.ts';
+import { runPlan } from './controls/control-runs.ts';
 import { endingsOf } from './endings.ts';
 import type { Finding } from './finding.ts';
 import { FindingList } from './findings/finding-list.ts';
@@ -206,18 +207,18 @@ export function runWithoutFaults(simulated: SearchedProgram, asked: RunOptions &
   const { firstSeed: seed } = asked;
   const { program, subject, complaints, plan: draw } = simulated;
   const { nodes = program.nodes, faults = faultsOf(program) } = asked;
-  const runPlan = (plan: Plan) => {
-    const { run, results } = runSeed({ subject, draw: () => plan }, seed);
-    return { plan, run, results, reason: whyNothing(subject, run, complaints?.() ?? new Complaints()) };
+  const run = (plan: Plan) => {
+    const ran = runPlan(subject, plan);
+    return { ...ran, reason: whyNothing(subject, ran.run, complaints?.() ?? new Complaints()) };
   };
   return inTurn(() => {
     // It has no probe, and a crash ends it. A crash that it survived would look like a mistake of the definition.
-    const runFirst = () => runPlan(draw?.(seed, nodes, []) ?? drawSeedPlan(simulated, { ...asked, faults: [] }, seed));
+    const runFirst = () => run(draw?.(seed, nodes, []) ?? drawSeedPlan(simulated, { ...asked, faults: [] }, seed));
     const first = simulated.measurements?.runFirst(seed, nodes, runFirst) ?? runFirst();
     if (first.reason !== null || first.run.violation?.invariant !== 'check') return first;
     // `check` may be waiting for periodic work, of which only the survey knows.
     const awaiting = simulated.awaitingJobs?.(first.plan, nodes, faults) ?? first.plan;
-    return awaiting === first.plan ? first : runPlan(awaiting);
+    return awaiting === first.plan ? first : run(awaiting);
   });
 }
 

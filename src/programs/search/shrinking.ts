@@ -2,18 +2,19 @@
 
 import { LightconeError } from '../../core/index.ts';
 import { makeSmall, type SmallFailure } from '../../runner/index.ts';
-import { type Failure, failsAlike, type Plan, type RunResult } from '../../simulation/index.ts';
+import { type Failure, failsAlike, type Plan, type RunResult, type Subject, simulate } from '../../simulation/index.ts';
 import { withoutValues } from '../../traffic/index.ts';
 import { hitsFirstStart } from '../faults/fault-coverage.ts';
-import { UPGRADE } from '../run/rollout/oracle/judge.ts';
+import { suspectsIn, symptomsIn, UPGRADE } from '../run/rollout/oracle/judge.ts';
 import { inTurn, type SimulatedProgram } from '../run/simulation.ts';
-import { factsOf } from '../run/violations.ts';
+import { factsOf, surviving } from '../run/violations.ts';
 import { takeRefusal } from '../runtime/process/life.ts';
+import { onOrdinaryDay } from './controls/calendar.ts';
+import { releasesAlone } from './controls/releases.ts';
+import { failingOperations } from './endings.ts';
 import { findingOfSeed } from './findings/seed-findings.ts';
 import { withFewerRedeliveries } from './redelivery/fewer-redeliveries.ts';
-import { guardWithControls } from './rollouts/shrink-guard.ts';
 import type { SearchedProgram } from './searched-program.ts';
-import { controlOfShrinking } from './seeds/calendar-control.ts';
 
 /** All attempts together take at most so many steps, or as many as so many failing runs if that is more. */
 const SHRINK_STEPS = 60_000;
@@ -39,14 +40,21 @@ function withoutIdleParts(plan: Plan): Plan {
   return { ...plan, encoded: false, clients: Math.min(plan.clients, needed) };
 }
 
+/** A smaller plan may fail in the same way for a plain reason, as when it reads what it no longer creates. So each has its controls too. */
+function isConfirmedByControls(subject: Subject, plan: Plan, { violation, coverage }: RunResult): boolean {
+  const facts = violation && factsOf(violation);
+  if (facts?.kind === 'calendar') return !failingOperations(simulate(subject, surviving(onOrdinaryDay(plan)))).includes(facts.operation);
+  const hasSuspect = (control: Plan): boolean =>
+    symptomsIn(simulate(subject, control).coverage).some((key) => suspectsIn(coverage).includes(key));
+  return facts?.kind !== UPGRADE || !releasesAlone(plan, 1).some(hasSuspect);
+}
+
 /** A smaller run does not count if it lacks something that the program needs, such as a node named in `env`. */
-function shrinkUntil(simulated: SearchedProgram, failure: Failure, shouldStop: () => boolean): Promise<SmallFailure> {
-  const guarded = failure.result.violation?.invariant === UPGRADE ? guardWithControls(simulated.subject) : null;
-  const { subject } = guarded ?? simulated;
+function shrinkUntil({ subject }: SearchedProgram, failure: Failure, shouldStop: () => boolean): Promise<SmallFailure> {
   const { violation, acknowledged, steps } = failure.result;
   const alike = failsAlike(violation?.invariant ?? '');
   // Another assertion of `check` is another failure, and with no operation left many a check fails.
-  const needsOperation = subject.model === null && guarded === null && acknowledged > 0;
+  const needsOperation = subject.model === null && violation?.invariant !== UPGRADE && acknowledged > 0;
   const isSameCheck = (result: RunResult): boolean =>
     subject.model !== null || (signatureOf(result) === signatureOf(failure.result) && (!needsOperation || result.acknowledged > 0));
   const simplify = (plan: Plan): Plan | null => (needsOperation && plan.workload.planned?.length === 0 ? null : withoutIdleParts(plan));
@@ -57,14 +65,13 @@ function shrinkUntil(simulated: SearchedProgram, failure: Failure, shouldStop: (
   // The place of an assertion says more than its words, which may depend on values.
   const keepsName = (result: RunResult): boolean =>
     subject.model !== null || signatureOf(failure.result) !== '' || nameOf(result) === nameOf(failure.result);
-  const control = controlOfShrinking(subject, failure.result);
-  const failsAsBefore = (result: RunResult): boolean =>
+  const fails = (result: RunResult): boolean =>
     takeRefusal() === null && alike(result) && isSameCheck(result) && isSameCrash(result) && keepsStart(result) && keepsName(result);
-  const fails = (result: RunResult): boolean => failsAsBefore(result) && control.holds(result) && guarded?.isOfMix(result) !== false;
+  const confirm = (plan: Plan, result: RunResult): boolean => isConfirmedByControls(subject, plan, result);
   const maxSteps = Math.max(SHRINK_STEPS, SHRINK_RUNS * steps);
   return inTurn(() => {
-    const small = makeSmall(control.subject, failure, { maxSteps, shouldStop, found: failure.result, simplify }, fails);
-    return withFewerRedeliveries(control.subject, small, fails, shouldStop);
+    const small = makeSmall(subject, failure, { maxSteps, shouldStop, found: failure.result, simplify, confirm }, fails);
+    return withFewerRedeliveries(subject, small, (plan, result) => fails(result) && confirm(plan, result), shouldStop);
   });
 }
 

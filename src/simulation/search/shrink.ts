@@ -33,9 +33,17 @@ export interface ShrinkOptions {
    * attempts of their own. Null skips an attempt that cannot show the failure.
    */
   readonly simplify?: (plan: Plan) => Plan | null;
+  /** Asked about each attempt that fails. False rejects it, as when a control run shows that it fails for another reason. */
+  readonly confirm?: (plan: Plan, result: RunResult) => boolean;
 }
 
-export const SHRINK_FIELDS: OptionFields<ShrinkOptions> = { maxSteps: 'warn', shouldStop: 'warn', found: 'warn', simplify: 'warn' };
+export const SHRINK_FIELDS: OptionFields<ShrinkOptions> = {
+  maxSteps: 'warn',
+  shouldStop: 'warn',
+  found: 'warn',
+  simplify: 'warn',
+  confirm: 'warn',
+};
 
 export interface Shrunk extends AddedField<'operations', number | null> {
   readonly replay: ReplayFile;
@@ -164,7 +172,7 @@ class Shrinker {
     });
     this.#steps += result.steps;
     // A run that was stopped halfway would not repeat.
-    if (!this.#fails(result) || this.#isStopped) return false;
+    if (!this.#fails(result) || this.#options.confirm?.(plan, result) === false || this.#isStopped) return false;
     this.#adopt(plan, result);
     return true;
   }

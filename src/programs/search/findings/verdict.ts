@@ -1,10 +1,10 @@
 /** The verdict of a search. Nothing that happens only sometimes is one: runs are repeated at the end, and have to give the same bytes. */
 import { type CampaignResult, concludeCampaign, evidenceIn, type Plan, type RunResult } from '../../../simulation/index.ts';
+import { atUsualDate } from '../controls/calendar.ts';
 import type { Finding } from '../finding.ts';
 import { redeliveryGaps } from '../redelivery/redelivery-coverage.ts';
 import { whyNotRepeated, whyPassNotRepeated, whyStateLeaks, whyUnsteady } from '../repetition.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
-import { atUsualDate } from '../seeds/calendar-control.ts';
 import { withFaultEvidence, withoutEmptyRuns, withUnreached } from '../seeds/seed-evidence.ts';
 import { drawSeedPlan, type RunOptions, type SeedsResult } from '../seeds/seeds.ts';
 import type { JudgedProgram, SearchOutcome, UnconfirmedFinding } from './outcome.ts';

@@ -1,7 +1,7 @@
 /** The last step of shrinking: removes the repetitions that a failure does not need. */
 
 import type { SmallFailure } from '../../../runner/index.ts';
-import { type RunResult, replayOf, type Subject, simulate } from '../../../simulation/index.ts';
+import { type Plan, type RunResult, replayOf, type Subject, simulate } from '../../../simulation/index.ts';
 import type { PlannedRedelivery } from '../../run/redelivery/planned-redelivery.ts';
 import { settingsOf, withSettings } from '../../run/settings.ts';
 
@@ -9,7 +9,7 @@ import { settingsOf, withSettings } from '../../run/settings.ts';
 export function withFewerRedeliveries(
   subject: Subject,
   given: SmallFailure,
-  fails: (result: RunResult) => boolean,
+  fails: (plan: Plan, result: RunResult) => boolean,
   shouldStop: () => boolean,
 ): SmallFailure {
   let small = given;
@@ -19,7 +19,7 @@ export function withFewerRedeliveries(
     const plan = withSettings(small.replay.plan, { redeliveries: kept });
     const result = simulate(subject, plan);
     small = { ...small, attempts: small.attempts + 1 };
-    if (!fails(result)) return false;
+    if (!fails(plan, result)) return false;
     const after = { ...small.after, steps: result.violation?.step ?? result.steps };
     small = { ...small, replay: replayOf(small.replay.subject, plan, result), after };
     return true;

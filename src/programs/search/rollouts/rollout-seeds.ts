@@ -1,17 +1,17 @@
 /** Runs the seed of a rollout until only violations are left for which the new release, or the mix, is to blame. */
 
-import type { Plan, RunResult } from '../../../simulation/index.ts';
-import { suspectsIn, UPGRADE } from '../../run/rollout/oracle/judge.ts';
+import type { Plan, Subject } from '../../../simulation/index.ts';
+import { suspectsIn, symptomsIn, UPGRADE } from '../../run/rollout/oracle/judge.ts';
 import { changeRollout } from '../../run/rollout/settings.ts';
 import { settingsOf } from '../../run/settings.ts';
-import { type SeenViolation, surviving, violationsOf } from '../../run/violations.ts';
+import { surviving, violationsOf } from '../../run/violations.ts';
+import { ControlRuns, type SeedRun } from '../controls/control-runs.ts';
+import { type Blame, blameSymptom, isOnlyOfPrevious } from '../controls/releases.ts';
 import { nameOfViolation } from '../findings/seed-findings.ts';
-import type { SearchedProgram } from '../searched-program.ts';
-import { type Blame, Controls } from './controls.ts';
 import { ofPreviousGoal, rareGoal } from './rollout-coverage.ts';
 
 export class RolloutSeeds {
-  readonly #simulated: SearchedProgram;
+  readonly #subject: Subject;
   /** By the key of a symptom. A rare symptom is judged again in each seed. */
   readonly #blames = new Map<string, Exclude<Blame, 'rare'>>();
   /** By the name of a finding: whether only the previous release has it. */
@@ -19,8 +19,8 @@ export class RolloutSeeds {
   /** The rare symptoms of the current seed. */
   #rare: string[] = [];
 
-  constructor(simulated: SearchedProgram) {
-    this.#simulated = simulated;
+  constructor(subject: Subject) {
+    this.#subject = subject;
   }
 
   beginSeed(): void {
@@ -44,11 +44,13 @@ export class RolloutSeeds {
   }
 
   /** Runs the controls that the violations of this run need. Returns false if the seed has to run again. */
-  async holds(plan: Plan, run: RunResult): Promise<boolean> {
-    const controls = new Controls(this.#simulated.subject, plan);
+  async holds({ plan, run }: SeedRun): Promise<boolean> {
+    const controls = new ControlRuns(this.#subject);
     for (const symptom of suspectsIn(run.coverage).filter((key) => !this.#blames.has(key))) {
-      const blame = await controls.blameSymptom(symptom);
-      for (const key of controls.symptomsAlone) if (!this.#blames.has(key)) this.#blames.set(key, 'alone');
+      const blame = await blameSymptom(controls, plan, symptom);
+      const alone = controls.all.filter((control) => settingsOf(control.plan).rollout?.from === settingsOf(control.plan).rollout?.to);
+      for (const key of alone.flatMap((control) => symptomsIn(control.run.coverage)))
+        if (!this.#blames.has(key)) this.#blames.set(key, 'alone');
       if (blame === 'rare') this.#rare.push(symptom);
       else this.#blames.set(symptom, blame);
       if (blame !== 'mix') return false;
@@ -57,8 +59,7 @@ export class RolloutSeeds {
       .filter(({ invariant }) => invariant !== UPGRADE)
       .map(nameOfViolation)) {
       if (this.#isOfPrevious.has(name)) continue;
-      const isSame = (violation: SeenViolation): boolean => nameOfViolation(violation) === name;
-      const isOfPrevious = (await controls.hasViolation('old', isSame)) && !(await controls.hasViolation('new', isSame));
+      const isOfPrevious = await isOnlyOfPrevious(controls, plan, name);
       this.#isOfPrevious.set(name, isOfPrevious);
       if (isOfPrevious && settingsOf(plan).survives !== true) return false;
     }

@@ -12,23 +12,23 @@ import {
   type Plan,
   type RunResult,
   replayOf,
-  runSeed,
   simulate,
 } from '../../../simulation/index.ts';
 import type { ProgramFault } from '../../faults/kinds.ts';
 import { settingsOf, withSettings } from '../../run/settings.ts';
 import { inTurn, type SimulatedProgram } from '../../run/simulation.ts';
 import { endingAt, factsOf, type SeenViolation, surviving, violationsOf } from '../../run/violations.ts';
+import { controlCalendar } from '../controls/calendar.ts';
+import { runPlan, type SeedRun } from '../controls/control-runs.ts';
+import { controlPeriodicWork } from '../controls/periodic.ts';
+import { failsWithoutFaults } from '../controls/probe.ts';
 import { nameOfViolation } from '../findings/seed-findings.ts';
 import { drawKeyValuePlan } from '../plans/key-value-plan.ts';
 import { drawRedeliveries } from '../redelivery/draw-redeliveries.ts';
 import { countRedeliveries } from '../redelivery/redelivery-coverage.ts';
 import { RolloutSeeds } from '../rollouts/rollout-seeds.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
-import { controlCalendar, type SeedRun } from './calendar-control.ts';
 import { disturbed } from './disturbance.ts';
-import { planIfTimeAloneFails } from './periodic-control.ts';
-import { failsWithoutFaults } from './probe-control.ts';
 import { aimGoals, findingGoal, withoutSearchGoals } from './seed-goals.ts';
 
 export interface SeedRange extends Pick<SearchOptions, 'onSeed'> {
@@ -99,7 +99,7 @@ class SeedRunner {
   constructor(simulated: SearchedProgram, options: RunOptions) {
     this.#simulated = simulated;
     this.#options = options;
-    this.#rollouts = simulated.rollouts === undefined ? null : new RolloutSeeds(simulated);
+    this.#rollouts = simulated.rollouts === undefined ? null : new RolloutSeeds(simulated.subject);
   }
 
   /** Its `failures` are those that are neither accepted nor reported already. */
@@ -138,18 +138,15 @@ class SeedRunner {
     this.#rollouts?.beginSeed();
     for (;;) {
       const excused = [...this.#failsWithoutFaults].flatMap(([name, fails]) => (fails ? [name] : []));
-      const ran = await inTurn(() => {
-        const drawn = drawSeedPlan(this.#simulated, this.#options, seed, excused);
-        const plan = this.#rollouts?.excuse(drawn) ?? drawn;
-        const runPlan = (one: Plan): SeedRun => ({ plan: one, ...runSeed({ subject, draw: () => one }, seed) });
-        const first = runPlan(plan);
-        const unjudged = planIfTimeAloneFails(this.#simulated, plan, first.run);
-        return unjudged === null ? first : runPlan(unjudged);
+      const drawn = await inTurn(() => {
+        const plan = drawSeedPlan(this.#simulated, this.#options, seed, excused);
+        return runPlan(subject, this.#rollouts?.excuse(plan) ?? plan);
       });
-      if ((await this.#rollouts?.holds(ran.plan, ran.run)) === false) continue;
+      const ran = await controlPeriodicWork(this.#simulated, drawn);
+      if ((await this.#rollouts?.holds(ran)) === false) continue;
       const facts = ran.run.violation && factsOf(ran.run.violation);
       if (facts?.kind !== 'broken' || this.#failsWithoutFaults.has(facts.operation)) return ran;
-      const fails = await inTurn(() => failsWithoutFaults(this.#simulated, this.#options.nodes ?? program.nodes, facts.operation));
+      const fails = await failsWithoutFaults(this.#simulated, this.#options.nodes ?? program.nodes, facts.operation);
       this.#failsWithoutFaults.set(facts.operation, fails);
       if (!fails) return ran;
     }

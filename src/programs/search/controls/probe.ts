@@ -3,12 +3,13 @@
  * the probe blames an operation, a run without faults and without overlap has to show that the operation can be repeated.
  */
 
-import { type Plan, type PlannedOperation, simulate } from '../../../simulation/index.ts';
-import { NONE } from '../../../trace/index.ts';
-import { isServerFailure } from '../../run/operations/probe.ts';
+import type { Plan, PlannedOperation } from '../../../simulation/index.ts';
 import { settingsOf, withSettings } from '../../run/settings.ts';
+import { inTurn } from '../../run/simulation.ts';
 import { surviving } from '../../run/violations.ts';
+import { failingOperations } from '../endings.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
+import { ControlRuns } from './control-runs.ts';
 
 /** More operations than any seed has. */
 const REPETITIONS = 70;
@@ -40,10 +41,10 @@ function controlPlan(calm: Plan, rounds: readonly (readonly string[])[]): Plan {
   });
 }
 
-/** Whether the operation ends with a server error or a timeout when it is merely repeated. Call it within a turn. */
-export function failsWithoutFaults(simulated: SearchedProgram, nodes: number, name: string): boolean {
-  const operations = Object.keys(ownOperationsOf(simulated)?.operations ?? {});
-  const plan = controlPlan(simulated.plan?.(1, nodes, []) as Plan, controlRounds(operations, name));
-  const { f, functions, code, codes } = simulate({ ...simulated.subject, healed: () => 0 }, plan).history;
-  return [...f.keys()].some((row) => functions[f[row] as number] === name && isServerFailure(codes?.[code?.[row] ?? NONE] ?? null));
+/** Whether the operation ends with a server error or a timeout when it is merely repeated. */
+export async function failsWithoutFaults(simulated: SearchedProgram, nodes: number, name: string): Promise<boolean> {
+  const rounds = controlRounds(Object.keys(ownOperationsOf(simulated)?.operations ?? {}), name);
+  const calm = await inTurn(() => simulated.plan?.(1, nodes, []) as Plan);
+  const { run } = await new ControlRuns({ ...simulated.subject, healed: () => 0 }).run(controlPlan(calm, rounds));
+  return failingOperations(run).includes(name);
 }

@@ -5,15 +5,16 @@
  */
 
 import type { Fault } from '../../../scenario/index.ts';
-import { type Plan, type RunResult, simulate } from '../../../simulation/index.ts';
+import type { Plan } from '../../../simulation/index.ts';
 import { oneLine } from '../../../traffic/index.ts';
 import { type PeriodicSettings, periodicSettingsOf } from '../../run/operations/periodic-settings.ts';
 import { withSourceLine } from '../../run/operations/user-errors.ts';
 import { settingsOf, withSettings } from '../../run/settings.ts';
 import { instancesOf } from '../../run/start-command.ts';
 import { type SurvivedViolation, survivedViolations, surviving } from '../../run/survived-violations.ts';
-import { factsOf, type SeenViolation, surviving, violationsOf } from '../../run/violations.ts';
+import { factsOf, surviving, violationsOf } from '../../run/violations.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
+import { ControlRuns, type SeedRun } from './control-runs.ts';
 
 /** What each violation relies on. A crash needs no control. */
 const JUDGES: { readonly [invariant: string]: string | undefined } = {
@@ -26,8 +27,6 @@ const LONGEST_MESSAGE = 200;
 /** Operations that met the job come this long before the heal. */
 const BEFORE_HEAL_MS = 5000;
 
-const judgedIn = (run: RunResult): readonly SeenViolation[] => violationsOf(run).filter(({ invariant }) => JUDGES[invariant] !== undefined);
-
 function controlPlan({ program }: SearchedProgram, plan: Plan, tickMs: number): Plan {
   const instances = instancesOf(program, plan.nodes - (plan.backends?.length ?? 0));
   const atMs = plan.readyMs ?? settingsOf(plan).startMs;
@@ -39,14 +38,16 @@ function controlPlan({ program }: SearchedProgram, plan: Plan, tickMs: number): 
   return surviving({ ...plan, faults, workload: { ...plan.workload, planned } });
 }
 
-/** If the control fails too: the same plan, in which only crashes count. Otherwise null. Call it within a turn. */
-export function planIfTimeAloneFails(simulated: SearchedProgram, plan: Plan, run: RunResult): Plan | null {
+/** Returns the run that counts. If the control fails too, that has the same plan, in which only crashes count. */
+export async function controlPeriodicWork(simulated: SearchedProgram, ran: SeedRun): Promise<SeedRun> {
+  const { plan } = ran;
   const { periodic } = settingsOf(plan);
-  const seen = judgedIn(run).map(({ invariant }) => invariant);
-  if (periodic?.tickMs === undefined || seen.length === 0) return null;
-  const control = judgedIn(simulate(simulated.subject, controlPlan(simulated, plan, periodic.tickMs)));
-  const alike = control.find(({ invariant }) => seen.includes(invariant));
-  if (alike === undefined) return null;
+  const seen = violationsOf(ran.run).flatMap(({ invariant }) => (JUDGES[invariant] === undefined ? [] : [invariant]));
+  if (periodic?.tickMs === undefined || seen.length === 0) return ran;
+  const controls = new ControlRuns(simulated.subject);
+  const control = await controls.run(controlPlan(simulated, plan, periodic.tickMs));
+  const alike = violationsOf(control.run).find(({ invariant }) => seen.includes(invariant));
+  if (alike === undefined) return ran;
   const facts = factsOf(alike);
   const judge = withSourceLine(JUDGES[alike.invariant] as string, 'sourceLine' in facts ? facts.sourceLine : undefined);
   // Only the user knows whether the job or `check` is wrong, and says so with `settleMs`. Until then the search is no pass.
@@ -54,5 +55,5 @@ export function planIfTimeAloneFails(simulated: SearchedProgram, plan: Plan, run
   const notJudged = isOpen
     ? `\`check\` fails after periodic work in seed ${plan.seed}, even with one instance and no fault (${oneLine(alike.message, LONGEST_MESSAGE)}). ${SET_SETTLE_MS}`
     : `${judge} fails after periodic work even with one instance and no fault, so only crashes counted`;
-  return withSettings(plan, { periodic: { ...periodic, notJudged, ...(isOpen && { mayHideViolation: true }) } });
+  return controls.run(withSettings(plan, { periodic: { ...periodic, notJudged, ...(isOpen && { mayHideViolation: true }) } }));
 }
