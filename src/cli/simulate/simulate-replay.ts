@@ -1,5 +1,4 @@
 /** `lightcone simulate --scenario FILE` for a file that `--save` wrote: repeats that run step by step. */
-
 import { type Conclusion, conclude } from '../../checkers/index.ts';
 import { exitCodes } from '../../core/index.ts';
 import type { ExplainedRun, SearchOutcome } from '../../programs/index.ts';

@@ -23,6 +23,7 @@ import { type Exchange, oneLine } from '../../traffic/index.ts';
 import { LOSE_ANSWER } from '../faults/incident.ts';
 import { MIGRATION_NODE } from '../run/rollout/settings.ts';
 import { TAP, type Tap, type TappingObserver } from '../run/tap.ts';
+import { factsOf } from '../run/violations.ts';
 import type { Segment } from '../runtime/network/segment.ts';
 import { CallLabels } from './call-labels.ts';
 import { CallSites } from './call-sites.ts';
@@ -167,8 +168,8 @@ function record(subject: Subject, plan: Plan, { maxSteps, onProgress }: ExplainO
   const sites = new CallSites();
   const statements = result.violation === null ? [] : statementsOf(traffic.sent, sites);
   const shortTexts = new Map(statements.map((statement) => [statement.exchange, queueTextOf(statement)]));
-  const citations = traffic.citations.get(result.violation?.message ?? '');
-  const blamed = citations?.flatMap(({ node, text, sentUs }) => {
+  const facts = result.violation && factsOf(result.violation);
+  const blamed = (facts?.kind === 'upgrade' ? facts.cited : undefined)?.flatMap(({ node, text, sentUs }) => {
     const same = statements.filter(({ connection, exchange }) => connection.node === node && exchange.text === text);
     return same.findLast((statement) => statement.sentUs <= sentUs) ?? [];
   });

@@ -4,7 +4,7 @@ import type { NodeId } from '../../core/index.ts';
 import { createDecoder, type Decoder, type Exchange, HttpDecoder, MAIL } from '../../traffic/index.ts';
 import type { Failover } from '../databases/replicas/cluster.ts';
 import type { AcknowledgedWrite, StaleRead } from '../databases/replicas/ledger.ts';
-import type { CitedMessage, Tap } from '../run/tap.ts';
+import type { Tap } from '../run/tap.ts';
 import { addressOf } from '../runtime/network/host.ts';
 import { inScopeOfCall } from '../runtime/network/http2/call-scopes.ts';
 import { MAIL_PORT } from '../runtime/network/routes.ts';
@@ -156,8 +156,6 @@ export class Traffic implements Tap {
   readonly failovers: Failover[] = [];
   readonly staleReads: StaleRead[] = [];
   readonly lostWrites: { readonly write: AcknowledgedWrite; readonly failover: Failover }[] = [];
-  /** For the message of each violation of a rollout, the statements that it is about. */
-  readonly citations = new Map<string, readonly CitedMessage[]>();
   readonly #releases = new WeakMap<object, Actor['release']>();
   /** The nodes whose process a rollout has asked to end. */
   readonly #replaced = new Set<string>();
@@ -345,10 +343,6 @@ export class Traffic implements Tap {
 
   replaces(node: string): void {
     this.#replaced.add(node);
-  }
-
-  cites(violation: string, messages: readonly CitedMessage[]): void {
-    this.citations.set(violation, messages);
   }
 
   failedOver(failover: Failover): void {

@@ -9,18 +9,21 @@ export const RESTART_GOAL = 'restarted by the supervisor';
 /** Reached by each run that is aimed at a tick. */
 export const TICK_GOAL = 'waited for periodic work';
 
+/** What follows the prefix in each goal that has it. */
+export const goalsWith = (prefix: string, coverage: ReadonlyMap<string, number>): string[] =>
+  [...coverage.keys()].flatMap((goal) => (goal.startsWith(prefix) ? [goal.slice(prefix.length)] : []));
+
 export const effectGoal = (kind: string, where: string): string => `${EFFECT}${kind}: ${where}`;
 export const placeGoal = (key: string): string => PLACE + key;
 export const sentGoal = (key: string): string => SENT + key;
 export const isSentGoal = (goal: string): boolean => goal.startsWith(SENT);
 
 /** The keys of all requests that these runs have seen after the first start, sorted. */
-export const requestsSent = (coverage: ReadonlyMap<string, number>): readonly string[] =>
-  [...coverage.keys()].flatMap((goal) => (isSentGoal(goal) ? [goal.slice(SENT.length)] : [])).sort();
+export const requestsSent = (coverage: ReadonlyMap<string, number>): readonly string[] => goalsWith(SENT, coverage).sort();
 
 /** Whether a fault of a run took effect before all instances had been up. */
 export const hitsFirstStart = (coverage: ReadonlyMap<string, number>): boolean =>
-  [...coverage.keys()].some((goal) => goal.startsWith(effectGoal('first-start', '')));
+  goalsWith(effectGoal('first-start', ''), coverage).length > 0;
 
 /** What the faults of a search did. */
 export interface FaultCoverage {

@@ -91,9 +91,8 @@ export class RunOfProgram implements Deployment {
 
   /** Records the violation if the run survives it. Returns false if it ends the run. */
   survive({ invariant, message, facts }: SeenViolation): boolean {
-    const violation = { invariant, message, facts };
-    if (!isSurvived(this.settings, violation)) return false;
-    this.survived.set(message, violation);
+    if (!isSurvived(this.settings, { invariant, message })) return false;
+    this.survived.set(message, { invariant, message, facts });
     return true;
   }
 

@@ -116,19 +116,8 @@ function createNode({ program, run, backends }: Deployment, id: NodeId, servers:
   const kernel = run.kernelOf(id, tcpResets);
   // The setup ran as node 1 of seed 1, whose ids must not be drawn again.
   const salt = Number(id === 1 && afterSetup);
-  const service = run.serviceOf(id);
-  return new NodeOfProgram({
-    id,
-    name,
-    service,
-    env,
-    salt,
-    ...run.network,
-    ...run.listeners,
-    kernel,
-    start,
-    ...run.production?.hooksOf(id),
-  });
+  const surroundings = { ...run.network, ...run.listeners, ...run.production?.hooksOf(id) };
+  return new NodeOfProgram({ id, name, service: run.serviceOf(id), env, salt, kernel, start, ...surroundings });
 }
 
 /** The steps of a rollout stand among the faults of a plan. */
@@ -154,13 +143,11 @@ function beginRun({ program, run, backends, releases }: Deployment, parts: RunPa
   const idOf = (name: string): NodeId => run.servers.indexOf(name) + 1;
   for (const layout of program.clusters ?? [])
     run.replicas.add({ layout, servers: backends.serversOf(layout), controls, listener: run.tap, idOf, reach });
-  run.production = settings.production
-    ? new Production(run, controls, { seed: parts.world.plan.seed, reach, allowUncaught: program.allowUncaught })
-    : null;
-  const { rollout } = settings;
-  if (rollout === undefined || run.production === null) return run.production;
+  if (!settings.production) return null;
+  run.production = new Production(run, controls, { seed: parts.world.plan.seed, reach, allowUncaught: program.allowUncaught });
+  if (settings.rollout === undefined) return run.production;
   if (releases === undefined) throw new LightconeError('LC_USAGE', 'the run is a rollout: name its previous release with --upgrade-from');
-  run.rollout = new Rollout(releases, rollout, run, controls, reach);
+  run.rollout = new Rollout(releases, settings.rollout, run, controls, reach);
   if (run.hasMigrationNode) run.production.watchInstances(run.rollout.log);
   return withSteps(run.production, run.rollout);
 }
@@ -230,6 +217,16 @@ export function deployed(program: CheckedService): DeployedSubject {
   };
   return { subject: { ...subject, beyond: goalsOf(subject).map(({ name }) => name) }, currentRun: () => run };
 }
+
+/** The same subject, which calls `begin` when a run has been set up, before any node starts. */
+export const beginningWith = (subject: Subject, begin: (parts: RunParts) => void): Subject => ({
+  ...subject,
+  reactToFaults(parts, reach) {
+    const reactions = subject.reactToFaults?.(parts, reach) ?? null;
+    begin(parts);
+    return reactions;
+  },
+});
 
 export const serviceSubject = (program: CheckedService): Subject => deployed(program).subject;
 

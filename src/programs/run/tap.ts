@@ -4,20 +4,11 @@ import type { ClusterListener } from '../databases/replicas/cluster.ts';
 import type { Life } from '../runtime/process/life.ts';
 import type { Wiretap } from '../runtime/process/wiretap.ts';
 
-/** A statement or a call, as the verdict of a rollout knows it. */
-export interface CitedMessage {
-  readonly node: string;
-  readonly text: string;
-  readonly sentUs: number;
-}
-
 export interface RolloutListener {
   /** The process belongs to that release, or runs a migration. */
   started?(life: Life, release: 'old' | 'new' | 'migration'): void;
   /** The current process of the node is asked to end. */
   replaces?(node: string): void;
-  /** The violation with this message is about these statements and calls. */
-  cites?(violation: string, messages: readonly CitedMessage[]): void;
 }
 
 export interface Tap extends Wiretap, ClusterListener, RolloutListener {

@@ -3,21 +3,28 @@
  * A run can go on after a crash, a failed assertion or a failed `check`, so that none hides what comes after it. To show one of
  * them, the same plan runs again and ends at it.
  */
-
 import { InvariantViolation } from '../../core/index.ts';
 import type { Plan, RunResult, Violation } from '../../simulation/index.ts';
 import { withoutValues } from '../../traffic/index.ts';
 import { type ProgramSettings, withSettings } from './settings.ts';
 
 export interface FailedAssertion {
+  readonly text: string;
   /** The text of the error that the user's code threw. */
   readonly error: string;
   /** Such as `program.ts:12`. */
-  readonly sourceLine?: string | undefined;
+  readonly sourceLine?: string;
   /** How long `eventually` had retried. */
   readonly waitedMs?: number | undefined;
   /** `check` passed when it ran once more. */
   readonly passedLater?: boolean;
+}
+
+/** A statement or a call that the verdict of a rollout is about. */
+interface CitedMessage {
+  readonly node: string;
+  readonly text: string;
+  readonly sentUs: number;
 }
 
 /** `kind` is the name of the invariant. `text` is for people: the message without that name. */
@@ -26,7 +33,7 @@ export type ViolationFacts = { readonly text: string } & (
   | { readonly kind: 'stays-down'; readonly service: string; readonly isOfWorker?: boolean }
   | { readonly kind: 'broken' | 'calendar'; readonly operation: string }
   | ({ readonly kind: 'check' | 'assertion' } & FailedAssertion)
-  | { readonly kind: 'upgrade'; readonly name: string }
+  | { readonly kind: 'upgrade'; readonly name: string; readonly cited: readonly CitedMessage[] }
 );
 
 export type SeenViolation = Omit<Violation, 'step' | 'timeUs'>;

@@ -1,17 +1,11 @@
 /** How the operations of a run ended. */
-
 import type { RunResult } from '../../simulation/index.ts';
 import { NONE, OK } from '../../trace/index.ts';
 import { groupBy } from '../../traffic/index.ts';
 import { isServerFailure } from '../run/operations/probe.ts';
 
-interface OperationEnding {
-  readonly operation: string;
-  /** Null for a success. */
-  readonly code: string | null;
-}
-
-export const endingsOf = ({ history: { f, functions, status, code, codes } }: RunResult): readonly OperationEnding[] =>
+/** `code` is null for a success. */
+export const endingsOf = ({ history: { f, functions, status, code, codes } }: RunResult) =>
   Array.from(f, (index, row) => ({
     operation: functions[index] as string,
     code: status[row] === OK ? null : (codes?.[code?.[row] ?? NONE] ?? 'no answer'),

@@ -1,18 +1,17 @@
 /** Shrinks the failing run of a program. */
-
 import { LightconeError } from '../../core/index.ts';
 import { makeSmall, type SmallFailure } from '../../runner/index.ts';
-import { type Failure, failsAlike, type Plan, type RunResult, type Subject, simulate } from '../../simulation/index.ts';
+import { type Failure, type Plan, type RunResult, type Subject, simulate } from '../../simulation/index.ts';
 import { withoutValues } from '../../traffic/index.ts';
 import { hitsFirstStart } from '../faults/fault-coverage.ts';
-import { suspectsIn, symptomsIn, UPGRADE } from '../run/rollout/oracle/judge.ts';
+import { suspectsIn, symptomsIn } from '../run/rollout/oracle/judge.ts';
 import { inTurn, type SimulatedProgram } from '../run/simulation.ts';
-import { factsOf, surviving } from '../run/violations.ts';
+import { factsOf, type SeenViolation, surviving } from '../run/violations.ts';
 import { takeRefusal } from '../runtime/process/life.ts';
 import { onOrdinaryDay } from './controls/calendar.ts';
 import { releasesAlone } from './controls/releases.ts';
 import { failingOperations } from './endings.ts';
-import { findingOfSeed } from './findings/seed-findings.ts';
+import { nameOfViolation } from './findings/seed-findings.ts';
 import { withFewerRedeliveries } from './redelivery/fewer-redeliveries.ts';
 import type { SearchedProgram } from './searched-program.ts';
 
@@ -23,14 +22,15 @@ const SHRINK_RUNS = 20;
 const VARIABLE = 'LIGHTCONE_SHRINK_SECONDS';
 const DEFAULT_SECONDS = 30;
 
-/** The error that ended a process, without the numbers and ids that differ between runs. */
-const crashOf = ({ violation }: RunResult): string => (violation?.invariant === 'program-ended' ? withoutValues(violation.message) : '');
-
-/** The place of a failed assertion, and how it went on. Empty if neither is known. */
-function signatureOf({ violation }: RunResult): string {
-  const facts = violation && factsOf(violation);
-  if (facts?.kind !== 'check' && facts?.kind !== 'assertion') return '';
-  return [facts.sourceLine, facts.waitedMs, facts.passedLater || undefined].join(' ').trim();
+/** What a smaller run has to keep of its violation. Of a key-value program that is only the invariant, and the error of a crash. */
+function causeOf({ model }: Subject, violation: SeenViolation): string {
+  const facts = factsOf(violation);
+  const name = model === null ? nameOfViolation(violation) : violation.invariant;
+  if (facts.kind === 'program-ended') return `${name} ${withoutValues(facts.text)}`;
+  if (facts.kind !== 'check' && facts.kind !== 'assertion') return name;
+  // The place of an assertion, and how it went on, say more than its words, which may depend on values.
+  const place = [facts.sourceLine, facts.waitedMs, facts.passedLater || undefined].join(' ').trim();
+  return place === '' ? name : `${facts.kind} ${place}`;
 }
 
 /** Removes what a program cannot notice: the encoding of messages, and the last clients if they are idle. The first client runs `check`. */
@@ -46,27 +46,21 @@ function isConfirmedByControls(subject: Subject, plan: Plan, { violation, covera
   if (facts?.kind === 'calendar') return !failingOperations(simulate(subject, surviving(onOrdinaryDay(plan)))).includes(facts.operation);
   const hasSuspect = (control: Plan): boolean =>
     symptomsIn(simulate(subject, control).coverage).some((key) => suspectsIn(coverage).includes(key));
-  return facts?.kind !== UPGRADE || !releasesAlone(plan, 1).some(hasSuspect);
+  return facts?.kind !== 'upgrade' || !releasesAlone(plan, 1).some(hasSuspect);
 }
 
 /** A smaller run does not count if it lacks something that the program needs, such as a node named in `env`. */
 function shrinkUntil({ subject }: SearchedProgram, failure: Failure, shouldStop: () => boolean): Promise<SmallFailure> {
   const { violation, acknowledged, steps } = failure.result;
-  const alike = failsAlike(violation?.invariant ?? '');
-  // Another assertion of `check` is another failure, and with no operation left many a check fails.
-  const needsOperation = subject.model === null && violation?.invariant !== UPGRADE && acknowledged > 0;
-  const isSameCheck = (result: RunResult): boolean =>
-    subject.model !== null || (signatureOf(result) === signatureOf(failure.result) && (!needsOperation || result.acknowledged > 0));
+  const cause = violation && causeOf(subject, violation);
+  const keepsCause = (result: RunResult): boolean => result.violation !== null && causeOf(subject, result.violation) === cause;
+  // With no operation left, many a check fails.
+  const needsOperation = subject.model === null && violation?.invariant !== 'upgrade' && acknowledged > 0;
   const simplify = (plan: Plan): Plan | null => (needsOperation && plan.workload.planned?.length === 0 ? null : withoutIdleParts(plan));
-  const isSameCrash = (result: RunResult): boolean => crashOf(result) === crashOf(failure.result);
   // Faults move forward as a run gets shorter. In a migration they would cause another failure.
   const keepsStart = (result: RunResult): boolean => !hitsFirstStart(result.coverage) || hitsFirstStart(failure.result.coverage);
-  const nameOf = (result: RunResult): string => findingOfSeed({ ...failure, result }).name;
-  // The place of an assertion says more than its words, which may depend on values.
-  const keepsName = (result: RunResult): boolean =>
-    subject.model !== null || signatureOf(failure.result) !== '' || nameOf(result) === nameOf(failure.result);
   const fails = (result: RunResult): boolean =>
-    takeRefusal() === null && alike(result) && isSameCheck(result) && isSameCrash(result) && keepsStart(result) && keepsName(result);
+    takeRefusal() === null && keepsCause(result) && keepsStart(result) && (!needsOperation || result.acknowledged > 0);
   const confirm = (plan: Plan, result: RunResult): boolean => isConfirmedByControls(subject, plan, result);
   const maxSteps = Math.max(SHRINK_STEPS, SHRINK_RUNS * steps);
   return inTurn(() => {

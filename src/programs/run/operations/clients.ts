@@ -23,7 +23,7 @@ import { edgeFailure } from './edge-failure.ts';
 import { CHECK_LIMIT_MS, type CheckOutcome, FinalCheck } from './final-check.ts';
 import { isServerFailure, type ProbeCall, probe } from './probe.ts';
 import { repeatFaults } from './repeat-faults.ts';
-import { describeError, isAssertion, isRequestError, locateError, statusesInError } from './user-errors.ts';
+import { isAssertion, isRequestError, locateError, statusesInError } from './user-errors.ts';
 
 const POLL_MS = 20;
 /** `check` runs again while it meets the aftereffects of faults, but not for ever. */
@@ -115,7 +115,7 @@ export class Clients extends Invariants {
 
   /** Only assertions count: requests that nobody awaits may fail under faults. */
   uncaughtInOperation(error: unknown): void {
-    if (isAssertion(error)) this.#violate(createViolation({ kind: 'assertion', ...locateError(error), text: describeError(error) }));
+    if (isAssertion(error)) this.#violate(createViolation({ kind: 'assertion', ...locateError(error) }));
   }
 
   #violate(violation: InvariantViolation): void {
@@ -239,7 +239,7 @@ export class Clients extends Invariants {
       return;
     }
     const outcome = await this.#runCheck(life);
-    if (outcome.kind === 'failed') this.#violate(createViolation({ kind: 'check', ...outcome.failure, text: outcome.text }));
+    if (outcome.kind === 'failed') this.#violate(createViolation({ ...outcome, kind: 'check' }));
     if (outcome.kind === 'failed') this.#unchecked = null;
     else if (outcome.kind === 'undecided') this.#unchecked = this.#undecided('`check`', outcome.text, outcome.lacksLogin);
     else if (outcome.kind === 'passed') this.#unchecked = this.#whyPassIsEmpty(seed);

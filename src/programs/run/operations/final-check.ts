@@ -9,7 +9,7 @@ import { type CheckContext, LONGEST_MS } from '../../definition/operations.ts';
 import { checkFieldsInRun } from '../../runtime/process/check-fields.ts';
 import { type Life, sleep, stopRun } from '../../runtime/process/life.ts';
 import type { FailedAssertion } from '../violations.ts';
-import { describeError, isLanguageError, isMistake, locateError, withSourceLine } from './user-errors.ts';
+import { describeError, isLanguageError, isMistake, locateError } from './user-errors.ts';
 
 /** For `check` itself, and by default for each `eventually`. */
 export const CHECK_LIMIT_MS = 120_000;
@@ -27,13 +27,9 @@ const PASSED_LATER =
 const stillFailed = (ms: number): string =>
   `. It still failed after ${ms / 1000} s in \`eventually\`; if the work may take longer, as when a job stays locked, raise its \`timeoutMs\``;
 
-function describeFailure({ error, sourceLine, waitedMs, passedLater }: FailedAssertion): string {
-  return withSourceLine(error, sourceLine) + (waitedMs !== undefined ? stillFailed(waitedMs) : passedLater === true ? PASSED_LATER : '');
-}
-
 export type CheckOutcome =
   | { readonly kind: 'passed' | 'unfinished' | 'disturbed' }
-  | { readonly kind: 'failed'; readonly text: string; readonly failure: FailedAssertion }
+  | ({ readonly kind: 'failed' } & FailedAssertion)
   | { readonly kind: 'undecided'; readonly text: string; readonly lacksLogin?: boolean };
 type Check = (eventually: CheckContext['eventually']) => unknown;
 
@@ -151,8 +147,9 @@ export class FinalCheck {
       if (isLanguageError(error)) return { kind: 'undecided', text: describeError(error) + TWO_CAUSES };
       if (isMistake(error)) throw new LightconeError('LC_USAGE', `\`check\` has a mistake: ${describeError(error)}`);
       const passedLater = explains && first.gaveUp.size === 0 && (await this.#passesLater(life, check));
-      const failure = { ...locateError(error), waitedMs: first.gaveUp.get(error), passedLater };
-      return { kind: 'failed', text: describeFailure(failure), failure };
+      const [failure, waitedMs] = [locateError(error), first.gaveUp.get(error)];
+      const sequel = waitedMs !== undefined ? stillFailed(waitedMs) : passedLater ? PASSED_LATER : '';
+      return { kind: 'failed', ...failure, waitedMs, passedLater, text: failure.text + sequel };
     }
   }
 

@@ -21,16 +21,13 @@ const LONGEST_PAUSE_MS = 60_000;
 /** The seeds use the rounds up to this one, so a definition may have prepared data for no others. */
 const USUAL_ROUNDS = 8;
 const LONGEST_ANSWER = 200;
-const EXCUSED_GOAL = 'probe gave up ';
+/** Followed by an excused operation that kept failing. */
+export const EXCUSED_GOAL = 'probe gave up ';
 
 /** Whether the code of a failed operation stands for a status from 500 on, a timeout or a lost connection. */
 export const isServerFailure = (code: string | null): boolean =>
   (statusOfCode(code) ?? 0) >= 500 ||
   /^(LC_TIMEOUT|ECONN|EPIPE|ETIMEDOUT|UND_ERR|ERR_BAD_RESPONSE|ERR_HTTP2|TimeoutError)/.test(code ?? '');
-
-/** The excused operation that kept failing in a run with this goal. Undefined for any other goal. */
-export const excusedInGoal = (goal: string): string | undefined =>
-  goal.startsWith(EXCUSED_GOAL) ? goal.slice(EXCUSED_GOAL.length) : undefined;
 
 export interface ProbeCall {
   readonly name: string;

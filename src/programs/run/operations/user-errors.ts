@@ -33,20 +33,14 @@ const OWN_FRAME = new RegExp(`^ +at .*${FRAME_FILES.callers.source}`, 'm');
 
 /** The error's text, and the place in the user's code that threw it. */
 export function locateError(error: unknown): FailedAssertion {
-  if (!(error instanceof Error)) return { error: String(error) };
+  if (!(error instanceof Error)) return { error: String(error), text: String(error) };
   const [above = ''] = (error.stack ?? '').split(OWN_FRAME, 1);
   const frames = above
     .split('\n')
     .filter((line) => /^ +at /.test(line) && !/node_modules|node:/.test(line) && !FRAME_FILES.clients.test(line));
   const [, file, line] = /([^/\\(]+\.[cm]?[jt]sx?)(?:\?[^:]*)?:(\d+):\d+\)?$/m.exec(frames.join('\n')) ?? [];
-  const text = isAssertion(error) || error.name === 'Error' ? error.message : String(error);
-  return { error: text.trim(), sourceLine: file && `${file}:${line}` };
+  const text = (isAssertion(error) || error.name === 'Error' ? error.message : String(error)).trim();
+  return file === undefined ? { error: text, text } : { error: text, sourceLine: `${file}:${line}`, text: `${text} (${file}:${line})` };
 }
 
-export const withSourceLine = (text: string, sourceLine: string | undefined): string =>
-  sourceLine === undefined ? text : `${text} (${sourceLine})`;
-
-export function describeError(thrown: unknown): string {
-  const { error, sourceLine } = locateError(thrown);
-  return withSourceLine(error, sourceLine);
-}
+export const describeError = (error: unknown): string => locateError(error).text;

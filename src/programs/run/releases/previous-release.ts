@@ -1,5 +1,4 @@
 /** Gets the previous release of a program, from the git ref or the folder that `upgradeFrom` names. */
-
 import { relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { LightconeError } from '../../../core/index.ts';

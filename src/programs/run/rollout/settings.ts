@@ -1,5 +1,4 @@
 /** A rollout as part of a plan: its settings, and its steps, which stand among the faults. */
-
 import type { Fault } from '../../../scenario/index.ts';
 import type { Plan } from '../../../simulation/index.ts';
 import { settingsOf, withSettings } from '../settings.ts';

@@ -6,7 +6,7 @@
 import { acceptedReason } from '../../../comparison/index.ts';
 import { LightconeError } from '../../../core/index.ts';
 import { refusesLogin } from '../../../experiments/index.ts';
-import { evidenceIn, type Plan } from '../../../simulation/index.ts';
+import type { Plan } from '../../../simulation/index.ts';
 import { statusOfCode } from '../../../traffic/index.ts';
 import { effectGoal } from '../../faults/fault-coverage.ts';
 import { CALENDAR, type CalendarIncident, calendarOf, meetEdge } from '../../faults/kinds/calendar.ts';
@@ -55,7 +55,7 @@ function symptomsOf(simulated: SearchedProgram, { run, results }: SeedRun): Symp
   const grave = violationsOf(run)
     .map(nameOfViolation)
     .flatMap((name) => (acceptedReason(accept, name) === undefined ? [finds(name)] : []));
-  if (run.violation === null && evidenceIn(results).passed === 0) grave.push(TESTS_NOTHING);
+  if (run.violation === null && results.evidence.passed === 0) grave.push(TESTS_NOTHING);
   const refused = operationsWhere(run, (codes) => codes.every((code) => refusesLogin(statusOfCode(code))));
   const logins = refused.map((name) => `the login of ${name} is refused`);
   return { grave, all: [...grave, ...logins, ...failingOperations(run).map((name) => `${name} gets a server error`)] };
@@ -65,7 +65,7 @@ const becauseOfAge = (what: string, symptom: string): string =>
   `${what}, because on an ordinary later day too ${symptom}: has data of \`setup\`, or a fixed date, expired?`;
 
 function withLimit(ran: SeedRun, limit: string): SeedRun {
-  const evidence = evidenceIn(ran.results);
+  const { evidence } = ran.results;
   return { ...ran, results: { ...ran.results, evidence: { ...evidence, limits: [...evidence.limits, limit] } } };
 }
 
@@ -121,7 +121,7 @@ async function judgeJobs(simulated: SearchedProgram, controls: ControlRuns, shor
   const coverage = new Map([...results.coverage, [effectGoal(CALENDAR, 'with periodic work'), 1]]);
   const [steps, simulatedUs] = [results.steps + long.results.steps, results.simulatedUs + long.results.simulatedUs];
   const counted = { ...short, results: { ...results, coverage, steps, simulatedUs } };
-  if (evidenceIn(long.results).passed === 0)
+  if (long.results.evidence.passed === 0)
     return withLimit(counted, `\`check\` after ${JOBS_AT_EDGES}, which could not decide: a login of \`prepare\` may have expired`);
   if (longer.cutShortAtMs === null) return counted;
   return withLimit(
@@ -137,22 +137,18 @@ async function judgeSeed(simulated: SearchedProgram, controls: ControlRuns, ran:
   return work !== undefined && hasPassed ? judgeJobs(simulated, controls, judged, work) : judged;
 }
 
-export interface CalendarSeed {
-  /** Runs the seed as if it had no edge to care for. */
-  run(): Promise<SeedRun>;
-  /** Within a turn. */
-  drawPlan(): Plan;
-}
-
-/** Returns the run that counts for a seed. A job that only an edge starts, such as a nightly backup, may use what is not simulated. */
-export async function controlCalendar(simulated: SearchedProgram, seed: CalendarSeed): Promise<SeedRun> {
+/**
+ * Returns the run that counts for the seed that `runSeed` runs and `drawPlan` draws. A job that only an edge starts, such as a nightly
+ * backup, may use what is not simulated.
+ */
+export async function controlCalendar(simulated: SearchedProgram, runSeed: () => Promise<SeedRun>, drawPlan: () => Plan): Promise<SeedRun> {
   const controls = new ControlRuns(simulated.subject);
   try {
-    const ran = await seed.run();
+    const ran = await runSeed();
     return calendarOf(ran.plan.faults) === undefined ? ran : await judgeSeed(simulated, controls, ran);
   } catch (error) {
     if (!(error instanceof LightconeError) || error.code !== 'LC_NOT_SIMULATED') throw error;
-    const plan = await inTurn(seed.drawPlan);
+    const plan = await inTurn(drawPlan);
     if (calendarOf(plan.faults) === undefined) throw error;
     const usual = withoutCalendarGoals(await controls.run(atUsualDate(plan)));
     return withLimit(usual, `some edges of the calendar, at which ${error.message}`);

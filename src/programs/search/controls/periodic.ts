@@ -3,12 +3,10 @@
  * have deleted old rows by design, and keys have expired. So before such a seed blames the service, the same operations and the same
  * time have to pass with one instance of each service, without faults, and without operations that meet the job.
  */
-
 import type { Fault } from '../../../scenario/index.ts';
 import type { Plan } from '../../../simulation/index.ts';
 import { oneLine } from '../../../traffic/index.ts';
 import { type PeriodicSettings, periodicSettingsOf } from '../../run/operations/periodic-settings.ts';
-import { withSourceLine } from '../../run/operations/user-errors.ts';
 import { settingsOf, withSettings } from '../../run/settings.ts';
 import { instancesOf } from '../../run/start-command.ts';
 import { type SurvivedViolation, survivedViolations, surviving } from '../../run/survived-violations.ts';
@@ -49,7 +47,7 @@ export async function controlPeriodicWork(simulated: SearchedProgram, ran: SeedR
   const alike = violationsOf(control.run).find(({ invariant }) => seen.includes(invariant));
   if (alike === undefined) return ran;
   const facts = factsOf(alike);
-  const judge = withSourceLine(JUDGES[alike.invariant] as string, 'sourceLine' in facts ? facts.sourceLine : undefined);
+  const judge = `${JUDGES[alike.invariant]}${'sourceLine' in facts ? ` (${facts.sourceLine})` : ''}`;
   // Only the user knows whether the job or `check` is wrong, and says so with `settleMs`. Until then the search is no pass.
   const isOpen = alike.invariant === 'check' && ownOperationsOf(simulated)?.settleMs === undefined;
   const notJudged = isOpen

@@ -2,7 +2,6 @@
  * The control for the probe. Some services refuse with a server error, as when a key is taken or the stock is sold out. So before
  * the probe blames an operation, a run without faults and without overlap has to show that the operation can be repeated.
  */
-
 import type { Plan, PlannedOperation } from '../../../simulation/index.ts';
 import { settingsOf, withSettings } from '../../run/settings.ts';
 import { inTurn } from '../../run/simulation.ts';

@@ -2,10 +2,10 @@
  * Decides whether the mix of releases is to blame. A control run has the same plan, in which a release replaces itself. Since a race
  * may come and go with the timing, each plan also runs with other delays.
  */
-
 import type { Plan } from '../../../simulation/index.ts';
 import { symptomsIn } from '../../run/rollout/oracle/judge.ts';
 import { changeRollout, type Release } from '../../run/rollout/settings.ts';
+import { type ProgramSettings, settingsOf } from '../../run/settings.ts';
 import { surviving, violationsOf } from '../../run/violations.ts';
 import { nameOfViolation } from '../findings/seed-findings.ts';
 import type { ControlRuns, SeedRun } from './control-runs.ts';
@@ -22,11 +22,17 @@ const CONTROLS_IF_UNSTEADY = 12;
 /** Timing 0 is the plan itself. The operations keep their random numbers, which follow from the seed in the settings. */
 const withTiming = (plan: Plan, timing: number): Plan => surviving({ ...plan, seed: (plan.seed + timing * 0x9e37_79b9) % 2 ** 32 });
 
-const withOneRelease = (plan: Plan, release: Release): Plan => changeRollout(plan, { from: release, to: release });
-
 /** The controls with the first `timings` timings. */
 export const releasesAlone = (plan: Plan, timings: number, releases: readonly Release[] = ['old', 'new']): readonly Plan[] =>
-  Array.from({ length: timings }, (_, timing) => releases.map((release) => withTiming(withOneRelease(plan, release), timing))).flat();
+  Array.from({ length: timings }, (_, timing) =>
+    releases.map((release) => withTiming(changeRollout(plan, { from: release, to: release }), timing)),
+  ).flat();
+
+const hasOneRelease = ({ rollout }: ProgramSettings): boolean => rollout?.from === rollout?.to;
+
+/** The keys of all symptoms that the controls so far have shown. */
+export const symptomsAlone = (controls: ControlRuns): readonly string[] =>
+  controls.all.flatMap(({ plan, run }) => (hasOneRelease(settingsOf(plan)) ? symptomsIn(run.coverage) : []));
 
 export async function blameSymptom(controls: ControlRuns, plan: Plan, symptom: string): Promise<Blame> {
   const shows = ({ run }: SeedRun): boolean => symptomsIn(run.coverage).includes(symptom);

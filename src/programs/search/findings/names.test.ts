@@ -24,7 +24,7 @@ it.each([
   [{ kind: 'stays-down', service: 'api', isOfWorker: true }, 'stays-down'],
   [{ kind: 'broken', operation: 'add' }, 'broken:add'],
   [{ kind: 'calendar', operation: 'add' }, 'calendar:add'],
-  [{ kind: 'upgrade', name: 'add:fails' }, 'upgrade:add:fails'],
+  [{ kind: 'upgrade', name: 'add:fails', cited: [] }, 'upgrade:add:fails'],
 ] as const)('the violation %j is named %s', (facts, name) => {
   expect(nameOfViolation(createViolation({ ...facts, text: 'any words' }))).toBe(name);
 });

@@ -1,5 +1,4 @@
 /** Names and verdicts do not depend on the words of messages. This file changes a class, so it needs its own process. */
-
 import assert from 'node:assert/strict';
 import { afterAll, expect, it, vi } from 'vitest';
 import { InvariantViolation } from '../../../core/index.ts';

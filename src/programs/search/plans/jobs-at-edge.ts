@@ -1,5 +1,4 @@
 /** A seed at an edge of the calendar is over within seconds. A nightly job meets the 31st, or the repeated hour, only in a longer run. */
-
 import type { Plan } from '../../../simulation/index.ts';
 import { turnOfSeed } from '../../faults/cycle.ts';
 import { CALENDAR, edgesOfProgram } from '../../faults/kinds/calendar.ts';

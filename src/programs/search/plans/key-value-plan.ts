@@ -1,5 +1,4 @@
 /** The plan of a seed for a key-value service: the simulator's own, in the surroundings of production. */
-
 import { Random } from '../../../core/index.ts';
 import type { Plan, Subject } from '../../../simulation/index.ts';
 import type { CheckedService } from '../../definition/definition.ts';

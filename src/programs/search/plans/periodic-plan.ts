@@ -2,7 +2,6 @@
  * The plan of a seed that is aimed at periodic work. It repeats the operations of the survey, so that the job has the same data to
  * work on, waits for a tick, disturbs it, and waits for the next one.
  */
-
 import { Random } from '../../../core/index.ts';
 import type { Plan, PlannedOperation } from '../../../simulation/index.ts';
 import { cycleOf } from '../../faults/cycle.ts';

@@ -1,6 +1,5 @@
 /** Prepares and draws the plans of a program with its own operations. */
-
-import { LightconeError } from '../../../core/index.ts';
+import { LightconeError, type NodeId } from '../../../core/index.ts';
 import { type Plan, type RunControls, type Subject, simulate } from '../../../simulation/index.ts';
 import type { Instance } from '../../definition/deployment.ts';
 import type { CheckedOperations } from '../../definition/operations.ts';
@@ -15,7 +14,7 @@ import { prepareFailed } from '../../run/preparation/run-prepare.ts';
 import type { RunOfProgram } from '../../run/run-of-program.ts';
 import { withSettings } from '../../run/settings.ts';
 import { instancesOf } from '../../run/start-command.ts';
-import { drawProgramPlan, faultTargetsOf } from '../../run/subject.ts';
+import { beginningWith, drawProgramPlan, faultTargetsOf } from '../../run/subject.ts';
 import { factsOf } from '../../run/violations.ts';
 import { type Life, refusal, stopRun, takeRefusal } from '../../runtime/process/life.ts';
 import { cachedStart } from './cached-start.ts';
@@ -26,6 +25,7 @@ import { runSurvey, type Surveyed } from './survey-run.ts';
 
 const START_LIMIT_MS = 120_000;
 const POLL_US = 10_000;
+/** A race between the workers of a cluster is left to the seeds, which report it as a finding. */
 const TOLERATED_WORKER_CRASHES = 3;
 
 export interface Planner {
@@ -138,21 +138,15 @@ function measureStart(services: Subject, plan: Plan, currentRun: () => RunOfProg
   const starting = (): string | null => currentRun().starting()?.why ?? currentRun().deadService();
   let controls: RunControls | undefined;
   const poll = (life: Life): void => void (starting() === null ? controls?.stop() : life.schedule(POLL_US, () => poll(life)));
+  const started = (id: NodeId, life: Life) => {
+    timers.watch(life, currentRun().serviceOf(id));
+    return { passes: () => undefined };
+  };
   const subject: Subject = {
-    ...services,
+    ...beginningWith(services, () =>
+      currentRun().production?.watchInstances({ started, toleratedWorkerCrashes: TOLERATED_WORKER_CRASHES }),
+    ),
     client: (id) => new NodeOfProgram({ id, name: 'the start', env: {}, names: new Map(), start: poll }),
-    reactToFaults(parts, reach) {
-      const reactions = services.reactToFaults?.(parts, reach) ?? null;
-      currentRun().production?.watchInstances({
-        started(id, life) {
-          timers.watch(life, currentRun().serviceOf(id));
-          return { passes: () => undefined };
-        },
-        // A race between the workers of a cluster is left to the seeds, which report it as a finding.
-        toleratedWorkerCrashes: TOLERATED_WORKER_CRASHES,
-      });
-      return reactions;
-    },
   };
   const idle = {
     ...plan,

@@ -6,6 +6,7 @@ import { DAY_MS, NO_PERIODIC_WORK, type PeriodicWork, withoutWorkFrom } from '..
 import { type Place, placeKey, Survey } from '../../faults/survey.ts';
 import type { InstanceWatcher, Production } from '../../run/production.ts';
 import type { RunOfProgram } from '../../run/run-of-program.ts';
+import { beginningWith } from '../../run/subject.ts';
 import { takeRefusal } from '../../runtime/process/life.ts';
 import { processTableOf } from '../../runtime/process/process-table.ts';
 import { type PlanRequest, surveyPlan } from './operations-plan.ts';
@@ -61,12 +62,9 @@ export function runSurvey(subject: Subject, currentRun: () => RunOfProgram, requ
     effects.controls.after(0, poll);
   };
   const surveying: Subject = {
-    ...subject,
-    reactToFaults(parts, reach) {
-      const reactions = subject.reactToFaults?.(parts, reach) ?? null;
-      currentRun().production?.watchInstances(watcherOf(currentRun(), survey, jobs, parentServices, () => parts.world.now / 1000));
-      return reactions;
-    },
+    ...beginningWith(subject, ({ world }) =>
+      currentRun().production?.watchInstances(watcherOf(currentRun(), survey, jobs, parentServices, () => world.now / 1000)),
+    ),
     healed(world) {
       ordinary = survey.places(roundsMs);
       waitForJobs(() => ({ nowMs: world.now / 1000, steps: world.steps }));

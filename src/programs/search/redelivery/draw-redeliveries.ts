@@ -1,5 +1,4 @@
 /** Adds repetitions of requests to the plan of a seed. They have random numbers of their own, so the rest of the plan stays as it is. */
-
 import { Random } from '../../../core/index.ts';
 import type { Plan } from '../../../simulation/index.ts';
 import { type PlannedRedelivery, REQUEST_SLOTS } from '../../run/redelivery/planned-redelivery.ts';

@@ -1,5 +1,4 @@
 /** The last step of shrinking: removes the repetitions that a failure does not need. */
-
 import type { SmallFailure } from '../../../runner/index.ts';
 import { type Plan, type RunResult, replayOf, type Subject, simulate } from '../../../simulation/index.ts';
 import type { PlannedRedelivery } from '../../run/redelivery/planned-redelivery.ts';

@@ -1,5 +1,4 @@
 /** `atLeastOnce` with each kind of client, and on handlers in the styles that senders of webhooks document. */
-
 import { writeFileSync } from 'node:fs';
 import { request as httpRequest } from 'node:http';
 import { Readable } from 'node:stream';

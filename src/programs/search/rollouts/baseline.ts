@@ -1,5 +1,4 @@
 /** Learns what each release does alone, from undisturbed runs. Call its methods within a turn. */
-
 import { Random } from '../../../core/index.ts';
 import type { Plan } from '../../../simulation/index.ts';
 import { groupBy } from '../../../traffic/index.ts';

@@ -1,5 +1,6 @@
 /** What the rollouts of a search have tested, and what they could not. */
 import { plural } from '../../../report/index.ts';
+import { goalsWith } from '../../faults/fault-coverage.ts';
 import type { ProgramFault } from '../../faults/kinds.ts';
 import type { UpgradedProgram } from '../../run/releases/release.ts';
 import { releasesOf } from '../../run/rollout/releases.ts';
@@ -45,8 +46,6 @@ export function rolloutCoverageOf(
   const { steps = [], notes = [] } = releasesOf(program)?.upgrade ?? {};
   const { common, operations, groups } = baseline;
   const count = (goal: string): number => coverage.get(goal) ?? 0;
-  const goalsWith = (prefix: string): readonly string[] =>
-    [...coverage.keys()].flatMap((goal) => (goal.startsWith(prefix) ? [goal.slice(prefix.length)] : [])).sort();
   const seeds = {
     all: runs,
     migrated: count(ROLLOUT_GOALS.migrated),
@@ -63,7 +62,7 @@ export function rolloutCoverageOf(
     migrations: steps.map(({ label }) => label),
     seeds,
     operations: { both: common, old: onlyOf(operations.old), new: onlyOf(operations.new) },
-    notes: [...notes, ...baseline.notes, ...goalsWith(OF_PREVIOUS).map(describeOfPrevious)],
+    notes: [...notes, ...baseline.notes, ...goalsWith(OF_PREVIOUS, coverage).sort().map(describeOfPrevious)],
     gaps: [
       ...baseline.gaps,
       ...(isAllLost ? [`no rollout has tested ${ofLost}`] : []),
@@ -80,7 +79,9 @@ export function rolloutCoverageOf(
         : [`both releases of one service at the same time, where it has a single instance (${single.join(', ')})`]),
       ...(runs > 0 && seeds.rolledBack === 0 ? ['a rollback, which these seeds do not have'] : []),
       ...(faults.length > 0 ? [] : ['faults during a rollout, unless `faults` or --faults names them']),
-      ...goalsWith(RARE).map((key) => `whether the mix of releases causes "${key}", which came too seldom to tell`),
+      ...goalsWith(RARE, coverage)
+        .sort()
+        .map((key) => `whether the mix of releases causes "${key}", which came too seldom to tell`),
     ],
   };
 }

@@ -1,5 +1,4 @@
 /** Puts the steps of a rollout and its waves of operations on one timeline. */
-
 import type { Random } from '../../../core/index.ts';
 import type { Fault } from '../../../scenario/index.ts';
 import type { Plan, PlannedOperation } from '../../../simulation/index.ts';

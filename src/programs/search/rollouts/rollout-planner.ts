@@ -2,7 +2,6 @@
  * Draws the seeds of a program with a previous release. They take turns: a script, whose results on each release alone are known;
  * operations that overlap; and, if the program names faults, an ordinary seed with a rollout among its faults.
  */
-
 import { Random } from '../../../core/index.ts';
 import type { Plan, Subject } from '../../../simulation/index.ts';
 import type { ProgramFault } from '../../faults/kinds.ts';

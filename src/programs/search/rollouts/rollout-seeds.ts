@@ -1,13 +1,12 @@
 /** Runs the seed of a rollout until only violations are left for which the new release, or the mix, is to blame. */
-
 import type { Plan, Subject } from '../../../simulation/index.ts';
-import { suspectsIn, symptomsIn, UPGRADE } from '../../run/rollout/oracle/judge.ts';
+import { suspectsIn } from '../../run/rollout/oracle/judge.ts';
 import { changeRollout } from '../../run/rollout/settings.ts';
 import { settingsOf } from '../../run/settings.ts';
 import { surviving, violationsOf } from '../../run/violations.ts';
 import { ControlRuns, type SeedRun } from '../controls/control-runs.ts';
-import { type Blame, blameSymptom, isOnlyOfPrevious } from '../controls/releases.ts';
-import { nameOfViolation } from '../findings/seed-findings.ts';
+import { type Blame, blameSymptom, isOnlyOfPrevious, symptomsAlone } from '../controls/releases.ts';
+import { classifyViolation } from '../findings/seed-findings.ts';
 import { ofPreviousGoal, rareGoal } from './rollout-coverage.ts';
 
 export class RolloutSeeds {
@@ -48,17 +47,13 @@ export class RolloutSeeds {
     const controls = new ControlRuns(this.#subject);
     for (const symptom of suspectsIn(run.coverage).filter((key) => !this.#blames.has(key))) {
       const blame = await blameSymptom(controls, plan, symptom);
-      const alone = controls.all.filter((control) => settingsOf(control.plan).rollout?.from === settingsOf(control.plan).rollout?.to);
-      for (const key of alone.flatMap((control) => symptomsIn(control.run.coverage)))
-        if (!this.#blames.has(key)) this.#blames.set(key, 'alone');
+      for (const key of symptomsAlone(controls)) if (!this.#blames.has(key)) this.#blames.set(key, 'alone');
       if (blame === 'rare') this.#rare.push(symptom);
       else this.#blames.set(symptom, blame);
       if (blame !== 'mix') return false;
     }
-    for (const name of violationsOf(run)
-      .filter(({ invariant }) => invariant !== UPGRADE)
-      .map(nameOfViolation)) {
-      if (this.#isOfPrevious.has(name)) continue;
+    for (const { kind, name } of violationsOf(run).map(classifyViolation)) {
+      if (kind === 'upgrade' || this.#isOfPrevious.has(name)) continue;
       const isOfPrevious = await isOnlyOfPrevious(controls, plan, name);
       this.#isOfPrevious.set(name, isOfPrevious);
       if (isOfPrevious && settingsOf(plan).survives !== true) return false;

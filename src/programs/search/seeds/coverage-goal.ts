@@ -1,5 +1,4 @@
 /** When the seeds of a search have covered enough. It depends on their results alone, so any machine ends at the same seed. */
-
 import { plural } from '../../../report/index.ts';
 import type { CampaignResult } from '../../../simulation/index.ts';
 import { cycleOf } from '../../faults/cycle.ts';

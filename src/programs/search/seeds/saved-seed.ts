@@ -1,5 +1,4 @@
 /** Decides how the saved run of a seed is repeated, now that the service or `accept` may have changed. */
-
 import { type Plan, simulate } from '../../../simulation/index.ts';
 import { settingsOf } from '../../run/settings.ts';
 import { inTurn } from '../../run/simulation.ts';

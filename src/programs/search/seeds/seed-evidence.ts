@@ -1,13 +1,13 @@
 /** What the seeds of a program tested, and what they did not. */
 import { type CampaignResult, evidenceIn, type Subject } from '../../../simulation/index.ts';
-import { type FaultCoverage, isSentGoal, requestsSent, splitCoverage } from '../../faults/fault-coverage.ts';
+import { type FaultCoverage, goalsWith, isSentGoal, requestsSent, splitCoverage } from '../../faults/fault-coverage.ts';
 import type { FaultTargets } from '../../faults/fault-kind.ts';
 import { CALENDAR, edgesOfProgram } from '../../faults/kinds/calendar.ts';
 import { knownZoneOf } from '../../faults/kinds/calendar-edges.ts';
 import { defaultFaults, isPossible, isReplicaFault, type ProgramFault } from '../../faults/kinds.ts';
 import { describeUnreached } from '../../faults/periodic/periodic-work.ts';
 import type { Place } from '../../faults/survey.ts';
-import { excusedInGoal } from '../../run/operations/probe.ts';
+import { EXCUSED_GOAL } from '../../run/operations/probe.ts';
 import { faultTargetsOf } from '../../run/subject.ts';
 import { untestedInLatestRun } from '../../runtime/container/untested.ts';
 import type { Surveyed } from '../plans/survey-run.ts';
@@ -68,14 +68,14 @@ export function withUnreached({ goals, model }: Subject, result: CampaignResult)
   // One of the user's own operations may be named `read`, but has no written value to find.
   const evidence = model === null ? withoutReads : evidenceIn(result);
   const never = result.failures.length > 0 || result.runs === 0 ? [] : goals.filter(({ name }) => result.coverage.get(name) === 0);
-  const excused = [...result.coverage.keys()].flatMap((goal) => excusedInGoal(goal) ?? []).sort();
+  const excused = goalsWith(EXCUSED_GOAL, result.coverage).sort();
   const limits = [
     ...evidence.limits,
     ...untestedInLatestRun(),
     ...never.map(({ about }) => `runs in which ${about}`),
     ...excused.map((name) => `whether ${name} works after the heal, because it also gets server errors or timeouts without any fault`),
   ];
-  const coverage = new Map([...result.coverage].filter(([goal]) => excusedInGoal(goal) === undefined && !isRolloutGoal(goal)));
+  const coverage = new Map([...result.coverage].filter(([goal]) => !goal.startsWith(EXCUSED_GOAL) && !isRolloutGoal(goal)));
   return { ...result, coverage, evidence: { ...evidence, limits } };
 }
 

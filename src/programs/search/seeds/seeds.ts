@@ -5,7 +5,6 @@ import { checkFields, type OptionFields } from '../../../core/index.ts';
 import type { SearchOptions } from '../../../runner/index.ts';
 import {
   type CampaignResult,
-  evidenceIn,
   type Failure,
   joinResults,
   noResults,
@@ -104,10 +103,8 @@ class SeedRunner {
 
   /** Its `failures` are those that are neither accepted nor reported already. */
   async run(seed: number, needsFailures = true): Promise<SeedsResult> {
-    const { plan, run, results } = await controlCalendar(this.#simulated, {
-      run: () => this.#runSeed(seed),
-      drawPlan: () => drawSeedPlan(this.#simulated, this.#options, seed),
-    });
+    const drawPlan = (): Plan => drawSeedPlan(this.#simulated, this.#options, seed);
+    const { plan, run, results } = await controlCalendar(this.#simulated, () => this.#runSeed(seed), drawPlan);
     if (this.#simulated.firstSeed !== undefined) this.#simulated.firstSeed.run ??= run;
     const names = new Set<string>();
     const failures: Failure[] = [];
@@ -162,8 +159,7 @@ class SeedRunner {
   }
 
   /** A run that ended at an accepted violation has tested nothing, unless only the probe was left. */
-  #evidenceOf({ violation }: RunResult, results: CampaignResult): NonNullable<CampaignResult['evidence']> {
-    const evidence = evidenceIn(results);
+  #evidenceOf({ violation }: RunResult, { evidence }: SeedRun['results']): SeedRun['results']['evidence'] {
     if (violation === null || !this.#isAccepted(nameOfViolation(violation))) return evidence;
     if (violation.invariant === 'broken') return { ...evidence, passed: 1 };
     return { ...evidence, empty: new Map([[`the accepted finding ${nameOfViolation(violation)} ended the run`, 1]]) };

@@ -7,6 +7,7 @@ import { setupLinesOf } from '../../run/backends.ts';
 import { withRequests } from '../../run/operation.ts';
 import { operationsSubjects, type Subjects } from '../../run/operations/subject.ts';
 import { inTurn, prepared } from '../../run/simulation.ts';
+import { beginningWith } from '../../run/subject.ts';
 import { isTelemetryHost } from '../../runtime/container/denials.ts';
 import type { Life } from '../../runtime/process/life.ts';
 import { SimulatedRunner } from '../comparison/simulated-runner.ts';
@@ -55,14 +56,8 @@ function createStubs(origins: Set<string>): Definition {
 }
 
 function withRoutesToStubs({ subject, services, experiments, currentRun }: Subjects): Subjects {
-  const withRoutes = (original: Subject): Subject => ({
-    ...original,
-    reactToFaults(parts, reach) {
-      const reactions = original.reactToFaults?.(parts, reach) ?? null;
-      currentRun().routes.push(...ANY_HOST.map(({ node, port }) => ({ node, port, usualPorts: [port] })));
-      return reactions;
-    },
-  });
+  const routes = ANY_HOST.map(({ node, port }) => ({ node, port, usualPorts: [port] }));
+  const withRoutes = (original: Subject): Subject => beginningWith(original, () => currentRun().routes.push(...routes));
   return {
     subject: withRoutes(subject),
     services: withRoutes(services),
@@ -81,15 +76,8 @@ function survivingCrashes(subjects: Subjects, { onCrash, onPrinted }: Omit<Trial
     };
     return { passes: () => undefined };
   };
-  const subject: Subject = {
-    ...subjects.subject,
-    reactToFaults(parts, reach) {
-      const reactions = subjects.subject.reactToFaults?.(parts, reach) ?? null;
-      subjects.currentRun().production?.watchInstances({ started, crashed: (_id, error) => onCrash(error) });
-      return reactions;
-    },
-  };
-  return { ...subjects, subject };
+  const watch = (): void => subjects.currentRun().production?.watchInstances({ started, crashed: (_id, error) => onCrash(error) });
+  return { ...subjects, subject: beginningWith(subjects.subject, watch) };
 }
 
 async function runTrial<T>(

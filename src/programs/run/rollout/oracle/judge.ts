@@ -3,21 +3,17 @@
 import { acceptedReason } from '../../../../comparison/index.ts';
 import { InvariantViolation } from '../../../../core/index.ts';
 import type { CheckedOperations } from '../../../definition/operations.ts';
+import { goalsWith } from '../../../faults/fault-coverage.ts';
 import { type Life, sleep } from '../../../runtime/process/life.ts';
 import type { RunOfProgram } from '../../run-of-program.ts';
 import { createViolation } from '../../violations.ts';
 import type { Rollout } from '../rollout.ts';
 import { type Evidence, missingEffects, symptomsOf } from './symptoms.ts';
 
-export const UPGRADE = 'upgrade';
-
 const SYMPTOM = 'symptom ';
 const SUSPECT = 'suspect ';
 /** Outlasts the retries of most queues, and the lock of a job whose worker was replaced. */
 const LONGEST_WAIT_MS = 400_000;
-
-const goalsWith = (prefix: string, coverage: ReadonlyMap<string, number>): readonly string[] =>
-  [...coverage.keys()].flatMap((goal) => (goal.startsWith(prefix) ? [goal.slice(prefix.length)] : []));
 
 export const isSymptomGoal = (goal: string): boolean => goal.startsWith(SYMPTOM) || goal.startsWith(SUSPECT);
 /** The keys of all symptoms of a run. */
@@ -49,17 +45,15 @@ export async function judgeRollout(
   if (settings.from === settings.to) return [];
   const violations = new Map<string, InvariantViolation>();
   const seen = new Set(excused);
-  const isAccepted = (name: string): boolean => acceptedReason(accept, `${UPGRADE}:${name}`) !== undefined;
+  const isAccepted = (name: string): boolean => acceptedReason(accept, `upgrade:${name}`) !== undefined;
   for (const symptom of symptoms) {
     if (seen.has(symptom.key) || (![...violations.keys()].every(isAccepted) && !symptom.hasOwnCause)) continue;
     seen.add(symptom.key);
     const { name, lines, messages } = symptom.describe();
     if (violations.has(name)) continue;
-    const violation = createViolation({ kind: UPGRADE, name, text: lines.join('\n') });
-    violations.set(name, violation);
-    reach(SUSPECT + symptom.key);
     const cited = messages.map(({ process, exchange, sentUs }) => ({ node: process.node, text: exchange.text, sentUs }));
-    run.tap?.cites?.(violation.message, cited);
+    violations.set(name, createViolation({ kind: 'upgrade', name, cited, text: lines.join('\n') }));
+    reach(SUSPECT + symptom.key);
   }
   return [...violations.values()];
 }
