@@ -1,3 +1,4 @@
+/** The repetitions in the plan of a seed, and the goals that count them. */
 import type { Goal } from '../../../simulation/index.ts';
 
 /** A plan does not know how many requests an operation sends, so it names them by their index modulo this. */
