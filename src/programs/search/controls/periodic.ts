@@ -6,10 +6,8 @@
 import type { Fault } from '../../../scenario/index.ts';
 import type { Plan } from '../../../simulation/index.ts';
 import { oneLine } from '../../../traffic/index.ts';
-import { type PeriodicSettings, periodicSettingsOf } from '../../run/operations/periodic-settings.ts';
 import { settingsOf, withSettings } from '../../run/settings.ts';
 import { instancesOf } from '../../run/start-command.ts';
-import { type SurvivedViolation, survivedViolations, surviving } from '../../run/survived-violations.ts';
 import { factsOf, surviving, violationsOf } from '../../run/violations.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 import { ControlRuns, type SeedRun } from './control-runs.ts';

@@ -2,7 +2,6 @@
 
 import { crashName, joinName, nameWords } from '../../../comparison/index.ts';
 import type { Failure } from '../../../simulation/index.ts';
-import type { SurvivedViolation } from '../../run/survived-violations.ts';
 import { factsOf, type SeenViolation } from '../../run/violations.ts';
 import { type Finding } from '../finding.ts';
 

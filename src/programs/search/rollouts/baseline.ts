@@ -8,7 +8,6 @@ import { type Behaviour, commonExpectations, type Expectations, expectationsOfSc
 import { releasesOf } from '../../run/rollout/releases.ts';
 import type { Release, RolloutSettings } from '../../run/rollout/settings.ts';
 import { settingsOf } from '../../run/settings.ts';
-import { surviving } from '../../run/survived-violations.ts';
 import { surviving } from '../../run/violations.ts';
 import { linksUpTo, SLOWEST_LINK_US } from '../plans/operations-plan.ts';
 import {
