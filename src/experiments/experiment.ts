@@ -133,6 +133,8 @@ export interface RowFilter {
 /** A statement, command or outside call of a service, with its answer. */
 export interface ServiceStep extends Aim {
   readonly kind: RequestKind;
+  /** The signature that it has when it finds nothing. */
+  readonly idleSignature: string;
   /** The id of the instance that took it. */
   readonly node: number;
   /** The database, host or service that it went to, or `sqlite`. */
@@ -150,6 +152,8 @@ export interface ServiceStep extends Aim {
   readonly isEmpty: boolean;
   /** The error that it got, if it is one that overlapping requests cause. */
   readonly collision: 'duplicate' | 'deadlock' | null;
+  /** How long the lock lasts that it takes in Redis. */
+  readonly lockMs?: number | undefined;
   /** Tables, patterns of keys, and hosts, each as `PEER NAME`. The name `*` stands for unknown data. */
   readonly reads: readonly string[];
   readonly writes: readonly string[];

@@ -34,4 +34,4 @@ export {
 } from './runner.ts';
 export { runSchedule } from './schedules.ts';
 export { type GatedClient, type Stage, type StepControl } from './stage.ts';
-export { SQLITE, type StepContent, StepReader, sqliteStep, throughViews, unansweredStep } from './step-reader.ts';
+export { SQLITE, type StepContent, StepReader, signaturesOf, sqliteStep, throughViews, unansweredStep } from './step-reader.ts';

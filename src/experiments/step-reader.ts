@@ -5,6 +5,8 @@ import {
   createDecoder,
   type Decoder,
   type Exchange,
+  hasFoundNothing,
+  isSafeMethod,
   oneLine,
   REDIS_PORT,
   requestOfSql,
@@ -14,18 +16,17 @@ import {
 } from '../traffic/index.ts';
 import type { ServiceStep } from './experiment.ts';
 
-export type StepContent = Omit<ServiceStep, 'signature' | 'occurrence' | 'node' | 'atUs' | 'isBackground'> &
+export type StepContent = Omit<ServiceStep, 'signature' | 'idleSignature' | 'occurrence' | 'node' | 'atUs' | 'isBackground'> &
   Pick<ServiceRequest, 'statement'>;
 
 export const SQLITE = 'sqlite';
 const LONGEST_TEXT = 100;
-const NOTHING_FOUND = /^(no (rows|documents?)|nil|\[\]|0)(?!\S)/;
-const DEADLOCK = /deadlock/i;
-const DUPLICATE = /^error:? (23505|1062|11000|ER_DUP_ENTRY)\b|E11000|duplicate (key|entry)/i;
+/** The errors of PostgreSQL, MySQL and MongoDB. Another service may pass their texts on. */
+const DEADLOCK = /^(40P01|1213) |deadlock/i;
+const DUPLICATE = /^(23505|1062|11000) |E11000|duplicate (key|entry)/i;
 /** Statements that name no table, and certainly touch none. */
 const WITHOUT_DATA =
   /^(begin|start transaction|commit|end|rollback|savepoint|release|set |show |pragma |select [^(]*$|multi|exec$|ping|unwatch)/i;
-const SAFE_METHOD = /^(GET|HEAD|OPTIONS) /;
 
 function dataOf(
   peer: string,
@@ -34,7 +35,10 @@ function dataOf(
 ): Pick<ServiceStep, 'reads' | 'writes' | 'filters'> {
   const anything = [`${peer} *`];
   if (kind === 'call')
-    return { filters: [], ...(SAFE_METHOD.test(statement) ? { reads: anything, writes: [] } : { reads: [], writes: anything }) };
+    return {
+      filters: [],
+      ...(isSafeMethod(statement.split(' ', 1)[0] as string) ? { reads: anything, writes: [] } : { reads: [], writes: anything }),
+    };
   const isUnknown = kind === 'script' || (accesses.length === 0 && !WITHOUT_DATA.test(statement));
   const nameOf = ({ name }: Access): string => `${peer} ${name.toLowerCase()}`;
   return {
@@ -42,6 +46,12 @@ function dataOf(
     writes: accesses.filter(({ writes }) => writes).map(nameOf),
     filters: accesses.map((access) => ({ name: nameOf(access), equalities: Object.fromEntries(access.where) })),
   };
+}
+
+/** For the options EX and PX of a SET. */
+function expiryOf({ args = [] }: Exchange): number | undefined {
+  const at = args.findIndex((arg, i) => i > 1 && /^[EP]X$/i.test(arg));
+  return at < 0 ? undefined : Number(args[at + 1]) * (args[at]?.toUpperCase() === 'EX' ? 1000 : 1);
 }
 
 /** Reads one connection of a service. */
@@ -84,7 +94,7 @@ export class StepReader {
     const writes = request.kind === 'commit' ? (this.#written ?? own) : own;
     if (exchanges.some(({ control }) => control === 'commit' || control === 'rollback')) this.#written = null;
     const last = exchanges.at(-1);
-    const errors = exchanges.flatMap(({ failed, result }) => (failed ? result : [])).join();
+    const errors = exchanges.flatMap(({ error }) => (error === undefined ? [] : `${error.code} ${error.message}`));
     return {
       kind: request.kind,
       statement: request.statement,
@@ -94,8 +104,13 @@ export class StepReader {
       isEmpty:
         request.kind === 'commit'
           ? writes.length === 0
-          : (own.length === 0 || request.kind === 'script') && NOTHING_FOUND.test(last?.result ?? ''),
-      collision: DEADLOCK.test(errors) ? 'deadlock' : DUPLICATE.test(errors) ? 'duplicate' : null,
+          : (own.length === 0 || request.kind === 'script') && last !== undefined && hasFoundNothing(last),
+      collision: errors.some((error) => DEADLOCK.test(error))
+        ? 'deadlock'
+        : errors.some((error) => DUPLICATE.test(error))
+          ? 'duplicate'
+          : null,
+      lockMs: request.kind === 'lock' && last?.command === 'SET' ? expiryOf(last) : undefined,
       reads,
       writes,
       filters,
@@ -127,4 +142,14 @@ export function sqliteStep(sql: string, isInTransaction: boolean): StepContent {
 export function throughViews(step: ServiceStep, views: readonly string[]): ServiceStep {
   const readsView = step.reads.some((name) => views.includes(name.split(/[ .]/).at(-1) as string));
   return readsView ? { ...step, reads: [...step.reads, `${step.peer} *`] } : step;
+}
+
+/** Saved runs aim at steps by it. A poll that finds a job is another step than the polls before it. */
+export function signaturesOf(
+  service: string,
+  { statement, isEmpty }: Pick<StepContent, 'statement' | 'isEmpty'>,
+  isBackground: boolean,
+): Pick<ServiceStep, 'signature' | 'idleSignature'> {
+  const idleSignature = `${service} ${isBackground ? 'idle' : 'request'}: ${statement}`;
+  return { signature: isBackground && !isEmpty ? `${service} background: ${statement}` : idleSignature, idleSignature };
 }

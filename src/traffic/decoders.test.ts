@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Decoder, Exchange } from './exchange.ts';
+import { effectsOf } from './effects.ts';
+import { type Decoder, type Exchange, hasFoundNothing } from './exchange.ts';
 import { HttpDecoder } from './http-decoder.ts';
 import { PostgresDecoder } from './postgres/decoder.ts';
 import { startup } from './postgres/messages.ts';
@@ -118,6 +119,47 @@ describe('the decoders', () => {
       [join('{"é":1}'), join('HTTP/1.1 502 Bad Gateway\r\ntransfer-encoding: chunked\r\n\r\n2\r\nno\r\n0\r\n\r\n')],
     ];
     expect(decoded(new HttpDecoder(), turns)).toMatchObject([{ text: 'POST /a {"é":1}', result: '502 no', failed: true, accesses: [] }]);
+  });
+
+  it('give the counts and the errors of SQL as fields', () => {
+    const fields = decoded(new PostgresDecoder(), postgres).map(({ rowCount, changedRows, error }) => [rowCount, changedRows, error]);
+    expect(fields.slice(0, 3)).toEqual([
+      [1, 1, undefined],
+      [0, 0, undefined],
+      [undefined, undefined, { code: '40P01', message: 'deadlock detected' }],
+    ]);
+  });
+
+  it('give the commands, replies and errors of Redis as fields, without a password', () => {
+    const turns: Turn[] = [...redis.slice(0, 2), [join(command('lpush', 'n', 'x')), join('-WRONGTYPE not a list\r\n')]];
+    const exchanges = decoded(new RedisDecoder(), turns);
+    expect(exchanges).toMatchObject([
+      { command: 'AUTH', args: [], reply: 'OK' },
+      { command: 'SET', args: ['lock', 'a b', 'NX'], reply: null },
+      { command: 'MULTI' },
+      { command: 'INCR', reply: '5' },
+      { command: 'MGET', reply: ['x', null] },
+      { command: 'EXEC' },
+      { command: 'LPUSH', error: { code: 'WRONGTYPE', message: 'WRONGTYPE not a list' } },
+    ]);
+    expect(exchanges.filter(hasFoundNothing).map((exchange) => exchange.command)).toEqual(['SET']);
+  });
+
+  it('give effects that do not depend on the texts for people', () => {
+    const http: Turn[] = ['POST /orders/17/pay?now', 'GET /orders', 'HEAD /orders'].map((line) => [
+      join(`${line} HTTP/1.1\r\n\r\n`),
+      join('HTTP/1.1 204 No Content\r\n\r\n'),
+    ]);
+    const exchanges = [
+      ...decoded(new PostgresDecoder(), [postgres[1] as Turn, [message('Q', 'DELETE FROM t\0'), join(message('C', 'DELETE 3\0'), ready)]]),
+      ...decoded(new RedisDecoder(), [[join(command('SET', 'cart:17', 'x')), join('+OK\r\n')]]),
+      ...decoded(new HttpDecoder(), http),
+    ];
+    expect(exchanges.flatMap((exchange) => effectsOf({ ...exchange, text: 'reworded', result: 'reworded' }))).toEqual([
+      { kind: 'changed', place: 't', count: 3 },
+      { kind: 'stored', place: 'cart:#', count: 1 },
+      { kind: 'called', place: '/orders/#/pay', count: 1 },
+    ]);
   });
 
   describe.each([

@@ -22,6 +22,10 @@ export interface Access {
   readonly scope?: { readonly database: string; readonly schemas: readonly string[] };
 }
 
+/** Long words and lists are shortened. */
+export type RedisReply = string | null | { readonly error: string } | readonly RedisReply[];
+
+/** `text` and `result` are for people. */
 export interface Exchange {
   text: string;
   /** What `text` may have shortened. Two exchanges are the same only if this is. */
@@ -30,6 +34,20 @@ export interface Exchange {
   result: string | null;
   failed: boolean;
   accesses: readonly Access[];
+  /** The rows or documents that it has returned or changed, if the server counts them. */
+  rowCount?: number | undefined;
+  /** SQL: the rows that it has changed. */
+  changedRows?: number | undefined;
+  /** A database's code, such as `23505` or `WRONGTYPE`, and the server's own text. */
+  error?: { readonly code?: string; readonly message: string };
+  /** Redis: the name of the command, in upper case. HTTP: the method, or `gRPC`. */
+  readonly command?: string;
+  /** Redis: the arguments, shortened and without passwords and scripts. */
+  readonly args?: readonly string[];
+  reply?: RedisReply;
+  /** HTTP: the path with its query, and the body of the request. */
+  readonly path?: string;
+  body?: string;
   /** `snapshot` begins a transaction whose reads all see the same moment. */
   control?: 'begin' | 'snapshot' | 'commit' | 'rollback';
   /** HTTP: the value of a header such as `Idempotency-Key`. */
@@ -57,6 +75,12 @@ export interface Decoder {
 }
 
 export const wholeAccess = (name: string, writes: boolean): Access => ({ name, writes, isWhole: true, where: new Map(), rows: [] });
+
+/** Whether the answer has no rows, no value, or a count of 0. A cache may store an empty list as JSON. */
+export const hasFoundNothing = ({ rowCount, reply }: Exchange): boolean =>
+  rowCount === 0 || reply === null || reply === '0' || reply === '[]' || (Array.isArray(reply) && reply.length === 0);
+
+export const isRedisScript = ({ command = '' }: Pick<Exchange, 'command'>): boolean => /^(EVAL|EVALSHA|FCALL)(_RO)?$/.test(command);
 
 /** One line of at most `most` characters, without control characters. */
 export function oneLine(text: string, most: number): string {

@@ -27,10 +27,11 @@ export class HttpDecoder implements Decoder {
     if (this.#http2 === undefined) this.#http2 = beginsWithPreface(data) ? new Http2Decoder() : null;
     if (this.#http2 !== null) return this.#http2.sent(data);
     return this.#reader.sent(data).flatMap(({ request, isFirst }) => {
-      const exchange = this.#exchanges.get(request) ?? { text: '', result: null, failed: false, accesses: [] };
+      const [command = '', path = ''] = request.line.split(' ');
+      const exchange = this.#exchanges.get(request) ?? { text: '', command, path, result: null, failed: false, accesses: [] };
       this.#exchanges.set(request, exchange);
       if (request.body.length <= SHOWN_BYTES + data.length) exchange.text = inWords(request);
-      exchange.whole = `${request.line} ${request.body}`;
+      [exchange.whole, exchange.body] = [`${request.line} ${request.body}`, request.body];
       for (const [name, value] of request.headers) if (name.includes('idempotency') && value !== '') exchange.idempotencyKey ??= value;
       return isFirst ? exchange : [];
     });
@@ -42,6 +43,7 @@ export class HttpDecoder implements Decoder {
       const exchange = this.#exchanges.get(request) as Exchange;
       if (response.body.length <= SHOWN_BYTES + data.length) exchange.result = inWords(response);
       exchange.failed = (response.status ?? 0) >= 400;
+      if (exchange.failed) exchange.error = { message: response.body };
       return isFirst ? exchange : [];
     });
   }

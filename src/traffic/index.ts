@@ -1,10 +1,11 @@
 /** Statements and calls as typed data, and the decoders of each protocol. */
 export { createDecoder } from './decoders.ts';
-export { type Access, type Decoder, type Exchange, oneLine, wholeAccess } from './exchange.ts';
+export { type Effect, effectsOf, isReadingCall, isSafeMethod } from './effects.ts';
+export { type Access, type Decoder, type Exchange, hasFoundNothing, isRedisScript, oneLine, wholeAccess } from './exchange.ts';
 export { groupBy } from './group-by.ts';
 export { HttpDecoder } from './http-decoder.ts';
 export { asUtf8, HttpMessage, HttpReader, readHttpMessage, SEND_MAIL } from './http-reader.ts';
-export { bodyInWords, GRPC, hasReadingName, requestLineOf, requestOfCall } from './http2/call-words.ts';
+export { bodyInWords, GRPC, requestLineOf, requestOfCall } from './http2/call-words.ts';
 export { beginsWithPreface, CallReader, type Http2Call } from './http2/calls.ts';
 export { ConnectionWords, framesInWords } from './http2/frame-words.ts';
 export {
@@ -80,5 +81,5 @@ export {
 export { accessesOf } from './sql-access.ts';
 export { requestOfSql } from './sql-requests.ts';
 export { type Token, tokensOf } from './sql-text.ts';
-export { withoutValues, withoutValuesInNames } from './values.ts';
+export { patternOfPath, withoutValues, withoutValuesInNames } from './values.ts';
 export { webSocketInWords } from './web-socket.ts';

@@ -1,8 +1,6 @@
 /** The requests that a service sends, as far as faults are aimed at them. */
-import { HttpReader, SEND_MAIL } from './http-reader.ts';
-import { withoutValues, withoutValuesAsFormerly } from './values.ts';
-
-export { SEND_MAIL, withoutValues };
+import { HttpReader } from './http-reader.ts';
+import { patternOfPath, withoutValuesAsFormerly } from './values.ts';
 
 /** Each kind in words, with those first at which a fault most often shows a bug. */
 export const requestKinds = {
@@ -88,7 +86,6 @@ export class HttpRequests implements RequestReader {
     this.#reader.skipResponses();
     if (begun === undefined) return null;
     const [method, path = ''] = begun.request.line.split(/[ ?]/);
-    const segments = path.split('/').map(withoutValues);
-    return createRequest('call', `${method} ${segments.join('/')}`, `${method} ${withoutValuesAsFormerly(path)}`);
+    return createRequest('call', `${method} ${patternOfPath(path)}`, `${method} ${withoutValuesAsFormerly(path)}`);
   }
 }

@@ -64,6 +64,7 @@ export class SqlExecution {
     const more = this.#rowCount > 1 ? '; ...' : '';
     exchange.result = oneLine(first === undefined ? head : `${head}: ${first.join(', ')}${more}`, LONGEST_RESULT);
     exchange.failed = isRefused;
+    [exchange.rowCount, exchange.changedRows] = [count, changesRows ? count : undefined];
     const { own, inner } = this.#accesses;
     const returned = this.#rows.map(
       (row) => new Map(row.flatMap((value, i) => (value === null ? [] : [[names[i] ?? '', value] as const]))),
@@ -82,7 +83,7 @@ export class SqlExecution {
   fail(code: string, message: string, isDuplicate: boolean): void {
     const { exchange } = this;
     exchange.result = oneLine(`error ${code}: ${message}`, LONGEST_RESULT);
-    exchange.failed = true;
+    Object.assign(exchange, { failed: true, error: { code, message }, rowCount: undefined, changedRows: undefined });
     if (isDuplicate)
       exchange.accesses = exchange.accesses.map((access) => (access.insert === undefined ? access : { ...access, insert: 'upsert' }));
   }

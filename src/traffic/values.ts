@@ -37,6 +37,9 @@ function maskToken(token: string, shortest: number): string {
 /** For text in which any word may be a value, such as a key of Redis or a segment of a path. */
 export const withoutValues = (text: string): string => text.replace(KEY_TOKEN, (token) => maskToken(token, SHORTEST_RANDOM_KEY));
 
+/** A path of HTTP without its query and its values. */
+export const patternOfPath = (path: string): string => (path.split('?', 1)[0] as string).split('/').map(withoutValues).join('/');
+
 /** For SQL without its literals, and for names of fields. There a short word is a name, however odd. */
 export const withoutValuesInNames = (text: string): string => text.replace(CODE_TOKEN, (token) => maskToken(token, SHORTEST_RANDOM_NAME));
 

@@ -11,9 +11,7 @@ const isOk = ({ outcome }: Trial): boolean => outcome.answers[0]?.ok === true;
 
 /** A stall has to outlast a lock, but not the timeout of the held step. The commands of Redis say how long their locks last. */
 function stallsOf({ steps }: Outcome, stallMs: number): readonly number[] {
-  const lock = steps.find(({ kind, text }) => kind === 'lock' && text.startsWith('SET '));
-  const [, unit, count] = /\b(PX|EX) (\d+)/i.exec(lock?.text ?? '') ?? [];
-  const lockMs = Number(count) * (unit?.toUpperCase() === 'EX' ? 1000 : 1);
+  const lockMs = steps.find((step) => step.lockMs !== undefined)?.lockMs ?? Number.POSITIVE_INFINITY;
   return lockMs <= stallMs ? [lockMs + 1] : [stallMs / 2, stallMs];
 }
 

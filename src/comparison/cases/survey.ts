@@ -75,8 +75,8 @@ export class Survey {
   }
 
   /** Whether a worker also takes this step when there is no job, and then finds nothing. */
-  isPoll({ signature }: ServiceStep): boolean {
-    return this.#routine.has(signature.replace(' background: ', ' idle: '));
+  isPoll({ idleSignature }: ServiceStep): boolean {
+    return this.#routine.has(idleSignature);
   }
 
   /** Without the polls and heartbeats. */

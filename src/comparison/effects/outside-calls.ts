@@ -2,11 +2,10 @@
 
 import type { Json } from '../../contents/index.ts';
 import type { Outcome, OutsideCall } from '../../experiments/index.ts';
-import { GRPC, groupBy, hasReadingName, withoutValues } from '../../traffic/index.ts';
+import { GRPC, groupBy, isReadingCall, patternOfPath } from '../../traffic/index.ts';
 import { type Fact, plainFact } from './facts.ts';
 import { expand, isObject, leavesOf } from './values.ts';
 
-const SAFE_METHODS = ['GET', 'HEAD', 'OPTIONS'];
 const REPLACING_METHODS = ['PUT', 'PATCH', 'DELETE'];
 /** Headers and fields by which a receiver recognises a repetition. */
 const DEDUPLICATION_KEY = /idempoten|dedup|(event|message|delivery|webhook)-id$/i;
@@ -17,7 +16,7 @@ const RELATIVE_CHANGE = /\b(add|append|push|inc|increment|delta)(\b|[A-Z_])/;
 /** Fields by which a receiver can discard an update that arrives late. */
 const ORDERING_FIELD = /version|revision|(^|[._])seq|updated_?at/i;
 
-const isSafe = ({ method, path }: OutsideCall): boolean => SAFE_METHODS.includes(method) || hasReadingName(`${method} ${path}`);
+const isSafe = ({ method, path }: OutsideCall): boolean => isReadingCall(method, path);
 
 function fieldsOf({ headers, body, path }: OutsideCall): readonly (readonly [string, Json])[] {
   const parsed = expand(body as Json);
@@ -36,7 +35,7 @@ function identityOf(call: OutsideCall, isDisturbed: boolean): string | null {
 
 function factOf({ method, origin, path, body }: OutsideCall): Fact {
   const { host } = new URL(origin);
-  const pattern = method === GRPC ? path : (path.split('?')[0] as string).split('/').map(withoutValues).join('/');
+  const pattern = method === GRPC ? path : patternOfPath(path);
   const fact = plainFact('called', 'host', host, { method, path, body: expand(body as Json) });
   return { ...fact, title: `${method} ${host}${pattern}` };
 }

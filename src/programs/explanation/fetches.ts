@@ -1,12 +1,13 @@
 /** Recognises the statements with which workers ask a database for jobs. */
-import type { Exchange } from '../../traffic/index.ts';
+import { type Exchange, isRedisScript } from '../../traffic/index.ts';
 
 /** These are hardly used for anything else. */
 const CERTAIN = /\bskip locked\b|^(B?[LR]M?POP|B?RPOPLPUSH|B?LMOVE|B?ZM?POP(MIN|MAX)?|SPOP|XREAD(GROUP)?|XAUTOCLAIM) /i;
 /** These fetch jobs if they are polled. */
 const POSSIBLE = /^(EVAL|EVALSHA|FCALL) |^\S+\.findAndModify\(|\b(update|delete)\b.*\breturning\b/is;
 /** Scripts that find nothing commonly answer with numbers alone. */
-const EMPTY_REPLY = /^(nil|[\d\s,[\]-]*)$/;
+const hasOnlyNumbers = (reply: unknown): boolean =>
+  Array.isArray(reply) ? reply.every(hasOnlyNumbers) : /^[\d\s,[\]-]+$/.test(String(reply));
 
 export interface Fetch {
   readonly isCertain: boolean;
@@ -14,17 +15,14 @@ export interface Fetch {
   readonly jobs: number | null;
 }
 
-export const isScript = ({ text }: Exchange): boolean => /^(EVAL|EVALSHA|FCALL)(_RO)? /.test(text);
-
 function countJobs(exchange: Exchange): number | null {
-  const { text, result, failed } = exchange;
+  const { result, failed, rowCount, reply, command = '', args = [] } = exchange;
   if (result === null || failed) return null;
-  const count = /^(no|\d+) (rows?|documents?)\b/.exec(result)?.[1];
-  if (count !== undefined) return Number(count) || 0;
-  if (isScript(exchange)) return Number(!EMPTY_REPLY.test(result));
-  if (result === 'nil' || result === '[]') return 0;
+  if (rowCount !== undefined) return rowCount;
+  if (reply === null || (Array.isArray(reply) && reply.length === 0)) return 0;
+  if (isRedisScript(exchange)) return Number(!hasOnlyNumbers(reply));
   // The reply is shortened, so it shows only that there may be several.
-  return /^([LRS]POP \S+ \d+$|XREAD|XAUTOCLAIM|B?[LZ]MPOP)/.test(text) ? 2 : 1;
+  return /^(XREAD|XAUTOCLAIM|B?[LZ]MPOP)/.test(command) || (/^[LRS]POP$/.test(command) && args.length > 1) ? 2 : 1;
 }
 
 /** Null if it cannot fetch a job. */

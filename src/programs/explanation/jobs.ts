@@ -5,9 +5,9 @@
  * * The user's code polls. What follows from an answer that delivered a job is that job, up to the answer to the next fetch.
  */
 
-import { groupBy, withoutValues } from '../../traffic/index.ts';
+import { groupBy, isRedisScript, withoutValues } from '../../traffic/index.ts';
 import type { CallSites, PackageFunction } from './call-sites.ts';
-import { type Fetch, fetchOf, isScript } from './fetches.ts';
+import { type Fetch, fetchOf } from './fetches.ts';
 import type { Origin as AnyOrigin } from './origins.ts';
 import type { Statement } from './statements.ts';
 import type { Actor } from './traffic.ts';
@@ -133,7 +133,7 @@ class Jobs {
 
   /** A queue's scripts are its own even if a request calls them, as when it adds a job. */
   #queueOf({ exchange }: Statement, origin: Origin): PackageFunction | null {
-    if (this.#workers.size === 0 || !(isScript(exchange) || this.#workers.has(this.#userCallOf(origin)))) return null;
+    if (this.#workers.size === 0 || !(isRedisScript(exchange) || this.#workers.has(this.#userCallOf(origin)))) return null;
     const sender = this.#sites.packageOf(origin);
     return [...this.#workers.values()].some(({ queue }) => queue === sender?.name) ? sender : null;
   }

@@ -145,7 +145,7 @@ function lostWritesOf(events: Events, statements: readonly Statement[]): Knowled
 }
 
 function oldPrimaryOf({ failovers }: Events, statements: readonly Statement[]): KnowledgeGap | null {
-  for (const refused of statements.filter(({ exchange }) => exchange.failed && READ_ONLY.test(exchange.result ?? '')).toReversed()) {
+  for (const refused of statements.filter(({ exchange }) => READ_ONLY.test(exchange.error?.message ?? '')).toReversed()) {
     const failover = failovers.findLast(({ from, atMs }) => from === refused.connection.peer && atMs * 1000 <= refused.doneUs);
     if (failover === undefined) continue;
     const ago = durationInWords(refused.doneUs - failover.atMs * 1000);

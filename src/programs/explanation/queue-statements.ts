@@ -1,17 +1,16 @@
 /** Shows what a job queue sends for itself in a few words. Its scripts and long statements would fill an explanation. */
-import { oneLine } from '../../traffic/index.ts';
-import { isScript } from './fetches.ts';
+import { isRedisScript, oneLine } from '../../traffic/index.ts';
 import type { Statement } from './statements.ts';
 
 const LONGEST_TEXT = 70;
 const LONGEST_RESULT = 50;
 
-export const isQueueScript = ({ queue, exchange }: Statement): boolean => Boolean(queue) && isScript(exchange);
+export const isQueueScript = ({ queue, exchange }: Statement): boolean => Boolean(queue) && isRedisScript(exchange);
 
 /** Null if no queue sent it. */
 export function queueTextOf({ queue, exchange }: Statement): string | null {
   if (!queue) return null;
-  if (!isScript(exchange)) return oneLine(exchange.text, LONGEST_TEXT);
+  if (!isRedisScript(exchange)) return oneLine(exchange.text, LONGEST_TEXT);
   return `a script of ${queue.name}${queue.functionName === '' ? '' : ` (${queue.functionName})`}`;
 }
 

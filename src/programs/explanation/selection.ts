@@ -1,6 +1,6 @@
 /** Chooses the statements that an explanation shows, of the thousands that a run may have. */
 
-import { groupBy, hasReadingName } from '../../traffic/index.ts';
+import { effectsOf, groupBy } from '../../traffic/index.ts';
 import { fetchOf } from './fetches.ts';
 import { type Race, shapeOf } from './races.ts';
 import { isHeldUp, type Statement } from './statements.ts';
@@ -41,7 +41,7 @@ export function repeatedEffect(statements: readonly Statement[]): readonly State
   const effects = statements.filter(({ connection, accesses, exchange }) =>
     connection.isDatabase
       ? accesses.some(({ writes, insert }) => writes && insert === 'plain') && !exchange.failed
-      : !exchange.text.startsWith('GET ') && !hasReadingName(exchange.text),
+      : effectsOf(exchange).length > 0,
   );
   const groups = groupBy(
     effects,
@@ -93,7 +93,7 @@ function weightOf(statement: Statement, { conflicting, inFlight, race, repeated,
   if (ofGaps.includes(statement)) return 7;
   if (repeated.includes(statement)) return 6;
   // Clients try commands that only newer servers have.
-  if (exchange.result !== null && exchange.text.startsWith('CLIENT ')) return 0;
+  if (exchange.result !== null && exchange.command === 'CLIENT') return 0;
   if (inFlight.has(statement)) return 5;
   if (conflicting.has(statement)) return race === null ? 3 : 5;
   // Of what a queue sends by itself, only the delivery of a job is more than routine.

@@ -69,7 +69,7 @@ function statementOf(
 /** `last` ends the transaction; null if nothing did. A write that failed is kept: it may have failed because of the other's. */
 function settleTransaction(statements: readonly Statement[], last: Statement | null): void {
   const isCommitted = last?.exchange.control === 'commit' && !last.exchange.failed;
-  const isQueued = statements[0]?.exchange.text === 'MULTI';
+  const isQueued = statements[0]?.exchange.command === 'MULTI';
   const isSnapshot = statements.some(({ exchange }) => exchange.control === 'snapshot' || exchange.transaction !== undefined);
   const snapshotUs = statements.find(({ exchange }) => exchange.control === undefined)?.atUs;
   // A poller begins the transaction of its next job while it still counts as the previous one.

@@ -67,7 +67,15 @@ export interface ProgramSettings extends Readonly<typeof AS_IN_EARLIER_RELEASES>
 
 const WHEN_ABSENT: ProgramSettings = { ...AS_IN_EARLIER_RELEASES, seed: 0, startMs: 0, settleMs: 0, redeliveries: [] };
 
-export const settingsOf = ({ settings }: Pick<Plan, 'settings'>): ProgramSettings => ({ ...WHEN_ABSENT, ...settings });
+export function settingsOf(plan: Pick<Plan, 'settings'>): ProgramSettings {
+  const settings: ProgramSettings = { ...WHEN_ABSENT, ...plan.settings };
+  const { rollout } = settings;
+  if (rollout?.expected?.script === undefined || rollout.expected.script.places !== undefined) return settings;
+  // Earlier releases saved only the names of effects, whose last word is the place.
+  const { script } = rollout.expected;
+  const places = Object.fromEntries(Object.keys(script.effects).map((name) => [name, name.split(' ').at(-1) as string]));
+  return { ...settings, rollout: { ...rollout, expected: { ...rollout.expected, script: { ...script, places } } } };
+}
 
 /** Undefined removes a setting. */
 type Change = { readonly [name in keyof ProgramSettings]?: ProgramSettings[name] | undefined };

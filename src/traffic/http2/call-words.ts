@@ -1,6 +1,7 @@
 /** The calls of HTTP/2, gRPC and Connect as text. Headers are left out, because they hold credentials. */
 
-import { createRequest, type ServiceRequest, withoutValues } from '../requests.ts';
+import { createRequest, type ServiceRequest } from '../requests.ts';
+import { patternOfPath } from '../values.ts';
 import type { Http2Call, Message } from './calls.ts';
 import { ErrorCode } from './frames.ts';
 import { type GrpcStatus, grpcStatusOf } from './grpc-status.ts';
@@ -14,29 +15,24 @@ const COMPRESSED = 1;
 /** The last envelope of a stream of Connect or gRPC-Web holds its trailers. */
 const TRAILERS = 0x82;
 const MOST_MESSAGES = 20;
-/** The names that Google's API guide gives to methods without an effect, and the like. */
-const READING_METHOD =
-  /^\S+ \/[\w.]+\/(Batch)?([Gg]et|[Ll]ist|[Ff]ind|Search|Query|Read|Fetch|Lookup|Count|Watch)(?![a-z]|\w*(Or|And)[A-Z])/;
 
 const typeOf = ({ headers }: Message): string => headers.get('content-type') ?? '';
 const isGrpc = ({ request }: Http2Call): boolean => /^application\/grpc(?!-web)/.test(typeOf(request));
 const isRpc = ({ request }: Http2Call): boolean =>
   request.headers.has('connect-protocol-version') || /^application\/(grpc|connect\+)/.test(typeOf(request));
 
-/** Whether the name of a call's method says that it only reads. `text` is that of its exchange. */
-export const hasReadingName = (text: string): boolean => text.startsWith(`${GRPC} `) && READING_METHOD.test(text);
+export function methodAndPathOf(call: Http2Call): { readonly command: string; readonly path: string } {
+  const { headers } = call.request;
+  return { command: isGrpc(call) ? GRPC : String(headers.get(':method')), path: headers.get(':path') ?? '/' };
+}
 
 /** `gRPC /shop.v1.Orders/Place`, or `PUT /notes/1?draft`. */
-export function requestLineOf(call: Http2Call): string {
-  const { headers } = call.request;
-  return `${isGrpc(call) ? GRPC : headers.get(':method')} ${headers.get(':path') ?? '/'}`;
-}
+export const requestLineOf = (call: Http2Call): string => Object.values(methodAndPathOf(call)).join(' ');
 
 /** The call as faults are aimed at it. The name of a method has no values, whatever it looks like. */
 export function requestOfCall(call: Http2Call): ServiceRequest {
-  const [line = ''] = requestLineOf(call).split('?', 1);
-  const [method, path = ''] = line.split(' ');
-  const statement = isRpc(call) ? line : `${method} ${path.split('/').map(withoutValues).join('/')}`;
+  const { command, path } = methodAndPathOf(call);
+  const statement = `${command} ${isRpc(call) ? path.split('?', 1)[0] : patternOfPath(path)}`;
   return createRequest('call', statement, statement);
 }
 
@@ -74,14 +70,12 @@ export function bodyInWords(message: Message, body = message.body): string {
   return rpcBodyInWords(typeOf(message), body) ?? body.toString();
 }
 
-export const requestInWords = (call: Http2Call): string => `${requestLineOf(call)} ${bodyInWords(call.request)}`.trimEnd();
-
 function grpcStatusIn({ response }: Http2Call): GrpcStatus | undefined {
   const code = response.headers.get('grpc-status');
   return code === undefined ? undefined : (grpcStatusOf(Number(code)) ?? 'UNKNOWN');
 }
 
-function grpcMessageIn({ response }: Http2Call): string {
+export function grpcMessageIn({ response }: Http2Call): string {
   const encoded = response.headers.get('grpc-message') ?? '';
   return encoded.replace(/(%[0-9a-f]{2})+/gi, (escapes) => Buffer.from(escapes.replaceAll('%', ''), 'hex').toString());
 }

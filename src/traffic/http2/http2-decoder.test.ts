@@ -3,8 +3,9 @@ import { once } from 'node:events';
 import http2 from 'node:http2';
 import net from 'node:net';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { isReadingCall } from '../effects.ts';
 import { HttpDecoder } from '../http-decoder.ts';
-import { hasReadingName, requestOfCall } from './call-words.ts';
+import { requestOfCall } from './call-words.ts';
 import { CallReader } from './calls.ts';
 import { ConnectionWords, framesInWords } from './frame-words.ts';
 import { encodeGoaway, encodePing } from './frames.ts';
@@ -117,7 +118,7 @@ it.each([
 
 it('only a method whose whole name says so counts as a read', () => {
   const names = ['Get', 'GetOrder', 'listItems', 'GetOrCreateUser', 'Listen', 'Charge'];
-  expect(names.filter((name) => hasReadingName(`gRPC /shop.v1.Stock/${name} {}`))).toEqual(['Get', 'GetOrder', 'listItems']);
+  expect(names.filter((name) => isReadingCall('gRPC', `/shop.v1.Stock/${name}`))).toEqual(['Get', 'GetOrder', 'listItems']);
 });
 
 it('errors of gRPC clients have a status, and other errors with a numeric code have none', () => {

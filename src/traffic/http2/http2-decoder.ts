@@ -1,6 +1,6 @@
 /** Reads the calls of one HTTP/2 connection as exchanges. They end in any order. */
 import { type Decoder, type Exchange, oneLine } from '../exchange.ts';
-import { hasFailed, requestInWords, responseInWords } from './call-words.ts';
+import { bodyInWords, grpcMessageIn, hasFailed, methodAndPathOf, requestLineOf, responseInWords } from './call-words.ts';
 import { type CallEvent, CallReader, type Http2Call } from './calls.ts';
 
 const LONGEST = 160;
@@ -16,7 +16,8 @@ export class Http2Decoder implements Decoder {
     const begun = events.filter(({ kind }) => kind === 'began').map(({ call }) => this.#begin(call));
     for (const call of callsIn(events)) {
       const exchange = this.#exchanges.get(call) as Exchange;
-      exchange.whole = requestInWords(call);
+      exchange.body = bodyInWords(call.request).trimEnd();
+      exchange.whole = `${requestLineOf(call)} ${exchange.body}`.trimEnd();
       exchange.text = oneLine(exchange.whole, LONGEST);
       if (call.end !== null) this.#noteResponse(call);
     }
@@ -30,7 +31,7 @@ export class Http2Decoder implements Decoder {
   }
 
   #begin(call: Http2Call): Exchange {
-    const exchange: Exchange = { text: '', result: null, failed: false, accesses: [], streamId: call.streamId };
+    const exchange: Exchange = { text: '', ...methodAndPathOf(call), result: null, failed: false, accesses: [], streamId: call.streamId };
     const [, key] = [...call.request.headers].find(([name]) => name.includes('idempotency')) ?? [];
     if (key !== undefined) exchange.idempotencyKey = key;
     this.#exchanges.set(call, exchange);
@@ -42,5 +43,6 @@ export class Http2Decoder implements Decoder {
     const words = responseInWords(call);
     exchange.result = words === null ? null : oneLine(words, LONGEST);
     exchange.failed = hasFailed(call);
+    if (exchange.failed) exchange.error = { message: `${grpcMessageIn(call)} ${bodyInWords(call.response)}`.trim() };
   }
 }

@@ -1,7 +1,7 @@
 /** Reads the commands of one connection to MongoDB, and their replies. */
 
 import { type Access, type Decoder, type Exchange, oneLine, type Row, wholeAccess } from '../exchange.ts';
-import { type Command, commandInWords, commandOf, documentsIn, errorInReply, foundIn, replyInWords, textOf } from './in-words.ts';
+import { type Command, commandInWords, commandOf, countIn, documentsIn, errorInReply, foundIn, replyInWords, textOf } from './in-words.ts';
 import { type Document, isDocument, isPlain, MongodbMessages, timestampValue } from './messages.ts';
 import type { AnsweredRead } from './oplog.ts';
 
@@ -113,9 +113,12 @@ function answer(exchange: MongodbExchange, command: Command, reply: Document, mo
   const isWritten = hasWritten(command, reply);
   // Outside a transaction, the other statements of a batch are acknowledged although one has failed.
   const isPartial = writeErrors.length > 0 && isWritten && reply.writeConcernError === undefined && exchange.transaction === undefined;
-  exchange.result = oneLine(replyInWords(isBulk ? { ...reply, cursor: undefined, writeErrors } : reply), LONGEST_RESULT);
+  const plain = isBulk ? { ...reply, cursor: undefined, writeErrors } : reply;
+  exchange.result = oneLine(replyInWords(plain), LONGEST_RESULT);
   exchange.operationTime = timestampValue(reply.operationTime);
   exchange.failed = error !== undefined && !isPartial;
+  if (error === undefined) exchange.rowCount = countIn(plain);
+  else if (!isPartial) exchange.error = { code: String(error.codeName ?? error.code), message: String(error.errmsg) };
   if (isPartial || (!exchange.failed && reply.upserted !== undefined))
     exchange.accesses = accessesOf(withoutFailures(withUpsertedIds(command, reply), writeErrors), most);
   else if (error?.code === DUPLICATE_KEY)

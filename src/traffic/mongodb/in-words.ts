@@ -70,6 +70,10 @@ export function foundIn({ cursor, value, lastErrorObject }: Document): readonly 
 export const errorInReply = (reply: Document): Document | undefined =>
   reply.ok === 0 ? reply : documentsIn([...documentsIn(reply.writeErrors), reply.writeConcernError])[0];
 
+/** The documents that a reply returns or counts. */
+export const countIn = (reply: Document): number | undefined =>
+  foundIn(reply)?.length ?? (typeof reply.n === 'number' ? reply.n : undefined);
+
 const counted = (count: number): string => `${count === 0 ? 'no' : count} ${count === 1 ? 'document' : 'documents'}`;
 
 export function replyInWords(reply: Document): string {

@@ -1,7 +1,5 @@
 /** Reads the commands of one connection to Redis, and their replies (RESP 2 and 3). A script counts as a write of all its keys. */
-import { type Access, type Decoder, type Exchange, oneLine, wholeAccess } from '../exchange.ts';
-
-type Reply = string | null | { readonly error: string } | readonly Reply[];
+import { type Access, type Decoder, type Exchange, isRedisScript, oneLine, type RedisReply as Reply, wholeAccess } from '../exchange.ts';
 
 const LONGEST_WORD = 44;
 const LONGEST_COMMAND = 240;
@@ -23,13 +21,12 @@ const WRITES = set(
     'HPEXPIREAT HPERSIST HSETEX HGETDEL LINSERT LPUSHX RPUSHX LMPOP BLMPOP ZMPOP BZMPOP SINTERSTORE SUNIONSTORE SDIFFSTORE ZINTERSTORE ' +
     'ZUNIONSTORE ZDIFFSTORE ZRANGESTORE ZREMRANGEBYLEX GEOADD GEOSEARCHSTORE PFMERGE XGROUP XREADGROUP XCLAIM XAUTOCLAIM XSETID',
 );
-const SCRIPT = /^(EVAL|EVALSHA|FCALL)(_RO)?$/;
 /** These have changed nothing if they answer nil, or 0. */
 const UNCHANGED_IF_NIL = /^(SET|B?[LR]POP|B?LMOVE|B?RPOPLPUSH|BZPOPM..|SPOP|GETDEL|B?[LZ]MPOP|XREADGROUP)$/;
 const UNCHANGED_IF_ZERO = /^(M?SETNX|HSETNX|DEL|UNLINK|[HX]DEL|[LSZ]REM|SADD|P?EXPIRE|COPY|MOVE|LINSERT|[LR]PUSHX|ZREMRANGEBYLEX)$/;
 
 function keysOf(name: string, args: readonly string[]): readonly string[] {
-  if (SCRIPT.test(name) || /^B[LZ]MPOP$/.test(name)) return args.slice(2, 2 + Number(args[1]));
+  if (isRedisScript({ command: name }) || /^B[LZ]MPOP$/.test(name)) return args.slice(2, 2 + Number(args[1]));
   if (/^([LZ]MPOP|[SZ]INTERCARD|ZINTER|ZUNION|ZDIFF)$/.test(name)) return args.slice(1, 1 + Number(args[0]));
   if (/^(BITOP|COPY|XGROUP)$/.test(name)) return args.slice(1, 2);
   if (name === 'XREADGROUP') {
@@ -81,11 +78,14 @@ class Values {
 
 const isList = (reply: Reply): reply is readonly Reply[] => Array.isArray(reply);
 const isError = (reply: Reply): reply is { readonly error: string } => typeof reply === 'object' && reply !== null && !isList(reply);
-const wordInWords = (word: string): string => (word.includes('\ufffd') ? '<binary>' : oneLine(word, LONGEST_WORD) || '""');
+const shortWord = (word: string): string => (word.includes('\ufffd') ? '<binary>' : oneLine(word, LONGEST_WORD) || '""');
+
+const shortReply = (reply: Reply): Reply =>
+  isList(reply) ? reply.slice(0, 20).map(shortReply) : typeof reply === 'string' ? shortWord(reply) : reply;
 
 function replyInWords(reply: Reply): string {
-  if (isList(reply)) return `[${reply.slice(0, 20).map(replyInWords).join(', ')}]`;
-  return reply === null ? 'nil' : isError(reply) ? `error: ${reply.error}` : wordInWords(reply);
+  if (isList(reply)) return `[${reply.map(replyInWords).join(', ')}]`;
+  return reply === null ? 'nil' : isError(reply) ? `error: ${reply.error}` : reply;
 }
 
 interface Command {
@@ -99,18 +99,23 @@ function commandOf([first = '', ...args]: readonly string[]): Command {
   const name = first.toUpperCase();
   const accesses = READS.has(name) || WRITES.has(name) ? keysOf(name, args).map((key) => wholeAccess(key, WRITES.has(name))) : [];
   const script = name.startsWith('EVALSHA') ? args[0]?.slice(0, 8) : name.startsWith('EVAL') ? '<script>' : undefined;
-  const shown = /^(AUTH|HELLO)$/.test(name) ? [] : script === undefined ? args : [script, ...args.slice(1)];
+  const shown = (/^(AUTH|HELLO)$/.test(name) ? [] : script === undefined ? args : [script, ...args.slice(1)]).map(shortWord);
   const control = ({ MULTI: 'begin', EXEC: 'commit', DISCARD: 'rollback', RESET: 'rollback' } as const)[name as 'MULTI'];
-  const text = oneLine([name, ...shown.map(wordInWords)].join(' '), LONGEST_COMMAND);
+  const text = oneLine([name, ...shown].join(' '), LONGEST_COMMAND);
   const returnsOld = name === 'SET' && args.slice(2).some((arg) => arg.toUpperCase() === 'GET');
-  return { name, returnsOld, exchange: { text, result: null, failed: false, accesses, ...(control && { control }) } };
+  return {
+    name,
+    returnsOld,
+    exchange: { text, command: name, args: shown, result: null, failed: false, accesses, ...(control && { control }) },
+  };
 }
 
 function answer({ name, exchange, returnsOld }: Command, reply: Reply): void {
-  exchange.result = oneLine(replyInWords(reply), LONGEST_RESULT);
+  exchange.reply = shortReply(reply);
+  exchange.result = oneLine(replyInWords(exchange.reply), LONGEST_RESULT);
   exchange.failed = isError(reply) || (name === 'EXEC' && reply === null);
   const isUnchanged = (reply === null && !returnsOld && UNCHANGED_IF_NIL.test(name)) || (reply === '0' && UNCHANGED_IF_ZERO.test(name));
-  if (isError(reply)) exchange.accesses = [];
+  if (isError(reply)) Object.assign(exchange, { accesses: [], error: { code: /^\w+/.exec(reply.error)?.[0], message: reply.error } });
   else if (isUnchanged) exchange.accesses = exchange.accesses.map((access): Access => ({ ...access, writes: false }));
 }
 
@@ -147,7 +152,7 @@ export class RedisDecoder implements Decoder {
   #answer(command: Command, reply: Reply): void {
     const { name, exchange } = command;
     answer(command, reply);
-    if (name === 'SELECT' && reply === 'OK') this.#database = exchange.text.slice('SELECT '.length);
+    if (name === 'SELECT' && reply === 'OK') this.#database = String(exchange.args?.[0]);
     if (name === 'RESET' && reply === 'RESET') this.#database = '0';
     exchange.database = this.#database;
   }

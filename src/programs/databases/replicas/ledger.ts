@@ -3,7 +3,7 @@
  * lost. The servers themselves are asked; the statements are read only to tell who wrote, and whether a read concerns a write.
  */
 
-import { type Access, type Decoder, type Exchange, overlapOf } from '../../../traffic/index.ts';
+import { type Access, type Decoder, type Exchange, isRedisScript, overlapOf } from '../../../traffic/index.ts';
 import type { Agent } from '../replication.ts';
 import { type Effect, type Outcome, Session } from './session.ts';
 
@@ -49,7 +49,6 @@ type Unjudged = Omit<Answered, 'atUs'> & Outcome;
 
 /** What drivers send for themselves. */
 const HOUSEKEEPING = /^((PING|INFO|CLIENT|HELLO|AUTH|ROLE|QUIT|READONLY|[PS]?(UN)?SUBSCRIBE|SHOW|SET|RESET|DISCARD)\b|SELECT \d+;?$)/i;
-const REDIS_SCRIPT = /^(EVAL|EVALSHA|FCALL) /;
 
 /** A function, or a command that the decoders do not know, names no table or key. */
 const touchesData = ({ accesses, text, control }: Exchange): boolean =>
@@ -66,8 +65,8 @@ const hasData = ({ effects }: AcknowledgedWrite): boolean =>
 
 /** Redis runs the commands of a transaction at EXEC, if at all. A script has only read, if its server has not written. */
 function readsOf({ exchange, effects, committed }: Unjudged, hasWritten: boolean): readonly Effect[] {
-  const executed = exchange.text === 'EXEC' ? (committed ?? []) : exchange.result === 'QUEUED' ? [] : effects;
-  const isRead = (each: Exchange): boolean => !isWriting(each) || (!hasWritten && REDIS_SCRIPT.test(each.text));
+  const executed = exchange.command === 'EXEC' ? (committed ?? []) : exchange.reply === 'QUEUED' ? [] : effects;
+  const isRead = (each: Exchange): boolean => !isWriting(each) || (!hasWritten && isRedisScript(each));
   return executed.filter((effect) => touchesData(effect.exchange) && isRead(effect.exchange) && !effect.exchange.failed);
 }
 

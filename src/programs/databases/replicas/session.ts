@@ -97,7 +97,7 @@ export class Session {
       if (ended !== null) committed = [...(committed ?? []), ...ended];
     }
     // Redis runs queued commands at EXEC, whose answer says what they did, and in which database.
-    if (exchange.text === 'EXEC') for (const effect of committed ?? []) effect.accesses = this.#scoped(effect.exchange);
+    if (exchange.command === 'EXEC') for (const effect of committed ?? []) effect.accesses = this.#scoped(effect.exchange);
     return { effects, committed };
   }
 

@@ -7,6 +7,7 @@ import {
   type StepContent,
   type StepControl,
   StepReader,
+  signaturesOf,
   sqliteStep,
   unansweredStep,
 } from '../../../experiments/index.ts';
@@ -170,15 +171,14 @@ export class Instances implements InstanceWatcher, StepControl {
   }
 
   #add(id: NodeId, { statement, ...content }: StepContent, isBackground: boolean): ServiceStep {
-    // A poll that finds a job is another step than the polls before it.
-    const role = isBackground ? (content.isEmpty ? 'idle' : 'background') : 'request';
-    const signature = `${this.#run.serviceOf(id)} ${role}: ${statement}`;
+    const { signature, idleSignature } = signaturesOf(this.#run.serviceOf(id), { statement, ...content }, isBackground);
     const occurrence = this.#occurrences.get(signature) ?? 0;
     this.#occurrences.set(signature, occurrence + 1);
     const step = {
       ...content,
       node: id,
       signature,
+      idleSignature,
       occurrence,
       isBackground,
       atUs: this.#production.effects.controls.nowUs - this.#startUs,
@@ -189,8 +189,8 @@ export class Instances implements InstanceWatcher, StepControl {
 
   #hitsBefore(id: NodeId, { route, request }: Passage): boolean {
     if (this.#armed?.isBefore !== true) return false;
-    const signature = `${this.#run.serviceOf(id)} request: ${request.statement}`;
-    const place = { node: id, signature, occurrence: this.#occurrences.get(signature) ?? 0, isBackground: false, atUs: 0 };
+    const { signature, idleSignature } = signaturesOf(this.#run.serviceOf(id), { ...request, isEmpty: false }, false);
+    const place = { node: id, signature, idleSignature, occurrence: this.#occurrences.get(signature) ?? 0, isBackground: false, atUs: 0 };
     return this.#hits({ ...unansweredStep(this.#peerName(id, route), request), ...place }) !== null;
   }
 

@@ -2,7 +2,7 @@
 
 import type { Json } from '../../../../contents/index.ts';
 import { plainValue } from '../../../../experiments/index.ts';
-import { groupBy, hasReadingName, withoutValues } from '../../../../traffic/index.ts';
+import { type Effect, type Exchange, effectsOf, groupBy, withoutValues } from '../../../../traffic/index.ts';
 import { parseBody } from '../../../runtime/network/stubbed-host.ts';
 import type { RunOfProgram } from '../../run-of-program.ts';
 import type { LoggedOperation, Message, RolloutLog } from './log.ts';
@@ -17,33 +17,35 @@ export interface Behaviour {
   readonly failures: readonly string[];
   /** The ids of the operations that succeeded. */
   readonly succeeded: readonly number[];
-  /** See `effectsOf`. */
+  /** See `effectsInLog`. */
   readonly effects: ByName<number>;
+  /** The `place` of each of these effects. */
+  readonly places: ByName<string>;
   /** The shapes of what was sent to hosts and by mail, by effect. */
   readonly payloads: ByName<Shape>;
 }
 
 export interface Expectations extends Pick<Behaviour, 'answers' | 'failures' | 'payloads'> {
   /** Of a script, whose operations run one after the other. */
-  readonly script?: Pick<Behaviour, 'succeeded' | 'effects'> & { readonly operations: number };
+  readonly script?: Pick<Behaviour, 'succeeded' | 'effects' | 'places'> & { readonly operations: number };
 }
 
-export interface Effect {
-  /** Such as `inserts into orders` or `calls POST payments.example/charges`. */
+export interface LoggedEffect extends Effect {
+  /** Such as `inserts into orders` or `calls POST payments.example/charges`. Saved runs count effects by it. */
   readonly name: string;
-  /** The number of rows, or 1. */
-  readonly count: number;
-  readonly payload: Json | undefined;
+  readonly payload: Json;
   readonly message: Message;
 }
 
 /** Entries of a cache expire, and are filled again as the timing has it. */
-const UNRELIABLE_COMMAND = /^(SETEX|PSETEX|DEL|UNLINK|P?EXPIRE\w*|\w*POP\w*|B?LMOVE|SET .* (EX|PX|EXAT|PXAT) \d+)\b/i;
-const READS_ONLY = /^(GET|HEAD|OPTIONS) /;
+const isUnreliable = ({ command = '', args = [] }: Exchange): boolean =>
+  /^(SETEX|PSETEX|DEL|UNLINK|P?EXPIRE\w*|\w*POP\w*|B?LMOVE|EVAL\w*|FCALL\w*)$/.test(command) ||
+  (command === 'SET' && args.slice(2).some((arg) => /^[EP]X(AT)?$/i.test(arg)));
+
+const NAMES = { inserted: 'inserts into', upserted: 'inserts into', changed: 'changes of', stored: 'writes to the key', called: 'calls' };
 
 /** Such as `42703` or `WRONGTYPE`. */
-export const errorCodeOf = ({ exchange }: Message): string | undefined =>
-  exchange.failed ? /^error:? (?!NOSCRIPT)(\w+)/.exec(exchange.result ?? '')?.[1] : undefined;
+export const errorCodeOf = ({ exchange: { error } }: Message): string | undefined => (error?.code === 'NOSCRIPT' ? undefined : error?.code);
 
 /** The statements and calls of the services while the operation ran, without those that are known to serve another client. */
 export function messagesDuring({ messages }: RolloutLog, { result, client }: LoggedOperation, servers: number): readonly Message[] {
@@ -57,7 +59,7 @@ export function messagesDuring({ messages }: RolloutLog, { result, client }: Log
 
 /** The statement whose error the operation probably met. */
 export const failedStatementOf = (during: readonly Message[]): Message | undefined =>
-  during.find((message) => message.isDatabase && errorCodeOf(message) !== undefined && !/^CLIENT /.test(message.exchange.text));
+  during.find((message) => message.isDatabase && errorCodeOf(message) !== undefined && message.exchange.command !== 'CLIENT');
 
 /** Failures with the same key are taken for the same: `pay HTTP_500 42703`. */
 export function failureKeyOf({ result }: LoggedOperation, failed: Message | undefined): string {
@@ -65,52 +67,45 @@ export function failureKeyOf({ result }: LoggedOperation, failed: Message | unde
   return [result.name, error, ...(failed === undefined ? [] : [errorCodeOf(failed)])].join(' ');
 }
 
-function effectsOfStatement(message: Message): readonly Effect[] {
-  const { exchange, peer } = message;
-  if (peer === 'redis' && (UNRELIABLE_COMMAND.test(exchange.text) || /^(EVAL|FCALL)/.test(exchange.text))) return [];
-  const count = Number(/^(\d+) rows? changed/.exec(exchange.result ?? '')?.[1] ?? 1);
-  return exchange.accesses
-    .filter(({ writes }) => writes)
-    .map(({ name, insert }) => ({
-      name:
-        peer === 'redis' ? `writes to the key ${withoutValues(name)}` : `${insert === undefined ? 'changes of' : 'inserts into'} ${name}`,
-      count,
-      // Only the texts of missing values are looked for in it.
-      payload: exchange.whole ?? exchange.text,
-      message,
-    }));
-}
-
-function effectOfCall(message: Message): Effect {
-  const [method, path = '', ...body] = (message.exchange.whole ?? '').split(' ');
-  const place = (path.split('?', 1)[0] as string).split('/').map(withoutValues).join('/');
-  return { name: `calls ${method} ${message.peer}${place}`, count: 1, payload: plainValue(parseBody(body.join(' '))), message };
+function effectsOfMessage(message: Message): readonly LoggedEffect[] {
+  const { exchange, peer, isDatabase } = message;
+  if (!isDatabase)
+    return effectsOf(exchange).map((effect) => {
+      const [place, payload] = [peer + effect.place, plainValue(parseBody(exchange.body ?? ''))];
+      return { ...effect, place, name: `calls ${exchange.command} ${place}`, payload, message };
+    });
+  // Only the texts of missing values are looked for in the payload.
+  const payload = exchange.whole ?? exchange.text;
+  return isUnreliable(exchange)
+    ? []
+    : effectsOf(exchange).map((effect) => ({ ...effect, name: `${NAMES[effect.kind]} ${effect.place}`, payload, message }));
 }
 
 /** What the services have done to databases, hosts and mailboxes since `prepare`, in the order in which it was sent. Calls with the same idempotency key count once. */
-export function effectsOf({ messages }: RolloutLog, run: RunOfProgram): readonly Effect[] {
+export function effectsInLog({ messages }: RolloutLog, run: RunOfProgram): readonly LoggedEffect[] {
   let mails = 0;
   const idempotencyKeys = new Set<string>();
-  return messages.flatMap((message): readonly Effect[] => {
+  return messages.flatMap((message): readonly LoggedEffect[] => {
     const { exchange, process, peer } = message;
     if (exchange.failed || exchange.result === null || process.migration !== undefined || message.callee !== null) return [];
     if (peer === 'mail') {
       const { to, subject, text } = run.mail.mailbox[mails++] ?? {};
-      return message.isOfPrepare ? [] : [{ name: 'mails', count: 1, payload: plainValue({ to, subject, text }), message }];
+      return message.isOfPrepare
+        ? []
+        : [{ kind: 'called', place: 'mails', name: 'mails', count: 1, payload: plainValue({ to, subject, text }), message }];
     }
     if (message.isOfPrepare) return [];
     const { idempotencyKey: key } = exchange;
     if (key !== undefined && idempotencyKeys.has(key)) return [];
     if (key !== undefined) idempotencyKeys.add(key);
-    if (message.isDatabase) return effectsOfStatement(message);
-    return READS_ONLY.test(exchange.text) || hasReadingName(exchange.text) ? [] : [effectOfCall(message)];
+    return effectsOfMessage(message);
   });
 }
 
 const mapGroups = <T, R>(groups: ReadonlyMap<string, readonly T[]>, map: (group: readonly T[]) => R): ByName<R> =>
   Object.fromEntries([...groups].map(([name, group]) => [name, map(group)]));
 
-export const countEffects = (effects: readonly Effect[]): ByName<number> =>
+export const countEffects = (effects: readonly LoggedEffect[]): ByName<number> =>
   mapGroups(
     groupBy(effects, ({ name }) => name),
     (same) => same.reduce((sum, { count }) => sum + count, 0),
@@ -119,7 +114,7 @@ export const countEffects = (effects: readonly Effect[]): ByName<number> =>
 export function behaviourOf(log: RolloutLog, run: RunOfProgram): Behaviour {
   const succeeded = log.operations.map(({ result }) => result).filter(({ ok }) => ok);
   const failed = log.operations.filter(({ result }) => !result.ok);
-  const effects = effectsOf(log, run);
+  const effects = effectsInLog(log, run);
   return {
     answers: mapGroups(
       groupBy(succeeded, ({ name }) => name),
@@ -128,9 +123,10 @@ export function behaviourOf(log: RolloutLog, run: RunOfProgram): Behaviour {
     failures: [...new Set(failed.map((one) => failureKeyOf(one, failedStatementOf(messagesDuring(log, one, run.serverCount)))))],
     succeeded: succeeded.map(({ id }) => id),
     effects: countEffects(effects),
+    places: Object.fromEntries(effects.map(({ name, place }) => [name, place])),
     payloads: mapGroups(
       groupBy(effects, ({ name }) => name),
-      (same) => shapeOf(same.map(({ payload = null }) => payload)),
+      (same) => shapeOf(same.map(({ payload }) => payload)),
     ),
   };
 }
@@ -152,5 +148,5 @@ export function expectationsOfScript(a: Behaviour, b: Behaviour, operations: num
   const succeeded = a.succeeded.filter((id) => b.succeeded.includes(id));
   const isAlike = succeeded.length === a.succeeded.length && succeeded.length === b.succeeded.length;
   const effects = Object.entries(a.effects).filter(([name, count]) => isAlike && b.effects[name] === count && !idleEffects.has(name));
-  return { ...commonExpectations(a, b), script: { operations, succeeded, effects: Object.fromEntries(effects) } };
+  return { ...commonExpectations(a, b), script: { operations, succeeded, effects: Object.fromEntries(effects), places: a.places } };
 }

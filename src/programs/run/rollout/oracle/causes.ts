@@ -1,5 +1,5 @@
 /** Finds the migration, or the write of the other release, that a process could not handle. */
-import { type Access, oneLine } from '../../../../traffic/index.ts';
+import { type Access, hasFoundNothing, oneLine } from '../../../../traffic/index.ts';
 import type { Message, Process, RolloutLog } from './log.ts';
 
 export interface Cause {
@@ -12,15 +12,15 @@ export interface Cause {
 
 const CHANGES_SCHEMA = /\b(alter|drop|create|rename|truncate|lock|reindex|vacuum|collMod|createIndexes|renameCollection)\b/i;
 /** The errors of PostgreSQL and MySQL for a table or a column that does not exist. No row can cause them. */
-const LACKS_SCHEMA = /^error (42703|42P01|42704|42883|3F000|1054|1146)/;
-const FOUND_NOTHING = /^(no (rows|documents?)|nil|\[[0, ]*\]|0)(?!\S)/;
+const LACKS_SCHEMA = /^(42703|42P01|42704|42883|3F000|1054|1146)$/;
 const LONGEST_TEXT = 160;
 /** A statement that waits for this long is held up by a lock. */
 const WAIT_US = 200_000;
 
-export const hasFound = ({ exchange }: Message): boolean => !FOUND_NOTHING.test(exchange.result ?? '0');
+export const hasFound = ({ exchange }: Message): boolean =>
+  exchange.result !== null && !hasFoundNothing(exchange) && ![exchange.reply].flat().every((part) => part === '0');
 
-export const lacksSchema = ({ exchange }: Message): boolean => LACKS_SCHEMA.test(exchange.result ?? '');
+export const lacksSchema = ({ exchange }: Message): boolean => LACKS_SCHEMA.test(exchange.error?.code ?? '');
 
 export const describeProcess = ({ node, release }: Pick<Process, 'node' | 'release'>): string => `${node} (${release})`;
 
@@ -38,7 +38,7 @@ const changesSchema = (message: Message): boolean =>
 
 /** The table or the key of a statement. A command of Redis that has failed has no accesses. */
 export const subjectOf = ({ exchange, peer }: Message): string =>
-  (peer === 'redis' ? exchange.text.split(' ')[1] : exchange.accesses[0] && bareName(exchange.accesses[0].name)) ?? peer;
+  exchange.args?.[0]?.split(' ', 1)[0] ?? (exchange.accesses[0] && bareName(exchange.accesses[0].name)) ?? peer;
 
 /** Whether they may concern the same rows. */
 function touchesSame(write: Access, read: Access): boolean {
@@ -70,7 +70,7 @@ export function causeOfError(log: RolloutLog, failed: Message): Cause {
   const changes = log.messages.filter(
     (one) => one.sentUs < (failed.answeredUs ?? 0) && changesSchema(one) && one.process !== failed.process,
   );
-  const named = [...(failed.exchange.result ?? '').matchAll(/["'`]([^"'`]+)["'`]/g)].map(([, name = '']) => bareName(name));
+  const named = [...(failed.exchange.error?.message ?? '').matchAll(/["'`]([^"'`]+)["'`]/g)].map(([, name = '']) => bareName(name));
   const table = subjectOf(failed);
   const score = (change: Message): number => new Set([table, ...named].filter((name) => mentions(change, name))).size;
   const [change] = changes

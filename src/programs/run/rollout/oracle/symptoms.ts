@@ -8,12 +8,12 @@ import { oneLine, withoutValues } from '../../../../traffic/index.ts';
 import type { RunOfProgram } from '../../run-of-program.ts';
 import {
   countEffects,
-  type Effect,
   type Expectations,
-  effectsOf,
+  effectsInLog,
   errorCodeOf,
   failedStatementOf,
   failureKeyOf,
+  type LoggedEffect,
   messagesDuring,
 } from './behaviour.ts';
 import { type Cause, causeInData, causeOfError, causeOfWait, describeProcess, hasFound, lacksSchema, subjectOf } from './causes.ts';
@@ -57,7 +57,7 @@ const ALONE = 'with each release alone';
 
 const quote = (value: unknown): string => oneLine(JSON.stringify(plainValue(value)), LONGEST_VALUE);
 const nameOfRefusal = (failed: Message): string => `${withoutValues(subjectOf(failed))}:${errorCodeOf(failed)}`;
-const nameOfEffect = (effect: string): string => (effect.split(' ').at(-1) as string).replace(/[:/.]?#.*|\/.*/, '') || 'effect';
+const nameOfPlace = (place: string): string => (place.split(' ').at(-1) as string).replace(/[:/.]?#.*|\/.*/, '') || 'effect';
 
 function describe(name: string, summary: string, cause: Cause | undefined, more: readonly string[] = []): Description {
   return { name, lines: [summary, ...(cause?.lines ?? []), ...more], messages: cause?.messages ?? [] };
@@ -118,7 +118,7 @@ function causeBefore(log: RolloutLog, process: Process, atUs: number): Cause | u
   return failed === undefined ? causeInData(log, recent) : causeOfError(log, failed);
 }
 
-function symptomsOfEffect({ log, expected }: Evidence, { name, payload = null, message }: Effect): readonly Symptom[] {
+function symptomsOfEffect({ log, expected }: Evidence, { name, place, payload, message }: LoggedEffect): readonly Symptom[] {
   const shape = Object.hasOwn(expected.payloads, name) ? expected.payloads[name] : undefined;
   return (shape === undefined ? [] : defectsOf(payload, shape)).map((defect) => ({
     key: `${name} ${defect}`,
@@ -126,7 +126,7 @@ function symptomsOfEffect({ log, expected }: Evidence, { name, payload = null, m
     hasOwnCause: false,
     describe() {
       const summary = `one of the ${name} from ${describeProcess(message.process)} ${defect}, which never happens ${ALONE}`;
-      const description = describe(nameOfEffect(name), summary, causeBefore(log, message.process, message.sentUs), [
+      const description = describe(nameOfPlace(place), summary, causeBefore(log, message.process, message.sentUs), [
         `It sent: ${quote(payload)}`,
       ]);
       return { ...description, messages: [...description.messages, message] };
@@ -136,6 +136,7 @@ function symptomsOfEffect({ log, expected }: Evidence, { name, payload = null, m
 
 interface EffectCount {
   readonly name: string;
+  readonly place: string;
   readonly count: number;
   /** With each release alone. */
   readonly wanted: number;
@@ -146,8 +147,13 @@ function countsOfScript({ log, run, expected: { script } }: Evidence): readonly 
   const succeeded = new Set(log.operations.flatMap(({ result }) => (result.ok ? [result.id] : [])));
   const isAlike = script?.operations === log.operations.length && succeeded.size === script.succeeded.length;
   if (!isAlike || !script.succeeded.every((id) => succeeded.has(id))) return [];
-  const counts = countEffects(effectsOf(log, run));
-  return Object.entries(script.effects).map(([name, wanted]) => ({ name, wanted, count: counts[name] ?? 0 }));
+  const counts = countEffects(effectsInLog(log, run));
+  return Object.entries(script.effects).map(([name, wanted]) => ({
+    name,
+    place: script.places[name] as string,
+    wanted,
+    count: counts[name] ?? 0,
+  }));
 }
 
 export const missingEffects = (evidence: Evidence): readonly EffectCount[] =>
@@ -155,14 +161,15 @@ export const missingEffects = (evidence: Evidence): readonly EffectCount[] =>
 
 /** More writes may convert old rows. But one more charge or mail is seen by somebody. */
 function symptomsOfExcess(evidence: Evidence): readonly Symptom[] {
-  const excess = countsOfScript(evidence).filter(({ name, count, wanted }) => count > wanted && /^(calls|mails)/.test(name));
-  return excess.map(({ name, count, wanted }) => ({
+  const calls = effectsInLog(evidence.log, evidence.run).filter(({ kind }) => kind === 'called');
+  const excess = countsOfScript(evidence).filter(({ name, count, wanted }) => count > wanted && calls.some((call) => call.name === name));
+  return excess.map(({ name, place, count, wanted }) => ({
     key: `repeated ${name}`,
     atUs: Number.POSITIVE_INFINITY,
     hasOwnCause: false,
     describe() {
-      const own = effectsOf(evidence.log, evidence.run).filter((effect) => effect.name === name);
-      const isRepeatedBy = (first: Effect, { message, payload }: Effect): boolean =>
+      const own = calls.filter((effect) => effect.name === name);
+      const isRepeatedBy = (first: LoggedEffect, { message, payload }: LoggedEffect): boolean =>
         first.message.sentUs < message.sentUs &&
         first.message.process.release !== message.process.release &&
         quote(first.payload) === quote(payload);
@@ -171,7 +178,7 @@ function symptomsOfExcess(evidence: Evidence): readonly Symptom[] {
       );
       const lines = pair.map(({ process, exchange }) => `${describeProcess(process)} sent: ${oneLine(exchange.text, LONGEST_VALUE)}`);
       const summary = `work is repeated: the same operations lead to ${wanted} ${name} ${ALONE}, but to ${count} in the rollout`;
-      return describe(`repeated:${nameOfEffect(name)}`, summary, { lines, messages: pair });
+      return describe(`repeated:${nameOfPlace(place)}`, summary, { lines, messages: pair });
     },
   }));
 }
@@ -188,7 +195,7 @@ function causeOfMissingWork(
   const printed = log.errorLines.find(({ atUs }) => atUs >= firstUs);
   const more = printed === undefined ? [] : printedError(log, printed.atUs, printed.atUs);
   if (failed !== undefined) return { cause: causeOfError(log, failed), more };
-  const done = effectsOf(log, run).flatMap((effect) => (effect.name === name ? [effect.message] : []));
+  const done = effectsInLog(log, run).flatMap((effect) => (effect.name === name ? [effect.message] : []));
   const leadsToEffect = ({ process, answeredUs }: Message): boolean =>
     done.some((one) => one.process === process && one.sentUs >= (answeredUs ?? 0) && one.sentUs < (answeredUs ?? 0) + RECENT_US);
   const inBackground = later.filter((one) => one.client === undefined && hasFound(one) && !leadsToEffect(one));
@@ -196,14 +203,14 @@ function causeOfMissingWork(
 }
 
 function symptomsOfLoss(evidence: Evidence): readonly Symptom[] {
-  return missingEffects(evidence).map(({ name, count, wanted }) => ({
+  return missingEffects(evidence).map(({ name, place, count, wanted }) => ({
     key: `missing ${name}`,
     atUs: Number.POSITIVE_INFINITY,
     hasOwnCause: false,
     describe() {
       const { cause, more } = causeOfMissingWork(evidence, name);
       const summary = `work is lost: the same operations lead to ${wanted} ${name} ${ALONE}, but only to ${count} in the rollout`;
-      return describe(`lost:${nameOfEffect(name)}`, summary, cause, more);
+      return describe(`lost:${nameOfPlace(place)}`, summary, cause, more);
     },
   }));
 }
@@ -261,7 +268,7 @@ export function symptomsOf(evidence: Evidence): readonly Symptom[] {
   const { log, run } = evidence;
   return [
     ...log.operations.flatMap((operation) => symptomsOfOperation(evidence, operation)),
-    ...effectsOf(log, run).flatMap((effect) => symptomsOfEffect(evidence, effect)),
+    ...effectsInLog(log, run).flatMap((effect) => symptomsOfEffect(evidence, effect)),
     ...log.processes.flatMap((process) => symptomsOfExit(evidence, process)),
     ...log.messages.flatMap((message) => symptomsOfStatement(evidence, message)),
     ...symptomsOfMigration(evidence),

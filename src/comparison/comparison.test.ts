@@ -1,0 +1,149 @@
+/** The comparison on a runner that is not the simulator: a model of one wallet, with its own dates and waiting times. */
+import { describe, expect, it } from 'vitest';
+import type { Ability, Answer, Experiment, Outcome, Runner, ServiceStep, Timing } from '../experiments/index.ts';
+import { Comparison } from './comparison.ts';
+import type { ComparedProgram, ComparisonOptions } from './result.ts';
+
+const SETUP_DATE_MS = Date.UTC(2024, 5, 1);
+const HOUR_MS = 3_600_000;
+const timing: Timing = {
+  setupDateMs: SETUP_DATE_MS,
+  roundTripMs: 1,
+  quietMs: 7,
+  slackMs: 11,
+  retryMs: 13,
+  longestHoldMs: 17,
+  stallMs: 19,
+  lagMs: 23,
+  longWaitMs: 1500,
+  recoveryMs: 29,
+};
+
+function stepOf(kind: 'read' | 'write', occurrence: number): ServiceStep {
+  const signature = `default request: ${kind} wallets`;
+  const place = { signature, idleSignature: signature, occurrence, node: 1, peer: 'postgres', atUs: 0 };
+  const flags = { isBackground: false, isInTransaction: false, isEmpty: false, collision: null };
+  const data = { reads: ['postgres wallets'], writes: kind === 'write' ? ['postgres wallets'] : [], filters: [] };
+  return { ...place, ...flags, ...data, kind, text: `${kind} wallets` };
+}
+
+const answerOf = ({ id }: { readonly id: number }): Answer => ({
+  id,
+  ok: true,
+  status: 200,
+  body: null,
+  error: null,
+  requests: ['POST /top-up HTTP/1.1\r\n\r\n'],
+  hasChoices: false,
+  durationMs: 2,
+});
+
+interface Wallet {
+  /** A call that is held after its read then overwrites what the others have added. */
+  readonly losesUpdates: boolean;
+  /** A top-up also renews the wallet for an hour. In an overlap, it is for this long. */
+  readonly renewsForMs?: number;
+}
+
+function outcomeOf({ losesUpdates, renewsForMs = HOUR_MS }: Wallet, { prefix, calls, schedule }: Experiment, startMs: number): Outcome {
+  const hit = schedule.kind === 'overlap' || schedule.kind === 'retry' ? { step: stepOf('read', 0), request: 1 } : null;
+  const isOverlap = schedule.kind === 'overlap' && schedule.hold.aim.signature === hit?.step.signature;
+  const before = { id: 1, balance: 10 * prefix.length, expires: 0 };
+  const expires = Math.floor((startMs + (isOverlap ? renewsForMs : HOUR_MS)) / 1000);
+  const after = { id: 1, balance: before.balance + 10 * (isOverlap && losesUpdates ? 1 : calls.length), expires };
+  return {
+    answers: calls.map(answerOf),
+    prefixAnswers: prefix.map((call) => ({ ...answerOf(call), signatures: [] })),
+    probeAnswers: [],
+    prefixChanges: [],
+    changes: calls.length === 0 ? [] : [{ store: 'postgres', table: 'wallets', keyColumns: ['id'], before, after }],
+    outsideCalls: [],
+    stubState: {},
+    steps: calls.flatMap((_, i) => [stepOf('read', i), stepOf('write', i)]),
+    hit,
+    heldMs: 0,
+    wasBlocked: false,
+    crashes: [],
+    startMs,
+    durationMs: 10,
+  };
+}
+
+async function compare(wallet: Wallet, abilities: readonly Ability[], more: Partial<ComparedProgram & ComparisonOptions> = {}) {
+  const requests: { readonly experiment: Experiment; readonly processes: string }[] = [];
+  const runner: Runner = {
+    abilities,
+    timing,
+    instanceNames: ['n1', 'n2'],
+    frontCount: 2,
+    hasSeveralInstances: true,
+    async run(work) {
+      for (let step = work.next(); step.done !== true; ) {
+        const startMs = SETUP_DATE_MS + 5000 * requests.push(step.value);
+        step = work.next({ outcome: outcomeOf(wallet, step.value.experiment, startMs), isFresh: step.value.processes !== 'any' });
+      }
+    },
+  };
+  const program = {
+    operations: { topUp: null },
+    atLeastOnce: [],
+    compare: true,
+    comparesRedelivery: false,
+    ignore: [],
+    accept: {},
+    ...more,
+  };
+  const comparison = new Comparison(program, runner, { interruptions: [], keepGoing: true, ...more });
+  await runner.run(comparison.run(), () => true);
+  return { ...comparison.result, experiments: requests.map(({ experiment }) => experiment) };
+}
+
+const ALL: readonly Ability[] = ['kill', 'reset', 'stall', 'lag', 'together', 'redelivery', 'skip-time'];
+const kindsOf = (experiments: readonly Experiment[]): string[] => [...new Set(experiments.map(({ schedule }) => schedule.kind))].sort();
+
+describe('the comparison on another runner', () => {
+  it('finds a lost update, with evidence that is plain data', async () => {
+    const { findings } = await compare({ losesUpdates: true }, []);
+    expect(findings.map(({ name }) => name)).toEqual(['race:topUp+topUp:wallets']);
+    const { experiment, outcome, serial } = JSON.parse(JSON.stringify(findings[0]?.evidence));
+    expect(experiment.schedule.hold.aim.signature).toBe('default request: read wallets');
+    expect([outcome.changes[0].after.balance, serial.outcome.changes[0].after.balance]).toEqual([10, 20]);
+  });
+
+  it('lists nothing as not tested if the runner has all abilities', async () => {
+    const { findings, notTested, experiments } = await compare({ losesUpdates: false }, ALL, { interruptions: ['kill', 'reset'] });
+    expect({ findings, notTested }).toEqual({ findings: [], notTested: [] });
+    expect(kindsOf(experiments)).toEqual(['overlap', 'retry', 'serial', 'together']);
+  });
+
+  it('asks for no experiment that the runner cannot carry out, and lists those cases as not tested', async () => {
+    const { notTested, experiments } = await compare({ losesUpdates: false }, ['reset'], { interruptions: ['kill', 'reset'] });
+    expect(kindsOf(experiments)).toEqual(['overlap', 'retry', 'serial']);
+    expect(experiments.flatMap(({ schedule }) => (schedule.kind === 'retry' ? schedule.fault : []))).toEqual(['reset']);
+    expect(notTested).toEqual([
+      'topUp+topUp with requests that begin together, which this runner cannot arrange',
+      'topUp with a process that is killed, which this runner cannot arrange',
+      'work that begins more than 1.5 s after an answer',
+    ]);
+  });
+
+  it('gives no pass for `atLeastOnce` if the runner cannot repeat requests', async () => {
+    const { gaps, experiments } = await compare({ losesUpdates: false }, [], { atLeastOnce: ['topUp'], comparesRedelivery: true });
+    expect(gaps).toEqual(['`atLeastOnce` was not tested for topUp, because this runner cannot repeat requests']);
+    expect(kindsOf(experiments)).not.toContain('redelivery');
+  });
+
+  it("waits for the runner's times", async () => {
+    const { experiments } = await compare({ losesUpdates: false }, ALL, { interruptions: ['kill'] });
+    const waitOf = ({ schedule }: Experiment) => (schedule.kind === 'retry' ? schedule.waitMs : []);
+    const holdOf = ({ schedule, calls }: Experiment) => (schedule.kind === 'overlap' && calls.length === 2 ? schedule.hold.forMs : []);
+    expect(new Set(experiments.map(({ settleMs }) => settleMs))).toEqual(new Set([timing.quietMs, timing.longWaitMs]));
+    expect(new Set(experiments.flatMap(waitOf))).toEqual(new Set([timing.retryMs]));
+    expect(new Set(experiments.flatMap(holdOf))).toEqual(new Set([timing.slackMs + 4]));
+  });
+
+  it("reads numbers of the runner's years as times, so that a doubled expiry is no noise", async () => {
+    const { findings } = await compare({ losesUpdates: false, renewsForMs: 2 * HOUR_MS }, []);
+    expect(findings.map(({ name, summary }) => [name, /expires/.test(summary)])).toEqual([['race:topUp+topUp:wallets', true]]);
+  });
+});
