@@ -42,7 +42,7 @@ export const SHRINK_FIELDS: OptionFields<ShrinkOptions> = {
   shouldStop: 'warn',
   found: 'warn',
   simplify: 'warn',
-  confirm: 'warn',
+  confirm: 'refuse',
 };
 
 export interface Shrunk extends AddedField<'operations', number | null> {

@@ -30,6 +30,7 @@ export const notOptions: readonly Exemption[] = [
       ...['HistoryReport', 'SystemReport', 'ValidationReport', 'ReportDocument', 'JudgedScenario', 'ProtocolDefinition', 'WorkloadKind'],
       ...['Recorded', 'Observation', 'Answer', 'Silence', 'WatchedCluster', 'Words', 'JsonSchema', 'CheckContext', 'ValidationTarget'],
       ...[
+        'RunResult',
         'Requirement',
         'Destination',
         'Address',
