@@ -165,3 +165,9 @@ it('a piece of a body that looks like a request begins no request', () => {
   expect(pieces.map((piece) => requests.read(piece)?.statement)).toEqual(['POST /a', undefined, 'GET /']);
   expect(pieces.map((piece) => decoder.sent(piece).length)).toEqual([1, 0, 1]);
 });
+
+it('faults can be aimed at a request that follows bytes of another protocol, or whose head comes in pieces', () => {
+  const requests = new HttpRequests();
+  const pieces = ['\x05\x01\n', GET, 'PU', 'T /a HTTP/1.1\r\n', 'HOST: a\r\n', '\r\n'].map(bytesOf);
+  expect(pieces.flatMap((piece, i) => (requests.read(piece) === null ? [] : i))).toEqual([1, 3]);
+});

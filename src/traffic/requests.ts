@@ -79,11 +79,18 @@ export function mostImportant(requests: readonly ServiceRequest[]): ServiceReque
 
 /** For connections to hosts and to other services. */
 export class HttpRequests implements RequestReader {
-  readonly #reader = new HttpReader(0);
+  #reader = new HttpReader(0);
 
   read(data: Buffer): ServiceRequest | null {
-    const begun = this.#reader.sent(data).find(({ isFirst }) => isFirst);
+    let progress = this.#reader.sent(data);
+    // Outside a body, a write that begins like a request is one, whatever came before it: a proxy's handshake, or a head without an end.
+    if (!progress.some(({ isFirst, request }) => isFirst || request.headers.size > 0) && /[A-Z]{3}/.test(data.toString('latin1', 0, 3))) {
+      const reader = new HttpReader(0);
+      progress = reader.sent(data);
+      if (progress.length > 0) this.#reader = reader;
+    }
     this.#reader.skipResponses();
+    const begun = progress.find(({ isFirst }) => isFirst);
     if (begun === undefined) return null;
     const [method, path = ''] = begun.request.line.split(/[ ?]/);
     return createRequest('call', `${method} ${patternOfPath(path)}`, `${method} ${withoutValuesAsFormerly(path)}`);

@@ -64,10 +64,8 @@ export class Caller implements ClientView, GatedClient {
   /** The calls of HTTP/2 that pass the gate together are one request. */
   #requests: (string | Http2Call[])[] = [];
   readonly #readers = new Map<Route, HttpReader>();
-  /** The response that began last. Null if something was sent after that. */
-  #response: HttpMessage | null = null;
-  /** Null if the latest request was not one of HTTP/2. */
-  #lastCall: Http2Call | null = null;
+  /** The response of HTTP/1 that began last, or the latest call of HTTP/2. Null if something else was sent after that. */
+  #latest: HttpMessage | Http2Call | null = null;
   #restartTimeout = (): void => undefined;
 
   constructor(parts: CallerParts, wiring: Wiring) {
@@ -119,8 +117,7 @@ export class Caller implements ClientView, GatedClient {
     this.#loses = undefined;
     this.#requests = [];
     this.#readers.clear();
-    this.#response = null;
-    this.#lastCall = null;
+    this.#latest = null;
     const { program, run, changed } = this.#parts;
     const isRecorded = program.atLeastOnce.includes(call.operation);
     this.#sentRequests = new SentRequests((node) => isRecorded && run.isInstance(node), { completed: changed });
@@ -170,8 +167,8 @@ export class Caller implements ClientView, GatedClient {
   #bodyOf(value: unknown): Json {
     const { headers, data, body } = Object(value) as { readonly headers?: unknown; readonly data?: unknown; readonly body?: unknown };
     const own = plainValue(headers === undefined ? value : (data ?? (typeof body === 'string' ? parseBody(body) : null)));
-    if (own === null && this.#lastCall !== null) return plainValue(parseBody(bodyInWords(this.#lastCall.response)));
-    return own !== null || this.#response === null ? own : plainValue(parseBody(asUtf8(this.#response.body)));
+    if (own !== null || this.#latest === null) return own;
+    return plainValue(parseBody(this.#latest instanceof HttpMessage ? asUtf8(this.#latest.body) : bodyInWords(this.#latest.response)));
   }
 
   /** Bytes that are not HTTP, such as a query of a database, count as a part of the request before them. */
@@ -180,11 +177,10 @@ export class Caller implements ClientView, GatedClient {
     this.#readers.set(route, reader);
     const begun = reader[direction](data).findLast(({ isFirst }) => isFirst);
     if (direction === 'received') {
-      this.#response = begun?.response ?? this.#response;
+      this.#latest = begun?.response ?? this.#latest;
       return;
     }
-    this.#response = null;
-    this.#lastCall = null;
+    this.#latest = null;
     const text = data.toString('latin1', 0, LONGEST_REQUEST);
     if (begun !== undefined || typeof this.#requests.at(-1) !== 'string') this.#requests.push(text.replace(/^host: .*\r\n/im, ''));
     else this.#requests.push(`${this.#requests.pop()}${text}`.slice(0, LONGEST_REQUEST));
@@ -195,8 +191,7 @@ export class Caller implements ClientView, GatedClient {
     const earlier = this.#open.has(route) ? this.#requests.findLast((request) => typeof request !== 'string') : undefined;
     if (earlier === undefined) this.#requests.push([call]);
     else earlier.push(call);
-    this.#response = null;
-    this.#lastCall = call;
+    this.#latest = call;
     return earlier !== undefined;
   }
 
@@ -273,7 +268,7 @@ export class Caller implements ClientView, GatedClient {
     this.#open.clear();
     for (const route of this.#waiting.splice(0)) this.#break(route);
     // Other clients than `fetch` throw an error of their own for a status.
-    const status = this.#response?.status ?? 0;
+    const status = this.#latest instanceof HttpMessage ? (this.#latest.status ?? 0) : 0;
     const error = code !== null && code !== 'LC_TIMEOUT' && status >= 400 && status < 600 ? `HTTP_${status}` : code;
     this.answer = {
       id,
