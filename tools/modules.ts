@@ -17,6 +17,7 @@ export const layers: { readonly [module: string]: number } = {
   core: 0,
   'real-time': 0,
   'lazy-packages': 0,
+  'shell-words': 0,
   clocks: 1,
   trace: 1,
   scenario: 1,
@@ -82,6 +83,7 @@ const groups: ReadonlySet<string> = new Set(['protocols', 'store']);
 /** Modules without I/O, a clock or randomness. They run in a browser, and their runs can be repeated exactly. */
 export const pureModules: ReadonlySet<string> = new Set([
   'core',
+  'shell-words',
   'clocks',
   'trace',
   'scenario',

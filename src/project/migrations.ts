@@ -1,8 +1,8 @@
 /** Finds the ways in which a project can create its tables and fill them. */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { posix } from 'node:path';
+import { parseScript, wordsOfCommands } from '../shell-words/index.ts';
 import { filesIn, textOfFile } from './files.ts';
-import { splitScript } from './shell-words.ts';
 import { followScript } from './start-script.ts';
 import { type Package, uses, type Workspace } from './workspaces.ts';
 
@@ -86,9 +86,9 @@ function toolCommandsOf(home: Package): { readonly [kind in keyof Migrations]: r
 
 /** A start script may migrate before it starts the service. */
 function commandsBeforeStart({ scripts = {}, folder }: Package): readonly SetupStep[] {
-  return [splitScript(String(scripts.prestart ?? '')), splitScript(String(scripts.start ?? '')).slice(0, -1)]
-    .flat()
-    .map(({ words }) => words.join(' '))
+  const commandsOf = (name: string): readonly string[] =>
+    wordsOfCommands(parseScript(String(scripts[name] ?? ''))).map((words) => words.join(' '));
+  return [...commandsOf('prestart'), ...commandsOf('start').slice(0, -1)]
     .filter((command) => /^[\w:./= -]+$/.test(command) && MIGRATES.test(command) && !TOOL_DOES_SOMETHING_ELSE.test(command))
     .map((command) => ({ command, folder }));
 }

@@ -1,8 +1,6 @@
 /** It changes the working directory, and so it needs its own process. */
 import { afterEach, expect, it } from 'vitest';
-import { Random } from '../core/index.ts';
 import { type Project, readProject } from './project.ts';
-import { splitScript } from './shell-words.ts';
 import { enterProject, leaveProject } from './testing.ts';
 
 afterEach(leaveProject);
@@ -49,6 +47,11 @@ it.each([
   ['dotenv -e a -e b -- node server.js', ['--env-file-if-exists', 'b', '--env-file-if-exists', 'a'], [], []],
   ['npm run serve -- --fast', [], ['--fast'], []],
   ['node --import tsx --inspect server.js | pino-pretty', [], [], ['`pino-pretty`', '`--import tsx`', '`--inspect`']],
+  ['(cd client && npm run build) && node server.js', [], [], ['`cd client`', '`npm run build`']],
+  ['(tsc && node server.js) > out.log # the API', [], [], ['`tsc`', 'the arguments `> out.log`']],
+  ['yarn serve --port 80', [], ['--port', '80'], []],
+  ['pnpm exec node --import ./instrument.js server.js', ['--import', './instrument.js'], [], []],
+  ['dotenv -c -- npx -y tsx@4 server.js', ['--env-file-if-exists', '.env', '--env-file-if-exists', '.env.local'], [], []],
   ['tsc && KEY=$SECRET node server.js -v $MORE', [], ['-v'], ['`tsc`', 'the variable KEY', 'the arguments `$MORE`']],
 ])('init keeps the start command, and lists what it leaves out: %s', (start, execArgv, args, dropped) => {
   const manifest = { main: 'server.js', scripts: { start, serve: 'node server.js' } };
@@ -97,24 +100,6 @@ it('init works in a member of a workspace, and for a file of one', () => {
   });
   process.chdir('../admin');
   expect(readProject().service?.entry).toBe('.next/standalone/apps/admin/server.js');
-});
-
-it('a script is split into the words that were quoted (seeds 1 to 200)', () => {
-  const quotings = [
-    (word: string) => `'${word.replaceAll("'", "'\\''")}'`,
-    (word: string) => `"${word.replace(/["\\$]/g, '\\$&')}"`,
-    (word: string) => word.replace(/\W/g, '\\$&'),
-  ];
-  for (let seed = 1; seed <= 200; seed++) {
-    const random = new Random(seed, 'script');
-    const some = <T>(draw: () => T): T[] => Array.from({ length: random.between(1, 4) }, draw);
-    const commands = some(() => some(() => some(() => random.pick([...'a =&|;"\'\\$'])).join('')));
-    const script = commands.map((words) => words.map((word) => random.pick(quotings)(word)).join(' ')).join(random.pick([' && ', ';']));
-    expect(
-      splitScript(script).map(({ words }) => words),
-      `seed ${seed}`,
-    ).toEqual(commands);
-  }
 });
 
 const commandsOf = (steps: Project['schemas']): readonly string[] => steps.map((step) => ('path' in step ? step.path : step.command));

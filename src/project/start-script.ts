@@ -2,8 +2,16 @@
 import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
 import { isTypeScriptLoader, namesFile, parseNodeOptions, splitNodeOptions } from '../programs/index.ts';
+import {
+  parseDotenvCommand,
+  parseManagerCommand,
+  parseScript,
+  type ShellCommand,
+  splitAssignments,
+  unquote,
+  wordsOfCommands,
+} from '../shell-words/index.ts';
 import { textOfFile } from './files.ts';
-import { splitScript } from './shell-words.ts';
 import { findMember, type Names, type Package, readPackage, type Workspace } from './workspaces.ts';
 
 /** The command in which a script ends. */
@@ -29,9 +37,7 @@ export interface Start {
 }
 
 const RUNNER = /^(node|nodemon|node-dev|tsx|ts-node(-dev|-esm)?|tsnd|babel-node|babel-watch|bun)$/;
-const PREFIX = /^(cross-env|env|exec|npx|--)$/;
-const MEMBER_OPTION = /^(-w|--workspace|-F|--filter|workspace)$/;
-const FOLDER_OPTION = /^(--prefix|-C|--dir|--cwd)$/;
+const PREFIX = /^(cross-env|env|exec|--)$/;
 const DEEPEST = 8;
 
 const isCode = (name: string): boolean => /\.[cm]?[jt]s$/.test(name);
@@ -61,64 +67,55 @@ export function findFile(folder: string, paths: readonly string[]): string | nul
 
 /** `npm run NAME`, `pnpm --filter api start`, `yarn workspace api start` and the like. */
 function followManager(workspace: Workspace, command: FinalCommand, depth: number): FinalCommand {
-  const words = command.words.slice(1).flatMap((word) => (word.startsWith('--') ? word.split(/=(.*)/s, 2) : [word]));
-  let home: Package | undefined = command.home;
-  const rest: string[] = [];
-  for (let at = 0; at < words.length; at++) {
-    const word = words[at] as string;
-    if (word === '--') return followFrom([...rest, ...command.words.slice(command.words.indexOf('--') + 1)]);
-    if (MEMBER_OPTION.test(word)) home = findMember(workspace, words[++at] ?? '');
-    else if (FOLDER_OPTION.test(word)) home = readPackage(posix.join(command.home.folder, words[++at] ?? ''));
-    else if (/^(-r|--recursive|-ws|--workspaces|workspaces)$/.test(word)) return command;
-    else if (!/^(run|run-script|exec|-.*)$/.test(word)) rest.push(word);
-  }
-  return followFrom(rest);
-
-  function followFrom([name = '', ...args]: readonly string[]): FinalCommand {
-    if (home === undefined) return command;
-    const script = home.scripts?.[name];
-    if (script === undefined) return unwrap(workspace, { ...command, home, words: [name, ...args] }, depth + 1);
-    return followText(workspace, { ...command, home, words: args }, script, depth + 1);
-  }
+  const [manager = '', ...own] = command.words;
+  const { kind, words, folders, workspace: chosen } = parseManagerCommand(manager, own);
+  if (kind === 'install' || chosen?.member === null) return command;
+  const inFolder = folders.length === 0 ? command.home : readPackage(posix.join(command.home.folder, ...folders));
+  const home = chosen === undefined ? inFolder : findMember(workspace, chosen.member);
+  if (home === undefined) return command;
+  const [name = '', ...args] = words;
+  const script = kind === 'script' ? home.scripts?.[name] : undefined;
+  if (script === undefined) return unwrap(workspace, { ...command, home, words }, depth + 1);
+  const appended = args[0] === '--' ? args.slice(1) : args;
+  return followList(workspace, { ...command, home, words: appended }, parseScript(String(script)), depth + 1);
 }
 
 function unwrap(workspace: Workspace, command: FinalCommand, depth: number): FinalCommand {
   const [first = '', ...words] = command.words;
   const next = (change: Partial<FinalCommand>): FinalCommand => unwrap(workspace, { ...command, words, ...change }, depth);
-  const [, name, value = ''] = /^([A-Za-z_]\w*)=(.*)$/s.exec(first) ?? [];
+  const [name, value = ''] = splitAssignments([first]).assignments[0] ?? [];
   if (name === 'PORT' || (name !== undefined && needsShell(value))) return next({ dropped: [...command.dropped, `the variable ${name}`] });
   if (name === 'NODE_OPTIONS') return next({ options: [...command.options, ...splitNodeOptions(value)] });
   if (name !== undefined) return next({ env: { ...command.env, [name]: value } });
   if (PREFIX.test(first)) return next({});
   if (/^dotenvx?$/.test(first) && words.includes('--')) {
-    const own = words.splice(0, words.indexOf('--'));
+    const { files, words: started } = parseDotenvCommand(first, words);
     // Here the first file wins, and in node the last.
-    const files = own.filter((_, at) => /^-[ef]$/.test(own[at - 1] ?? '')).toReversed();
-    return next({
-      options: [...command.options, ...(files.length === 0 ? ['.env'] : files).map((file) => `--env-file-if-exists=${file}`)],
-    });
+    return next({ words: started, options: [...command.options, ...files.toReversed().map((file) => `--env-file-if-exists=${file}`)] });
   }
-  return /^(npm|pnpm|yarn)$/.test(first) && depth < DEEPEST ? followManager(workspace, command, depth) : command;
+  return /^(npm|npx|pnpm|yarn)$/.test(first) && depth < DEEPEST ? followManager(workspace, command, depth) : command;
 }
 
 /** The last command of a script counts, without what reads its output. `outer.words` are appended to it. */
-function followText(workspace: Workspace, outer: FinalCommand, script: string, depth: number): FinalCommand {
-  const commands = splitScript(String(script));
+function followList(workspace: Workspace, outer: FinalCommand, commands: readonly ShellCommand[], depth: number): FinalCommand {
   const main = commands.findLast(({ after }) => after !== '|' && after !== '||');
   let { home } = outer;
   const dropped = [...outer.dropped];
-  for (const { words } of commands.filter((command) => command !== main)) {
-    if (words[0] === 'cd') home = readPackage(posix.join(home.folder, words[1] ?? ''));
-    else dropped.push(`\`${words.filter((word) => !word.includes('=')).join(' ')}\``);
-  }
-  return unwrap(workspace, { ...outer, home, words: [...(main?.words ?? []), ...outer.words], dropped }, depth);
+  for (const command of commands.filter((each) => each !== main))
+    for (const words of wordsOfCommands([command])) {
+      if (words[0] === 'cd' && command.group === undefined) home = readPackage(posix.join(home.folder, words[1] ?? ''));
+      else dropped.push(`\`${words.filter((word) => !word.includes('=')).join(' ')}\``);
+    }
+  const final = { ...outer, home, words: [...(main?.words ?? []).map((word) => unquote(word)), ...outer.words], dropped };
+  return main?.group === undefined ? unwrap(workspace, final, depth) : followList(workspace, final, main.group, depth);
 }
 
 /** Null if the package has no such script. */
 export function followScript(workspace: Workspace, home: Package, name: string): FinalCommand | null {
   const script = home.scripts?.[name];
   const dropped = home.scripts?.[`pre${name}`] === undefined ? [] : [`the script pre${name}`];
-  return script === undefined ? null : followText(workspace, { home, words: [], env: {}, options: [], dropped }, script, 0);
+  if (script === undefined) return null;
+  return followList(workspace, { home, words: [], env: {}, options: [], dropped }, parseScript(String(script)), 0);
 }
 
 /** The start of `entry`, a path from the command's folder, with the options among `words` that load something. */

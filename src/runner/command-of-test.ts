@@ -1,6 +1,7 @@
 /** The command that runs a test again, for messages: worked out from the stack at the call of a function of ours. */
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { shellWord } from '../report/index.ts';
 
 /** `frames`: the stack from the test on, as `callersOf` gives it. The outermost frame outside of packages is the test. */
 export function commandOfTest(frames: string): string {
@@ -15,7 +16,7 @@ export function commandOfTest(frames: string): string {
   const path = relative(process.cwd(), file);
   // The test that `init program` writes for Vitest is its own configuration.
   const option = process.env.VITEST !== undefined && path.endsWith('program.vitest.mjs') ? '--config ' : '';
-  return `${runner} ${option}${/^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`}`;
+  return `${runner} ${option}${shellWord(path)}`;
 }
 
 /** Returns the stack above a function. Call it before the first `await`, while the stack still holds the callers. */

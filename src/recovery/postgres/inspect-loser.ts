@@ -1,5 +1,7 @@
 /** What would keep a server from being fenced, copied or resynced if its side loses. It only reads. */
+
 import { FENCE_DATABASE } from '../../monitor/index.ts';
+import { shellWord } from '../../report/index.ts';
 import { MAY_READ_WAL, MAY_REPLICATE } from './copy/obtain-backup.ts';
 import { UNLOGGED_RELATIONS } from './copy/unlogged.ts';
 import { HAS_TARGET } from './replay.ts';
@@ -31,7 +33,7 @@ async function spaceObstacles(server: Server): Promise<readonly string[]> {
 async function canWriteRules(server: Server): Promise<boolean | null> {
   const succeeds = (command: string): Promise<boolean> => server.succeeds(command);
   const [path = ''] = await texts(server, "SELECT current_setting('hba_file')");
-  const file = `'${path.replaceAll("'", "'\\''")}'`;
+  const file = shellWord(path);
   const backup = `${file}.lightcone`;
   if (await succeeds(`test -w ${file} && if test -e ${backup}; then test -w ${backup}; else test -w "$(dirname ${file})"; fi`)) return true;
   return (await succeeds('test -d "$(dirname .)"')) ? false : null;

@@ -1,40 +1,17 @@
 /** The programs that set variables and start another program: env, cross-env, env-cmd, dotenv-cli and dotenvx. */
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
+import { parseDotenvCommand, parseOptions, splitAssignments } from '../../../shell-words/index.ts';
 import { type ReferenceSyntax, readDotenv, readEnvFile } from '../../definition/env-file.ts';
-import { expandVariables } from './shell-syntax.ts';
+import { expandVariables } from './expansion.ts';
 import { CommandError, type Environment, type Launcher, type Shell, type Work } from './work.ts';
 
 const locate = (file: string, { cwd, aliases }: Shell): string => aliases.get(resolve(cwd, file)) ?? resolve(cwd, file);
 
-const assignmentOf = (word: string): readonly [string, string] | null => {
-  const [, name, value = ''] = /^([A-Za-z_]\w*)=(.*)$/s.exec(word) ?? [];
-  return name === undefined ? null : [name, value];
-};
-
 function* runWithAssignments(args: readonly string[], shell: Shell, name: string): Work {
-  const [words, env] = [[...args], { ...shell.env }];
-  for (let pair = assignmentOf(words[0] ?? ''); pair !== null; pair = assignmentOf(words[0] ?? '')) {
-    env[pair[0]] = pair[1];
-    words.shift();
-  }
+  const { assignments, rest: words } = splitAssignments(args);
+  const env = { ...shell.env, ...Object.fromEntries(assignments) };
   return yield* name === 'cross-env-shell' ? shell.runScript(words.join(' '), { ...shell, env }) : shell.runWords(words, { ...shell, env });
-}
-
-interface Options {
-  /** The values of the options with one of these names, in order. A switch has the empty text. */
-  valuesOf(...names: readonly string[]): readonly string[];
-  readonly command: readonly string[];
-}
-
-function parseOptions(args: readonly string[], takesValue: RegExp): Options {
-  const [command, options] = [[...args], [] as (readonly [string, string])[]];
-  while (command[0]?.startsWith('-')) {
-    const [name = '', attached] = (command.shift() as string).split(/=(.*)/s);
-    if (name === '--') break;
-    options.push([name, attached ?? (takesValue.test(name) && command[0] !== '--' ? (command.shift() ?? '') : '')]);
-  }
-  return { command, valuesOf: (...names) => options.flatMap(([name, value]) => (names.includes(name) ? [value] : [])) };
 }
 
 function withVariables(shell: Shell, variables: Environment, overrides: boolean): Shell {
@@ -52,17 +29,10 @@ export function loadDotenv(shell: Shell, file: string, syntax: ReferenceSyntax, 
 }
 
 function* runDotenv(args: readonly string[], first: Shell, name: string): Work {
-  const isDotenvx = name === 'dotenvx' || args[0] === 'run';
-  const { valuesOf, command } = parseOptions(isDotenvx ? args.slice(1) : args, /^(-[ecvf]|--env|--env-file)$/);
-  const named = isDotenvx ? valuesOf('-f', '--env-file') : valuesOf('-e');
-  const [cascade] = valuesOf('-c');
-  const endings = cascade === undefined ? [''] : [...(cascade === '' ? [] : [`.${cascade}.local`]), '.local', `.${cascade}`, ''];
-  const overrides = valuesOf('-o', '--override', '--overload').length > 0;
+  const { files, overrides, words } = parseDotenvCommand(name, args);
   let shell = first;
-  for (const file of named.length === 0 ? ['.env'] : named)
-    for (const ending of endings) shell = loadDotenv(shell, file + ending, 'dotenv-expand', overrides);
-  const assignments = isDotenvx ? valuesOf('-e', '--env') : valuesOf('-v');
-  return yield* runWithAssignments([...assignments, ...command], shell, 'env');
+  for (const file of files) shell = loadDotenv(shell, file, 'dotenv-expand', overrides);
+  return yield* runWithAssignments(words, shell, 'env');
 }
 
 function readForEnvCmd(path: string, environments: readonly string[]): Environment {

@@ -6,8 +6,8 @@ import { fileSystemOf } from '../../runtime/disk/file-system.ts';
 import { resolveInProject } from '../../runtime/modules/typescript-project.ts';
 import type { Life } from '../../runtime/process/life.ts';
 import { parseNodeOptions } from '../../runtime/start/node-options.ts';
+import { ancestorsOf } from '../releases/paths.ts';
 import { runStartCommand } from '../start-command.ts';
-import { foldersUpFrom } from './package-managers.ts';
 import { adaptTypeScriptTools } from './typescript-tools.ts';
 import { CommandError, type Launcher, type Shell, type Work } from './work.ts';
 
@@ -30,9 +30,7 @@ const isFile = (path: string): boolean => statSync(path, { throwIfNoEntry: false
 export function findProgram(program: string, { cwd }: Shell): string {
   const other = OTHER_PROGRAMS.find(([pattern]) => pattern.test(basename(program)));
   if (other !== undefined) throw notNode(basename(program), other[1]);
-  const candidates = program.includes('/')
-    ? [resolve(cwd, program)]
-    : foldersUpFrom(cwd).map((at) => join(at, 'node_modules/.bin', program));
+  const candidates = program.includes('/') ? [resolve(cwd, program)] : ancestorsOf(cwd).map((at) => join(at, 'node_modules/.bin', program));
   const path = candidates.find(isFile);
   if (path !== undefined) return path;
   if (program.includes('/')) throw new CommandError(`there is no file ${candidates[0]}`, 'correct the path, or set `cwd`');

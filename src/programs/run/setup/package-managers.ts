@@ -1,8 +1,10 @@
 /** What npm, pnpm and Yarn do with a script of `package.json`, or with the program of an installed package. */
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
+import { shellWord } from '../../../report/index.ts';
+import { parseManagerCommand } from '../../../shell-words/index.ts';
+import { ancestorsOf } from '../releases/paths.ts';
 import { loadsTestData } from './seed-names.ts';
-import { quoteWord } from './shell-syntax.ts';
 import { CommandError, type Launcher, type Shell, type Work } from './work.ts';
 
 export interface Manifest {
@@ -13,13 +15,9 @@ export interface Manifest {
   readonly prisma?: { readonly schema?: string; readonly seed?: string };
 }
 
-/** A folder, and then each one above it. */
-export const foldersUpFrom = (folder: string): readonly string[] =>
-  dirname(folder) === folder ? [folder] : [folder, ...foldersUpFrom(dirname(folder))];
-
 /** The nearest `package.json`. Without one, the folder itself with an empty manifest. */
 export function packageAt(start: string): { readonly folder: string; readonly manifest: Manifest } {
-  const folder = foldersUpFrom(start).find((one) => existsSync(join(one, 'package.json')));
+  const folder = ancestorsOf(start).find((one) => existsSync(join(one, 'package.json')));
   if (folder === undefined) return { folder: start, manifest: {} };
   const path = join(folder, 'package.json');
   try {
@@ -45,7 +43,7 @@ function* runPackageScript(name: string, args: readonly string[], shell: Shell):
     ...Object.fromEntries(Object.entries(manifest.config ?? {}).map(([key, value]) => [`npm_package_config_${key}`, String(value)])),
   };
   for (const event of [`pre${name}`, name, `post${name}`].filter((one) => scripts.has(one))) {
-    const text = [scripts.get(event), ...(event === name ? args.map(quoteWord) : [])].join(' ');
+    const text = [scripts.get(event), ...(event === name ? args.map(shellWord) : [])].join(' ');
     const failure = yield* shell.runScript(text, {
       ...shell,
       cwd: folder,
@@ -57,48 +55,18 @@ function* runPackageScript(name: string, args: readonly string[], shell: Shell):
   return null;
 }
 
-const FOLDER_OPTION = /^(--prefix|--cwd|--dir|-C)$/;
-const WORKSPACE_OPTION = /^(--workspaces?|-ws?|--filter|-F|--recursive|-r|workspaces?)$/;
-
-/** Takes the package manager's own options off the front of the words. `everywhere`: up to `--`, as npm does. */
-function takeOptions(words: readonly string[], first: Shell, everywhere: boolean): { words: readonly string[]; shell: Shell } {
-  const [left, rest] = [[...words], [] as string[]];
-  let shell = first;
-  for (let word = left.shift(); word !== undefined && word !== '--'; word = left.shift()) {
-    const [name = '', attached] = word.split(/=(.*)/s);
-    if (rest.length === 0 || word.startsWith('-'))
-      if (WORKSPACE_OPTION.test(name))
-        throw new CommandError(`it chooses a workspace with ${name}`, "leave that out, and set `cwd` to the workspace's folder");
-    if (FOLDER_OPTION.test(name)) shell = { ...shell, cwd: resolve(shell.cwd, attached ?? left.shift() ?? '.') };
-    else if (/^(-p|--package|--loglevel)$/.test(word)) left.shift();
-    else if (word.startsWith('--'))
-      shell = { ...shell, env: { ...shell.env, [`npm_config_${name.slice(2).replaceAll('-', '_')}`]: attached ?? 'true' } };
-    else if (!word.startsWith('-')) {
-      rest.push(word);
-      if (!everywhere) break;
-    }
-  }
-  return { words: [...rest, ...left], shell };
-}
-
-/** Runs the installed program, whatever version is asked for: nothing is downloaded. */
-function* runInstalled(args: readonly string[], first: Shell): Work {
-  const { words, shell } = takeOptions(args, first, false);
-  const [program = '', ...rest] = words;
-  return yield* shell.runWords([program.replace(/(?<=.)@[^/]*$/, '').replace(/^@mikro-orm\/cli$/, 'mikro-orm'), ...rest], shell);
-}
-
 function* runPackageManager(args: readonly string[], first: Shell, manager: string): Work {
-  const outer = takeOptions(args, first, manager === 'npm');
-  const [action = 'install', ...afterAction] = outer.words;
-  if (['exec', 'x', 'dlx'].includes(action)) return yield* runInstalled(afterAction, outer.shell);
-  if (['install', 'i', 'ci'].includes(action)) {
-    outer.shell.note(`skipped \`${manager} ${action}\`, since a setup installs nothing`);
+  const { kind, words, folders, workspace, env } = parseManagerCommand(manager, args);
+  if (workspace !== undefined)
+    throw new CommandError(`it chooses a workspace with ${workspace.option}`, "leave that out, and set `cwd` to the workspace's folder");
+  const shell = { ...first, cwd: resolve(first.cwd, ...folders), env: { ...first.env, ...env } };
+  const [name = '', ...rest] = words;
+  // The installed program runs, whatever version is asked for: nothing is downloaded.
+  if (kind === 'program') return yield* shell.runWords([name.replace(/^@mikro-orm\/cli$/, 'mikro-orm'), ...rest], shell);
+  if (kind === 'install') {
+    shell.note(`skipped \`${manager} ${name}\`, since a setup installs nothing`);
     return null;
   }
-  const isRun = action === 'run' || action === 'run-script';
-  const { words, shell } = isRun && manager !== 'npm' ? takeOptions(afterAction, outer.shell, false) : outer;
-  const [name = '', ...rest] = isRun && manager === 'npm' ? afterAction : words;
   const isScript = scriptsAt(shell.cwd).has(name);
   if (!isScript && args.includes('--if-present')) {
     shell.note(`found no script "${name}"`);
@@ -126,8 +94,8 @@ export const packageManagers: { readonly [name: string]: Launcher } = {
   npm: runPackageManager,
   pnpm: runPackageManager,
   yarn: runPackageManager,
-  npx: runInstalled,
-  pnpx: runInstalled,
+  npx: runPackageManager,
+  pnpx: runPackageManager,
   'run-s': runAll,
   'run-p': runAll,
   'npm-run-all': runAll,

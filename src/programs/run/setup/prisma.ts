@@ -5,13 +5,12 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { plural } from '../../../report/index.ts';
+import { plural, shellWord } from '../../../report/index.ts';
 import { readWholeFile, type SqlFile } from '../../databases/migrations.ts';
 import { prismaMigrationsIn } from '../../databases/sql-files/folder.ts';
 import { loadDotenv } from './env-launchers.ts';
 import { findSchemaEngine, renderSchema, SCHEMA_ENGINE } from './prisma-engine.ts';
 import { type PrismaProject, readPrismaProject, schemaFilesAt } from './prisma-project.ts';
-import { quoteWord } from './shell-syntax.ts';
 import { runSqlWork, sqlWorkOf } from './sql-work.ts';
 import { CommandError, type Shell, type Work } from './work.ts';
 
@@ -145,7 +144,7 @@ function* seed({ seedCommand }: PrismaProject, args: readonly string[], shell: S
       "name the seed's own command as the step",
     );
   return yield* shell.runScript(
-    [seedCommand, ...(args.includes('--') ? args.slice(args.indexOf('--') + 1).map(quoteWord) : [])].join(' '),
+    [seedCommand, ...(args.includes('--') ? args.slice(args.indexOf('--') + 1).map(shellWord) : [])].join(' '),
     shell,
   );
 }

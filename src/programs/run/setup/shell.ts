@@ -4,16 +4,17 @@
  */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
+import { isRedirection, parseScript, type ShellCommand, splitAssignments } from '../../../shell-words/index.ts';
 import { envLaunchers } from './env-launchers.ts';
+import { expandArgument, expandWord, unsupported } from './expansion.ts';
 import { findProgram, nodeLaunchers, runProgramFile } from './node-launchers.ts';
 import { packageManagers } from './package-managers.ts';
 import { runPrisma } from './prisma.ts';
 import { loadsTestData } from './seed-names.ts';
-import { expandArgument, expandWord, type ListItem, parseScript } from './shell-syntax.ts';
 import { CommandError, type Failure, type Launcher, type Shell, type Work } from './work.ts';
 
 const DEEPEST_NESTING = 20;
-const ASSIGNMENT = /^([A-Za-z_]\w*)=(.*)$/s;
+const PWD = /\$\(pwd\)|`pwd`/g;
 
 /** The services run from the files that the project has now, so a step does too. */
 const BUILD =
@@ -63,10 +64,7 @@ export function* runWords(words: readonly string[], shell: Shell): Work {
 
 function assign(words: readonly string[], shell: Shell): Shell {
   const env = { ...shell.env };
-  for (const word of words) {
-    const [, name, value = ''] = ASSIGNMENT.exec(word) ?? [];
-    if (name !== undefined) env[name] = expandWord(value, { ...env, PWD: shell.cwd });
-  }
+  for (const [name, value] of splitAssignments(words).assignments) env[name] = expandWord(value, { ...env, PWD: shell.cwd });
   return { ...shell, env };
 }
 
@@ -82,28 +80,28 @@ function errexitAfter(args: readonly string[], before: boolean): boolean {
   return options.findLast((option) => /^[-+]\w*e/.test(option))?.startsWith('-') ?? before;
 }
 
-function* runList(items: readonly ListItem[], first: Shell, inheritsErrexit = false): Work {
+function* runList(items: readonly ShellCommand[], first: Shell, inheritsErrexit = false): Work {
   let shell = first;
   let failure: Failure | null = null;
   let exitsOnFailure = inheritsErrexit;
-  for (const [i, { after, command }] of items.entries()) {
+  for (const [i, { after, group, words: all }] of items.entries()) {
     if ((after === '&&' && failure !== null) || (after === '||' && failure === null)) continue;
     // `set -e` does not apply to a command on the left of && or ||.
     const isTested = (items[i + 1]?.after ?? ';') !== ';';
     const before: Failure | null = failure;
     failure = null;
-    const written = 'words' in command ? command.words : [];
-    const firstWord = written.findIndex((word) => !ASSIGNMENT.test(word));
-    const words =
-      firstWord < 0 ? [] : written.slice(firstWord).flatMap((word) => expandArgument(word, { ...shell.env, PWD: shell.cwd }, shell.cwd));
+    // The output is kept as the log of the step wherever the command sends it.
+    const written = all.filter((word) => !isRedirection(word));
+    const { rest } = splitAssignments(written);
+    const words = rest.flatMap((word) => expandArgument(word, { ...shell.env, PWD: shell.cwd }, shell.cwd));
     if (words[0] === 'exit' && words[1] !== '0') return before ?? (words[1] === undefined ? null : failed(`it ran \`exit ${words[1]}\``));
     if (before !== null) shell.note('went on after a command that failed');
     if (words[0] === 'exit') return null;
-    if ('group' in command) failure = yield* runList(command.group, shell, exitsOnFailure && !isTested);
-    else if (firstWord < 0 || words[0] === 'export') shell = assign(written, shell);
+    if (group !== undefined) failure = yield* runList(group, shell, exitsOnFailure && !isTested);
+    else if (rest.length === 0 || words[0] === 'export') shell = written.reduce((last, word) => assign([word], last), shell);
     else if (words[0] === 'cd') shell = changeDirectory(words[1], shell);
     else if (words[0] === 'set') exitsOnFailure = errexitAfter(words.slice(1), exitsOnFailure);
-    else failure = yield* runWords(words, assign(written.slice(0, firstWord), shell));
+    else failure = yield* runWords(words, assign(written, shell));
     if (failure !== null && exitsOnFailure && !isTested) return failure;
   }
   return failure;
@@ -113,5 +111,9 @@ function* runList(items: readonly ListItem[], first: Shell, inheritsErrexit = fa
 export function* runScript(text: string, shell: Shell): Work {
   if (shell.depth >= DEEPEST_NESTING)
     throw new CommandError('its scripts call each other without end', 'name the command that they should run');
-  return yield* runList(parseScript(text), { ...shell, depth: shell.depth + 1 });
+  const plain = text.replace(PWD, () => `\${PWD}`);
+  const commands = parseScript(plain, (what) => {
+    throw unsupported(what);
+  });
+  return yield* runList(commands, { ...shell, depth: shell.depth + 1 });
 }

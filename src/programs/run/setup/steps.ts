@@ -22,8 +22,6 @@ import type { Failure, SetupProcess, Shell, Work } from './work.ts';
 /** A script that does not await its work has ended when it has sent nothing for this long, and waits for no answer. */
 const QUIET_US = 5_000_000;
 
-type Step = CheckedStep<DatabaseAddresses>;
-
 export class Steps {
   /** One for each step that has ended. */
   readonly lines: string[] = [];
@@ -76,7 +74,7 @@ export class Steps {
     return { reason: `it ${what}; it has to run the migrations itself, which a file of settings does not do`, log: [], nextStep };
   }
 
-  #createTask(step: Exclude<Step, CommandStep> | null, creations: readonly SqlWork[]): SetupProcess {
+  #createTask(step: Exclude<CheckedStep<DatabaseAddresses>, CommandStep> | null, creations: readonly SqlWork[]): SetupProcess {
     const program = this.#program;
     const own = step?.kind === 'sql' ? sqlWorkOf(sqlTargetOf(program.databases).name, program, step.files) : [];
     const main = step?.kind === 'module' ? realpathSync(step.url) : null;

@@ -1,6 +1,7 @@
 /** Recognises the commands that start Node.js, also behind a shell, and runs them in a child process. */
 import { basename, parse, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { isLiteral, parseScript, splitAssignments, unquote, wordsOfCommands } from '../../../shell-words/index.ts';
 import { type Life, outside, refuse } from '../process/life.ts';
 import { setArguments } from '../process/process.ts';
 import { evaluate, findEntry } from '../start/entry.ts';
@@ -25,38 +26,30 @@ export interface NodeCommand {
   readonly args: readonly string[];
 }
 
-/** A word of the shell in which nothing is expanded. */
-const PLAIN_WORD = /(?:'[^']*'|"(?:\\.|[^"\\$`])*"|\\.|[^\s'"\\$`;&|()<>*?[~#])+/gs;
-const ASSIGNMENT = /^(\w+)=(.*)$/s;
 /** The exit code of Node.js for an invalid argument. */
 const BAD_OPTION = 9;
 
-const unquote = (word: string): string =>
-  word.replace(
-    /'([^']*)'|"((?:\\.|[^"\\])*)"|\\(.)/gs,
-    (_, single?: string, double?: string, escaped = '') => single ?? double?.replace(/\\(["\\$`])/g, '$1') ?? escaped,
-  );
-
 /** The program that is asked for: behind a shell, the first word that assigns no variable. */
 export function programOf({ file, args, shell }: SpawnOptions): string {
-  const words = shell ? (String(args.at(-1)).match(/(?:'[^']*'|"[^"]*"|\S)+/g) ?? []) : [file];
-  return words.find((word) => !word.includes('='))?.replace(/["']/g, '') ?? file;
+  const words = shell ? wordsOfCommands(parseScript(String(args.at(-1)))).flat() : [file];
+  return words.find((word) => !word.includes('=')) ?? file;
 }
 
 export const isNode = (program: string): boolean => program === process.execPath || basename(program) === 'node';
 
-function splitScript(life: Life, script: string): { readonly assignments: readonly string[]; readonly words: readonly string[] } {
-  if (/[^ \t]/.test(script.trim().replace(PLAIN_WORD, '')))
+function splitScript(life: Life, script: string): Pick<NodeCommand, 'variables'> & { readonly words: readonly string[] } {
+  const refuseScript = (): never => {
     throw refuse(life.name, 'a shell command that does more than start node', 'use `fork` or `execFile`');
-  const all = script.match(PLAIN_WORD) ?? [];
-  const program = all.findIndex((word) => !ASSIGNMENT.test(word));
-  return { assignments: all.slice(0, program).map(unquote), words: all.slice(program + 1).map(unquote) };
+  };
+  const [{ words = [], group } = {}, ...others] = parseScript(script, refuseScript);
+  if (group !== undefined || others.length > 0 || !words.every(isLiteral)) refuseScript();
+  const { assignments, rest } = splitAssignments(words.map((word) => unquote(word)));
+  return { variables: Object.fromEntries(assignments), words: rest.slice(1) };
 }
 
 /** Call it for a program that `isNode`. Throws LC_NOT_SIMULATED. */
 export function parseNodeCommand(life: Life, { args, shell }: SpawnOptions): NodeCommand {
-  const { assignments, words } = shell ? splitScript(life, String(args.at(-1))) : { assignments: [], words: args.slice(1) };
-  const variables = Object.fromEntries(assignments.map((word) => ASSIGNMENT.exec(word)?.slice(1) ?? []));
+  const { variables, words } = shell ? splitScript(life, String(args.at(-1))) : { variables: {}, words: args.slice(1) };
   const { options, rest } = parseNodeOptions(words);
   const execArgv = words.slice(0, words.length - rest.length).filter((word) => word !== '--');
   const text = options.findLast(({ name, value }) => (name === '--eval' || name === '--print') && value !== null)?.value ?? null;

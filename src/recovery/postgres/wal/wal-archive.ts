@@ -3,6 +3,7 @@
  * here, and never printed, because they may contain secrets. A segment counts only if its header has this cluster's identifier.
  */
 import { gunzipSync } from 'node:zlib';
+import { parseScript, wordsOfCommands } from '../../../shell-words/index.ts';
 import { isRefusal, type Session } from '../session.ts';
 
 /** Where an operator puts the files of an archive that only a program can read. It is relative to the data folder. */
@@ -15,9 +16,7 @@ const SYSTEM_IDENTIFIER_OFFSET = 24;
 
 /** The paths at which a shell command may keep a file, with `%f` for the file's name. */
 export function archivePathsIn(command: string): readonly string[] {
-  const words = (command.match(/(?:"[^"]*"|'[^']*'|\\.|[^\s"'\\;&|<>()])+/g) ?? []).map((word) =>
-    word.replace(/"([^"]*)"|'([^']*)'|\\(.)/g, '$1$2$3'),
-  );
+  const words = wordsOfCommands(parseScript(command)).flatMap((own) => own.map((word) => word.replace(/^\d?[<>&]+\s*/, '')));
   const paths = words.flatMap((word, i) => {
     if (words[i - 1] === '-c' && /(^|\/)\w*sh$/.test(words[i - 2] ?? '')) return archivePathsIn(word);
     const path = word.replace(/^[\w-]+=/, '');

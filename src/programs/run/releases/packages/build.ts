@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { LightconeError } from '../../../../core/index.ts';
+import { shellWord } from '../../../../report/index.ts';
 import { textOf } from '../files.ts';
 import { ancestorsOf, type Folders, isFolder, isInPackages, isInside, packageFolderOf } from '../paths.ts';
 import { installRootOf, manifestOf, ownPackagesOf, packageFoldersIn, packageManagerOf } from './packages.ts';
@@ -163,7 +164,7 @@ class Build {
       CHECKPOINT_DISABLE: '1',
     };
     for (const args of prisma.calls) {
-      const command = [process.execPath, script, ...args].map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
+      const command = [process.execPath, script, ...args].map(shellWord).join(' ');
       const advice = `put a \`prisma generate\` that works into \`upgradeFrom.build\`, or ${ADVICE}`;
       const shown = this.#run('Generating the client of', {
         command,
