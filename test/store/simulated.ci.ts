@@ -11,7 +11,7 @@ async function run(...args: readonly (string | number)[]): Promise<Summary> {
   return JSON.parse(stdout) as Summary;
 }
 
-const seeds = byLevel({ test: 10, all: 2000 });
+const seeds = byLevel({ test: 25, all: 2000 });
 
 it(`${seeds} seeds with the faults of machines and operators keep one cluster, one holder, rising tokens and all writes`, async () => {
   const summary = await run(1, seeds);

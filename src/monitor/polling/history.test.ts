@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest';
-import { byLevel } from '../../../test/support/level.ts';
 import { Random } from '../../core/index.ts';
 import { judged } from '../detectors/detector.ts';
 import { usualDetectors } from '../detectors/usual.ts';
@@ -51,7 +50,7 @@ function troublesIn(seed: number, history: History): readonly string[] {
 }
 
 it('detectors say the same as if every look were kept', () => {
-  const said = byLevel({ test: [1], all: [1, 2, 3, 4] }).flatMap((seed) => {
+  const said = [1, 2, 3, 4].flatMap((seed) => {
     const found = troublesIn(seed, new History(true));
     expect(troublesIn(seed, new History(false))).toEqual(found);
     return found;
@@ -63,9 +62,7 @@ it('detectors say the same as if every look were kept', () => {
     'The clock of',
     'Acknowledged writes were lost',
   ];
-  const missing = sentences.filter((sentence) => !said.some((troubles) => troubles.includes(sentence)));
-  expect(missing.length).toBeLessThan(sentences.length);
-  if (byLevel({ test: false, all: true })) expect(missing).toEqual([]);
+  expect(sentences.filter((sentence) => !said.some((troubles) => troubles.includes(sentence)))).toEqual([]);
 });
 
 it('a quiet time takes no room', () => {
