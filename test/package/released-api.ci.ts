@@ -1,15 +1,12 @@
 /** Compares the declarations of every entry point with those of every release. `api-guard/record.ts` adds a release. */
 import { beforeAll, expect, it } from 'vitest';
 import { root } from '../../tools/modules.ts';
-import { byLevel } from '../support/level.ts';
 import { accepted, matches } from './api-guard/accepted.ts';
 import { findBreaks } from './api-guard/compare.ts';
 import { build, withProgram } from './api-guard/compiler.ts';
 import { loadRelease, readDeclarations, releaseNames } from './api-guard/declarations.ts';
 
-/** Each release kept the API of those before it, so CI compares only with the newest. */
-const NEWEST = '04e750d8';
-const names = byLevel({ test: [NEWEST], all: releaseNames() });
+const names = releaseNames();
 const patterns = accepted.flatMap(({ differences }) => differences);
 let breaks: string[][] = [];
 
@@ -18,15 +15,14 @@ beforeAll(() => {
   breaks = withProgram([readDeclarations(root), ...names.map(loadRelease)], (loaded) => names.map((_, i) => findBreaks(loaded, i + 1, 0)));
 });
 
-it('all releases are guarded: add a new one here, and as NEWEST', () => {
-  expect(new Set(releaseNames())).toEqual(new Set(['832b9c7', 'c06e937', '0343bf1b', '034662f3', NEWEST]));
+it('all releases are guarded: add a new one here', () => {
+  expect(new Set(names)).toEqual(new Set(['832b9c7', 'c06e937', '0343bf1b', '034662f3', '04e750d8']));
 });
 
 it.each(names)('programs written against %s still compile: restore what differs, or give a reason in api-guard/accepted.ts', (name) => {
   expect(breaks[names.indexOf(name)]?.filter((difference) => !patterns.some((pattern) => matches(pattern, difference)))).toEqual([]);
 });
 
-if (byLevel({ test: false, all: true }))
-  it('every accepted difference still exists', () => {
-    expect(patterns.filter((pattern) => !breaks.flat().some((difference) => matches(pattern, difference)))).toEqual([]);
-  });
+it('every accepted difference still exists', () => {
+  expect(patterns.filter((pattern) => !breaks.flat().some((difference) => matches(pattern, difference)))).toEqual([]);
+});

@@ -1,3 +1,4 @@
+/** What a rollout finds and what it excuses, on small services. This file takes minutes. */
 import assert from 'node:assert/strict';
 import pg from 'pg';
 import { afterAll, describe, expect, it } from 'vitest';
