@@ -30,6 +30,8 @@ const workerFlags = [
   '--invocation-count-for-turbofan=40000',
 ];
 
+const campaignReporters = ['./tools/progress-reporter.ts', './tools/long-tests/reporter.ts'];
+
 /** The configuration that runs the files `*.SUFFIX.ts`. `timeoutMinutes` ends a hang, but not a test on a busy machine. */
 export function configFor(suffixes: readonly string[], timeoutMinutes: number, env: { [name: string]: string } = {}): ViteUserConfig {
   const patterns = suffixes.map((suffix) => `{src,test,web}/**/*.${suffix}.ts`);
@@ -56,7 +58,7 @@ export function configFor(suffixes: readonly string[], timeoutMinutes: number, e
       },
       // A passing test prints nothing, but a simulated program names its seeds and databases when it passes. One that fails says so at once.
       onConsoleLog: (text) => !/^Lightcone(: \d+ (of \d+ )?seeds? passed| found a violation)/.test(text),
-      reporters: ['minimal', './tools/summary-reporter.ts', ...(suffixes.includes('campaign') ? ['./tools/progress-reporter.ts'] : [])],
+      reporters: ['minimal', './tools/summary-reporter.ts', ...(suffixes.includes('campaign') ? campaignReporters : [])],
       // Vitest starts projects in the order of their names: the files that wait come first, the short pure ones last.
       projects: [...new Set(files.map(workersOf))].map((name) => ({
         extends: true,

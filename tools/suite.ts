@@ -77,7 +77,7 @@ const limitMinutes = { test: 20, ci: 55, all: 240 } as const;
 const configs = { test: 'vitest.config.ts', ci: 'vitest.ci.config.ts', all: 'vitest.campaign.config.ts' } as const;
 
 /** Vitest's own counts, which its reporter wrote; a run that died without them is one failure. */
-export async function runSuite(level: Level, args: readonly string[]): Promise<Step> {
+export async function runSuite(level: Level, args: readonly string[], environment: NodeJS.ProcessEnv = {}): Promise<Step> {
   const file = join(results, `${level}-vitest`);
   const progress = join(results, `${level}-progress`);
   for (const old of [file, progress]) rmSync(old, { force: true });
@@ -85,7 +85,7 @@ export async function runSuite(level: Level, args: readonly string[]): Promise<S
   const child = spawn(process.execPath, [join(root, programs.vitest), 'run', '--config', configs[level], ...args], {
     cwd: root,
     stdio: ['ignore', 'inherit', 'inherit'],
-    env: { ...process.env, ...compiled, LIGHTCONE_LEVEL: level, LIGHTCONE_SUITE: level },
+    env: { ...process.env, ...compiled, ...environment, LIGHTCONE_LEVEL: level, LIGHTCONE_SUITE: level },
     ...(isContinuous(process.env) ? { timeout: limitMinutes[level] * 60_000 } : {}),
   });
   const [status] = await once(child, 'exit');
@@ -101,9 +101,10 @@ export function close(level: Level, steps: readonly Step[]): void {
   const sum = (of: 'passed' | 'failed' | 'skipped'): number => steps.reduce((total, step) => total + step[of], 0);
   for (const { output } of steps) if (output !== '') console.log(output);
   console.log(`\n== summary`);
+  const width = Math.max(10, ...steps.map(({ name }) => name.length));
   for (const step of steps) {
     const state = step.failed > 0 ? 'FAILED' : 'ok';
-    console.log(`  ${step.name.padEnd(10)} ${state.padEnd(7)} ${step.seconds.toFixed(1).padStart(7)} s`);
+    console.log(`  ${step.name.padEnd(width)} ${state.padEnd(7)} ${step.seconds.toFixed(1).padStart(7)} s`);
   }
   mkdirSync(results, { recursive: true });
   writeFileSync(join(results, level), `${sum('passed')} ${sum('failed')}\n`);

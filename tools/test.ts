@@ -1,13 +1,15 @@
 /**
  * The test commands: `test.ts LEVEL [arguments of vitest]`, where LEVEL is `test`, `ci` or `all` (see CONTRIBUTING.md).
  * Without arguments, `ci` and `all` also check types and format. Every step runs whatever the others say, and the last
- * lines sum up.
+ * lines sum up. `all --oldest TIME` runs only the long tests whose last pass is oldest.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { LightconeError } from '../src/core/index.ts';
 import { isContinuous } from './continuous.ts';
 import { installFurtherServers } from './further-servers.ts';
+import { type OldestRequest, parseOldest, runOldest } from './long-tests/oldest.ts';
+import { readTable, TABLE } from './long-tests/table.ts';
 import { root } from './modules.ts';
 import { describeMissing, mayInstall, prepareServers } from './servers.ts';
 import { check, close, type Level, runSuite, type Step } from './suite.ts';
@@ -26,11 +28,26 @@ function checkInstalled(): string[] {
   return complaints;
 }
 
+/** One step for each long test that ran. */
+async function runOldestTests(request: OldestRequest): Promise<Step[]> {
+  const steps: Step[] = [];
+  const tooLong = await runOldest(readTable(root), request, {
+    nowMs: () => performance.now(),
+    async run(path, cancelAfterMs) {
+      steps.push({ ...(await runSuite('all', [path], { LIGHTCONE_CANCEL_AFTER_MS: String(cancelAfterMs) })), name: path });
+    },
+  });
+  for (const path of tooLong) console.log(`left out, because it takes longer than --oldest allows: ${path}`);
+  console.log(`The results are in ${TABLE}.`);
+  return steps;
+}
+
 async function main(level: Level, args: readonly string[]): Promise<void> {
+  const oldest = await parseOldest(level, args);
   const missing = checkInstalled();
   if (missing.length > 0) throw new LightconeError('LC_ENVIRONMENT', `${missing.join('; ')}: run \`npm ci\``);
   const isWhole = args.length === 0;
-  const lacking = isWhole ? prepareServers(process.env) : [];
+  const lacking = isWhole || oldest !== null ? prepareServers(process.env) : [];
   if (level === 'all' && mayInstall(process.env)) for (const failure of installFurtherServers()) console.log(`LC_ENVIRONMENT: ${failure}`);
   // Some tests and the other type checks read `dist`, so it is built first.
   const steps: Step[] = [await check('build', [['build']])];
@@ -46,8 +63,9 @@ async function main(level: Level, args: readonly string[]): Promise<void> {
     ),
     await check('biome', [['biome', 'check', '.']], 'idle'),
   ];
-  const [checked, tested] = await Promise.all([isWhole && level !== 'test' ? checks() : [], runSuite(level, args)]);
-  steps.push(...checked, tested);
+  const tests = async (): Promise<Step[]> => (oldest === null ? [await runSuite(level, args)] : runOldestTests(oldest));
+  const [checked, tested] = await Promise.all([isWhole && level !== 'test' ? checks() : [], tests()]);
+  steps.push(...checked, ...tested);
   if (isWhole && isContinuous(process.env)) {
     const failed = lacking.length === 0 ? 0 : 1;
     steps.push({ name: 'servers', seconds: 0, passed: 1 - failed, failed, skipped: 0, output: '' });
