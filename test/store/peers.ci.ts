@@ -245,3 +245,30 @@ it('the folders and the backup of release 034662f3 open whole, and the operator 
   await Promise.all(withoutOption.map(expectSample));
   expect([...setAside('released/1'), ...setAside('released/2')]).toEqual([]);
 });
+
+it('a restored folder and its backup of release 04e750d8 open whole, and both know their ancestor', SLOW, async () => {
+  const sample = `${import.meta.dirname}/../released/store-restored-1`;
+  cpSync(`${sample}/restored`, `${root}/from-folder/0`, { recursive: true });
+  cpSync(`${sample}/restored.backup`, `${root}/restored.backup`);
+  const expectSample = async ({ client }: Machine): Promise<void> => {
+    const entryOf = async (key: string, revision = 0) => (await client.call(methods.range, { key, revision })).kvs?.[0];
+    expect(await entryOf('price')).toMatchObject({ value: '3', mod_revision: 179_864_373_735_601 });
+    expect([await entryOf('price', 2), await entryOf('price', 3)]).toMatchObject([{ value: '1' }, { value: '2' }]);
+    expect(await entryOf('leased')).toMatchObject({ value: 'held', lease: 7n });
+  };
+  for (const [name, backup] of [['from-folder'], ['from-backup', `${root}/restored.backup`]] as const) {
+    const [a, b] = (await freePorts(2)) as [number, number];
+    const [successor] = await upAll(name, [a], backup);
+    await expectSample(successor);
+    await successor.stop();
+    const again = await up(`${name}/0`, a, [a, b]);
+    await again.says('is ready');
+    cpSync(`${sample}/ancestor`, `${root}/${name}/1`, { recursive: true });
+    const ancestor = await up(`${name}/1`, b, [a, b]);
+    await ancestor.says('was restored from its backup, and has replaced it');
+    await ancestor.says('is ready');
+    await expectSample(ancestor);
+    expect([setAside(`${name}/0`).length, setAside(`${name}/1`).length]).toEqual([0, 1]);
+    await stopAll([again, ancestor]);
+  }
+});
