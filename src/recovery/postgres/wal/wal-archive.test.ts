@@ -7,6 +7,7 @@ it.for([
   ['gunzip </wal/%f.gz >%p', ['/wal/%f.gz']],
   ['rsync -a %p /wal/', ['/wal/%f']],
   [`/bin/sh -c 'dd if="/old wal/%f" of=%p'`, ['/old wal/%f']],
+  ['output=$(cp %p /wal/%f 2>&1)', ['/wal/%f']],
   ['scp %p backup:/wal/%f', []],
   ['cp $ARCHIVE/%f %p', []],
   ['pgbackrest --stanza=main archive-get %f "%p"', []],

@@ -19,6 +19,8 @@ export function archivePathsIn(command: string): readonly string[] {
   const words = wordsOfCommands(parseScript(command)).flatMap((own) => own.map((word) => word.replace(/^\d?[<>&]+\s*/, '')));
   const paths = words.flatMap((word, i) => {
     if (words[i - 1] === '-c' && /(^|\/)\w*sh$/.test(words[i - 2] ?? '')) return archivePathsIn(word);
+    const substituted = /\$\((.*)\)/s.exec(word)?.[1];
+    if (substituted !== undefined) return archivePathsIn(substituted);
     const path = word.replace(/^[\w-]+=/, '');
     if (!path.includes('/') || /[$`]|^[^/]*:/.test(path)) return [];
     if (path.includes('%f')) return [path];
