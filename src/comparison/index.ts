@@ -6,5 +6,5 @@ export { type ComparisonFinding, type DescribedFinding, findingKinds } from './f
 export { joinName, nameWords } from './name-words.ts';
 export { PreparedRuns, type Refusal } from './prepared-runs.ts';
 export { noRequestToRepeat } from './redelivery/redelivery-cases.ts';
-export { type ComparisonCoverage, type ComparisonOptions, type ComparisonResult } from './result.ts';
-export { type UnitReport } from './unit-report.ts';
+export type { ComparisonCoverage, ComparisonOptions, ComparisonResult } from './result.ts';
+export type { UnitReport } from './unit-report.ts';

@@ -1,6 +1,6 @@
 /** Describes an objection as a bug report would: what was expected, what happened, and the rows that differ. */
 
-import { type Answer, type Experiment, type SerialSchedule, type Timing } from '../experiments/index.ts';
+import type { Answer, Experiment, SerialSchedule, Timing } from '../experiments/index.ts';
 import { groupBy } from '../traffic/index.ts';
 import { answerOf } from './answers.ts';
 import { contrast, LONGEST_ROW, linesInWords, show } from './effects/difference-words.ts';

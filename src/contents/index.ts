@@ -1,9 +1,9 @@
 /** What a run has changed in each database, and how to put it back. */
-export { type Change, type Contents, type Json, type JsonObject } from './contents.ts';
+export type { Change, Contents, Json, JsonObject } from './contents.ts';
 export { openMongodbStore } from './mongodb/contents.ts';
 export { BINLOG_SETTINGS } from './mysql/change-log.ts';
 export { openMysqlStore } from './mysql/contents.ts';
-export { type ConnectMysql } from './mysql/own-session.ts';
+export type { ConnectMysql } from './mysql/own-session.ts';
 export { SYSTEM_DATABASE } from './mysql/schema.ts';
 export { openPostgresStores } from './postgres/contents.ts';
 export { openRedisStore } from './redis/contents.ts';

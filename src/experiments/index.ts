@@ -33,5 +33,5 @@ export {
   type Work,
 } from './runner.ts';
 export { runSchedule } from './schedules.ts';
-export { type GatedClient, type Stage, type StepControl } from './stage.ts';
+export type { GatedClient, Stage, StepControl } from './stage.ts';
 export { SQLITE, type StepContent, StepReader, signaturesOf, sqliteStep, throughViews, unansweredStep } from './step-reader.ts';

@@ -1,16 +1,16 @@
 /** Carries out the schedule of an experiment's group. */
 
-import {
-  type Answer,
-  type Hold,
-  type OperationCall,
-  type Outcome,
-  type OverlapSchedule,
-  type RedeliverySchedule,
-  type RetrySchedule,
-  type Schedule,
-  type SerialSchedule,
-  type TogetherSchedule,
+import type {
+  Answer,
+  Hold,
+  OperationCall,
+  Outcome,
+  OverlapSchedule,
+  RedeliverySchedule,
+  RetrySchedule,
+  Schedule,
+  SerialSchedule,
+  TogetherSchedule,
 } from './experiment.ts';
 import { RedeliveryGroup } from './redelivery-group.ts';
 import type { GroupResult, Stage } from './stage.ts';

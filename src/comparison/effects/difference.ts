@@ -4,7 +4,7 @@ import { hash } from 'node:crypto';
 import type { Json } from '../../contents/index.ts';
 import { groupBy } from '../../traffic/index.ts';
 import { changedFields, type Fact } from './facts.ts';
-import { type Noise, type Piece } from './noise.ts';
+import type { Noise, Piece } from './noise.ts';
 import { labelTimes } from './times.ts';
 import { leavesOf, printValue } from './values.ts';
 

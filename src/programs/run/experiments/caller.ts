@@ -3,7 +3,7 @@
 import type { Json } from '../../../contents/index.ts';
 import { Random } from '../../../core/index.ts';
 import { type Answer, Choices, type GatedClient, type OperationCall, plainValue, type Turn } from '../../../experiments/index.ts';
-import { asUtf8, bodyInWords, type Http2Call, type HttpMessage, HttpReader, requestLineOf, statusOfCode } from '../../../traffic/index.ts';
+import { asUtf8, bodyInWords, type Http2Call, HttpMessage, HttpReader, requestLineOf, statusOfCode } from '../../../traffic/index.ts';
 import { databaseAtPort } from '../../databases/databases.ts';
 import { createQueries, type Queries } from '../../databases/queries.ts';
 import type { CheckedOperations } from '../../definition/operations.ts';

@@ -1,7 +1,7 @@
 /** Runs experiments one after the other within one run. The processes live on, and the databases are put back in between. */
 
 import type { Contents } from '../../../contents/index.ts';
-import { InvariantViolation, LightconeError, type NodeId } from '../../../core/index.ts';
+import { type InvariantViolation, LightconeError, type NodeId } from '../../../core/index.ts';
 import {
   type Answer,
   callOfMail,

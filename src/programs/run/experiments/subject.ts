@@ -1,9 +1,11 @@
 /** Experiments as plans of the simulator, so that they are saved, explained and shown like any other run. */
+
 import { hash } from 'node:crypto';
-import { InvariantViolation, type Value } from '../../../core/index.ts';
+import { InvariantViolation } from '../../../core/index.ts';
 import { type Experiment, MOST_CALLS, type Outcome } from '../../../experiments/index.ts';
 import { Invariants, type Plan, type Settings, type Subject } from '../../../simulation/index.ts';
 import type { CheckedOperations } from '../../definition/operations.ts';
+import { changeSettings, settingsOf } from '../settings.ts';
 import type { DeployedSubject } from '../subject.ts';
 import { type ExperimentSource, Session } from './session.ts';
 
@@ -32,7 +34,7 @@ export function planOfExperiment(base: Plan, experiment: Experiment, wrongOutcom
     seed: experiment.isTwin === true ? 2 : 1,
     clients: 1 + MOST_CALLS,
     durationMs: A_YEAR_MS,
-    settings: { ...base.settings, experiment: experiment as unknown as Value, ...(wrongOutcome && { wrongOutcome: { ...wrongOutcome } }) },
+    settings: changeSettings(base.settings, { experiment, wrongOutcome }),
     links,
     clientLinks: links,
     workload: { ...base.workload, operations: 0, planned: [] },
@@ -40,7 +42,7 @@ export function planOfExperiment(base: Plan, experiment: Experiment, wrongOutcom
   };
 }
 
-export const experimentIn = (settings: Settings): Experiment | undefined => settings.experiment as unknown as Experiment | undefined;
+export const experimentIn = (settings: Settings): Experiment | undefined => settingsOf({ settings }).experiment;
 
 class Verdict extends Invariants {
   session: Session | null = null;
@@ -62,7 +64,7 @@ export function experimentSubject(
   const sourceIn = (settings: Settings): ExperimentSource => ({
     first: experimentIn(settings) as Experiment,
     next(outcome) {
-      const wrong = settings.wrongOutcome as WrongOutcome | undefined;
+      const wrong = settingsOf({ settings }).wrongOutcome;
       if (wrong?.digest === digestOf(outcome)) verdict.violation = new InvariantViolation(wrong.invariant, wrong.message);
       return null;
     },

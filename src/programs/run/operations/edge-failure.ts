@@ -1,5 +1,5 @@
 /** An operation that fails only at an edge of the calendar. A run cannot tell that by itself, so its plan names those that a control has blamed. */
-import { InvariantViolation } from '../../../core/index.ts';
+import type { InvariantViolation } from '../../../core/index.ts';
 import { plainValue } from '../../../experiments/index.ts';
 
 import { oneLine } from '../../../traffic/index.ts';

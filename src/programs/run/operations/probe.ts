@@ -3,7 +3,7 @@
  * will do. It runs after `check`, and its operations are not part of the history.
  */
 
-import { InvariantViolation } from '../../../core/index.ts';
+import type { InvariantViolation } from '../../../core/index.ts';
 import { plainValue } from '../../../experiments/index.ts';
 import { oneLine, statusOfCode } from '../../../traffic/index.ts';
 import type { OperationResult } from '../../definition/operations.ts';

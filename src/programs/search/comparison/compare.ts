@@ -117,15 +117,14 @@ export const isComparisonPlan = ({ settings }: Plan): boolean => experimentIn(se
 /** Runs a saved run of the comparison and its serial runs again. Returns the findings that it still gives. Call it outside a turn. */
 export async function compareAgain(simulated: SearchedProgram, saved: Plan): Promise<readonly Finding[]> {
   const { program } = partsOf(simulated);
-  const { wrongOutcome: _, ...settings } = saved.settings;
-  const experiment = experimentIn(settings) as Experiment;
+  const experiment = experimentIn(saved.settings) as Experiment;
   const unknown = [...experiment.prefix, ...experiment.calls, ...experiment.probes].find(
     ({ operation }) => !Object.hasOwn(program.operations, operation),
   );
   if (unknown !== undefined)
     throw new LightconeError('LC_USAGE', `the run has the operation ${unknown.operation}, which \`operations\` lacks`);
   const request = { nodes: saved.names?.length ?? program.nodes, faults: program.faults, keepGoing: true };
-  const { runner, newComparison, resultOf } = await startComparison(simulated, request, { ...saved, settings });
+  const { runner, newComparison, resultOf } = await startComparison(simulated, request, saved);
   const comparison = newComparison();
   await runner.run(comparison.repeat(experiment), () => true);
   return resultOf(comparison).findings;

@@ -7,6 +7,7 @@ import { type Plan, type RunResult, replayOf, type Subject, simulate } from '../
 import type { CheckedOperations } from '../../definition/operations.ts';
 import { type ExperimentSource, type NextExperiment, SIMULATED_TIMING } from '../../run/experiments/session.ts';
 import { digestOf, planOfExperiment } from '../../run/experiments/subject.ts';
+import { settingsOf } from '../../run/settings.ts';
 import { inTurn } from '../../run/simulation.ts';
 import { instancesOf } from '../../run/start-command.ts';
 import { factsOf } from '../../run/violations.ts';
@@ -45,7 +46,7 @@ export class SimulatedRunner implements Runner {
     const instances = instancesOf(program, nodes);
     const front = instances.find(({ port }) => port !== null);
     // The workers of a cluster stand for instances where there is only one.
-    const hasWorkers = base.settings.clusterWorkers === true;
+    const hasWorkers = settingsOf(base).clusterWorkers === true;
     this.instanceNames = instances.map(({ name }) => name);
     this.frontCount = Math.max(hasWorkers ? 2 : 1, instances.filter(({ service }) => service === front?.service).length);
     this.hasSeveralInstances = hasWorkers || new Set(instances.map(({ service }) => service)).size < instances.length;

@@ -3,7 +3,7 @@
  * on fresh processes, and with exactly the knowledge of the survey. So a report does not depend on what else that worker did.
  */
 
-import { type UnitReport } from '../../../comparison/index.ts';
+import type { UnitReport } from '../../../comparison/index.ts';
 import type { ExperimentReply, Work } from '../../../experiments/index.ts';
 import { type ComparisonRequest, type ComparisonStart, startComparison } from '../comparison/compare.ts';
 import type { SearchedProgram } from '../searched-program.ts';

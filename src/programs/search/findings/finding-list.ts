@@ -1,6 +1,6 @@
 /** The findings of one search: the first of each name, apart from those that the definition accepts. */
 import { acceptedReason, findingKinds, unusedEntries } from '../../../comparison/index.ts';
-import { type Finding } from '../finding.ts';
+import type { Finding } from '../finding.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 import type { AcceptedFinding } from './outcome.ts';
 

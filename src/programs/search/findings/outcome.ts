@@ -2,7 +2,7 @@
 
 import type { CampaignResult, Failure, JudgedCampaign } from '../../../simulation/index.ts';
 import type { FaultCoverage } from '../../faults/fault-coverage.ts';
-import { type SimulatedComparisonResult } from '../comparison/compare.ts';
+import type { SimulatedComparisonResult } from '../comparison/compare.ts';
 import type { Finding } from '../finding.ts';
 import type { RolloutCoverage } from '../rollouts/rollout-coverage.ts';
 

@@ -3,7 +3,7 @@
 import { crashName, joinName, nameWords } from '../../../comparison/index.ts';
 import type { Failure } from '../../../simulation/index.ts';
 import { factsOf, type SeenViolation } from '../../run/violations.ts';
-import { type Finding } from '../finding.ts';
+import type { Finding } from '../finding.ts';
 
 /** The first line of `assert.ok` without a message. The expression follows. */
 const FALSY_EXPRESSION = /^The expression evaluated to a falsy value:\s+(assert(\.ok)?\()?/;
