@@ -11,8 +11,11 @@ const MOST_TEXT = 100;
 /** Undefined unless the segment goes between two members of a cluster. */
 const replicationOf = ({ target }: Segment): Replication | undefined => databaseAtPort(target - peerPortOf(0))?.replication;
 
-function httpInWords({ data, fromOpener }: Segment): string | null {
-  const { line, body } = readHttpMessage(data, fromOpener ? 'request' : 'response');
+/** What follows the end of a request is shown too, such as a body without a stated length. */
+function httpInWords(data: Uint8Array, text: string): string | null {
+  const request = readHttpMessage(data, 'request');
+  if (request.line !== '') return `${request.line} ${request.body}${text.slice(request.raw.length)}`;
+  const { line, body } = readHttpMessage(data, 'response');
   return line === '' ? null : `${line} ${body}`;
 }
 
@@ -21,7 +24,7 @@ function said(segment: Segment): string {
   const { data, target, fromOpener } = segment;
   const database = replicationOf(segment) ?? databaseAtPort(target);
   const text = new TextDecoder('latin1').decode(data);
-  return database?.describe(data, fromOpener) ?? webSocketInWords(data) ?? httpInWords(segment) ?? framesInWords(data) ?? `... ${text}`;
+  return database?.describe(data, fromOpener) ?? webSocketInWords(data) ?? httpInWords(data, text) ?? framesInWords(data) ?? `... ${text}`;
 }
 
 function inWords(segment: Segment): string {
