@@ -78,6 +78,10 @@ export class Examiner {
   *confirmCrash(experiment: Experiment): Work<ComparisonFinding | null> {
     const { outcome, runId } = yield* this.#knowledge.outcomes.run(experiment, 'own');
     const [crash] = outcome.crashes;
-    return crash === undefined ? null : findingOfBreakdown({ ...crash, kind: 'crash' }, { experiment, outcome, runId });
+    if (crash === undefined) return null;
+    return findingOfBreakdown(
+      { ...crash, kind: 'crash', summary: `a process ended by itself: ${crash.error}` },
+      { experiment, outcome, runId },
+    );
   }
 }

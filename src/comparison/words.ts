@@ -53,7 +53,7 @@ function headline(objection: Objection, [serially, actually]: readonly [string, 
     const { kind } = objection.failure;
     const first = trial.outcome.answers[0] as Answer;
     if (kind === 'lag') return `${serially}: it succeeds; ${actually}: it gets ${resultOf(first)} ${show(first.body, LONGEST_ROW)}`;
-    const failure = kind === 'all' ? 'all fail' : `one fails after ${kind === 'deadlock' ? 'a deadlock' : 'a duplicate key'}`;
+    const failure = kind === 'all' ? 'all fail' : `one fails after ${kind}`;
     return `${serially}: all succeed; ${actually}: ${failure}`;
   }
   if (objection.kind === 'answer') {

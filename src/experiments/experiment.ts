@@ -133,8 +133,8 @@ export interface RowFilter {
 /** A statement, command or outside call of a service, with its answer. */
 export interface ServiceStep extends Aim {
   readonly kind: RequestKind;
-  /** The signature that it has when it finds nothing. */
-  readonly idleSignature: string;
+  /** The signature that it has when it finds nothing. Absent: the same. */
+  readonly idleSignature?: string;
   /** The id of the instance that took it. */
   readonly node: number;
   /** The database, host or service that it went to, or `sqlite`. */
@@ -151,7 +151,7 @@ export interface ServiceStep extends Aim {
   /** It found nothing and changed nothing. */
   readonly isEmpty: boolean;
   /** The error that it got, if it is one that overlapping requests cause. */
-  readonly collision: 'duplicate' | 'deadlock' | null;
+  readonly collision: 'a duplicate key' | 'a deadlock' | null;
   /** How long the lock lasts that it takes in Redis. */
   readonly lockMs?: number | undefined;
   /** Tables, patterns of keys, and hosts, each as `PEER NAME`. The name `*` stands for unknown data. */
@@ -188,8 +188,6 @@ export interface OutsideCall extends HostRequest {
 export interface Crash {
   readonly service: string;
   readonly error: string;
-  /** One sentence for the user. */
-  readonly summary: string;
 }
 
 export interface Outcome {

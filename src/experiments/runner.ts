@@ -19,6 +19,8 @@ export interface ExperimentRequest {
 /** A service has kept an experiment from ending. */
 export interface Breakdown extends Crash {
   readonly kind: 'crash' | 'stays-down';
+  /** One sentence for the user. */
+  readonly summary: string;
 }
 
 export type ExperimentReply = {

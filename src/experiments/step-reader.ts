@@ -106,9 +106,9 @@ export class StepReader {
           ? writes.length === 0
           : (own.length === 0 || request.kind === 'script') && last !== undefined && hasFoundNothing(last),
       collision: errors.some((error) => DEADLOCK.test(error))
-        ? 'deadlock'
+        ? 'a deadlock'
         : errors.some((error) => DUPLICATE.test(error))
-          ? 'duplicate'
+          ? 'a duplicate key'
           : null,
       lockMs: request.kind === 'lock' && last?.command === 'SET' ? expiryOf(last) : undefined,
       reads,
@@ -149,7 +149,7 @@ export function signaturesOf(
   service: string,
   { statement, isEmpty }: Pick<StepContent, 'statement' | 'isEmpty'>,
   isBackground: boolean,
-): Pick<ServiceStep, 'signature' | 'idleSignature'> {
+): Required<Pick<ServiceStep, 'signature' | 'idleSignature'>> {
   const idleSignature = `${service} ${isBackground ? 'idle' : 'request'}: ${statement}`;
   return { signature: isBackground && !isEmpty ? `${service} background: ${statement}` : idleSignature, idleSignature };
 }

@@ -75,7 +75,7 @@ export class Survey {
   }
 
   /** Whether a worker also takes this step when there is no job, and then finds nothing. */
-  isPoll({ idleSignature }: ServiceStep): boolean {
+  isPoll({ signature, idleSignature = signature }: ServiceStep): boolean {
     return this.#routine.has(idleSignature);
   }
 

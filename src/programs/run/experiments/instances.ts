@@ -137,7 +137,7 @@ export class Instances implements InstanceWatcher, StepControl {
   }
 
   crashed(id: NodeId, error: string): void {
-    this.crashes.push({ service: this.#run.serviceOf(id), error, summary: `a process ended by itself: ${error}` });
+    this.crashes.push({ service: this.#run.serviceOf(id), error });
   }
 
   #peerName(id: NodeId, { peer, serverName }: Route): string {

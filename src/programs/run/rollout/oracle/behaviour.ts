@@ -27,7 +27,7 @@ export interface Behaviour {
 
 export interface Expectations extends Pick<Behaviour, 'answers' | 'failures' | 'payloads'> {
   /** Of a script, whose operations run one after the other. */
-  readonly script?: Pick<Behaviour, 'succeeded' | 'effects' | 'places'> & { readonly operations: number };
+  readonly script?: Pick<Behaviour, 'succeeded' | 'effects'> & Partial<Pick<Behaviour, 'places'>> & { readonly operations: number };
 }
 
 export interface LoggedEffect extends Effect {

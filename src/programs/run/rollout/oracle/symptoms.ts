@@ -150,7 +150,7 @@ function countsOfScript({ log, run, expected: { script } }: Evidence): readonly 
   const counts = countEffects(effectsInLog(log, run));
   return Object.entries(script.effects).map(([name, wanted]) => ({
     name,
-    place: script.places[name] as string,
+    place: script.places?.[name] as string,
     wanted,
     count: counts[name] ?? 0,
   }));
