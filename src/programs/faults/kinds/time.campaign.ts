@@ -1,11 +1,16 @@
 import assert from 'node:assert/strict';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { threadedServers } from '../../../../test/support/threaded-servers.ts';
 import { type OperationContext, searchedProgram, searchProgram } from '../../index.ts';
 import { expectClockFollows } from '../../testing/clocks.ts';
 import { serving, writeService } from '../../testing/scripts.ts';
 import { createFolder, folder } from '../../testing.ts';
 
 afterAll(createFolder());
+
+const [, { env, lacks }] = threadedServers;
+beforeAll(() => void vi.stubEnv('LIGHTCONE_MONGODB', env.LIGHTCONE_MONGODB));
+afterAll(() => void vi.unstubAllEnvs());
 
 describe('a job that looks at the hour', () => {
   async function search(tick: string) {
@@ -60,7 +65,7 @@ describe('the date and the skew reach', () => {
       wait: (_, { sql }) => sql('SELECT SLEEP(1)'),
     }));
 
-  it('MongoDB', () =>
+  it.skipIf(lacks !== null)('MongoDB', () =>
     expectClockFollows({
       database: 'mongodb',
       engine: 'real',
@@ -71,5 +76,6 @@ describe('the date and the skew reach', () => {
         const topologyVersion = { processId, counter: BigInt(counter) };
         await mongodb({ hello: 1, topologyVersion, maxAwaitTimeMS: 1000 });
       },
-    }));
+    }),
+  );
 });
