@@ -162,6 +162,8 @@ export interface TraceDetails {
   readonly 'x-result'?: string;
   /** A note of a fault that took effect: the node that it hit. */
   readonly 'x-faultAt'?: string;
+  /** The same, or the peer of that node if the fault was aimed at one of its statements. */
+  readonly 'x-faultHit'?: string;
   /** A note. */
   readonly 'x-violation'?: { readonly invariant: string; readonly operations: readonly number[] };
 }

@@ -32,11 +32,7 @@ interface Trial {
 }
 
 /** Sends all requests at once. `check` always fails. */
-async function explained(
-  file: string,
-  source: string,
-  { requests = 2, faults = [], more = withPostgres }: Trial = {},
-): Promise<Explanation> {
+async function recorded(file: string, source: string, { requests = 2, faults = [], more = withPostgres }: Trial = {}) {
   writeFileSync(new URL(file, folder), source);
   const operations = { call: ({ url, id }: OperationContext) => fetch(`${url}/${id}`, { method: 'POST' }) };
   const program = searchedProgram(
@@ -55,11 +51,14 @@ async function explained(
     const links = { ...drawn.links, minUs: 1000, maxUs: 1000 };
     const plan = { ...drawn, faults, links, clientLinks: links, durationMs: 2 * START_MS, workload: { ...drawn.workload, planned } };
     const { hash } = simulate(program.subject, plan);
-    const { explanation, result } = explainRun(program.subject, { plan, hash });
-    expect(result.hash).toBe(hash);
-    return explanation ?? assert.fail();
+    const run = explainRun(program.subject, { plan, hash });
+    expect(run.result.hash).toBe(hash);
+    return run;
   });
 }
+
+const explained = async (...args: Parameters<typeof recorded>): Promise<Explanation> =>
+  (await recorded(...args)).explanation ?? assert.fail();
 
 const withoutFolder = (text: string): string => text.replaceAll(fileURLToPath(folder), '');
 
@@ -178,6 +177,14 @@ describe('the explanation of a failure', () => {
       undefined,
     ]);
     expect(sentBy(explanation).slice(0, 2).sort()).toEqual([1, 2].map((id) => `/${id} SELECT pg_sleep(0.5), ${id}::int at reset.mjs:2`));
+  });
+
+  it('records the database as the node that a fault hits, if the fault was aimed at a statement', async () => {
+    const source = service(pool(1), "await pool.query('SELECT count(*) FROM pg_class');");
+    const options = { peer: 'postgres', moment: 'after', request: 'read' };
+    const faults: Fault[] = [{ fault: 'action', name: 'network-outage', node: 'api-1', options, atMs: START_MS, forMs: 100 }];
+    const { records } = await recorded('outage.mjs', source, { faults });
+    expect(records.filter((record) => 'x-faultAt' in record)).toMatchObject([{ 'x-faultAt': 'api-1', 'x-faultHit': 'postgres' }]);
   });
 
   it('does not give a statement that a proxy cut off to the code that opened its connection', async () => {

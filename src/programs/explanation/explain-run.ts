@@ -143,7 +143,7 @@ function faultsIn(records: readonly Record[], names: readonly string[]): readonl
     const atUs = (record.timeNs ?? 0) / 1000;
     const node = record['x-faultAt'];
     if (record.type === 'note' && node !== undefined)
-      return [{ atUs, text: record.text, isEnd: false, nodes: [node, ...names.filter((name) => record.text.startsWith(`${name} `))] }];
+      return [{ atUs, text: record.text, isEnd: false, nodes: [node, record['x-faultHit'] ?? node] }];
     if (record.type !== 'fault') return [];
     if (record.phase === 'start' && reported.has(record.timeNs)) return [];
     const fault = record.detail as unknown as Fault;

@@ -71,3 +71,11 @@ export interface EffectContext extends EffectsParts {
   nameOf(id: NodeId): string;
   isRealDatabase(id: NodeId): boolean;
 }
+
+/** What an effect has done to a node that need not be its target. */
+export interface Hit {
+  readonly node: string;
+  readonly text: string;
+}
+
+export const hitOn = (node: string, what: string): Hit => ({ node, text: `${node} ${what}` });

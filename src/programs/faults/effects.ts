@@ -1,10 +1,11 @@
 /** Carries out the incidents of one run by the table of kinds, and ends the effects that last. */
+
 import type { NodeId } from '../../core/index.ts';
 import type { FaultControls } from '../../simulation/index.ts';
 import { serverNodeOf } from '../databases/lockstep/server-node.ts';
 import { hostOf } from '../runtime/network/tcp-handle.ts';
 import type { Life } from '../runtime/process/life.ts';
-import type { Deployment, EffectContext, EffectsParts, Interceptor, Running, Supervision, Target } from './effect-context.ts';
+import type { Deployment, EffectContext, EffectsParts, Hit, Interceptor, Running, Supervision, Target } from './effect-context.ts';
 import type { Incident } from './incident.ts';
 import { effectOf } from './kinds.ts';
 import type { Route } from './middlebox.ts';
@@ -34,12 +35,12 @@ export class Effects implements EffectContext {
     this.running = running;
   }
 
-  /** Between two steps. Returns what has happened in words, or null if there was nothing to hit. */
-  carryOut(incident: Incident, target: Target): string | null {
+  /** Between two steps. Returns what has happened, or null if there was nothing to hit. */
+  carryOut(incident: Incident, target: Target): Hit | null {
     const what = this.isHealed && incident !== this.repeated ? null : effectOf(incident).begin(this, incident, target);
     const { id, route } = target;
     if (route !== undefined) this.within(id, () => route.release());
-    return what;
+    return typeof what === 'string' ? { node: this.nameOf(id), text: what } : what;
   }
 
   end(incident: Incident): void {

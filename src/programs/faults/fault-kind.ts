@@ -2,11 +2,12 @@
  * All that the module knows of one kind of fault. A kind is what a program asks for, such as `reset`. It has effects, such as `close`
  * and `flap`, whose names stand in plans. Its theme decides which seeds have it.
  */
+
 import type { Random } from '../../core/index.ts';
 import type { Fault, FaultAction } from '../../scenario/index.ts';
 import type { ServiceRequest } from '../../traffic/index.ts';
 import type { ClusterLayout } from '../databases/replicas/layout.ts';
-import type { EffectContext, Target } from './effect-context.ts';
+import type { EffectContext, Hit, Target } from './effect-context.ts';
 import type { Incident, Moment } from './incident.ts';
 import type { Place } from './survey.ts';
 
@@ -110,7 +111,7 @@ export interface EffectDefinition {
   /** Replaces the usual check of `sim.begin`, and returns what has to begin. */
   resolveInScenario?(action: Action, targets: FaultTargets, refuse: (what: string) => never): readonly FaultAction[];
   /** Between two steps. Returns what has happened in words, or null if there was nothing to hit. */
-  begin(context: EffectContext, incident: Incident, target: Target): string | null;
+  begin(context: EffectContext, incident: Incident, target: Target): Hit | string | null;
 }
 
 export type EffectTable = { readonly [name: string]: EffectDefinition };

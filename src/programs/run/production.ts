@@ -221,13 +221,13 @@ export class Production implements FaultReactions {
 
   #carryOut(incident: Incident, target: Target, passage: Passage | null): void {
     const when = passage === null ? this.#timeInWords() : placeInWords(passage.moment, passage.request.kind);
-    const what = this.#effects.carryOut(incident, target);
-    if (what === null) return;
+    const hit = this.#effects.carryOut(incident, target);
+    if (hit === null) return;
     this.supervisor.hasHadFault = true;
     const { kind, isPartOfStart, countsAs } = effectOf(incident);
     this.#reach(effectGoal(kind, countsAs?.(incident) ?? when));
     if (isPartOfStart !== true && this.#isFirstStart) this.#reach(effectGoal('first-start', when));
-    if (passage === null) return this.#controls.report(target.id, what);
+    if (passage === null) return this.#controls.report(target.id, hit.text, hit.node);
     const { route, moment, request } = passage;
     if (countsAs === undefined) this.#reach(placeGoal(placeKey(this.#run.serviceOf(target.id), this.#run.peerOf(route), request)));
     const subject = request.statement || (request.kind === 'login' ? 'a login' : 'a request to connect');
@@ -236,7 +236,7 @@ export class Production implements FaultReactions {
       after: `after ${subject} was carried out`,
       answered: `after the answer to ${subject}`,
     };
-    this.#controls.report(target.id, `${what}, ${place[moment]}`);
+    this.#controls.report(target.id, `${hit.text}, ${place[moment]}`, hit.node);
   }
 
   get #isFirstStart(): boolean {

@@ -25,8 +25,8 @@ export interface FaultControls {
   stop(): void;
   /** Makes the node step as soon as it is not paused, unless it is down then. */
   wake(id: NodeId): void;
-  /** Tells the run's story what a fault has done to a node. */
-  report(id: NodeId, text: string): void;
+  /** Tells the run's story what a fault has done to a node. `hit` names the node that it hit, if that may be another. */
+  report(id: NodeId, text: string, hit?: string): void;
 }
 
 /** Hears of the faults of the schedule. */
@@ -78,7 +78,7 @@ export class CausedFaults implements FaultControls {
     this.#world.wake(id);
   }
 
-  report(id: NodeId, text: string): void {
-    this.#observer?.indicated(id, { kind: 'x-fault', text });
+  report(id: NodeId, text: string, hit?: string): void {
+    this.#observer?.indicated(id, { kind: 'x-fault', text, ...(hit !== undefined && { hit }) });
   }
 }

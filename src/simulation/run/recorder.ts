@@ -252,7 +252,10 @@ export class Recorder implements Observer {
       const line = { type: 'note', ...this.#at(), text: (indication as Printed).text, 'x-printedBy': this.#name(node) } as const;
       this.#write(line);
     }
-    if (kind === 'x-fault') this.#write({ type: 'note', ...this.#at(), text: (indication as Printed).text, 'x-faultAt': this.#name(node) });
+    if (kind === 'x-fault') {
+      const { text, hit = this.#name(node) } = indication as { readonly text: string; readonly hit?: string };
+      this.#write({ type: 'note', ...this.#at(), text, 'x-faultAt': this.#name(node), 'x-faultHit': hit });
+    }
     if (kind === 'restore') this.#note(`${this.#name(node)} restored a snapshot of ${(indication as { index: number }).index} positions`);
     if (kind !== 'apply') return;
     const { first, commands } = indication as ApplyIndication;

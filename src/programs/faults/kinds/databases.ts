@@ -1,7 +1,9 @@
 /** The faults that take a database server, or any other node, away for a while. */
+
 import type { NodeId } from '../../../core/index.ts';
 import { serverNodeOf } from '../../databases/lockstep/server-node.ts';
 import type { EffectContext, Running } from '../effect-context.ts';
+import { type Hit, hitOn } from '../effect-context.ts';
 import { anyOf, type EffectDefinition, type FaultKindDefinition, type Theme } from '../fault-kind.ts';
 import { durationOf, type Incident } from '../incident.ts';
 import { allNodes, hasPeers, hasRealDatabase, isAtNode, isAtRealDatabase } from './conditions.ts';
@@ -16,7 +18,7 @@ const DATABASE_DOWNTIMES_MS = [500, 3000, 15_000, 45_000];
 /** PostgreSQL refuses logins for the last part of its downtime, while it replays its log. */
 const LONGEST_RECOVERY_MS = 5000;
 
-export function stopDatabase(context: EffectContext, incident: Incident, id: NodeId, how: 'crashes' | 'shuts down'): string | null {
+export function stopDatabase(context: EffectContext, incident: Incident, id: NodeId, how: 'crashes' | 'shuts down'): Hit | null {
   const { run, controls, stoppedDatabases } = context;
   const { forMs } = incident;
   const crashes = how === 'crashes';
@@ -39,7 +41,7 @@ export function stopDatabase(context: EffectContext, incident: Incident, id: Nod
     });
   });
   for (const instance of run.instanceIds) context.supervisor.lostConnection(instance);
-  return `${node} ${how}, and refuses connections${durationOf(incident)}`;
+  return hitOn(node, `${how}, and refuses connections${durationOf(incident)}`);
 }
 
 const shutdown: Omit<EffectDefinition, 'words'> = {

@@ -1,6 +1,8 @@
 /** The faults that come from how instances are started and replaced. */
+
 import type { NodeId } from '../../../core/index.ts';
 import type { EffectContext } from '../effect-context.ts';
+import { type Hit, hitOn } from '../effect-context.ts';
 import { anyOf, type FaultKindDefinition, type Theme } from '../fault-kind.ts';
 import { asFault } from '../incident.ts';
 import { always, hasPeers, instances, isAfterOpening } from './conditions.ts';
@@ -13,13 +15,13 @@ const deployments: Theme = { share: 2, aimed: 2 };
 const DEPLOYMENTS_MS = [3000, 35_000];
 
 /** Replaces one instance after the other, until the heal. */
-function replaceInstances(context: EffectContext, [id, ...rest]: readonly NodeId[]): string | null {
+function replaceInstances(context: EffectContext, [id, ...rest]: readonly NodeId[]): Hit | null {
   if (id === undefined || context.isHealed) return null;
   const next = (): void => {
-    const what = replaceInstances(context, rest);
-    if (what !== null) context.controls.report(rest[0] as NodeId, what);
+    const hit = replaceInstances(context, rest);
+    if (hit !== null) context.controls.report(rest[0] as NodeId, hit.text, hit.node);
   };
-  return context.supervisor.replace(id, next) ? `${context.nameOf(id)} gets SIGTERM in a deployment` : replaceInstances(context, rest);
+  return context.supervisor.replace(id, next) ? hitOn(context.nameOf(id), 'gets SIGTERM in a deployment') : replaceInstances(context, rest);
 }
 
 export const deploy: FaultKindDefinition = {

@@ -1,7 +1,9 @@
 /** The faults of the links of an instance. The simulator carries them out itself, unless they are aimed. */
+
 import type { Random } from '../../../core/index.ts';
 import type { FaultAction } from '../../../scenario/index.ts';
 import type { EffectContext } from '../effect-context.ts';
+import { type Hit, hitOn } from '../effect-context.ts';
 import type { FaultKindDefinition, FaultTargets } from '../fault-kind.ts';
 import { durationOf, type Incident, LOSE_ANSWER } from '../incident.ts';
 import { allNodes, always, hasPeers, instances, isAfterOpening } from './conditions.ts';
@@ -31,9 +33,9 @@ function drawDelay(node: string, random: Random, targets: FaultTargets): FaultAc
   return { fault: 'delay', minMs: 5, maxMs: random.pick([50, 300, 1500]), ...linksOf(node, targets) };
 }
 
-export function cutOff(context: EffectContext, incident: Incident, node: string): string {
+export function cutOff(context: EffectContext, incident: Incident, node: string): Hit {
   context.last(incident, incident.forMs, context.controls.begin({ fault: 'partition', shape: 'isolate', node }));
-  return `${node} is cut off${durationOf(incident)}`;
+  return hitOn(node, `is cut off${durationOf(incident)}`);
 }
 
 export const partition: FaultKindDefinition = {

@@ -1,4 +1,5 @@
 /** The faults of a database with replicas. Each kind has seeds of its own, whose rounds of operations meet it. */
+
 import { Random } from '../../../core/index.ts';
 import type { FaultAction } from '../../../scenario/index.ts';
 import type { Member } from '../../databases/replicas/cluster.ts';
@@ -7,6 +8,7 @@ import { holdStream, pauseReplay } from '../../databases/replicas/lag.ts';
 import type { ClusterLayout } from '../../databases/replicas/layout.ts';
 import type { ReplicaSet } from '../../databases/replicas/replica-set.ts';
 import type { EffectContext, Target } from '../effect-context.ts';
+import { type Hit, hitOn } from '../effect-context.ts';
 import type { Action, DrawnFault, EffectDefinition, EffectTable, FaultKindDefinition, ScheduleDraft } from '../fault-kind.ts';
 import { durationOf, type Incident } from '../incident.ts';
 import { stopDatabase } from './databases.ts';
@@ -88,7 +90,7 @@ function findCluster(context: EffectContext, { id, route }: Target): { readonly 
 
 /** A fault of a replica that names the current primary hits the first replica instead. */
 const onReplica =
-  (hit: (context: EffectContext, incident: Incident, set: ReplicaSet, replica: Member) => string | null): EffectDefinition['begin'] =>
+  (hit: (context: EffectContext, incident: Incident, set: ReplicaSet, replica: Member) => Hit | null): EffectDefinition['begin'] =>
   (context, incident, target) => {
     const found = findCluster(context, target);
     if (found === null) return null;
@@ -101,7 +103,7 @@ const lagging = (stall: typeof holdStream, verb: string): EffectDefinition['begi
   onReplica((context, incident, set, replica) => {
     if (set.isFailingOver) return null;
     context.last(incident, incident.forMs, stall(set.cluster, replica));
-    return `${replica.name} ${verb} nothing from its primary${durationOf(incident)}`;
+    return hitOn(replica.name, `${verb} nothing from its primary${durationOf(incident)}`);
   });
 
 /** A replica is behind or away when a round begins, or up to `latestMs` later. */
@@ -188,7 +190,7 @@ function failoverKind(kind: FailoverRequest['kind'], { share, words, describe }:
       if (set === undefined) return null;
       const request = failoverRequestOf(kind, incident, new Random(context.seed, kind));
       const { name } = set.cluster.primary;
-      return failOver(context, set, request) ? `${name} ${describe(request)}` : null;
+      return failOver(context, set, request) ? hitOn(name, describe(request)) : null;
     },
   };
   return replicaKind({
