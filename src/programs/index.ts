@@ -33,6 +33,7 @@ export { DATA_FOLDER } from './runtime/disk/disk.ts';
 export { FRAME_FILES } from './runtime/frame-files.ts';
 export { isTypeScriptLoader } from './runtime/modules/module-hooks.ts';
 export type { HostStub } from './runtime/network/stubbed-host.ts';
+export type { ServerSetting } from './runtime/process/advice.ts';
 export { namesFile, parseNodeOptions, splitNodeOptions } from './runtime/start/node-options.ts';
 export { hasStayedInUtc } from './runtime/time/time-zone.ts';
 export { type CheckProgramOptions, checkProgram } from './search/check-program.ts';

@@ -1,5 +1,5 @@
 /** The ways out of common mistakes in a program's set-up. */
-import { serverSetting } from '../databases/logins/logins.ts';
+import { type Advice, adviseSetting } from '../runtime/process/advice.ts';
 
 const NOT_SIMULATED = 'is not simulated: switch it off by a variable in `env`';
 const NOT_LISTED = 'is missing: add it to `databases` as';
@@ -26,21 +26,21 @@ const OTHER_PORTS = [
   { name: 'mongodb', title: 'MongoDB', pattern: /^270(18|19|20)$/ },
 ];
 
-export function adviceForPort(port: number, host = 'localhost'): string | undefined {
+export function adviceForPort(port: number, host = 'localhost'): Advice | undefined {
   const other = OTHER_PORTS.find(({ pattern }) => pattern.test(String(port)));
-  if (other === undefined) return SERVERS.get(port);
-  return `If that is ${other.title}, add servers: { ${other.name}: { addresses: ['${host}:${port}'] } } to the definition`;
+  if (other === undefined) return SERVERS.has(port) ? { text: SERVERS.get(port) as string } : undefined;
+  return adviseSetting(`If that is ${other.title}, add`, { server: other.name, field: 'addresses', names: [`${host}:${port}`] });
 }
 
 const MYSQL_ONLY = /corresponds to your MariaDB server version|Unknown collation: 'utf8mb4_\w*0900|Unknown system variable/;
 const MARIADB_ADVICE = 'MariaDB stands in for MySQL here: if MySQL takes that statement, write it in a way that both know';
 
 /** The way out if the text of an error shows a common mistake in a program's set-up. */
-export function adviceFor(text: string): string | undefined {
-  if (MYSQL_ONLY.test(text)) return MARIADB_ADVICE;
+export function adviceFor(text: string): Advice | undefined {
+  if (MYSQL_ONLY.test(text)) return { text: MARIADB_ADVICE };
   const refusedPort = Number(/ECONNREFUSED (?:127\.0\.0\.1|::1):(\d+)/.exec(text)?.[1]);
   const unknownDatabase = /Unknown database '([^']+)'/.exec(text)?.[1];
-  if (unknownDatabase !== undefined) return `Add ${serverSetting('mysql', 'databases', [unknownDatabase])} to the definition`;
+  if (unknownDatabase !== undefined) return adviseSetting('Add', { server: 'mysql', field: 'databases', names: [unknownDatabase] });
   return adviceForPort(refusedPort);
 }
 
@@ -48,5 +48,5 @@ export function adviceFor(text: string): string | undefined {
 export function withAdvice(text: string): string {
   const [line = ''] = text.split('\n', 1);
   const advice = adviceFor(text);
-  return line + (advice === undefined ? '' : `. ${advice}`);
+  return line + (advice === undefined ? '' : `. ${advice.text}`);
 }

@@ -2,7 +2,9 @@
  * The errors that the simulated processes of one run print, and their connections that found nobody listening. Nobody sees them, but
  * where their clients get nowhere, they say why.
  */
+
 import { latestDenials } from '../runtime/container/denials.ts';
+import type { Advice, ServerSetting } from '../runtime/process/advice.ts';
 import type { Diagnostics, Life } from '../runtime/process/life.ts';
 import { adviceForPort, withAdvice } from './advice.ts';
 
@@ -14,7 +16,7 @@ export class Complaints implements Diagnostics {
   readonly adviceForPort = adviceForPort;
   #last: string | null = null;
   /** By destination. */
-  readonly #failures = new Map<string, { readonly node: string; readonly advice: string | undefined }>();
+  readonly #failures = new Map<string, { readonly node: string; readonly advice: Advice | undefined }>();
 
   /** Loggers print errors to the standard output, too. */
   notePrinted(text: string, isError: boolean): void {
@@ -44,11 +46,19 @@ export class Complaints implements Diagnostics {
       .filter(([, { advice }]) => advice !== undefined || !this.missesKnownServer())
       .map(
         ([name, { node, advice }]) =>
-          `${node} could not connect to ${name}${advice === undefined ? ', where nothing listens' : `. ${advice}`}`,
+          `${node} could not connect to ${name}${advice === undefined ? ', where nothing listens' : `. ${advice.text}`}`,
       );
-    const outside = latestDenials().map(({ what, instead }) => `A service could not use ${what}: ${instead}`);
+    const outside = latestDenials().map(
+      ({ what, instead }) => `A service could not use ${what}: ${typeof instead === 'string' ? instead : instead.text}`,
+    );
     const all = [...local, ...outside].slice(0, MOST_NAMED);
     return all.length === 0 ? null : all.join('. ');
+  }
+
+  /** The first setting that would lead one of these connections to a database. */
+  get missingSetting(): ServerSetting | undefined {
+    const all = [...[...this.#failures.values()].map(({ advice }) => advice), ...latestDenials().map(({ instead }) => instead)];
+    return all.flatMap((advice) => (typeof advice === 'object' && advice.setting) || [])[0];
   }
 
   /** For a service that never came up. */

@@ -1,6 +1,6 @@
 /** Starts the services of a definition once, and learns their operations from a description or a recording. */
 import { type ErrorCode, LightconeError } from '../../core/index.ts';
-import { type PrepareContext, tryProgram } from '../../programs/index.ts';
+import { type PrepareContext, type ServerSetting, tryProgram } from '../../programs/index.ts';
 import { type Learned, learnWorkflow } from '../api/learn/learn-workflow.ts';
 import { type DescriptionHints, findServedDescription } from '../api/openapi/served-description.ts';
 import { findSeededAccounts } from '../api/source/seeded-accounts.ts';
@@ -25,9 +25,15 @@ export interface Failure {
   /** The whole error, with the end of the log and the next step. */
   readonly message: string;
   /** The index of the step of `setup` that failed. Undefined: the setup was not the cause. */
-  readonly step: number | undefined;
+  readonly step?: number;
   /** The port on which the service listens, if that is not the expected one. */
-  readonly port: number | undefined;
+  readonly port?: number;
+  /** What the definition's `servers` lack. */
+  readonly setting?: ServerSetting;
+  /** The process that failed, such as `worker-1`. */
+  readonly node?: string;
+  /** That process runs without listening, or has ended with code 0. */
+  readonly isIdle?: boolean;
 }
 
 /** A request that made the service use something which is not simulated. */
@@ -68,8 +74,7 @@ const TOOL_TABLE = /migration|sequelizemeta|schemaversion|adonis_schema|^lightco
 
 export function failureOf(error: unknown): Failure {
   if (!(error instanceof LightconeError)) throw error;
-  const [step, port] = [error.data.step, error.data.port].map((value) => (typeof value === 'number' ? value : undefined));
-  return { code: error.code, message: error.message, step, port };
+  return { ...error.data, code: error.code, message: error.message };
 }
 
 async function hasTablesIn({ sql }: PrepareContext<unknown>): Promise<boolean> {

@@ -6,7 +6,7 @@ import { type DatabaseKind, databaseKinds, kindAtPort } from '../database-kinds.
 import { sourceFilesIn, textOfFile } from '../files.ts';
 import type { Project } from '../project.ts';
 import { isPlaceholder, MADE_UP_SECRET, madeUpValue } from '../settings/made-up-values.ts';
-import { isSetByLightcone, mainDatabaseOf, type Server } from '../settings/settings.ts';
+import { isSetByLightcone, mainDatabaseOf } from '../settings/settings.ts';
 import type { SourceVariables } from '../settings/source-variables.ts';
 import { type Draft, describeStep, firstDraft, stepsOf } from './draft.ts';
 import type { Exploration, Failure } from './exploration.ts';
@@ -91,12 +91,10 @@ function addDatabase({ draft, failure }: Case): readonly Repair[] {
   return [{ draft: { ...draft, databases }, keptAfter: 'another-error' }];
 }
 
-/** The simulator's own errors spell out the setting of `servers` that is missing. */
-function addServerSetting({ draft, failure }: Case): readonly Repair[] {
-  const advice = /servers: \{ (postgres|mysql|mongodb|redis): \{ (databases|users|addresses): \[([^\]]+)\]/.exec(failure.message);
-  if (advice === null) return [];
-  const [kind, field, list] = advice.slice(1) as [DatabaseKind, keyof Server, string];
-  const names = [...list.matchAll(/'([^']+)'/g)].map(([, name]) => name as string);
+function addServerSetting({ draft, failure: { setting } }: Case): readonly Repair[] {
+  if (setting === undefined) return [];
+  const { field, names } = setting;
+  const kind = setting.server as DatabaseKind;
   const server = { ...draft.servers[kind], [field]: [...new Set([...names, ...(draft.servers[kind]?.[field] ?? [])])] };
   return [{ draft: { ...draft, servers: { ...draft.servers, [kind]: server } }, keptAfter: 'another-error' }];
 }
@@ -137,7 +135,7 @@ function leaveOutStep({ draft, failure }: Case): readonly Repair[] {
 }
 
 function leaveOutWorker({ draft, failure }: Case): readonly Repair[] {
-  if (draft.worker === null || !/^worker\b/.test(failure.message)) return [];
+  if (draft.worker === null || failure.code !== 'LC_NOT_SIMULATED' || failure.node?.startsWith('worker-') !== true) return [];
   return [{ draft: withNote({ ...draft, worker: null }, `Left out: the ${firstLine(failure)}`), keptAfter: 'success' }];
 }
 
@@ -157,7 +155,7 @@ function useBuiltEntry({ draft, failure }: Case): readonly Repair[] {
 function useAnotherEntry({ draft, failure }: Case): readonly Repair[] {
   const { folder, entry } = draft.service;
   const listens = (path: string): boolean => /\.listen\(|\bserve\(|server\.start\(/.test(textOfFile(path));
-  if (failure.step !== undefined || !/does not listen|nothing left to do|code 0/.test(failure.message)) return [];
+  if (failure.isIdle !== true) return [];
   const others = sourceFilesIn(folder).filter((path) => path !== entry && !path.includes('config') && listens(path));
   return others.slice(0, 2).map((path) => ({ draft: { ...draft, service: { ...draft.service, entry: path } }, keptAfter: 'success' }));
 }
@@ -192,7 +190,7 @@ export function* repairsOf(failed: Case): Generator<Repair> {
   for (const repair of REPAIRS) yield* repair(failed);
 }
 
-/** The change that the simulator's own error spells out, if there is one. */
+/** The change that the simulator's own error names, if there is one. */
 export const certainRepairOf = (failed: Case): Draft | undefined => [...useItsPort(failed), ...addServerSetting(failed)][0]?.draft;
 
 /** For a service that starts, but has no tables, serves no description, or answers most writes with errors of its own. */

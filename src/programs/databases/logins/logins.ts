@@ -1,5 +1,7 @@
 /** What one run has learned about the users and the database names with which its services log in to one server. */
+
 import { LightconeError } from '../../../core/index.ts';
+import { adviseSetting, quoteName, type ServerSetting } from '../../runtime/process/advice.ts';
 import { type Life, stopRun } from '../../runtime/process/life.ts';
 
 export interface LoginsOptions {
@@ -12,12 +14,6 @@ export interface LoginsOptions {
   /** The run is that of the `setup`, whose only process counts as a service. */
   readonly isSetup: boolean;
 }
-
-const quote = (name: string): string => `'${name.replace(/['\\]/g, '\\$&')}'`;
-
-/** The setting as a user writes it. `init` reads it from messages. */
-export const serverSetting = (server: string, field: 'databases' | 'users', names: readonly string[]): string =>
-  `servers: { ${server}: { ${field}: [${names.map(quote).join(', ')}] } }`;
 
 export class Logins {
   /** The users that the server has rejected. They log in as its administrator. */
@@ -76,23 +72,22 @@ export class Logins {
   /** Ends the run with the setting that creates these databases. */
   demandDatabases(life: Life, names: readonly string[], reason: string): void {
     const { server, listed } = this.#options;
-    const what = `${life.name} uses the database ${names.map(quote).join(' and ')}, which ${server} does not have, and ${reason}`;
-    this.#stop(`${what}: add ${serverSetting(server, 'databases', [...listed, ...names])} to the definition`);
+    const what = `${life.name} uses the database ${names.map(quoteName).join(' and ')}, which ${server} does not have, and ${reason}`;
+    this.#stop(what, 'databases', [...listed, ...names]);
   }
 
   /** A process writes to a database whose tables the comparison watches only if it is the default one. Ends the run if it is not. */
   demandDefault(life: Life, name: string): void {
     if (name === this.#defaultDatabase || life.root.main === null) return;
-    const { server, listed } = this.#options;
-    const setting = serverSetting(server, 'databases', [...new Set([name, ...listed])]);
-    this.#stop(`${life.name} keeps tables in the server's own database ${quote(name)}: add ${setting} to the definition`);
+    const names = [...new Set([name, ...this.#options.listed])];
+    this.#stop(`${life.name} keeps tables in the server's own database ${quoteName(name)}`, 'databases', names);
   }
 
   /** Ends the run with the setting that creates this user. */
   demandUser(life: Life, name: string): void {
-    const { server } = this.#options;
-    const what = `a statement of ${life.name} names the user ${quote(name)}, which ${server} does not have`;
-    this.#stop(`${what}: add ${serverSetting(server, 'users', [name])} to the definition`);
+    this.#stop(`a statement of ${life.name} names the user ${quoteName(name)}, which ${this.#options.server} does not have`, 'users', [
+      name,
+    ]);
   }
 
   #isService(life: Life): boolean {
@@ -102,7 +97,7 @@ export class Logins {
   /** The usual database is exempt, because services log in to it for administration. */
   #refuseMerging(life: Life): void {
     if (this.#alias === null || this.#defaultDatabase === this.#options.usualDatabase || !this.#used.has(this.#defaultDatabase)) return;
-    this.demandDatabases(life, [this.#alias], `the default database ${quote(this.#defaultDatabase)} is in use under its own name`);
+    this.demandDatabases(life, [this.#alias], `the default database ${quoteName(this.#defaultDatabase)} is in use under its own name`);
   }
 
   /** Null: the services use only databases that the definition does not list, and the choice is unclear. */
@@ -117,12 +112,14 @@ export class Logins {
   #refuseQueries(): LightconeError {
     const { server, listed } = this.#options;
     const used = [...this.#used];
-    const looksAt = quote(this.#queried ?? this.#defaultDatabase);
-    const what = `the test's queries go to the database ${looksAt} of ${server}, but the services use ${used.map(quote).join(' and ')}`;
-    return this.#stop(`${what}: add ${serverSetting(server, 'databases', [...new Set([...used, ...listed])])} to the definition`);
+    const looksAt = quoteName(this.#queried ?? this.#defaultDatabase);
+    const what = `the test's queries go to the database ${looksAt} of ${server}, but the services use ${used.map(quoteName).join(' and ')}`;
+    return this.#stop(what, 'databases', [...new Set([...used, ...listed])]);
   }
 
-  #stop(message: string): LightconeError {
-    return stopRun(new LightconeError('LC_USAGE', message, { database: this.#options.server }));
+  #stop(problem: string, field: ServerSetting['field'], names: readonly string[]): LightconeError {
+    const { server } = this.#options;
+    const { text, setting } = adviseSetting(`${problem}: add`, { server, field, names });
+    return stopRun(new LightconeError('LC_USAGE', text, { database: server, setting }));
   }
 }

@@ -1,6 +1,8 @@
 /** The error for a service or a setup that failed: the whole reason with its causes, the end of the log, and the next step. */
+
 import { inspect, types } from 'node:util';
 import { type ErrorData, LightconeError } from '../../../core/index.ts';
+import type { Advice } from '../../runtime/process/advice.ts';
 import { adviceFor } from '../advice.ts';
 import { plainLines, shortenLine } from './process-log.ts';
 
@@ -72,19 +74,23 @@ const COMMON_MISTAKES: readonly (readonly [RegExp, string])[] = [
   [/relation ".*" does not exist|Table '.*' doesn't exist|no such table/, 'put the migrations that create that table first in `setup`'],
 ];
 
-const nextStepFor = (text: string): string | undefined => adviceFor(text) ?? COMMON_MISTAKES.find(([pattern]) => pattern.test(text))?.[1];
+function nextStepFor(lines: readonly string[]): Advice | undefined {
+  const mistake = COMMON_MISTAKES.find(([pattern]) => pattern.test(lines.join('\n')));
+  return adviceFor(lines.join('\n')) ?? (mistake && { text: mistake[1] });
+}
 
 const indented = (lines: readonly string[]): readonly string[] => lines.map((line) => `  ${line}`);
 
 /** An error with the code LC_FILE. Its data has the `log`. */
 export function failureError({ subject, reason, log, fallback, nextStep, data }: FailureReport): LightconeError {
   const [first = 'it gave no reason', ...rest] = reason;
-  const next = nextStep ?? nextStepFor(reason.join('\n')) ?? nextStepFor(log.join('\n')) ?? fallback;
+  const advice = nextStep === undefined ? (nextStepFor(reason) ?? nextStepFor(log)) : { text: nextStep };
+  const next = advice?.text ?? fallback;
   const lines = [
     `${subject}: ${first}`,
     ...indented(rest),
     ...(log.length === 0 ? [] : ['The end of its log:', ...indented(log)]),
     ...(first.includes(next) ? [] : [`Next step: ${next}`]),
   ];
-  return new LightconeError('LC_FILE', lines.join('\n'), { ...data, log });
+  return new LightconeError('LC_FILE', lines.join('\n'), { ...(advice?.setting && { setting: advice.setting }), ...data, log });
 }

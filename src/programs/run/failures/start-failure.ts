@@ -1,7 +1,9 @@
 /** The error for a service that does not come up in its first start. */
+
 import type { LightconeError } from '../../../core/index.ts';
 import type { Instance } from '../../definition/deployment.ts';
 import { hostOf } from '../../runtime/network/tcp-handle.ts';
+import type { ServerSetting } from '../../runtime/process/advice.ts';
 import type { Life } from '../../runtime/process/life.ts';
 import { describeError, failureError } from './failure-report.ts';
 import { logOf } from './process-log.ts';
@@ -26,12 +28,17 @@ export const errorOfEntry = (name: string, { instance, life }: StartedProcess, e
     data: { node: instance.name },
   });
 
-/** `problem` is a sentence about `process`, which has ended or does not listen. Without a process it is about a database. */
-export function errorOfStart(name: string, problem: string, process: StartedProcess | undefined): LightconeError {
+/**
+ * `problem` is a sentence about `process`, which has ended or does not listen. Without a process it is about a database.
+ * `setting` would have let a service connect. In the error's data, `isIdle` says that the process runs on, or has ended with code 0.
+ */
+export function errorOfStart(name: string, problem: string, process: StartedProcess | undefined, setting?: ServerSetting): LightconeError {
   const subject = `${name} cannot be started`;
   if (process === undefined) return failureError({ subject, reason: [problem], log: [], fallback: 'run `npx lightcone doctor`' });
   const { instance, life } = process;
-  const [log, data] = [logOf(life), { node: instance.name }];
+  const log = logOf(life);
+  const isIdle = life.ended === null || life.exitCode === 0;
+  const data = { node: instance.name, isIdle, ...(life.ended === null && setting && { setting }) };
   if (life.ended !== null && life.exitCode === 0 && life.exitCause === null)
     return failureError({ subject, reason: problem.split('\n'), log, fallback: WHEN_IT_ENDS, data });
   if (life.ended !== null) {

@@ -23,11 +23,11 @@ export function setupError<Addresses>(
     return new LightconeError(reason.code, reason.message, { ...reason.data, ...data, log }, reason);
   const isNamed = step !== undefined && (steps.length > 1 || step.kind === 'command') && lines.length < steps.length;
   // A refusal ends with its own way out.
-  const [refused, wayOut] = isRefusal ? reason.message.split(/(?<=, which is not simulated): /) : [];
+  const { problem, nextStep: wayOut }: { readonly problem?: string; readonly nextStep?: string } = isRefusal ? reason.data : {};
   const startsProcess = isRefusal && String(reason.data.what).startsWith('a child process');
   return failureError({
     subject: `the \`setup\` of ${name} failed${isNamed ? ` in step ${current + 1} (${step.label})` : ''}`,
-    reason: describeError(refused ?? reason, false),
+    reason: describeError(problem ?? reason, false),
     log,
     nextStep: reason instanceof CommandError ? reason.nextStep : startsProcess ? FOR_CHILD_PROCESS : (wayOut ?? failure.nextStep),
     fallback: step?.kind === 'sql' ? FOR_SQL : FOR_CODE,

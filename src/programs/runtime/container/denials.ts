@@ -3,7 +3,9 @@
  * probe for such things as they start, and send telemetry, and work without them. A call that may be part of serving an operation
  * is refused instead, as is a denial that ends its process: a verdict would then describe the container, not the service.
  */
+
 import { inspect } from 'node:util';
+import type { Advice } from '../process/advice.ts';
 import { callingPackages } from '../process/calling-packages.ts';
 import { type Life, refuse } from '../process/life.ts';
 
@@ -11,7 +13,7 @@ export interface Denial {
   /** What the process asked for, such as `the host payments.example`. */
   readonly what: string;
   /** What the user can do about it. */
-  readonly instead: string;
+  readonly instead: Advice | string;
   /** A text by which the error that the process gets can be recognised. */
   readonly errorText: string;
 }

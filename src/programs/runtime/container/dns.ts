@@ -1,8 +1,10 @@
 /** The name server of the simulation. Each node has one IPv4 address and no other record. A name that no route can lie behind is denied. */
+
 import dns from 'node:dns';
 import net from 'node:net';
 import { addressOf } from '../network/host.ts';
 import { hostOf } from '../network/tcp-handle.ts';
+import type { Advice } from '../process/advice.ts';
 import type { Life } from '../process/life.ts';
 import { whileSimulated } from '../process/replace.ts';
 import { deny } from './denials.ts';
@@ -23,7 +25,7 @@ const dnsError = (syscall: string, code: string, hostname: string): Error =>
   });
 
 /** Null: there is no such name. Throws LC_NOT_SIMULATED unless it is harmless to say so. `instead` is the advice for that case. */
-export function addressOfName(life: Life, name: string, instead?: string): string | null {
+export function addressOfName(life: Life, name: string, instead?: Advice | string): string | null {
   if (name === 'localhost' || name === '') return '127.0.0.1';
   if (net.isIP(name) !== 0) return name;
   const { names } = hostOf(life);

@@ -4,12 +4,14 @@
  * What a process began may still be continued by the real event loop, even after the run. Its async context gives it away:
  * it then runs as a stray process, which has no disk and no network, and whose timers never fire.
  */
+
 import { AsyncLocalStorage, AsyncResource, executionAsyncId } from 'node:async_hooks';
 import type { Readable } from 'node:stream';
 import { stripVTControlCharacters } from 'node:util';
 import { LightconeError, Random } from '../../../core/index.ts';
 import { currentFlow, inFlow } from '../network/flows.ts';
 import { EPOCH_MS, USUAL_CLOCK, type WallClock } from '../time/wall-clock.ts';
+import type { Advice } from './advice.ts';
 import { Agenda, type Scheduled } from './agenda.ts';
 import { callingPackages, wayForwardFor } from './calling-packages.ts';
 import { drain, uncaught } from './node-internals.ts';
@@ -97,11 +99,14 @@ export function stopRun(error: LightconeError): LightconeError {
 }
 
 /** A program asked for something that is not simulated; `instead` is the way out. */
-export function refuse(who: string, what: string, instead: string): LightconeError {
+export function refuse(who: string, what: string, instead: Advice | string): LightconeError {
   const packages = callingPackages();
   const caller = packages.length === 0 ? '' : ` (called by the package ${packages.join(', for ')})`;
-  const message = `${who} uses ${what}${caller}, which is not simulated: ${wayForwardFor(packages) ?? instead}`;
-  return stopRun(new LightconeError('LC_NOT_SIMULATED', message, { node: who, what, ...(packages.length === 0 ? {} : { packages }) }));
+  const chosen = wayForwardFor(packages) ?? instead;
+  const { text: nextStep, ...details } = typeof chosen === 'string' ? { text: chosen } : chosen;
+  const problem = `${who} uses ${what}${caller}, which is not simulated`;
+  const data = { node: who, what, problem, nextStep, ...details, ...(packages.length === 0 ? {} : { packages }) };
+  return stopRun(new LightconeError('LC_NOT_SIMULATED', `${problem}: ${nextStep}`, data));
 }
 
 /** The error that made the run invalid, or null. */
@@ -163,7 +168,7 @@ export interface Diagnostics {
   /** Nobody listens at `destination`, which is a local port or the path of a Unix socket. */
   noteFailedConnection(life: Life, destination: number | string): void;
   /** What to do about a server that usually has this port, and cannot be reached. */
-  adviceForPort(port: number, host?: string): string | undefined;
+  adviceForPort(port: number, host?: string): Advice | undefined;
 }
 
 export interface WatchedTimer {

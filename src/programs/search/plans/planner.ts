@@ -164,5 +164,5 @@ function measureStart(services: Subject, plan: Plan, currentRun: () => RunOfProg
   const problem = violation?.invariant === 'program-ended' ? factsOf(violation).text : (violation?.message ?? starting());
   const hasTimers = timers.all.some(({ role, dueMs }) => role !== 'housekeeping' && Number.isFinite(dueMs));
   if (problem === null) return { startMs: Math.ceil((1.25 * timeUs) / 100_000) * 100 + 100, hasTimers };
-  throw stopRun(errorOfStart(services.name, problem, currentRun().failedProcess));
+  throw stopRun(errorOfStart(services.name, problem, currentRun().failedProcess, currentRun().complaints.missingSetting));
 }
