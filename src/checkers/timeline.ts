@@ -4,7 +4,7 @@
  * says just that. By default one client then goes first, which is more order than is known; with `certain` only one client at a
  * time keeps its own order, which is less.
  */
-import type { Value } from '../core/index.ts';
+import { groupBy, type Value } from '../core/index.ts';
 import { buildView, TRACE_VERSION, type TraceRecord, type TraceView, type Wording } from '../trace/index.ts';
 import { type Moment, type ReadOperation, refuseOperation } from './recorded-operation.ts';
 
@@ -108,23 +108,12 @@ class Processes {
   }
 }
 
-function grouped<K, T>(items: readonly T[], keyOf: (item: T) => K): readonly (readonly T[])[] {
-  const groups = new Map<K, T[]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    const group = groups.get(key);
-    if (group) group.push(item);
-    else groups.set(key, [item]);
-  }
-  return [...groups.values()];
-}
-
 const compare = (x: Moment, y: Moment): number => (x < y ? -1 : x > y ? 1 : 0);
 const endOf = ({ to }: ReadOperation): Moment => to ?? Number.POSITIVE_INFINITY;
 
 /** The edges of each client in its own order. Throws LC_HISTORY_OVERLAP where a client has two operations at a time. */
 function edgesByClient(operations: readonly ReadOperation[]): readonly (readonly Edge[])[] {
-  return grouped(operations, ({ client }) => client).map((own) =>
+  return [...groupBy(operations, ({ client }) => client).values()].map((own) =>
     // Of two that begin together, the one that ends at once came first.
     own
       .toSorted((x, y) => compare(x.from, y.from) || compare(endOf(x), endOf(y)))
@@ -155,7 +144,7 @@ function orderedEdges(
       ordered.push(edges[from] as Edge);
       continue;
     }
-    const { first, between, last } = atOneTime(grouped(edges.slice(from, to), ({ operation }) => operation.client));
+    const { first, between, last } = atOneTime([...groupBy(edges.slice(from, to), ({ operation }) => operation.client).values()]);
     if (between.length > 1) tangledAt ??= at;
     const count = (own: readonly Edge[]): number => own.filter(({ operation }) => certain?.has(operation.index) === true).length;
     const kept = certain === null ? between : between.toSorted((x, y) => count(y) - count(x)).slice(0, 1);

@@ -1,7 +1,7 @@
 /** Describes an objection as a bug report would: what was expected, what happened, and the rows that differ. */
 
+import { groupBy } from '../core/index.ts';
 import type { Answer, Experiment, SerialSchedule, Timing } from '../experiments/index.ts';
-import { groupBy } from '../traffic/index.ts';
 import { answerOf } from './answers.ts';
 import { contrast, LONGEST_ROW, linesInWords, show } from './effects/difference-words.ts';
 import { operationOf, type Trial } from './effects/effects.ts';

@@ -2,7 +2,9 @@
  * Collects the evidence that a run, simulated or real, was a test at all: acknowledged operations, faults that took effect,
  * and checks that applied. `conclude` decides on it, and reports show the result as the check `evidence`.
  */
+
 import { type CheckResult, conclude, countOperations, type Evidence, NO_CHECK_APPLIES } from '../checkers/index.ts';
+import { groupBy } from '../core/index.ts';
 import { momentaryFaults } from '../scenario/index.ts';
 import type { TraceView } from '../trace/index.ts';
 import type { CheckOutcome } from './report.ts';
@@ -25,13 +27,8 @@ export const NO_TARGET = 'no node was its target at that moment';
 type Group = readonly [FaultBite, ...FaultBite[]];
 
 function groupsOf(bites: readonly FaultBite[], key: (bite: FaultBite) => string): Group[] {
-  const groups = new Map<string, [FaultBite, ...FaultBite[]]>();
-  for (const bite of bites.toSorted((a, b) => a.startMs - b.startMs)) {
-    const group = groups.get(key(bite));
-    if (group === undefined) groups.set(key(bite), [bite]);
-    else group.push(bite);
-  }
-  return [...groups.values()];
+  const inOrder = bites.toSorted((a, b) => a.startMs - b.startMs);
+  return [...groupBy(inOrder, key).values()];
 }
 
 const seconds = (ms: number): string => (ms / 1000).toFixed(1);

@@ -2,7 +2,6 @@
 export { createDecoder } from './decoders.ts';
 export { type Effect, effectsOf, isReadingCall, isSafeMethod } from './effects.ts';
 export { type Access, type Decoder, type Exchange, hasFoundNothing, isRedisScript, oneLine, wholeAccess } from './exchange.ts';
-export { groupBy } from './group-by.ts';
 export { HttpDecoder } from './http-decoder.ts';
 export { asUtf8, HttpMessage, HttpReader, readHttpMessage, SEND_MAIL } from './http-reader.ts';
 export { bodyInWords, GRPC, requestLineOf, requestOfCall } from './http2/call-words.ts';

@@ -4,7 +4,7 @@
  * returns, must grow. A write `[token, value]` must not be accepted after one with a greater token (Kleppmann 2016).
  * Each key is a lock.
  */
-import type { Value } from '../../core/index.ts';
+import { groupBy, type Value } from '../../core/index.ts';
 import { OK, type TraceView } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
 import type { Budget, Checker, CheckResult } from '../checker.ts';
@@ -108,14 +108,7 @@ function holdsOf(view: TraceView): ReadonlyMap<number, Hold> {
 }
 
 function byKey(view: TraceView, rows: readonly number[]): ReadonlyMap<number, readonly number[]> {
-  const groups = new Map<number, number[]>();
-  for (const row of rows) {
-    const key = view.history.key[row] as number;
-    const group = groups.get(key);
-    if (group) group.push(row);
-    else groups.set(key, [row]);
-  }
-  return groups;
+  return groupBy(rows, (row) => view.history.key[row] as number);
 }
 
 function overlaps(holds: readonly Hold[], teller: Teller): readonly Breach[] {

@@ -1,5 +1,6 @@
 /** Finds out for each operation what has to come before it, which data it uses, how long its background work takes, and where its limit is. */
 
+import { groupBy } from '../../core/index.ts';
 import {
   type Experiment,
   MOST_CALLS,
@@ -9,7 +10,6 @@ import {
   type Timing,
   type Work,
 } from '../../experiments/index.ts';
-import { groupBy } from '../../traffic/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { isReader, type Knowledge } from '../judge.ts';
 import { type DataUse, hiddenWrites, intersects, joinUses, MEMORY } from './data-use.ts';

@@ -2,7 +2,7 @@
  * Numbers that the application or SQLite hands out in order, such as invoice numbers from INCR. As with a sequence, a gap does no harm,
  * and neither does the order in which two requests get theirs. A number that is handed out twice still shows.
  */
-import { groupBy } from '../../traffic/index.ts';
+import { groupBy } from '../../core/index.ts';
 import { type Fact, mapFact } from './facts.ts';
 import { fieldOf, leavesOf } from './values.ts';
 

@@ -2,7 +2,7 @@
 
 import { hash } from 'node:crypto';
 import type { Json } from '../../contents/index.ts';
-import { groupBy } from '../../traffic/index.ts';
+import { groupBy } from '../../core/index.ts';
 import { changedFields, type Fact } from './facts.ts';
 import type { Noise, Piece } from './noise.ts';
 import { labelTimes } from './times.ts';

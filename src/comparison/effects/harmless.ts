@@ -1,5 +1,6 @@
 /** Differences from a serial run that correct services have too: the traces of contention, of recovery and of caching. */
-import { groupBy, withoutValues } from '../../traffic/index.ts';
+import { groupBy } from '../../core/index.ts';
+import { withoutValues } from '../../traffic/index.ts';
 import type { Difference, Line } from './difference.ts';
 import { type Fact, mapFact } from './facts.ts';
 import { fieldOf, leavesOf } from './values.ts';

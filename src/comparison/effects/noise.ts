@@ -2,7 +2,7 @@
  * Learns which values are generated: those that differ between a serial run and its twin, which has other random numbers, counters,
  * times and latencies. Only the varying pieces of such a field count as generated. The rest of it, and all other fields, stay exact.
  */
-import { groupBy } from '../../traffic/index.ts';
+import { groupBy } from '../../core/index.ts';
 import type { Fact } from './facts.ts';
 import { leavesOf } from './values.ts';
 

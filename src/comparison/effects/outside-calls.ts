@@ -1,8 +1,9 @@
 /** The effects of calls to third parties. Their order matters only where one call replaces the effect of another. */
 
 import type { Json } from '../../contents/index.ts';
+import { groupBy } from '../../core/index.ts';
 import type { Outcome, OutsideCall } from '../../experiments/index.ts';
-import { GRPC, groupBy, isReadingCall, patternOfPath } from '../../traffic/index.ts';
+import { GRPC, isReadingCall, patternOfPath } from '../../traffic/index.ts';
 import { type Fact, plainFact } from './facts.ts';
 import { expand, isObject, leavesOf } from './values.ts';
 

@@ -3,6 +3,7 @@
  * servers have equal data. A server that was not compared may be wrong too, and is named in the evidence.
  */
 
+import { groupBy } from '../../core/index.ts';
 import type { Observation } from '../polling/observation.ts';
 import { type Answer, hasAnswered } from '../polling/view.ts';
 import type { Detector, Suspicion } from './detector.ts';
@@ -13,9 +14,7 @@ const isCompared = (answer: Answer): answer is Compared => answer.digest !== und
 
 /** Those with the same key together, the largest group first. */
 function grouped<K>(answers: readonly Compared[], keyOf: (answer: Compared) => K): readonly (readonly [K, readonly Compared[]])[] {
-  const keys = [...new Set(answers.map(keyOf))];
-  const groups = keys.map((key) => [key, answers.filter((answer) => keyOf(answer) === key)] as const);
-  return groups.sort(([, a], [, b]) => b.length - a.length);
+  return [...groupBy(answers, keyOf)].sort(([, a], [, b]) => b.length - a.length);
 }
 
 function judge(revision: number, answers: readonly Compared[], { views }: Observation): readonly Suspicion[] {

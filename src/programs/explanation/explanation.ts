@@ -1,7 +1,8 @@
 /** Makes the explanation of a failure from the traffic of its run. It states what happened, and names no cause. */
 
+import { groupBy } from '../../core/index.ts';
 import type { ExplainedActor, ExplainedStep, Explanation } from '../../report/index.ts';
-import { groupBy, oneLine } from '../../traffic/index.ts';
+import { oneLine } from '../../traffic/index.ts';
 import type { CallSites } from './call-sites.ts';
 import { type CitedOperation, citationOf } from './cited-operations.ts';
 import { type KnowledgeGap, knowledgeGapsOf } from './knowledge-gaps.ts';

@@ -5,7 +5,8 @@
  * * The user's code polls. What follows from an answer that delivered a job is that job, up to the answer to the next fetch.
  */
 
-import { groupBy, isRedisScript, withoutValues } from '../../traffic/index.ts';
+import { groupBy } from '../../core/index.ts';
+import { isRedisScript, withoutValues } from '../../traffic/index.ts';
 import type { CallSites, PackageFunction } from './call-sites.ts';
 import { type Fetch, fetchOf } from './fetches.ts';
 import type { Origin as AnyOrigin } from './origins.ts';

@@ -4,7 +4,8 @@
  * that it is the cause. Longer cycles, and races within one request, job or background process, are not found.
  */
 
-import { groupBy, type Overlap, overlapOf } from '../../traffic/index.ts';
+import { groupBy } from '../../core/index.ts';
+import { type Overlap, overlapOf } from '../../traffic/index.ts';
 import { isQueueScript } from './queue-statements.ts';
 import type { Statement } from './statements.ts';
 import { type Actor, isBackground } from './traffic.ts';

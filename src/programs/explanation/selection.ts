@@ -1,6 +1,7 @@
 /** Chooses the statements that an explanation shows, of the thousands that a run may have. */
 
-import { effectsOf, groupBy } from '../../traffic/index.ts';
+import { groupBy } from '../../core/index.ts';
+import { effectsOf } from '../../traffic/index.ts';
 import { fetchOf } from './fetches.ts';
 import { type Race, shapeOf } from './races.ts';
 import { isHeldUp, type Statement } from './statements.ts';

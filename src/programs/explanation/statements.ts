@@ -1,6 +1,7 @@
 /** The exchanges of a run, each with the actor that it belongs to and with the times at which its reads and writes count. */
 
-import { type Access, type Exchange, groupBy } from '../../traffic/index.ts';
+import { groupBy } from '../../core/index.ts';
+import type { Access, Exchange } from '../../traffic/index.ts';
 import { Session } from '../databases/replicas/session.ts';
 import type { CallSites, PackageFunction } from './call-sites.ts';
 import { assignJobs } from './jobs.ts';

@@ -1,7 +1,7 @@
 /** How the operations of a run ended. */
+import { groupBy } from '../../core/index.ts';
 import type { RunResult } from '../../simulation/index.ts';
 import { NONE, OK } from '../../trace/index.ts';
-import { groupBy } from '../../traffic/index.ts';
 import { isServerFailure } from '../run/operations/probe.ts';
 
 /** `code` is null for a success. */

@@ -1,7 +1,6 @@
 /** Learns what each release does alone, from undisturbed runs. Call its methods within a turn. */
-import { Random } from '../../../core/index.ts';
+import { groupBy, Random } from '../../../core/index.ts';
 import type { Plan } from '../../../simulation/index.ts';
-import { groupBy } from '../../../traffic/index.ts';
 import type { Subjects } from '../../run/operations/subject.ts';
 import type { UpgradedProgram } from '../../run/releases/release.ts';
 import { type Behaviour, commonExpectations, type Expectations, expectationsOfScript } from '../../run/rollout/oracle/behaviour.ts';

@@ -1,6 +1,6 @@
 /** Whether the steps that a rollout takes for migrations are migrations, and have done their work. Tools may exit with 0 although they have not. */
-import { LightconeError } from '../../../core/index.ts';
-import { groupBy, oneLine } from '../../../traffic/index.ts';
+import { groupBy, LightconeError } from '../../../core/index.ts';
+import { oneLine } from '../../../traffic/index.ts';
 import type { ProgramDatabases } from '../../databases/addresses.ts';
 import { createQueries } from '../../databases/queries.ts';
 import { isServerFailure } from '../../run/operations/probe.ts';

@@ -1,8 +1,9 @@
 /** What a release does alone, and what may therefore be expected of a mix of two releases. All of it is plain data, for plans. */
 
 import type { Json } from '../../../../contents/index.ts';
+import { groupBy } from '../../../../core/index.ts';
 import { plainValue } from '../../../../experiments/index.ts';
-import { type Effect, type Exchange, effectsOf, groupBy, withoutValues } from '../../../../traffic/index.ts';
+import { type Effect, type Exchange, effectsOf, withoutValues } from '../../../../traffic/index.ts';
 import { parseBody } from '../../../runtime/network/stubbed-host.ts';
 import type { RunOfProgram } from '../../run-of-program.ts';
 import type { LoggedOperation, Message, RolloutLog } from './log.ts';
