@@ -40,6 +40,7 @@ export {
 export { type GrpcStatus, grpcStatusInError, grpcStatusOf, statusOfCode } from './http2/grpc-status.ts';
 export { DEFAULT_TABLE_SIZE, encodeHeaders, HeaderDecoder, type HeaderField, HpackError, sizeOfField } from './http2/hpack.ts';
 export { decodeProtobuf, type ProtobufValue } from './http2/protobuf.ts';
+export { MessageSplitter } from './message-splitter.ts';
 export { MongodbDecoder, type MongodbExchange } from './mongodb/decoder.ts';
 export { documentsIn, errorInReply, foundIn, MONGODB_PORT, mongodbInWords } from './mongodb/in-words.ts';
 export {
@@ -56,7 +57,7 @@ export { MongodbRequests } from './mongodb/requests.ts';
 export { MysqlDecoder } from './mysql/decoder.ts';
 export { decodeWithBinaryStrings, inStandardSql, PLAIN_COMMENT, QUOTED } from './mysql/dialect.ts';
 export { MYSQL_PORT, mysqlInWords } from './mysql/in-words.ts';
-export { commands, errorIn, Fields, marks, Packets, sqlIn } from './mysql/packets.ts';
+export { commands, encodePacket, errorIn, Fields, marks, Packets, sqlIn } from './mysql/packets.ts';
 export { MysqlRequests } from './mysql/requests.ts';
 export { type Overlap, overlapOf } from './overlap.ts';
 export { PostgresDecoder } from './postgres/decoder.ts';

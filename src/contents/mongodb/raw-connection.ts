@@ -2,7 +2,7 @@
 
 import { connect, type Socket } from 'node:net';
 import { bson } from '../../lazy-packages/index.ts';
-import { type Document, encodeCommand, errorInReply } from '../../traffic/index.ts';
+import { type Document, encodeCommand, errorInReply, MessageSplitter } from '../../traffic/index.ts';
 import type { ServerAddress } from '../store.ts';
 
 /** The header, the flags, and the kind of the first section. */
@@ -70,17 +70,9 @@ export class RawConnection {
 
   #connect(): Socket {
     const socket = connect(this.#address.port, this.#address.host).setNoDelay(true);
-    let [pieces, length, needed]: [Buffer[], number, number] = [[], 0, BODY_OFFSET];
+    const splitter = new MessageSplitter(BODY_OFFSET, (head) => head.readInt32LE());
     socket.on('data', (piece: Buffer) => {
-      pieces.push(piece);
-      length += piece.length;
-      while (length >= needed) {
-        const bytes = Buffer.concat(pieces);
-        needed = bytes.readInt32LE();
-        if (length < needed) return;
-        this.#waiting.shift()?.resolve(bytes.subarray(BODY_OFFSET, needed));
-        [pieces, length, needed] = [[bytes.subarray(needed)], length - needed, BODY_OFFSET];
-      }
+      for (const message of splitter.add(piece)) this.#waiting.shift()?.resolve(message.subarray(BODY_OFFSET));
     });
     socket.on('error', () => socket.destroy());
     socket.on('close', () => {

@@ -1,6 +1,6 @@
 /** Fetches a part of the binary log as a replica does. The server ends the connection after each dump. */
 import { connect } from 'node:net';
-import { commands, errorIn, marks, Packets } from '../../traffic/index.ts';
+import { commands, encodePacket, errorIn, marks, Packets } from '../../traffic/index.ts';
 import { cannotCompare, type ServerAddress } from '../store.ts';
 
 export interface Position {
@@ -24,17 +24,12 @@ const UTF8MB4 = 45;
 /** Without it, the server rewrites the events that old replicas do not know. */
 const DECLARE_CAPABILITY = 'SET @mariadb_slave_capability = 4';
 
-function packetOf(sequence: number, fixed: Buffer, text: string): Buffer {
-  const packet = Buffer.concat([Buffer.of(0, 0, 0, sequence), fixed, Buffer.from(text)]);
-  packet.writeUIntLE(packet.length - 4, 0, 3);
-  return packet;
-}
 
 function loginPacket(): Buffer {
   const fixed = Buffer.alloc(32);
   fixed.writeUInt32LE(CAPABILITIES);
   fixed.writeUInt8(UTF8MB4, 8);
-  return packetOf(1, fixed, 'root\0\0mysql_native_password\0');
+  return encodePacket(1, fixed, Buffer.from('root\0\0mysql_native_password\0'));
 }
 
 function dumpPacket({ file, offset }: Position): Buffer {
@@ -42,12 +37,12 @@ function dumpPacket({ file, offset }: Position): Buffer {
   fixed.writeUInt8(BINLOG_DUMP);
   fixed.writeUInt32LE(offset, 1);
   fixed.writeUInt16LE(STOP_AT_END, 5);
-  return packetOf(0, fixed, file);
+  return encodePacket(0, fixed, Buffer.from(file));
 }
 
 /** Returns each event from `start` to the end of the log, with its header. */
 function dumpFrom({ host, port }: ServerAddress, start: Position): Promise<readonly Buffer[]> {
-  const requests = [loginPacket(), packetOf(0, Buffer.of(commands.query), DECLARE_CAPABILITY), dumpPacket(start)];
+  const requests = [loginPacket(), encodePacket(0, Buffer.of(commands.query), Buffer.from(DECLARE_CAPABILITY)), dumpPacket(start)];
   const packets = new Packets();
   const events: Buffer[] = [];
   return new Promise((resolve, reject) => {

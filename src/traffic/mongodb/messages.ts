@@ -1,4 +1,5 @@
 /** The messages of MongoDB's wire protocol: OP_MSG, and the OP_QUERY and OP_REPLY of a connection's first `hello`. */
+import { MessageSplitter } from '../message-splitter.ts';
 import { bson } from '../../lazy-packages/index.ts';
 
 export type Document = { readonly [field: string]: unknown };
@@ -82,27 +83,18 @@ function readMessage(bytes: Buffer): Message {
   return { body: readSections(sections), moreToCome: (bits & flags.moreToCome) !== 0 };
 }
 
+function lengthOf(head: Buffer): number {
+    const length = head.readInt32LE(0);
+    if (length < HEADER_BYTES || length > MOST_BYTES) throw new RangeError(`a message cannot have ${length} bytes`);
+    return length;
+}
+
 /** Reads one direction of a connection. */
 export class MongodbMessages {
-  #pieces: Uint8Array[] = [];
-  #length = 0;
-  #needed = HEADER_BYTES;
+  readonly #splitter = new MessageSplitter(HEADER_BYTES, lengthOf);
 
   /** Returns the messages that `data` completes. Throws if the bytes break the protocol. */
   add(data: Uint8Array): readonly Message[] {
-    this.#pieces.push(data);
-    this.#length += data.length;
-    if (this.#length < this.#needed) return [];
-    const messages: Message[] = [];
-    let rest = Buffer.concat(this.#pieces);
-    for (;;) {
-      this.#needed = rest.length < HEADER_BYTES ? HEADER_BYTES : rest.readInt32LE(0);
-      if (this.#needed < HEADER_BYTES || this.#needed > MOST_BYTES) throw new RangeError(`a message cannot have ${this.#needed} bytes`);
-      if (rest.length < this.#needed) break;
-      messages.push(readMessage(rest.subarray(0, this.#needed)));
-      rest = rest.subarray(this.#needed);
-    }
-    [this.#pieces, this.#length] = [[rest], rest.length];
-    return messages;
+    return this.#splitter.add(data).map(readMessage);
   }
 }

@@ -1,4 +1,5 @@
 /** The packets of MySQL's client/server protocol, which MariaDB shares, and the fields within them. */
+import { MessageSplitter } from '../message-splitter.ts';
 
 export const commands = { quit: 0x01, query: 0x03, prepare: 0x16, execute: 0x17, longData: 0x18, closeStatement: 0x19 } as const;
 /** The first byte of an answer. */
@@ -16,33 +17,25 @@ export interface Packet {
 
 /** Reads one direction of a connection. */
 export class Packets {
-  #pieces: Uint8Array[] = [];
-  #length = 0;
-  #needed = HEADER_BYTES;
+  readonly #splitter = new MessageSplitter(HEADER_BYTES, (head) => HEADER_BYTES + head.readUIntLE(0, 3));
   #begun: Packet | null = null;
 
   /** Returns the packets that `data` completes. */
   add(data: Uint8Array): readonly Packet[] {
-    this.#pieces.push(data);
-    this.#length += data.length;
-    if (this.#length < this.#needed) return [];
-    const packets: Packet[] = [];
-    let rest = Buffer.concat(this.#pieces);
-    for (;;) {
-      this.#needed = HEADER_BYTES + (rest.length < HEADER_BYTES ? 0 : rest.readUIntLE(0, 3));
-      if (rest.length < this.#needed) break;
-      const part = rest.subarray(HEADER_BYTES, this.#needed);
-      const begun: Packet | null = this.#begun;
-      const packet: Packet = begun
-        ? { ...begun, payload: Buffer.concat([begun.payload, part]) }
-        : { sequence: rest.readUInt8(3), payload: part };
+    return this.#splitter.add(data).flatMap((bytes) => {
+      const [begun, part] = [this.#begun, bytes.subarray(HEADER_BYTES)];
+      const packet = begun ? { ...begun, payload: Buffer.concat([begun.payload, part]) } : { sequence: bytes.readUInt8(3), payload: part };
       this.#begun = part.length === FULL ? packet : null;
-      if (this.#begun === null) packets.push(packet);
-      rest = rest.subarray(this.#needed);
-    }
-    [this.#pieces, this.#length] = [[rest], rest.length];
-    return packets;
+      return this.#begun === null ? [packet] : [];
+    });
   }
+}
+
+/** The payload, which is the parts in turn, has to fit one packet. */
+export function encodePacket(sequence: number, ...parts: readonly Buffer[]): Buffer {
+  const packet = Buffer.concat([Buffer.of(0, 0, 0, sequence), ...parts]);
+  packet.writeUIntLE(packet.length - HEADER_BYTES, 0, 3);
+  return packet;
 }
 
 /** Reads the fields of a payload in turn. Its methods throw beyond the end. */

@@ -1,7 +1,7 @@
 /** Offers TLS to a client of MySQL, and repeats a login that failed for its user, its password or its database as `root`. */
 
 import { SYSTEM_DATABASE } from '../../../contents/index.ts';
-import { commands, errorIn, Fields, marks, Packets, sqlIn } from '../../../traffic/index.ts';
+import { commands, encodePacket, errorIn, Fields, marks, Packets, sqlIn } from '../../../traffic/index.ts';
 import type { AdapterLink, ClientAdapter } from '../../runtime/network/routes.ts';
 import { knowsMysqlCollations, translateCommand } from '../mysql/mariadb-syntax.ts';
 import type { Logins } from './logins.ts';
@@ -57,11 +57,6 @@ function encodeResponse({ fixed, user, proof, database, plugin, attributes }: Ha
   return Buffer.concat([fixed, text(user), proof, text(database), text(plugin), attributes]);
 }
 
-function packet(sequence: number, payload: Buffer): Buffer {
-  const head = Buffer.alloc(4, sequence);
-  head.writeUIntLE(payload.length, 0, 3);
-  return Buffer.concat([head, payload]);
-}
 
 function offerTls(greeting: Buffer): Buffer {
   const changed = Buffer.from(greeting);
@@ -139,11 +134,11 @@ export class MysqlLogin implements ClientAdapter {
   }
 
   #toServer(payload: Buffer): void {
-    this.#link.toServer(packet(this.#serverSequence++, payload));
+    this.#link.toServer(encodePacket(this.#serverSequence++, payload));
   }
 
   #toClient(payload: Buffer): void {
-    this.#link.toClient(packet(this.#clientSequence++, payload));
+    this.#link.toClient(encodePacket(this.#clientSequence++, payload));
   }
 
   #logIn(response: HandshakeResponse): void {

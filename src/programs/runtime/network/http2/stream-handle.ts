@@ -1,5 +1,6 @@
 /** Stands in for the native `Http2Stream` below Node's stream of that name. Its public members have the names that Node.js calls. */
 
+import { joinChunks } from '../write-chunks.ts';
 import { AsyncResource } from 'node:async_hooks';
 import { ErrorCode, type HeaderField } from '../../../../traffic/index.ts';
 import { captureScope } from '../scopes.ts';
@@ -186,13 +187,8 @@ export class StreamHandle {
     return this.writeBuffer(request, Buffer.from(text, 'utf16le'));
   }
 
-  /** Unless `allBuffers`, each chunk is followed by its encoding. */
   writev(request: HandleRequest | null, chunks: readonly (Uint8Array | string)[], allBuffers: boolean): WriteResult {
-    const parts = chunks.flatMap((chunk, i) => {
-      if (!allBuffers && i % 2 === 1) return [];
-      return [typeof chunk === 'string' ? Buffer.from(chunk, chunks[i + 1] as BufferEncoding) : chunk];
-    });
-    return this.writeBuffer(request, Buffer.concat(parts));
+    return this.writeBuffer(request, joinChunks(chunks, allBuffers));
   }
 
   /** Returns 1, which says that it has finished synchronously. */
