@@ -17,6 +17,7 @@ export const layers: { readonly [module: string]: number } = {
   core: 0,
   'real-time': 0,
   'lazy-packages': 0,
+  'optional-files': 0,
   'shell-words': 0,
   clocks: 1,
   trace: 1,

@@ -1,7 +1,6 @@
 export { acceptedReason, acceptLine } from '../comparison/index.ts';
 export type { HostRequest } from '../traffic/index.ts';
 export { databaseNames, diagnoseEngine, type EngineDiagnosis, enginesOfPlan } from './databases/databases.ts';
-export type { Failover } from './databases/replicas/cluster.ts';
 export { type ReplicaCoverage, replicaLines } from './databases/replicas/coverage.ts';
 export {
   type CheckedProgram,

@@ -1,6 +1,8 @@
 /** The values that are compared: JSON whose embedded documents are parsed, and whose order of items does not count. */
+
 import { hash } from 'node:crypto';
 import type { Json, JsonObject } from '../../contents/index.ts';
+import { parseJson } from '../../core/index.ts';
 import { withoutValuesInNames } from '../../traffic/index.ts';
 
 export const isObject = (value: Json | undefined): value is JsonObject =>
@@ -17,11 +19,7 @@ const isValueKey = (key: string): boolean => /^\d+$|\d{4}/.test(key) || (key.len
 
 function parseText(text: string): Json {
   if (text.length <= LONGEST_TEXT && FORM.test(text)) return Object.fromEntries(new URLSearchParams(text));
-  try {
-    return /^\s*[[{]/.test(text) ? (JSON.parse(text) as Json) : text;
-  } catch {
-    return text;
-  }
+  return /^\s*[[{]/.test(text) ? (parseJson(text, text) as Json) : text;
 }
 
 /** Parses JSON and forms within strings. Keys that are values become values, so that the path of each leaf is the same in all runs. */

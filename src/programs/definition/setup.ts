@@ -1,8 +1,9 @@
 /** The `setup` of a program, as its user gives it: the steps that bring its databases into their first state. */
+
 import { realpathSync, statSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { LightconeError, type OptionFields } from '../../core/index.ts';
+import { isObject, LightconeError, type OptionFields } from '../../core/index.ts';
 import { type DatabaseName, sqlDatabases, sqlTargetOf } from '../databases/databases.ts';
 import { type Dialect, readMigrations, type SqlFile } from '../databases/migrations.ts';
 import { SQL_FILE } from '../databases/sql-files/folder.ts';
@@ -67,8 +68,7 @@ const invalid = ({ field, source }: Place, what: string, code: 'LC_USAGE' | 'LC_
 const isPath = (given: unknown): given is string | URL =>
   (typeof given === 'string' && given !== '') || (given instanceof URL && given.protocol === 'file:');
 
-const isRecord = (given: unknown): given is { readonly [field: string]: unknown } =>
-  typeof given === 'object' && given !== null && !Array.isArray(given) && !(given instanceof URL);
+export const isRecord = (given: unknown): given is { readonly [field: string]: unknown } => isObject(given) && !(given instanceof URL);
 
 const pathOf = (given: string | URL, base: URL): string =>
   String(given).startsWith('file:') ? fileURLToPath(given) : resolve(fileURLToPath(new URL('.', base)), String(given));

@@ -1,8 +1,10 @@
 /** The `upgradeFrom` of a program: the release that runs in production, and that the working tree is to replace. */
+
 import type { OptionFields } from '../../core/index.ts';
 import type { DatabaseAddresses } from '../databases/addresses.ts';
 import { checkDefinitionFields, refuseDefinition } from './deployment.ts';
 import type { SetupStep } from './setup.ts';
+import { isRecord } from './setup.ts';
 
 /** The previous release, and how it differs from the definition. */
 export interface UpgradeOptions {
@@ -22,8 +24,6 @@ const UPGRADE_FIELDS: OptionFields<UpgradeOptions> = { from: 'refuse', build: 'r
 
 const isText = (value: unknown): value is string => typeof value === 'string' && value.trim() !== '';
 const isRelease = (value: unknown): value is string | URL => isText(value) || (value instanceof URL && value.protocol === 'file:');
-const isRecord = (value: unknown): value is object =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof URL);
 
 /** Throws LC_USAGE. `migrate` is checked when the migrations are chosen. */
 export function checkedUpgrade(given: unknown, source: string): UpgradeOptions {

@@ -1,9 +1,11 @@
 /** Finds the env files that the services of a program may read, and makes the redactor for their secrets. */
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+
+import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseEnv } from 'node:util';
+import { isFile, namesIn } from '../../../optional-files/index.ts';
 import { unlogged } from '../../runtime/cache/results.ts';
 import { outside } from '../../runtime/process/life.ts';
 import type { CheckedService } from '../definition.ts';
@@ -17,22 +19,8 @@ export const ENV_FILE = /^\.env(rc|[._-].*)?$|\.env$/;
 const EXAMPLE = /(^|[._-])(ex[ae]mpl[eo]|ejemplo|sample|template|tpl|dist|defaults|schema)([._-]|$)/i;
 const SUBFOLDERS = ['.', 'env', 'config'];
 
-/** A named pipe would block, and a folder `.env` is Python's. */
-function isFile(path: string): boolean {
-  try {
-    return statSync(path).isFile();
-  } catch {
-    return false;
-  }
-}
-
-function envFilesIn(folder: string): readonly string[] {
-  try {
-    return readdirSync(folder).flatMap((name) => (ENV_FILE.test(name) ? [join(folder, name)] : []));
-  } catch {
-    return [];
-  }
-}
+const envFilesIn = (folder: string): readonly string[] =>
+  namesIn(folder).flatMap((name) => (ENV_FILE.test(name) ? [join(folder, name)] : []));
 
 /** Each variable as it is written and as it is expanded. A file that cannot be read cannot be read by a service either. */
 function variablesIn(path: string): readonly (readonly [string, string])[] {
@@ -43,6 +31,7 @@ function variablesIn(path: string): readonly (readonly [string, string])[] {
       return [];
     }
   };
+  // A named pipe would block, and a folder `.env` is Python's.
   if (!isFile(path)) return [];
   // A service may read the file with either parser.
   const parsed = [...attempt(() => readDotenv(path)), ...attempt(() => parseEnv(readFileSync(path, 'utf8').replace(/=[ \t]+$/gm, '=')))];

@@ -1,4 +1,5 @@
 /** Tells which values of environment variables are secret. A value is, unless its name or its form shows that it is harmless. */
+import { percentDecode } from '../../../core/index.ts';
 
 const oneOf = (...lines: readonly string[]): RegExp => new RegExp(`^(${lines.join('|')})$`, 'i');
 
@@ -32,14 +33,6 @@ const looksRandom = (text: string): boolean =>
   text.split(/[^a-z\d]+/i).some((word) => word.length >= 16 && /\d/.test(word) && /[a-z]/i.test(word)) ||
   /[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/i.test(text);
 
-function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
-}
-
 /** The password of a URL, a token in place of its user or in its path, and its secret parameters. */
 function secretsOfUrl(url: string): readonly string[] {
   // A password may hold any character, since not everybody encodes it.
@@ -49,7 +42,7 @@ function secretsOfUrl(url: string): readonly string[] {
   // Over HTTP, a user without a password is a token, as in the DSN of Sentry.
   const token = password.length === 0 && /^http/i.test(url) ? [user] : [];
   const parts = [password.join(':'), ...token, ...[user, ...path].filter(looksRandom), ...secretFields(rest)];
-  return parts.flatMap((part) => [part, decoded(part)]);
+  return parts.flatMap((part) => [part, percentDecode(part)]);
 }
 
 const secretFields = (text: string): readonly string[] =>

@@ -1,4 +1,5 @@
 /** The cookies of one client. A browser sees all instances of a service at one address, which a load balancer serves over HTTPS. */
+import { percentDecode } from '../../../core/index.ts';
 import { toughCookie } from '../../../lazy-packages/index.ts';
 
 export interface StoredCookie {
@@ -61,10 +62,6 @@ export class CookieJar {
   /** The value of the latest cookie with that name, without percent-encoding. */
   read(name: string): string | undefined {
     const value = this.cookies.findLast((cookie) => cookie.name === name && isAlive(cookie))?.value;
-    try {
-      return value && decodeURIComponent(value);
-    } catch {
-      return value;
-    }
+    return value && percentDecode(value);
   }
 }

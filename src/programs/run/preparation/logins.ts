@@ -1,4 +1,5 @@
 /** The logins that `prepare` has left in `state`: when they expire, and which values they consist of. */
+import { isObject, parseJson } from '../../../core/index.ts';
 import { refusesLogin } from '../../../experiments/index.ts';
 import { jarOf } from '../client/client.ts';
 import { containersOf, membersOf } from './state-snapshot.ts';
@@ -12,13 +13,9 @@ const TRUSTED_MS = 240_000;
 export const LOGIN_ADVICE = 'give tokens a longer life in `env`, or log in again where it is needed';
 
 function claimsIn(text: string): readonly { readonly [name: string]: unknown }[] {
-  return [...text.matchAll(JSON_WEB_TOKEN)].flatMap(([, payload = '']) => {
-    try {
-      return [JSON.parse(Buffer.from(payload, 'base64url').toString())];
-    } catch {
-      return [];
-    }
-  });
+  return [...text.matchAll(JSON_WEB_TOKEN)]
+    .map(([, payload = '']) => parseJson(Buffer.from(payload, 'base64url').toString()))
+    .filter(isObject);
 }
 
 export class Logins {

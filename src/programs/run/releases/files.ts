@@ -1,20 +1,13 @@
 /** Lists and copies the files of a release. */
-import { constants, copyFileSync, type Dirent, mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
+
+import { constants, copyFileSync, type Dirent, mkdirSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import { entriesOf, readText } from '../../../optional-files/index.ts';
 import { isInside } from './paths.ts';
 
 export interface FoundFile {
   readonly path: string;
   readonly entry: Dirent;
-}
-
-/** Empty for a folder that cannot be read. */
-export function entriesOf(folder: string): readonly Dirent[] {
-  try {
-    return readdirSync(folder, { withFileTypes: true }).sort((a, b) => (a.name < b.name ? -1 : 1));
-  } catch {
-    return [];
-  }
 }
 
 /** Everything below the folder, parents first, without installed packages and git's own files. It follows no link. */
@@ -27,15 +20,7 @@ export function filesIn(folder: string): readonly FoundFile[] {
 }
 
 /** With Unix line ends. Undefined for a file that cannot be read. */
-export function textOf(path: string): string | undefined {
-  try {
-    return readFileSync(path, 'utf8')
-      .replace(/^\uFEFF/, '')
-      .replaceAll('\r\n', '\n');
-  } catch {
-    return undefined;
-  }
-}
+export const textOf = (path: string): string | undefined => readText(path)?.replace(/^\uFEFF|\r(?=\n)/g, '');
 
 /** Never a hard link: a build that writes to the copy would change the original. */
 export function copyFiles(from: string, to: string): void {

@@ -1,16 +1,10 @@
 /** A previous release that is given as a folder. */
-import { existsSync, readdirSync } from 'node:fs';
+
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { namesIn } from '../../../optional-files/index.ts';
 import { ancestorsOf, previousPathOf } from './paths.ts';
 import { homeOf, type Service } from './services.ts';
-
-function namesIn(folder: string): readonly string[] {
-  try {
-    return readdirSync(folder);
-  } catch {
-    return [];
-  }
-}
 
 /** The share of the names in either folder that both have. */
 function similarity(one: string, other: string): number {

@@ -1,19 +1,20 @@
 /** The files that belong to the machine and are in no commit, such as `.env` and keys. The previous release gets those of the working tree. */
-import { existsSync, lstatSync, mkdirSync, readFileSync, realpathSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+
+import { existsSync, lstatSync, mkdirSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, relative } from 'node:path';
+import { isFile, isFolder } from '../../../optional-files/index.ts';
 import { ENV_FILE, envFilesAround } from '../../definition/secrets/env-secrets.ts';
 import { filesIn } from './files.ts';
 import { isTracked, untrackedIn } from './git.ts';
 import { LOCK_FILES } from './packages/packages.ts';
 import { withoutDatabases } from './packages/tools.ts';
-import { type Folders, isFolder, isInPackages, isInside, previousPathOf } from './paths.ts';
+import { type Folders, isInPackages, isInside, previousPathOf } from './paths.ts';
 
 const SETTINGS_FILE = /\.(json5?|ya?ml|toml|ini|conf|pem|key|crt|cert|pub|p8|p12|pfx)$|^\.npmrc$/;
 const SETTINGS_FOLDER = /^\.?(certs?|certificates|config|credentials|env|keys|secrets|ssl)$/;
 /** Such as `config/config.js`. With a source beside it, it is built code. */
 const SETTINGS_CODE = /(^|\/)(config\/[\w.-]+|(config|secrets?|credentials|keys)(\.local)?)\.[cm]?js$/;
 
-const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile();
 const isEnvFile = (path: string): boolean => ENV_FILE.test(basename(path));
 
 function isSettingsFile(path: string): boolean {

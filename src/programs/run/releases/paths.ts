@@ -1,12 +1,12 @@
 /** Translates the paths of the working tree into those of the previous release. */
-import { existsSync, realpathSync, statSync } from 'node:fs';
+
+import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { isFolder } from '../../../optional-files/index.ts';
 import type { PreviousRelease } from './release.ts';
 
 export type Folders = PreviousRelease['folders'];
-
-export const isFolder = (path: string): boolean => existsSync(path) && statSync(path).isDirectory();
 
 /** A folder is inside itself. */
 export function isInside(folder: string, path: string): boolean {

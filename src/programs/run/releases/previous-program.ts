@@ -1,9 +1,11 @@
 /** The definition of the working tree, with its paths translated into the previous release. */
+
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, isAbsolute, relative, resolve } from 'node:path';
 import { unescape as unescapeUrl } from 'node:querystring';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { LightconeError } from '../../../core/index.ts';
+import { isFolder } from '../../../optional-files/index.ts';
 import { sqlTargetOf } from '../../databases/databases.ts';
 import { type Dialect, readMigrations } from '../../databases/migrations.ts';
 import { type CheckedService, checkedService, type ServiceDefinition } from '../../definition/definition.ts';
@@ -11,7 +13,7 @@ import { type CheckedOperations, OPERATIONS_FIELDS } from '../../definition/oper
 import { type CheckedStep, shortPath } from '../../definition/setup.ts';
 import { outside } from '../../runtime/process/life.ts';
 import { namesFile, parseNodeOptions } from '../../runtime/start/node-options.ts';
-import { ancestorsOf, type Folders, isFolder, isInside, packageFolderOf, pathOf, previousPathOf, realPathOf } from './paths.ts';
+import { ancestorsOf, type Folders, isInside, packageFolderOf, pathOf, previousPathOf, realPathOf } from './paths.ts';
 import type { PreviousRelease } from './release.ts';
 import { previousEntryOf, type Service, type Services } from './services.ts';
 

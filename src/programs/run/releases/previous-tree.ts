@@ -1,8 +1,10 @@
 /** Provides the files of the previous release: a folder that is ready to run as it is, or else a tree in the cache. */
+
 import { existsSync, lstatSync, mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
+import { entriesOf } from '../../../optional-files/index.ts';
 import { exportCommit } from './export-commit.ts';
-import { copyFiles, entriesOf, filesIn, repairLinks, textOf } from './files.ts';
+import { copyFiles, filesIn, repairLinks, textOf } from './files.ts';
 import { isTracked, sparsePatternsOf } from './git.ts';
 import { linkLocalFiles, localFilesOf, missingLocalFiles, withLocalFiles } from './local-files.ts';
 import { type Built, buildRelease, installationsOf, prismaPackagesOf } from './packages/build.ts';

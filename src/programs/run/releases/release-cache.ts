@@ -2,6 +2,7 @@
  * The previous releases in the user's cache folder. Builds record their own path, so a release is made in its final folder, and a
  * link named after its key then publishes it in one step. A folder that no link names is unfinished, and is never read.
  */
+
 import { createHash } from 'node:crypto';
 import {
   existsSync,
@@ -20,6 +21,7 @@ import {
 import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
 import { LightconeError } from '../../../core/index.ts';
+import { namesIn } from '../../../optional-files/index.ts';
 import { cacheFolder, temporaryCacheFolder } from '../../runtime/cache/folder.ts';
 import { unlogged } from '../../runtime/cache/results.ts';
 import { isInPackages } from './paths.ts';
@@ -48,14 +50,6 @@ function isRunning(pid: number): boolean {
     return process.kill(pid, 0);
   } catch {
     return false;
-  }
-}
-
-function namesIn(folder: string): readonly string[] {
-  try {
-    return readdirSync(folder);
-  } catch {
-    return [];
   }
 }
 

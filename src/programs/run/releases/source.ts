@@ -1,11 +1,13 @@
 /** Decides whether `upgradeFrom` names a folder or a commit. */
+
 import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
 import { LightconeError } from '../../../core/index.ts';
+import { isFolder } from '../../../optional-files/index.ts';
 import { shortPath } from '../../definition/setup.ts';
 import { currentFolderOf } from './folder.ts';
 import { repositoryOf, resolveRef, unknownRefError } from './git.ts';
-import { isFolder, pathOf } from './paths.ts';
+import { pathOf } from './paths.ts';
 import { homeOf, type Service } from './services.ts';
 
 /** `current` is the folder of the working tree to which the release corresponds. */

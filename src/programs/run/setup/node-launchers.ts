@@ -1,7 +1,9 @@
 /** Turns `node`, its TypeScript runners and the programs of installed packages into simulated processes. */
-import { closeSync, existsSync, openSync, readFileSync, readSync, realpathSync, statSync } from 'node:fs';
+
+import { closeSync, existsSync, openSync, readFileSync, readSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { isFile } from '../../../optional-files/index.ts';
 import { fileSystemOf } from '../../runtime/disk/file-system.ts';
 import { resolveInProject } from '../../runtime/modules/typescript-project.ts';
 import type { Life } from '../../runtime/process/life.ts';
@@ -23,8 +25,6 @@ const OTHER_PROGRAMS: readonly (readonly [RegExp, string])[] = [
 
 const notNode = (name: string, nextStep: string): CommandError =>
   new CommandError(`${name} is not a Node.js program, so it cannot be kept away from real servers and files`, nextStep);
-
-const isFile = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isFile() === true;
 
 /** The file of a program, as the `PATH` of a package's script leads to it. Throws a CommandError. */
 export function findProgram(program: string, { cwd }: Shell): string {

@@ -4,7 +4,7 @@ import { createServer, type IncomingMessage, ServerResponse } from 'node:http';
 import http2, { type Http2ServerRequest, type Http2ServerResponse } from 'node:http2';
 import type { Socket } from 'node:net';
 import { buffer } from 'node:stream/consumers';
-import { LightconeError, type Random } from '../../../core/index.ts';
+import { LightconeError, parseJson, type Random } from '../../../core/index.ts';
 import type { HostRequest } from '../../../traffic/index.ts';
 import { type Life, stopRun } from '../process/life.ts';
 import { divertHttp2 } from './http2/accept-http2.ts';
@@ -27,13 +27,7 @@ export interface CheckedHost {
 /** A lost answer is a reset, at once or after a silence that outlasts most timeouts. */
 const SILENCES_US = [0, 0, 8_000_000];
 
-export function parseBody(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return text;
-  }
-}
+export const parseBody = (text: string): unknown => parseJson(text, text);
 
 type Incoming = IncomingMessage | Http2ServerRequest;
 type Outgoing = ServerResponse | Http2ServerResponse;

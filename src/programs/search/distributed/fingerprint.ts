@@ -1,7 +1,9 @@
 /** What must be the same on two machines for a seed to mean the same on both, and how two such lists differ. */
+
 import { createHash, hash } from 'node:crypto';
 import { closeSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
+import { parseJson } from '../../../core/index.ts';
 import { ownVersions } from '../../../runner/index.ts';
 import { textOf } from '../../run/releases/files.ts';
 import { ownCodeFiles, ownRoot } from '../../runtime/cache/own-code.ts';
@@ -60,11 +62,8 @@ function versionsOfPackages(manifests: readonly string[]): Facts {
 }
 
 function versionIn(manifest: string): string {
-  try {
-    return String((JSON.parse(textOf(manifest) ?? '') as { readonly version?: unknown }).version);
-  } catch {
-    return 'unreadable';
-  }
+  const fields = parseJson(textOf(manifest) ?? '', null) as { readonly version?: unknown } | null;
+  return fields === null ? 'unreadable' : String(fields.version);
 }
 
 /** A definition may take these from environment variables, and a run without faults does not show them. */

@@ -2,15 +2,17 @@
  * Lists the files and installed packages of a project. A run may read any file, so every file counts unless it is known to
  * be irrelevant, or `.lightconeignore` names it. Labels are paths from the program's folder, and so the same in each checkout.
  */
-import { existsSync, realpathSync, type Stats, statSync } from 'node:fs';
+
+import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { matchesPattern } from '../../../comparison/index.ts';
+import { entriesOf, isFolder, statOf } from '../../../optional-files/index.ts';
 import type { CheckedService } from '../../definition/definition.ts';
 import { envFilesAround, envFilesOf, foldersUpFrom } from '../../definition/secrets/env-secrets.ts';
 import { startFolderOf } from '../../definition/start-fields.ts';
-import { entriesOf, textOf } from '../../run/releases/files.ts';
-import { ancestorsOf, isFolder, isInPackages, isInside } from '../../run/releases/paths.ts';
+import { textOf } from '../../run/releases/files.ts';
+import { ancestorsOf, isInPackages, isInside } from '../../run/releases/paths.ts';
 
 export const IGNORE_FILE = '.lightconeignore';
 /** What version control, editors, caches and logs write while a search runs. */
@@ -29,14 +31,6 @@ export const labelOf = (programFile: string, path: string): string =>
 /** The outermost package around the folder, within its repository. */
 const rootOf = (folder: string): string =>
   foldersUpFrom(realpathSync(folder)).findLast((each) => existsSync(join(each, 'package.json'))) ?? realpathSync(folder);
-
-function statOf(path: string): Stats | undefined {
-  try {
-    return statSync(path);
-  } catch {
-    return undefined;
-  }
-}
 
 /** In a line, `*` stands for any text. A line matches a path from the root, or the name of a file or folder. */
 function ignoredIn(root: string): (path: string) => boolean {

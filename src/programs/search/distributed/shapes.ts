@@ -1,5 +1,7 @@
 /** Checks the shape of data from another machine. A table must name each field of its type, so a new field cannot go unchecked. */
+
 import { types } from 'node:util';
+import { isObject } from '../../../core/index.ts';
 
 export type Shape = (value: unknown) => boolean;
 
@@ -29,18 +31,15 @@ export const listOf =
 
 export const counts: Shape = (value) => types.isMap(value) && [...value].every(([key, count]) => text(key) && amount(count));
 
-const isRecord = (value: unknown): value is { readonly [field: string]: unknown } =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
 export const recordOf =
   (shape: Shape): Shape =>
   (value) =>
-    isRecord(value) && Object.values(value).every(shape);
+    isObject(value) && Object.values(value).every(shape);
 
 /** An object with these fields and no others. */
 export const fields =
   <T>(table: { readonly [field in keyof T]-?: Shape }): Shape =>
   (value) =>
-    isRecord(value) &&
+    isObject(value) &&
     Object.keys(value).every((field) => Object.hasOwn(table, field)) &&
     Object.entries<Shape>(table).every(([field, shape]) => shape(value[field]));

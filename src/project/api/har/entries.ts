@@ -1,6 +1,7 @@
 /** The API calls among the entries of a HAR file. Any field of an entry may be missing or of another type. */
+import { parseJson } from '../../../core/index.ts';
 import { fileError, MEGABYTE, readInputFile } from '../source/input-file.ts';
-import { asArray, asObject, asString, type Fields, type Json, parseJson } from '../source/json.ts';
+import { asArray, asObject, asString, type Fields, type Json } from '../source/json.ts';
 import { type Encoding, METHODS, type Method } from '../source/source.ts';
 
 export interface RecordedCall {
@@ -54,7 +55,7 @@ function readBody(postData: Fields): RecordedCall['body'] | 'unreadable' {
     return { encoding: 'form', value: Object.fromEntries(text === '' ? readPairs(postData.params) : new URLSearchParams(text)), files: [] };
   if (text === '') return null;
   const value = parseJson(text);
-  return typeof value === 'object' && value !== null ? { encoding: 'json', value, files: [] } : 'unreadable';
+  return typeof value === 'object' && value !== null ? { encoding: 'json', value: value as Json, files: [] } : 'unreadable';
 }
 
 function readEntry(entry: unknown): RecordedCall | null {
@@ -78,7 +79,7 @@ function readEntry(entry: unknown): RecordedCall | null {
     status: typeof response.status === 'number' ? response.status : 0,
     responseHeaders: [...readHeaders(response.headers), ...cookies.map(([name, value]) => ['set-cookie', `${name}=${value}`] as const)],
     responseType,
-    answer: parseJson(content.encoding === 'base64' ? Buffer.from(text, 'base64').toString() : text),
+    answer: parseJson(content.encoding === 'base64' ? Buffer.from(text, 'base64').toString() : text) as Json | undefined,
   };
 }
 

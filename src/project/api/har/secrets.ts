@@ -1,4 +1,5 @@
 /** The secrets of a recording: whatever stands under a secret's name anywhere in it, and whatever looks like a key. */
+import { percentDecode } from '../../../core/index.ts';
 import { listScalars } from '../source/json.ts';
 import { isPasswordName, isSecretName, splitWords } from '../source/words.ts';
 import type { RecordedCall } from './entries.ts';
@@ -18,14 +19,6 @@ const isConfidential = (...names: readonly (string | number)[]): boolean => CONF
 function looksRandom(text: string): boolean {
   const isSlug = (word: string): boolean => /^([a-z]+[-_]){2}/.test(word);
   return (text.match(/[\w+=-]{20,}/g) ?? []).some((word) => /\d/.test(word) && /[a-z]/i.test(word) && !ID.test(word) && !isSlug(word));
-}
-
-function decode(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
 }
 
 function listInHeader(name: string, value: string): string[] {
@@ -68,7 +61,7 @@ export class Secrets {
   readonly #parts: readonly string[];
 
   constructor(calls: readonly RecordedCall[]) {
-    this.#whole = new Set(calls.flatMap(listSecrets).flatMap((secret) => (secret === '' ? [] : [secret, decode(secret)])));
+    this.#whole = new Set(calls.flatMap(listSecrets).flatMap((secret) => (secret === '' ? [] : [secret, percentDecode(secret)])));
     this.#parts = [...this.#whole].filter((secret) => secret.length >= MIN_PART_LENGTH);
   }
 
@@ -77,7 +70,7 @@ export class Secrets {
     const assignsSecret = (form: string): boolean =>
       [...form.matchAll(ASSIGNMENT)].some(([, name = '']) => isSecretName(name) || name === 'key');
     const hasKnown = (form: string): boolean => this.#whole.has(form) || this.#parts.some((secret) => form.includes(secret));
-    return [text, decode(text)].some((form) => hasKnown(form) || KEY_LIKE.test(form) || looksRandom(form) || assignsSecret(form));
+    return [text, percentDecode(text)].some((form) => hasKnown(form) || KEY_LIKE.test(form) || looksRandom(form) || assignsSecret(form));
   }
 
   /** For a key or a segment of a path. The password `password` must not take the field of that name with it. */

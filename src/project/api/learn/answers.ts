@@ -1,5 +1,6 @@
 /** Finds resources and tokens in answers and mails. */
-import { asObject, type Fields, isObject, listMembers, listScalars, type Member, type Path } from '../source/json.ts';
+import { isObject } from '../../../core/index.ts';
+import { asObject, type Fields, listMembers, listScalars, type Member, type Path } from '../source/json.ts';
 import { flatten, isCsrfName, singular } from '../source/words.ts';
 import { mailText, type ReceivedMail } from '../workflow/interpreter.ts';
 

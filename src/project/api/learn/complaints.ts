@@ -1,5 +1,6 @@
 /** Reads the validation messages of Joi, Zod, class-validator, Ajv, express-validator, Mongoose, Prisma and hand-written checks. */
-import { asArray, asObject, asString, isObject, listMembers, listScalars } from '../source/json.ts';
+import { isObject, parseJson } from '../../../core/index.ts';
+import { asArray, asObject, asString, listMembers, listScalars } from '../source/json.ts';
 import type { Shape } from '../source/source.ts';
 import { flatten, splitWords } from '../source/words.ts';
 import type { Answer } from '../workflow/interpreter.ts';
@@ -80,13 +81,7 @@ function readIssue(issue: unknown): Complaint[] {
 /** Some services put the JSON of their issues into a message. */
 function unwrap(body: unknown): unknown[] {
   const nested = listScalars(body).filter(({ value }) => /^\[\s*\{/.test(String(value)));
-  return nested.flatMap(({ value }) => {
-    try {
-      return [JSON.parse(String(value))];
-    } catch {
-      return [];
-    }
-  });
+  return nested.map(({ value }) => parseJson(String(value))).filter(Array.isArray);
 }
 
 /** `known`: the names of the request's fields. There is one complaint for each field. */

@@ -1,9 +1,10 @@
 /** Finds and reads an OpenAPI file. */
+
 import { basename, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { LightconeError } from '../../../core/index.ts';
+import { isObject, LightconeError, parseJson } from '../../../core/index.ts';
 import { fileError, readInputFile } from '../source/input-file.ts';
-import { type Fields, isObject, parseJson } from '../source/json.ts';
+import type { Fields } from '../source/json.ts';
 import { listProjectFiles, readForSearch } from '../source/project-files.ts';
 import type { ApiSource } from '../source/source.ts';
 import { describeApi, isDescription, MAX_DESCRIPTION_BYTES } from './document.ts';

@@ -1,5 +1,6 @@
 /** Turns the schemas of a description into shapes. References may be broken or cyclic. */
-import { asArray, asObject, asString, type Fields, isObject, type Json, valueAt } from '../source/json.ts';
+import { isObject } from '../../../core/index.ts';
+import { asArray, asObject, asString, type Fields, type Json, valueAt } from '../source/json.ts';
 import { withExample } from '../source/shapes.ts';
 import type { Property, Shape } from '../source/source.ts';
 import type { Libraries } from './libraries.ts';

@@ -1,5 +1,5 @@
 /** Finds the description that a running service serves. Served JavaScript is searched as text, and never run. */
-import { parseJson } from '../source/json.ts';
+import { parseJson } from '../../../core/index.ts';
 import { listProjectFiles, readForSearch } from '../source/project-files.ts';
 import type { ApiSource } from '../source/source.ts';
 import { describeApi, isDescription, MAX_DESCRIPTION_BYTES } from './document.ts';

@@ -1,4 +1,5 @@
 /** Walks over JSON of unknown structure. */
+import { isObject } from '../../../core/index.ts';
 
 export type Json = string | number | boolean | null | readonly Json[] | { readonly [key: string]: Json };
 export type Fields = { readonly [key: string]: unknown };
@@ -13,19 +14,9 @@ export interface Member<Value = unknown> {
 
 const MAX_DEPTH = 8;
 
-export const isObject = (value: unknown): value is Fields => typeof value === 'object' && value !== null && !Array.isArray(value);
 export const asObject = (value: unknown): Fields => (isObject(value) ? value : {});
 export const asArray = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 export const asString = (value: unknown): string => (typeof value === 'string' ? value : '');
-
-/** Returns undefined if the text is not JSON. */
-export function parseJson(text: string): Json | undefined {
-  try {
-    return JSON.parse(text) as Json;
-  } catch {
-    return undefined;
-  }
-}
 
 export function valueAt(root: unknown, path: Path): unknown {
   let value = root;

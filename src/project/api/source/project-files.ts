@@ -1,24 +1,17 @@
 /** Lists and reads the files that a project's authors wrote. */
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+
 import { join } from 'node:path';
+import { entriesOf, readText } from '../../../optional-files/index.ts';
 
 const SKIPPED = /^(\..*|node_modules|coverage|vendor|lightcone)$/;
 const MAX_FILES = 5000;
-
-function listFolder(folder: string) {
-  try {
-    return readdirSync(folder, { withFileTypes: true }).sort((a, b) => (a.name < b.name ? -1 : 1));
-  } catch {
-    return [];
-  }
-}
 
 /** The shallowest files come first. Symbolic links, hidden folders and dependencies are left out. */
 export function listProjectFiles(folders: readonly string[]): string[] {
   const queue = [...new Set(folders)];
   const files = new Set<string>();
   for (const folder of queue) {
-    for (const entry of listFolder(folder)) {
+    for (const entry of entriesOf(folder)) {
       if (entry.isDirectory() && !SKIPPED.test(entry.name)) queue.push(join(folder, entry.name));
       if (entry.isFile()) files.add(join(folder, entry.name));
     }
@@ -28,10 +21,4 @@ export function listProjectFiles(folders: readonly string[]): string[] {
 }
 
 /** Returns an empty text for a file that is too large or cannot be read: a search goes on without it. */
-export function readForSearch(path: string, maxBytes: number): string {
-  try {
-    return statSync(path).size > maxBytes ? '' : readFileSync(path, 'utf8');
-  } catch {
-    return '';
-  }
-}
+export const readForSearch = (path: string, maxBytes: number): string => readText(path, maxBytes) ?? '';

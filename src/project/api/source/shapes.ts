@@ -1,5 +1,6 @@
 /** Shapes from examples. */
-import { isObject, type Json } from './json.ts';
+import { isObject } from '../../../core/index.ts';
+import type { Json } from './json.ts';
 import type { Property, Shape } from './source.ts';
 
 const MAX_DEPTH = 6;

@@ -1,9 +1,11 @@
 /** A small service with the habits that make real ones hard to call, on a port of the loopback interface. */
+
 import { randomUUID } from 'node:crypto';
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
-import { asObject, type Fields, parseJson } from '../source/json.ts';
+import { parseJson } from '../../../core/index.ts';
+import { asObject, type Fields } from '../source/json.ts';
 import type { LiveService, ReceivedMail } from '../workflow/interpreter.ts';
 import { removeLater } from './leftovers.ts';
 

@@ -1,6 +1,7 @@
 /** Runs the steps of a workflow against the live service, as the rendered code will. */
+import { parseJson } from '../../../core/index.ts';
 import { type Client, createClient } from '../../../programs/index.ts';
-import { asArray, asObject, type Fields, parseJson, valueAt } from '../source/json.ts';
+import { asArray, asObject, type Fields, valueAt } from '../source/json.ts';
 import type { SeededAccount } from '../source/source.ts';
 import { ACCOUNT, type Expression, type Reference } from './expressions.ts';
 import { FUNCTIONS } from './functions.ts';

@@ -3,9 +3,10 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { LightconeError } from '../../../../core/index.ts';
+import { isFolder } from '../../../../optional-files/index.ts';
 import { shellWord } from '../../../../report/index.ts';
 import { textOf } from '../files.ts';
-import { ancestorsOf, type Folders, isFolder, isInPackages, isInside, packageFolderOf } from '../paths.ts';
+import { ancestorsOf, type Folders, isInPackages, isInside, packageFolderOf } from '../paths.ts';
 import { installRootOf, manifestOf, ownPackagesOf, packageFoldersIn, packageManagerOf } from './packages.ts';
 import { needsGenerating, type PrismaPackage, prismaPackageOf, prismaScriptOf } from './prisma-clients.ts';
 import { differenceOf, type Installation } from './same-dependencies.ts';

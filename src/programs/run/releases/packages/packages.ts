@@ -1,8 +1,11 @@
 /** The packages of a project: their manifests, the folder in which they are installed, and its package manager. */
+
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
+import { parseJson } from '../../../../core/index.ts';
+import { isFolder } from '../../../../optional-files/index.ts';
 import { filesIn, textOf } from '../files.ts';
-import { ancestorsOf, isFolder, isInPackages, isInside } from '../paths.ts';
+import { ancestorsOf, isInPackages, isInside } from '../paths.ts';
 
 type Ranges = { readonly [name: string]: string };
 
@@ -18,13 +21,7 @@ export interface Manifest {
 }
 
 /** Empty for a file that is missing or is no JSON object. */
-export function jsonOf<T extends object>(path: string): Partial<T> {
-  try {
-    return { ...JSON.parse(textOf(path) ?? '{}') };
-  } catch {
-    return {};
-  }
-}
+export const jsonOf = <T extends object>(path: string): Partial<T> => ({ ...(parseJson(textOf(path) ?? '') as T) });
 
 export const manifestOf = (folder: string): Manifest => jsonOf<Manifest>(join(folder, 'package.json'));
 

@@ -1,7 +1,9 @@
 /** The Prisma clients of the previous release. They are generated from its schema, so those of the working tree do not fit it. */
+
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
-import { entriesOf, filesIn, textOf } from '../files.ts';
+import { entriesOf } from '../../../../optional-files/index.ts';
+import { filesIn, textOf } from '../files.ts';
 import { isInPackages, packageFolderOf } from '../paths.ts';
 import { installedPackageOf, manifestOf } from './packages.ts';
 

@@ -1,8 +1,10 @@
 /** Decides whether the packages that the working tree has installed are those that the previous release needs. */
+
 import { existsSync, realpathSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { entriesOf, filesIn, textOf } from '../files.ts';
+import { entriesOf } from '../../../../optional-files/index.ts';
+import { filesIn, textOf } from '../files.ts';
 import { isInPackages } from '../paths.ts';
 import { dependenciesOf, installedPackageOf, jsonOf, LOCK_FILES, localFolderOf, manifestOf, packageManagerOf } from './packages.ts';
 
