@@ -62,7 +62,7 @@ export { MysqlRequests } from './mysql/requests.ts';
 export { type Overlap, overlapOf } from './overlap.ts';
 export { PostgresDecoder } from './postgres/decoder.ts';
 export { POSTGRES_PORT, postgresInWords } from './postgres/in-words.ts';
-export { fatal, type Message, messagesIn, PostgresMessages, query, startup, textsIn, VERSION } from './postgres/messages.ts';
+export { errorField, fatal, type Message, messagesIn, PostgresMessages, query, startup, textsIn, VERSION } from './postgres/messages.ts';
 export { PostgresRequests } from './postgres/requests.ts';
 export { valuesAt } from './postgres/values.ts';
 export { RedisDecoder } from './redis/decoder.ts';

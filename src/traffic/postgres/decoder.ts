@@ -6,7 +6,7 @@
 import type { Decoder, Exchange } from '../exchange.ts';
 import { SqlExecution, type Values } from '../sql-execution.ts';
 import { tokensOf } from '../sql-text.ts';
-import { type Message, PostgresMessages, textsIn, VERSION } from './messages.ts';
+import { errorField, type Message, PostgresMessages, textsIn, VERSION } from './messages.ts';
 import { afterTexts, boundValues, numbersAt, valuesAt } from './values.ts';
 
 const UNIQUE_VIOLATION = '23505';
@@ -48,8 +48,8 @@ class Execution {
   }
 
   fail(body: Buffer): void {
-    const field = (letter: string): string => (textsIn(body).find((text) => text.startsWith(letter)) ?? '').slice(1);
-    this.#statement.fail(field('C'), field('M'), field('C') === UNIQUE_VIOLATION);
+    const code = errorField(body, 'C');
+    this.#statement.fail(code, errorField(body, 'M'), code === UNIQUE_VIOLATION);
   }
 }
 

@@ -1,6 +1,6 @@
 /** How a diagram tells what PostgreSQL and its clients say: `INSERT INTO notes VALUES ($1, $2) | 1, a`, `INSERT 0 1`, `COMMIT`. */
 import { statementInWords, tokensOf } from '../sql-text.ts';
-import { textsIn } from './messages.ts';
+import { errorField, textsIn } from './messages.ts';
 
 export const POSTGRES_PORT = 5432;
 
@@ -33,11 +33,6 @@ function parameters(body: Buffer, isFirst: boolean): string {
   return values === '' ? statement : `${statement} | ${values}`;
 }
 
-const fieldOf = (body: Buffer, letter: string): string | undefined =>
-  textsIn(body)
-    .find((field) => field.startsWith(letter))
-    ?.slice(1);
-
 const statement = (sql = ''): string => statementInWords(tokensOf(sql), LONGEST_STATEMENT);
 
 type Words = { readonly [type: string]: (body: Buffer, isFirst: boolean) => string | undefined };
@@ -45,7 +40,7 @@ const asked: Words = { Q: (body) => statement(textsIn(body)[0]), P: (body) => st
 const answered: Words = {
   D: (body) => valuesFrom(body, 0),
   C: (body) => textsIn(body)[0],
-  E: (body) => fieldOf(body, 'M'),
+  E: (body) => errorField(body, 'M'),
   A: (body) => `notification ${textsIn(body.subarray(4)).join(' ')}`,
 };
 

@@ -11,6 +11,9 @@ export interface Message {
 /** Texts that end in a zero byte. */
 export const textsIn = (body: Buffer): readonly string[] => body.toString('utf8').split('\0');
 
+/** Of an error: `C` is its code, and `M` its message. Empty if it has no such field. */
+export const errorField = (body: Buffer, letter: string): string => (textsIn(body).find((text) => text.startsWith(letter)) ?? '').slice(1);
+
 export class PostgresMessages {
   #rest: Buffer = Buffer.alloc(0);
 

@@ -1,6 +1,6 @@
 /** Offers TLS to a client of PostgreSQL, and repeats a login that failed for its role or its database with ones that exist. */
 
-import { type Message, messagesIn, startup, textsIn, VERSION } from '../../../traffic/index.ts';
+import { errorField, messagesIn, startup, textsIn, VERSION } from '../../../traffic/index.ts';
 import type { AdapterLink, ClientAdapter } from '../../runtime/network/routes.ts';
 import type { Logins } from './logins.ts';
 
@@ -10,11 +10,6 @@ const SSL_REQUEST = 80_877_103;
 const BAD_ROLE = '28000';
 /** invalid_catalog_name. */
 const NO_DATABASE = '3D000';
-
-const codeOf = ({ body }: Message): string | undefined =>
-  textsIn(body)
-    .find((field) => field.startsWith('C'))
-    ?.slice(1);
 
 function parametersOf(message: Buffer): { readonly [name: string]: string } {
   const words = textsIn(message.subarray(8));
@@ -78,7 +73,7 @@ export class PostgresLogin implements ClientAdapter {
     this.#answer = Buffer.concat([this.#answer, data]);
     const outcome = messagesIn(this.#answer).find(({ type }) => type === 'E' || type === 'Z');
     if (outcome === undefined) return;
-    if (outcome.type === 'E' && this.#learnFrom(codeOf(outcome))) {
+    if (outcome.type === 'E' && this.#learnFrom(errorField(outcome.body, 'C'))) {
       this.#link.reconnect();
       this.#logIn();
       return;
@@ -89,7 +84,7 @@ export class PostgresLogin implements ClientAdapter {
   }
 
   /** Returns true if another attempt can succeed. */
-  #learnFrom(code: string | undefined): boolean {
+  #learnFrom(code: string): boolean {
     if (code === NO_DATABASE) return this.#sent.database === this.#database && this.#logins.addAlias(this.#link.life, this.#database);
     if (code !== BAD_ROLE || this.#sent.user === ADMINISTRATOR) return false;
     this.#logins.rejectedUsers.add(this.#user);
