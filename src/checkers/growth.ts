@@ -2,7 +2,7 @@
  * What appending makes of a value, and which compared values (those that some operation saw or expected) a state can still
  * become. Compared values are sorted so that all that begin alike stand together: then the answer is one range.
  */
-import { equalValues, type Value } from '../core/index.ts';
+import { equalValues, partitionPoint, type Value } from '../core/index.ts';
 import { type History, NONE } from '../trace/index.ts';
 import { type Domain, memoized, valueKey } from './domain.ts';
 import { type Growth, UNSEEN } from './model.ts';
@@ -32,16 +32,11 @@ export function appending(domain: Domain): Appending {
   compared.sort((x, y) => (x.key < y.key ? -1 : x.key > y.key ? 1 : 0));
   const places = new Map(compared.map(({ id }, place) => [id, place]));
   /** The first place whose text is no less than `text`, and does not begin with it if `past`. */
-  const bound = (text: string, past: boolean): number => {
-    let low = 0;
-    for (let high = compared.length; low < high; ) {
-      const middle = (low + high) >>> 1;
-      const { key } = compared[middle] as { readonly key: string };
-      if (key < text || (past && key.startsWith(text))) low = middle + 1;
-      else high = middle;
-    }
-    return low;
-  };
+  const bound = (text: string, past: boolean): number =>
+    partitionPoint(compared.length, (place) => {
+      const { key } = compared[place] as { readonly key: string };
+      return key < text || (past && key.startsWith(text));
+    });
   /** Only a list grows out of what is neither text nor list, and even a text may become one: then anything may come of it. */
   const mixed = (value: Value): boolean => value === null || (lists && !Array.isArray(value));
   const from = (value: Value): number => (mixed(value) ? 0 : bound(growthKey(value), false));

@@ -7,6 +7,7 @@
  * Take it away and go on with the rest. The problem is Lee & Mathur's (OOPSLA 2025); the argument is ours, compared with
  * exhaustive search.
  */
+import { lowerBound, partitionPoint } from '../core/index.ts';
 import { Coverage, Greatest } from './coverage.ts';
 import { type FastAnswer, PASS, violation } from './fast-answer.ts';
 import type { Part } from './part.ts';
@@ -43,8 +44,8 @@ class Peeling {
     this.#first = new Int32Array(stays.length);
     this.#after = new Int32Array(stays.length);
     stays.forEach(({ intoFrom, intoTo, outFrom }, at) => {
-      this.#first[at] = lowerBound(this.#moments.length, (i) => (this.#moments[i] as number) < intoTo);
-      this.#after[at] = lowerBound(this.#moments.length, (i) => (this.#moments[i] as number) < outFrom);
+      this.#first[at] = lowerBound(this.#moments, intoTo);
+      this.#after[at] = lowerBound(this.#moments, outFrom);
       this.#coverage.add(this.#first[at] as number, this.#after[at] as number, 1);
       this.#late.set(at, -intoFrom);
     });
@@ -71,7 +72,7 @@ class Peeling {
   /** Places of those that are surely inside between two bare instants. */
   #places(from: number, to: number): readonly [number, number] {
     const [left, right] = [this.#moments[from] as number, this.#moments[to] as number];
-    const place = (bound: number): number => lowerBound(this.#stays.length, (i) => (this.#stays[i] as Stay).intoTo < bound);
+    const place = (bound: number): number => partitionPoint(this.#stays.length, (i) => (this.#stays[i] as Stay).intoTo < bound);
     return [place(left), place(right)];
   }
 
@@ -92,15 +93,4 @@ class Peeling {
     const left = (of: Greatest, at: number): boolean => of.above(at, at + 1, Number.NEGATIVE_INFINITY) >= 0;
     return this.#stays.slice(low, high).filter((_, i) => left(this.#late, low + i) || left(this.#early, low + i));
   }
-}
-
-/** The first index of `count` for which `before` does not hold. */
-function lowerBound(count: number, before: (index: number) => boolean): number {
-  let low = 0;
-  for (let high = count; low < high; ) {
-    const middle = (low + high) >>> 1;
-    if (before(middle)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

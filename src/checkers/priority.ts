@@ -5,6 +5,7 @@
  * since they hinder then anyway. The problem is Lee & Mathur's (OOPSLA 2025); the argument is ours, compared with
  * exhaustive search.
  */
+import { lowerBound } from '../core/index.ts';
 import { type FastAnswer, PASS, violation } from './fast-answer.ts';
 import type { Part } from './part.ts';
 import { decideStays, type Stay } from './stays.ts';
@@ -42,13 +43,7 @@ class Hindered {
   }
 
   #cell(moment: number): number {
-    let low = 0;
-    for (let high = this.#moments.length; low < high; ) {
-      const middle = (low + high) >>> 1;
-      if ((this.#moments[middle] as number) < moment) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return lowerBound(this.#moments, moment);
   }
 
   #free(cell: number): number {

@@ -4,7 +4,7 @@
  * the store did. t-visibility of a write: until when reads still missed it (its last stale read). k-staleness of a
  * read: how many such newer writes. Both are lower bounds. (Bailis et al., Probabilistically Bounded Staleness, 2012.)
  */
-import { checkFields, type OptionFields } from '../core/index.ts';
+import { checkFields, type OptionFields, partitionPoint } from '../core/index.ts';
 import { type History, NEVER, OK, type TraceView } from '../trace/index.ts';
 import { Meter } from './budget.ts';
 import type { Anomaly, Budget, Checker, CheckResult, Counterexample } from './checker.ts';
@@ -144,14 +144,7 @@ function staleReads(history: History, versioned: VersionedHistory, versions: Ver
 
 /** Index of the first entry greater than `bound`. */
 function firstAfter(sorted: Int32Array, bound: number): number {
-  let low = 0;
-  let high = sorted.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((sorted[middle] as number) > bound) high = middle;
-    else low = middle + 1;
-  }
-  return low;
+  return partitionPoint(sorted.length, (index) => (sorted[index] as number) <= bound);
 }
 
 /** Counts the newer writes of all stale reads in one sweep over time, with a Fenwick tree over the order of invocations. */

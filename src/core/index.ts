@@ -1,4 +1,5 @@
 export { type BeliefKind, beliefKinds, beliefNames, beliefSource, moduleBelief } from './beliefs.ts';
+export { lowerBound, partitionPoint } from './binary-search.ts';
 export { checkFields, findFieldMistake } from './check-fields.ts';
 export { checkRequest, checkRequestOrRead, isId } from './check-request.ts';
 export { decodeValue, encodeValue, Reader, Writer } from './codec.ts';

@@ -1,4 +1,5 @@
 /** Facts and what follows from them, for spreading a conflict to the writes that depend on it. It needs 20 bytes for an implication. */
+import { partitionPoint } from '../core/index.ts';
 
 /** Distinct facts have distinct numbers. */
 export type Fact = number;
@@ -27,12 +28,7 @@ export class Implications {
     const causeAt = (i: number): Fact => causes[order[i] as number] as Fact;
     // A set's iterator also visits what is added meanwhile.
     for (const fact of this.#holding) {
-      let [low, high] = [0, order.length];
-      while (low < high) {
-        const middle = (low + high) >>> 1;
-        if (causeAt(middle) < fact) low = middle + 1;
-        else high = middle;
-      }
+      let low = partitionPoint(order.length, (i) => causeAt(i) < fact);
       for (; low < order.length && causeAt(low) === fact; low++) this.#holding.add(effects[order[low] as number] as Fact);
     }
     return (fact) => this.#holding.has(fact);

@@ -2,6 +2,7 @@
  * Selects the log lines of the nodes for a report. If the logs are too long, the lines nearest to certain moments are
  * kept: the start and end of each fault, and operations that contradict each other.
  */
+import { lowerBound } from '../core/index.ts';
 import type { ReportMeta } from './html-payload.ts';
 
 export interface NodeLog {
@@ -26,13 +27,7 @@ interface Placed {
 
 /** The distance from `x` to the nearest of `moments`, which are in ascending order. */
 function distanceTo(moments: readonly number[], x: number): number {
-  let low = 0;
-  let high = moments.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((moments[middle] as number) < x) low = middle + 1;
-    else high = middle;
-  }
+  const low = lowerBound(moments, x);
   const after = low < moments.length ? (moments[low] as number) - x : Number.POSITIVE_INFINITY;
   const before = low > 0 ? x - (moments[low - 1] as number) : Number.POSITIVE_INFINITY;
   return Math.min(after, before);

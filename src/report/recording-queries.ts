@@ -1,5 +1,5 @@
 /** Questions about one moment of a recording: what is true then, and what a node can know of it. */
-import type { NodeId } from '../core/index.ts';
+import { type NodeId, partitionPoint } from '../core/index.ts';
 import type { RecordedFault, RecordedMessage, RecordedNode, RecordedState, Recording } from './recording.ts';
 
 /** The time in a light cone for a node of which there is no news. */
@@ -7,13 +7,7 @@ export const NO_NEWS = -1;
 
 /** The number of leading items that pass `test`. All that pass must come first. */
 function countWhile<T>(items: readonly T[], test: (item: T) => boolean): number {
-  let [low, high] = [0, items.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (test(items[middle] as T)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(items.length, (index) => test(items[index] as T));
 }
 
 const nodeOf = ({ nodes }: Recording, node: NodeId): RecordedNode => nodes[node - 1] as RecordedNode;

@@ -1,4 +1,5 @@
 /** Positions on the time axis of a page: microseconds, or places in the trace's order if it has no times. */
+import { partitionPoint } from '../core/index.ts';
 import { NEVER, type TraceView } from '../trace/index.ts';
 
 /** A view counts as timed only if its operations are. For a page, the other records decide if there are no operations. */
@@ -13,13 +14,7 @@ export function placement({ history, timed }: TraceView): (record: { seq: number
   return ({ seq, timeNs, offsetNs = 0 }) => {
     if (!timed) return seq;
     if (timeNs !== undefined) return Math.round((timeNs + offsetNs) / 1000);
-    let low = 0;
-    let high = history.count;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((history.invoke[middle] as number) <= seq) low = middle + 1;
-      else high = middle;
-    }
+    const low = partitionPoint(history.count, (row) => (history.invoke[row] as number) <= seq);
     return low === 0 ? 0 : Math.round((history.invokeNs[low - 1] as number) / 1000);
   };
 }

@@ -4,7 +4,7 @@
  * messages or goes back; the sends of one process go back; a failed send or an open transaction is read; committed
  * offsets go back. The lag of a consumer is not a violation. Cycles of transactions (G0, G1c) are not checked.
  */
-import type { Value } from '../../core/index.ts';
+import { lowerBound, type Value } from '../../core/index.ts';
 import { FAIL, type History, INFO, OK, type TraceView } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
 import type { Budget, Checker, CheckResult } from '../checker.ts';
@@ -215,7 +215,7 @@ class Logs {
       this.#say(one ? 'int-nonmonotonic-poll' : 'nonmonotonic-poll', `${this.#got(row, message)}${where}`, rows, certain);
       return;
     }
-    const between = log.offsets.slice(placeOf(log.offsets, last.offset + 1), placeOf(log.offsets, offset));
+    const between = log.offsets.slice(lowerBound(log.offsets, last.offset + 1), lowerBound(log.offsets, offset));
     if (between.length === 0) return;
     this.#meter.spend(between.length);
     if (certain) for (const missed of between) log.passed.add(missed);
@@ -348,15 +348,4 @@ interface Consumer {
   shared: boolean;
   /** Keys of a new assignment that the consumer has not polled yet. */
   moved: Set<string>;
-}
-
-/** The number of elements in `sorted` that are less than `bound`. */
-function placeOf(sorted: readonly number[], bound: number): number {
-  let low = 0;
-  for (let high = sorted.length; low < high; ) {
-    const middle = (low + high) >>> 1;
-    if ((sorted[middle] as number) < bound) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

@@ -4,7 +4,7 @@
  * this one's first and last. All subscriptions of a trace are assumed to watch the same data. Changes before the first
  * or after the last event are not checked.
  */
-import { equalValues } from '../../core/index.ts';
+import { equalValues, lowerBound } from '../../core/index.ts';
 import type { EventRecord, TraceView } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
 import type { Budget, Checker, CheckResult } from '../checker.ts';
@@ -59,14 +59,4 @@ function check(view: TraceView, budget: Budget): CheckResult {
   }
   const stats = { subscriptions: subscriptions.size, events: events.length, gaps, breaches: breaches.length };
   return conclude(view, breaches, stats, { open: meter.exhausted });
-}
-
-function lowerBound(sorted: readonly number[], bound: number): number {
-  let low = 0;
-  for (let high = sorted.length; low < high; ) {
-    const middle = (low + high) >>> 1;
-    if ((sorted[middle] as number) < bound) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

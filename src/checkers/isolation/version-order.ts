@@ -5,6 +5,7 @@
  * is repeated until nothing new is found. A vector for each transaction gives its predecessors: its position in each
  * chain of transactions that follow each other in real time.
  */
+import { partitionPoint } from '../../core/index.ts';
 import { NEVER } from '../../trace/index.ts';
 import type { Meter } from '../budget.ts';
 import { type DependencyGraph, RW, WW } from './graph.ts';
@@ -155,29 +156,18 @@ class Round {
 
   /** Orders the writers of one chain relative to a reader and the writer of its version. */
   #place({ t, source, key }: Access, writers: readonly number[]): void {
-    const before = firstNot(writers, (writer) => this.#precedes(writer, t)) - 1;
+    const before = partitionPoint(writers.length, (i) => this.#precedes(writers[i] as number, t)) - 1;
     for (let at = before; at >= 0; at--) {
       const writer = writers[at] as number;
       if (writer === source || writer === t) continue;
       if (!this.#precedes(writer, source)) this.#graph.add(writer, source, WW, key);
       break;
     }
-    for (let at = firstNot(writers, (writer) => !this.#precedes(source, writer)); at < writers.length; at++) {
+    for (let at = partitionPoint(writers.length, (i) => !this.#precedes(source, writers[i] as number)); at < writers.length; at++) {
       const writer = writers[at] as number;
       if (writer === source || writer === t) continue;
       if (!this.#precedes(t, writer)) this.#graph.add(t, writer, RW, key);
       break;
     }
   }
-}
-
-/** The first position at which `holds` is no longer true. */
-function firstNot(list: readonly number[], holds: (item: number) => boolean): number {
-  let low = 0;
-  for (let high = list.length; low < high; ) {
-    const middle = (low + high) >>> 1;
-    if (holds(list[middle] as number)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

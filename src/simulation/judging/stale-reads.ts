@@ -4,6 +4,7 @@
  * exactly the value at that revision. A client that always asks for the newest revision that it has seen therefore reads
  * its own writes and never goes back. Nothing else is guaranteed.
  */
+import { partitionPoint } from '../../core/index.ts';
 import { FAIL, type History, NONE, OK } from '../../trace/index.ts';
 
 /** A read that was allowed to be stale and was served as one. */
@@ -52,12 +53,7 @@ class Writes {
   /** Was everything up to this revision asked for before `seq`? What comes later cannot have a place there. */
   existed(at: number, seq: number): boolean {
     const { revision } = this.#history;
-    let [from, to] = [0, this.#all.length];
-    while (from < to) {
-      const middle = (from + to) >> 1;
-      if ((revision[this.#all[middle] as number] as number) <= at) from = middle + 1;
-      else to = middle;
-    }
+    const from = partitionPoint(this.#all.length, (i) => (revision[this.#all[i] as number] as number) <= at);
     return from === 0 || (this.#invokedBy[from - 1] as number) < seq;
   }
 

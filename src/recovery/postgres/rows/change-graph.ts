@@ -2,6 +2,7 @@
  * The changes of one database, and which of them need others. An order of the loser's user 7 must not be attached to the winner's
  * user 7, and a unique value can be taken only after it was freed. The rows themselves are in a file, and this needs about 15 bytes for each.
  */
+import { partitionPoint } from '../../../core/index.ts';
 import { NumberList } from '../number-list.ts';
 import type { ChangeKind } from './classify.ts';
 import { strongComponents } from './strong-components.ts';
@@ -82,12 +83,7 @@ export class ChangeGraph {
     const isNeeded = this.#references.from.length + this.#successions.from.length > 0;
     const order = new Uint32Array(isNeeded ? rows.length : 0).map((_, i) => i).sort((a, b) => (rows[a] as number) - (rows[b] as number));
     return (row) => {
-      let [low, high] = [0, order.length];
-      while (low < high) {
-        const middle = (low + high) >>> 1;
-        if ((rows[order[middle] as number] as number) < row) low = middle + 1;
-        else high = middle;
-      }
+      const low = partitionPoint(order.length, (i) => (rows[order[i] as number] as number) < row);
       return rows[order[low] as number] === row ? (order[low] as number) : null;
     };
   }

@@ -1,4 +1,5 @@
 /** What the committed transactions of one side did to one file of a table since the fork. A row version is known by its place. */
+import { lowerBound } from '../../../core/index.ts';
 import { KEEPS_INDEXES, TUPLES_PER_BLOCK } from './wal-records.ts';
 
 /** The origin of a row that was inserted after the fork. No version has this place. */
@@ -65,13 +66,7 @@ export class FileHistory {
   liveVersions = 0;
 
   wasWrittenBy(transaction: number): boolean {
-    let [low, high] = [0, this.transactions.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.transactions[middle] as number) < transaction) low = middle + 1;
-      else high = middle;
-    }
-    return this.transactions[low] === transaction;
+    return this.transactions[lowerBound(this.transactions, transaction)] === transaction;
   }
 
   lock(transaction: number, tuple: number, isExclusive: boolean): void {
