@@ -4,7 +4,7 @@
  * two claims of different epochs at one time are only a warning (the older one may not know yet), unless the older one
  * still acknowledges an update that was asked for after the newer claim.
  */
-import type { Value } from '../core/index.ts';
+import { partitionPoint, type Value } from '../core/index.ts';
 import { type BeliefRecord, epochInWords, NONE, OK, type TraceView } from '../trace/index.ts';
 import { Meter } from './budget.ts';
 import type { Anomaly, Budget, Checker, CheckResult, Counterexample } from './checker.ts';
@@ -164,12 +164,7 @@ function acknowledgedUnder(view: TraceView, claims: readonly Claim[]): readonly 
     if (history.status[row] !== OK || node === NONE || OBSERVERS.has(history.functions[history.f[row] as number] as string)) continue;
     const at = history.complete[row] as number;
     const own = byNode.get(history.nodes[node] as string) ?? [];
-    let low = 0;
-    for (let high = own.length; low < high; ) {
-      const middle = (low + high) >>> 1;
-      if ((own[middle] as Claim).from < at) low = middle + 1;
-      else high = middle;
-    }
+    const low = partitionPoint(own.length, (i) => (own[i] as Claim).from < at);
     const claim = own[low - 1];
     if (claim !== undefined && at < claim.until) found.push({ row, claim });
   }
@@ -214,12 +209,7 @@ function unsafeAcknowledgements(
       continue;
     }
     const asked = history.invoke[row] as number;
-    let low = 0;
-    for (let high = claims.length; low < high; ) {
-      const middle = (low + high) >>> 1;
-      if ((claims[middle] as Claim).from < asked) low = middle + 1;
-      else high = middle;
-    }
+    const low = partitionPoint(claims.length, (i) => (claims[i] as Claim).from < asked);
     const before = leading[low - 1];
     const newer = before === undefined ? null : before.best.node === claim.node ? before.other : before.best;
     if (newer !== null && newer.epoch > claim.epoch) unsafe.push({ row, by: claim, newer });

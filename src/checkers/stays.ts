@@ -2,6 +2,8 @@
  * What fast algorithms for collections of unique values look at: each value's way in and out. A value is surely inside from the
  * end of its addition to the start of its removal. Shared by queue, stack and priority queue.
  */
+
+import { lowerBound } from '../core/index.ts';
 import { NEVER, NONE } from '../trace/index.ts';
 import { type FastAnswer, INAPPLICABLE, violation } from './fast-answer.ts';
 import { EMPTY, TAKE, UPDATE } from './model.ts';
@@ -93,12 +95,7 @@ function neverEmpty(part: Part, stays: readonly Stay[]): boolean {
   }
   for (let i = 0; i < part.count; i++) {
     if (part.kind[i] !== EMPTY) continue;
-    let low = 0;
-    for (let high = starts.length; low < high; ) {
-      const middle = (low + high) >>> 1;
-      if ((starts[middle] as number) < (part.call[i] as number)) low = middle + 1;
-      else high = middle;
-    }
+    const low = lowerBound(starts, part.call[i] as number);
     if (low > 0 && (part.ret[i] as number) < (ends[low - 1] as number)) return true;
   }
   return false;

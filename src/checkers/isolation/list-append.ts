@@ -4,7 +4,7 @@
  * all others. The dependencies ww, wr and rw follow from this order. Elements must be unique within a key. The cost is
  * linear in the history.
  */
-import { equalValues, type Value } from '../../core/index.ts';
+import { equalValues, partitionPoint, type Value } from '../../core/index.ts';
 import { FAIL } from '../../trace/index.ts';
 import type { Meter } from '../budget.ts';
 import {
@@ -353,12 +353,7 @@ class ListAppend {
         if (writer !== undefined && this.#committed[owner[writer] as number] === 1) this.#graph.add(owner[writer] as number, t, WR, k);
       }
       const { order, fan } = this.#orders[k] as { order: readonly number[]; fan: Fan | null };
-      let low = 0;
-      for (let high = order.length; low < high; ) {
-        const middle = (low + high) >>> 1;
-        if ((this.#place[order[middle] as number] as number) < list.length) low = middle + 1;
-        else high = middle;
-      }
+      const low = partitionPoint(order.length, (at) => (this.#place[order[at] as number] as number) < list.length);
       if (low < order.length) this.#graph.add(t, owner[order[low] as number] as number, RW, k);
       else fan?.connect(t, RW, k);
     }

@@ -4,6 +4,8 @@
  * 2019, section 4; algorithms from AWDIT, Mathur et al. 2025, and Plume 2024). Causal consistency also respects
  * sessions, which are processes, with a vector clock for each transaction.
  */
+
+import { partitionPoint } from '../../core/index.ts';
 import type { Meter } from '../budget.ts';
 import { componentsOf } from './components.ts';
 import type { Dependencies } from './dependencies.ts';
@@ -160,12 +162,7 @@ class Visibility {
         if (!this.#meter.spend(1 + bySession.size)) return false;
         for (const [session, list] of bySession) {
           const seen = clocks[t * width + session] as number;
-          let low = 0;
-          for (let high = list.length; low < high; ) {
-            const middle = (low + high) >>> 1;
-            if ((numberOf[list[middle] as number] as number) <= seen) low = middle + 1;
-            else high = middle;
-          }
+          const low = partitionPoint(list.length, (i) => (numberOf[list[i] as number] as number) <= seen);
           // The reader's source is itself visible: what comes before it in its session is ordered by the session already.
           if (low > 0) this.#infer(t, key, source, list[low - 1] as number);
         }

@@ -2,6 +2,8 @@
  * All versions of all keys, by key and by revision. A compaction takes effect at once, but its memory is freed in small steps
  * (`sweep`), and not while a reader still needs it (`pin`).
  */
+
+import { partitionPoint } from '../../core/index.ts';
 import { type ByteString, type ErrorStatus, etcdErrors } from '../messages/index.ts';
 import { KeyIndex, type KeyRange, type Version, visibleAt } from './key-index.ts';
 
@@ -87,13 +89,7 @@ export class Keyspace {
   }
 
   #historyPosition(revision: number): number {
-    let low = 0;
-    for (let high = this.#history.length; low < high; ) {
-      const middle = (low + high) >> 1;
-      if ((this.#history[middle] as Version).mod_revision < revision) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return partitionPoint(this.#history.length, (i) => (this.#history[i] as Version).mod_revision < revision);
   }
 
   /** Visits the changes from `revision` on, while `visit` returns true. Those before the compaction are there until they are swept. */
