@@ -25,13 +25,6 @@ export interface GateFinder {
   sourceOf(socket: Socket): Promise<string>;
 }
 
-export interface Traffic {
-  readonly from: string;
-  readonly to: string;
-  readonly service: string;
-  readonly connections: number;
-}
-
 interface Caller {
   readonly from: string;
   readonly socket: Socket;

@@ -2,8 +2,6 @@
 import type { DataKind } from './kinds-of-data.ts';
 import type { Position } from './physics.ts';
 
-export const PLAN_VERSION = 1;
-
 export const planProtocols = ['raft', 'paxos', 'pbft', 'tendermint', '2pc', 'quorum', 'causal', 'eventual'] as const;
 export type PlanProtocol = (typeof planProtocols)[number];
 

@@ -90,9 +90,6 @@ export function makeEntry(slot: number, ballot: Ballot, kind: EntryKind, session
   return { slot, ballot, kind, session, id, op, size };
 }
 
-/** Returns whether two entries hold the same value, whatever their ballots. */
-export const sameCommand = (a: Entry, b: Entry): boolean => a.session === b.session && a.id === b.id && a.kind === b.kind;
-
 const kinds = Object.values(entryKinds);
 const kindNames = ['', 'noop', 'stop-sign ', 'read'];
 

@@ -1,6 +1,5 @@
 /** Follows the winner's backlog, to learn which keys it has written. Values cannot show a key that was created and deleted again. */
 import { hash } from 'node:crypto';
-import { type Fact, factOf } from '../implications.ts';
 import { transactionsIn } from './commands.ts';
 import { namesIn } from './groups.ts';
 import { KeyFinder, type Place } from './keys.ts';
@@ -25,10 +24,11 @@ export interface Checkpoint {
   readonly position: StreamPosition;
   readonly sweeping: string | null;
   /** The keys that were first seen since the previous checkpoint. */
-  readonly written: readonly (readonly [key: Fact, database: number | null])[];
+  readonly written: readonly (readonly [keyHash: number, database: number | null])[];
 }
 
-const factOfKey = (key: Buffer): Fact => factOf(hash('sha1', key));
+/** 52 bits of the key's hash, and never 0. A collision only adds a conflict. */
+const hashOfKey = (key: Buffer): number => Number.parseInt(hash('sha1', key).slice(0, 13), 16) + 1;
 
 export class WinnerWrites {
   position: StreamPosition;
@@ -40,7 +40,7 @@ export class WinnerWrites {
   readonly #winner: Server;
   readonly #finder: KeyFinder;
   /** For each key of interest, the databases in which it was written. */
-  readonly #written = new Map<Fact, Set<number | null> | null>();
+  readonly #written = new Map<number, Set<number | null> | null>();
   #readAtMs = Number.NEGATIVE_INFINITY;
   #bytesUntilDue = 0;
 
@@ -52,26 +52,26 @@ export class WinnerWrites {
 
   /** Only these keys are noted, so that the memory does not grow with the winner's writes. */
   track(keys: readonly Place[]): void {
-    for (const { key } of keys) this.#written.set(factOfKey(key), null);
+    for (const { key } of keys) this.#written.set(hashOfKey(key), null);
   }
 
   has({ database, key }: Place): boolean {
-    const databases = this.#written.get(factOfKey(key));
+    const databases = this.#written.get(hashOfKey(key));
     return databases != null && (databases.has(database) || databases.has(null));
   }
 
   /** Returns whether the key is tracked, and was not known to be written. */
-  #note(fact: Fact, database: number | null): boolean {
-    const databases = this.#written.get(fact);
+  #note(keyHash: number, database: number | null): boolean {
+    const databases = this.#written.get(keyHash);
     if (databases === undefined || databases?.has(database) === true) return false;
-    this.#written.set(fact, (databases ?? new Set<number | null>()).add(database));
+    this.#written.set(keyHash, (databases ?? new Set<number | null>()).add(database));
     return true;
   }
 
   resume({ position, sweeping, written }: Checkpoint): void {
     this.position = position;
     this.sweeping = sweeping;
-    for (const [fact, database] of written) this.#note(fact, database);
+    for (const [keyHash, database] of written) this.#note(keyHash, database);
   }
 
   async catchUp(progress: () => void): Promise<void> {
@@ -89,8 +89,8 @@ export class WinnerWrites {
           const places = await this.#finder.placesOf(write);
           if (places === null) this.sweeping ??= namesIn(transaction);
           for (const place of places ?? []) {
-            const fact = factOfKey(place.key);
-            if (this.#note(fact, place.database)) written.push([fact, place.database]);
+            const keyHash = hashOfKey(place.key);
+            if (this.#note(keyHash, place.database)) written.push([keyHash, place.database]);
           }
         }
       }
