@@ -80,8 +80,11 @@ export async function beforehand<T>(work: Promise<T>): Promise<T> {
 /** Executes an operation of one function. May throw Broken and Refused. */
 export type Perform = (operation: Operation) => Promise<Completion>;
 
+/** The functions of a workload, by name. */
+export type Functions = { readonly [f: string]: Perform };
+
 /** Executes an operation with the functions of its workload. Every outcome, including errors, is a completion. */
-export async function perform(functions: { readonly [f: string]: Perform }, operation: Operation): Promise<Completion> {
+export async function perform(functions: Functions, operation: Operation): Promise<Completion> {
   const run = Object.hasOwn(functions, operation.f) ? functions[operation.f] : undefined;
   if (run === undefined) return failed('UNSUPPORTED');
   try {

@@ -4,7 +4,8 @@
  */
 import type { Value } from '../../core/index.ts';
 import type { Operation } from '../../workloads/index.ts';
-import { Broken, beforehand, failed, ok, type Perform, perform, unknown } from '../completion.ts';
+import { Broken, beforehand, type Functions, failed, ok, type Perform, unknown } from '../completion.ts';
+import { deadlineClient } from '../deadline-client.ts';
 import { jsonAnswer } from '../json-answer.ts';
 import { Deadline } from '../patience.ts';
 import { choiceSetting, type Settings } from '../settings.ts';
@@ -15,8 +16,6 @@ import { guardedCounter } from './guarded-counter.ts';
 import { locks } from './locks.ts';
 import { bank, counter, transactions } from './transactions.ts';
 import { Watch } from './watch.ts';
-
-export type Functions = { readonly [f: string]: Perform };
 
 const name = ({ key }: Operation): string => `r/${String(key ?? null)}`;
 
@@ -105,16 +104,10 @@ export function etcdClient(address: Destination, options: ClientOptions, setting
   const gateway = new Gateway(address, deadline.left, access);
   const watch = new Watch(address, access);
   const functions = functionsOf(options, gateway, watch, deadline, settings);
-  return {
-    invoke(operation, ownTimeoutMs) {
-      deadline.begin(ownTimeoutMs);
-      return perform(functions, operation);
-    },
-    async close() {
-      gateway.close();
-      watch.close();
-    },
-  };
+  return deadlineClient(functions, deadline, () => {
+    gateway.close();
+    watch.close();
+  });
 }
 
 function functionsOf(

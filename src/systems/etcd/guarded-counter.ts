@@ -4,9 +4,8 @@
  * 2016). With `fenced-lock`, the write succeeds only if the lock still belongs to the token.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { failed, ok } from '../completion.ts';
+import { type Functions, failed, ok } from '../completion.ts';
 import { choiceSetting, numberSetting, type Settings } from '../settings.ts';
-import type { Functions } from './client.ts';
 import type { Gateway } from './gateway.ts';
 import { acquire, release } from './locks.ts';
 

@@ -2,9 +2,8 @@
  * Locks according to etcd's own recipe: a key with a lease, which only the first client can create. The revision of its
  * creation is the fencing token. The holder is not told when its lease ends. The token protects against this.
  */
-import { beforehand, failed, ok } from '../completion.ts';
+import { beforehand, type Functions, failed, ok } from '../completion.ts';
 import { numberSetting, type Settings } from '../settings.ts';
-import type { Functions } from './client.ts';
 import type { Gateway } from './gateway.ts';
 
 /** Returns the token, or null if another client holds the lock. */

@@ -3,9 +3,8 @@
  * similar ones.
  */
 import type { Value } from '../../core/index.ts';
-import { failed, ok } from '../completion.ts';
+import { type Functions, failed, ok } from '../completion.ts';
 import { jsonAnswer } from '../json-answer.ts';
-import type { Functions } from './client.ts';
 import type { Gateway } from './gateway.ts';
 import { transact } from './transaction.ts';
 

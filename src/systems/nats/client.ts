@@ -4,7 +4,8 @@
  */
 import type { Value } from '../../core/index.ts';
 import type { Operation } from '../../workloads/index.ts';
-import { beforehand, failed, ok, type Perform, perform, Refused } from '../completion.ts';
+import { beforehand, type Functions, failed, ok, type Perform, Refused } from '../completion.ts';
+import { deadlineClient } from '../deadline-client.ts';
 import { jsonAnswer } from '../json-answer.ts';
 import { Deadline, type Patience } from '../patience.ts';
 import type { ClientOptions, SystemClient } from '../system.ts';
@@ -34,7 +35,6 @@ export async function makeStream(jetStream: JetStream, { name, prefix }: Stream,
 }
 const WRONG_LAST_SEQUENCE = new Set(['JETSTREAM_10071', 'JETSTREAM_10164']);
 
-type Functions = { readonly [f: string]: Perform };
 const json = (value: Value | undefined): string => JSON.stringify(value ?? null);
 
 class Connection {
@@ -109,13 +109,5 @@ export function natsClient(
     'unique-ids': { generate: async () => ok(await (await connection.jetStream()).publish(`${stream.prefix}${LOG}.id`, 'null')) },
   };
   const functions = collections[workload] ?? registers(connection, stream);
-  return {
-    invoke(operation, ownTimeoutMs) {
-      deadline.begin(ownTimeoutMs);
-      return perform(functions, operation);
-    },
-    async close() {
-      connection.close();
-    },
-  };
+  return deadlineClient(functions, deadline, () => connection.close());
 }

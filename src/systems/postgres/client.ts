@@ -4,7 +4,8 @@
  * back. If the connection breaks later, the commit may have happened.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Broken, beforehand, completionOf, type Perform, perform, Refused } from '../completion.ts';
+import { Broken, beforehand, completionOf, type Functions, Refused } from '../completion.ts';
+import { deadlineClient } from '../deadline-client.ts';
 import { refusal } from '../definite-codes.ts';
 import { always, Deadline, type Patience } from '../patience.ts';
 import { choiceSetting, type Settings } from '../settings.ts';
@@ -17,8 +18,6 @@ import { bank, counter, queue, registers, sets, transactions, uniqueIds } from '
 const PAGE = 10_000;
 /** When many clients connect at once, each waits for a server process of its own. */
 const CONNECT_MS = 5000;
-
-export type Functions = { readonly [f: string]: Perform };
 
 export class Session {
   readonly #routes: readonly Destination[];
@@ -164,13 +163,5 @@ export function postgresClient(
     'unique-ids': uniqueIds(session),
   };
   const functions = kinds[workload] ?? { ...registers(session), ...transactions(session) };
-  return {
-    invoke(operation, ownTimeoutMs) {
-      deadline.begin(ownTimeoutMs);
-      return perform(functions, operation);
-    },
-    async close() {
-      session.close();
-    },
-  };
+  return deadlineClient(functions, deadline, () => session.close());
 }

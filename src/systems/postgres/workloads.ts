@@ -3,9 +3,9 @@
  * joined by commas.
  */
 import type { Value } from '../../core/index.ts';
-import { failed, ok, type Perform } from '../completion.ts';
+import { type Functions, failed, ok, type Perform } from '../completion.ts';
 import { jsonAnswer } from '../json-answer.ts';
-import type { Functions, Session } from './client.ts';
+import type { Session } from './client.ts';
 import { literal, type Row } from './protocol.ts';
 
 /** Executed once, on the first primary. */

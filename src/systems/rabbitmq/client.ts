@@ -1,7 +1,8 @@
 /** The operations of RabbitMQ's clients: confirmed publishing to one durable queue, and taking messages from it. */
 import type { Value } from '../../core/index.ts';
 import type { Address } from '../../nemesis/index.ts';
-import { beforehand, ok, type Perform, perform } from '../completion.ts';
+import { beforehand, ok, type Perform } from '../completion.ts';
+import { deadlineClient } from '../deadline-client.ts';
 import { Deadline } from '../patience.ts';
 import type { ClientOptions, SystemClient } from '../system.ts';
 import { Amqp } from './amqp.ts';
@@ -26,13 +27,5 @@ export function rabbitmqClient(address: Address, { timeoutMs }: ClientOptions): 
       return ok(taken === null ? null : (JSON.parse(taken) as Value));
     },
   };
-  return {
-    invoke(operation, ownTimeoutMs) {
-      deadline.begin(ownTimeoutMs);
-      return perform(functions, operation);
-    },
-    async close() {
-      amqp?.close();
-    },
-  };
+  return deadlineClient(functions, deadline, () => amqp?.close());
 }

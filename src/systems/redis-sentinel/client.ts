@@ -5,7 +5,8 @@
 import type { Value } from '../../core/index.ts';
 import type { Address } from '../../nemesis/index.ts';
 import type { Completion } from '../../workloads/index.ts';
-import { Broken, beforehand, failed, ok, type Perform, perform, Refused } from '../completion.ts';
+import { Broken, beforehand, type Functions, failed, ok, type Perform, Refused } from '../completion.ts';
+import { deadlineClient } from '../deadline-client.ts';
 import { jsonAnswer } from '../json-answer.ts';
 import { Deadline, type Patience } from '../patience.ts';
 import { choiceSetting, numberSetting, type Settings } from '../settings.ts';
@@ -14,7 +15,6 @@ import { type Login, Redis, type Reply, scan } from './resp.ts';
 import { scripts } from './scripts.ts';
 
 export const PRIMARY = 'primary';
-type Functions = { readonly [f: string]: Perform };
 
 /** The client's links to sentinels and servers. */
 export interface Routes {
@@ -194,13 +194,5 @@ export function redisClient(routes: Routes, { workload, timeoutMs, localReads }:
   const replicaReads = localReads === true || choiceSetting(settings, 'readMode', ['primary', 'replica']) === 'replica';
   const discovery = new Discovery(routes, deadline.left, replicaReads);
   const functions = { ...collections(discovery), ...services(discovery, settings) }[workload] ?? registers(discovery);
-  return {
-    invoke(operation, ownTimeoutMs) {
-      deadline.begin(ownTimeoutMs);
-      return perform(functions, operation);
-    },
-    async close() {
-      discovery.close();
-    },
-  };
+  return deadlineClient(functions, deadline, () => discovery.close());
 }

@@ -5,15 +5,14 @@
  */
 import type { Value } from '../../core/index.ts';
 import type { Operation } from '../../workloads/index.ts';
-import { beforehand, failed, ok, type Perform, perform, Refused } from '../completion.ts';
+import { beforehand, type Functions, failed, ok, type Perform, Refused } from '../completion.ts';
+import { deadlineClient } from '../deadline-client.ts';
 import { jsonAnswer } from '../json-answer.ts';
 import { Deadline, type Patience } from '../patience.ts';
 import { choiceSetting, numberSetting, type Settings } from '../settings.ts';
 import type { ClientOptions, SystemClient } from '../system.ts';
 import type { Destination } from '../tls.ts';
 import { flags, ZooKeeper } from './session.ts';
-
-type Functions = { readonly [f: string]: Perform };
 
 const FOLDERS = ['/r', '/s', '/q', '/l', '/counter', '/ids'];
 
@@ -205,13 +204,5 @@ export function zookeeperClient(
   const deadline = new Deadline(timeoutMs);
   const connection = new Connection(address, deadline.left, settings, chroot);
   const functions = { ...collections(connection), lock: locks(connection) }[workload] ?? registers(connection);
-  return {
-    invoke(operation, ownTimeoutMs) {
-      deadline.begin(ownTimeoutMs);
-      return perform(functions, operation);
-    },
-    async close() {
-      connection.close();
-    },
-  };
+  return deadlineClient(functions, deadline, () => connection.close());
 }
