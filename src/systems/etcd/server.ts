@@ -8,6 +8,7 @@ import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { LightconeError } from '../../core/index.ts';
 import type { Address } from '../../nemesis/index.ts';
+import { knownNode } from '../known-node.ts';
 import { hostPort, LinkBook, loopback } from '../link-book.ts';
 import { always } from '../patience.ts';
 import { allServe, waitUntil } from '../readiness.ts';
@@ -120,10 +121,7 @@ class EtcdCluster implements RunningSystem {
   }
 
   #member(node: string): Member {
-    const member = this.#members.get(node);
-    if (member === undefined)
-      throw new LightconeError('LC_SCENARIO_NODE', `${this.#program.system} has no node ${JSON.stringify(node)}`, { node });
-    return member;
+    return knownNode(this.#program.system, this.#members, node);
   }
 
   #observer(node: string): Gateway {

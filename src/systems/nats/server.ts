@@ -8,6 +8,7 @@ import { cp, mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { LightconeError } from '../../core/index.ts';
 import type { Address } from '../../nemesis/index.ts';
+import { knownNode } from '../known-node.ts';
 import { hostPort, LinkBook, loopback } from '../link-book.ts';
 import { always } from '../patience.ts';
 import { allServe, waitUntil } from '../readiness.ts';
@@ -138,9 +139,7 @@ cluster {
   }
 
   #place(node: string): Place {
-    const place = this.#places.get(node);
-    if (place === undefined) throw new LightconeError('LC_SCENARIO_NODE', `nats has no node ${JSON.stringify(node)}`, { node });
-    return place;
+    return knownNode('nats', this.#places, node);
   }
 
   #store(node: string): string {

@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 import { LightconeError } from '../../core/index.ts';
 import { type Address, ProcessClock } from '../../nemesis/index.ts';
 import { completionOf } from '../completion.ts';
+import { knownNode } from '../known-node.ts';
 import { LinkBook } from '../link-book.ts';
 import { causeInLog } from '../log-cause.ts';
 import { always } from '../patience.ts';
@@ -262,9 +263,7 @@ export class PostgresCluster implements RunningSystem {
   }
 
   #server(node: string): Address {
-    const server = this.#servers.get(node);
-    if (server === undefined) throw new LightconeError('LC_SCENARIO_NODE', `postgres has no node ${JSON.stringify(node)}`, { node });
-    return server;
+    return knownNode('postgres', this.#servers, node);
   }
 
   #data(node: string): string {

@@ -1,7 +1,8 @@
 /** Reads the state of a broker and its cluster from the management API. */
 import type { Address } from '../../nemesis/index.ts';
-import { Broken, codeOf, completionOf, Refused } from '../completion.ts';
+import { codeOf, completionOf, Refused } from '../completion.ts';
 import { HttpExchange } from '../http-exchange.ts';
+import { jsonAnswer } from '../json-answer.ts';
 import { always } from '../patience.ts';
 import type { ObservedBelief } from '../system.ts';
 
@@ -87,10 +88,6 @@ export class Management {
     const { status, body: text } = await this.#http.send(method, `/api/${path}`, body === undefined ? '' : JSON.stringify(body));
     if (status >= 300) throw new Refused(codeOf(`HTTP ${status}`), true);
     if (text === '') return {};
-    try {
-      return JSON.parse(text);
-    } catch {
-      throw new Broken('NOT_JSON', true);
-    }
+    return jsonAnswer(text);
   }
 }

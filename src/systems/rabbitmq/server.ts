@@ -7,6 +7,7 @@ import { chmod, mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { LightconeError } from '../../core/index.ts';
 import type { Address } from '../../nemesis/index.ts';
+import { knownNode } from '../known-node.ts';
 import { LinkBook } from '../link-book.ts';
 import { always } from '../patience.ts';
 import { allServe, waitUntil } from '../readiness.ts';
@@ -165,9 +166,7 @@ export class RabbitCluster implements RunningSystem {
   }
 
   #place(node: string): Place {
-    const place = this.#places.get(node);
-    if (place === undefined) throw new LightconeError('LC_SCENARIO_NODE', `rabbitmq has no node ${JSON.stringify(node)}`, { node });
-    return place;
+    return knownNode('rabbitmq', this.#places, node);
   }
 
   #logFile(node: string): string {

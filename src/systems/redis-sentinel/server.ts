@@ -5,8 +5,8 @@
  */
 import { access, mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { LightconeError } from '../../core/index.ts';
 import type { Address } from '../../nemesis/index.ts';
+import { knownNode } from '../known-node.ts';
 import { LinkBook, loopback } from '../link-book.ts';
 import { allServe, waitUntil } from '../readiness.ts';
 import { choiceSetting, numberSetting } from '../settings.ts';
@@ -119,9 +119,7 @@ class SentinelCluster implements RunningSystem {
   }
 
   #place(node: string): Place {
-    const place = this.#places.get(node);
-    if (place === undefined) throw new LightconeError('LC_SCENARIO_NODE', `redis-sentinel has no node ${JSON.stringify(node)}`, { node });
-    return place;
+    return knownNode('redis-sentinel', this.#places, node);
   }
 
   #nodeOf(port: number): string | null {

@@ -7,6 +7,7 @@ import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { LightconeError } from '../../core/index.ts';
 import type { Address } from '../../nemesis/index.ts';
+import { knownNode } from '../known-node.ts';
 import { LinkBook, loopback } from '../link-book.ts';
 import { always } from '../patience.ts';
 import { allServe } from '../readiness.ts';
@@ -164,9 +165,7 @@ class Ensemble implements RunningSystem {
   }
 
   #place(node: string): Place {
-    const place = this.#places.get(node);
-    if (place === undefined) throw new LightconeError('LC_SCENARIO_NODE', `zookeeper has no node ${JSON.stringify(node)}`, { node });
-    return place;
+    return knownNode('zookeeper', this.#places, node);
   }
 
   #logFile(node: string): string {
