@@ -3,13 +3,12 @@
  * its pid and start time, and must listen at its node's address, so that a wrong pid affects no other process. Paused
  * processes continue when the run is over, even if Lightcone dies (adopted-watchdog.ts).
  */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
+import type { ChildProcess } from 'node:child_process';
 import { LightconeError } from '../core/index.ts';
 import { listensOn } from './connection-owner.ts';
 import type { Address, ManagedProcess, Processes } from './contract.ts';
 import { allProcesses, isAlive, isStillThere, type ProcessEntry, type ProcessIdentity, processEntry, send } from './process-table.ts';
-import { siblingModule } from './sibling-module.ts';
+import { startWatchdog } from './watchdog-pipe.ts';
 
 export interface AdoptedNode {
   readonly node: string;
@@ -140,16 +139,7 @@ class AdoptedProcesses implements Processes {
   #watch(): void {
     if (this.#watchdog !== null) return;
     const named = [...this.#nodes.values()].map(({ pid, startTime }) => `${pid}:${startTime}`);
-    const watchdog = spawn(process.execPath, [fileURLToPath(siblingModule('adopted-watchdog')), ...named], {
-      stdio: ['pipe', 'ignore', 'ignore'],
-      detached: true,
-      env: { PATH: process.env.PATH ?? '' },
-    });
-    watchdog.on('error', () => {});
-    watchdog.stdin?.on('error', () => {});
-    watchdog.unref();
-    (watchdog.stdin as (NodeJS.WritableStream & { unref?: () => void }) | null)?.unref?.();
-    this.#watchdog = watchdog;
+    this.#watchdog = startWatchdog('adopted-watchdog', named);
   }
 }
 

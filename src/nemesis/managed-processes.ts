@@ -7,7 +7,6 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { checkFields, LightconeError, type OptionFields } from '../core/index.ts';
 import { type ManagedProcess, type Processes, SPAWN_FIELDS, type SpawnOptions } from './contract.ts';
 import { OWNER_VARIABLE, pidFolder, RUN_VARIABLE, removePidFile, writeHostFile, writePidFile } from './pid-files.ts';
@@ -23,7 +22,7 @@ import {
   processTableAvailable,
   send,
 } from './process-table.ts';
-import { siblingModule } from './sibling-module.ts';
+import { startWatchdog } from './watchdog-pipe.ts';
 
 export interface ProcessesOptions {
   /** The run's own directory, which will contain the pid files. */
@@ -247,17 +246,8 @@ class RunProcessTable implements RunProcesses {
   #watch(): void {
     if (this.#watchdog !== null) return;
     writeHostFile(this.#folder, this.runId);
-    const watchdog = spawn(process.execPath, [fileURLToPath(siblingModule('watchdog')), this.#folder, this.runId], {
-      stdio: ['pipe', 'ignore', 'ignore'],
-      detached: true,
-      env: { PATH: process.env.PATH ?? '' },
-    });
     // A watchdog that cannot start is no reason to stop: the reaper of the next run does its work.
-    watchdog.on('error', () => {});
-    watchdog.stdin?.on('error', () => {});
-    watchdog.unref();
-    (watchdog.stdin as (NodeJS.WritableStream & { unref?: () => void }) | null)?.unref?.();
-    this.#watchdog = watchdog;
+    this.#watchdog = startWatchdog('watchdog', [this.#folder, this.runId]);
   }
 }
 

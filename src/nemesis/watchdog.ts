@@ -3,22 +3,7 @@
  * that only our process holds. If the pipe closes without a message, the watchdog ends all processes of the run.
  */
 import { reapFolder } from './reaper.ts';
+import { runWatchdog } from './watchdog-pipe.ts';
 
 const [folder, run] = process.argv.slice(2);
-if (folder === undefined || run === undefined || process.stdin.isTTY) {
-  process.stderr.write('LC_USAGE: the watchdog is started by lightcone itself\n');
-  process.exitCode = 2;
-} else {
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => {});
-  let done = false;
-  const end = (): void => {
-    if (!done) reapFolder(folder, run);
-    process.exit(0);
-  };
-  process.stdin
-    .on('data', () => {
-      done = true;
-    })
-    .on('end', end)
-    .on('error', end);
-}
+runWatchdog(folder !== undefined && run !== undefined, () => reapFolder(folder as string, run as string));
