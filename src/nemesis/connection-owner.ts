@@ -3,20 +3,18 @@
  * socket, and /proc/PID/fd the process that has it open. This is reliable, and the process needs no changes. Lookups are
  * collected, so that a burst of connections reads the process table only once.
  */
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { readdirSync, readlinkSync } from 'node:fs';
+import { readText } from '../optional-files/index.ts';
 import { family } from './process-table.ts';
+
+/** The lines of a socket table of the kernel, without the heading. */
+const socketLines = (table: string): string[] => (readText(`/proc/net/${table}`) ?? '').split('\n').slice(1);
 
 /** The inode by `protocol:local port:remote port`. An IPv6 socket that talks to an IPv4 address is in the other table. */
 function socketInodes(protocols: readonly string[]): Map<string, string> {
   const inodes = new Map<string, string>();
   for (const table of protocols.flatMap((protocol) => [protocol, `${protocol}6`])) {
-    let text: string;
-    try {
-      text = readFileSync(`/proc/net/${table}`, 'latin1');
-    } catch {
-      continue;
-    }
-    for (const line of text.split('\n').slice(1)) {
+    for (const line of socketLines(table)) {
       const [, local, remote, , , , , , , inode] = line.trim().split(/\s+/);
       if (local === undefined || remote === undefined || inode === undefined || inode === '0') continue;
       inodes.set(`${table.slice(0, 3)}:${portOf(local)}:${portOf(remote)}`, inode);
@@ -52,13 +50,7 @@ const LISTENING = '0A';
 export function listensOn(pids: readonly number[], port: number): boolean {
   const inodes = new Set<string>();
   for (const table of ['tcp', 'tcp6']) {
-    let text: string;
-    try {
-      text = readFileSync(`/proc/net/${table}`, 'latin1');
-    } catch {
-      continue;
-    }
-    for (const line of text.split('\n').slice(1)) {
+    for (const line of socketLines(table)) {
       const [, local, , state, , , , , , inode] = line.trim().split(/\s+/);
       if (local !== undefined && inode !== undefined && state === LISTENING && portOf(local) === port) inodes.add(inode);
     }

@@ -3,7 +3,7 @@
  * extend a file fails, including those to the log, but writes to allocated space still succeed. For a slow disk,
  * `strace` delays each fsync.
  */
-import { readFileSync } from 'node:fs';
+import { readText } from '../optional-files/index.ts';
 import type { ManagedProcess, Processes } from './contract.ts';
 import { family } from './process-table.ts';
 import { feed, programPath } from './program.ts';
@@ -11,11 +11,8 @@ import { feed, programPath } from './program.ts';
 /** True if we may trace a process that is not our child. Yama's setting decides, if the kernel has it. */
 function mayTrace(): boolean {
   if (process.getuid?.() === 0) return true;
-  try {
-    return readFileSync('/proc/sys/kernel/yama/ptrace_scope', 'utf8').trim() === '0';
-  } catch {
-    return true;
-  }
+  const scope = readText('/proc/sys/kernel/yama/ptrace_scope');
+  return scope === undefined || scope.trim() === '0';
 }
 
 export const canFillDisk = (): boolean => programPath('prlimit') !== null;
@@ -25,20 +22,12 @@ const pidsOf = (processes: Processes, node: string): number[] => family(processe
 
 /** The soft limit on file sizes; null if the process has ended. */
 export function fileSizeLimit(pid: number): string | null {
-  try {
-    return /^Max file size\s+(\S+)/m.exec(readFileSync(`/proc/${pid}/limits`, 'latin1'))?.[1] ?? null;
-  } catch {
-    return null;
-  }
+  return /^Max file size\s+(\S+)/m.exec(readText(`/proc/${pid}/limits`) ?? '')?.[1] ?? null;
 }
 
 /** The pid of the process that traces this one; 0 if there is none, or the process has ended. */
 export function tracerOf(pid: number): number {
-  try {
-    return Number(/^TracerPid:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1] ?? 0);
-  } catch {
-    return 0;
-  }
+  return Number(/^TracerPid:\s+(\d+)/m.exec(readText(`/proc/${pid}/status`) ?? '')?.[1] ?? 0);
 }
 
 /** Changes only the soft limit, because it can be raised again without root. */

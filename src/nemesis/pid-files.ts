@@ -3,8 +3,9 @@
  * for each process (pid, start time, run), and one for the host of the run. Each is written under another name and then
  * renamed, so that no reader sees an incomplete file.
  */
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { namesIn } from '../optional-files/index.ts';
 import { bootId, isStillThere, type ProcessIdentity, processEntry } from './process-table.ts';
 
 /** This environment variable marks every process that we start with its run. The mark remains if the parent ends. */
@@ -68,13 +69,7 @@ function readWhole(path: string): PidFile | null {
 }
 
 export function readPidFiles(folder: string): PidFile[] {
-  let names: string[];
-  try {
-    names = readdirSync(folder);
-  } catch {
-    return [];
-  }
-  return names
+  return namesIn(folder)
     .filter((name) => /^\d+\.json$/.test(name))
     .map((name) => readWhole(join(folder, name)))
     .filter((file) => file !== null);

@@ -3,6 +3,7 @@
  * start time together, because pids are reused and the pair is not. Linux only.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readText } from '../optional-files/index.ts';
 
 export interface ProcessEntry {
   readonly pid: number;
@@ -25,21 +26,13 @@ export const processTableAvailable = (): boolean => existsSync('/proc/self/stat'
 
 /** Identifies the current boot of the machine, because start times count from it. */
 export function bootId(): string {
-  try {
-    return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
-  } catch {
-    return '';
-  }
+  return readText('/proc/sys/kernel/random/boot_id')?.trim() ?? '';
 }
 
 /** null if there is no such process. */
 export function processEntry(pid: number): ProcessEntry | null {
-  let text: string;
-  try {
-    text = readFileSync(`/proc/${pid}/stat`, 'latin1');
-  } catch {
-    return null;
-  }
+  const text = readText(`/proc/${pid}/stat`);
+  if (text === undefined) return null;
   // The name stands in brackets and may itself hold brackets and spaces.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
   return {

@@ -2,8 +2,9 @@
  * Ends the processes that a run left behind, and no others: those in a pid file (if pid, start time and boot match),
  * their descendants, the members of their groups, and all with the run's mark in their environment.
  */
-import { readdirSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { namesIn } from '../optional-files/index.ts';
 import { isHostAlive, type PidFile, pidFolder, RUN_VARIABLE, readHostFile, readPidFiles } from './pid-files.ts';
 import { allProcesses, bootId, environmentOf, family, isAlive, type ProcessEntry, send } from './process-table.ts';
 
@@ -73,13 +74,7 @@ export function reapFolder(folder: string, alsoRun?: string): Reaped[] {
  * host are not affected.
  */
 export function reapLeftovers(runsDirectory: string): Reaped[] {
-  let names: string[];
-  try {
-    names = readdirSync(runsDirectory);
-  } catch {
-    return [];
-  }
-  return names.flatMap((name) => {
+  return namesIn(runsDirectory).flatMap((name) => {
     const folder = pidFolder(join(runsDirectory, name));
     return readHostFile(folder) === null || isHostAlive(folder) ? [] : reapFolder(folder);
   });
