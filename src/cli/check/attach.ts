@@ -8,7 +8,8 @@ import { type Attachment, attachableFaults } from '../../runner/index.ts';
 import type { Fault, FaultAction, FaultKind, Scenario } from '../../scenario/index.ts';
 import { type Endpoint, parseEndpoints, type System, splitAddresses, systems } from '../../systems/index.ts';
 import { type Arguments, suggestion, usageError } from '../shell/arguments.ts';
-import { fileText, tlsOptions, tlsSettings } from '../shell/tls-options.ts';
+import { fileText } from '../shell/file-text.ts';
+import { tlsOptions, tlsSettings } from '../shell/tls-options.ts';
 import type { Io, Option } from '../shell/verb.ts';
 
 const startsOurs = ['nodes', 'keep', 'links', 'runs', 'parallel', 'campaign', 'history'];

@@ -1,11 +1,11 @@
 /** `lightcone plan init [FILE]` asks five questions and writes a plan. */
-import { readFileSync } from 'node:fs';
 import { stringify } from 'yaml';
 import { LightconeError } from '../../core/index.ts';
 import { type PlanInput, parsePlan } from '../../planner/index.ts';
 import { planFrom } from '../../planner/node/index.ts';
+import { fileText } from '../shell/file-text.ts';
 import { PROGRAM } from '../shell/help.ts';
-import { fileError, refuseExisting, writeOutput } from '../shell/output-file.ts';
+import { refuseExisting, writeOutput } from '../shell/output-file.ts';
 import { wrapped } from '../shell/report.ts';
 import type { Io } from '../shell/verb.ts';
 import { questions } from './questions.ts';
@@ -43,7 +43,7 @@ export async function initPlan(file: string, source: string | undefined, io: Io)
   refuseExisting(file);
   if (source === undefined) await askForPlan(file, io);
   else {
-    const { plan, seen } = await planFrom(source, readFile);
+    const { plan, seen } = await planFrom(source, fileText);
     writeOutput(file, stringify(plan));
     for (const line of seen) io.out(wrapped(line, '', io.width));
   }
@@ -67,13 +67,5 @@ async function askForPlan(file: string, io: Io): Promise<void> {
     writeOutput(file, stringify({ ...withClients, needs: { ...(writeMs === undefined ? {} : { writeMs }), survives } }));
   } finally {
     close();
-  }
-}
-
-function readFile(path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch (error) {
-    throw fileError(error, path);
   }
 }

@@ -1,13 +1,13 @@
 /** `lightcone plan FILE` says what a placement of replicas allows: how long clients wait, what stops it, what to change. */
-import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { exitCodes } from '../../core/index.ts';
 import { type DocumentKind, readDocument, textOf } from '../../documents/index.ts';
 import { type Answer, answer, ledFrom, type Plan, parsePlan, without, withRegion } from '../../planner/index.ts';
 import { loadLinearSolver } from '../../planner/node/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
+import { fileText } from '../shell/file-text.ts';
 import { listed } from '../shell/listed.ts';
-import { fileError, refuseExisting, writeOutput } from '../shell/output-file.ts';
+import { refuseExisting, writeOutput } from '../shell/output-file.ts';
 import { type Report, type Section, sectionsAsMarkdown, sectionsAsText } from '../shell/sections.ts';
 import { sectionsAsHtml } from '../shell/sections-html.ts';
 import type { Io, Verb } from '../shell/verb.ts';
@@ -21,14 +21,7 @@ const planDocument: DocumentKind = { code: 'LC_PLAN', name: 'plan' };
 
 /** Files that the plan names stand next to it. */
 async function readPlan(path: string): Promise<Plan> {
-  const read = (file: string): string => {
-    const full = join(dirname(path), file);
-    try {
-      return readFileSync(full, 'utf8');
-    } catch (error) {
-      throw fileError(error, full);
-    }
-  };
+  const read = (file: string): string => fileText(join(dirname(path), file));
   return readDocument(await textOf(path, planDocument), path, planDocument, (value, source) => parsePlan(value, source, read));
 }
 

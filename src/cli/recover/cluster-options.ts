@@ -2,7 +2,8 @@
 import type { ClusterOptions } from '../../recovery/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import { parseTime } from '../shell/duration.ts';
-import { fileText, tlsSettings } from '../shell/tls-options.ts';
+import { fileText } from '../shell/file-text.ts';
+import { tlsSettings } from '../shell/tls-options.ts';
 import type { Io } from '../shell/verb.ts';
 
 export const TIMEOUT_MS = 5000;

@@ -1,8 +1,6 @@
 /** The options that encrypt connections to the user's servers. */
-import { readFileSync } from 'node:fs';
 import type { TlsSettings } from '../../systems/index.ts';
 import type { Arguments } from './arguments.ts';
-import { fileError } from './output-file.ts';
 import type { Option } from './verb.ts';
 
 const tlsFile = (name: string, summary: string): Option => ({ name, kind: 'text', value: 'FILE', summary, excludes: ['config'] });
@@ -17,12 +15,4 @@ export const tlsOptions: readonly Option[] = [
 export function tlsSettings(args: Arguments): TlsSettings | undefined {
   if (!tlsOptions.some(({ name }) => args.has(name))) return undefined;
   return { caFile: args.text('tls-ca'), certificateFile: args.text('tls-cert'), keyFile: args.text('tls-key') };
-}
-
-export function fileText(path: string): string {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch (error) {
-    throw fileError(error, path);
-  }
 }

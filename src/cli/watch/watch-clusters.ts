@@ -4,7 +4,8 @@ import { type DocumentKind, readDocument, textOf } from '../../documents/index.t
 import { EVERY_MS, parseWatch, TIMEOUT_MS, type WatchConfiguration, watchedSystem } from '../../monitor/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { parseTime } from '../shell/duration.ts';
-import { fileText, tlsSettings } from '../shell/tls-options.ts';
+import { fileText } from '../shell/file-text.ts';
+import { tlsSettings } from '../shell/tls-options.ts';
 import type { Io } from '../shell/verb.ts';
 
 const watchDocument: DocumentKind = { code: 'LC_WATCH', name: 'configuration' };
