@@ -68,7 +68,7 @@ function pidScope(): { readonly scope: string; readonly hasProc: boolean } {
   }
 }
 
-function isAlive(pid: number): boolean {
+export function isAlive(pid: number): boolean {
   try {
     return process.kill(pid, 0);
   } catch (error) {

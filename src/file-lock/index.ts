@@ -1,1 +1,1 @@
-export { checkFolderLock, FileLock } from './file-lock.ts';
+export { checkFolderLock, FileLock, isAlive } from './file-lock.ts';

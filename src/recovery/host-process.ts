@@ -7,6 +7,7 @@ import { closeSync, existsSync, openSync, readFileSync, statSync } from 'node:fs
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LightconeError } from '../core/index.ts';
+import { isAlive } from '../file-lock/index.ts';
 import { makeFolder, OWNER_ONLY, onDisk } from './saved-files.ts';
 
 const POLL_MS = 25;
@@ -39,14 +40,6 @@ function statusIn(path: string): { readonly pid?: number; readonly result?: Resu
     return JSON.parse(readFileSync(path, 'utf8'));
   } catch {
     return {};
-  }
-}
-
-function exists(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
   }
 }
 
@@ -84,7 +77,7 @@ export async function runDetached(words: readonly string[], base: string, env: N
     const { pid, result } = statusIn(path);
     if (result !== undefined) return result;
     const silentMs = Date.now() - statSync(path).mtimeMs;
-    const isLost = pid === undefined ? silentMs > 10 * HEARTBEAT_MS : !exists(pid) || silentMs > SILENT_MS;
+    const isLost = pid === undefined ? silentMs > 10 * HEARTBEAT_MS : !isAlive(pid) || silentMs > SILENT_MS;
     if (isLost) return statusIn(path).result ?? 'its supervisor was killed';
   }
 }

@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createReadStream, mkdtempSync, rmSync } from 'node:fs';
 import { open } from 'node:fs/promises';
-import type { AddressInfo, Server } from 'node:net';
+import { type AddressInfo, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -20,6 +20,14 @@ export async function listenOnLoopback(server: Server, port: number | undefined)
     throw new LightconeError('LC_ENVIRONMENT', `the port ${port} on ${LOOPBACK} cannot be used (${code}): choose another --port`);
   });
   return (server.address() as AddressInfo).port;
+}
+
+/** Returns the wanted port, or else any free one. Throws LC_ENVIRONMENT if the port is taken. */
+export async function freePort(wanted: number | undefined): Promise<number> {
+  const probe = createServer();
+  const port = await listenOnLoopback(probe, wanted);
+  await once(probe.close(), 'close');
+  return port;
 }
 
 export class LocalProcess {

@@ -3,11 +3,10 @@
  * keys whose deadlines have passed. A script at the end of that file removes all deadlines. An ACL then allows only reads.
  */
 import { closeSync, openSync, readSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { LightconeError } from '../../core/index.ts';
 import { findBinary } from '../../systems/index.ts';
-import { LOOPBACK, type LocalProcess, listenOnLoopback, Scratch } from '../local-server.ts';
+import { freePort, LOOPBACK, type LocalProcess, Scratch } from '../local-server.ts';
 import type { OpenedCopy, OpenRequest } from '../saved-recovery.ts';
 import { encoded } from './commands.ts';
 
@@ -71,13 +70,6 @@ function programsFor(path: string, searchPath: string | undefined): readonly str
   if (programs.length === 0)
     throw new LightconeError('LC_ENVIRONMENT', `opening this copy needs ${names[0]}, which is not in PATH: install the loser's version`);
   return programs;
-}
-
-async function freePort(wanted: number | undefined): Promise<number> {
-  const probe = createServer();
-  const port = await listenOnLoopback(probe, wanted);
-  await new Promise((resolve) => probe.close(resolve));
-  return port;
 }
 
 async function startOn(scratch: Scratch, programs: readonly string[], progress: () => void): Promise<LocalProcess> {

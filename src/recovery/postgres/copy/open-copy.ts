@@ -4,16 +4,14 @@
  * read unlogged tables, so they become logged ones in the scratch copy.
  */
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
 import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { LightconeError } from '../../../core/index.ts';
 import { FENCE_DATABASE } from '../../../monitor/index.ts';
 import { shellWord } from '../../../report/index.ts';
 import { lackOfSpace } from '../../free-space.ts';
-import { LOOPBACK, listenOnLoopback } from '../../local-server.ts';
+import { freePort, LOOPBACK } from '../../local-server.ts';
 import { OWNER_ONLY, onDisk } from '../../saved-files.ts';
 import type { OpenedCopy, OpenRequest } from '../../saved-recovery.ts';
 import { refusal } from '../../situation.ts';
@@ -67,14 +65,6 @@ function loading({ encoding, tables, sequences }: UnloggedData, root: string): r
     `UPDATE pg_class c SET relchecks = (SELECT count(*) FROM pg_constraint WHERE conrelid = c.oid AND contype = 'c'), relhastriggers = EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid) WHERE ${isLoaded}`,
     ...sequences.map(({ name, value, isCalled }) => `SELECT setval(${literal(name)}, ${literal(value)}, ${isCalled})`),
   ];
-}
-
-/** Throws LC_ENVIRONMENT if the port is taken. */
-async function freePort(wanted: number | undefined): Promise<number> {
-  const probe = createServer();
-  const port = await listenOnLoopback(probe, wanted);
-  await once(probe.close(), 'close');
-  return port;
 }
 
 class Opening {
