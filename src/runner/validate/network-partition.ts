@@ -9,7 +9,7 @@ import { possibleLeaders, untestedByCuts } from './leader-cut.ts';
 import { answers, partitionWindow } from './partition-evidence.ts';
 import { finding, limitsOf, type TestResult, verdictOf, withEvidence, worst } from './result.ts';
 import { withoutPartitions, withoutSingleWriter } from './skip-reasons.ts';
-import { cutRemainingNodes, detailsOf, violatedIn } from './split-brain.ts';
+import { cutRemainingNodes, detailsOf, untestedIn, violatedIn } from './split-brain.ts';
 import { type JudgedSplit, judgeSplit, type ScenarioDetail } from './split-verdict.ts';
 import { byGroups, groupsOfSizes, halves } from './splits.ts';
 import {
@@ -120,14 +120,7 @@ export async function networkPartitionSplitBrain(
   return withEvidence(judged[decisive]?.evidence, {
     ...test,
     fields: { leadersElected, splitBrainPrevented: verdict === 'UNKNOWN' ? null : safetyPreserved, partitionGroups },
-    ...limitsOf(verdict, [
-      ...untestedByCuts(
-        judged.map(({ cut }) => cut),
-        target.nodes,
-        'split brain',
-      ),
-      ...judged.flatMap(({ untested }) => untested),
-    ]),
+    ...limitsOf(verdict, untestedIn(judged, target.nodes)),
     ...violatedIn(judged),
     ...(reason === undefined ? {} : { reason }),
     verdict,

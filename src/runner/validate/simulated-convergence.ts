@@ -21,7 +21,8 @@ export function comparedRun(subject: Subject, plan: Plan, nodes: readonly string
   const polled = subject.differs !== undefined;
   const workMs = Math.max(START_MS, healMsOf(plan));
   const ending = polled ? { durationMs: workMs, liveness: { commits: 1, boundMs: limitMs, freeze: 'nobody' } as const } : {};
-  const { trace, result, mute, effective } = runPlan(subject, { ...plan, ...ending }, nodes);
+  const run = runPlan(subject, { ...plan, ...ending }, nodes);
+  const { trace, result } = run;
   const { history } = trace;
   const { lastAckMs } = convergence(trace, nodes);
   const known = { acknowledged: Math.min(result.acknowledged, history.count), lastAckMs, lastNode: null };
@@ -34,36 +35,17 @@ export function comparedRun(subject: Subject, plan: Plan, nodes: readonly string
   });
   const reached = (atMs: number): Convergence => ({ ...known, convergedMs: atMs, staleMs: atMs, undecided: result.stalled });
   if (result.violation?.invariant === 'convergence')
-    return { trace, mute, effective, result: { ...result, violation: null }, convergence: failed(result.violation.message) };
+    return { ...run, result: { ...result, violation: null }, convergence: failed(result.violation.message) };
   if (subject.mustConverge?.(new Beliefs(plan.nodes), 1) === false)
-    return {
-      trace,
-      mute,
-      effective,
-      result,
-      convergence: { ...reached(0), unsupported: `${subject.name} does not promise that every node gets every update` },
-    };
-  if (polled) return { trace, mute, effective, result, convergence: reached(result.timeUs / 1000) };
+    return { ...run, convergence: { ...reached(0), unsupported: `${subject.name} does not promise that every node gets every update` } };
+  if (polled) return { ...run, convergence: reached(result.timeUs / 1000) };
   // Only replicated data types have digests that stop changing with the last update. Those of a blockchain change with every block.
   const replicated = trace.beliefs.some(({ kind }) => kind === 'x-changes');
   const digests = trace.beliefs.filter(({ kind }) => replicated && kind === 'digest');
   const { verdict, anomalies, stats } = convergenceChecker.check({ ...trace, beliefs: digests }, defaultBudget);
   if (digests.length === 0 || verdict === 'skip')
-    return {
-      trace,
-      mute,
-      effective,
-      result,
-      convergence: { ...reached(0), unsupported: `${subject.name} has no replicated values to read back or compare` },
-    };
-  if (verdict === 'violation')
-    return { trace, mute, effective, result, convergence: failed(anomalies[0]?.message ?? 'the replicas differ') };
+    return { ...run, convergence: { ...reached(0), unsupported: `${subject.name} has no replicated values to read back or compare` } };
+  if (verdict === 'violation') return { ...run, convergence: failed(anomalies[0]?.message ?? 'the replicas differ') };
   const convergedMs = Math.max(lastAckMs, healMsOf(plan)) + (stats.convergenceMs ?? 0);
-  return {
-    trace,
-    mute,
-    effective,
-    result,
-    convergence: { ...reached(convergedMs), undecided: verdict === 'pass' ? null : 'the replicas could not be compared' },
-  };
+  return { ...run, convergence: { ...reached(convergedMs), undecided: verdict === 'pass' ? null : 'the replicas could not be compared' } };
 }

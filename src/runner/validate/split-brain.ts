@@ -58,6 +58,12 @@ export function violatedIn(judged: readonly JudgedSplit[]): Pick<Conclusion, 'vi
   return violated.length === 0 ? {} : { violated };
 }
 
+/** What a test that consists of these partitions has not tested. */
+export function untestedIn(judged: readonly JudgedSplit[], nodes: readonly string[]): string[] {
+  const cuts = judged.map(({ cut }) => cut);
+  return [...untestedByCuts(cuts, nodes, 'split brain'), ...judged.flatMap(({ untested }) => untested)];
+}
+
 /** The splits of a real cluster depend on its leader, which may change with each of them. */
 async function splitsNow(target: ValidationTarget, asked?: readonly (readonly (readonly string[])[])[]): Promise<Split[]> {
   const quorum = quorumOf(target);
@@ -96,14 +102,7 @@ export async function splitBrainPrevention(
   return withEvidence(judged[decisive]?.evidence, {
     ...test,
     fields: { scenariosTested: details.length, scenariosPassed: passed, successRate: passed / details.length, scenarioDetails: details },
-    ...limitsOf(verdict, [
-      ...untestedByCuts(
-        judged.map(({ cut }) => cut),
-        target.nodes,
-        'split brain',
-      ),
-      ...judged.flatMap(({ untested }) => untested),
-    ]),
+    ...limitsOf(verdict, untestedIn(judged, target.nodes)),
     ...violatedIn(judged),
     ...(verdict === 'PASS' ? {} : { reason: `split ${details[decisive]?.split}: ${details[decisive]?.reason}` }),
     verdict,
