@@ -19,6 +19,7 @@ export const layers: { readonly [module: string]: number } = {
   'lazy-packages': 0,
   'optional-files': 0,
   'shell-words': 0,
+  timeout: 0,
   clocks: 1,
   trace: 1,
   scenario: 1,

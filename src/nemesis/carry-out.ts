@@ -5,6 +5,7 @@
  */
 import { checkFields, LightconeError, type OptionFields, type Value } from '../core/index.ts';
 import { type Fault, type FaultKind, faultTargets, type Link, resolveFault, targetResolver } from '../scenario/index.ts';
+import { within } from '../timeout/index.ts';
 import { ActiveLinkFaults, isLinkFault, type LinkFault } from './active-link-faults.ts';
 import { refuseUnsupported, type SystemHooks, supportedFaults, unsupported } from './capabilities.ts';
 import type { Links, Processes } from './contract.ts';
@@ -137,14 +138,10 @@ class Timeline {
 
 /** Returns null if the leader is not known in time, so that the schedule continues. */
 async function soonOrNull(leader: CarryOutOptions['leader']): Promise<string | null> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<null>((resolve) => {
-    timer = setTimeout(() => resolve(null), LEADER_MS);
-  });
   const asked = Promise.resolve()
     .then(leader)
     .catch(() => null);
-  return Promise.race([asked, late]).finally(() => clearTimeout(timer));
+  return within(asked, LEADER_MS, () => null);
 }
 
 class Schedule {

@@ -8,6 +8,7 @@ import { randomBytes } from 'node:crypto';
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { checkFields, LightconeError, type OptionFields } from '../core/index.ts';
+import { within } from '../timeout/index.ts';
 import { type ManagedProcess, type Processes, SPAWN_FIELDS, type SpawnOptions } from './contract.ts';
 import { OWNER_VARIABLE, pidFolder, RUN_VARIABLE, removePidFile, writeHostFile, writePidFile } from './pid-files.ts';
 import {
@@ -211,12 +212,7 @@ class RunProcessTable implements RunProcesses {
     }
     const known = this.#members(processes, owner);
     const gone = Promise.all(processes.map(({ exited }) => exited));
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise((resolve) => {
-      timer = setTimeout(resolve, graceMs);
-    });
-    await Promise.race([gone, late]);
-    clearTimeout(timer);
+    await within(gone, graceMs, () => []);
     await this.#killAll(processes, owner, known);
   }
 

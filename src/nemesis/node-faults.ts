@@ -5,6 +5,7 @@
  */
 import { LightconeError } from '../core/index.ts';
 import type { Fault } from '../scenario/index.ts';
+import { within } from '../timeout/index.ts';
 import type { SystemHooks } from './capabilities.ts';
 import type { Processes } from './contract.ts';
 import { fillDisk, freeDisk, normalDisk, slowDisk } from './disk-faults.ts';
@@ -167,12 +168,10 @@ export class NodeFaults {
   }
 
   async #start(node: string, state: NodeState): Promise<void> {
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<never>((_, reject) => {
-      const error = new LightconeError('LC_ENVIRONMENT', `${node} did not start within ${START_MS} ms`, { node });
-      timer = setTimeout(() => reject(error), START_MS);
+    // A system in JavaScript may start a node without returning a promise.
+    await within(Promise.resolve(this.#system.startNode(node)), START_MS, () => {
+      throw new LightconeError('LC_ENVIRONMENT', `${node} did not start within ${START_MS} ms`, { node });
     });
-    await Promise.race([this.#system.startNode(node), late]).finally(() => clearTimeout(timer));
     if (state.full > 0) await fillDisk(this.#processes, node);
     await this.#slowAgain(node, state);
     if (state.paused > 0) this.#processes.pause(node);

@@ -4,8 +4,9 @@
  */
 import type { Value } from '../../core/index.ts';
 import type { ObservedBelief, RunningSystem } from '../../systems/index.ts';
+import { within } from '../../timeout/index.ts';
 import { writeJson } from '../../trace/index.ts';
-import { pause, within } from './pause.ts';
+import { pause } from './pause.ts';
 import type { Recorder } from './recorder.ts';
 
 const INTERVAL_MS = 100;

@@ -5,9 +5,10 @@
  */
 import { checkFields, type OptionFields, type Random } from '../../core/index.ts';
 import type { RunningSystem, SystemClient } from '../../systems/index.ts';
+import { within } from '../../timeout/index.ts';
 import { type Completion, type Generator, type Operation, onlyReads } from '../../workloads/index.ts';
 import { Deadlines } from './deadlines.ts';
-import { breath, pause, within } from './pause.ts';
+import { breath, pause } from './pause.ts';
 import type { Recorder } from './recorder.ts';
 
 /** The time after the client's own time-out until Lightcone records the outcome as unknown. */

@@ -14,30 +14,6 @@ export function pause(ms: number, signal: AbortSignal): Promise<void> {
   });
 }
 
-/** The result of `work`, or of `late()` after `ms`. A later rejection of `work` is ignored. */
-export function within<T>(work: Promise<T>, ms: number, late: () => T | Promise<T>): Promise<T> {
-  work.catch(() => undefined);
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => {
-      try {
-        resolve(late());
-      } catch (error) {
-        reject(error);
-      }
-    }, ms);
-    work.then(
-      (value) => {
-        clearTimeout(timer);
-        resolve(value);
-      },
-      (error) => {
-        clearTimeout(timer);
-        reject(error);
-      },
-    );
-  });
-}
-
 /** Aborts `stalled` if `count` has not grown for `ms`. Resolves with `work`. */
 export async function whileItGoesOn(work: Promise<void>, count: () => number, ms: number, stalled: AbortController): Promise<void> {
   let [seen, sinceMs] = [count(), performance.now()];

@@ -1,8 +1,9 @@
 /** Calls the functions of a user's cluster. They may throw or hang, and their errors may contain passwords. */
 import { inspect } from 'node:util';
 import { LightconeError } from '../../core/index.ts';
+import { within } from '../../timeout/index.ts';
 import { codeOf } from '../system/deadlines.ts';
-import { pause, within } from '../system/pause.ts';
+import { pause } from '../system/pause.ts';
 
 /** A field of a plain target or a method of a subclass, with the name that messages use for it. */
 export interface UserFunction {

@@ -1,6 +1,7 @@
 /** A direct connection to one MongoDB server through the package `mongodb`, with time limits and without retries. */
 import { createRequire } from 'node:module';
 import type { MongoClient, MongoClientOptions } from 'mongodb';
+import { within } from '../../timeout/index.ts';
 import type { CanaryServer } from '../canary.ts';
 import { Broken, Refused } from '../completion.ts';
 import { findOptionalPackage } from '../optional-package.ts';
@@ -81,23 +82,17 @@ export class MongoSession {
   async command(database: string, command: MongoDocument, timeoutMs: number): Promise<MongoDocument> {
     const driver = await loadDriver();
     let sent = false;
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<never>((_resolve, reject) => {
-      timer = setTimeout(() => reject(new Broken('LC_TIMEOUT', sent)), timeoutMs);
-    });
     const run = async (): Promise<MongoDocument> => {
       const client = this.#client ?? (await this.#connect(driver, timeoutMs));
       sent = true;
       return await client.db(database).command(command, { promoteLongs: true });
     };
     try {
-      return await Promise.race([run(), late]);
+      return await within(run(), timeoutMs, () => Promise.reject(new Broken('LC_TIMEOUT', sent)));
     } catch (error) {
       const failure = translated(error as DriverError, sent);
       if (failure instanceof Broken || !sent) this.#drop();
       throw failure;
-    } finally {
-      clearTimeout(timer);
     }
   }
 

@@ -1,6 +1,7 @@
 /** A connection to MySQL or MariaDB through `mysql2`, with time limits and with errors that say whether a statement may have run. */
 import { connect, type Socket } from 'node:net';
 import type { Connection, ConnectionOptions } from 'mysql2/promise';
+import { within } from '../../timeout/index.ts';
 import type { CanaryServer } from '../canary.ts';
 import { Broken, Refused } from '../completion.ts';
 import type { Patience } from '../patience.ts';
@@ -67,20 +68,14 @@ function optionsOf({ host, user = 'root', password, tls }: CanaryServer, socket:
 }
 
 /** Destroys the socket when the time is up. `LOGIN_STALLED`: the connection was made, but no session. Throws Broken and Refused. */
-async function within<T>(socket: Socket, timeoutMs: number, sent: boolean, work: Promise<T>): Promise<T> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_resolve, reject) => {
-    const isStalled = (): boolean => !sent && socket.remoteAddress !== undefined;
-    timer = setTimeout(() => reject(new Broken(isStalled() ? 'LOGIN_STALLED' : 'LC_TIMEOUT', sent)), timeoutMs);
-  });
+async function exchange<T>(socket: Socket, timeoutMs: number, sent: boolean, work: Promise<T>): Promise<T> {
+  const isStalled = (): boolean => !sent && socket.remoteAddress !== undefined;
   try {
-    return await Promise.race([work, late]);
+    return await within(work, timeoutMs, () => Promise.reject(new Broken(isStalled() ? 'LOGIN_STALLED' : 'LC_TIMEOUT', sent)));
   } catch (error) {
     const failure = translated(error as DriverError, sent);
     if (failure instanceof Broken || !sent) socket.destroy();
     throw failure;
-  } finally {
-    clearTimeout(timer);
   }
 }
 
@@ -104,7 +99,11 @@ export class MysqlSession {
     const { createConnection } = await loadDriver();
     const open = async (destination: CanaryServer): Promise<MysqlSession> => {
       const socket = connect({ host: server.host, port: server.port, noDelay: true });
-      return new MysqlSession(socket, await within(socket, patience(), false, createConnection(optionsOf(destination, socket))), patience);
+      return new MysqlSession(
+        socket,
+        await exchange(socket, patience(), false, createConnection(optionsOf(destination, socket))),
+        patience,
+      );
     };
     if (server.tls !== undefined) return await open(server);
     try {
@@ -124,13 +123,13 @@ export class MysqlSession {
 
   /** Every value is text. Throws Broken and Refused. */
   async query(sql: string): Promise<readonly MysqlRow[]> {
-    const [rows] = await within(this.#socket, this.#patience(), true, this.#connection.query(sql));
+    const [rows] = await exchange(this.#socket, this.#patience(), true, this.#connection.query(sql));
     return Array.isArray(rows) ? (rows as MysqlRow[]) : [];
   }
 
   /** Says goodbye first, or the server logs an aborted connection. */
   async close(): Promise<void> {
-    if (this.isOpen) await within(this.#socket, this.#patience(), true, this.#connection.end()).catch(() => undefined);
+    if (this.isOpen) await exchange(this.#socket, this.#patience(), true, this.#connection.end()).catch(() => undefined);
     this.#socket.destroySoon();
   }
 }

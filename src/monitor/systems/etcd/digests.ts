@@ -3,6 +3,7 @@
  * it is done only if configured, and goes on in the background if it takes longer than a look.
  */
 import type { EtcdMember } from '../../../systems/index.ts';
+import { within } from '../../../timeout/index.ts';
 import type { Answer } from '../../polling/view.ts';
 import { isWatchersOwn } from '../silence.ts';
 import type { Status } from './status.ts';
@@ -56,12 +57,7 @@ export class EtcdDigests {
   async refresh(statuses: readonly Status[], timeoutMs: number): Promise<void> {
     if (performance.now() < this.#dueMs || statuses.length === 0) return;
     this.#dueMs = Number.POSITIVE_INFINITY;
-    let timer: NodeJS.Timeout | undefined;
-    const waited = new Promise((resolve) => {
-      timer = setTimeout(resolve, timeoutMs);
-    });
-    await Promise.race([this.#compare(statuses), waited]);
-    clearTimeout(timer);
+    await within(this.#compare(statuses), timeoutMs, () => undefined);
   }
 
   /** The latest result for a member. */
