@@ -1,5 +1,6 @@
 /** Turns the status of the members of a MongoDB replica set into views. A position is the time of an oplog entry, in seconds. */
 import type { Answer, Link, Membership, NamedMember, ReportedFault, Silence, View } from '../../polling/view.ts';
+import { datalessFields } from '../dataless.ts';
 import { type Stall, withStall } from '../stall.ts';
 import { listed } from '../words.ts';
 import { WriterProgress } from './progress.ts';
@@ -78,18 +79,7 @@ function secondaryFields(status: MongoStatus, state: string, config: MemberConfi
 function arbiterView(node: string, hello: Hello, cluster: string): Answer {
   const aliases = hello.me === undefined ? [] : [hello.me];
   const instance = instanceOf(node, hello);
-  return {
-    node,
-    cluster,
-    instance,
-    aliases,
-    role: 'standby',
-    membership: 'arbiter',
-    epoch: null,
-    position: 0,
-    heldBack: null,
-    receives: true,
-  };
+  return { node, cluster, instance, aliases, ...datalessFields('arbiter') };
 }
 
 /** It takes any write that reaches it. That is a split brain once a client sends one. */

@@ -2,6 +2,7 @@
 
 import { nodeAt } from '../../../systems/index.ts';
 import { type Answer, hasAnswered, type ReportedFault, type Silence, type View } from '../../polling/view.ts';
+import { datalessFields } from '../dataless.ts';
 import { listed } from '../words.ts';
 import type { Reading } from './reader.ts';
 
@@ -50,18 +51,7 @@ export function newestOf(readings: readonly Reading[]): Reading | undefined {
 
 /** A node that was just added or removed serves no keys, and is no shard. */
 function withoutSlots({ node, cluster, instance, aliases = [] }: Answer): Answer {
-  return {
-    node,
-    cluster,
-    instance,
-    aliases,
-    role: 'standby',
-    membership: 'monitor',
-    epoch: null,
-    position: 0,
-    heldBack: null,
-    receives: true,
-  };
+  return { node, cluster, instance, aliases, ...datalessFields('monitor') };
 }
 
 /** While one slot changes hands, two primaries may claim it. Rivals claim all slots of one of them. */

@@ -1,5 +1,6 @@
 /** What Sentinels add to the views of their servers. */
 import { type Answer, hasAnswered, type ReportedFault, type View } from '../../polling/view.ts';
+import { datalessFields } from '../dataless.ts';
 import { listed } from '../words.ts';
 import type { Fields } from './commit.ts';
 import { addressIn, type Reading, type Service } from './reader.ts';
@@ -68,12 +69,7 @@ export function sentinelView(
     node,
     cluster: '',
     instance: info.run_id as string,
-    role: 'standby',
-    membership: 'monitor',
-    epoch: null,
-    position: 0,
-    heldBack: null,
-    receives: true,
+    ...datalessFields('monitor'),
     members: [primary, ...replicas].filter((one) => !servers.some((view) => isNamedBy(view, one))).map((one) => ({ name: addressIn(one) })),
     faults,
     ...(access.length === 0 ? {} : { access }),
