@@ -4,7 +4,7 @@
  * two claims of different epochs at one time are only a warning (the older one may not know yet), unless the older one
  * still acknowledges an update that was asked for after the newer claim.
  */
-import { partitionPoint, type Value } from '../core/index.ts';
+import { groupBy, partitionPoint, type Value } from '../core/index.ts';
 import { type BeliefRecord, epochInWords, NONE, OK, type TraceView } from '../trace/index.ts';
 import { Meter } from './budget.ts';
 import type { Anomaly, Budget, Checker, CheckResult, Counterexample } from './checker.ts';
@@ -156,8 +156,7 @@ function overlappingClaims(claims: readonly Claim[], meter: Meter): readonly (re
 /** Updates that a node acknowledged while it took itself for leader, in the order of the acknowledgements. */
 function acknowledgedUnder(view: TraceView, claims: readonly Claim[]): readonly Acknowledgement[] {
   const { history } = view;
-  const byNode = new Map<string, Claim[]>();
-  for (const claim of claims) byNode.set(claim.node, [...(byNode.get(claim.node) ?? []), claim]);
+  const byNode = groupBy(claims, ({ node }) => node);
   const found: Acknowledgement[] = [];
   for (let row = 0; row < history.count; row++) {
     const node = history.node[row] as number;

@@ -2,6 +2,8 @@
  * What the search needs to know about a part before it starts: returns in order, a slot for every operation that must
  * be open at the same time as others, and the operations that may never take effect, grouped by what they do.
  */
+
+import { groupBy } from '../core/index.ts';
 import { NEVER } from '../trace/index.ts';
 import { CAS, DIFFERS, type Growth, observes, READ, WRITE } from './model.ts';
 import { ALWAYS, type Part } from './part.ts';
@@ -169,13 +171,7 @@ function needed(part: Part, required: readonly number[], optional: readonly numb
 }
 
 function group(part: Part, optional: readonly number[], twins: Int32Array, uses: number): { groups: OptionalGroup[]; guards: Int32Array } {
-  const members = new Map<string, number[]>();
-  for (const i of optional) {
-    const name = `${part.kind[i]},${part.a[i]},${part.b[i]}`;
-    const known = members.get(name);
-    if (known) known.push(i);
-    else members.set(name, [i]);
-  }
+  const members = groupBy(optional, (i) => `${part.kind[i]},${part.a[i]},${part.b[i]}`);
   const guards: number[] = [];
   let shift = 32;
   const groups = [...members.values()].map((list): OptionalGroup => {

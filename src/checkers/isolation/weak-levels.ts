@@ -5,7 +5,7 @@
  * sessions, which are processes, with a vector clock for each transaction.
  */
 
-import { partitionPoint } from '../../core/index.ts';
+import { groupBy, partitionPoint } from '../../core/index.ts';
 import type { Meter } from '../budget.ts';
 import { componentsOf } from './components.ts';
 import type { Dependencies } from './dependencies.ts';
@@ -148,13 +148,8 @@ class Visibility {
   #visibleWriters(clocks: Int32Array, sessionOf: Int32Array, numberOf: Int32Array, width: number): boolean {
     /** For each key, the writers of each session in order. */
     const writers = this.#writes.map((all) => {
-      const bySession = new Map<number, number[]>();
-      for (const t of [...all].sort((x, y) => x - y)) {
-        const list = bySession.get(sessionOf[t] as number);
-        if (list) list.push(t);
-        else bySession.set(sessionOf[t] as number, [t]);
-      }
-      return bySession;
+      const ascending = [...all].sort((x, y) => x - y);
+      return groupBy(ascending, (t) => sessionOf[t] as number);
     });
     for (let t = 0; t < this.#t.count; t++) {
       for (const { key, source } of this.#reads[t] as Access[]) {
