@@ -1,5 +1,5 @@
 /** Which model the operations of a trace show that names none, where it is no single object's: told from what is asked and answered. */
-import type { Value } from '../core/index.ts';
+import { isObject, type Value } from '../core/index.ts';
 import { NONE, type TraceView } from '../trace/index.ts';
 import { looksLikeBalances } from './invariants/bank.ts';
 import { microsOf } from './invariants/log-operations.ts';
@@ -37,8 +37,8 @@ function jepsenModel(view: TraceView): string | null {
   const only = (...names: readonly string[]): boolean => history.functions.every((f) => names.includes(f));
   const has = (name: string): boolean => history.functions.includes(name);
   const answers = answersTo(view, 'read');
-  if (has('inc') && only('inc', 'read') && answers.every(isMap)) return 'monotonic-rows';
-  if (has('add') && only('add', 'read') && !asks(view, 'add') && answersTo(view, 'add').every(isMap)) return 'monotonic-rows';
+  if (has('inc') && only('inc', 'read') && answers.every(isObject)) return 'monotonic-rows';
+  if (has('add') && only('add', 'read') && !asks(view, 'add') && answersTo(view, 'add').every(isObject)) return 'monotonic-rows';
   if (only('insert') && history.key.every((key) => key !== NONE)) return 'adya-g2';
   if (answers.length === 0 || answers.some((answer) => !Array.isArray(answer))) return null;
   if (only('add', 'read')) return has('add') ? 'set-full' : null;
@@ -55,7 +55,6 @@ function jepsenModel(view: TraceView): string | null {
 }
 
 const isNumber = (answer: Value): boolean => typeof answer === 'number';
-const isMap = (answer: Value): boolean => answer !== null && typeof answer === 'object' && !Array.isArray(answer);
 
 /** Is any operation of this name asked with a value? */
 function asks({ history }: TraceView, f: string): boolean {

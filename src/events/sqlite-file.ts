@@ -4,11 +4,12 @@
  * open in one place only.
  */
 import { createHash } from 'node:crypto';
-import { closeSync, existsSync, fsyncSync, openSync, realpathSync, rmSync, statSync } from 'node:fs';
+import { closeSync, existsSync, fsyncSync, openSync, realpathSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LightconeError } from '../core/index.ts';
+import { statOf } from '../optional-files/index.ts';
 
 /** `LCEV`: what the file says it is. */
 const APPLICATION = 0x4c434556;
@@ -64,13 +65,7 @@ const causes: { readonly [code: number]: readonly [code: 'LC_OVERLOADED' | 'LC_D
 
 const isBusy = (error: unknown): boolean => error instanceof LightconeError && (Number(error.data.errcode) & 0xff) === BUSY;
 
-function sizeOf(path: string): number | undefined {
-  try {
-    return statSync(path).size;
-  } catch {
-    return undefined;
-  }
-}
+const sizeOf = (path: string): number | undefined => statOf(path)?.size;
 
 /** Creates an empty file that survives a power cut. If that fails, opening the store will say why. */
 function createMarker(path: string): void {

@@ -1,5 +1,5 @@
 /** Exchanges over HTTP: a device asks when it wants to, and the server needs nothing but this one address. */
-import { checkFields, hideSecrets, LightconeError, type OptionFields } from '../core/index.ts';
+import { checkFields, hideSecrets, LightconeError, type OptionFields, percentDecode } from '../core/index.ts';
 import { joinBytes } from './chunks.ts';
 import type { Connects } from './connects.ts';
 import { describeError, redactUrls } from './errors.ts';
@@ -70,18 +70,10 @@ async function readBody(answer: Response, parts: Uint8Array[]): Promise<void> {
   else for (let next = await reader.read(); !next.done; next = await reader.read()) parts.push(next.value);
 }
 
-function decode(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
-}
-
 /** `fetch` refuses a URL with a login, so the login becomes a header (RFC 7617). */
 function basicLogin({ username, password }: URL): { readonly [name: string]: string } {
   if (username === '' && password === '') return {};
-  const bytes = new TextEncoder().encode(`${decode(username)}:${decode(password)}`);
+  const bytes = new TextEncoder().encode(`${percentDecode(username)}:${percentDecode(password)}`);
   return { authorization: `Basic ${btoa(String.fromCharCode(...bytes))}` };
 }
 
@@ -90,6 +82,6 @@ const withoutLogin = (address: URL): string => Object.assign(new URL(address), {
 /** Error pages often repeat the request. Parts of fewer than four characters would match ordinary words. */
 function redactor({ username, password, search, searchParams }: URL, headerValues: readonly string[]): (text: string) => string {
   const parts = [username, password, search, ...search.slice(1).split(/[&=]/), ...headerValues.flatMap((value) => value.split(/\s+/))];
-  const secrets = [...parts, ...parts.map(decode), ...searchParams.values()].filter(({ length }) => length >= 4);
+  const secrets = [...parts, ...parts.map(percentDecode), ...searchParams.values()].filter(({ length }) => length >= 4);
   return (text) => hideSecrets(redactUrls(text), { known: secrets });
 }

@@ -3,7 +3,7 @@
  * with equal times may overlap, except those of one client. If several clients continue at the same time, only one of
  * them keeps its order, so no order is assumed that is not known. All operations are held until the end.
  */
-import type { Value } from '../core/index.ts';
+import { isObject, type Value } from '../core/index.ts';
 import { exactIntegers, NotAValue, readJson } from './json-value.ts';
 import { excerpt, type ReadLimits, refuse, show } from './place.ts';
 import { exactNs, type TimeUnit } from './recorded-clock.ts';
@@ -135,10 +135,6 @@ export class WholeOperations {
       );
     return time;
   }
-}
-
-function isObject(value: Value): boolean {
-  return value !== null && typeof value === 'object' && !Array.isArray(value);
 }
 
 /** Replaces numbers of operations by the names in Porcupine's example, if their arguments agree with it. */

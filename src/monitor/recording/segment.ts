@@ -2,6 +2,8 @@
  * A recording is a folder of segments, each a file of JSON Lines that can be read alone: a header, then for each look its
  * cluster and what differs from the look before. A line that was cut off ends its segment.
  */
+
+import { parseJson } from '../../core/index.ts';
 import type { Observation } from '../polling/observation.ts';
 import { changed, difference, type Json } from './difference.ts';
 
@@ -54,24 +56,16 @@ export interface Segment {
   readonly isDamaged: boolean;
 }
 
-function parsed(line: string): Json | undefined {
-  try {
-    return JSON.parse(line) as Json;
-  } catch {
-    return undefined;
-  }
-}
-
 /** Null for a file that is no segment. What follows a damaged line is left out. */
 export function readSegment(text: string): Segment | null {
   // After the last line's end there is nothing, or a line that was cut off.
   const [first = '', ...lines] = text.split('\n').slice(0, -1);
-  const header = parsed(first) as unknown as SegmentHeader | undefined;
+  const header = parseJson(first) as SegmentHeader | undefined;
   if (header?.recording !== 1) return null;
   const last = new Map<string, Json>();
   const observations: Observation[] = [];
   for (const line of lines) {
-    const found = parsed(line) as unknown as Line | undefined;
+    const found = parseJson(line) as Line | undefined;
     if (typeof found?.cluster !== 'string') break;
     const value = changed(last.get(found.cluster) ?? null, found.change);
     last.set(found.cluster, value);

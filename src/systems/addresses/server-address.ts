@@ -1,5 +1,5 @@
 /** Addresses of servers as `SCHEME://USER:PASSWORD@HOST:PORT`. No error repeats one: any part of it may belong to a password. */
-import { checkFields, LightconeError, type OptionFields } from '../../core/index.ts';
+import { checkFields, LightconeError, type OptionFields, percentDecode } from '../../core/index.ts';
 import type { Destination } from '../tls.ts';
 import { type Encryption, tlsOf } from './tls-settings.ts';
 
@@ -30,11 +30,7 @@ export const FORM_FIELDS: OptionFields<AddressForm> = {
 };
 
 function decoded(text: string | undefined): string | undefined {
-  try {
-    return text === undefined || text === '' ? undefined : decodeURIComponent(text);
-  } catch {
-    return text;
-  }
+  return text === undefined || text === '' ? undefined : percentDecode(text);
 }
 
 /** `place` counts from 1 and names the address in errors. Throws LC_USAGE. */
