@@ -4,7 +4,8 @@
  */
 
 import type { Completion } from '../workloads/index.ts';
-import { completionOf, ok, type Perform, perform, Refused } from './completion.ts';
+import { completionOf, type Functions, ok, Refused } from './completion.ts';
+import { deadlineClient } from './deadline-client.ts';
 import { loginOf } from './etcd/ask.ts';
 import { etcdClient } from './etcd/client.ts';
 import { mongodbCanary, mongodbCanaryGrant } from './mongodb/canary.ts';
@@ -43,7 +44,7 @@ function redisClient(server: CanaryServer, { timeoutMs }: ClientOptions): System
     if (connection?.isOpen !== true) connection = await Redis.connect(server, deadline.left, server);
     return connection;
   };
-  const functions: { readonly [f: string]: Perform } = {
+  const functions: Functions = {
     async read() {
       const value = await (await connected()).command('GET', `${NAME}:canary`);
       return ok(value === null ? null : Number(value));
@@ -53,13 +54,7 @@ function redisClient(server: CanaryServer, { timeoutMs }: ClientOptions): System
       return ok();
     },
   };
-  return {
-    invoke(operation) {
-      deadline.begin();
-      return perform(functions, operation);
-    },
-    close: async () => connection?.close(),
-  };
+  return deadlineClient(functions, deadline, () => connection?.close());
 }
 
 async function unlessThere(work: Promise<unknown>): Promise<void> {

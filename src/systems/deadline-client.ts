@@ -4,7 +4,7 @@ import type { Deadline } from './patience.ts';
 import type { SystemClient } from './system.ts';
 
 /** Each operation restarts `deadline`, with its own timeout if it has one. */
-export function deadlineClient(functions: Functions, deadline: Deadline, close: () => void): SystemClient {
+export function deadlineClient(functions: Functions, deadline: Deadline, close: () => Promise<void> | void): SystemClient {
   return {
     invoke(operation, ownTimeoutMs) {
       deadline.begin(ownTimeoutMs);

@@ -1,6 +1,8 @@
 /** The canary's row in MySQL or MariaDB. */
+
 import type { CanaryServer } from '../canary.ts';
-import { beforehand, ok, type Perform, perform, Refused } from '../completion.ts';
+import { beforehand, type Functions, ok, Refused } from '../completion.ts';
+import { deadlineClient } from '../deadline-client.ts';
 import { always, Deadline, type Patience } from '../patience.ts';
 import type { SystemClient } from '../system.ts';
 import { type MysqlRow, MysqlSession } from './session.ts';
@@ -37,7 +39,7 @@ export function mysqlCanary(server: CanaryServer, timeoutMs: number): SystemClie
     if (session?.isOpen !== true) session = await beforehand(open(server, deadline.left));
     return await session.query(sql);
   };
-  const functions: { readonly [f: string]: Perform } = {
+  const functions: Functions = {
     async read() {
       const value = await readValue(query);
       if (value === undefined) throw new Refused('NO_CANARY_TABLE', true);
@@ -48,13 +50,7 @@ export function mysqlCanary(server: CanaryServer, timeoutMs: number): SystemClie
       return ok();
     },
   };
-  return {
-    invoke(operation) {
-      deadline.begin();
-      return perform(functions, operation);
-    },
-    close: async () => await session?.close(),
-  };
+  return deadlineClient(functions, deadline, () => session?.close());
 }
 
 /** Creates only what is missing, because `IF NOT EXISTS` is replicated even if it does nothing. */

@@ -2,7 +2,9 @@
  * A canary in JetStream: a stream that keeps the last message of one subject. The server that is asked passes reads and
  * writes to the stream's leader. So a read shows what the clients of that server get, and not what its own replica holds.
  */
-import { beforehand, ok, type Perform, perform, Refused } from '../completion.ts';
+
+import { beforehand, type Functions, ok, Refused } from '../completion.ts';
+import { deadlineClient } from '../deadline-client.ts';
 import { Deadline } from '../patience.ts';
 import type { SystemClient } from '../system.ts';
 import type { Destination } from '../tls.ts';
@@ -21,20 +23,14 @@ export function natsCanary(server: Destination & Login, timeoutMs: number): Syst
     if (connection?.isOpen !== true) connection = await beforehand(Nats.connect(server, deadline.left, server));
     return new JetStream(connection);
   };
-  const functions: { readonly [f: string]: Perform } = {
+  const functions: Functions = {
     read: async () => ok((await (await connected()).last(STREAM, SUBJECT))?.value ?? null),
     async write({ value }) {
       await (await connected()).publish(SUBJECT, String(value));
       return ok();
     },
   };
-  return {
-    invoke(operation) {
-      deadline.begin();
-      return perform(functions, operation);
-    },
-    close: async () => connection?.close(),
-  };
+  return deadlineClient(functions, deadline, () => connection?.close());
 }
 
 /** A stream that exists stays as it is. Throws Broken and Refused. */

@@ -2,8 +2,10 @@
  * The canary's row in PostgreSQL. Every name is qualified and no setting outlives its transaction, so it works through a
  * pooler in transaction mode.
  */
+
 import type { CanaryServer } from '../canary.ts';
-import { beforehand, ok, type Perform, perform, Refused } from '../completion.ts';
+import { beforehand, type Functions, ok, Refused } from '../completion.ts';
+import { deadlineClient } from '../deadline-client.ts';
 import { always, Deadline } from '../patience.ts';
 import type { SystemClient } from '../system.ts';
 import type { Login } from './login.ts';
@@ -48,7 +50,7 @@ export function postgresCanary(server: CanaryServer, timeoutMs: number): SystemC
       });
     writes++;
   };
-  const functions: { readonly [f: string]: Perform } = {
+  const functions: Functions = {
     async read() {
       const value = (await query(`SELECT value FROM ${TABLE} WHERE key = 'canary'`)).rows[0]?.[0];
       return ok(value == null ? null : Number(value));
@@ -59,13 +61,7 @@ export function postgresCanary(server: CanaryServer, timeoutMs: number): SystemC
       return ok();
     },
   };
-  return {
-    invoke(operation) {
-      deadline.begin();
-      return perform(functions, operation);
-    },
-    close: async () => connection?.close(),
-  };
+  return deadlineClient(functions, deadline, () => connection?.close());
 }
 
 /** Creates only what is missing: `CREATE SCHEMA IF NOT EXISTS` needs a privilege on the database even if the schema exists. */
