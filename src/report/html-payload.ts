@@ -4,8 +4,10 @@
  * time axis: microseconds since the trace's start, or the place in the trace's order if operations have no time. Writer
  * and page are built together, so the format may change at any time.
  */
+
 import type { Verdict } from '../checkers/index.ts';
 import type { Excerpt } from './excerpt.ts';
+import type { HistoryCounts } from './report.ts';
 
 /** The encoding of a column; every number is a zigzag varint. */
 export type ColumnCoding =
@@ -84,15 +86,6 @@ export interface ReportBeliefs {
   readonly segments: readonly BeliefSegment[];
 }
 
-export interface ReportCounts {
-  readonly operations: number;
-  readonly ok: number;
-  readonly fail: number;
-  readonly info: number;
-  readonly processes: number;
-  readonly keys: number;
-}
-
 export interface ReportMeta {
   readonly title: string;
   readonly summary?: string;
@@ -105,7 +98,7 @@ export interface ReportMeta {
   readonly environment: readonly (readonly [name: string, value: string])[];
   readonly timed: boolean;
   /** Counts over the whole trace, including whatever the report leaves out. */
-  readonly counts: ReportCounts;
+  readonly counts: HistoryCounts;
   /** The number of operations in the report: all, or the relevant ones and every n-th of the others. */
   readonly count: number;
   readonly everyNth: number;
