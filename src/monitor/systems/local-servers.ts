@@ -2,8 +2,10 @@
  * Finds servers that run on this machine, in the kernel's tables of processes and sockets (Linux). Nothing is contacted.
  * Of the processes of other users only root sees the ports; of those the usual port is taken.
  */
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+
+import { readlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { namesIn, readText } from '../../optional-files/index.ts';
 import { watchedSystems } from './table.ts';
 
 export interface LocalServer {
@@ -19,21 +21,7 @@ const kinds = watchedSystems.flatMap(({ name, schemes: [scheme], process }) =>
 const LISTENING = '0A';
 
 /** An empty text where there is nothing to read, or no right to. */
-function textOf(path: string): string {
-  try {
-    return readFileSync(path, 'latin1');
-  } catch {
-    return '';
-  }
-}
-
-function namesIn(path: string): readonly string[] {
-  try {
-    return readdirSync(path);
-  } catch {
-    return [];
-  }
-}
+const textOf = (path: string): string => readText(path) ?? '';
 
 /** The port by the inode of the socket. */
 function listeningPorts(proc: string): ReadonlyMap<string, number> {

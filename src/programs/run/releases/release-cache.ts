@@ -21,6 +21,7 @@ import {
 import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
 import { LightconeError } from '../../../core/index.ts';
+import { isAlive } from '../../../file-lock/index.ts';
 import { namesIn } from '../../../optional-files/index.ts';
 import { cacheFolder, temporaryCacheFolder } from '../../runtime/cache/folder.ts';
 import { unlogged } from '../../runtime/cache/results.ts';
@@ -45,14 +46,6 @@ export function releasesFolder(): string {
   return isInPackages(usual) ? realpathSync(temporaryCacheFolder('releases')) : usual;
 }
 
-function isRunning(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch {
-    return false;
-  }
-}
-
 const ageOf = (path: string): number => Date.now() - (lstatSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0);
 
 /** The processes that use the folder. `pid` is null for one of another machine. Forgets those that have ended. */
@@ -61,7 +54,7 @@ function usersOf(folder: string): readonly { readonly pid: number | null }[] {
     const [machine, pid] = name.split('-');
     const path = join(folder, USERS, name);
     const isLocal = machine === hashOf(hostname());
-    if (isLocal ? isRunning(Number(pid)) : ageOf(path) < FOREIGN_USER_MS) return [{ pid: isLocal ? Number(pid) : null }];
+    if (isLocal ? isAlive(Number(pid)) : ageOf(path) < FOREIGN_USER_MS) return [{ pid: isLocal ? Number(pid) : null }];
     rmSync(path, { force: true });
     return [];
   });
