@@ -22,6 +22,7 @@ export {
 export { type FieldTable, type OptionFields, pickFields } from './field-table.ts';
 export { Fifo } from './fifo.ts';
 export { isObject, parseJson, percentDecode } from './foreign-data.ts';
+export { getOrCreate } from './get-or-create.ts';
 export { groupBy } from './group-by.ts';
 export { digest, hash32, RollingHash } from './hash.ts';
 export { hiddenAddress, hideSecrets, merged, secretSpans } from './hidden-address.ts';

@@ -2,6 +2,7 @@
  * The engine on node:crypto: answers at once. Key objects and session keys are made once for each pair of keys. An
  * authenticator hashes its content once and then makes one MAC of the hash for each reader.
  */
+
 import {
   createPrivateKey,
   createPublicKey,
@@ -14,6 +15,7 @@ import {
   verify,
 } from 'node:crypto';
 import type { NodeId, Proof, Value } from '../core/index.ts';
+import { getOrCreate } from '../core/index.ts';
 import type { Engine } from './engine.ts';
 import { DER } from './key-encoding.ts';
 import type { Keyring } from './keyring.ts';
@@ -86,11 +88,7 @@ export class NodeEngine implements Engine {
     const said = unframed(signature, SIGNATURE_BYTES);
     const key = said === null ? null : this.#keyring.counting(signer, said.number);
     if (said === null || key === null) return false;
-    let object = this.#publics.get(key);
-    if (object === undefined) {
-      object = publicObject(DER.ed25519Public, key.signing);
-      this.#publics.set(key, object);
-    }
+    const object = getOrCreate(this.#publics, key, () => publicObject(DER.ed25519Public, key.signing));
     return verify(null, this.#bytes.of('signature', signer, said.number, content), object, said.body);
   }
 
@@ -131,25 +129,17 @@ export class NodeEngine implements Engine {
   }
 
   #private(key: NodeKey): KeyObject {
-    let object = this.#privates.get(key);
-    if (object === undefined) {
-      object = privateObject(DER.ed25519Private, secretsOf(key).signing);
-      this.#privates.set(key, object);
-    }
-    return object;
+    return getOrCreate(this.#privates, key, () => privateObject(DER.ed25519Private, secretsOf(key).signing));
   }
 
   /** The key of one direction: what goes there proves nothing when it comes back. */
   #session(own: NodeKey, node: NodeId, other: PublicKey, sends: boolean): SessionKey | null {
     const name = `${sends} ${own.number} ${node} ${other.number}`;
-    let session = this.#sessions.get(name);
-    if (session === undefined) {
+    return getOrCreate(this.#sessions, name, () => {
       const shared = this.#keyring.sharedSecrets.get(node) ?? agreed(own, other);
       const info = sends ? sessionInfo(this.id, own.number, node, other.number) : sessionInfo(node, other.number, this.id, own.number);
-      session = shared === null ? null : new SessionKey(new Uint8Array(hkdfSync('sha256', shared, this.#salt, info, KEY_BYTES)));
-      this.#sessions.set(name, session);
-    }
-    return session;
+      return shared === null ? null : new SessionKey(new Uint8Array(hkdfSync('sha256', shared, this.#salt, info, KEY_BYTES)));
+    });
   }
 
   toJSON(): string {

@@ -2,7 +2,9 @@
  * The engine on WebCrypto (`crypto.subtle`): browsers, workers and Node.js alike. The same proofs as node-engine.ts, to
  * the byte; only the answers come later. Imported keys and session keys are kept as promises, so each is made once.
  */
+
 import type { NodeId, Proof, Value } from '../core/index.ts';
+import { getOrCreate } from '../core/index.ts';
 import type { AsyncEngine } from './engine.ts';
 import { DER } from './key-encoding.ts';
 import type { Keyring } from './keyring.ts';
@@ -69,11 +71,9 @@ export class WebEngine implements AsyncEngine {
   }
 
   async #signature(key: NodeKey, bytes: Uint8Array<ArrayBuffer>): Promise<Uint8Array> {
-    let imported = this.#privates.get(key);
-    if (imported === undefined) {
-      imported = subtle.importKey('pkcs8', pkcs8(DER.ed25519Private, secretsOf(key).signing), 'Ed25519', false, ['sign']);
-      this.#privates.set(key, imported);
-    }
+    const imported = getOrCreate(this.#privates, key, () =>
+      subtle.importKey('pkcs8', pkcs8(DER.ed25519Private, secretsOf(key).signing), 'Ed25519', false, ['sign']),
+    );
     const proof = framed(key.number, SIGNATURE_BYTES);
     proof.set(new Uint8Array(await subtle.sign('Ed25519', await imported, bytes)), NUMBER_BYTES);
     return proof;
@@ -84,11 +84,7 @@ export class WebEngine implements AsyncEngine {
     const key = said === null ? null : this.#keyring.counting(signer, said.number);
     if (said === null || key === null) return false;
     const bytes = owned(this.#bytes.of('signature', signer, said.number, content));
-    let imported = this.#publics.get(key);
-    if (imported === undefined) {
-      imported = subtle.importKey('raw', owned(key.signing), 'Ed25519', false, ['verify']);
-      this.#publics.set(key, imported);
-    }
+    const imported = getOrCreate(this.#publics, key, () => subtle.importKey('raw', owned(key.signing), 'Ed25519', false, ['verify']));
     return subtle.verify('Ed25519', await imported, owned(said.body), bytes);
   }
 
@@ -131,13 +127,10 @@ export class WebEngine implements AsyncEngine {
   /** The key of one direction: what goes there proves nothing when it comes back. */
   #session(own: NodeKey, node: NodeId, other: PublicKey, sends: boolean): Promise<SubtleKey | null> {
     const name = `${sends} ${own.number} ${node} ${other.number}`;
-    let session = this.#sessions.get(name);
-    if (session === undefined) {
+    return getOrCreate(this.#sessions, name, () => {
       const info = sends ? sessionInfo(this.id, own.number, node, other.number) : sessionInfo(node, other.number, this.id, own.number);
-      session = this.#derive(this.#keyring.sharedSecrets.get(node) ?? null, own, other, info);
-      this.#sessions.set(name, session);
-    }
-    return session;
+      return this.#derive(this.#keyring.sharedSecrets.get(node) ?? null, own, other, info);
+    });
   }
 
   async #derive(given: Uint8Array | null, own: NodeKey, other: PublicKey, info: Uint8Array): Promise<SubtleKey | null> {

@@ -2,7 +2,7 @@
  * Prepares the beliefs for the report: the role, leader and epoch of each node for each subject, over time. Positions
  * and digests change with every write, so only the checkers use them.
  */
-import { beliefSource, type Value } from '../core/index.ts';
+import { beliefSource, getOrCreate, type Value } from '../core/index.ts';
 import { type BeliefRecord, epochInWords, type Header } from '../trace/index.ts';
 import type { BeliefSegment, ReportBeliefs, ReportFault } from './html-payload.ts';
 
@@ -66,11 +66,7 @@ export function reportBeliefs(
     const about = record.subject === record.node ? group : record.subject;
     const subject = module === '' ? about : `${about}/${module}`;
     const name = JSON.stringify([record.node, subject]);
-    let held = all.get(name);
-    if (held === undefined) {
-      held = { node: record.node, subject, segments: [], role: '', leader: '', epoch: null };
-      all.set(name, held);
-    }
+    const held = getOrCreate(all, name, () => ({ node: record.node, subject, segments: [], role: '', leader: '', epoch: null }));
     update(held, kind, record);
     const last = held.segments.at(-1);
     if (last !== undefined && last[1] === held.role && last[2] === held.leader && last[3] === held.epoch) continue;

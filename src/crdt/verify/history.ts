@@ -2,7 +2,9 @@
  * The meaning of a replicated type. It follows from the operations, and from the earlier operations that each of them
  * knew (Burckhardt et al. 2014). It gives the value that a replica must show, without any code of the type.
  */
+
 import type { NodeId, Value } from '../../core/index.ts';
+import { getOrCreate } from '../../core/index.ts';
 
 export interface Operation {
   /** Unique in a run. */
@@ -56,12 +58,7 @@ class Entries {
 
   /** What an operation found when it was made. */
   found(operation: Operation): readonly Operation[] {
-    let found = this.#found.get(operation);
-    if (found === undefined) {
-      found = this.left(this.#past(operation), operation.key);
-      this.#found.set(operation, found);
-    }
-    return found;
+    return getOrCreate(this.#found, operation, () => this.left(this.#past(operation), operation.key));
   }
 
   #replacedBy(operation: Operation): ReadonlySet<Operation> {
@@ -194,14 +191,11 @@ export const cartMeaning =
     );
     const quantities = new Map<Operation, number>();
     const quantityOf = (operation: Operation): number => {
-      let quantity = quantities.get(operation);
-      if (quantity === undefined) {
+      return getOrCreate(quantities, operation, () => {
         const found = standing(entries.found(operation));
         const own = found.find(({ replica, action }) => replica === operation.replica && action === 'add');
-        quantity = operation.amount + (own === undefined || found.some(isRemoval) ? 0 : quantityOf(own));
-        quantities.set(operation, quantity);
-      }
-      return quantity;
+        return operation.amount + (own === undefined || found.some(isRemoval) ? 0 : quantityOf(own));
+      });
     };
     return (known) =>
       Object.fromEntries(

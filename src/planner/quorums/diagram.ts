@@ -3,6 +3,7 @@
  * majority of n nodes has 2^n sets to judge, but only about n^2 / 4 places in its diagram. Quorums in an order that tears
  * their groups apart can need very many places; beyond `LARGEST` they are refused.
  */
+import { getOrCreate } from '../../core/index.ts';
 import { type Quorums, quorumError, totalWeight } from './quorums.ts';
 
 /** A place in a diagram. */
@@ -88,10 +89,5 @@ export class Diagram {
 export const pair = (a: Place, b: Place): number => a * 2 ** 26 + b;
 
 function inner(outer: Map<number, Map<number, Place>>, key: number): Map<number, Place> {
-  let map = outer.get(key);
-  if (map === undefined) {
-    map = new Map();
-    outer.set(key, map);
-  }
-  return map;
+  return getOrCreate(outer, key, () => new Map());
 }

@@ -4,7 +4,7 @@
  * with its own key. Readers that check proofs refuse what it says in other names, and no reader may believe it
  * (forgery-watch.ts).
  */
-import { digest, type NodeId, Random, type Reply, type Value, Writer } from '../../core/index.ts';
+import { digest, getOrCreate, type NodeId, Random, type Reply, type Value, Writer } from '../../core/index.ts';
 import type { AnyNode, LyingSpeech, Subject } from '../definition/subject.ts';
 import type { Beliefs } from '../judging/beliefs.ts';
 import { MESSAGE, REPLY } from '../world/event-kinds.ts';
@@ -68,12 +68,7 @@ export class Liar {
 
   /** Each behaviour has a stream of its own: one that is taken away leaves the luck of the others as it was. */
   #luck(name: BehaviourName): Random {
-    let random = this.#lucks.get(name);
-    if (random === undefined) {
-      random = new Random(this.#context.seed, 'adversary', this.node, name);
-      this.#lucks.set(name, random);
-    }
-    return random;
+    return getOrCreate(this.#lucks, name, () => new Random(this.#context.seed, 'adversary', this.node, name));
   }
 
   /** The server sends a message. This decides what leaves instead. */

@@ -3,7 +3,7 @@
  * agreement. AC2: stability. AC3: commit only if all voted yes. AC4: abort only for a reason. Each protocol adds the
  * promises of its own messages.
  */
-import { fail, type NodeId, type Value } from '../../../core/index.ts';
+import { fail, getOrCreate, type NodeId, type Value } from '../../../core/index.ts';
 import type { WatchedWorld } from '../../../simulation/index.ts';
 import { type AnyNode, Invariants, type Reach } from '../../../simulation/index.ts';
 import { type CommitIndication, type CommitRecord, DecisionWatch, keyOf, Ledger, type TransactionId } from '../index.ts';
@@ -42,12 +42,7 @@ export abstract class AtomicWatch extends Invariants {
 
   /** Reads the disk of `id`, as a restart would. */
   protected onDisk(id: NodeId): Ledger {
-    let ledger = this.#disks.get(id);
-    if (ledger === undefined) {
-      ledger = new Ledger(id, this.#remember, { commit: false, abort: false });
-      this.#disks.set(id, ledger);
-    }
-    return ledger;
+    return getOrCreate(this.#disks, id, () => new Ledger(id, this.#remember, { commit: false, abort: false }));
   }
 
   override stepped(id: NodeId, _node: AnyNode): void {

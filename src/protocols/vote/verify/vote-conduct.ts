@@ -3,7 +3,7 @@
  * change the result, and ends in time. Agreement does not depend on this. An asker that breaks these rules splits
  * votes, aborts decisions that could succeed, or keeps clients waiting for ever.
  */
-import { InvariantViolation, type NodeId } from '../../../core/index.ts';
+import { getOrCreate, InvariantViolation, type NodeId } from '../../../core/index.ts';
 import type { WatchedWorld } from '../../../simulation/index.ts';
 import { questionKey, type Verdict, type VoteConfig, type VoteMessage, type VoteNode } from '../index.ts';
 
@@ -39,11 +39,7 @@ export class AskerConduct {
   asks(id: NodeId, { nonce, expiryUs }: Ask, { lifetimeUs }: VoteConfig): void {
     const sinceUs = this.#world.localNow(id);
     if (expiryUs - lifetimeUs !== sinceUs) return;
-    let all = this.#asked.get(id);
-    if (all === undefined) {
-      all = new Map();
-      this.#asked.set(id, all);
-    }
+    const all = getOrCreate(this.#asked, id, () => new Map());
     // A client may ask again what was ended already: then it lives longer.
     const key = `${nonce} ${expiryUs}`;
     if (!all.has(key)) all.set(key, { sinceUs, shown: '' });

@@ -4,7 +4,7 @@
  * only what honest voters have said: an answer of each, then a vote of each. The rest (networks, askers, Byzantine
  * answers) is a choice in each step.
  */
-import { LightconeError } from '../../../core/index.ts';
+import { getOrCreate, LightconeError } from '../../../core/index.ts';
 import type { ActionList, Model, Property, Successors } from '../../../simulation/index.ts';
 import { type Electorate, expectedOf, quorumOf, type SignedAnswer, type Strategy, verdictOf } from '../index.ts';
 
@@ -84,12 +84,7 @@ export class VoteSpecification implements Model {
     const ready = this.#count(state, 0, READY);
     const refused = this.#count(state, 0, NOT_READY);
     const name = `${ready} ${refused} ${verdict}`;
-    let follows = this.#known.get(name);
-    if (follows === undefined) {
-      follows = this.#someSet(ready, refused, verdict);
-      this.#known.set(name, follows);
-    }
-    return follows;
+    return getOrCreate(this.#known, name, () => this.#someSet(ready, refused, verdict));
   }
 
   #someSet(ready: number, refused: number, verdict: 'go' | 'abort'): boolean {

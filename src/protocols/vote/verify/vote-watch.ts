@@ -4,7 +4,7 @@
  * shown. Certificates consist of votes, and no two possible ones contradict each other. The decision is go only if
  * enough honest services were ready. No honest voter is convicted. The rules for askers are in vote-conduct.ts.
  */
-import { fail, type NodeId } from '../../../core/index.ts';
+import { fail, getOrCreate, type NodeId } from '../../../core/index.ts';
 import type { WatchedWorld } from '../../../simulation/index.ts';
 import { type AnyNode, Invariants, type Reach } from '../../../simulation/index.ts';
 import {
@@ -164,11 +164,7 @@ export class VoteWatch extends Invariants {
   /** Two contradicting certificates must be impossible, whoever collects the votes. */
   #votesFor(voter: NodeId, question: Question, says: Verdict): void {
     const key = questionKey(question);
-    let votes = this.#votes.get(key);
-    if (votes === undefined) {
-      votes = new Map();
-      this.#votes.set(key, votes);
-    }
+    const votes = getOrCreate(this.#votes, key, () => new Map());
     if (votes.get(voter) === says) return;
     votes.set(voter, says);
     const honest = [...votes].filter(([id]) => !this.lies(id));
