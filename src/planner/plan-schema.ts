@@ -1,22 +1,15 @@
 /** The published JSON Schema of plans, as data. `parsePlan` judges by it. */
+
 import type { JsonSchema } from '../scenario/index.ts';
+import { objectSchema as object } from '../scenario/index.ts';
 import { dataKinds } from './kinds-of-data.ts';
 import { cassandraLevels, planProtocols } from './plan.ts';
 import { practices } from './practices.ts';
-
-type Properties = { readonly [name: string]: JsonSchema };
 
 const text = (description: string): JsonSchema => ({ type: 'string', pattern: '\\S', description });
 const ms = (description: string): JsonSchema => ({ type: 'number', exclusiveMinimum: 0, maximum: 1e9, description });
 const percent = (description: string): JsonSchema => ({ type: 'number', exclusiveMinimum: 0, maximum: 100, description });
 const count = (description: string, minimum = 1, maximum = 200): JsonSchema => ({ type: 'integer', minimum, maximum, description });
-const object = (description: string, properties: Properties, required: readonly string[] = []): JsonSchema => ({
-  type: 'object',
-  description,
-  properties,
-  required,
-  additionalProperties: false,
-});
 
 const node = object(
   'a node',
@@ -55,7 +48,7 @@ const data = object(
 
 const failover = (description: string): JsonSchema => ({ enum: ['manual', 'automatic'], default: 'manual', description });
 
-const systems: Properties = {
+const systems: { readonly [name: string]: JsonSchema } = {
   postgres: object('PostgreSQL in place of a protocol; a node with weight 0 is never synchronous and never promoted', {
     synchronousStandbys: { ...count('the number in `synchronous_standby_names`; 0: all standbys are asynchronous', 0), default: 0 },
     method: {

@@ -32,7 +32,7 @@ export {
 } from './schedules/generators.ts';
 export { type DrawOptions, drawSchedule } from './schedules/rounds.ts';
 export { type Candidates, smallerSchedules } from './schedules/smaller.ts';
-export { faultKinds, type JsonSchema, scenarioSchema } from './schema.ts';
+export { faultKinds, type JsonSchema, object as objectSchema, scenarioSchema } from './schema.ts';
 export {
   cutLinks,
   isSymbolic,

@@ -37,7 +37,7 @@ const ms = (description: string): JsonSchema => ({ type: 'number', minimum: 0, m
 const count = (description: string, minimum = 1, maximum = 1e9): JsonSchema => ({ type: 'integer', minimum, maximum, description });
 const target = (description = 'a node, or leader, follower, minority, majority, all'): JsonSchema => name(description);
 const targets: JsonSchema = { type: 'array', items: target(), minItems: 1, description: 'nodes or symbolic targets' };
-const object = (description: string, properties: Properties, required: readonly string[]): JsonSchema => ({
+export const object = (description: string, properties: Properties, required: readonly string[] = []): JsonSchema => ({
   type: 'object',
   description,
   properties,

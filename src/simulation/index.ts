@@ -67,7 +67,7 @@ export { decided, promisedChecks, runChecks } from './judging/workload-checks.ts
 export type { Distances, LivenessPlan, MessageFault, Plan, PlannedOperation, WorkloadPlan } from './plans/plan.ts';
 export { parseReplay, REPLAY_VERSION, type ReplayFile, replayOf, withoutFacts } from './plans/replay-file.ts';
 export { operationNames, withScript } from './plans/script.ts';
-export { type Script, scriptedPlan } from './plans/scripted-plan.ts';
+export { reliableLinks, type Script, scriptedPlan } from './plans/scripted-plan.ts';
 export { drawPlan, type SwarmOptions } from './plans/swarm.ts';
 export { oneServer } from './run/one-server.ts';
 export { type RecordedRun, recordRun } from './run/record-run.ts';

@@ -2,6 +2,7 @@
  * The tests of one long network partition (framework A). The groups are always cut from each other, and messages are
  * lost inside each group. Durations are in the target's seconds, which are virtual in a simulation.
  */
+
 import { type Fault, SCENARIO_VERSION, type Scenario } from '../../scenario/index.ts';
 import { type ConvergenceTime, HEAL_LIMIT_MS, measureConvergence } from './convergence-time.ts';
 import { judgeRun, NO_EFFECT } from './judge.ts';
@@ -9,19 +10,10 @@ import { possibleLeaders, untestedByCuts } from './leader-cut.ts';
 import { answers, partitionWindow } from './partition-evidence.ts';
 import { finding, limitsOf, type TestResult, verdictOf, withEvidence, worst } from './result.ts';
 import { withoutPartitions, withoutSingleWriter } from './skip-reasons.ts';
-import { cutRemainingNodes, detailsOf, untestedIn, violatedIn } from './split-brain.ts';
+import { cutRemainingNodes, detailsOf, splitSetting, untestedIn, violatedIn } from './split-brain.ts';
 import { type JudgedSplit, judgeSplit, type ScenarioDetail } from './split-verdict.ts';
 import { byGroups, groupsOfSizes, halves } from './splits.ts';
-import {
-  convergenceBoundMs,
-  perform,
-  placementFor,
-  profileOf,
-  quorumOf,
-  settleMs,
-  type TargetRun,
-  type ValidationTarget,
-} from './target.ts';
+import { convergenceBoundMs, perform, profileOf, quorumOf, settleMs, type TargetRun, type ValidationTarget } from './target.ts';
 
 export interface NetworkPartition {
   readonly partitionGroups: readonly (readonly string[])[];
@@ -55,17 +47,7 @@ async function longSplit(target: ValidationTarget, seed: number, partition: Netw
   const scenario: Scenario = {
     scenario: SCENARIO_VERSION,
     name: 'network partition: split brain',
-    target: target.scenarioTarget,
-    nodes: target.nodes.map((name) => ({ name })),
-    workload: {
-      kind: 'kv',
-      clients: target.nodes.length,
-      operations: 1_000_000,
-      ratePerSecond: 10 * target.nodes.length,
-      keys: 4,
-      readShare: 0.25,
-      placement: placementFor(target),
-    },
+    ...splitSetting(target, 10),
     faults: partitionFaults(partition, settleMs(target)),
     checks: [{ check: 'split-brain' }],
     seed,

@@ -11,21 +11,22 @@ import { perform, placementFor, profileOf, quorumOf, settleMs, type ValidationTa
 const SPLIT_MS = 5000;
 const RECOVERY_MS = 2000;
 
+/** The nodes and the workload of a test of partitions. Each node has a client, which sends `ratePerNode` operations a second. */
+export function splitSetting(target: ValidationTarget, ratePerNode: number): Pick<Scenario, 'target' | 'nodes' | 'workload'> {
+  const clients = target.nodes.length;
+  const load = { clients, operations: 1_000_000, ratePerSecond: ratePerNode * clients };
+  return {
+    target: target.scenarioTarget,
+    nodes: target.nodes.map((name) => ({ name })),
+    workload: { kind: 'kv', ...load, keys: 4, readShare: 0.25, placement: placementFor(target) },
+  };
+}
+
 function splitScenario(target: ValidationTarget, split: Split, seed: number): Scenario {
   return {
     scenario: SCENARIO_VERSION,
     name: `split ${split.name}`,
-    target: target.scenarioTarget,
-    nodes: target.nodes.map((name) => ({ name })),
-    workload: {
-      kind: 'kv',
-      clients: target.nodes.length,
-      operations: 1_000_000,
-      ratePerSecond: 20 * target.nodes.length,
-      keys: 4,
-      readShare: 0.25,
-      placement: placementFor(target),
-    },
+    ...splitSetting(target, 20),
     faults: [{ fault: 'partition', ...split.shape, atMs: settleMs(target), forMs: SPLIT_MS }],
     checks: [{ check: 'split-brain' }, { check: 'linearizability' }],
     seed,

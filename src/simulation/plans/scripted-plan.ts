@@ -14,7 +14,8 @@ export interface Script {
   readonly messageFaults: readonly MessageFault[];
 }
 
-const links = (minUs: number, maxUs: number): Plan['links'] => ({
+/** Links that lose, repeat and reorder nothing. */
+export const reliableLinks = (minUs: number, maxUs: number): Plan['links'] => ({
   minUs,
   maxUs,
   tailPpm: 0,
@@ -35,8 +36,8 @@ export function scriptedPlan(subject: Subject, script: Script, linkUs: readonly 
     clients: 0,
     durationMs: script.durationMs,
     settings: script.settings,
-    links: links(...linkUs),
-    clientLinks: links(4000, 6000),
+    links: reliableLinks(...linkUs),
+    clientLinks: reliableLinks(4000, 6000),
     disk: { syncMinUs: 1000, syncMaxUs: 4000 },
     clockOffsetUs: 0,
     clockDriftPpm: 0,

@@ -6,6 +6,7 @@
 import { Random } from '../../../core/index.ts';
 import type { Fault } from '../../../scenario/index.ts';
 import type { Plan, PlannedOperation } from '../../../simulation/index.ts';
+import { reliableLinks } from '../../../simulation/index.ts';
 import type { FaultTargets } from '../../faults/fault-kind.ts';
 import { isIncident, type ProgramFault, slowsStart } from '../../faults/kinds.ts';
 import { drawSchedule } from '../../faults/schedule.ts';
@@ -46,15 +47,7 @@ export interface PlanRequest {
   readonly preparedMs?: number | undefined;
 }
 
-export const linksUpTo = (maxUs: number): Plan['links'] => ({
-  minUs: 100,
-  maxUs,
-  tailPpm: 0,
-  tailUs: 0,
-  lossPpm: 0,
-  duplicatePpm: 0,
-  reorderPpm: 0,
-});
+export const linksUpTo = (maxUs: number): Plan['links'] => reliableLinks(100, maxUs);
 export const SLOWEST_LINK_US = 5000;
 
 /** The operations of rounds that begin at these times. The round `burst`, counted from 1, has many more than the others. */

@@ -6,7 +6,15 @@
 
 import { checkFields, type NodeId, type OptionFields, type Schema, type Value } from '../../../core/index.ts';
 import type { FaultKind } from '../../../scenario/index.ts';
-import { type AnyNode, type Goal, type LyingSpeech, PART_FIELDS, type PlannedOperation, type Subject } from '../../../simulation/index.ts';
+import {
+  type AnyNode,
+  type Goal,
+  type LyingSpeech,
+  leaderGoals,
+  PART_FIELDS,
+  type PlannedOperation,
+  type Subject,
+} from '../../../simulation/index.ts';
 import { ChainClient, type ChainConfig, chainTimers, messageSchema, Nakamoto, recordSchema } from '../index.ts';
 import { chainConfigOf, chainSettings, drawChainSettings } from './chain-settings.ts';
 import { chainSpeech } from './chain-speech.ts';
@@ -32,21 +40,9 @@ const goals: readonly Goal[] = [
 ];
 
 /** It has no leaders, no terms and no snapshots. */
-const beyond: readonly string[] = [
-  'leader-lost-unsynced',
-  'leader-crashed',
-  'leader-crashed-writing',
-  'leader-paused',
-  'leader-isolated',
-  'one-way-hid-leader',
-  'two-leaders',
-  'election-during-partition',
-  'election-during-snapshot',
-  'snapshot-restored',
-  'clock-jumped',
-  'mixed-versions',
-  'epoch-changed-under-liar',
-];
+const beyond: readonly string[] = /* @__PURE__ */ leaderGoals
+  .map(({ name }) => name)
+  .concat('snapshot-restored', 'clock-jumped', 'mixed-versions', 'epoch-changed-under-liar');
 
 /**
  * The tolerated faults. Clock jumps are not among them, because all other nodes would refuse the blocks as coming from

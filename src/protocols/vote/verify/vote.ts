@@ -3,10 +3,12 @@
  * (n - 1) / 3 may be Byzantine. Several clients ask the same question at nearly the same time. Only its invariants
  * (vote-watch.ts) check it, because clients believe only certificates.
  */
+
 import { checkFields, type NodeId, type OptionFields, type Schema, type Value } from '../../../core/index.ts';
 import {
   type AnyNode,
   type Goal,
+  leaderGoals,
   PART_FIELDS,
   type PlannedOperation,
   type Subject,
@@ -38,20 +40,9 @@ const goals: readonly Goal[] = [
 ];
 
 /** It has no leaders, no terms, no snapshots and no versions. */
-const beyond: readonly string[] = [
-  'leader-lost-unsynced',
-  'leader-crashed',
-  'leader-crashed-writing',
-  'leader-paused',
-  'leader-isolated',
-  'one-way-hid-leader',
-  'two-leaders',
-  'election-during-partition',
-  'election-during-snapshot',
-  'snapshot-restored',
-  'mixed-versions',
-  'epoch-changed-under-liar',
-];
+const beyond: readonly string[] = /* @__PURE__ */ leaderGoals
+  .map(({ name }) => name)
+  .concat('snapshot-restored', 'mixed-versions', 'epoch-changed-under-liar');
 
 /** Clients that ask within this time ask the same question. */
 const SLOT_US = 100_000;
