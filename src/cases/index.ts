@@ -5,7 +5,7 @@ export { cascade } from './patterns/cascade.ts';
 export { consensusTimeouts, SLOW_LINK_US, slowRaft, slowRaftSettings } from './patterns/consensus-timeouts.ts';
 export { informationLag } from './patterns/information-lag.ts';
 export { splitBrain } from './patterns/split-brain.ts';
-export { type FailoverSettings, failover, nameActions } from './protocols/failover.ts';
+export { failover, nameActions } from './protocols/failover.ts';
 export { priceFeed } from './protocols/price-feed.ts';
 export { answer, callOf, scriptedClient } from './protocols/scripted-client.ts';
 export { shop } from './protocols/shop.ts';
@@ -19,7 +19,6 @@ export {
   type ChainPicture,
   type ClusterPicture,
   type CurvePicture,
-  type Detection,
   isShown,
   type MinedBlock,
   type Picture,

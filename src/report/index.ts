@@ -25,7 +25,6 @@ export type {
   NodeState,
   RecordedFault,
   RecordedMessage,
-  RecordedNode,
   RecordedOperation,
   RecordedState,
   RecordedViolation,

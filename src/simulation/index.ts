@@ -88,7 +88,6 @@ export {
   noResults,
   runSeed,
   SEED_RANGE_FIELDS,
-  type SeedResults,
 } from './search/campaign.ts';
 export { concludeCampaign, evidenceIn, namesFaults } from './search/campaign-evidence.ts';
 export { generalGoals, leaderGoals } from './search/coverage.ts';

@@ -60,11 +60,11 @@ export async function validate(target: ValidationTarget, options: ValidateOption
 }
 
 export { eventualConsistencyBounds } from './bounds.ts';
-export { byzantineFaultTolerance, networkPartitionByzantine, requiredNodes } from './byzantine.ts';
+export { byzantineFaultTolerance, networkPartitionByzantine } from './byzantine.ts';
 export type { ConsensusAnswer } from './consensus-answer.ts';
-export { type LinearizabilitySize, linearizabilityViolations } from './linearizability.ts';
+export { linearizabilityViolations } from './linearizability.ts';
 export type { OpenTarget } from './live-target.ts';
-export { type NetworkPartition, networkPartitionConvergence, networkPartitionSplitBrain } from './network-partition.ts';
+export { networkPartitionConvergence, networkPartitionSplitBrain } from './network-partition.ts';
 export {
   type Property,
   type TestResult,
@@ -75,12 +75,12 @@ export {
   worst,
 } from './result.ts';
 export { hiddenAddress, hiddenAddresses, hideSecrets } from './secrets.ts';
-export { type SimulatedTargetOptions, simulatedTarget } from './simulated-target.ts';
+export { simulatedTarget } from './simulated-target.ts';
 export { splitBrainPrevention } from './split-brain.ts';
 export type { ScenarioDetail } from './split-verdict.ts';
-export { groupsOfSizes, type Split, standardSplits } from './splits.ts';
+export { groupsOfSizes } from './splits.ts';
 export { systemTarget } from './system-cluster.ts';
-export { convergenceBoundMs, type Timing, type ValidationTarget } from './target.ts';
+export type { Timing, ValidationTarget } from './target.ts';
 export type { Role, UserFunction } from './user-calls.ts';
 export { type ClusterUnderTest, clusterTarget, type PartialCluster, type Subclass } from './user-cluster.ts';
 export { validationDocument } from './validation-document.ts';

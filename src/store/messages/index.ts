@@ -5,40 +5,16 @@ export {
   AlarmRequest,
   AlarmResponse,
   AlarmType,
-  AuthenticateRequest,
-  AuthenticateResponse,
   ClusterMember,
   HashKvRequest,
   HashKvResponse,
-  MemberAddRequest,
-  MemberAddResponse,
-  MemberId,
-  MemberListRequest,
   MemberListResponse,
-  MemberUpdateRequest,
-  MoveLeaderRequest,
   SnapshotResponse,
   StatusResponse,
 } from './cluster.ts';
 export { CampaignRequest, LeaderKey, LeaderResponse } from './concurrency.ts';
 export { ErrorStatus, etcdErrors, GrpcCode } from './errors.ts';
-export {
-  type ByteString,
-  bool,
-  bytes,
-  enumerated,
-  type Field,
-  type FieldKind,
-  id,
-  int,
-  type MessageType,
-  message,
-  nested,
-  repeated,
-  text,
-  unsignedId,
-  type ValueOf,
-} from './field.ts';
+export { type ByteString, bool, type Field, id, int, type MessageType, message, nested, repeated, type ValueOf } from './field.ts';
 export { HealthResponse, ServingStatus } from './health.ts';
 export {
   CompactionRequest,
@@ -62,13 +38,6 @@ export {
   TxnRequest,
   TxnResponse,
 } from './kv.ts';
-export {
-  LeaseGrantRequest,
-  LeaseGrantResponse,
-  LeaseId,
-  LeaseLeasesResponse,
-  LeaseTimeToLiveRequest,
-  LeaseTimeToLiveResponse,
-} from './lease.ts';
+export { LeaseGrantRequest, LeaseGrantResponse, LeaseId, LeaseTimeToLiveRequest, LeaseTimeToLiveResponse } from './lease.ts';
 export { type Method, methods } from './methods.ts';
-export { EventType, WatchCancelRequest, WatchCreateRequest, WatchEvent, WatchFilter, WatchRequest, WatchResponse } from './watch.ts';
+export { EventType, WatchCreateRequest, WatchEvent, WatchFilter, WatchRequest, WatchResponse } from './watch.ts';
