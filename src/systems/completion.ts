@@ -48,6 +48,13 @@ export function completionOf(error: unknown, readOnly: boolean): Completion {
   throw error;
 }
 
+/** Null if the node does not answer, or refuses. */
+export const quietly = <T>(answer: Promise<T>): Promise<T | null> =>
+  answer.catch((error: unknown) => {
+    completionOf(error, true);
+    return null;
+  });
+
 const READS = new Set(['read', 'get', 'contains', 'poll']);
 
 /** True when the operation cannot change anything. */

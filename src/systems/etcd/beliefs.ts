@@ -1,5 +1,5 @@
 /** The beliefs of an etcd node, from its log and its status: term, role, leader, and the last entry that it has applied. */
-import { completionOf } from '../completion.ts';
+import { quietly } from '../completion.ts';
 import type { ObservedBelief } from '../system.ts';
 import type { Gateway } from './gateway.ts';
 import type { RaftLog } from './raft-log.ts';
@@ -33,13 +33,8 @@ export async function beliefsOf(
   names: MemberNames,
   terms: RaftLog | 'status' | null = null,
 ): Promise<readonly ObservedBelief[]> {
-  let status: Awaited<ReturnType<Gateway['status']>>;
-  try {
-    status = await gateway.status();
-  } catch (error) {
-    completionOf(error, true);
-    return [];
-  }
+  const status = await quietly(gateway.status());
+  if (status === null) return [];
   const id = String((status.header as { readonly member_id?: string } | undefined)?.member_id ?? '');
   names.learn(id, node);
   const position: ObservedBelief = { kind: 'position', value: Number(status.raftAppliedIndex ?? status.raftIndex ?? 0) };

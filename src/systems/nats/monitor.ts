@@ -1,6 +1,7 @@
 /** Reads a NATS server's monitoring port: its health, and its view of a stream's leader and position. */
+
 import type { Address } from '../../nemesis/index.ts';
-import { Broken, completionOf } from '../completion.ts';
+import { Broken, quietly } from '../completion.ts';
 import { HttpExchange } from '../http-exchange.ts';
 import { always } from '../patience.ts';
 import type { ObservedBelief } from '../system.ts';
@@ -50,21 +51,18 @@ export class Monitor {
   }
 
   async beliefs(node: string, stream: string): Promise<readonly ObservedBelief[]> {
-    try {
-      const { seen, told } = await this.#stream(stream);
-      const meta = told.meta_cluster?.leader ?? null;
-      const leader = seen?.cluster?.leader ?? null;
-      return [
-        { kind: 'x-meta-leader', value: meta },
-        { kind: 'leader', value: leader },
-        { kind: 'role', value: leader === node ? 'leader' : 'follower' },
-        { kind: 'position', value: seen?.state?.last_seq ?? 0 },
-        { kind: 'digest', value: digestOf(seen?.state) },
-      ];
-    } catch (error) {
-      completionOf(error, true);
-      return [];
-    }
+    const answer = await quietly(this.#stream(stream));
+    if (answer === null) return [];
+    const { seen, told } = answer;
+    const meta = told.meta_cluster?.leader ?? null;
+    const leader = seen?.cluster?.leader ?? null;
+    return [
+      { kind: 'x-meta-leader', value: meta },
+      { kind: 'leader', value: leader },
+      { kind: 'role', value: leader === node ? 'leader' : 'follower' },
+      { kind: 'position', value: seen?.state?.last_seq ?? 0 },
+      { kind: 'digest', value: digestOf(seen?.state) },
+    ];
   }
 
   async #stream(stream: string): Promise<{ readonly told: Told; readonly seen: Stream | undefined }> {

@@ -2,9 +2,10 @@
  * Attaches to running PostgreSQL servers, one of which is the primary. The run's tables are in a schema of their own,
  * and are deleted with it. Lightcone logs in as the given user, so it sees only what every user may see.
  */
+
 import { LightconeError } from '../../core/index.ts';
 import { AttachedNodes } from '../attached-nodes.ts';
-import { Broken, Refused } from '../completion.ts';
+import { Broken, quietly, Refused } from '../completion.ts';
 import { hostPort } from '../link-book.ts';
 import { always } from '../patience.ts';
 import type { AttachContext, AttachedSystem, Endpoint, ObservedBelief } from '../system.ts';
@@ -75,16 +76,13 @@ export async function attachPostgres(context: AttachContext): Promise<AttachedSy
     },
     ready: (timeoutMs) => nodes.allServe(timeoutMs, async (node) => (await (await observers.of(node)).query('SELECT 1')).rows.length === 1),
     async beliefs(node): Promise<readonly ObservedBelief[]> {
-      try {
-        const [recovering, position] = (await (await observers.of(node)).query(ROLE)).rows[0] ?? [];
-        return [
-          { kind: 'role', value: recovering === 'f' ? 'leader' : 'follower' },
-          { kind: 'position', value: Number(position ?? 0) },
-        ];
-      } catch (error) {
-        if (error instanceof Broken || error instanceof Refused) return [];
-        throw error;
-      }
+      const answer = await quietly(observers.of(node).then((observer) => observer.query(ROLE)));
+      if (answer === null) return [];
+      const [recovering, position] = answer.rows[0] ?? [];
+      return [
+        { kind: 'role', value: recovering === 'f' ? 'leader' : 'follower' },
+        { kind: 'position', value: Number(position ?? 0) },
+      ];
     },
     async detach() {
       try {

@@ -3,9 +3,10 @@
  * servers, and for sentinels that want one. All keys begin with the run's prefix and are deleted after the run. Servers are reached at the addresses that
  * the sentinels report.
  */
+
 import { LightconeError } from '../../core/index.ts';
 import { AttachedNodes } from '../attached-nodes.ts';
-import { Broken, Refused } from '../completion.ts';
+import { Broken, quietly, Refused } from '../completion.ts';
 import { hostPort } from '../link-book.ts';
 import { always } from '../patience.ts';
 import type { AttachContext, AttachedSystem, ObservedBelief } from '../system.ts';
@@ -81,16 +82,13 @@ export async function attachRedisSentinel(context: AttachContext): Promise<Attac
     },
     ready: (timeoutMs) => nodes.allServe(timeoutMs, async (node) => (await seen(node)).flags === 'master'),
     async beliefs(node): Promise<readonly ObservedBelief[]> {
-      try {
-        const { ip = '', port = '', 'config-epoch': epoch = '0' } = await seen(node);
-        return [
-          { kind: 'epoch', value: Number(epoch) },
-          { kind: 'x-primary', value: `${ip}:${port}`, epoch: Number(epoch) },
-        ];
-      } catch (error) {
-        if (error instanceof Broken || error instanceof Refused) return [];
-        throw error;
-      }
+      const view = await quietly(seen(node));
+      if (view === null) return [];
+      const { ip = '', port = '', 'config-epoch': epoch = '0' } = view;
+      return [
+        { kind: 'epoch', value: Number(epoch) },
+        { kind: 'x-primary', value: `${ip}:${port}`, epoch: Number(epoch) },
+      ];
     },
     async detach() {
       const { ip = '', port = '' } = await seen(first);

@@ -2,8 +2,9 @@
  * The beliefs of a node. Its server reports its role and position, and its sentinel the primary and the configuration
  * epoch. After a partition, the sentinels of the two halves disagree about exactly these.
  */
+
 import type { Address } from '../../nemesis/index.ts';
-import { completionOf } from '../completion.ts';
+import { quietly } from '../completion.ts';
 import { always } from '../patience.ts';
 import type { ObservedBelief } from '../system.ts';
 import { PRIMARY } from './client.ts';
@@ -87,15 +88,5 @@ export class Observer {
     const connection = await Redis.connect(this.#addresses[kind], always(OBSERVE_MS));
     this.#connections.set(kind, connection);
     return connection;
-  }
-}
-
-/** null if the node does not answer. */
-async function quietly<T>(answer: Promise<T>): Promise<T | null> {
-  try {
-    return await answer;
-  } catch (error) {
-    completionOf(error, true);
-    return null;
   }
 }

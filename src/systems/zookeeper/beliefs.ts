@@ -1,6 +1,6 @@
 /** The beliefs of a ZooKeeper server (`srvr`): its mode and its last transaction, whose upper half is the epoch. */
 
-import { completionOf } from '../completion.ts';
+import { completionOf, quietly } from '../completion.ts';
 import type { ObservedBelief } from '../system.ts';
 import type { Destination } from '../tls.ts';
 import { Wire } from '../wire.ts';
@@ -53,13 +53,8 @@ export async function modeOf(address: Destination, timeoutMs: number): Promise<s
 }
 
 export async function beliefsOf(node: string, address: Destination, timeoutMs: number): Promise<readonly ObservedBelief[]> {
-  let text: string;
-  try {
-    text = await said(address, timeoutMs);
-  } catch (error) {
-    completionOf(error, true);
-    return [];
-  }
+  const text = await quietly(said(address, timeoutMs));
+  if (text === null) return [];
   const mode = SERVED.exec(text)?.[1];
   const position = zxidIn(text);
   // Looking for a leader: it says nothing else.
