@@ -42,10 +42,6 @@ class Hindered {
     this.#towards = Int32Array.from({ length: this.#moments.length + 1 }, (_, cell) => cell);
   }
 
-  #cell(moment: number): number {
-    return lowerBound(this.#moments, moment);
-  }
-
   #free(cell: number): number {
     let free = cell;
     while (this.#towards[free] !== free) free = this.#towards[free] as number;
@@ -58,12 +54,12 @@ class Hindered {
   }
 
   add(from: number, to: number): void {
-    const end = this.#cell(to);
-    for (let cell = this.#free(this.#cell(from)); cell < end; cell = this.#free(cell)) this.#towards[cell] = cell + 1;
+    const end = lowerBound(this.#moments, to);
+    for (let cell = this.#free(lowerBound(this.#moments, from)); cell < end; cell = this.#free(cell)) this.#towards[cell] = cell + 1;
   }
 
   /** The first moment from `moment` on behind which nothing hinders. */
   until(moment: number): number {
-    return this.#moments[this.#free(this.#cell(moment))] ?? Number.POSITIVE_INFINITY;
+    return this.#moments[this.#free(lowerBound(this.#moments, moment))] ?? Number.POSITIVE_INFINITY;
   }
 }

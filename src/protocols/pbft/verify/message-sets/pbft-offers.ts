@@ -3,7 +3,9 @@
  * receives just enough messages for that rule, from honest replicas and from the Byzantine one. More messages would
  * change nothing, and fewer would have no effect.
  */
+
 import type { NodeId } from '../../../../core/index.ts';
+import { groupBy } from '../../../../core/index.ts';
 import type { Offer } from '../../../../simulation/index.ts';
 import { subsets } from '../../../../simulation/index.ts';
 import { type MessageType, messageTypes, NULL_DIGEST, type ViewChange } from '../../index.ts';
@@ -91,13 +93,8 @@ export class PbftOffers {
 
   /** All votes for the same batch, including those of the Byzantine replica. */
   #votes({ said }: Surroundings): Heard[][] {
-    const alike = new Map<string, Heard[]>();
-    for (const vote of said) {
-      if (!voteTypes.includes(vote.message.type)) continue;
-      const others = alike.get(vote.words);
-      if (others === undefined) alike.set(vote.words, [vote]);
-      else others.push(vote);
-    }
+    const all = said.filter(({ message }) => voteTypes.includes(message.type));
+    const alike = groupBy(all, ({ words }) => words);
     return [...alike.values()].map((votes) => {
       const [{ message }] = votes as [Heard];
       return [...votes, ...this.#liar.votes(message.type, message.view, message.digest)];
