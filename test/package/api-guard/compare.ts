@@ -16,7 +16,7 @@ import {
   TypeFlags,
 } from 'typescript/unstable/sync';
 import type { EntryPoints, Loaded } from './compiler.ts';
-import { type Instance, type Member, modifiersOf, nameOf, TypeFacts } from './type-facts.ts';
+import { type Instance, isTuple, type Member, modifiersOf, nameOf, type TypeFacts } from './type-facts.ts';
 
 /** A program receives results, so the new type must fit the old one. It supplies arguments, so the old type must fit the new one. */
 type Flow = 'received' | 'supplied';
@@ -38,7 +38,7 @@ class Comparison {
   constructor(loaded: Loaded) {
     this.#loaded = loaded;
     this.#checker = loaded.checker;
-    this.#facts = new TypeFacts(loaded);
+    this.#facts = loaded.facts;
   }
 
   run(released: EntryPoints, current: EntryPoints): string[] {
@@ -56,9 +56,7 @@ class Comparison {
 
   #exports(oldModule: CompilerSymbol, newModule: CompilerSymbol, entry: string): void {
     const checker = this.#checker;
-    const resolve = (symbol: CompilerSymbol) => (symbol.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol);
-    // Unlike the flags of a symbol, the module object knows that `export type { SomeClass }` exports no value.
-    const valuesOf = (module: CompilerSymbol) => this.#facts.members(checker.getTypeOfSymbol(module) as Type);
+    const { resolved, exportedValues } = this.#facts;
     const exported = new Map(checker.getExportsOfModule(newModule).map((symbol) => [symbol.name, symbol]));
     for (const symbol of checker.getExportsOfModule(oldModule)) {
       const { name } = symbol;
@@ -67,8 +65,8 @@ class Comparison {
         this.#report(`${entry} ${name}`, 'removed');
         continue;
       }
-      const [old, now] = [resolve(symbol), resolve(match)];
-      const [oldValue, newValue] = [valuesOf(oldModule).get(name), valuesOf(newModule).get(name)];
+      const [old, now] = [resolved(symbol), resolved(match)];
+      const [oldValue, newValue] = [exportedValues(oldModule).get(name), exportedValues(newModule).get(name)];
       if (oldValue !== undefined && newValue === undefined) this.#report(`${entry} ${name}`, 'no longer a value');
       else if (old.flags & SymbolFlags.ValueModule) this.#exports(old, now, `${entry} ${name}`);
       else if (oldValue !== undefined && newValue !== undefined) this.#types(oldValue.type, newValue.type, 'received', name);
@@ -83,7 +81,7 @@ class Comparison {
     const [before, after] = [this.#facts.typeParameters(old), this.#facts.typeParameters(now)];
     const required = (list: typeof before): number => list.filter((each) => each.defaultType === undefined).length;
     if (after.length < before.length || required(after) > required(before)) this.#report(old.name, 'other type parameters');
-    this.#types(this.#checker.getDeclaredTypeOfSymbol(old), this.#checker.getDeclaredTypeOfSymbol(now), flow, old.name);
+    this.#types(this.#facts.declaredType(old), this.#facts.declaredType(now), flow, old.name);
   }
 
   #types(old: Type, now: Type, flow: Flow, path: string): void {
@@ -101,10 +99,10 @@ class Comparison {
     const [oldInstance, newInstance] = [facts.instance(old), facts.instance(now)];
     if (oldInstance && newInstance && this.#instances(oldInstance, newInstance, flow, path)) return;
     if (facts.isDeferred(old) && facts.isDeferred(now)) {
-      if (facts.text(old, true) !== facts.text(now, true)) this.#changed(old, now, where);
+      if (facts.expandedText(old) !== facts.expandedText(now)) this.#changed(old, now, where);
     } else if (old.isUnionType() || now.isUnionType()) this.#unions(old, now, flow, where);
     else if (old.isTypeParameter() || now.isTypeParameter()) this.#typeParameters(old, now, flow, where);
-    else if (this.#checker.isTupleType(old) && this.#checker.isTupleType(now)) this.#tuples(old, now, flow, where);
+    else if (isTuple(old) && isTuple(now)) this.#tuples(old, now, flow, where);
     else if (this.#isOwnObject(old) && this.#isOwnObject(now)) this.#objects(old, now, flow, where);
     else if (!this.#fits(old, now, flow)) this.#changed(old, now, where);
   }
@@ -116,12 +114,12 @@ class Comparison {
   }
 
   #changed(old: Type, now: Type, where: string): void {
-    this.#report(where, `was ${this.#facts.text(old, true)}, is ${this.#facts.text(now, true)}`);
+    this.#report(where, `was ${this.#facts.expandedText(old)}, is ${this.#facts.expandedText(now)}`);
   }
 
   #isOwnObject(type: Type): boolean {
     if (type.isIntersectionType()) return true;
-    if (!type.isObjectType() || this.#checker.isTupleType(type)) return false;
+    if (!type.isObjectType() || isTuple(type)) return false;
     const symbol = type.getSymbol();
     return symbol === undefined || nameOf(symbol) === undefined || this.#loaded.isOwn(symbol);
   }
@@ -145,8 +143,7 @@ class Comparison {
   #typeParameters(old: Type, now: Type, flow: Flow, where: string): void {
     const known = (type: Type): Type => (type.isTypeParameter() ? (this.#facts.defaultOf(type) ?? this.#checker.getUnknownType()) : type);
     if (old.isTypeParameter() && now.isTypeParameter()) {
-      const bound = (type: Type): Type => this.#checker.getBaseConstraintOfType(type) ?? this.#checker.getUnknownType();
-      if (!old.isThisType) this.#types(bound(old), bound(now), 'supplied', `${where} constraint`);
+      if (!old.isThisType) this.#types(this.#facts.constraint(old), this.#facts.constraint(now), 'supplied', `${where} constraint`);
     } else if (old.isTypeParameter()) {
       if (flow === 'received') this.#changed(old, now, where);
       else this.#types(known(old), now, flow, where);
@@ -222,7 +219,7 @@ class Comparison {
     const [before, after] = [facts.members(old), facts.members(now)];
     // Inherited members are reported once, for the type that declares them.
     const place = (name: string, { symbol }: Member): string => `${nameOf(symbol.getParent()) ?? where}.${name}`;
-    const indexes = this.#checker.getIndexInfosOfType(now);
+    const indexes = facts.indexes(now);
     for (const [name, member] of before) {
       if (member.modifiers & ModifierFlags.Private || name === 'prototype') continue;
       const match = after.get(name);
@@ -236,7 +233,7 @@ class Comparison {
       if (member.modifiers & ModifierFlags.Abstract) this.#report(place(name, member), 'new abstract member');
       else if (flow === 'supplied') this.#report(`${where}.${name}`, 'new required member');
     }
-    const oldIndexes = this.#checker.getIndexInfosOfType(old);
+    const oldIndexes = facts.indexes(old);
     if (flow === 'supplied' && indexes.length > oldIndexes.length) this.#report(where, 'new index signature');
     for (const { keyType, valueType } of oldIndexes) {
       const match = indexes.find((index) => this.#checker.isTypeAssignableTo(keyType, index.keyType));
@@ -270,9 +267,9 @@ class Comparison {
 
   /** Overloads are paired in their order, and otherwise by their text. */
   #overloads(old: Type, now: Type, kind: SignatureKind, flow: Flow, where: string): void {
-    const before = this.#checker.getSignaturesOfType(old, kind);
+    const before = this.#facts.signatures[kind](old);
     if (before.length === 0) return;
-    const after = this.#checker.getSignaturesOfType(now, kind);
+    const after = this.#facts.signatures[kind](now);
     const text = (signature: Signature): string => `${this.#facts.parameters(signature).map(({ type }) => this.#facts.text(type))}`;
     for (const [i, signature] of before.entries()) {
       const same = after.length > 1 ? after.find((each) => text(each) === text(signature)) : undefined;
@@ -296,7 +293,6 @@ class Comparison {
       else if (flow === 'received' && is?.optional === false && was?.optional !== false) this.#report(place, 'now required');
       else if (was !== undefined && is !== undefined) this.#types(was.type, is.type, reverse(flow), place);
     }
-    const result = (signature: Signature): Type => this.#checker.getReturnTypeOfSignature(signature) as Type;
-    this.#types(result(old), result(now), flow, `${where}()`);
+    this.#types(this.#facts.result(old), this.#facts.result(now), flow, `${where}()`);
   }
 }

@@ -6,12 +6,15 @@ import { dirname, join } from 'node:path';
 import { API, type Checker, type Symbol as CompilerSymbol } from 'typescript/unstable/sync';
 import { root } from '../../../tools/modules.ts';
 import type { Declarations } from './declarations.ts';
+import { TypeFacts } from './type-facts.ts';
 
 /** The module of each entry point of one version. */
 export type EntryPoints = ReadonlyMap<string, CompilerSymbol>;
 
 export interface Loaded {
   readonly checker: Checker;
+  /** Shared by all comparisons, because each release is compared with the same current version. */
+  readonly facts: TypeFacts;
   /** In the order in which the versions were given. */
   readonly versions: readonly EntryPoints[];
   /** Whether a symbol is declared by one of the versions, and not by the language, Node.js or a dependency. */
@@ -47,10 +50,13 @@ export function withProgram<T>(versions: readonly Declarations[], use: (loaded: 
       if (module === undefined) throw new Error(`${path} is not a module`);
       return module;
     };
+    const { checker } = project;
+    const isOwn = (symbol: CompilerSymbol): boolean => /lightcone-api-\w+\/version-\d+\//.test(symbol.declarations[0]?.path ?? '');
     return use({
-      checker: project.checker,
+      checker,
+      facts: new TypeFacts({ checker, isOwn }),
       versions: versions.map(({ entries }, i) => new Map(Object.entries(entries).map(([name, path]) => [name, moduleAt(pathOf(i, path))]))),
-      isOwn: (symbol) => /lightcone-api-\w+\/version-\d+\//.test(symbol.declarations[0]?.path ?? ''),
+      isOwn,
     });
   } finally {
     api.close();

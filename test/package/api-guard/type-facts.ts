@@ -7,6 +7,7 @@ import {
   NodeBuilderFlags,
   ObjectFlags,
   type Signature,
+  SignatureKind,
   SymbolFlags,
   type Type,
   TypeFlags,
@@ -50,11 +51,23 @@ export function nameOf(symbol: CompilerSymbol | undefined): string | undefined {
   return symbol === undefined || /^(__|")/.test(symbol.name) ? undefined : symbol.name;
 }
 
+const FUNCTIONS = new Set([SyntaxKind.FunctionType, SyntaxKind.MethodSignature, SyntaxKind.MethodDeclaration]);
+
+/** The type of a method, or `() => T`: it has call signatures and nothing else. Most types of the package are such. */
+function isOnlyCallable(type: Type): boolean {
+  if (!type.isObjectType() || !(type.objectFlags & ObjectFlags.Anonymous)) return false;
+  const declarations = type.getSymbol()?.declarations ?? [];
+  return declarations.length > 0 && declarations.every(({ kind }) => FUNCTIONS.has(kind));
+}
+
+/** As `Checker.isTupleType`, without a round trip. */
+export const isTuple = (type: Type): boolean => type.isTypeReference() && type.getTarget().isTupleType();
+
 export class TypeFacts {
   readonly #checker: Checker;
   readonly #isOwn: Loaded['isOwn'];
 
-  constructor({ checker, isOwn }: Loaded) {
+  constructor({ checker, isOwn }: Pick<Loaded, 'checker' | 'isOwn'>) {
     this.#checker = checker;
     this.#isOwn = isOwn;
   }
@@ -71,7 +84,7 @@ export class TypeFacts {
 
   /** Members by name, private ones included. The compiler numbers a key that is a symbol; that number is dropped. */
   readonly members = cached((type: Type): ReadonlyMap<string, Member> => {
-    const symbols = this.#checker.getPropertiesOfType(type);
+    const symbols = isOnlyCallable(type) ? [] : this.#checker.getPropertiesOfType(type);
     const types = symbols.length === 0 ? [] : this.#checker.getTypeOfSymbol(symbols);
     return new Map(
       symbols.map((symbol, i) => {
@@ -84,6 +97,29 @@ export class TypeFacts {
       }),
     );
   });
+
+  readonly indexes = cached((type: Type) => (isOnlyCallable(type) ? [] : this.#checker.getIndexInfosOfType(type)));
+
+  readonly signatures = {
+    [SignatureKind.Call]: cached((type: Type) => this.#checker.getSignaturesOfType(type, SignatureKind.Call)),
+    [SignatureKind.Construct]: cached((type: Type) =>
+      isOnlyCallable(type) ? [] : this.#checker.getSignaturesOfType(type, SignatureKind.Construct),
+    ),
+  };
+
+  readonly result = cached((signature: Signature) => this.#checker.getReturnTypeOfSignature(signature) as Type);
+
+  /** The symbol that an export stands for. */
+  readonly resolved = cached((symbol: CompilerSymbol) =>
+    symbol.flags & SymbolFlags.Alias ? this.#checker.getAliasedSymbol(symbol) : symbol,
+  );
+
+  /** Unlike the flags of a symbol, the module object knows that `export type { SomeClass }` exports no value. */
+  readonly exportedValues = cached((module: CompilerSymbol) => this.members(this.#checker.getTypeOfSymbol(module) as Type));
+
+  readonly declaredType = cached((symbol: CompilerSymbol) => this.#checker.getDeclaredTypeOfSymbol(symbol));
+
+  readonly constraint = cached((parameter: Type) => this.#checker.getBaseConstraintOfType(parameter) ?? this.#checker.getUnknownType());
 
   /** What may be assigned to a member. A setter may accept more than its getter returns. */
   writeType({ symbol, type }: Member): Type {
@@ -110,8 +146,7 @@ export class TypeFacts {
     const alias = type.getAliasSymbol();
     const aliasArguments = alias === undefined ? [] : type.getAliasTypeArguments();
     const isGenericAlias = alias !== undefined && aliasArguments.length > 0 && this.#isOwn(alias);
-    if (isGenericAlias && this.#checker.getDeclaredTypeOfSymbol(alias).id !== type.id)
-      return { generic: alias, typeArguments: aliasArguments };
+    if (isGenericAlias && this.declaredType(alias).id !== type.id) return { generic: alias, typeArguments: aliasArguments };
     if (!type.isTypeReference() || type.getTarget().id === type.id) return undefined;
     const generic = type.getSymbol();
     if (generic === undefined) return undefined;
@@ -135,14 +170,17 @@ export class TypeFacts {
   isDeferred(type: Type): boolean {
     if (type.flags & (TypeFlags.Conditional | TypeFlags.IndexedAccess | TypeFlags.Index | TypeFlags.Substitution)) return true;
     const isMapped = type.isObjectType() && (type.objectFlags & ObjectFlags.Mapped) !== 0;
-    return isMapped && this.members(type).size === 0 && this.#checker.getIndexInfosOfType(type).length === 0;
+    return isMapped && this.members(type).size === 0 && this.indexes(type).length === 0;
   }
 
   isStructured(type: Type): boolean {
     return (type.flags & (TypeFlags.Object | TypeFlags.Intersection)) !== 0;
   }
 
-  text(type: Type, expanded = false): string {
-    return this.#checker.typeToString(type, undefined, NodeBuilderFlags.NoTruncation | (expanded ? NodeBuilderFlags.InTypeAlias : 0));
-  }
+  readonly text = cached((type: Type) => this.#checker.typeToString(type, undefined, NodeBuilderFlags.NoTruncation));
+
+  /** The text of what an alias stands for. */
+  readonly expandedText = cached((type: Type) =>
+    this.#checker.typeToString(type, undefined, NodeBuilderFlags.NoTruncation | NodeBuilderFlags.InTypeAlias),
+  );
 }

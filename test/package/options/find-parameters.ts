@@ -4,7 +4,7 @@
  */
 import { ModifierFlags, type Signature, SignatureKind, SymbolFlags, type Type, TypeFlags } from 'typescript/unstable/sync';
 import type { EntryPoints, Loaded } from '../api-guard/compiler.ts';
-import { TypeFacts } from '../api-guard/type-facts.ts';
+import type { TypeFacts } from '../api-guard/type-facts.ts';
 
 export interface OptionsParameter {
   /** `campaign`, `new Counter`, `Membership.join`, or `Store#put` for a method of an instance. */
@@ -23,7 +23,7 @@ class Search {
 
   constructor(loaded: Loaded) {
     this.#loaded = loaded;
-    this.#facts = new TypeFacts(loaded);
+    this.#facts = loaded.facts;
   }
 
   /** An exported value. */
@@ -35,7 +35,7 @@ class Search {
   }
 
   #signatures(type: Type, kind = SignatureKind.Call): readonly Signature[] {
-    return this.#facts.isStructured(type) ? this.#loaded.checker.getSignaturesOfType(type, kind) : [];
+    return this.#facts.isStructured(type) ? this.#facts.signatures[kind](type) : [];
   }
 
   #members(type: Type): [string, Type][] {
@@ -68,8 +68,7 @@ class Search {
       for (const alternative of this.#facts.alternatives(declared)) this.#note(callee, index, isLikelyOptions, alternative);
       this.#supplied(declared);
     }
-    const result = this.#loaded.checker.getReturnTypeOfSignature(signature);
-    if (result !== undefined) this.#received(result);
+    this.#received(this.#facts.result(signature));
   }
 
   /** Options are a plain object that has an optional field, is optional itself, or is called options. */
