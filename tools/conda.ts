@@ -1,5 +1,6 @@
 /** The servers that come from conda-forge, because Debian does not have them. `micromamba` installs each into a folder of its own. */
-import { spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -22,10 +23,14 @@ export function condaBinary(name: CondaServer): string | null {
 }
 
 /** Installs the server if it is missing. Returns a sentence about why that failed, or null. */
-export function installFromConda(name: CondaServer): string | null {
+export async function installFromConda(name: CondaServer): Promise<string | null> {
   if (condaBinary(name) !== null) return null;
   console.log(`Installing ${name} into ${prefixOf(name)} ...`);
   const args = ['create', '-q', '-y', '-p', prefixOf(name), '--override-channels', '-c', 'conda-forge', fromConda[name].package];
-  const { status, error } = spawnSync('micromamba', args, { stdio: ['ignore', 'ignore', 'inherit'] });
-  return status === 0 ? null : `${name} could not be installed: ${error === undefined ? 'micromamba failed' : 'micromamba is missing'}`;
+  try {
+    const [status] = await once(spawn('micromamba', args, { stdio: ['ignore', 'ignore', 'inherit'] }), 'exit');
+    return status === 0 ? null : `${name} could not be installed: micromamba failed`;
+  } catch {
+    return `${name} could not be installed: micromamba is missing`;
+  }
 }

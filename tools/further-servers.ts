@@ -8,9 +8,10 @@ export { condaBinary } from './conda.ts';
 export const mariadb: Requirement = { binary: 'mariadbd', paths: ['/usr/sbin'], package: 'mariadb-server' };
 
 /** Installs what is missing, and returns a sentence for each server that could not be installed. */
-export function installFurtherServers(): readonly string[] {
+export async function installFurtherServers(): Promise<readonly string[]> {
   // The server alone, which CI installs, lacks this program and the client.
   const refusal = findBinary({ ...mariadb, binary: 'mariadbd-safe' }) === null ? install([mariadb.package]) : null;
-  const failures = (Object.keys(fromConda) as CondaServer[]).flatMap((name) => installFromConda(name) ?? []);
-  return [...(refusal === null ? [] : [`${mariadb.package} could not be installed: ${refusal}`]), ...failures];
+  const failures = [refusal === null ? null : `${mariadb.package} could not be installed: ${refusal}`];
+  for (const name of Object.keys(fromConda) as CondaServer[]) failures.push(await installFromConda(name));
+  return failures.filter((failure) => failure !== null);
 }

@@ -101,10 +101,12 @@ function installFromDebian(): void {
 }
 
 /** Installs what is missing where that is wanted; what is missing then. */
-export function prepareServers(environment: NodeJS.ProcessEnv): Missing[] {
+export async function prepareServers(environment: NodeJS.ProcessEnv): Promise<Missing[]> {
   if (mayInstall(environment)) {
+    // micromamba runs while apt-get blocks this thread.
+    const installing = findMongod(environment) === null ? installFromConda('mongodb') : null;
     installFromDebian();
-    const failure = findMongod(environment) === null ? installFromConda('mongodb') : null;
+    const failure = await installing;
     if (failure !== null) console.log(`LC_ENVIRONMENT: ${failure}`);
   }
   const mongodb = findMongod(environment) === null ? [{ name: 'mongodb', packages: ['mongodb (with micromamba)'] }] : [];

@@ -47,10 +47,12 @@ async function main(level: Level, args: readonly string[]): Promise<void> {
   const missing = checkInstalled();
   if (missing.length > 0) throw new LightconeError('LC_ENVIRONMENT', `${missing.join('; ')}: run \`npm ci\``);
   const isWhole = args.length === 0;
-  const lacking = isWhole || oldest !== null ? prepareServers(process.env) : [];
-  if (level === 'all' && mayInstall(process.env)) for (const failure of installFurtherServers()) console.log(`LC_ENVIRONMENT: ${failure}`);
-  // Some tests and the other type checks read `dist`, so it is built first.
-  const steps: Step[] = [await check('build', [['build']])];
+  // Some tests and the other type checks read `dist`, so it is built first, while missing servers are installed.
+  const building = check('build', [['build']]);
+  const lacking = isWhole || oldest !== null ? await prepareServers(process.env) : [];
+  if (level === 'all' && mayInstall(process.env))
+    for (const failure of await installFurtherServers()) console.log(`LC_ENVIRONMENT: ${failure}`);
+  const steps: Step[] = [await building];
   const checks = async (): Promise<Step[]> => [
     // The tests keep the cores busy, and several checkers would repeat each other's work.
     await check(
