@@ -1,4 +1,8 @@
-/** Programs are simulated on each supported major version of Node.js. All other tests use 24; `npm run conformance` tries one in full. */
+/**
+ * Programs are simulated on each supported major version of Node.js. All other tests use 24; `npm run conformance` tries one in full.
+ * Node.js 22 strips the types of all sources at every start, so on other versions only the command runs them, and the rest runs `dist`.
+ * This file takes minutes.
+ */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,18 +11,17 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { root } from '../../tools/modules.ts';
 import { hasOtherNodes, installNode } from './binaries.ts';
 
-function expectSelfTestToPass(node: string): void {
+function expectSelfTestToPass(node: string, script: string): void {
   const cwd = mkdtempSync(join(tmpdir(), 'lightcone-self-test-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
-  const script = join(root, 'src/programs/search/self-test/main.ts');
-  const { status, stdout, stderr } = spawnSync(node, [script], { cwd, encoding: 'utf8' });
+  const { status, stdout, stderr } = spawnSync(node, [join(root, script)], { cwd, encoding: 'utf8' });
   expect([status, stdout], stderr).toEqual([0, expect.stringMatching(/\npartitions\n$/)]);
 }
 
-it('the self-test passes on this Node.js', () => expectSelfTestToPass(process.execPath));
+it('the self-test passes on this Node.js', () => expectSelfTestToPass(process.execPath, 'src/programs/search/self-test/main.ts'));
 
 describe.skipIf(!hasOtherNodes).each([22, 26] as const)('on Node.js %i (needs Linux on x86-64)', (major) => {
-  it('the self-test passes', () => expectSelfTestToPass(installNode(major)));
+  it('the self-test passes', () => expectSelfTestToPass(installNode(major), 'dist/programs/search/self-test/main.js'));
 
   it('an ES module imports the names of TypeScript that is compiled to CommonJS, and that file has the usual `require`', () => {
     const cwd = mkdtempSync(join(tmpdir(), 'lightcone-mixed-modules-'));
@@ -30,7 +33,7 @@ describe.skipIf(!hasOtherNodes).each([22, 26] as const)('on Node.js %i (needs Li
       'answer.ts': 'export const answer: string = typeof require.cache;',
       'service.mjs': `import { createServer } from 'node:http'; import { answer } from './answer.ts';
         createServer((_, response) => response.end(answer)).listen(process.env.PORT);`,
-      'run.mjs': `import { simulateProgram } from ${JSON.stringify(join(root, 'src/programs/index.ts'))};
+      'run.mjs': `import { simulateProgram } from ${JSON.stringify(join(root, 'dist/api/programs.js'))};
         console.log(await simulateProgram({ entry: './service.mjs', nodes: 1 }, async (sim) => (await fetch(sim.url('n1'))).text()));`,
     };
     for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text);
