@@ -1,4 +1,7 @@
-/** Compares the declarations of every entry point with those of every release. `api-guard/record.ts` adds a release. */
+/**
+ * Compares the declarations of every entry point with those of every release. `api-guard/record.ts` adds a release.
+ * This file takes minutes.
+ */
 import { beforeAll, expect, it } from 'vitest';
 import { root } from '../../tools/modules.ts';
 import { accepted, matches } from './api-guard/accepted.ts';

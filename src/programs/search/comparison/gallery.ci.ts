@@ -1,4 +1,4 @@
-/** The serial comparison finds the bugs of the gallery without their checks, and passes their fixes. */
+/** The serial comparison finds the bugs of the gallery without their checks, and passes their fixes. This file takes minutes. */
 import { describe, expect, it } from 'vitest';
 import { searchedProgram } from '../searched-program.ts';
 import { compareWithSerialRuns } from './compare.ts';
