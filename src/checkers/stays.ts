@@ -2,7 +2,6 @@
  * What fast algorithms for collections of unique values look at: each value's way in and out. A value is surely inside from the
  * end of its addition to the start of its removal. Shared by queue, stack and priority queue.
  */
-
 import { lowerBound } from '../core/index.ts';
 import { NEVER, NONE } from '../trace/index.ts';
 import { type FastAnswer, INAPPLICABLE, violation } from './fast-answer.ts';

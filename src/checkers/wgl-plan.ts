@@ -2,7 +2,6 @@
  * What the search needs to know about a part before it starts: returns in order, a slot for every operation that must
  * be open at the same time as others, and the operations that may never take effect, grouped by what they do.
  */
-
 import { groupBy } from '../core/index.ts';
 import { NEVER } from '../trace/index.ts';
 import { CAS, DIFFERS, type Growth, observes, READ, WRITE } from './model.ts';

@@ -1,5 +1,4 @@
 /** Gets the outcomes of experiments, and remembers those of serial runs. */
-
 import {
   type Breakdown,
   type Crash,

@@ -2,7 +2,6 @@
  * The engine on node:crypto: answers at once. Key objects and session keys are made once for each pair of keys. An
  * authenticator hashes its content once and then makes one MAC of the hash for each reader.
  */
-
 import {
   createPrivateKey,
   createPublicKey,

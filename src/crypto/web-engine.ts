@@ -2,7 +2,6 @@
  * The engine on WebCrypto (`crypto.subtle`): browsers, workers and Node.js alike. The same proofs as node-engine.ts, to
  * the byte; only the answers come later. Imported keys and session keys are kept as promises, so each is made once.
  */
-
 import type { NodeId, Proof, Value } from '../core/index.ts';
 import { getOrCreate } from '../core/index.ts';
 import type { AsyncEngine } from './engine.ts';

@@ -1,5 +1,4 @@
 /** Carries out a schedule with a repeated request. The calls send one request at a time, so the repetition has an exact place among them. */
-
 import { asUtf8 } from '../traffic/index.ts';
 import type { Answer, OperationCall, Outcome, RedeliverySchedule, Repetition } from './experiment.ts';
 import type { GatedClient, GroupResult, RecordedRequest, Stage } from './stage.ts';

@@ -1,5 +1,4 @@
 /** Carries out the schedule of an experiment's group. */
-
 import type {
   Answer,
   Hold,

@@ -22,7 +22,14 @@ export function entriesOf(folder: string): readonly Dirent[] {
   }
 }
 
-export const namesIn = (folder: string): readonly string[] => entriesOf(folder).map(({ name }) => name);
+/** The same as names. It asks nothing about each entry, so an entry that vanishes meanwhile, as in `/proc`, does no harm. */
+export function namesIn(folder: string): readonly string[] {
+  try {
+    return readdirSync(folder).sort();
+  } catch {
+    return [];
+  }
+}
 
 /** Undefined for a file that cannot be read, or that has more than `maxBytes`. */
 export function readText(path: string, maxBytes?: number): string | undefined {

@@ -1,5 +1,4 @@
 /** The published JSON Schema of plans, as data. `parsePlan` judges by it. */
-
 import type { JsonSchema } from '../scenario/index.ts';
 import { objectSchema as object } from '../scenario/index.ts';
 import { dataKinds } from './kinds-of-data.ts';

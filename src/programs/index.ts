@@ -27,12 +27,12 @@ export { type ReleaseOptions, releaseOfSavedRun } from './run/releases/previous-
 export { describeRelease, type PreviousRelease } from './run/releases/release.ts';
 export { inTurn, type SimulatedProgram, simulatedProgram } from './run/simulation.ts';
 export { drawProgramPlan } from './run/subject.ts';
+export type { ServerSetting } from './runtime/advice.ts';
 export { startReadLog } from './runtime/cache/results.ts';
 export { DATA_FOLDER } from './runtime/disk/disk.ts';
 export { FRAME_FILES } from './runtime/frame-files.ts';
 export { isTypeScriptLoader } from './runtime/modules/module-hooks.ts';
 export type { HostStub } from './runtime/network/stubbed-host.ts';
-export type { ServerSetting } from './runtime/process/advice.ts';
 export { namesFile, parseNodeOptions, splitNodeOptions } from './runtime/start/node-options.ts';
 export { hasStayedInUtc } from './runtime/time/time-zone.ts';
 export { type CheckProgramOptions, checkProgram } from './search/check-program.ts';

@@ -1,5 +1,4 @@
 /** Lists and reads the files of a project. A file that cannot be read says nothing. */
-
 import { posix } from 'node:path';
 import { entriesOf, isFile, namesIn, readText } from '../optional-files/index.ts';
 

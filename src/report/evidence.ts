@@ -2,7 +2,6 @@
  * Collects the evidence that a run, simulated or real, was a test at all: acknowledged operations, faults that took effect,
  * and checks that applied. `conclude` decides on it, and reports show the result as the check `evidence`.
  */
-
 import { type CheckResult, conclude, countOperations, type Evidence, NO_CHECK_APPLIES } from '../checkers/index.ts';
 import { groupBy } from '../core/index.ts';
 import { momentaryFaults } from '../scenario/index.ts';

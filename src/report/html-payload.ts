@@ -4,7 +4,6 @@
  * time axis: microseconds since the trace's start, or the place in the trace's order if operations have no time. Writer
  * and page are built together, so the format may change at any time.
  */
-
 import type { Verdict } from '../checkers/index.ts';
 import type { Excerpt } from './excerpt.ts';
 import type { HistoryCounts } from './report.ts';

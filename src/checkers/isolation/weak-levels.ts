@@ -4,7 +4,6 @@
  * 2019, section 4; algorithms from AWDIT, Mathur et al. 2025, and Plume 2024). Causal consistency also respects
  * sessions, which are processes, with a vector clock for each transaction.
  */
-
 import { groupBy, partitionPoint } from '../../core/index.ts';
 import type { Meter } from '../budget.ts';
 import { componentsOf } from './components.ts';

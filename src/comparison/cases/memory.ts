@@ -1,5 +1,4 @@
 /** Which operations depend on the memory of a process. Experiments share processes, and only the databases are put back between them. */
-
 import type { Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { leavesOf } from '../effects/values.ts';

@@ -1,5 +1,4 @@
 /** The experiments that interrupt one operation after each of its writes. */
-
 import { type Interruption, type ServiceStep, SQLITE, type Work } from '../../experiments/index.ts';
 import { type CaseContext, isEarlyOccurrence, needsOf, probesFor } from './context.ts';
 import type { Profile } from './survey.ts';

@@ -1,5 +1,4 @@
 /** The experiments in which one operation is held while two others run, as when a value is changed and changed back. */
-
 import type { Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { type CaseContext, mergeActions, needsOf, overlapAt, probesFor, solosOf } from './context.ts';

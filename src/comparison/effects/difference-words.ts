@@ -1,5 +1,4 @@
 /** Describes the rows, keys and calls in which two runs differ. */
-
 import type { Json } from '../../contents/index.ts';
 import { plural } from '../../report/index.ts';
 import { oneLine, SEND_MAIL } from '../../traffic/index.ts';

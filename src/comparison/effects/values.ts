@@ -1,5 +1,4 @@
 /** The values that are compared: JSON whose embedded documents are parsed, and whose order of items does not count. */
-
 import { hash } from 'node:crypto';
 import type { Json, JsonObject } from '../../contents/index.ts';
 import { parseJson } from '../../core/index.ts';

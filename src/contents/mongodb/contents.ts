@@ -2,7 +2,6 @@
  * Reads and undoes the changes in MongoDB. The oplog names the documents that were written, and a snapshot read at the time of the
  * opening gives their originals.
  */
-
 import { bson } from '../../lazy-packages/index.ts';
 import { type Document, documentsIn, timestampValue } from '../../traffic/index.ts';
 import type { Change, JsonObject } from '../contents.ts';

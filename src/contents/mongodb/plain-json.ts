@@ -1,5 +1,4 @@
 /** BSON values as plain JSON. */
-
 import { bson } from '../../lazy-packages/index.ts';
 import { isDocument } from '../../traffic/index.ts';
 import type { Json } from '../contents.ts';

@@ -1,5 +1,4 @@
 /** A lasting connection to MongoDB on which documents stay BSON, because decoding loses numeric types and the order of fields. */
-
 import { connect, type Socket } from 'node:net';
 import { bson } from '../../lazy-packages/index.ts';
 import { type Document, encodeCommand, errorInReply, MessageSplitter } from '../../traffic/index.ts';

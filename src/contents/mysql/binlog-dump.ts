@@ -24,7 +24,6 @@ const UTF8MB4 = 45;
 /** Without it, the server rewrites the events that old replicas do not know. */
 const DECLARE_CAPABILITY = 'SET @mariadb_slave_capability = 4';
 
-
 function loginPacket(): Buffer {
   const fixed = Buffer.alloc(32);
   fixed.writeUInt32LE(CAPABILITIES);

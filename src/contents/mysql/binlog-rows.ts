@@ -1,5 +1,4 @@
 /** Splits the row events of MariaDB's binary log into rows, and those into the bytes of their columns. */
-
 import { Fields } from '../../traffic/index.ts';
 import type { BinlogEvent } from './binlog-dump.ts';
 import { idOf } from './tables.ts';

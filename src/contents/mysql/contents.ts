@@ -2,7 +2,6 @@
  * Reads and undoes the changes in MySQL. The binary log names the rows that were written, and a second session, which keeps a snapshot from
  * the opening, reads their originals. Cascades are not logged, so the foreign keys are followed here.
  */
-
 import { type Change, COUNTER_RANGE } from '../contents.ts';
 import {
   type Counters,

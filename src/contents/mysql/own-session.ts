@@ -1,5 +1,4 @@
 /** A session of `Contents`, which sends many statements in one round trip. */
-
 import { heldOpen, retryWhileBusy } from '../store.ts';
 
 export type Rows = readonly (readonly string[])[];

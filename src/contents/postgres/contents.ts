@@ -1,5 +1,4 @@
 /** Reads and undoes the changes in each database of PostgreSQL, through the functions of `change-log.ts`. */
-
 import type { Change, JsonObject } from '../contents.ts';
 import {
   changesOf,

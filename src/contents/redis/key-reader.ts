@@ -2,7 +2,6 @@
  * Reads the keys of Redis that may have changed. The real server names them through client tracking, which needs no setting that a
  * service could see. The stand-in has a command for that.
  */
-
 import { RespError } from '../../systems/index.ts';
 import { checkSize, type ServerAddress } from '../store.ts';
 import { type Command, expectSuccess, RedisConnection, type Reply } from './connection.ts';

@@ -2,7 +2,6 @@
  * The meaning of a replicated type. It follows from the operations, and from the earlier operations that each of them
  * knew (Burckhardt et al. 2014). It gives the value that a replica must show, without any code of the type.
  */
-
 import type { NodeId, Value } from '../../core/index.ts';
 import { getOrCreate } from '../../core/index.ts';
 

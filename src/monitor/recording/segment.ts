@@ -2,7 +2,6 @@
  * A recording is a folder of segments, each a file of JSON Lines that can be read alone: a header, then for each look its
  * cluster and what differs from the look before. A line that was cut off ends its segment.
  */
-
 import { parseJson } from '../../core/index.ts';
 import type { Observation } from '../polling/observation.ts';
 import { changed, difference, type Json } from './difference.ts';

@@ -2,7 +2,6 @@
  * Finds servers that run on this machine, in the kernel's tables of processes and sockets (Linux). Nothing is contacted.
  * Of the processes of other users only root sees the ports; of those the usual port is taken.
  */
-
 import { readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { namesIn, readText } from '../../optional-files/index.ts';

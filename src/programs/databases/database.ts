@@ -1,5 +1,4 @@
 /** All that the module knows of one kind of database. Each has a folder here, and a line in the table of `databases.ts`. */
-
 import type { SqlSession, Store } from '../../contents/index.ts';
 import type { Requirement, StartContext } from '../../systems/index.ts';
 import type { RequestReader } from '../../traffic/index.ts';

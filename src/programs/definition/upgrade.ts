@@ -1,5 +1,4 @@
 /** The `upgradeFrom` of a program: the release that runs in production, and that the working tree is to replace. */
-
 import type { OptionFields } from '../../core/index.ts';
 import type { DatabaseAddresses } from '../databases/addresses.ts';
 import { checkDefinitionFields, refuseDefinition } from './deployment.ts';

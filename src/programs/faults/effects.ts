@@ -1,5 +1,4 @@
 /** Carries out the incidents of one run by the table of kinds, and ends the effects that last. */
-
 import type { NodeId } from '../../core/index.ts';
 import type { FaultControls } from '../../simulation/index.ts';
 import { serverNodeOf } from '../databases/lockstep/server-node.ts';

@@ -2,7 +2,6 @@
  * All that the module knows of one kind of fault. A kind is what a program asks for, such as `reset`. It has effects, such as `close`
  * and `flap`, whose names stand in plans. Its theme decides which seeds have it.
  */
-
 import type { Random } from '../../core/index.ts';
 import type { Fault, FaultAction } from '../../scenario/index.ts';
 import type { ServiceRequest } from '../../traffic/index.ts';

@@ -1,5 +1,4 @@
 /** The calls on a connection of a middlebox that speaks HTTP/2. Any number of them may begin or end in one segment. */
-
 import { CallReader, encodeFrame, FrameReader, type Http2Call, requestOfCall, type ServiceRequest } from '../../traffic/index.ts';
 import type { Connection, End } from '../runtime/network/connection.ts';
 import type { Segment } from '../runtime/network/segment.ts';

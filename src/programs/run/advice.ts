@@ -1,5 +1,5 @@
 /** The ways out of common mistakes in a program's set-up. */
-import { type Advice, adviseSetting } from '../runtime/process/advice.ts';
+import { type Advice, adviseSetting } from '../runtime/advice.ts';
 
 const NOT_SIMULATED = 'is not simulated: switch it off by a variable in `env`';
 const NOT_LISTED = 'is missing: add it to `databases` as';

@@ -2,9 +2,8 @@
  * The errors that the simulated processes of one run print, and their connections that found nobody listening. Nobody sees them, but
  * where their clients get nowhere, they say why.
  */
-
+import type { Advice, ServerSetting } from '../runtime/advice.ts';
 import { latestDenials } from '../runtime/container/denials.ts';
-import type { Advice, ServerSetting } from '../runtime/process/advice.ts';
 import type { Diagnostics, Life } from '../runtime/process/life.ts';
 import { adviceForPort, withAdvice } from './advice.ts';
 
@@ -13,7 +12,9 @@ const LONGEST_COMPLAINT = 500;
 const MOST_NAMED = 3;
 
 export class Complaints implements Diagnostics {
-  readonly adviceForPort = adviceForPort;
+  /** @internal */
+  readonly adviseOnPort = adviceForPort;
+  readonly adviceForPort = (port: number, host?: string): string | undefined => adviceForPort(port, host)?.text;
   #last: string | null = null;
   /** By destination. */
   readonly #failures = new Map<string, { readonly node: string; readonly advice: Advice | undefined }>();
@@ -55,7 +56,7 @@ export class Complaints implements Diagnostics {
     return all.length === 0 ? null : all.join('. ');
   }
 
-  /** The first setting that would lead one of these connections to a database. */
+  /** The first setting that would lead one of these connections to a database. @internal */
   get missingSetting(): ServerSetting | undefined {
     const all = [...[...this.#failures.values()].map(({ advice }) => advice), ...latestDenials().map(({ instead }) => instead)];
     return all.flatMap((advice) => (typeof advice === 'object' && advice.setting) || [])[0];

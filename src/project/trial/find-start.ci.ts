@@ -19,7 +19,10 @@ async function repairWithoutMessages(scripts: object, files: { [name: string]: s
   enterProject({ scripts: { start: 'node server.js', ...scripts } }, Object.entries(files));
   const project = readProject();
   const service = project.service ?? assert.fail('no service');
-  const [source, api] = [findSourceVariables(service.folder), await readApiKnowledge(project.folders, {})];
+  const [source, api] = [
+    findSourceVariables(service.folder),
+    await readApiKnowledge(project.folders, { openapi: undefined, har: undefined }),
+  ];
   const tryDraft = async (draft: Draft) => {
     const exploration = await explore(fieldsOf(draft), api);
     return { ...exploration, failure: exploration.failure && { ...exploration.failure, message: 'reworded' } };

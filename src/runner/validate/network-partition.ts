@@ -2,7 +2,6 @@
  * The tests of one long network partition (framework A). The groups are always cut from each other, and messages are
  * lost inside each group. Durations are in the target's seconds, which are virtual in a simulation.
  */
-
 import { type Fault, SCENARIO_VERSION, type Scenario } from '../../scenario/index.ts';
 import { type ConvergenceTime, HEAL_LIMIT_MS, measureConvergence } from './convergence-time.ts';
 import { judgeRun, NO_EFFECT } from './judge.ts';

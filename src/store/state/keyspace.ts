@@ -2,7 +2,6 @@
  * All versions of all keys, by key and by revision. A compaction takes effect at once, but its memory is freed in small steps
  * (`sweep`), and not while a reader still needs it (`pin`).
  */
-
 import { partitionPoint } from '../../core/index.ts';
 import { type ByteString, type ErrorStatus, etcdErrors } from '../messages/index.ts';
 import { KeyIndex, type KeyRange, type Version, visibleAt } from './key-index.ts';

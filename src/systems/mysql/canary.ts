@@ -1,5 +1,4 @@
 /** The canary's row in MySQL or MariaDB. */
-
 import type { CanaryServer } from '../canary.ts';
 import { beforehand, type Functions, ok, Refused } from '../completion.ts';
 import { deadlineClient } from '../deadline-client.ts';

@@ -1,5 +1,4 @@
 /** Reads a NATS server's monitoring port: its health, and its view of a stream's leader and position. */
-
 import type { Address } from '../../nemesis/index.ts';
 import { Broken, quietly } from '../completion.ts';
 import { HttpExchange } from '../http-exchange.ts';

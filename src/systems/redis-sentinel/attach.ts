@@ -3,7 +3,6 @@
  * servers, and for sentinels that want one. All keys begin with the run's prefix and are deleted after the run. Servers are reached at the addresses that
  * the sentinels report.
  */
-
 import { LightconeError } from '../../core/index.ts';
 import { AttachedNodes } from '../attached-nodes.ts';
 import { Broken, quietly, Refused } from '../completion.ts';

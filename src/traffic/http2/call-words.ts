@@ -1,5 +1,4 @@
 /** The calls of HTTP/2, gRPC and Connect as text. Headers are left out, because they hold credentials. */
-
 import { createRequest, type ServiceRequest } from '../requests.ts';
 import { patternOfPath } from '../values.ts';
 import type { Http2Call, Message } from './calls.ts';

@@ -1,5 +1,4 @@
 /** Describes the segments of an HTTP/2 connection for a diagram. Frames that only maintain the connection get an empty description. */
-
 import { bodyInWords, errorCodeInWords, requestLineOf, statusInWords } from './call-words.ts';
 import { beginsWithPreface, type CallEvent, CallReader } from './calls.ts';
 import { type Frame, FrameReader, FrameType, PREFACE, readGoaway } from './frames.ts';

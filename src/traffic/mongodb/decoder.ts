@@ -1,5 +1,4 @@
 /** Reads the commands of one connection to MongoDB, and their replies. */
-
 import { type Access, type Decoder, type Exchange, oneLine, type Row, wholeAccess } from '../exchange.ts';
 import { type Command, commandInWords, commandOf, countIn, documentsIn, errorInReply, foundIn, replyInWords, textOf } from './in-words.ts';
 import { type Document, isDocument, isPlain, MongodbMessages, timestampValue } from './messages.ts';

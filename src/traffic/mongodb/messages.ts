@@ -1,6 +1,6 @@
 /** The messages of MongoDB's wire protocol: OP_MSG, and the OP_QUERY and OP_REPLY of a connection's first `hello`. */
-import { MessageSplitter } from '../message-splitter.ts';
 import { bson } from '../../lazy-packages/index.ts';
+import { MessageSplitter } from '../message-splitter.ts';
 
 export type Document = { readonly [field: string]: unknown };
 
@@ -84,9 +84,9 @@ function readMessage(bytes: Buffer): Message {
 }
 
 function lengthOf(head: Buffer): number {
-    const length = head.readInt32LE(0);
-    if (length < HEADER_BYTES || length > MOST_BYTES) throw new RangeError(`a message cannot have ${length} bytes`);
-    return length;
+  const length = head.readInt32LE(0);
+  if (length < HEADER_BYTES || length > MOST_BYTES) throw new RangeError(`a message cannot have ${length} bytes`);
+  return length;
 }
 
 /** Reads one direction of a connection. */

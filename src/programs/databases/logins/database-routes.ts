@@ -1,5 +1,4 @@
 /** The routes by which a project's own settings reach the databases of a program: any host, user and password, with or without TLS. */
-
 import { bson } from '../../../lazy-packages/index.ts';
 import { SENTINEL_PORT } from '../../../traffic/index.ts';
 import type { AdapterLink, ClientAdapter, Route } from '../../runtime/network/routes.ts';

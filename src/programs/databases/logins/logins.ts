@@ -1,7 +1,6 @@
 /** What one run has learned about the users and the database names with which its services log in to one server. */
-
 import { LightconeError } from '../../../core/index.ts';
-import { adviseSetting, quoteName, type ServerSetting } from '../../runtime/process/advice.ts';
+import { adviseSetting, quoteName, type ServerSetting } from '../../runtime/advice.ts';
 import { type Life, stopRun } from '../../runtime/process/life.ts';
 
 export interface LoginsOptions {

@@ -2,7 +2,6 @@
  * Answers the login of a client of MongoDB in place of the server, which demands none. It also gives the replica set the name that the
  * client expects, and notes which databases the client uses.
  */
-
 import { createHmac } from 'node:crypto';
 import { bson } from '../../../lazy-packages/index.ts';
 import { type Document, encodeCommand, MongodbMessages } from '../../../traffic/index.ts';

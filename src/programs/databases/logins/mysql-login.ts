@@ -1,5 +1,4 @@
 /** Offers TLS to a client of MySQL, and repeats a login that failed for its user, its password or its database as `root`. */
-
 import { SYSTEM_DATABASE } from '../../../contents/index.ts';
 import { commands, encodePacket, errorIn, Fields, marks, Packets, sqlIn } from '../../../traffic/index.ts';
 import type { AdapterLink, ClientAdapter } from '../../runtime/network/routes.ts';
@@ -56,7 +55,6 @@ function encodeResponse({ fixed, user, proof, database, plugin, attributes }: Ha
   const text = (value: string | null): Buffer => Buffer.from(value === null ? '' : `${value}\0`);
   return Buffer.concat([fixed, text(user), proof, text(database), text(plugin), attributes]);
 }
-
 
 function offerTls(greeting: Buffer): Buffer {
   const changed = Buffer.from(greeting);

@@ -1,5 +1,4 @@
 /** Offers TLS to a client of PostgreSQL, and repeats a login that failed for its role or its database with ones that exist. */
-
 import { errorField, messagesIn, startup, textsIn, VERSION } from '../../../traffic/index.ts';
 import type { AdapterLink, ClientAdapter } from '../../runtime/network/routes.ts';
 import type { Logins } from './logins.ts';

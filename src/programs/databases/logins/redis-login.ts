@@ -6,8 +6,6 @@ import type { AdapterLink, ClientAdapter } from '../../runtime/network/routes.ts
 const SEARCHED_BYTES = 4096;
 const ANY_LOGIN = ['AUTH', 'default', '***'];
 
-
-
 function withoutCredentials(words: readonly string[]): readonly string[] {
   const name = words[0]?.toUpperCase();
   if (name === 'AUTH') return ANY_LOGIN;

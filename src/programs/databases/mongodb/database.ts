@@ -1,5 +1,4 @@
 /** MongoDB as a database of programs. */
-
 import { openMongodbStore } from '../../../contents/index.ts';
 import { MONGODB_PORT, MongodbRequests, mongodbInWords } from '../../../traffic/index.ts';
 import type { Database } from '../database.ts';

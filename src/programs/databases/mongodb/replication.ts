@@ -1,5 +1,4 @@
 /** A replica set of MongoDB. All members begin with the same files, so none needs an initial sync. */
-
 import { type Document, foundIn, isDocument, MONGODB_PORT, MongodbDecoder, MongodbMessages, Oplog } from '../../../traffic/index.ts';
 import type { Replication } from '../replication.ts';
 import { MongodbAgent } from './agent.ts';

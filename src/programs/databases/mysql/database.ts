@@ -1,5 +1,4 @@
 /** MariaDB as the database `mysql` of programs. */
-
 import { BINLOG_SETTINGS, type ConnectMysql, openMysqlStore, SYSTEM_DATABASE } from '../../../contents/index.ts';
 import { MYSQL_PORT, MysqlRequests, mysqlInWords } from '../../../traffic/index.ts';
 import type { Database } from '../database.ts';

@@ -1,5 +1,4 @@
 /** PostgreSQL as a database of programs. */
-
 import { openPostgresStores } from '../../../contents/index.ts';
 import { systemNamed } from '../../../systems/index.ts';
 import { POSTGRES_PORT, PostgresRequests, postgresInWords } from '../../../traffic/index.ts';

@@ -1,5 +1,4 @@
 /** Reads and undoes the changes in the SQLite databases of the instances, by comparing dumps. */
-
 import { type Change, changesOf, checkChangeCount, heldOpen, type RowDelta, retryWhileBusy, type Store } from '../../../contents/index.ts';
 import type { NodeId } from '../../../core/index.ts';
 import { diskOf } from '../../runtime/disk/disks.ts';

@@ -1,5 +1,4 @@
 /** All rows of an SQLite database as text that is quick to compare, and from which each value can be written again exactly. */
-
 import { checkSize, exactNumber, type Json, type JsonObject, parseExactJson } from '../../../contents/index.ts';
 import type { SqlConnection } from '../../runtime/disk/sqlite/known-databases.ts';
 

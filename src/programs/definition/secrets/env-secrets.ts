@@ -1,5 +1,4 @@
 /** Finds the env files that the services of a program may read, and makes the redactor for their secrets. */
-
 import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';

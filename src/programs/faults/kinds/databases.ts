@@ -1,5 +1,4 @@
 /** The faults that take a database server, or any other node, away for a while. */
-
 import type { NodeId } from '../../../core/index.ts';
 import { serverNodeOf } from '../../databases/lockstep/server-node.ts';
 import type { EffectContext, Running } from '../effect-context.ts';

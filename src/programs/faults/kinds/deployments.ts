@@ -1,5 +1,4 @@
 /** The faults that come from how instances are started and replaced. */
-
 import type { NodeId } from '../../../core/index.ts';
 import type { EffectContext } from '../effect-context.ts';
 import { type Hit, hitOn } from '../effect-context.ts';

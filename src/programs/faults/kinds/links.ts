@@ -1,5 +1,4 @@
 /** The faults of the links of an instance. The simulator carries them out itself, unless they are aimed. */
-
 import type { Random } from '../../../core/index.ts';
 import type { FaultAction } from '../../../scenario/index.ts';
 import type { EffectContext } from '../effect-context.ts';

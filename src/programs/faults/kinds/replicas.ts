@@ -1,5 +1,4 @@
 /** The faults of a database with replicas. Each kind has seeds of its own, whose rounds of operations meet it. */
-
 import { Random } from '../../../core/index.ts';
 import type { FaultAction } from '../../../scenario/index.ts';
 import type { Member } from '../../databases/replicas/cluster.ts';

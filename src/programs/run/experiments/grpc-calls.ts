@@ -1,5 +1,4 @@
 /** A call of gRPC to a stubbed host as the comparison reads it: with its messages as data, and the HTTP status that its own stands for. */
-
 import { decodeProtobuf, GRPC, grpcStatusOf, type HostRequest, type ProtobufValue, statusOfCode } from '../../../traffic/index.ts';
 import { rawGrpcCallOf } from '../../runtime/network/stubbed-host.ts';
 

@@ -1,5 +1,4 @@
 /** Experiments as plans of the simulator, so that they are saved, explained and shown like any other run. */
-
 import { hash } from 'node:crypto';
 import { InvariantViolation } from '../../../core/index.ts';
 import { type Experiment, MOST_CALLS, type Outcome } from '../../../experiments/index.ts';

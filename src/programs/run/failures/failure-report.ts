@@ -1,8 +1,7 @@
 /** The error for a service or a setup that failed: the whole reason with its causes, the end of the log, and the next step. */
-
 import { inspect, types } from 'node:util';
 import { type ErrorData, LightconeError } from '../../../core/index.ts';
-import type { Advice } from '../../runtime/process/advice.ts';
+import type { Advice } from '../../runtime/advice.ts';
 import { adviceFor } from '../advice.ts';
 import { plainLines, shortenLine } from './process-log.ts';
 

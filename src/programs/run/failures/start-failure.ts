@@ -1,9 +1,8 @@
 /** The error for a service that does not come up in its first start. */
-
 import type { LightconeError } from '../../../core/index.ts';
 import type { Instance } from '../../definition/deployment.ts';
+import type { ServerSetting } from '../../runtime/advice.ts';
 import { hostOf } from '../../runtime/network/tcp-handle.ts';
-import type { ServerSetting } from '../../runtime/process/advice.ts';
 import type { Life } from '../../runtime/process/life.ts';
 import { describeError, failureError } from './failure-report.ts';
 import { logOf } from './process-log.ts';

@@ -1,5 +1,4 @@
 /** Tells apart and describes the errors that the user's operations and `check` throw. */
-
 import { statusOfCode } from '../../../traffic/index.ts';
 import { FRAME_FILES } from '../../runtime/frame-files.ts';
 import { grpcStatusOfFailure } from '../operation.ts';

@@ -2,7 +2,6 @@
  * A repetition that is sent together with its original may overtake it. The original is then the duplicate, and gets a 409 or the like.
  * Both have the same bytes, so their answers can be exchanged: the operation gets the answer of the one that was handled.
  */
-
 import { HttpMessage } from '../../../traffic/index.ts';
 import type { End } from '../../runtime/network/connection.ts';
 import { hostOf } from '../../runtime/network/tcp-handle.ts';

@@ -1,5 +1,4 @@
 /** Lists and copies the files of a release. */
-
 import { constants, copyFileSync, type Dirent, mkdirSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { entriesOf, readText } from '../../../optional-files/index.ts';

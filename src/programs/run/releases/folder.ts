@@ -1,5 +1,4 @@
 /** A previous release that is given as a folder. */
-
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { namesIn } from '../../../optional-files/index.ts';

@@ -1,5 +1,4 @@
 /** The files that belong to the machine and are in no commit, such as `.env` and keys. The previous release gets those of the working tree. */
-
 import { existsSync, lstatSync, mkdirSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, relative } from 'node:path';
 import { isFile, isFolder } from '../../../optional-files/index.ts';

@@ -1,5 +1,4 @@
 /** Translates the paths of the working tree into those of the previous release. */
-
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -1,5 +1,4 @@
 /** Provides the files of the previous release: a folder that is ready to run as it is, or else a tree in the cache. */
-
 import { existsSync, lstatSync, mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { entriesOf } from '../../../optional-files/index.ts';

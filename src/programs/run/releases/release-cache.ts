@@ -2,7 +2,6 @@
  * The previous releases in the user's cache folder. Builds record their own path, so a release is made in its final folder, and a
  * link named after its key then publishes it in one step. A folder that no link names is unfinished, and is never read.
  */
-
 import { createHash } from 'node:crypto';
 import {
   existsSync,

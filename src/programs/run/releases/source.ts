@@ -1,5 +1,4 @@
 /** Decides whether `upgradeFrom` names a folder or a commit. */
-
 import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
 import { LightconeError } from '../../../core/index.ts';

@@ -1,5 +1,4 @@
 /** Turns `node`, its TypeScript runners and the programs of installed packages into simulated processes. */
-
 import { closeSync, existsSync, openSync, readFileSync, readSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';

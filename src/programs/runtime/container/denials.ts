@@ -3,9 +3,8 @@
  * probe for such things as they start, and send telemetry, and work without them. A call that may be part of serving an operation
  * is refused instead, as is a denial that ends its process: a verdict would then describe the container, not the service.
  */
-
 import { inspect } from 'node:util';
-import type { Advice } from '../process/advice.ts';
+import type { Advice } from '../advice.ts';
 import { callingPackages } from '../process/calling-packages.ts';
 import { type Life, refuse } from '../process/life.ts';
 

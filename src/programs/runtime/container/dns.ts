@@ -1,10 +1,9 @@
 /** The name server of the simulation. Each node has one IPv4 address and no other record. A name that no route can lie behind is denied. */
-
 import dns from 'node:dns';
 import net from 'node:net';
+import type { Advice } from '../advice.ts';
 import { addressOf } from '../network/host.ts';
 import { hostOf } from '../network/tcp-handle.ts';
-import type { Advice } from '../process/advice.ts';
 import type { Life } from '../process/life.ts';
 import { whileSimulated } from '../process/replace.ts';
 import { deny } from './denials.ts';
@@ -32,7 +31,7 @@ export function addressOfName(life: Life, name: string, instead?: Advice | strin
   const id = hostOf(life).lookUp(name);
   if (id !== undefined) return addressOf(id);
   const { router } = hostOf(life);
-  const advice = instead ?? life.diagnostics?.adviceForPort(router.connectingPort ?? 0, name);
+  const advice = instead ?? life.diagnostics?.adviseOnPort(router.connectingPort ?? 0, name);
   deny(life, {
     what: `the host ${name}`,
     instead: advice ?? `only its nodes have names (${[...names.keys()].join(', ')}); stub a third party in \`hosts\``,

@@ -203,7 +203,7 @@ export class TcpHandle implements Holder, Acceptor {
     if (destination !== null) return this.#connectToServer(request, destination, peer);
     const to = this.#host.stubAt(address, port) ?? this.#host.nodeAt(address);
     if (to === null) {
-      const instead = this.life.diagnostics?.adviceForPort(port, name ?? address) ?? `only its nodes can be reached (${this.#nodes()})`;
+      const instead = this.life.diagnostics?.adviseOnPort(port, name ?? address) ?? `only its nodes can be reached (${this.#nodes()})`;
       const what = name === undefined ? `the address ${address}:${port}` : `the host ${name}`;
       deny(this.life, { what, instead, errorText: `ENETUNREACH ${address}:${port}` });
       return this.#failLater(request, uv(this.life).UV_ENETUNREACH);

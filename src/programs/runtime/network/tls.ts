@@ -80,7 +80,7 @@ function open(life: Life, { host = 'localhost', port: given, servername, timeout
   if (!hasRoute && hostOf(life).stubAt(host, port) === null) {
     const origin = `https://${host}${port === 443 ? '' : `:${port}`}`;
     const stub = `use http:// between the nodes, and stub a third party: \`hosts: { '${origin}': (request) => response }\``;
-    const instead = life.diagnostics?.adviceForPort(port, host) ?? stub;
+    const instead = life.diagnostics?.adviseOnPort(port, host) ?? stub;
     // A host outside the simulation may be denied. The connection then fails before any handshake.
     const address = addressOfName(life, host, instead);
     if (address !== null && hostOf(life).nodeAt(address) !== null) throw refuse(life.name, 'TLS', instead);

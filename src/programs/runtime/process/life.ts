@@ -4,14 +4,13 @@
  * What a process began may still be continued by the real event loop, even after the run. Its async context gives it away:
  * it then runs as a stray process, which has no disk and no network, and whose timers never fire.
  */
-
 import { AsyncLocalStorage, AsyncResource, executionAsyncId } from 'node:async_hooks';
 import type { Readable } from 'node:stream';
 import { stripVTControlCharacters } from 'node:util';
 import { LightconeError, Random } from '../../../core/index.ts';
+import type { Advice } from '../advice.ts';
 import { currentFlow, inFlow } from '../network/flows.ts';
 import { EPOCH_MS, USUAL_CLOCK, type WallClock } from '../time/wall-clock.ts';
-import type { Advice } from './advice.ts';
 import { Agenda, type Scheduled } from './agenda.ts';
 import { callingPackages, wayForwardFor } from './calling-packages.ts';
 import { drain, uncaught } from './node-internals.ts';
@@ -168,7 +167,9 @@ export interface Diagnostics {
   /** Nobody listens at `destination`, which is a local port or the path of a Unix socket. */
   noteFailedConnection(life: Life, destination: number | string): void;
   /** What to do about a server that usually has this port, and cannot be reached. */
-  adviceForPort(port: number, host?: string): Advice | undefined;
+  adviceForPort(port: number, host?: string): string | undefined;
+  /** The same with its setting. @internal */
+  adviseOnPort(port: number, host?: string): Advice | undefined;
 }
 
 export interface WatchedTimer {

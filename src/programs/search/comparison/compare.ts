@@ -1,5 +1,4 @@
 /** The serial comparison of a simulated program. */
-
 import { Comparison, type ComparisonCoverage, type ComparisonOptions, type ComparisonResult } from '../../../comparison/index.ts';
 import { LightconeError } from '../../../core/index.ts';
 import type { Experiment, Interruption } from '../../../experiments/index.ts';

@@ -1,5 +1,4 @@
 /** Runs the portions of the serial comparison on workers, and merges their reports in the order of the units. */
-
 import { type ComparisonRequest, type SimulatedComparisonResult, startComparison } from '../comparison/compare.ts';
 import type { SearchedProgram } from '../searched-program.ts';
 import { type Dispatch, OrderedResults } from './ordered-results.ts';

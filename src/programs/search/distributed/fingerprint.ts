@@ -1,5 +1,4 @@
 /** What must be the same on two machines for a seed to mean the same on both, and how two such lists differ. */
-
 import { createHash, hash } from 'node:crypto';
 import { closeSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';

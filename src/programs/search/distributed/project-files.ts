@@ -2,7 +2,6 @@
  * Lists the files and installed packages of a project. A run may read any file, so every file counts unless it is known to
  * be irrelevant, or `.lightconeignore` names it. Labels are paths from the program's folder, and so the same in each checkout.
  */
-
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';

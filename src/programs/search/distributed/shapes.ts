@@ -1,5 +1,4 @@
 /** Checks the shape of data from another machine. A table must name each field of its type, so a new field cannot go unchecked. */
-
 import { types } from 'node:util';
 import { isObject } from '../../../core/index.ts';
 

@@ -1,5 +1,4 @@
 /** The message of the error that `checkProgram` throws for a violation. */
-
 import { acceptLine } from '../../../comparison/index.ts';
 import { explanationLines, plural } from '../../../report/index.ts';
 import { type Subject, storyOf } from '../../../simulation/index.ts';

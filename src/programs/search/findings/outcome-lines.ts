@@ -1,5 +1,4 @@
 /** The sentences about a search that the command and `checkProgram` both print. */
-
 import type { ComparisonCoverage } from '../../../comparison/index.ts';
 import { plural } from '../../../report/index.ts';
 import { describeRollouts } from '../rollouts/rollout-coverage.ts';

@@ -1,5 +1,4 @@
 /** What the search of a program gives. */
-
 import type { CampaignResult, Failure, JudgedCampaign } from '../../../simulation/index.ts';
 import type { FaultCoverage } from '../../faults/fault-coverage.ts';
 import type { SimulatedComparisonResult } from '../comparison/compare.ts';

@@ -1,5 +1,4 @@
 /** Turns the failure of a seed into a finding, whose name depends on its cause alone. */
-
 import { crashName, joinName, nameWords } from '../../../comparison/index.ts';
 import type { Failure } from '../../../simulation/index.ts';
 import { factsOf, type SeenViolation } from '../../run/violations.ts';

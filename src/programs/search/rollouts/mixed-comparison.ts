@@ -1,5 +1,4 @@
 /** The serial comparison during a rollout: the first instance runs the new release, and the second the old one, on the new schema. */
-
 import type { Release } from '../../run/rollout/settings.ts';
 import { inTurn } from '../../run/simulation.ts';
 import { instancesOf } from '../../run/start-command.ts';

@@ -1,5 +1,4 @@
 /** Runs the seeds of a program in this thread. */
-
 import { acceptedReason } from '../../../comparison/index.ts';
 import { checkFields, type OptionFields } from '../../../core/index.ts';
 import type { SearchOptions } from '../../../runner/index.ts';

@@ -1,5 +1,4 @@
 /** Finds and reads an OpenAPI file. */
-
 import { basename, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { isObject, LightconeError, parseJson } from '../../../core/index.ts';

@@ -1,5 +1,4 @@
 /** Lists and reads the files that a project's authors wrote. */
-
 import { join } from 'node:path';
 import { entriesOf, readText } from '../../../optional-files/index.ts';
 

@@ -1,5 +1,4 @@
 /** A small service with the habits that make real ones hard to call, on a port of the loopback interface. */
-
 import { randomUUID } from 'node:crypto';
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';

@@ -3,7 +3,6 @@
  * (n - 1) / 3 may be Byzantine. Several clients ask the same question at nearly the same time. Only its invariants
  * (vote-watch.ts) check it, because clients believe only certificates.
  */
-
 import { checkFields, type NodeId, type OptionFields, type Schema, type Value } from '../../../core/index.ts';
 import {
   type AnyNode,

@@ -1,5 +1,4 @@
 /** PGlite as an engine. */
-
 import { POSTGRES_PORT } from '../../../../traffic/index.ts';
 import type { Engine } from '../../engine.ts';
 import { refuses } from '../../stand-ins.ts';

@@ -1,5 +1,4 @@
 /** What one client's connection has for itself: its protocol, its database, its transaction, its channels, and its patience. */
-
 import { READ_KEYS } from '../../../../contents/index.ts';
 import { blockingCommands, patienceMs } from './blocking-commands.ts';
 import { fits, Unsupported } from './command.ts';

@@ -1,5 +1,4 @@
 /** The small Redis of this folder as an engine. */
-
 import { REDIS_PORT } from '../../../../traffic/index.ts';
 import type { Engine } from '../../engine.ts';
 import { refuses } from '../../stand-ins.ts';

@@ -1,5 +1,4 @@
 /** The packages of a project: their manifests, the folder in which they are installed, and its package manager. */
-
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { parseJson } from '../../../../core/index.ts';

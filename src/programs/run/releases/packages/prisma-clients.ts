@@ -1,5 +1,4 @@
 /** The Prisma clients of the previous release. They are generated from its schema, so those of the working tree do not fit it. */
-
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { entriesOf } from '../../../../optional-files/index.ts';

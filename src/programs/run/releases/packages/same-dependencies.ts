@@ -1,5 +1,4 @@
 /** Decides whether the packages that the working tree has installed are those that the previous release needs. */
-
 import { existsSync, realpathSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';

@@ -2,7 +2,6 @@
  * Gives the previous release a `node_modules` of links to packages that are already installed. Node.js resolves a package's imports from
  * its real path, so a package that must find the old code or an old generated client is copied, and so are those that import it.
  */
-
 import { copyFileSync, type Dirent, existsSync, mkdirSync, readlinkSync, realpathSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { entriesOf, isFolder } from '../../../../optional-files/index.ts';

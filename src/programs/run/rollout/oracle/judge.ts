@@ -1,5 +1,4 @@
 /** Judges a rollout at the end of its run. The run counts its symptoms among its goals, so that the search can compare runs. */
-
 import { acceptedReason } from '../../../../comparison/index.ts';
 import type { InvariantViolation } from '../../../../core/index.ts';
 import type { CheckedOperations } from '../../../definition/operations.ts';

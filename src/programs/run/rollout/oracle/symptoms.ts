@@ -2,7 +2,6 @@
  * What a run with two releases does that neither does alone. A symptom is only a suspicion: the search confirms it with control runs
  * of the same plan on each release alone.
  */
-
 import { plainValue } from '../../../../experiments/index.ts';
 import { oneLine, withoutValues } from '../../../../traffic/index.ts';
 import type { RunOfProgram } from '../../run-of-program.ts';

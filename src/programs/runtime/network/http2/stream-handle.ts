@@ -1,9 +1,9 @@
 /** Stands in for the native `Http2Stream` below Node's stream of that name. Its public members have the names that Node.js calls. */
 
-import { joinChunks } from '../write-chunks.ts';
 import { AsyncResource } from 'node:async_hooks';
 import { ErrorCode, type HeaderField } from '../../../../traffic/index.ts';
 import { captureScope } from '../scopes.ts';
+import { joinChunks } from '../write-chunks.ts';
 import type { Endpoint, Stream } from './protocol/endpoint.ts';
 import { OutgoingBody } from './protocol/outgoing-body.ts';
 import { beginWrite, emitRead, errorNumber, type HandleRequest, type WriteResult } from './socket-link.ts';

@@ -3,7 +3,6 @@
  * receives just enough messages for that rule, from honest replicas and from the Byzantine one. More messages would
  * change nothing, and fewer would have no effect.
  */
-
 import type { NodeId } from '../../../../core/index.ts';
 import { groupBy } from '../../../../core/index.ts';
 import type { Offer } from '../../../../simulation/index.ts';
