@@ -1,3 +1,4 @@
+/** The files of the lab, which are built into `dist/lab`. */
 import { readFileSync, statSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { ensureBuilt, pathsIn, root } from './checkout-build.ts';
