@@ -23,7 +23,7 @@ function workersOf(path: string): 'idle cores' | 'long' | 'own process' | 'progr
   return module !== null && isPure(module) ? 'shared, pure' : 'shared';
 }
 
-export const workerFlags = [
+const workerFlags = [
   // Each full garbage collection marks all the loaded sources again.
   '--initial-old-space-size=512',
   // Most tests end before the optimising compiler has paid off.

@@ -100,10 +100,10 @@ export function commandIn(folder: string): {
   lightcone(line: string): Promise<Ended>;
   alive(): readonly string[];
 } {
-  const command = process.env.LIGHTCONE_TEST_COMMAND?.split('\n') ?? [fileURLToPath(new URL('../../bin/lightcone.js', import.meta.url))];
+  const command = fileURLToPath(new URL('../../bin/lightcone.js', import.meta.url));
   const started = (line: string, environment: NodeJS.ProcessEnv = {}): Started => {
     const env = { ...process.env, ...environment };
-    const child = spawn(process.execPath, [...command, ...line.split(' ')], { cwd: folder, stdio: ['ignore', 'pipe', 'pipe'], env });
+    const child = spawn(process.execPath, [command, ...line.split(' ')], { cwd: folder, stdio: ['ignore', 'pipe', 'pipe'], env });
     let [out, err] = ['', ''];
     child.stdout.on('data', (piece) => {
       out += piece;

@@ -6,9 +6,6 @@ import { join } from 'node:path';
 import { afterAll } from 'vitest';
 import { root } from '../../tools/modules.ts';
 
-/** The arguments of `node` that start the command. `vitest.ci.config.ts` names the built one. */
-const COMMAND = process.env.LIGHTCONE_TEST_COMMAND?.split('\n') ?? [join(root, 'bin', 'lightcone.js')];
-
 export interface Ended {
   /** 130 also where the signal itself ended it. */
   readonly code: number | null;
@@ -34,7 +31,7 @@ export function ownFolder(name: string): string {
 }
 
 export function begin(cwd: string, args: readonly string[], environment: NodeJS.ProcessEnv = {}, wrapper: readonly string[] = []): Begun {
-  const command = [...wrapper, process.execPath, ...COMMAND, ...args];
+  const command = [...wrapper, process.execPath, join(root, 'bin', 'lightcone.js'), ...args];
   const startedMs = performance.now();
   const env = { ...process.env, GITHUB_ACTIONS: '', ...environment };
   const child = spawn(command[0] as string, command.slice(1), { cwd, stdio: ['ignore', 'pipe', 'pipe'], env });
