@@ -65,6 +65,7 @@ export const layers: { readonly [module: string]: number } = {
   cases: 8,
   exercises: 8,
   programs: 9,
+  processes: 9,
   project: 10,
   validator: 11,
   cli: 12,

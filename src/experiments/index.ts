@@ -1,5 +1,6 @@
 /** Experiments and their outcomes as data, and the interface of a runner. */
 export { Choices, LONGEST_LIST } from './choices.ts';
+export { type Client, type ClientOptions, createClient } from './client/client.ts';
 export {
   type Aim,
   type Answer,
@@ -21,6 +22,9 @@ export {
   type ServiceStep,
   type Turn,
 } from './experiment.ts';
+export { type Mailbox, MailStore } from './mail/mail-store.ts';
+export { type Mail, parseMail } from './mail/parse-mail.ts';
+export { type Envelope, SmtpSession } from './mail/smtp-session.ts';
 export { plainValue } from './plain-value.ts';
 export {
   type Ability,
@@ -34,4 +38,7 @@ export {
 } from './runner.ts';
 export { runSchedule } from './schedules.ts';
 export type { GatedClient, Stage, StepControl } from './stage.ts';
+export { LOGIN_ADVICE, Logins } from './state/logins.ts';
+export { snapshotState } from './state/state-snapshot.ts';
+export { copyState, resetState, StubWrites } from './state/test-state.ts';
 export { SQLITE, type StepContent, StepReader, signaturesOf, sqliteStep, throughViews, unansweredStep } from './step-reader.ts';

@@ -1,4 +1,5 @@
 export { acceptedReason, acceptLine, type ReviewItem } from '../comparison/index.ts';
+export { type Client, type ClientOptions, createClient, type Mail, type Mailbox } from '../experiments/index.ts';
 export type { HostRequest } from '../traffic/index.ts';
 export { databaseNames, diagnoseEngine, type EngineDiagnosis, enginesOfPlan } from './databases/databases.ts';
 export { type ReplicaCoverage, replicaLines } from './databases/replicas/coverage.ts';
@@ -12,7 +13,6 @@ export {
   type ServiceDefinition,
 } from './definition/definition.ts';
 export { expandVariables, readEnvFile, type Variables } from './definition/env-file.ts';
-export type { Mail, Mailbox } from './definition/mail.ts';
 export type { CheckContext, OperationContext, OperationResult, OperationsDefinition, PrepareContext } from './definition/operations.ts';
 export { createRedactor, envFilesAround, redactorOf } from './definition/secrets/env-secrets.ts';
 export { type Redactor, redactError, redactValue } from './definition/secrets/redactor.ts';
@@ -22,7 +22,6 @@ export { effectLines, type FaultCoverage } from './faults/fault-coverage.ts';
 export { allProgramFaults, defaultFaults, type ProgramFault, programFaults } from './faults/kinds.ts';
 export { programSystem } from './real/real-nodes.ts';
 export { setupLinesOf } from './run/backends.ts';
-export { type Client, type ClientOptions, createClient } from './run/client/client.ts';
 export { type ReleaseOptions, releaseOfSavedRun } from './run/releases/previous-release.ts';
 export { describeRelease, type PreviousRelease } from './run/releases/release.ts';
 export { inTurn, type SimulatedProgram, simulatedProgram } from './run/simulation.ts';

@@ -16,7 +16,7 @@ export interface Graph {
 
 /** No user's bundler takes a part of these modules. `name` is a path below `dist`. */
 export const isUsedWhole = (name: string): boolean =>
-  /^(programs|comparison|experiments|contents|traffic|cli|project|recovery)(\/|$)/.test(name);
+  /^(programs|processes|comparison|experiments|contents|traffic|cli|project|recovery)(\/|$)/.test(name);
 
 /** The folder of a file's chunk, below `dist`: its module, or its layer in a module that has layers. */
 export function chunkFolderOf(path: string): string {

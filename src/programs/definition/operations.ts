@@ -1,6 +1,7 @@
 /** A program with the user's own operations and invariant. */
 
 import type { AddedField, OptionFields, Random } from '../../core/index.ts';
+import type { Mailbox } from '../../experiments/index.ts';
 import type { HostRequest } from '../../traffic/index.ts';
 import type { Queries } from '../databases/queries.ts';
 import type { Failover } from '../databases/replicas/cluster.ts';
@@ -9,7 +10,6 @@ import { checkedAtLeastOnce } from './at-least-once.ts';
 import { type CheckedService, checkedService, DEPLOYMENT_FIELDS, type DeploymentDefinition } from './definition.ts';
 import { namedIn, refuseDefinition } from './deployment.ts';
 import { checkedFaults } from './faults.ts';
-import type { Mailbox } from './mail.ts';
 import { checkedUpgrade, type UpgradeFrom, type UpgradeOptions } from './upgrade.ts';
 
 /** `mail` is the mail that the services have sent by SMTP. */

@@ -19,7 +19,7 @@ import { WallClocks } from '../runtime/time/wall-clock.ts';
 import { Complaints } from './complaints.ts';
 import { doubtfulExit, type Ending, failedExit } from './endings.ts';
 import { errorOfEntry, type StartedProcess } from './failures/start-failure.ts';
-import { MailStore } from './mail/mail-store.ts';
+import { createMailStore } from './mail/simulated-mail.ts';
 import type { Program } from './node-of-program.ts';
 import type { Production } from './production.ts';
 import type { Rollout } from './rollout/rollout.ts';
@@ -53,7 +53,7 @@ export class RunOfProgram implements Deployment {
   /** The last server runs the migrations of a rollout. */
   hasMigrationNode = false;
   readonly replicas = new ReplicaSets();
-  readonly mail = new MailStore();
+  readonly mail = createMailStore();
   readonly clocks = new WallClocks();
   edge: Deployment['edge'] = null;
   readonly complaints = new Complaints();

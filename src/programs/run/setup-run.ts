@@ -19,7 +19,7 @@ import { Kernel } from '../runtime/network/kernel.ts';
 import { takeRefusal } from '../runtime/process/life.ts';
 import { type PendingSetup, type SetupResult, takePendingSetups } from './backends.ts';
 import { createMailRoutes } from './mail/mail-routes.ts';
-import { MailStore } from './mail/mail-store.ts';
+import { createMailStore } from './mail/simulated-mail.ts';
 import type { UpgradedProgram } from './releases/release.ts';
 import { ProcessChain } from './setup/process-chain.ts';
 import { setupError } from './setup/setup-error.ts';
@@ -74,7 +74,7 @@ function simulateSteps({ program, setup }: PendingSetup, steps: Steps, traffic: 
         ...createDatabaseRoutes({ ...program, clusters: undefined }, true),
         // Mail that a seed script sends belongs to no run.
         ...createMailRoutes(program.mailHosts?.map((host) => ({ ...host, stub: null })) ?? [], {
-          store: new MailStore(),
+          store: createMailStore(),
           state: undefined,
         }),
       ],

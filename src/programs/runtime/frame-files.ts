@@ -9,5 +9,5 @@ export const FRAME_FILES = {
   callers:
     /programs[\\/](?:run[\\/](?:operations[\\/](?:attempt|clients|final-check)|preparation[\\/]run-prepare)|runtime[\\/]process[\\/](?:node-internals|life))\.[jt]s/,
   /** The user's operations call these. */
-  clients: /programs[\\/](?:run[\\/](?:client[\\/]|operation\.)|databases[\\/](?:\w+[\\/])?queries\.)/,
+  clients: /experiments[\\/]client[\\/]|programs[\\/](?:run[\\/]operation\.|databases[\\/](?:\w+[\\/])?queries\.)/,
 } as const;

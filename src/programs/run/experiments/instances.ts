@@ -1,4 +1,5 @@
 /** The instances during experiments: records their steps, and holds or breaks the step that is aimed at. */
+
 import { type NodeId, Random } from '../../../core/index.ts';
 import {
   type Aim,
@@ -7,6 +8,7 @@ import {
   type StepContent,
   type StepControl,
   StepReader,
+  StubWrites,
   signaturesOf,
   sqliteStep,
   unansweredStep,
@@ -19,7 +21,6 @@ import { callingPackages } from '../../runtime/process/calling-packages.ts';
 import type { Life } from '../../runtime/process/life.ts';
 import type { InstanceWatcher, Production } from '../production.ts';
 import type { RunOfProgram } from '../run-of-program.ts';
-import { StubWrites } from './test-state.ts';
 
 /** What the instances know of the client at a node. */
 export interface ClientView {

@@ -5,11 +5,14 @@ import { type InvariantViolation, LightconeError, type NodeId } from '../../../c
 import {
   type Answer,
   callOfMail,
+  copyState,
   type Experiment,
   type OperationCall,
   type Outcome,
+  resetState,
   runSchedule,
   type Stage,
+  snapshotState,
   type Timing,
   throughViews,
 } from '../../../experiments/index.ts';
@@ -21,7 +24,6 @@ import { Kernel } from '../../runtime/network/kernel.ts';
 import { EPOCH_MS, type Life, outside, sleep, stopRun } from '../../runtime/process/life.ts';
 import { NodeOfProgram } from '../node-of-program.ts';
 import { Preparation, prepareFailed } from '../preparation/run-prepare.ts';
-import { snapshotState } from '../preparation/state-snapshot.ts';
 import type { Production } from '../production.ts';
 import type { RunOfProgram } from '../run-of-program.ts';
 import { type Outage, RECOVERY_MS, staysDown } from '../supervisor.ts';
@@ -29,7 +31,6 @@ import { programEnded } from '../violations.ts';
 import { Caller } from './caller.ts';
 import { decodeGrpcCall } from './grpc-calls.ts';
 import { Instances, SALT } from './instances.ts';
-import { copyState, resetState } from './test-state.ts';
 
 export interface NextExperiment {
   readonly experiment: Experiment;

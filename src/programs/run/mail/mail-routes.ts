@@ -4,15 +4,13 @@
  * request in the form of HTTP, so that faults, the comparison and explanations treat it like any outside call.
  */
 import { LightconeError } from '../../../core/index.ts';
+import { type Envelope, type Mail, type MailStore, parseMail, SmtpSession } from '../../../experiments/index.ts';
 import { oneLine, readHttpMessage, SEND_MAIL } from '../../../traffic/index.ts';
-import type { Mail, MailHost } from '../../definition/mail.ts';
+import type { MailHost } from '../../definition/mail.ts';
 import type { Connection } from '../../runtime/network/connection.ts';
 import { type AdapterLink, type ClientAdapter, MAIL_PORT, type Route } from '../../runtime/network/routes.ts';
 import { hostOf } from '../../runtime/network/tcp-handle.ts';
 import { type Life, perLife, stopRun } from '../../runtime/process/life.ts';
-import type { MailStore } from './mail-store.ts';
-import { parseMail } from './parse-mail.ts';
-import { type Envelope, SmtpSession } from './smtp-session.ts';
 
 /** SMTP, with and without TLS; the alternatives of Mailtrap and Amazon SES; MailHog, Mailpit and MailDev. */
 const USUAL_PORTS = [25, 465, 587, 2525, 2465, 2587, 1025];

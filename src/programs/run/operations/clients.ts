@@ -1,6 +1,7 @@
 /** The user's operations and `check` within one run. They are code of simulated client processes, which reach every node. */
 
 import { type InvariantViolation, LightconeError, type NodeId, Random, type Reply } from '../../../core/index.ts';
+import { LOGIN_ADVICE } from '../../../experiments/index.ts';
 import type { Fault } from '../../../scenario/index.ts';
 import { type Goal, Invariants, type PlannedOperation } from '../../../simulation/index.ts';
 import { statusOfCode } from '../../../traffic/index.ts';
@@ -10,7 +11,6 @@ import { LONGEST_BACKOFF_MS } from '../../runtime/modules/grpc-channels.ts';
 import { type Life, perLife, sleep } from '../../runtime/process/life.ts';
 import { deadlockGoal } from '../deadlocks/deadlock-goals.ts';
 import { type Requests, withRequests } from '../operation.ts';
-import { LOGIN_ADVICE } from '../preparation/logins.ts';
 import { Preparation, prepareFailed } from '../preparation/run-prepare.ts';
 import type { Production } from '../production.ts';
 import { SeedRedeliveries } from '../redelivery/seed-redeliveries.ts';

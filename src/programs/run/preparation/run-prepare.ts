@@ -1,5 +1,7 @@
 /** Runs the user's `prepare` in a client process, and words its failure. */
+
 import { isError, LightconeError } from '../../../core/index.ts';
+import { Logins } from '../../../experiments/index.ts';
 import { oneLine } from '../../../traffic/index.ts';
 import { createQueries } from '../../databases/queries.ts';
 import type { CheckedOperations } from '../../definition/operations.ts';
@@ -7,7 +9,6 @@ import { type Life, sleep } from '../../runtime/process/life.ts';
 import { codeOf, withRequests } from '../operation.ts';
 import { describeError } from '../operations/user-errors.ts';
 import type { RunOfProgram } from '../run-of-program.ts';
-import { Logins } from './logins.ts';
 
 const LIMIT_MINUTES = 60;
 /** For the work that a service goes on with after its last answer. */

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { copyState } from '../experiments/test-state.ts';
-import { Logins } from '../preparation/logins.ts';
-import { snapshotState } from '../preparation/state-snapshot.ts';
+import { Logins } from '../state/logins.ts';
+import { snapshotState } from '../state/state-snapshot.ts';
+import { copyState } from '../state/test-state.ts';
 import { createClient } from './client.ts';
 
 afterEach(() => {

@@ -1,7 +1,7 @@
 /** The definition's `state` between and within experiments. */
-import type { Json } from '../../../contents/index.ts';
-import { plainValue } from '../../../experiments/index.ts';
+import type { Json } from '../../contents/index.ts';
 import { clientWithCookies, jarOf } from '../client/client.ts';
+import { plainValue } from '../plain-value.ts';
 
 /** Gives `state` the fields of `fresh`. The stubs keep a reference to it, so it cannot be replaced. False: it is not a plain object. */
 export function resetState(state: unknown, fresh: unknown): boolean {

@@ -1,7 +1,21 @@
 /** Turns a MIME message into what a test reads. */
 import PostalMime from 'postal-mime';
-import type { Mail } from '../../definition/mail.ts';
 import type { Envelope } from './smtp-session.ts';
+
+/** A mail that a service has sent by SMTP. */
+export interface Mail {
+  /** The address of the sender, without a name. */
+  readonly from: string;
+  /** The addresses of all recipients, with those of Cc and Bcc. */
+  readonly to: readonly string[];
+  readonly subject: string;
+  /** Of a mail that has only HTML, that without its tags. */
+  readonly text: string;
+  /** Empty if it has none. */
+  readonly html: string;
+  /** The http and https URLs that it links to or mentions, each once. */
+  readonly links: readonly string[];
+}
 
 const ENTITIES: { readonly [name: string]: string } = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'", nbsp: ' ' };
 const LAST_CODE_POINT = 0x10ffff;

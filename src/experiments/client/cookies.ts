@@ -1,6 +1,6 @@
 /** The cookies of one client. A browser sees all instances of a service at one address, which a load balancer serves over HTTPS. */
-import { percentDecode } from '../../../core/index.ts';
-import { toughCookie } from '../../../lazy-packages/index.ts';
+import { percentDecode } from '../../core/index.ts';
+import { toughCookie } from '../../lazy-packages/index.ts';
 
 export interface StoredCookie {
   readonly name: string;

@@ -1,5 +1,5 @@
 /** An HTTP client for operations and `prepare`, which keeps cookies and headers as one user's browser does. */
-import { checkFields, LightconeError, type OptionFields } from '../../../core/index.ts';
+import { checkFields, LightconeError, type OptionFields } from '../../core/index.ts';
 import { CookieJar, siteOf } from './cookies.ts';
 
 /** The options of `createClient`. */

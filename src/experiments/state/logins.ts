@@ -1,7 +1,7 @@
 /** The logins that `prepare` has left in `state`: when they expire, and which values they consist of. */
-import { isObject, parseJson } from '../../../core/index.ts';
-import { refusesLogin } from '../../../experiments/index.ts';
+import { isObject, parseJson } from '../../core/index.ts';
 import { jarOf } from '../client/client.ts';
+import { refusesLogin } from '../experiment.ts';
 import { containersOf, membersOf } from './state-snapshot.ts';
 
 const JSON_WEB_TOKEN = /\beyJ[\w-]+\.(eyJ[\w-]+)\./g;
