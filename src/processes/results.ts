@@ -1,0 +1,53 @@
+/** What a search on real processes is asked to do, and what it gives. */
+import type { ComparisonCoverage, ComparisonOptions, ComparisonResult, DescribedFinding } from '../comparison/index.ts';
+
+export interface RunOptions {
+  /** False only with `--no-fence`. */
+  readonly isFenced: boolean;
+  /** Ends all waiting. The processes, databases and folders are removed in any case. */
+  readonly signal?: AbortSignal | undefined;
+  /** Gets what is being waited for, such as `setup: python3 manage.py migrate`. */
+  onStep?(text: string): void;
+}
+
+/** A statement or outside call in the run of a finding. */
+export interface TimelineStep {
+  readonly instance: string;
+  /** The operation of the call that took it. Null for background work. */
+  readonly operation: string | null;
+  readonly text: string;
+  /** Such as `shop/views.py:31`, or a controller and its action. Null if it is not known. */
+  readonly source: string | null;
+  /** Its answer was held or lost, or its process was killed. */
+  readonly isHit: boolean;
+}
+
+export interface RealFinding extends DescribedFinding {
+  /** Of `tried` runs of its experiment, `seen` gave the finding. */
+  readonly repeats: { readonly seen: number; readonly tried: number };
+  /** In the order of the answers, without polls and driver housekeeping. */
+  readonly timeline: readonly TimelineStep[];
+}
+
+export interface RealResult extends ComparisonResult<RealFinding> {
+  /** Such as `PostgreSQL 15.8`. */
+  readonly servers: readonly string[];
+}
+
+export interface SearchOptions extends RunOptions, Omit<ComparisonOptions, 'onFinding'> {
+  /** Called after each experiment. False ends the search. */
+  onProgress?(coverage: ComparisonCoverage): boolean;
+  /** Called when a finding, also an accepted one, is confirmed or renamed. `sofar` is the result if the search ended now. */
+  onFinding?(finding: RealFinding, sofar: RealResult): void;
+}
+
+/** An error of the run is part of the result. */
+export type RealTrial<T> = ({ readonly value: T } | { readonly error: unknown }) & {
+  /** The outside hosts without a stub that the services called. */
+  readonly origins: readonly string[];
+};
+
+export interface TrialListener {
+  /** Gets what a service prints. */
+  onPrinted(text: string): void;
+}
