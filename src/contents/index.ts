@@ -13,7 +13,7 @@ export { BINLOG_SETTINGS } from './mysql/change-log.ts';
 export { openMysqlStore } from './mysql/contents.ts';
 export type { ConnectMysql } from './mysql/own-session.ts';
 export { SYSTEM_DATABASE } from './mysql/schema.ts';
-export { openPostgresStores } from './postgres/contents.ts';
+export { openPostgresStore, openPostgresStores } from './postgres/contents.ts';
 export { openRedisStore } from './redis/contents.ts';
 export { READ_KEYS } from './redis/key-reader.ts';
 export {

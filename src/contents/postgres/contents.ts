@@ -123,6 +123,11 @@ async function openDatabase(query: Query, database: string | null, { keepsRowOrd
   };
 }
 
+/** The store of one database. Its name is part of the names of its tables, unless it `isDefault`. */
+export const openPostgresStore = (connect: Connect, database: string, isDefault: boolean, options: ContentsOptions): Promise<Store> =>
+  openDatabase(createQuery(connect, database), isDefault ? null : database, options);
+
+/** The stores of all databases of the server. */
 export async function openPostgresStores(
   connect: Connect,
   defaultDatabase = FIRST_DATABASE,

@@ -52,16 +52,18 @@ export interface DatabaseServer extends ServerQueries {
 }
 
 export interface KeptProcess {
-  /** Resolves with the exit code, or the name of the signal. */
+  /** Resolves with the exit code, the name of the signal, or a code such as `ENOENT` if it could not start. */
   readonly ended: Promise<number | string>;
   /** The last lines that it has printed. */
   output(): string;
+  /** Ends it now, as the keeper would at the end. Resolves when it has ended. */
+  stop(): Promise<void>;
 }
 
 export interface KeptOptions {
   readonly env: Variables;
   readonly user?: { readonly uid: number; readonly gid: number } | undefined;
-  /** The signal that ends it. The default is SIGKILL. What is left of its process group a moment later is killed. */
+  /** The signal that ends it. The default is SIGKILL. When it has ended, for whatever reason, the rest of its process group is killed. */
   readonly signal?: NodeJS.Signals | undefined;
   /** Its standard input. */
   readonly input?: string | undefined;

@@ -7,8 +7,9 @@ import { spawn } from 'node:child_process';
 import { chmodSync, closeSync, mkdtempSync, openSync, readFileSync, readSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { beat } from '../../../core/index.ts';
-import { isRoot, NOBODY, temporaryRoot } from './folders.ts';
-import { type NativeCode, runTool } from './native.ts';
+import { isRoot, NOBODY, runTool } from '../../../systems/index.ts';
+import { temporaryRoot } from './folders.ts';
+import type { NativeCode } from './native.ts';
 
 const ORDERS = ['start', 'open', 'send', 'end', 'close', 'tick', 'signal', 'stop', 'terminate'] as const;
 const REPORTS = ['data', 'closed', 'dialed', 'busy', 'resting', 'failed'] as const;

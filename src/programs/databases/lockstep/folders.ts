@@ -13,11 +13,8 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
+import { isRoot, NOBODY } from '../../../systems/index.ts';
 import { memoryFolder } from '../../runtime/disk/memory-folder.ts';
-
-/** PostgreSQL refuses to run as root, and no server should. */
-export const NOBODY = 65_534;
-export const isRoot = (): boolean => process.getuid?.() === 0;
 
 const isOpenToAll = (path: string): boolean => (statSync(path).mode & 1) === 1 && (path === '/' || isOpenToAll(dirname(path)));
 

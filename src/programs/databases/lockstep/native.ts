@@ -1,9 +1,8 @@
 /** Compiles the C code in the package's folder `native`, on first use. */
-import { type SpawnSyncOptions, spawnSync } from 'node:child_process';
 import { chmodSync, readdirSync, readFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { findBinary } from '../../../systems/index.ts';
+import { findBinary, runTool } from '../../../systems/index.ts';
 import { cached } from './cache.ts';
 
 export interface NativeCode {
@@ -11,15 +10,6 @@ export interface NativeCode {
   readonly library: string;
   /** For `initdb`, where the user has no name. */
   readonly userNameLibrary: string;
-}
-
-/** Returns the output of a program. Throws an Error of one line if it fails. */
-export function runTool(path: string, args: readonly string[], options: SpawnSyncOptions = {}): string {
-  const { error, status, signal, stdout, stderr } = spawnSync(path, args, { ...options, encoding: 'utf8' });
-  if (status === 0) return stdout;
-  const lines = (stderr ?? '').trim().split('\n');
-  const reason = error?.message ?? lines.find((line) => /error|fatal/i.test(line)) ?? lines[0];
-  throw new Error(`${basename(path)} failed: ${reason || (signal ?? `exit code ${status}`)}`);
 }
 
 const SHARED_LIBRARY = ['-shared', '-fPIC', '-ftls-model=initial-exec', '-ldl', '-pthread'];

@@ -2,13 +2,14 @@
 import { readFileSync, rmSync, statfsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { LightconeError } from '../../../core/index.ts';
+import { findServer, type InstalledServer } from '../../../systems/index.ts';
 import { EPOCH_MS, outside } from '../../runtime/process/life.ts';
 import { USUAL_CLOCK, type WallClock } from '../../runtime/time/wall-clock.ts';
 import { CacheIsFull } from './cache.ts';
 import { Conductor, type Order, type Outcome } from './conductor.ts';
 import { captureFolder, type FileTree, NO_FILES, restoreFolder, temporaryRoot, writeServerFile } from './folders.ts';
 import { buildNativeCode, type NativeCode } from './native.ts';
-import { findServer, type InstalledServer, type ServerKind } from './servers.ts';
+import type { ServerKind } from './servers.ts';
 
 const STUCK_SECONDS = 20;
 const SHUTDOWN_LIMIT_US = 600_000_000;

@@ -1,5 +1,6 @@
 /** How the real MongoDB is found, created and started. Its settings are the defaults, except where a comment says why not. */
 import { constants } from 'node:os';
+import { mongodbProgram } from '../../../systems/index.ts';
 import { encodeCommand, MONGODB_PORT, MongodbMessages, mongodbInWords } from '../../../traffic/index.ts';
 import type { FileTree } from '../lockstep/folders.ts';
 import type { RealServer } from '../lockstep/real-server.ts';
@@ -55,13 +56,8 @@ export function dropStartupLog(server: RealServer): void {
 }
 
 export const mongodbServer: ServerKind = {
-  title: 'MongoDB',
+  ...mongodbProgram,
   port: MONGODB_PORT,
-  requirements: [{ binary: 'mongod', package: 'mongodb-org-server' }],
-  source: 'get it from mongodb.com or from conda-forge',
-  variable: 'LIGHTCONE_MONGODB',
-  version: /^db version v(?<version>\S+)/m,
-  oldestMajor: 7,
   socket: 'tcp.sock',
   args: memberArgs(0),
   lockFiles: [],

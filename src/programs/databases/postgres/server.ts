@@ -2,12 +2,13 @@
 import { cpSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { constants, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
+import { postgresProgram, runTool, serverUser } from '../../../systems/index.ts';
 import { fatal, POSTGRES_PORT, postgresInWords } from '../../../traffic/index.ts';
 import { cached } from '../lockstep/cache.ts';
 import type { Conductor } from '../lockstep/conductor.ts';
 import { createServerFolder, listFolder } from '../lockstep/folders.ts';
-import { type NativeCode, runTool } from '../lockstep/native.ts';
-import { type ServerKind, serverUser } from '../lockstep/servers.ts';
+import type { NativeCode } from '../lockstep/native.ts';
+import type { ServerKind } from '../lockstep/servers.ts';
 
 /** The length of SSLRequest and GSSENCRequest. */
 const ENCRYPTION_REQUEST_BYTES = 8;
@@ -61,12 +62,8 @@ const POSTGRES_SETTINGS = [
 ];
 
 export const postgresServer: ServerKind = {
-  title: 'PostgreSQL',
+  ...postgresProgram,
   port: POSTGRES_PORT,
-  requirements: [{ binary: 'postgres', paths: ['/usr/lib/postgresql/*/bin'], package: 'postgresql' }],
-  variable: 'LIGHTCONE_POSTGRES',
-  version: /\(PostgreSQL\) (?<version>\S+)/,
-  oldestMajor: 13,
   socket: `.s.PGSQL.${POSTGRES_PORT}`,
   // The name of the folder differs between processes, and SQL can see it.
   args: ['-D', '/proc/self/cwd', ...POSTGRES_SETTINGS.flatMap((setting) => ['-c', setting])],

@@ -1,20 +1,14 @@
 /** How the real Redis is found and started. Its settings are the defaults, except where a comment says why not. */
 import { constants } from 'node:os';
+import { redisProgram } from '../../../systems/index.ts';
 import { REDIS_PORT, redisInWords } from '../../../traffic/index.ts';
 import { NO_FILES } from '../lockstep/folders.ts';
 import type { ServerKind } from '../lockstep/servers.ts';
 import { InfoFilter } from './redis-info.ts';
 
 export const redisServer: ServerKind = {
-  title: 'Redis',
+  ...redisProgram,
   port: REDIS_PORT,
-  requirements: [
-    { binary: 'redis-server', package: 'redis-server' },
-    { binary: 'valkey-server', package: 'valkey-server' },
-  ],
-  variable: 'LIGHTCONE_REDIS',
-  version: /^(?<name>Redis|Valkey) server v=(?<version>\S+)/m,
-  oldestMajor: 6,
   socket: 'redis.sock',
   args: [
     ...['--port', '0', '--unixsocket', 'redis.sock'],
