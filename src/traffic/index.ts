@@ -56,7 +56,19 @@ export { Oplog, type OpTime } from './mongodb/oplog.ts';
 export { MongodbRequests } from './mongodb/requests.ts';
 export { MysqlDecoder } from './mysql/decoder.ts';
 export { decodeWithBinaryStrings, inStandardSql, PLAIN_COMMENT, QUOTED } from './mysql/dialect.ts';
+export {
+  type Challenge,
+  capabilities,
+  challengeIn,
+  changeCapabilities,
+  encodeResponse,
+  FIXED_RESPONSE_BYTES,
+  type HandshakeResponse,
+  PROTOCOL_VERSION,
+  parseResponse,
+} from './mysql/handshake.ts';
 export { MYSQL_PORT, mysqlInWords } from './mysql/in-words.ts';
+export { describeMariadbChanges, inMariadbSyntax, knowsMysqlCollations, translateCommand } from './mysql/mariadb-syntax.ts';
 export { commands, encodePacket, errorIn, Fields, marks, Packets, sqlIn } from './mysql/packets.ts';
 export { MysqlRequests } from './mysql/requests.ts';
 export { type Overlap, overlapOf } from './overlap.ts';

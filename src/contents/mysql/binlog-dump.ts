@@ -1,7 +1,12 @@
 /** Fetches a part of the binary log as a replica does. The server ends the connection after each dump. */
 import { connect } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { commands, encodePacket, errorIn, marks, Packets } from '../../traffic/index.ts';
 import { cannotCompare, type ServerAddress } from '../store.ts';
+import type { RealMysql } from './real-server.ts';
+
+/** An address is that of the simulator's MariaDB, where root has no password. */
+export type LogSource = ServerAddress | RealMysql;
 
 export interface Position {
   readonly file: string;
@@ -23,6 +28,10 @@ const CAPABILITIES = 0x1 | 0x2_00 | 0x80_00 | 0x8_00_00;
 const UTF8MB4 = 45;
 /** Without it, the server rewrites the events that old replicas do not know. */
 const DECLARE_CAPABILITY = 'SET @mariadb_slave_capability = 4';
+/** A server whose log has checksums refuses a replica that does not declare them. The rotation that opens a dump then has none. */
+const DECLARE_CHECKSUMS = `${DECLARE_CAPABILITY}, @master_binlog_checksum = 'NONE', @source_binlog_checksum = 'NONE'`;
+const FORMAT_EVENT = 15;
+const CHECKSUM_BYTES = 4;
 
 function loginPacket(): Buffer {
   const fixed = Buffer.alloc(32);
@@ -39,17 +48,17 @@ function dumpPacket({ file, offset }: Position): Buffer {
   return encodePacket(0, fixed, Buffer.from(file));
 }
 
-/** Returns each event from `start` to the end of the log, with its header. */
-function dumpFrom({ host, port }: ServerAddress, start: Position): Promise<readonly Buffer[]> {
-  const requests = [loginPacket(), encodePacket(0, Buffer.of(commands.query), Buffer.from(DECLARE_CAPABILITY)), dumpPacket(start)];
+const queryPacket = (sql: string): Buffer => encodePacket(0, Buffer.of(commands.query), Buffer.from(sql));
+
+/** Sends the next request after each packet of the server. Returns each event up to the end of the log, with its header. */
+function readDump(socket: Duplex, requests: Buffer[], advice: string): Promise<readonly Buffer[]> {
   const packets = new Packets();
   const events: Buffer[] = [];
   return new Promise((resolve, reject) => {
-    const socket = connect(port, host).setNoDelay(true);
     const receive = (payload: Buffer): void => {
       if (payload[0] === marks.error) {
         const reason = `MySQL does not send its binary log to the comparison with serial runs (${errorIn(payload).message})`;
-        reject(cannotCompare(reason, 'let root open one more connection without a password'));
+        reject(cannotCompare(reason, advice));
       } else if (requests.length > 0) socket.write(requests.shift() as Buffer);
       else if (payload[0] === marks.end) resolve(events);
       else events.push(payload.subarray(1));
@@ -62,13 +71,28 @@ function dumpFrom({ host, port }: ServerAddress, start: Position): Promise<reado
   });
 }
 
-export async function fetchEvents(address: ServerAddress, start: Position, end: Position): Promise<readonly BinlogEvent[]> {
+function dumpFromSimulator({ host, port }: ServerAddress, start: Position): Promise<readonly Buffer[]> {
+  const requests = [loginPacket(), queryPacket(DECLARE_CAPABILITY), dumpPacket(start)];
+  return readDump(connect(port, host).setNoDelay(true), requests, 'let root open one more connection without a password');
+}
+
+async function dumpFromRealServer(server: RealMysql, start: Position): Promise<readonly Buffer[]> {
+  const socket = await server.openSession();
+  const events = readDump(socket, [dumpPacket(start)], 'give the user of --database the privilege REPLICATION SLAVE');
+  socket.resume().write(queryPacket(DECLARE_CHECKSUMS));
+  return events.finally(() => socket.destroy());
+}
+
+export async function fetchEvents(source: LogSource, start: Position, end: Position): Promise<readonly BinlogEvent[]> {
   if (start.file === end.file && start.offset === end.offset) return [];
   const events: BinlogEvent[] = [];
-  let file = start.file;
-  for (const event of await dumpFrom(address, start)) {
+  let [file, checksumBytes] = [start.file, 0];
+  for (const event of await ('openSession' in source ? dumpFromRealServer(source, start) : dumpFromSimulator(source, start))) {
     if (file === end.file && event.readUInt32LE(EVENT_HEADER.endOffsetAt) > end.offset) break;
-    const [type, body] = [event.readUInt8(EVENT_HEADER.typeAt), event.subarray(EVENT_HEADER.length)];
+    const type = event.readUInt8(EVENT_HEADER.typeAt);
+    // Each file begins with this event, which ends with the file's checksum algorithm and room for a checksum.
+    if (type === FORMAT_EVENT) checksumBytes = event.readUInt8(event.length - CHECKSUM_BYTES - 1) === 0 ? 0 : CHECKSUM_BYTES;
+    const body = event.subarray(EVENT_HEADER.length, event.length - checksumBytes);
     if (type === ROTATE_EVENT) file = body.toString('utf8', 8);
     else events.push({ type, body });
   }

@@ -1,4 +1,4 @@
-/** Splits the row events of MariaDB's binary log into rows, and those into the bytes of their columns. */
+/** Splits the row events of the binary log into rows, and those into the bytes of their columns. */
 import { Fields } from '../../traffic/index.ts';
 import type { BinlogEvent } from './binlog-dump.ts';
 import { idOf } from './tables.ts';
@@ -22,6 +22,8 @@ interface MappedTable {
 }
 
 export const eventTypes = { query: 2, tableMap: 19, insert: 23, update: 24, delete: 25 } as const;
+/** MySQL's row events have types that are higher by this, and extra data after their flags. */
+const VERSION_2_SHIFT = 7;
 
 const types = {
   float: 4,
@@ -33,6 +35,8 @@ const types = {
   time: 19,
   compressedBlob: 140,
   compressedVarchar: 141,
+  vector: 242,
+  json: 245,
   decimal: 246,
   enum: 247,
   set: 248,
@@ -70,6 +74,8 @@ function readerOf(type: number, metadata: Fields): ValueReader {
       return fixed(WHOLE_SECOND_BYTES[type] + Math.ceil(metadata.number(1) / 2));
     case types.blob:
     case types.compressedBlob:
+    case types.vector:
+    case types.json:
     case types.geometry:
       return prefixed(metadata.number(1));
     case types.varchar:
@@ -95,13 +101,16 @@ function readerOf(type: number, metadata: Fields): ValueReader {
   return fixed(length);
 }
 
-function readTableMap(fields: Fields): MappedTable {
+/** Returns null for a table outside the databases that begin with `prefix`. */
+function readTableMap(fields: Fields, prefix: string): MappedTable | null {
   const readName = (): string =>
     fields
       .bytes(fields.number(1) + 1)
       .subarray(0, -1)
       .toString('utf8');
-  const tableId = idOf(readName(), readName());
+  const database = readName();
+  if (!database.startsWith(prefix)) return null;
+  const tableId = idOf(database, readName());
   const columnTypes = fields.bytes(fields.count());
   const metadata = new Fields(fields.bytes(fields.count()));
   return { tableId, readers: [...columnTypes].map((type) => readerOf(type, metadata)) };
@@ -132,15 +141,18 @@ function* readRows(type: number, fields: Fields, table: MappedTable): Generator<
   }
 }
 
-/** `events` are whole transactions. */
-export function* rowWritesIn(events: readonly BinlogEvent[]): Generator<RowWrite> {
-  const tables = new Map<number, MappedTable>();
+const isRowEvent = (type: number): boolean => type >= eventTypes.insert && type <= eventTypes.delete;
+
+/** `events` are whole transactions. Only the databases that begin with `prefix` count. */
+export function* rowWritesIn(events: readonly BinlogEvent[], prefix: string): Generator<RowWrite> {
+  const tables = new Map<number, MappedTable | null>();
   for (const { type, body } of events) {
-    const hasRows = type === eventTypes.insert || type === eventTypes.update || type === eventTypes.delete;
-    if (!hasRows && type !== eventTypes.tableMap) continue;
-    // Two bytes of flags follow the number of the table.
-    const [tableNumber, fields] = [body.readUIntLE(0, 6), new Fields(body, 8)];
-    if (hasRows) yield* readRows(type, fields, tables.get(tableNumber) as MappedTable);
-    else tables.set(tableNumber, readTableMap(fields));
+    const isVersion2 = isRowEvent(type - VERSION_2_SHIFT);
+    if (!isVersion2 && !isRowEvent(type) && type !== eventTypes.tableMap) continue;
+    // Two bytes of flags follow the number of the table. The length of the extra data includes its own two bytes.
+    const [tableNumber, fields] = [body.readUIntLE(0, 6), new Fields(body, 8 + (isVersion2 ? body.readUInt16LE(8) : 0))];
+    const table = tables.get(tableNumber);
+    if (type === eventTypes.tableMap) tables.set(tableNumber, readTableMap(fields, prefix));
+    else if (table !== null) yield* readRows(isVersion2 ? type - VERSION_2_SHIFT : type, fields, table as MappedTable);
   }
 }

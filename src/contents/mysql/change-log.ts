@@ -2,8 +2,7 @@
  * Finds the written rows in the binary log. Triggers cannot serve for that, because services notice them: any trigger clears the id
  * that LAST_INSERT_ID(x) sends to the client, changes what REPLACE counts, and makes LOCK TABLES lock the trigger's tables too.
  */
-import type { ServerAddress } from '../store.ts';
-import { fetchEvents, type Position } from './binlog-dump.ts';
+import { fetchEvents, type LogSource, type Position } from './binlog-dump.ts';
 import { eventTypes, type RowImage, type RowWrite, rowWritesIn } from './binlog-rows.ts';
 import { OWN_SESSION, type OwnSession, type Rows, runWhenFree, SQL_MODE } from './own-session.ts';
 import type { Trigger } from './schema.ts';
@@ -20,9 +19,6 @@ export const BINLOG_SETTINGS = {
   log_bin_trust_function_creators: true,
 };
 
-/** Where the committed transactions end. Within a consistent snapshot: those that it sees. */
-export const READ_POSITION = "SHOW STATUS LIKE 'binlog_snapshot_%'";
-
 function positionOf(status: Rows): Position {
   const { Binlog_snapshot_file: file, Binlog_snapshot_position: offset } = Object.fromEntries(status);
   if (!file) throw new Error('MySQL was started without its binary log');
@@ -33,15 +29,19 @@ export interface LoggedChanges {
   readonly writes: Iterable<RowWrite>;
   /** The statements that may have renamed a table. */
   readonly renames: readonly string[];
+  /** A statement may have changed a table without logging rows. */
+  readonly hasDdl: boolean;
 }
 
 export class ChangeLog {
-  readonly #address: ServerAddress;
+  readonly #source: LogSource;
+  readonly #prefix: string;
   #position: Position;
 
-  /** `status` is the result of READ_POSITION, also in the methods. */
-  constructor(address: ServerAddress, status: Rows) {
-    this.#address = address;
+  /** `status` is the result of READ_POSITION, also in the methods. Only the databases that begin with `prefix` count. */
+  constructor(source: LogSource, prefix: string, status: Rows) {
+    this.#source = source;
+    this.#prefix = prefix;
     this.#position = positionOf(status);
   }
 
@@ -53,10 +53,17 @@ export class ChangeLog {
 
   async readUpTo(status: Rows): Promise<LoggedChanges> {
     const end = positionOf(status);
-    const events = await fetchEvents(this.#address, this.#position, end);
+    const events = await fetchEvents(this.#source, this.#position, end);
     this.#position = end;
-    const statements = events.filter(({ type }) => type === eventTypes.query).map(({ body }) => body.toString('utf8'));
-    return { writes: rowWritesIn(events), renames: statements.filter((sql) => /\brename\b/i.test(sql)) };
+    // An event holds the session's database before the statement.
+    const statements = events
+      .filter(({ type, body }) => type === eventTypes.query && body.includes(this.#prefix))
+      .map(({ body }) => body.toString('utf8'));
+    return {
+      writes: rowWritesIn(events, this.#prefix),
+      renames: statements.filter((sql) => /\brename\b/i.test(sql)),
+      hasDdl: statements.some((sql) => /\b(create|alter|drop|truncate|rename|optimize)\b/i.test(sql)),
+    };
   }
 }
 
@@ -87,16 +94,23 @@ export function watchTransactions(session: OwnSession): () => Promise<'busy' | '
   };
 }
 
-/** MariaDB cannot disable triggers, so each one of the user gets a condition that is false in the own session. */
-export async function guardTriggers(session: OwnSession, triggers: readonly Trigger[]): Promise<void> {
+/** Triggers cannot be disabled, so each one of the user gets a condition that is false in the own session. */
+export async function guardTriggers(session: OwnSession, triggers: readonly Trigger[], isMariadb: boolean): Promise<void> {
   const definitions = await session(triggers.map(({ database, name }) => `SHOW CREATE TRIGGER ${idOf(database, name)}`));
-  for (const [i, { database }] of triggers.entries()) {
+  for (const [i, { database, name }] of triggers.entries()) {
     const [, mode, sql = ''] = definitions[i]?.[0] ?? [];
     const guarded = sql
-      .replace(/^CREATE( OR REPLACE)?/i, 'CREATE OR REPLACE')
+      .replace(/^CREATE( OR REPLACE)?/i, isMariadb ? 'CREATE OR REPLACE' : 'CREATE')
       .replace(/\bTRIGGER\s+IF\s+NOT\s+EXISTS\b/i, 'TRIGGER')
       .replace(/\bFOR\s+EACH\s+ROW\b/i, `$& IF ${OWN_SESSION} IS NULL THEN `);
-    await runWhenFree(session, [`USE ${quoteName(database)}`, `SET sql_mode = '${mode}'`, `${guarded}\n; END IF`, `SET ${SQL_MODE}`]);
+    const drop = isMariadb ? [] : [`DROP TRIGGER IF EXISTS ${idOf(database, name)}`];
+    await runWhenFree(session, [
+      `USE ${quoteName(database)}`,
+      ...drop,
+      `SET sql_mode = '${mode}'`,
+      `${guarded}\n; END IF`,
+      `SET ${SQL_MODE}`,
+    ]);
   }
 }
 

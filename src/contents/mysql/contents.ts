@@ -11,11 +11,11 @@ import {
   heldOpen,
   type RowDelta,
   retryWhileBusy,
-  type ServerAddress,
   type Store,
   wholeTableChange,
 } from '../store.ts';
-import { ChangeLog, COUNT_DDL, guardTriggers, keyIn, mayCascade, READ_POSITION, watchTransactions } from './change-log.ts';
+import type { LogSource } from './binlog-dump.ts';
+import { ChangeLog, COUNT_DDL, guardTriggers, keyIn, mayCascade, watchTransactions } from './change-log.ts';
 import {
   type ConnectMysql,
   connectOwnSession,
@@ -25,7 +25,8 @@ import {
   runWhenFree,
   tryWhenFree,
 } from './own-session.ts';
-import { autoIncrementsQuery, type Counter, readSchema, type Schema, tableFilterOf, viewNamesQuery } from './schema.ts';
+import { checkServer, findOpenTransaction, READ_POSITION, type RealMysql, readPosition } from './real-server.ts';
+import { autoIncrementsQuery, type Counter, readSchema, type Schema, type TableFilter, tableFilterOf, viewNamesQuery } from './schema.ts';
 import { slowRowTriggers } from './slow-rows.ts';
 import { BEGIN_SNAPSHOT, purgeUpTo, READ_HISTORY, RELEASE_LOCKS } from './snapshot.ts';
 import { columnsNamed, idOf, project, rowOf, type Table } from './tables.ts';
@@ -59,11 +60,19 @@ const setCounter = ({ id, isSequence }: Counter, value: string | number): string
 const wordsOf = (text: string): string => ` ${text.toLowerCase().replace(/[^\p{L}\p{N}_$]+/gu, ' ')} `;
 const mentions = (sql: string, name: string): boolean => wordsOf(sql).includes(wordsOf(name));
 
+interface Server {
+  readonly connect: ConnectMysql;
+  readonly defaultDatabase: string;
+  readonly filter: TableFilter;
+  readonly isMariadb: boolean;
+  /** Null in the simulator. */
+  readonly real: RealMysql | null;
+}
+
 class MysqlStore implements Store {
   readonly counters: Counters;
   readonly #session: OwnSession;
-  readonly #connect: ConnectMysql;
-  readonly #defaultDatabase: string;
+  readonly #server: Server;
   readonly #countersAtOpening: readonly Counter[];
   readonly #tables = new Map<string, WrittenRows>();
   readonly #findOpenTransaction: () => Promise<'busy' | 'idle'>;
@@ -77,14 +86,14 @@ class MysqlStore implements Store {
   #isRestorable = true;
   #hasUnpurgedWrites = false;
 
-  constructor(connect: ConnectMysql, session: OwnSession, snapshot: OwnSession, schema: Schema, log: ChangeLog, defaultDatabase: string) {
-    this.#connect = connect;
+  constructor(server: Server, session: OwnSession, snapshot: OwnSession, schema: Schema, log: ChangeLog) {
+    const { real } = server;
+    this.#server = server;
     this.#log = log;
-    this.#findOpenTransaction = watchTransactions(session);
+    this.#findOpenTransaction = real === null ? watchTransactions(session) : () => findOpenTransaction(session, real);
     this.#session = session;
     this.#snapshot = snapshot;
     this.#schema = schema;
-    this.#defaultDatabase = defaultDatabase;
     this.#countersAtOpening = schema.counters;
     this.counters = { count: schema.counters.length, advance: (nextValues, tables) => this.#advanceCounters(nextValues, tables) };
   }
@@ -95,11 +104,11 @@ class MysqlStore implements Store {
     const whole = [...this.#tables.values()].filter((rows) => rows.isReadWholly);
     const originals = await this.#selectOriginals(whole.map((rows) => rows.select([''])));
     for (const [i, rows] of whole.entries()) rows.setOriginals([''], originals[i] ?? []);
-    this.#ddlCount = (await this.#session([COUNT_DDL]))[0]?.[0]?.[0];
+    if (this.#server.real === null) this.#ddlCount = (await this.#session([COUNT_DDL]))[0]?.[0]?.[0];
   }
 
   async takeChanges(): Promise<readonly Change[]> {
-    const [position = [], ddl = []] = await this.#session([READ_POSITION, COUNT_DDL]);
+    const [position = [], ddl = []] = await this.#readStatus([]);
     return this.#changesUpTo(position, ddl);
   }
 
@@ -107,8 +116,7 @@ class MysqlStore implements Store {
     if ((await retryWhileBusy(this.#findOpenTransaction)) === 'busy') return false;
     if (!(await tryWhenFree(this.#session, this.#dropSlowRowTriggers))) return false;
     this.#dropSlowRowTriggers = [];
-    const autoIncrements = autoIncrementsQuery(tableFilterOf(this.#defaultDatabase));
-    const [position = [], ddl = [], counters = []] = await this.#session([READ_POSITION, COUNT_DDL, autoIncrements]);
+    const [position = [], ddl = [], counters = []] = await this.#readStatus([autoIncrementsQuery(this.#server.filter)]);
     await this.#changesUpTo(position, ddl);
     if (!this.#isRestorable) return false;
     const nextValues = new Map(counters.map(([database = '', table = '', value]) => [idOf(database, table), value]));
@@ -136,24 +144,38 @@ class MysqlStore implements Store {
   }
 
   async viewNames(): Promise<readonly string[]> {
-    const [views = []] = await this.#session([viewNamesQuery(tableFilterOf(this.#defaultDatabase))]);
+    const [views = []] = await this.#session([viewNamesQuery(this.#server.filter)]);
     return views.map(([name = '']) => name);
+  }
+
+  /** Returns the results of READ_POSITION, COUNT_DDL and `queries`. On a real server the log tells of DDL, so that count is empty. */
+  async #readStatus(queries: readonly string[]): Promise<Rows[]> {
+    const { real } = this.#server;
+    if (real === null) return this.#session([READ_POSITION, COUNT_DDL, ...queries]);
+    return [await readPosition(this.#session, real), [], ...(await this.#session(queries))];
   }
 
   /** Returns false if deleted index records may be left. */
   async #purge(): Promise<boolean> {
+    const { real } = this.#server;
+    if (real !== null) {
+      await this.#replaceSnapshot();
+      return this.#isRestorable;
+    }
     for (let attempt = 0; attempt < PURGE_ATTEMPTS; attempt++)
       if (await purgeUpTo(this.#session, await this.#replaceSnapshot())) return this.#isRestorable;
     return false;
   }
 
-  /** Returns the result of READ_HISTORY just after the start of the new snapshot. */
+  /** Returns the result of READ_HISTORY, or on a real server the position, just after the start of the new snapshot. */
   async #replaceSnapshot(): Promise<Rows> {
-    const next = this.#spare ?? (await connectOwnSession(this.#connect, 'REPEATABLE READ'));
-    const [status = []] = await next([...BEGIN_SNAPSHOT, READ_HISTORY]);
+    const { connect, isMariadb, real } = this.#server;
+    const next = this.#spare ?? (await connectOwnSession(connect, 'REPEATABLE READ', isMariadb));
+    const [history = []] = await next([...BEGIN_SNAPSHOT, ...(real === null ? [READ_HISTORY] : [])]);
+    const status = real === null ? history : await readPosition(next, real);
     this.#hasUnpurgedWrites = false;
     // If a service has written since the restore, only the old snapshot has the originals of those rows.
-    if (!this.#log.endsAt(status)) await this.#changesUpTo(status, (await this.#session([COUNT_DDL]))[0] ?? []);
+    if (!this.#log.endsAt(status)) await this.#changesUpTo(status, (await this.#session(real === null ? [COUNT_DDL] : []))[0] ?? []);
     [this.#snapshot, this.#spare] = [next, this.#snapshot];
     await this.#spare(['COMMIT']);
     return status;
@@ -161,7 +183,9 @@ class MysqlStore implements Store {
 
   async #advanceCounters(nextValues: readonly number[], tables?: readonly string[]): Promise<void> {
     const isWanted = ({ isSequence, database, name }: Counter): boolean =>
-      isSequence || tables === undefined || [name, `${database}.${name}`].some((each) => tables.includes(each.toLowerCase()));
+      isSequence ||
+      tables === undefined ||
+      [name, `${this.#clientNameOf(database)}.${name}`].some((each) => tables.includes(each.toLowerCase()));
     // ALTER TABLE never sets a counter below the highest value in its column.
     const statements = nextValues.flatMap((value, i) => {
       const counter = this.#countersAtOpening[i] as Counter;
@@ -173,7 +197,11 @@ class MysqlStore implements Store {
   }
 
   #nameOf({ database, name }: Table): string {
-    return database === this.#defaultDatabase ? name : `${database}.${name}`;
+    return database === this.#server.defaultDatabase ? name : `${this.#clientNameOf(database)}.${name}`;
+  }
+
+  #clientNameOf(database: string): string {
+    return this.#server.real?.clientNameOf(database) ?? database;
   }
 
   #selectOriginals(groups: readonly (readonly string[])[]): Promise<string[][]> {
@@ -181,9 +209,10 @@ class MysqlStore implements Store {
   }
 
   async #changesUpTo(position: Rows, ddl: Rows): Promise<Change[]> {
-    const { writes, renames } = await this.#log.readUpTo(position);
+    const { writes, renames, hasDdl } = await this.#log.readUpTo(position);
     let keys: Keys = new Map();
-    const events = ddl[0]?.[0] === this.#ddlCount ? [] : await this.#followDdl(keys, renames);
+    const mayHaveChangedTables = this.#server.real === null ? ddl[0]?.[0] !== this.#ddlCount : hasDdl;
+    const events = mayHaveChangedTables ? await this.#followDdl(keys, renames) : [];
     this.#ddlCount = ddl[0]?.[0];
     for (const write of writes) {
       this.#hasUnpurgedWrites = true;
@@ -269,7 +298,7 @@ class MysqlStore implements Store {
 
   /** From here on, a new or rewritten table is read wholly, and all its rows count as inserted. Adds what has to be read to `keys`. */
   async #followDdl(keys: Keys, renames: readonly string[]): Promise<Change[]> {
-    const [old, schema] = [this.#schema, await readSchema(this.#session, tableFilterOf(this.#defaultDatabase))];
+    const [old, schema] = [this.#schema, await readSchema(this.#session, this.#server.filter, this.#server.isMariadb)];
     this.#schema = schema;
     // Two tables with the same definition may have swapped their names.
     const isIntact = ({ id, name }: Table): boolean =>
@@ -291,16 +320,23 @@ class MysqlStore implements Store {
   }
 }
 
-export async function openMysqlStore(address: ServerAddress, connect: ConnectMysql, defaultDatabase: string): Promise<Store> {
-  const session = await connectOwnSession(connect, 'READ COMMITTED');
-  const snapshot = await connectOwnSession(connect, 'REPEATABLE READ');
-  const schema = await readSchema(session, tableFilterOf(defaultDatabase));
-  await guardTriggers(session, schema.triggers);
+export async function openMysqlStore(source: LogSource, connect: ConnectMysql, defaultDatabase: string): Promise<Store> {
+  const real = 'openSession' in source ? source : null;
+  const { isMariadb = true, prefix = null } = real ?? {};
+  const filter = tableFilterOf(defaultDatabase, prefix);
+  const session = await connectOwnSession(connect, 'READ COMMITTED', isMariadb);
+  if (real !== null && prefix !== null) await checkServer(session, real);
+  const snapshot = await connectOwnSession(connect, 'REPEATABLE READ', isMariadb);
+  const schema = await readSchema(session, filter, isMariadb);
+  await guardTriggers(session, schema.triggers, isMariadb);
   // A sequence tells only where its cached values end, so it starts from there.
   const restarts = schema.counters.filter(({ isSequence }) => isSequence).map((counter) => setCounter(counter, counter.nextValue));
   await runWhenFree(session, restarts);
-  const [position = []] = await snapshot([...BEGIN_SNAPSHOT, READ_POSITION]);
-  const store = new MysqlStore(connect, session, snapshot, schema, new ChangeLog(address, position), defaultDatabase);
+  // A position before the snapshot is safe: a row that both have is read again, and shows no change.
+  const earlier = real === null ? null : await readPosition(session, real);
+  const [position = []] = await snapshot([...BEGIN_SNAPSHOT, ...(earlier === null ? [READ_POSITION] : [])]);
+  const log = new ChangeLog(source, prefix ?? '', earlier ?? position);
+  const store = new MysqlStore({ connect, defaultDatabase, filter, isMariadb, real }, session, snapshot, schema, log);
   await store.start();
   return store;
 }

@@ -10,7 +10,7 @@ export type OwnSession = (statements: readonly string[]) => Promise<Rows[]>;
 export const OWN_SESSION = '@lightcone_own_session';
 export const SQL_MODE = "sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES'";
 
-const SETTINGS = [
+const settingsOf = (isMariadb: boolean): readonly string[] => [
   `${OWN_SESSION} = 1`,
   SQL_MODE,
   "time_zone = '+00:00'",
@@ -18,10 +18,11 @@ const SETTINGS = [
   'sql_log_bin = 0',
   // This also turns off cascades.
   'foreign_key_checks = 0',
-  'check_constraint_checks = 0',
+  // MySQL otherwise reports auto-increment counters that are up to a day old.
+  isMariadb ? 'check_constraint_checks = 0' : 'information_schema_stats_expiry = 0',
   'sql_safe_updates = 0',
-  'max_statement_time = 0',
-  // A request for a metadata lock that waits would make the services queue behind it.
+  isMariadb ? 'max_statement_time = 0' : 'max_execution_time = 0',
+  // A request for a metadata lock that waits would make the services queue behind it. MySQL waits for a second nevertheless.
   'lock_wait_timeout = 0',
   'innodb_lock_wait_timeout = 1',
   'wait_timeout = 31536000',
@@ -29,7 +30,7 @@ const SETTINGS = [
 
 const BUSY_CODES = ['ER_LOCK_WAIT_TIMEOUT', 'ER_LOCK_DEADLOCK'];
 
-/** Opens a connection of mysql2 as root, with these further options. */
+/** Opens a connection of mysql2 as the administrator, with these further options. */
 export type ConnectMysql = (options: { multipleStatements: true; rowsAsArray: true; typeCast: false }) => Promise<{
   on(event: 'error', listener: () => void): unknown;
   query(sql: string): Promise<readonly unknown[]>;
@@ -37,7 +38,11 @@ export type ConnectMysql = (options: { multipleStatements: true; rowsAsArray: tr
 
 export const isServerError = (error: unknown): boolean => error instanceof Error && 'sqlState' in error;
 
-export async function connectOwnSession(connect: ConnectMysql, isolation: 'READ COMMITTED' | 'REPEATABLE READ'): Promise<OwnSession> {
+export async function connectOwnSession(
+  connect: ConnectMysql,
+  isolation: 'READ COMMITTED' | 'REPEATABLE READ',
+  isMariadb: boolean,
+): Promise<OwnSession> {
   const connection = await connect({ multipleStatements: true, rowsAsArray: true, typeCast: false });
   // The next statement reports it.
   connection.on('error', () => undefined);
@@ -48,7 +53,7 @@ export async function connectOwnSession(connect: ConnectMysql, isolation: 'READ 
     const sets = (results as unknown[]).filter((result) => Array.isArray(result)) as (Buffer | null)[][][];
     return sets.map((rows) => rows.map((row) => row.map((value) => value?.toString('utf8') ?? '')));
   };
-  await session([`SET ${SETTINGS.join()}`, `SET SESSION TRANSACTION ISOLATION LEVEL ${isolation}`]);
+  await session([`SET ${settingsOf(isMariadb).join()}`, `SET SESSION TRANSACTION ISOLATION LEVEL ${isolation}`]);
   return session;
 }
 

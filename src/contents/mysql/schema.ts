@@ -37,23 +37,28 @@ const SYSTEM_TABLES = [
 /** Makes the condition that selects the project's tables, from the names of two columns. */
 export type TableFilter = (database: string, table?: string) => string;
 
+/** With `prefix`, only the databases whose names begin with it count. */
 export const tableFilterOf =
-  (defaultDatabase: string): TableFilter =>
+  (defaultDatabase: string, prefix: string | null): TableFilter =>
   (database, table = 'table_name') => {
+    if (prefix !== null) return `${database} LIKE '${prefix.replaceAll('_', '\\_')}%'`;
     const isOutside = `${database} NOT IN ('mysql', 'information_schema', 'performance_schema', 'sys')`;
     if (defaultDatabase !== SYSTEM_DATABASE) return isOutside;
     return `(${isOutside} OR (${database} = 'mysql' AND ${table} NOT REGEXP '^(${SYSTEM_TABLES})$'))`;
   };
 
+const MYSQL_IS_GENERATED = "IF(generation_expression = '', 'NEVER', 'ALWAYS')";
+const MYSQL_CHECKS = 'JOIN information_schema.table_constraints USING (constraint_schema, constraint_name)';
+
 /** The first two columns of each are the database and the table. */
-const schemaQueries = (ofUser: TableFilter): readonly string[] => [
+const schemaQueries = (ofUser: TableFilter, isMariadb: boolean): readonly string[] => [
   `SELECT table_schema, table_name, table_type, engine, auto_increment FROM information_schema.tables
     WHERE ${ofUser('table_schema')} AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED', 'SEQUENCE') ORDER BY 1, BINARY table_name`,
-  `SELECT table_schema, table_name, column_name, data_type, is_generated, column_key, extra, column_type, character_set_name,
+  `SELECT table_schema, table_name, column_name, data_type, ${isMariadb ? 'is_generated' : MYSQL_IS_GENERATED}, column_key, extra, column_type, character_set_name,
     is_nullable, column_default FROM information_schema.columns WHERE ${ofUser('table_schema')} ORDER BY ordinal_position`,
   `SELECT table_schema, table_name, index_name, column_name, non_unique FROM information_schema.statistics
     WHERE ${ofUser('table_schema')} ORDER BY index_name, seq_in_index`,
-  `SELECT constraint_schema, table_name, check_clause FROM information_schema.check_constraints WHERE ${ofUser('constraint_schema')} ORDER BY 3`,
+  `SELECT constraint_schema, table_name, check_clause FROM information_schema.check_constraints${isMariadb ? '' : ` ${MYSQL_CHECKS}`} WHERE ${ofUser('constraint_schema')} ORDER BY 3`,
   `SELECT table_schema, table_name, constraint_name, column_name, referenced_table_schema, referenced_table_name, referenced_column_name
     FROM information_schema.key_column_usage WHERE ${ofUser('table_schema')} AND referenced_table_name IS NOT NULL
     ORDER BY constraint_name, ordinal_position`,
@@ -76,7 +81,7 @@ const INTEGER_BITS: { readonly [type: string]: number } = { tinyint: 8, smallint
 function kindOf(type: string): Column['kind'] {
   if (type in INTEGER_BITS || type === 'decimal' || type === 'year') return 'number';
   if (type === 'float' || type === 'double') return 'float';
-  if (type === 'bit' || type === 'timestamp') return type;
+  if (type === 'bit' || type === 'timestamp' || type === 'json') return type;
   return /binary|blob|geometry|point|linestring|polygon|vector/.test(type) ? 'binary' : 'text';
 }
 
@@ -100,8 +105,8 @@ function cascadesByParent(references: ReadonlyMap<string, Rows>, cascading: Read
   return cascades;
 }
 
-export async function readSchema(session: OwnSession, filter: TableFilter): Promise<Schema> {
-  const [listed = [], ...details] = await session(schemaQueries(filter));
+export async function readSchema(session: OwnSession, filter: TableFilter, isMariadb: boolean): Promise<Schema> {
+  const [listed = [], ...details] = await session(schemaQueries(filter, isMariadb));
   const groups = details.slice(0, -1).map(groupByTable);
   const [columnRows, indexes, checks, references = new Map(), cascading = new Map()] = groups;
   const cascades = cascadesByParent(references, cascading);
@@ -116,7 +121,7 @@ export async function readSchema(session: OwnSession, filter: TableFilter): Prom
       continue;
     }
     const rows = columnRows?.get(id) ?? [];
-    // JSON is a text with this check.
+    // In MariaDB, JSON is a text with this check.
     const isJson = (column: string): boolean => checks?.get(id)?.some(([clause]) => clause === `json_valid(\`${column}\`)`) === true;
     const columns = rows.map(([column = '', dataType = '', generated, , , columnType = '', characterSet = '']): Column => {
       return {

@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { basename, dirname, relative } from 'node:path';
 import { plural } from '../../report/index.ts';
-import { describeMariadbChanges } from './mysql/mariadb-syntax.ts';
+import { describeMariadbChanges } from '../../traffic/index.ts';
 import { decodeSqlFile } from './sql-files/encoding.ts';
 import { listMigrations, type SkippedFiles } from './sql-files/folder.ts';
 import { followPsqlCommands, takeCopyRows } from './sql-files/psql.ts';

@@ -1,7 +1,16 @@
 /** The packets of MySQL's client/server protocol, which MariaDB shares, and the fields within them. */
 import { MessageSplitter } from '../message-splitter.ts';
 
-export const commands = { quit: 0x01, query: 0x03, prepare: 0x16, execute: 0x17, longData: 0x18, closeStatement: 0x19 } as const;
+export const commands = {
+  quit: 0x01,
+  useDatabase: 0x02,
+  query: 0x03,
+  changeUser: 0x11,
+  prepare: 0x16,
+  execute: 0x17,
+  longData: 0x18,
+  closeStatement: 0x19,
+} as const;
 /** The first byte of an answer. */
 export const marks = { ok: 0x00, null: 0xfb, end: 0xfe, error: 0xff } as const;
 

@@ -1,15 +1,26 @@
 /** Offers TLS to a client of MySQL, and repeats a login that failed for its user, its password or its database as `root`. */
 import { SYSTEM_DATABASE } from '../../../contents/index.ts';
-import { commands, encodePacket, errorIn, Fields, marks, Packets, sqlIn } from '../../../traffic/index.ts';
+import {
+  capabilities,
+  changeCapabilities,
+  commands,
+  encodePacket,
+  encodeResponse,
+  errorIn,
+  FIXED_RESPONSE_BYTES,
+  type HandshakeResponse,
+  knowsMysqlCollations,
+  marks,
+  Packets,
+  PROTOCOL_VERSION,
+  parseResponse,
+  sqlIn,
+  translateCommand,
+} from '../../../traffic/index.ts';
 import type { AdapterLink, ClientAdapter } from '../../runtime/network/routes.ts';
-import { knowsMysqlCollations, translateCommand } from '../mysql/mariadb-syntax.ts';
 import type { Logins } from './logins.ts';
 
 const ADMINISTRATOR = 'root';
-const capabilities = { withDatabase: 1 << 3, ssl: 1 << 11, pluginAuth: 1 << 19 } as const;
-/** The capabilities, the largest packet, the character set and a filler. A request for TLS has nothing else. */
-const FIXED_BYTES = 32;
-const PROTOCOL_VERSION = 10;
 /** ER_DBACCESS_DENIED_ERROR, ER_ACCESS_DENIED_ERROR and ER_ACCESS_DENIED_NO_PASSWORD_ERROR. */
 const ACCESS_DENIED = [1044, 1045, 1698];
 const UNKNOWN_DATABASE = 1049;
@@ -18,51 +29,6 @@ const NO_SUCH_USER = 1133;
 
 /** Writes to a table of the connection's database. */
 const UNQUALIFIED_WRITE = /^\s*((insert|replace)(\s+ignore)?\s+into|update|delete\s+from)\s+`?[\w$]+`?[\s(]/i;
-
-/** The packet with which a client logs in. */
-interface HandshakeResponse {
-  readonly fixed: Buffer;
-  readonly user: string;
-  /** With its length. */
-  readonly proof: Buffer;
-  /** Null: the packet has no such field. */
-  readonly database: string | null;
-  readonly plugin: string | null;
-  readonly attributes: Buffer;
-}
-
-function parseResponse(payload: Buffer): HandshakeResponse {
-  const flags = payload.readUInt32LE();
-  let at = FIXED_BYTES;
-  const readText = (): string => {
-    const [start, zero] = [at, payload.indexOf(0, at)];
-    const end = zero < 0 ? payload.length : zero;
-    at = end + 1;
-    return payload.toString('utf8', start, end);
-  };
-  const user = readText();
-  // A proof of 251 bytes or more has a length of three bytes.
-  const proof = payload.subarray(at, at + (payload[at] === 0xfc ? 3 : 1) + new Fields(payload, at).count());
-  at += proof.length;
-  const database = flags & capabilities.withDatabase ? readText() : null;
-  const plugin = flags & capabilities.pluginAuth ? readText() : null;
-  const fixed = Buffer.from(payload.subarray(0, FIXED_BYTES));
-  fixed.writeUInt32LE((flags & ~capabilities.ssl) >>> 0);
-  return { fixed, user, proof, database, plugin, attributes: payload.subarray(at) };
-}
-
-function encodeResponse({ fixed, user, proof, database, plugin, attributes }: HandshakeResponse): Buffer {
-  const text = (value: string | null): Buffer => Buffer.from(value === null ? '' : `${value}\0`);
-  return Buffer.concat([fixed, text(user), proof, text(database), text(plugin), attributes]);
-}
-
-function offerTls(greeting: Buffer): Buffer {
-  const changed = Buffer.from(greeting);
-  // The server's version, the id of the connection, 8 bytes of the challenge and a filler come first.
-  const at = greeting.indexOf(0, 1) + 14;
-  changed.writeUInt16LE(greeting.readUInt16LE(at) | capabilities.ssl, at);
-  return changed;
-}
 
 /** Matches a statement that qualifies a table with this database, or asks the catalog about it. */
 function mentionOf(database: string): RegExp {
@@ -104,8 +70,8 @@ export class MysqlLogin implements ClientAdapter {
     }
     for (const { sequence, payload } of this.#fromClient.add(data)) {
       this.#clientSequence = sequence + 1;
-      if (this.#response !== null || payload.length < FIXED_BYTES) this.#toServer(payload);
-      else if (payload.length > FIXED_BYTES) this.#logIn(parseResponse(payload));
+      if (this.#response !== null || payload.length < FIXED_RESPONSE_BYTES) this.#toServer(payload);
+      else if (payload.length > FIXED_RESPONSE_BYTES) this.#logIn(parseResponse(payload));
     }
   }
 
@@ -128,7 +94,7 @@ export class MysqlLogin implements ClientAdapter {
 
   #greet(greeting: Buffer): void {
     this.#knowsMysqlCollations = knowsMysqlCollations(greeting);
-    this.#toClient(offerTls(greeting));
+    this.#toClient(changeCapabilities(greeting, capabilities.ssl));
   }
 
   #toServer(payload: Buffer): void {

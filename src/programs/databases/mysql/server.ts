@@ -1,7 +1,6 @@
 /** How MariaDB is found, created and started. Its settings are the defaults, except where a comment says why not. */
-import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { constants } from 'node:os';
-import { dirname, join } from 'node:path';
+import { mariadbBootstrap } from '../../../systems/index.ts';
 import { MYSQL_PORT, mysqlInWords } from '../../../traffic/index.ts';
 import type { FileTree } from '../lockstep/folders.ts';
 import { type RealServer, STANDARD_INPUT } from '../lockstep/real-server.ts';
@@ -29,23 +28,8 @@ const SETTINGS = [
 ];
 const ARGS = ['--no-defaults', ...SETTINGS.map((setting) => `--${setting}`)];
 
-/** What `mariadb-install-db` sends, without the help texts and the schema `sys`. */
-function firstStatements(binary: string): string {
-  const share = join(dirname(realpathSync(binary)), '..', 'share');
-  const read = (name: string): string => {
-    const paths = ['mysql', 'mariadb', '.'].flatMap((folder) => ['mysql', 'mariadb'].map((of) => join(share, folder, `${of}_${name}.sql`)));
-    const path = paths.find((each) => existsSync(each));
-    if (path === undefined) throw new Error(`mysql_${name}.sql is not in ${share}`);
-    return readFileSync(path, 'utf8');
-  };
-  const tables = ['system_tables', 'performance_tables', 'system_tables_data'].map(read);
-  return ['CREATE DATABASE mysql;', 'USE mysql;', 'SET @auth_root_socket=NULL;', ...tables, `CREATE DATABASE ${DEFAULT_DATABASE};\n`].join(
-    '\n',
-  );
-}
-
 function createFiles(server: RealServer): FileTree {
-  server.writeFile(STANDARD_INPUT, firstStatements(server.installed.binary));
+  server.writeFile(STANDARD_INPUT, `${mariadbBootstrap(server.installed.binary)}CREATE DATABASE ${DEFAULT_DATABASE};\n`);
   awaitStep(server, server.start(1, CREATED_AT_US, { args: [...ARGS, '--bootstrap'] }), ({ failure }) => failure?.kind === 'ended');
   const files = new Map(server.captureFiles());
   if (!files.has(DEFAULT_DATABASE)) throw new Error(`it does not create its files: ${server.lastLogLine()}`);

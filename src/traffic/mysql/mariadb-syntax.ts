@@ -1,5 +1,6 @@
 /** MariaDB stands in for MySQL. These are the spellings of MySQL 8 that tools write and MariaDB rejects, with their equivalents. */
-import { commands, QUOTED } from '../../../traffic/index.ts';
+import { QUOTED } from './dialect.ts';
+import { commands } from './packets.ts';
 
 /** `utf8mb4_0900_ai_ci` is the default of MySQL, so it becomes that of MariaDB: two different ones could not be compared. */
 const COLLATIONS: { readonly [ending: string]: string } = {

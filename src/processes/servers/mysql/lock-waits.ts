@@ -1,0 +1,18 @@
+/**
+ * Counts the statements that wait for a lock. `information_schema.innodb_trx` is up to 100 ms old, and the status variables count other
+ * people's sessions too. The process list and InnoDB's status text are both fresh, and need no temporary table.
+ */
+import type { Query } from './backend.ts';
+
+/** Metadata locks, table locks and GET_LOCK. */
+const WAITING_STATE = /^(Waiting for .*\b(lock|flush)|User lock)$/;
+/** A transaction whose statement waits for a row lock or an auto-increment lock. The report of the last deadlock has no such heading. */
+const WAITING_TRANSACTION = /^---TRANSACTION .*\n(?:mysql tables in use .*\n)?LOCK WAIT .*\n(?:MySQL|MariaDB) thread id (\d+),/gm;
+
+export async function countLockWaits(query: Query, user: string): Promise<number> {
+  const running = (await query('SHOW PROCESSLIST')).filter(({ User, Command }) => User === user && Command !== 'Sleep');
+  if (running.length === 0) return 0;
+  const [{ Status: status = '' } = {}] = await query('SHOW ENGINE INNODB STATUS');
+  const waitingIds = [...String(status).matchAll(WAITING_TRANSACTION)].map(([, id]) => id);
+  return running.filter(({ Id, State }) => WAITING_STATE.test(String(State)) || waitingIds.includes(String(Id))).length;
+}
