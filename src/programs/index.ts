@@ -1,6 +1,7 @@
 export { acceptedReason, acceptLine, type ReviewItem } from '../comparison/index.ts';
 export { type Client, type ClientOptions, createClient, type Mail, type Mailbox } from '../experiments/index.ts';
 export type { HostRequest } from '../traffic/index.ts';
+export { type DatabaseAddresses, databaseVariables } from './databases/addresses.ts';
 export { databaseNames, diagnoseEngine, type EngineDiagnosis, enginesOfPlan } from './databases/databases.ts';
 export { type ReplicaCoverage, replicaLines } from './databases/replicas/coverage.ts';
 export {
@@ -12,16 +13,28 @@ export {
   type ProgramDefinition,
   type ServiceDefinition,
 } from './definition/definition.ts';
+export { refuseDefinition } from './definition/deployment.ts';
 export { expandVariables, readEnvFile, type Variables } from './definition/env-file.ts';
-export type { CheckContext, OperationContext, OperationResult, OperationsDefinition, PrepareContext } from './definition/operations.ts';
-export { createRedactor, envFilesAround, redactorOf } from './definition/secrets/env-secrets.ts';
-export { type Redactor, redactError, redactValue } from './definition/secrets/redactor.ts';
-export { isSecretVariable } from './definition/secrets/secret-values.ts';
+export {
+  type CheckContext,
+  type CheckedOperations,
+  checkedOperations,
+  type OperationContext,
+  type OperationResult,
+  type OperationsDefinition,
+  type PrepareContext,
+} from './definition/operations.ts';
+export { createRedactor, envFilesAround, envFilesOf, foldersUpFrom, redactorOf } from './definition/secrets/env-secrets.ts';
+export { type Redactor, redactError, redactorOfSecrets, redactValue } from './definition/secrets/redactor.ts';
+export { isSecretVariable, secretsOfVariable } from './definition/secrets/secret-values.ts';
+export { envFileOptionsOf, packageFolderOf, projectFolderOf, type StartCommand } from './definition/start-fields.ts';
 export { type ExplainedRun, explainRun } from './explanation/explain-run.ts';
 export { effectLines, type FaultCoverage } from './faults/fault-coverage.ts';
 export { allProgramFaults, defaultFaults, type ProgramFault, programFaults } from './faults/kinds.ts';
+export { runSqlFiles } from './real/real-databases.ts';
 export { programSystem } from './real/real-nodes.ts';
 export { setupLinesOf } from './run/backends.ts';
+export { variablesOfEnv } from './run/environment.ts';
 export { type ReleaseOptions, releaseOfSavedRun } from './run/releases/previous-release.ts';
 export { describeRelease, type PreviousRelease } from './run/releases/release.ts';
 export { inTurn, type SimulatedProgram, simulatedProgram } from './run/simulation.ts';
@@ -31,11 +44,12 @@ export { startReadLog } from './runtime/cache/results.ts';
 export { DATA_FOLDER } from './runtime/disk/disk.ts';
 export { FRAME_FILES } from './runtime/frame-files.ts';
 export { isTypeScriptLoader } from './runtime/modules/module-hooks.ts';
+export { parseAddress } from './runtime/network/routes.ts';
 export type { HostStub } from './runtime/network/stubbed-host.ts';
 export { namesFile, parseNodeOptions, splitNodeOptions } from './runtime/start/node-options.ts';
 export { hasStayedInUtc } from './runtime/time/time-zone.ts';
 export { type CheckProgramOptions, checkProgram } from './search/check-program.ts';
-export { compareAgain, isComparisonPlan } from './search/comparison/compare.ts';
+export { checkOnly, checkOperationCount, compareAgain, interruptionsOf, isComparisonPlan } from './search/comparison/compare.ts';
 export { listProject, stampsOf } from './search/distributed/project-files.ts';
 export { searchOnWorkers } from './search/distributed/search-on-workers.ts';
 export { TaskRunner } from './search/distributed/task-runner.ts';
@@ -43,7 +57,7 @@ export type { Finding } from './search/finding.ts';
 export { type ExplainedFinding, explainFindings, unexplainedFinding } from './search/findings/explain-findings.ts';
 export { FindingList } from './search/findings/finding-list.ts';
 export type { JudgedProgram, SearchOutcome } from './search/findings/outcome.ts';
-export { describeReviewItem, howToSettle, outcomeLines, reviewCount } from './search/findings/outcome-lines.ts';
+export { describeComparison, describeReviewItem, howToSettle, outcomeLines, reviewCount } from './search/findings/outcome-lines.ts';
 export { checkSavedServers } from './search/saved-servers.ts';
 export { PROGRAM_SEEDS, searchProgram } from './search/search.ts';
 export { ownOperationsOf, type SearchedProgram, searchedProgram } from './search/searched-program.ts';

@@ -1,6 +1,7 @@
 export { type RenderedWorkflow, renderWorkflow } from './api/workflow/render-workflow.ts';
 export { withoutSecrets } from './api/workflow/without-secrets.ts';
 export { type Project, readProject } from './project.ts';
+export { realProgramOf, type TranslatedProgram } from './real/real-program.ts';
 export { findSourceVariables } from './settings/source-variables.ts';
 export type { Start } from './start-script.ts';
 export { readApiKnowledge } from './trial/api-knowledge.ts';

@@ -1,8 +1,10 @@
 /** `lightcone check` checks whether a real system or a recorded history keeps its promise. */
 import { isolationLevels, modelCheckers, models } from '../../checkers/index.ts';
+import { hasOwnOperations } from '../../programs/index.ts';
 import { timeUnits, traceFormats } from '../../trace/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { listed } from '../shell/listed.ts';
+import { defaultExportOf, isModule } from '../shell/user-module.ts';
 import type { Io, Option, Verb } from '../shell/verb.ts';
 import { attachOptions } from './attach.ts';
 import { campaignOptions, isCampaign } from './campaign-options.ts';
@@ -10,7 +12,8 @@ import { checkCampaign } from './check-campaign.ts';
 import { checkRecorded } from './check-history.ts';
 import { checkOnce, listScenarios } from './check-system.ts';
 import { inOwnNetwork, needsOwnNetwork } from './own-network.ts';
-import { isHistory, systemOf, systemsInWords } from './system-module.ts';
+import { programOptions, refuseProgramOptions } from './program/options.ts';
+import { isHistory, systemIn, systemOf, systemsInWords } from './system-module.ts';
 
 const ofSystem: readonly Option[] = [
   { name: 'scenario', kind: 'text', value: 'NAME|FILE', summary: 'a scenario of the system, or a YAML file; `list` shows the scenarios' },
@@ -18,9 +21,16 @@ const ofSystem: readonly Option[] = [
     name: 'time',
     kind: 'text',
     value: 'TIME',
-    summary: 'how long the clients work, e.g. 5m; default: 20s, or the time in the scenario file',
+    summary: 'how long the clients work, e.g. 5m; default: 20s, or the time in the scenario file; with `operations`: the same as --until',
   },
-  { name: 'nodes', kind: 'integer', value: 'N', min: 1, max: 64, summary: 'size of the cluster; default: 3' },
+  {
+    name: 'nodes',
+    kind: 'integer',
+    value: 'N',
+    min: 1,
+    max: 64,
+    summary: 'size of the cluster; default: 3, or with `operations` 2 instances of the first service',
+  },
   { name: 'seed', kind: 'integer', value: 'N', summary: 'determines the operations and their times; default: 1' },
   { name: 'clients', kind: 'integer', value: 'N', min: 1, max: 10_000, summary: 'number of concurrent clients' },
   { name: 'rate', kind: 'integer', value: 'N', min: 1, summary: 'operations per second, all clients together' },
@@ -36,6 +46,7 @@ const ofSystem: readonly Option[] = [
   },
   ...campaignOptions,
   ...attachOptions,
+  ...programOptions,
 ];
 
 const ofHistory: readonly Option[] = [
@@ -104,8 +115,12 @@ export const check: Verb = {
   ],
   examples: [
     ['check etcd --time 20s', 'tests three etcd nodes in two partitions'],
+    ['check ./program.mjs', 'finds races in your backend, in any language; `lightcone init program` writes the file'],
+    [
+      'check ./program.mjs --database postgres://me@localhost:5433',
+      'uses a temporary database on your server instead of starting a server',
+    ],
     ['check ./my-system.ts --scenario list', 'lists the scenarios of your own system; `lightcone init` writes an example'],
-    ['check ./program.mjs --time 10s', 'tests your Node.js service as real processes; `lightcone init program` writes the file'],
     ['check etcd --runs 20 --parallel 2', 'runs 20 tests, each with its own seed and faults, and shrinks those that fail'],
     ['check etcd --attach 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379', 'tests a running cluster without any faults'],
     ['check history.edn', 'checks a Jepsen history'],
@@ -127,7 +142,10 @@ async function run(args: Arguments, io: Io): Promise<number> {
     if (option !== undefined) throw usageError(`--${option.name} is for systems; ${name} is read as a recorded history`);
     return checkRecorded(name, args, io);
   }
-  const system = await systemOf(name);
+  const exported = isModule(name) ? await defaultExportOf(name) : undefined;
+  if (hasOwnOperations(exported)) return (await import('./program/check-operations.ts')).checkOperations(name, exported, check, args, io);
+  refuseProgramOptions(args, name);
+  const system = isModule(name) ? systemIn(exported, name) : await systemOf(name);
   if (args.text('scenario') === 'list') return listScenarios(system, io);
   if (isCampaign(args)) return checkCampaign(name, system, args, io);
   if (needsOwnNetwork(args)) return inOwnNetwork(args, io);

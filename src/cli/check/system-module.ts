@@ -24,7 +24,11 @@ export async function systemOf(name: string): Promise<System> {
     if (system !== undefined) return system;
     throw usageError(`there is no system ${JSON.stringify(name)}; ${suggestion(name, Object.keys(systems))}`, { system: name });
   }
-  const found = await defaultExportOf(name);
+  return systemIn(await defaultExportOf(name), name);
+}
+
+/** `found` is the default export of the module `name`. Throws LC_USAGE or LC_FILE. */
+export function systemIn(found: unknown, name: string): System {
   if (isProtocol(found)) throw usageError(`${name} is a protocol, which runs only in the simulator: lightcone simulate ${name}`, { name });
   return isProgram(found) ? programSystem(found, name, pathToFileURL(resolve(name))) : asSystem(found, name);
 }

@@ -1,5 +1,7 @@
 /** The files of `--html` and `--junit` for the search of a program. */
-import { describeReviewItem, type JudgedProgram, outcomeLines, type Redactor, redactValue } from '../../programs/index.ts';
+import type { Conclusion } from '../../checkers/index.ts';
+import type { DescribedFinding } from '../../comparison/index.ts';
+import { describeReviewItem, outcomeLines, type Redactor, redactValue, type SearchOutcome } from '../../programs/index.ts';
 import { type CheckOutcome, type ReportDocument, renderJunitSuite } from '../../report/index.ts';
 import { filteredHtmlReport, htmlFindings } from '../../report/node/index.ts';
 import { explainedDocument } from '../../runner/index.ts';
@@ -19,13 +21,18 @@ export function findingPage(subject: Subject, reported: Omit<ReportedFinding, 'p
   return htmlReport({ ...document, title: `${subject.name}: ${finding.name}`, checks: [{ check: finding.kind, result, durationMs: 0 }] });
 }
 
-const describeSearch = (searched: JudgedProgram): readonly string[] => [
+/** A search of either runner, with its verdict. */
+export type JudgedSearch<Found = unknown> = SearchOutcome<Found> & { readonly result: Conclusion };
+
+type WrittenFinding = Pick<ReportedFinding, 'text' | 'page'> & { readonly finding: DescribedFinding };
+
+const describeSearch = (searched: JudgedSearch): readonly string[] => [
   ...(searched.result.reason === undefined ? [] : [searched.result.reason]),
   ...outcomeLines(searched),
 ];
 
 /** One finding is its own page. Several, or items to review, get a list that contains the pages. */
-export function findingsHtml(subject: Subject, searched: JudgedProgram, reported: readonly ReportedFinding[], redact: Redactor): string {
+export function findingsHtml(title: string, searched: JudgedSearch, reported: readonly WrittenFinding[], redact: Redactor): string {
   const entries = reported.map((one) => ({
     name: redact(one.finding.name),
     summary: redact(one.finding.summary),
@@ -36,7 +43,7 @@ export function findingsHtml(subject: Subject, searched: JudgedProgram, reported
   const ownPage = entries.length === 1 && review.length === 0 ? entries[0]?.page : null;
   if (typeof ownPage === 'string') return ownPage;
   return htmlFindings({
-    title: subject.name,
+    title,
     verdict: result.verdict.toUpperCase(),
     entries,
     notes: describeSearch(searched).map(redact),
@@ -50,9 +57,10 @@ function testCase(check: string, result: Pick<CheckOutcome['result'], 'verdict'>
 
 /** Each finding is a failed test case, and each accepted one and each item to review is skipped. A last case says whether the search was complete. */
 export function findingsJunit(
+  verb: 'simulate' | 'check',
   file: string,
-  searched: JudgedProgram,
-  reported: readonly ReportedFinding[],
+  searched: JudgedSearch,
+  reported: readonly WrittenFinding[],
   seconds: number,
   redact: Redactor,
 ): string {
@@ -72,7 +80,7 @@ export function findingsJunit(
   const reason = describeSearch(searched).join('\n');
   const search = { ...testCase('search', { verdict: isOpen ? 'unknown' : 'pass', reason }), durationMs: seconds * 1000 };
   return renderJunitSuite({
-    command: 'lightcone simulate',
+    command: `lightcone ${verb}`,
     source: file,
     cases: redactValue([...failed, ...toReview, ...skipped, search], redact),
   });

@@ -1,4 +1,5 @@
 /** The fields of `--json` for the findings of a program with `operations`. */
+import type { DescribedFinding } from '../../comparison/index.ts';
 import {
   acceptLine,
   type ExplainedFinding,
@@ -17,17 +18,19 @@ export interface ReportedFinding extends ExplainedFinding {
   readonly page: string | null;
 }
 
+/** The fields that `simulate` and `check` both begin a finding with. */
+export function describedJson(
+  { name, aliases = [], kind, summary, details }: DescribedFinding,
+  origin: string,
+  seed: number | null,
+): object {
+  return { name, aliases, kind, summary, details, origin, seed, accept: acceptLine(name) };
+}
+
 export function findingJson({ finding, small, run, cutShort, rerun }: Omit<ReportedFinding, 'text' | 'page'>): object {
-  const { name, aliases = [], kind, summary, details, origin, failure } = finding;
+  const { origin, failure } = finding;
   return {
-    name,
-    aliases,
-    kind,
-    summary,
-    details,
-    origin,
-    seed: origin === 'seed' ? failure.seed : null,
-    accept: acceptLine(name),
+    ...describedJson(finding, origin, origin === 'seed' ? failure.seed : null),
     violation: failure.replay.violation,
     explanation: run?.explanation ?? null,
     shrinking_cut_short: cutShort !== null,
@@ -39,7 +42,7 @@ export function findingJson({ finding, small, run, cutShort, rerun }: Omit<Repor
 export const reviewJson = (review: readonly ReviewItem[] = []): readonly object[] =>
   review.map(({ name, aliases = [], summary, excuse, reason }) => ({ name, aliases, summary, excuse, reason, accept: acceptLine(name) }));
 
-function comparisonJson({ coverage, notes, gaps, notTested }: NonNullable<SearchOutcome['comparison']>): object {
+function comparisonJson({ coverage, notes, gaps, notTested }: NonNullable<SearchOutcome<unknown>['comparison']>): object {
   const { operations, pairs, skippedPairs, triples, retries, redeliveries, experiments } = coverage;
   return {
     operations,
@@ -59,9 +62,10 @@ function rolloutsJson({ seeds: { rolledBack, ...seeds }, notTested, ...rest }: N
   return { ...rest, seeds: { ...seeds, rolled_back: rolledBack }, not_tested: notTested };
 }
 
-export function outcomeJson(outcome: SearchOutcome, findings: readonly ReportedFinding[]): object {
+/** `findings` are already JSON. */
+export function outcomeJson(outcome: SearchOutcome<unknown>, findings: readonly object[]): object {
   return {
-    findings: findings.map(findingJson),
+    findings,
     review: reviewJson(outcome.review),
     unconfirmed: outcome.unconfirmed.map(({ finding: { name, kind, summary, failure }, reason }) => ({
       name,

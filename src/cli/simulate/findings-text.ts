@@ -1,4 +1,5 @@
 /** The findings of a program in the terminal. */
+import type { DescribedFinding } from '../../comparison/index.ts';
 import { acceptLine, type ExplainedFinding, type Finding, outcomeLines, reviewCount, type SearchOutcome } from '../../programs/index.ts';
 import { explanationLines } from '../../report/index.ts';
 import type { Subject } from '../../simulation/index.ts';
@@ -13,10 +14,10 @@ const foundBy = ({ origin, failure }: Finding): string => (origin === 'seed' ? `
 /** One line, as soon as the finding is seen. */
 export const showNotice = (io: Io, finding: Finding): void => io.out(`found ${finding.name} (${foundBy(finding)})`);
 
-export const showAcceptLine = (io: Io, { name }: Finding): void => io.out(`If this is intended: ${acceptLine(name)}`);
+export const showAcceptLine = (io: Io, { name }: DescribedFinding): void => io.out(`If this is intended: ${acceptLine(name)}`);
 
 /** The name, the summary and the details. `position` is for example `1 of 3`. */
-export function showHeading(io: Io, finding: Finding, position: string): void {
+export function showHeading(io: Io, finding: DescribedFinding, position: string): void {
   io.out(`FINDING ${position}  ${finding.name}`);
   io.out(wrapped(finding.summary, INDENT, io.width));
   for (const line of finding.details) io.out(`${INDENT}${line}`.trimEnd());
@@ -36,12 +37,12 @@ export function showRerun(io: Io, { origin, failure }: Finding, rerun: string): 
   io.out(origin === 'seed' ? `Seed ${failure.seed}; again: ${rerun}` : `Again: ${rerun}`);
 }
 
-export function showOutcome(io: Io, outcome: SearchOutcome, indent: string): void {
+export function showOutcome(io: Io, outcome: SearchOutcome<unknown>, indent: string): void {
   for (const line of outcomeLines(outcome)) io.out(wrapped(line, indent, io.width));
 }
 
 export interface Summary {
-  readonly outcome: SearchOutcome;
+  readonly outcome: SearchOutcome<DescribedFinding>;
   /** What was searched, such as `50 seeds`. */
   readonly searched: string;
   readonly notTested: readonly string[];

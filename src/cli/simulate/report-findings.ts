@@ -19,7 +19,7 @@ import { annotate, counted } from '../shell/report.ts';
 import { deliverReport, recordOutput } from '../shell/supervision/handover.ts';
 import type { Io, PendingReport } from '../shell/verb.ts';
 import { findingPage, findingsHtml, findingsJunit } from './findings-files.ts';
-import { outcomeJson, type ReportedFinding, setupJson } from './findings-json.ts';
+import { findingJson, outcomeJson, type ReportedFinding, setupJson } from './findings-json.ts';
 import { showAcceptLine, showHeading, showOutcome, showRerun, showRun, showSummary } from './findings-text.ts';
 import { failureJson, howToStepThrough, savedRunText, showReview, showViolation } from './simulate-report.ts';
 import { releaseJson } from './upgrade-from.ts';
@@ -91,7 +91,7 @@ function violationJson({ simulated, searched }: FinishedSearch, first: ReportedF
     ...releaseJson(simulated),
     shrinking_cut_short: first.cutShort !== null,
     explanation: first.run?.explanation ?? null,
-    ...(ownOperationsOf(simulated) !== null && { name: first.finding.name, ...outcomeJson(searched, all) }),
+    ...(ownOperationsOf(simulated) !== null && { name: first.finding.name, ...outcomeJson(searched, all.map(findingJson)) }),
   };
 }
 
@@ -124,8 +124,8 @@ function filesOf(
   const { replay } = (reported[0] as ReportedFinding).small;
   const renderers = {
     save: () => savedRunText({ ...replay, node: process.version, ...(args.has('strict') && { strict: true }) }),
-    junit: () => findingsJunit(file, searched, reported, seconds, redact),
-    html: () => findingsHtml(simulated.subject, searched, reported, redact),
+    junit: () => findingsJunit('simulate', file, searched, reported, seconds, redact),
+    html: () => findingsHtml(simulated.subject.name, searched, reported, redact),
   };
   return Object.entries(renderers).flatMap(([option, render]) => {
     const path = args.text(option);

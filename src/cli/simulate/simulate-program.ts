@@ -168,8 +168,8 @@ function reportNoFinding({ file, simulated, searched, seconds, args, io }: Finis
   const [junit, html] = [args.text('junit'), args.text('html')];
   const redact = redactorOf(simulated.program);
   const judged = io.signal.aborted ? asInterrupted(searched) : searched;
-  if (junit !== undefined) writeOutput(junit, findingsJunit(file, judged, [], seconds, redact));
-  if (html !== undefined && review.length > 0) writeOutput(html, findingsHtml(simulated.subject, judged, [], redact));
+  if (junit !== undefined) writeOutput(junit, findingsJunit('simulate', file, judged, [], seconds, redact));
+  if (html !== undefined && review.length > 0) writeOutput(html, findingsHtml(simulated.subject.name, judged, [], redact));
   return exitCode;
 }
 

@@ -18,7 +18,7 @@ import {
   namesFaults,
   simulate,
 } from '../../simulation/index.ts';
-import { type Arguments, suggestion, usageError } from '../shell/arguments.ts';
+import { type Arguments, usageError } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';
 import { listed } from '../shell/listed.ts';
 import { refuseUnwritable, writeOutput } from '../shell/output-file.ts';
@@ -27,7 +27,7 @@ import { rerunCommand } from '../shell/rerun.ts';
 import { noteViolation } from '../shell/supervision/pulses.ts';
 import { defaultExportOf, isModule } from '../shell/user-module.ts';
 import type { Io, Verb } from '../shell/verb.ts';
-import { COVERAGE_LIMIT_MS, refuseOptionsOfOperations } from './program-options.ts';
+import { COVERAGE_LIMIT_MS, faultsAsked, refuseOptionsOfOperations } from './program-options.ts';
 import { protocolNames } from './protocol-names.ts';
 import { searchProtocol } from './protocol-threads.ts';
 import type { CalledProtocol } from './protocols.ts';
@@ -39,20 +39,6 @@ import { announceSearch, failureJson, reportSearched, saveFailure, showFailure }
 
 const onlyForPrograms = allProgramFaults.filter((kind) => !faultKinds.some((other) => other === kind));
 const DEFAULT_SEEDS = huntBudget.seeds;
-
-/** The value of `--faults`: all, none, or kinds joined by commas. */
-function faultsAsked<Kind extends string>(text: string | undefined, kinds: readonly Kind[]): readonly Kind[] | undefined {
-  if (text === undefined || text === 'all') return undefined;
-  if (text === 'none') return [];
-  return text.split(',').map((kind) => {
-    const found = kinds.find((name) => name === kind.trim());
-    if (found === undefined)
-      throw usageError(`--faults does not know ${JSON.stringify(kind)}; ${suggestion(kind, ['all', 'none', ...kinds], Infinity)}`, {
-        kind,
-      });
-    return found;
-  });
-}
 
 function listMutants(protocol: CalledProtocol, io: Io, json: boolean): number {
   if (json)

@@ -13,6 +13,7 @@ import { defaultKeyValueFaults, isGeneralFault, type ProgramFault } from '../fau
 import type { CheckedHost, HostStub } from '../runtime/network/stubbed-host.ts';
 import {
   checkDefinitionFields,
+  checkEnv,
   checkedHosts,
   checkedInstances,
   checkedStart,
@@ -26,7 +27,7 @@ import type { OperationsDefinition } from './operations.ts';
 import { checkedClusters } from './replicas.ts';
 import { checkServers, serversForEngines } from './servers.ts';
 import { checkedSetup, emptySetup, type Setup, type SetupStep, type SingleSetup, singleSetupOf } from './setup.ts';
-import { checkedCommand, START_FIELDS, type StartCommand, type StartFields } from './start-fields.ts';
+import { START_FIELDS, type StartCommand, type StartFields } from './start-fields.ts';
 
 /** Where a node of the program is reached by the others and by clients. */
 export interface NodeAddress {
@@ -38,7 +39,7 @@ export interface NodeAddress {
   readonly folder: string;
 }
 
-type Environment = { readonly [name: string]: string };
+type Environment = { readonly [name: string]: string | number };
 
 export type { DatabaseAddresses };
 
@@ -48,7 +49,7 @@ export interface ServiceDefinition extends StartFields {
   readonly name?: string;
   /** The module that `node` would be started with; a text is a path from the file that holds this definition. */
   readonly entry: string | URL;
-  /** The number of instances. The default is 3. */
+  /** The number of instances. The default is 3, or 2 where `lightcone check` runs `operations`. */
   readonly nodes?: number;
   /** The port that the service listens on. The default is 8080, which it also finds in `PORT`. */
   readonly port?: number;
@@ -80,9 +81,14 @@ export interface ServiceDefinition extends StartFields {
   readonly allowUncaught?: boolean | RegExp;
 }
 
-/** One service (`entry`) or several (`services`), with the third-party APIs that they call. */
+/** One service (`entry` or `command`) or several (`services`), with the third-party APIs that they call. */
 export interface DeploymentDefinition<State = undefined> extends Omit<ServiceDefinition, 'entry'> {
   readonly entry?: string | URL;
+  /**
+   * In place of `entry`: a line for `sh -c` that starts a service in any language, such as `bin/rails server`. Only `lightcone check`
+   * runs it. The default `cwd` is the folder of the definition, or its parent if that folder is named `lightcone`.
+   */
+  readonly command?: string;
   /** Different services by name, in place of `entry`. Clients ask the first. The program's `env` is for all of them. */
   readonly services?: { readonly [name: string]: NamedService };
   /** Makes what the stubs and the test's own code remember. It is called for each run, so that no run sees another's data. */
@@ -135,7 +141,7 @@ export interface CheckedService extends ServiceDefinition {
   readonly entry: URL;
   readonly nodes: number;
   readonly databases: readonly DatabaseName[];
-  /** Of a program with one `entry`. */
+  /** Of a program without `services`. */
   readonly command?: StartCommand;
   /** Of a program with `services`. Its `entry` is that of the first. */
   readonly instances?: readonly Instance[];
@@ -164,10 +170,15 @@ export interface CheckedProgram extends ProgramDefinition, CheckedService {
 
 /** Returns whether a value, such as the default export of a module, is a program definition. */
 export const isProgram = (value: unknown): boolean =>
-  typeof value === 'object' && value !== null && ('entry' in value || 'services' in value);
+  typeof value === 'object' &&
+  value !== null &&
+  ('entry' in value || 'services' in value || ('command' in value && !('capabilities' in value)));
 
 export const hasOwnOperations = (value: unknown): boolean =>
   isProgram(value) && ['operations', 'check', 'services', 'prepare'].some((field) => field in (value as object));
+
+/** Only real processes can run a `command`, and only the simulator has engines. */
+export type Runner = 'simulator' | 'processes';
 
 type Given = { readonly [field: string]: unknown };
 
@@ -187,6 +198,7 @@ const SERVICE_FIELDS: OptionFields<ServiceDefinition> = {
 };
 export const DEPLOYMENT_FIELDS: OptionFields<DeploymentDefinition> = {
   ...SERVICE_FIELDS,
+  command: 'refuse',
   services: 'refuse',
   hosts: 'refuse',
   state: 'refuse',
@@ -200,20 +212,40 @@ export const PROGRAM_FIELDS: OptionFields<ProgramDefinition> = {
 };
 
 function checkedProcesses(given: Given, source: string, base: URL): Pick<CheckedService, 'entry' | 'command' | 'nodes' | 'instances'> {
-  if (given.services === undefined)
-    return {
-      entry: checkedStart(given, '', source, base),
-      command: checkedCommand(given, '', source, base),
-      nodes: (given.nodes ?? 3) as number,
-    };
-  const both = ['entry', 'nodes', 'port', ...Object.keys(START_FIELDS)].find((field) => given[field] !== undefined);
+  if (given.services === undefined) return { ...checkedStart(given, '', source, base), nodes: (given.nodes ?? 3) as number };
+  const both = ['entry', 'command', 'nodes', 'port', ...Object.keys(START_FIELDS)].find((field) => given[field] !== undefined);
   if (both !== undefined) refuse(source, `a program with \`services\` has no \`${both}\` of its own: give it to each service`);
   const instances = checkedInstances(given.services, source, base);
-  return { entry: checkedStart({ entry: instances[0]?.entry, env: given.env }, '', source, base), nodes: instances.length, instances };
+  checkEnv(given.env, '', source);
+  return { entry: (instances[0] as Instance).entry, nodes: instances.length, instances };
+}
+
+function defaultName({ entry, command, instances }: ReturnType<typeof checkedProcesses>): string {
+  return instances?.[0]?.service ?? basename(command?.line === undefined ? fileURLToPath(entry) : (command.cwd as string));
+}
+
+/** Throws LC_USAGE if a service has a `command`. */
+function refuseCommands(given: Given, source: string): void {
+  const services = Object.entries(typeof given.services === 'object' ? (given.services ?? {}) : {});
+  const fields = [['command', given] as const, ...services.map(([name, service]) => [`services.${name}.command`, service] as const)];
+  const [field] = fields.find(([, service]) => (service as Given | null | undefined)?.command !== undefined) ?? [];
+  if (field === undefined) return;
+  const file = /\.[cm]?[jt]s$/.test(source) ? source : 'FILE';
+  refuse(
+    source,
+    `\`${field}\` cannot be simulated: run the program on real processes with \`lightcone check ${file}\`, or name an \`entry\``,
+  );
 }
 
 /** `taken`: the names of the services and their instances. */
-function checkedDatabases(given: Given, databases: readonly DatabaseName[], taken: readonly unknown[], source: string, base: URL) {
+function checkedDatabases(
+  given: Given,
+  databases: readonly DatabaseName[],
+  taken: readonly unknown[],
+  source: string,
+  base: URL,
+  runner: Runner,
+) {
   if (given.servers !== undefined) checkServers(given.servers, databases, source);
   const clusters = given.replicas === undefined ? undefined : checkedClusters(given.replicas, databases, source);
   const hostNames = databases.flatMap((name) => hostNamesOf(name, { clusters }));
@@ -223,8 +255,8 @@ function checkedDatabases(given: Given, databases: readonly DatabaseName[], take
       source,
       `${clash} is a host name of ${databases.some((name) => name === clash) ? 'a database' : 'the `replicas`'}: give the service another name`,
     );
-  const servers =
-    given.servers === undefined ? undefined : serversForEngines(given.servers as ServersDefinition, given.engine as EngineChoice);
+  const named = given.servers as ServersDefinition | undefined;
+  const servers = named === undefined || runner === 'processes' ? named : serversForEngines(named, given.engine as EngineChoice);
   // The databases and users that `servers` names are created by the setup.
   const namesDatabases = Object.values(servers ?? {}).some(({ databases, users }) => databases ?? users);
   const withoutSteps = namesDatabases ? emptySetup<DatabaseAddresses>() : undefined;
@@ -240,7 +272,14 @@ function checkedDatabases(given: Given, databases: readonly DatabaseName[], take
 }
 
 /** Throws LC_USAGE or LC_FILE with what is wrong; `source` names what holds the definition, and relative paths begin at `base`. */
-export function checkedService(given: Given, source: string, base: URL, fields: FieldTable = DEPLOYMENT_FIELDS): CheckedService {
+export function checkedService(
+  given: Given,
+  source: string,
+  base: URL,
+  fields: FieldTable = DEPLOYMENT_FIELDS,
+  runner: Runner = 'simulator',
+): CheckedService {
+  if (runner === 'simulator') refuseCommands(given, source);
   const { databases = [], name } = given;
   checkDefinitionFields(source, '', given, fields);
   if (name !== undefined && typeof name !== 'string') return refuse(source, `\`name\` must be text, not ${JSON.stringify(name)}`);
@@ -257,7 +296,7 @@ export function checkedService(given: Given, source: string, base: URL, fields: 
     return refuse(source, `\`allowUncaught\` must be true, false or a regular expression, not ${JSON.stringify(given.allowUncaught)}`);
   const processes = checkedProcesses(given, source, base);
   const services = (processes.instances ?? []).flatMap(({ name, service }) => [name, service]);
-  const { hostNames, checked } = checkedDatabases(given, databases, services, source, base);
+  const { hostNames, checked } = checkedDatabases(given, databases, services, source, base, runner);
   const taken = [...hostNames, ...services] as readonly string[];
   return {
     ...(given as unknown as ServiceDefinition),
@@ -266,7 +305,7 @@ export function checkedService(given: Given, source: string, base: URL, fields: 
     ...(given.hosts === undefined
       ? {}
       : { checkedHosts: checkedHosts(given.hosts, taken, source), mailHosts: checkedMailHosts(given.hosts as object, source) }),
-    name: name ?? processes.instances?.[0]?.service ?? basename(fileURLToPath(processes.entry)),
+    name: name ?? defaultName(processes),
     databases,
   };
 }
@@ -280,6 +319,8 @@ export function checkedProgram(value: unknown, source: string, base: URL): Check
       'a program with `operations` runs in `lightcone simulate` and `checkProgram`; here it needs `model`, `write` and `read`',
     );
   const given = value as Given;
+  if (given.command !== undefined)
+    return refuse(source, '`command` is for programs with `operations`, which `lightcone check FILE` runs: add them, or name an `entry`');
   if (given.upgradeFrom !== undefined)
     return refuse(source, '`upgradeFrom` is for programs with `operations`, not for one with `model`, `write` and `read`: leave it out');
   const service = checkedService(given, source, base, PROGRAM_FIELDS);

@@ -7,11 +7,15 @@ import { type FieldTable, findFieldMistake, LightconeError, type OptionFields } 
 import { describesMachine } from '../runtime/disk/machine-files.ts';
 import type { CheckedHost, HostStub } from '../runtime/network/stubbed-host.ts';
 import type { ServiceDefinition } from './definition.ts';
-import { checkedCommand, START_FIELDS, type StartCommand, type StartFields } from './start-fields.ts';
+import { checkedCommand, checkedShellCommand, START_FIELDS, type StartCommand, type StartFields } from './start-fields.ts';
 
 /** One of several services of a program. Its instances are named `api-1`, `api-2` and so on. */
-export interface NamedService extends Pick<ServiceDefinition, 'entry' | 'env'>, StartFields {
-  /** The number of instances. The default is 1. */
+export interface NamedService extends Pick<ServiceDefinition, 'env'>, StartFields {
+  /** The module that `node` would be started with; a text is a path from the file that holds the definition. */
+  readonly entry?: string | URL;
+  /** In place of `entry`: a line for `sh -c`, such as `celery -A shop worker`. Only `lightcone check` runs it. */
+  readonly command?: string;
+  /** The number of instances. The default is 1, but `lightcone check` runs 2 of the first service. */
   readonly nodes?: number;
   /** The port that it listens on. The default is 8080, which it also finds in `PORT`. Null: it has none. */
   readonly port?: number | null;
@@ -48,22 +52,42 @@ export function namedIn(given: unknown, field: string, source: string): readonly
   return entries.length > 0 ? entries : refuseDefinition(source, `\`${field}\` must be an object with at least one field`);
 }
 
-/** Checks the fields that start a service. `path` is what stands before their names in a message. Returns the entry. */
-export function checkedStart(given: { readonly [field: string]: unknown }, path: string, source: string, base: URL): URL {
-  const { entry, nodes = 1, port, env } = given;
+export function checkEnv(env: unknown, path: string, source: string): void {
+  if (env !== undefined && typeof env !== 'function' && (typeof env !== 'object' || env === null))
+    refuseDefinition(source, `\`${path}env\` must be an object or a function`);
+}
+
+export interface CheckedStart {
+  /** For a service with a `command`, the file of the definition. */
+  readonly entry: URL;
+  readonly command: StartCommand;
+}
+
+/** Checks the fields that start a service. `path` is what stands before their names in a message. */
+export function checkedStart(given: { readonly [field: string]: unknown }, path: string, source: string, base: URL): CheckedStart {
+  const { entry, command, nodes = 1, port, env } = given;
   const refuse = (field: string, what: string): never => refuseDefinition(source, `\`${path}${field}\` must be ${what}`);
   const isWithin = (value: unknown, most: number): boolean =>
     Number.isInteger(value) && (value as number) >= 1 && (value as number) <= most;
-  if (typeof entry !== 'string' && !(entry instanceof URL)) return refuse('entry', 'the path of a module');
+  if (command === undefined && typeof entry !== 'string' && !(entry instanceof URL)) return refuse('entry', 'the path of a module');
   if (!isWithin(nodes, MOST_NODES)) refuse('nodes', `1 to ${MOST_NODES}, not ${JSON.stringify(nodes)}`);
   if (port !== undefined && !(port === null && path !== '') && !isWithin(port, 65_535))
     refuse('port', `1 to 65535, not ${JSON.stringify(port)}`);
-  if (env !== undefined && typeof env !== 'function' && (typeof env !== 'object' || env === null)) refuse('env', 'an object or a function');
+  checkEnv(env, path, source);
+  if (command !== undefined) return { entry: base, command: checkedShellCommand(given, path, source, base) };
+  return { entry: checkedEntry(entry as string | URL, path, source, base), command: checkedCommand(given, path, source, base) };
+}
+
+function checkedEntry(entry: string | URL, path: string, source: string, base: URL): URL {
   const isPath = typeof entry === 'string' && !entry.startsWith('file:');
   const url = isPath ? pathToFileURL(resolve(fileURLToPath(new URL('.', base)), entry)) : new URL(entry);
   if (url.protocol === 'file:' && existsSync(url)) {
     const real = realpathSync(url);
-    if (describesMachine(real)) refuse('entry', `outside /dev, /proc and /sys, which a simulated node has for itself: move ${real}`);
+    if (describesMachine(real))
+      refuseDefinition(
+        source,
+        `\`${path}entry\` must be outside /dev, /proc and /sys, which a simulated node has for itself: move ${real}`,
+      );
     return url;
   }
   throw new LightconeError(
@@ -73,7 +97,14 @@ export function checkedStart(given: { readonly [field: string]: unknown }, path:
   );
 }
 
-const SERVICE_FIELDS: OptionFields<NamedService> = { entry: 'refuse', nodes: 'refuse', port: 'refuse', env: 'refuse', ...START_FIELDS };
+const SERVICE_FIELDS: OptionFields<NamedService> = {
+  entry: 'refuse',
+  command: 'refuse',
+  nodes: 'refuse',
+  port: 'refuse',
+  env: 'refuse',
+  ...START_FIELDS,
+};
 
 /** Throws LC_USAGE or LC_FILE. */
 export function checkedInstances(services: unknown, source: string, base: URL): readonly Instance[] {
@@ -85,8 +116,7 @@ export function checkedInstances(services: unknown, source: string, base: URL): 
       );
     const fields = Object.fromEntries(namedIn(given, `services.${service}`, source));
     checkDefinitionFields(source, `services.${service}`, fields, SERVICE_FIELDS);
-    const entry = checkedStart(fields, `services.${service}.`, source, base);
-    const command = checkedCommand(fields, `services.${service}.`, source, base);
+    const { entry, command } = checkedStart(fields, `services.${service}.`, source, base);
     const { nodes = 1, port = PORT, env } = given as NamedService;
     return Array.from({ length: nodes }, (_, i) => ({
       name: `${service}-${i + 1}`,
@@ -109,7 +139,7 @@ export function checkedHosts(hosts: unknown, taken: readonly string[], source: s
   const names = new Set(taken);
   return namedIn(hosts, 'hosts', source).flatMap(([key, stub]) => {
     if (isMailOrigin(key)) return [];
-    const url = URL.parse(key);
+    const url = URL.canParse(key) ? new URL(key) : null;
     if (url === null || !/^https?:$/.test(url.protocol) || url.href !== `${url.origin}/` || url.hostname.startsWith('['))
       return refuseDefinition(source, 'each key of `hosts` must be an origin without path or password, such as https://payments.example');
     if (typeof stub !== 'function') refuseDefinition(source, `the host ${key} must be a function from a Request to a Response`);

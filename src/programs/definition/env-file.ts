@@ -5,6 +5,10 @@ import { decodeText } from '../../trace/index.ts';
 
 export type Variables = { readonly [name: string]: string };
 
+/** The `env` of a definition may have numbers. */
+export const numbersAsText = (variables: { readonly [name: string]: string | number } | undefined): Variables =>
+  Object.fromEntries(Object.entries(variables ?? {}).map(([name, value]) => [name, typeof value === 'number' ? String(value) : value]));
+
 const MAX_BYTES = 1024 * 1024;
 const ASSIGNMENT =
   /^[ \t]*(?:export[ \t]+)?([\w.-]+)(?:[ \t]*=|:[ \t])[ \t]*((['"`])(?:\\\3|(?!\3)[\s\S])*\3(?=[ \t]*(?:#.*)?$)|[^#\n]*)/gm;

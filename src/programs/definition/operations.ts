@@ -7,7 +7,7 @@ import type { Queries } from '../databases/queries.ts';
 import type { Failover } from '../databases/replicas/cluster.ts';
 import { defaultFaults, type ProgramFault } from '../faults/kinds.ts';
 import { checkedAtLeastOnce } from './at-least-once.ts';
-import { type CheckedService, checkedService, DEPLOYMENT_FIELDS, type DeploymentDefinition } from './definition.ts';
+import { type CheckedService, checkedService, DEPLOYMENT_FIELDS, type DeploymentDefinition, type Runner } from './definition.ts';
 import { namedIn, refuseDefinition } from './deployment.ts';
 import { checkedFaults } from './faults.ts';
 import { checkedUpgrade, type UpgradeFrom, type UpgradeOptions } from './upgrade.ts';
@@ -156,8 +156,13 @@ function checkedComparison(
 }
 
 /** Throws LC_USAGE or LC_FILE. `source` names what holds the definition, and relative paths begin at `base`. */
-export function checkedOperations(given: { readonly [field: string]: unknown }, source: string, base: URL): CheckedOperations {
-  const service = checkedService(given, source, base, OPERATIONS_FIELDS);
+export function checkedOperations(
+  given: { readonly [field: string]: unknown },
+  source: string,
+  base: URL,
+  runner?: Runner,
+): CheckedOperations {
+  const service = checkedService(given, source, base, OPERATIONS_FIELDS, runner);
   const { operations, check, faults = defaultFaults, settleMs = 0, timeoutMs = TIMEOUT_MS } = given;
   for (const [name, operation] of namedIn(operations, 'operations', source))
     if (typeof operation !== 'function') refuseDefinition(source, `\`operations.${name}\` must be a function`);

@@ -7,15 +7,16 @@ import { type DatabaseName, sqlDatabases, sqlTargetOf } from '../databases/datab
 import { type Dialect, readMigrations, type SqlFile } from '../databases/migrations.ts';
 import { SQL_FILE } from '../databases/sql-files/folder.ts';
 import { checkDefinitionFields } from './deployment.ts';
+import { numbersAsText } from './env-file.ts';
 
-/** One of the project's own commands as a step of `setup`. It is simulated like a service, so it reaches no real database. */
+/** One of the project's own commands as a step of `setup`. `simulate` runs Node.js tools like a service, and `check` runs any command. */
 export interface SetupCommand {
   /** As in a script of `package.json`: `'knex migrate:latest'`, `'sequelize-cli db:migrate && node seed.js'`. */
   readonly command: string;
   /** A text is a path, like `entry`. The default is the first service's `cwd`, or else the folder of its `package.json`. */
   readonly cwd?: string | URL;
   /** Variables in addition to those of the first service. */
-  readonly env?: { readonly [name: string]: string };
+  readonly env?: { readonly [name: string]: string | number };
 }
 
 /** The path of a `.sql` file, of a folder of them or of a script; a function; or a command. */
@@ -78,13 +79,19 @@ function checkedCommandStep(given: { readonly [field: string]: unknown }, place:
   const at = (name: string): Place => ({ ...place, field: `${place.field}.${name}` });
   if (typeof command !== 'string' || command.trim() === '')
     throw invalid(at('command'), `must be a command as in a script of package.json, not ${JSON.stringify(command)}`);
-  if (!isRecord(env) || Object.values(env).some((value) => typeof value !== 'string'))
-    throw invalid(at('env'), 'must be an object whose values are strings');
+  if (!isRecord(env) || Object.values(env).some((value) => typeof value !== 'string' && typeof value !== 'number'))
+    throw invalid(at('env'), 'must be an object whose values are strings or numbers');
   if (cwd !== undefined && !isPath(cwd)) throw invalid(at('cwd'), `must be the path of a folder, not ${JSON.stringify(cwd)}`);
   const folder = cwd === undefined ? null : pathOf(cwd, place.base);
   if (folder !== null && statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true)
     throw invalid(at('cwd'), `${String(cwd)} is not a folder`, 'LC_FILE');
-  return { kind: 'command', label: command.trim(), command, cwd: folder && realpathSync(folder), env: env as CommandStep['env'] };
+  return {
+    kind: 'command',
+    label: command.trim(),
+    command,
+    cwd: folder && realpathSync(folder),
+    env: numbersAsText(env as NonNullable<SetupCommand['env']>),
+  };
 }
 
 function checkedPathStep(given: string | URL, databases: readonly DatabaseName[], place: Place): CheckedStep<never> {

@@ -1,6 +1,6 @@
-/** The fields of a service that complete its start command: `node EXECARGV ENTRY ARGS`, in the folder `cwd`. */
+/** The fields of a service that complete its start command: `node EXECARGV ENTRY ARGS` or a line for the shell, in the folder `cwd`. */
 import { existsSync, realpathSync, statSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { LightconeError, type OptionFields } from '../../core/index.ts';
 import { type NodeOption, namesFile, parseNodeOptions } from '../runtime/start/node-options.ts';
@@ -27,6 +27,8 @@ export interface StartCommand {
   readonly cwd: string | null;
   /** An absolute path. */
   readonly envFile?: string;
+  /** The `command` of the service, which has no entry then. */
+  readonly line?: string;
 }
 
 export const START_FIELDS: OptionFields<StartFields> = { execArgv: 'refuse', args: 'refuse', cwd: 'refuse', envFile: 'refuse' };
@@ -60,12 +62,40 @@ export function checkedCommand(given: { readonly [field: string]: unknown }, pat
   return { execArgv, args, cwd, ...(envFile !== undefined && { envFile }) };
 }
 
+/** The folder of the definition, or its parent if that folder is named `lightcone`. */
+export function projectFolderOf(base: URL): string {
+  const folder = resolve(fileURLToPath(new URL('.', base)));
+  return basename(folder) === 'lightcone' ? dirname(folder) : folder;
+}
+
+/** The same as `checkedCommand`, for a service with a `command`. */
+export function checkedShellCommand(given: { readonly [field: string]: unknown }, path: string, source: string, base: URL): StartCommand {
+  const invalid = (what: string): Error => new LightconeError('LC_USAGE', `${source}: \`${path}command\` ${what}`, { source });
+  const { command: line } = given;
+  // The value is not shown, because a command may hold a password.
+  if (typeof line !== 'string' || line.trim() === '' || line.includes('\0'))
+    throw invalid("must be a line for the shell, such as 'bin/rails server'");
+  if (given.entry !== undefined) throw invalid('and `entry` do not go together: leave one out');
+  const ofNode = ['execArgv', 'args'].find((field) => given[field] !== undefined);
+  if (ofNode !== undefined) throw invalid(`and \`${ofNode}\` do not go together: write the arguments into the command`);
+  const checked = checkedCommand(given, path, source, base);
+  return { ...checked, cwd: checked.cwd ?? projectFolderOf(base), line };
+}
+
 export const nodeOptionsOf = ({ execArgv }: StartCommand): readonly NodeOption[] => parseNodeOptions(execArgv).options;
+
+/** The options such as `--env-file=.env`, which a script of `setup` gets too. */
+export const envFileOptionsOf = (command: StartCommand): readonly string[] =>
+  nodeOptionsOf(command).flatMap(({ name, value }) => (name.startsWith('--env-file') ? [`${name}=${value}`] : []));
 
 /** The folder in which the service starts. Null: it needs none in particular. */
 export function startFolderOf(entry: URL, command: StartCommand): string | null {
   const needsFolder = command.envFile !== undefined || nodeOptionsOf(command).some(namesFile);
-  if (command.cwd !== null || !needsFolder) return command.cwd;
+  return command.cwd !== null || !needsFolder ? command.cwd : packageFolderOf(entry);
+}
+
+/** The folder of the entry's `package.json`, or else of the entry. */
+export function packageFolderOf(entry: URL): string {
   const own = dirname(realpathSync(entry));
   for (let folder = own; folder !== dirname(folder); folder = dirname(folder)) if (existsSync(join(folder, 'package.json'))) return folder;
   return own;

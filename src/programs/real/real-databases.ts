@@ -8,9 +8,10 @@ import { addressIn, type DatabaseAddress } from '../databases/addresses.ts';
 import type { RealDatabase } from '../databases/database.ts';
 import { type DatabaseName, databases, sqlTargetOf } from '../databases/databases.ts';
 import { HOST } from '../databases/listening.ts';
+import type { SqlFile } from '../databases/migrations.ts';
 import type { CheckedService, DatabaseAddresses } from '../definition/definition.ts';
 import { withEnvFile } from '../definition/env-file.ts';
-import { nodeOptionsOf, PLAIN_START, startFolderOf } from '../definition/start-fields.ts';
+import { envFileOptionsOf, PLAIN_START, startFolderOf } from '../definition/start-fields.ts';
 import { describeError, failureError } from '../run/failures/failure-report.ts';
 import { lastLines } from '../run/failures/process-log.ts';
 
@@ -36,6 +37,12 @@ export async function startDatabases(names: readonly DatabaseName[], context: St
   return started as DatabaseAddresses;
 }
 
+/** Applies the files of a `setup` step to the first of the databases that takes SQL. */
+export async function runSqlFiles(files: readonly SqlFile[], names: readonly DatabaseName[], addresses: DatabaseAddresses): Promise<void> {
+  const target = sqlTargetOf(names);
+  await target.run(files, addressIn(addresses, target.name).url, (await import(target.library)).default);
+}
+
 const COMMAND_ADVICE = 'use `simulate`, or name the SQL files of that step';
 
 /** Runs the `setup` of a program, if it has one. A script gets `env`. Throws LC_FILE, or LC_USAGE for a command. */
@@ -52,11 +59,8 @@ export async function setUpDatabases(
     }
     try {
       if (step.kind === 'function') await step.run(addresses);
-      else if (step.kind === 'sql') {
-        const target = sqlTargetOf(names);
-        await target.run(step.files, addressIn(addresses, target.name).url, (await import(target.library)).default);
-      } else {
-        const envFiles = nodeOptionsOf(command).flatMap(({ name, value }) => (name.startsWith('--env-file') ? [`${name}=${value}`] : []));
+      else if (step.kind === 'sql') await runSqlFiles(step.files, names, addresses);
+      else {
         const cwd = startFolderOf(entry, command) ?? directory;
         const options = {
           cwd,
@@ -65,7 +69,7 @@ export async function setUpDatabases(
           timeout: SETUP_MS,
           maxBuffer: Number.POSITIVE_INFINITY,
         };
-        await promisify(execFile)(process.execPath, [...envFiles, fileURLToPath(step.url)], options);
+        await promisify(execFile)(process.execPath, [...envFileOptionsOf(command), fileURLToPath(step.url)], options);
       }
     } catch (error) {
       signal.throwIfAborted();

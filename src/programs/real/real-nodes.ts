@@ -5,7 +5,7 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { LightconeError, Random, synchronous } from '../../core/index.ts';
+import { LightconeError, Random } from '../../core/index.ts';
 import { type Address, linkFaults } from '../../nemesis/index.ts';
 import { defineScenario, type Fault, type FaultAction, type FaultKind, type Scenario } from '../../scenario/index.ts';
 import type {
@@ -22,6 +22,7 @@ import { accepts, HOST, listens } from '../databases/listening.ts';
 import { type CheckedProgram, checkedProgram, type DatabaseAddresses, type NodeAddress } from '../definition/definition.ts';
 import { withEnvFile } from '../definition/env-file.ts';
 import { PLAIN_START, startFolderOf } from '../definition/start-fields.ts';
+import { variablesOfEnv } from '../run/environment.ts';
 import { carriedOut, noteRequests } from '../run/operation.ts';
 import { realTimeOf, setUpDatabases, startDatabases } from './real-databases.ts';
 
@@ -53,7 +54,7 @@ export function programSystem(definition: unknown, source: string, base: URL): S
       `${source}: real processes share one machine, so they cannot have a fixed \`port\`: listen on PORT`,
       { source },
     );
-  const named = typeof env === 'object' ? Object.entries(env).find(([, value]) => /\bn[1-9]\d*\b/.test(value)) : undefined;
+  const named = typeof env === 'object' ? Object.entries(env).find(([, value]) => /\bn[1-9]\d*\b/.test(String(value))) : undefined;
   if (nodes > 1 && named !== undefined) {
     const what = `\`env\` gives ${named[0]} names that only simulated nodes have (${named[1]})`;
     throw new LightconeError('LC_USAGE', `${source}: ${what}: let it be a function of their addresses, (self, all) => ({ ... })`, {
@@ -168,7 +169,7 @@ class RealNodes implements RunningSystem {
     const { port, address } = this.#place(node);
     const { env } = this.#program;
     const all = [...this.#places.values()].map((place) => place.address);
-    const own = typeof env === 'function' ? synchronous(env(address, all, this.#databases), '`env` of a program') : env;
+    const own = variablesOfEnv(env, address, all, this.#databases);
     return {
       HOSTNAME: node,
       PORT: String(port),

@@ -30,6 +30,9 @@ const FAULTS: { readonly [interruption in Interruption]: readonly ProgramFault[]
   stall: ['delay', 'pause', 'partition'],
 };
 
+export const interruptionsOf = (faults: readonly ProgramFault[]): readonly Interruption[] =>
+  (Object.keys(FAULTS) as Interruption[]).filter((each) => FAULTS[each].some((kind) => faults.includes(kind)));
+
 /** The number of pairs grows with the square of this. */
 const MOST_OPERATIONS = 60;
 
@@ -41,8 +44,16 @@ function partsOf(
   const program = ownOperationsOf(simulated);
   if (program === null || plan === undefined || experiments === undefined)
     throw new LightconeError('LC_USAGE', `${simulated.program.name} has no \`operations\` to compare with serial runs`);
+  checkOperationCount(program);
+  return { program, plan, experiments };
+}
+
+type NamedOperations = { readonly name: string; readonly operations: object };
+
+/** Throws LC_USAGE. */
+export function checkOperationCount(program: NamedOperations): void {
   const count = Object.keys(program.operations).length;
-  if (count <= MOST_OPERATIONS) return { program, plan, experiments };
+  if (count <= MOST_OPERATIONS) return;
   const advice = 'split them into several programs of operations that share data, or set `compare: false`';
   throw new LightconeError(
     'LC_USAGE',
@@ -52,7 +63,7 @@ function partsOf(
 }
 
 /** Throws LC_USAGE unless the comparison can give a finding of that name. */
-function checkOnly(only: string | undefined, { operations }: CheckedOperations): void {
+export function checkOnly(only: string | undefined, { operations }: NamedOperations): void {
   const [, kind, rest = ''] = /^([\w-]+):?(.*)/s.exec(only ?? '') ?? [];
   const namesOperation = Object.keys(operations).some(
     (name) => rest === name || rest.startsWith(`${name}+`) || rest.startsWith(`${name}:`),
@@ -84,9 +95,8 @@ export async function startComparison(simulated: SearchedProgram, request: Compa
   const { nodes, faults, keepGoing, only, strict } = request;
   checkOnly(only, program);
   const runner = new SimulatedRunner(program, nodes, base ?? (await inTurn(() => plan(1, nodes, []))), experiments);
-  const interruptions = (Object.keys(FAULTS) as Interruption[]).filter((each) => FAULTS[each].some((kind) => faults.includes(kind)));
   const options: ComparisonOptions = {
-    interruptions,
+    interruptions: interruptionsOf(faults),
     keepGoing,
     only,
     strict,

@@ -1,7 +1,6 @@
 /** The findings of one search: one for each cause, apart from those that the definition accepts. */
-import { acceptedReason, findingKinds, type ReviewItem, unusedEntries } from '../../../comparison/index.ts';
+import { acceptedReason, type DescribedFinding, findingKinds, type ReviewItem, unusedEntries } from '../../../comparison/index.ts';
 import type { Finding } from '../finding.ts';
-import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 import type { AcceptedFinding } from './outcome.ts';
 
 type Tables = readonly string[] | undefined;
@@ -11,10 +10,14 @@ const shareTable = (some: Tables, others: Tables): boolean => some?.some((table)
 const areCovered = (some: Tables, others: Tables): boolean =>
   some !== undefined && some.length > 0 && some.every((table) => others?.includes(table));
 
-export class FindingList {
+/** A key-value program has no `accept`. */
+type Accepting = { readonly name: string; readonly accept?: { readonly [name: string]: string } };
+
+/** A finding without an `origin` comes from the comparison. */
+export class FindingList<Listed extends DescribedFinding & Partial<Pick<Finding, 'origin'>> = Finding> {
   readonly #accept: { readonly [name: string]: string };
-  readonly #onFinding: ((finding: Finding) => void) | undefined;
-  readonly #findings = new Map<string, Finding>();
+  readonly #onFinding: ((finding: Listed) => void) | undefined;
+  readonly #findings = new Map<string, Listed>();
   readonly #review = new Map<string, ReviewItem>();
   readonly #accepted = new Map<string, string>();
   /** Of the deadlocks that are findings of the comparison, also accepted ones. */
@@ -23,13 +26,13 @@ export class FindingList {
   readonly #deadlockTables: string[] = [];
 
   /** `onFinding` is told of each new finding that is not accepted. */
-  constructor(simulated: SearchedProgram, onFinding?: (finding: Finding) => void) {
-    this.#accept = ownOperationsOf(simulated)?.accept ?? {};
+  constructor({ program }: { readonly program: Accepting }, onFinding?: (finding: Listed) => void) {
+    this.#accept = program.accept ?? {};
     this.#onFinding = onFinding;
   }
 
   /** A finding with a known `causeId` replaces the earlier state of that finding. */
-  add(finding: Finding): void {
+  add(finding: Listed): void {
     if (this.#repeatsDeadlock(finding)) return;
     this.#noteDeadlock(finding);
     const key = finding.causeId ?? finding.name;
@@ -39,13 +42,13 @@ export class FindingList {
     if (!isKnown) this.#onFinding?.(finding);
   }
 
-  #repeatsDeadlock({ origin, deadlockTables }: Finding): boolean {
+  #repeatsDeadlock({ origin, deadlockTables }: Listed): boolean {
     const listed = [...this.#findings.values()].flatMap((other) => other.deadlockTables ?? []);
     return origin === 'seed' && (shareTable(deadlockTables, listed) || areCovered(deadlockTables, this.#comparedTables));
   }
 
   /** A deadlock of the comparison replaces that of a seed, because its run is smaller and its name says more. If it is accepted, it has to have all its tables. */
-  #noteDeadlock({ origin, name, aliases, deadlockTables = [] }: Finding): void {
+  #noteDeadlock({ origin, name, aliases, deadlockTables = [] }: Listed): void {
     this.#deadlockTables.push(...deadlockTables);
     if (origin === 'seed') return;
     this.#comparedTables.push(...deadlockTables);
@@ -93,7 +96,7 @@ export class FindingList {
   }
 
   /** Wrong data first, and otherwise in the order in which they were found. */
-  get sorted(): readonly Finding[] {
+  get sorted(): readonly Listed[] {
     return [...this.#findings.values()].sort((a, b) => findingKinds.indexOf(a.kind) - findingKinds.indexOf(b.kind));
   }
 

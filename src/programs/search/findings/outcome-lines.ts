@@ -51,7 +51,7 @@ export function outcomeLines({
   rollouts,
   left,
   error,
-}: SearchOutcome): readonly string[] {
+}: SearchOutcome<unknown>): readonly string[] {
   // Without findings, these are the reason of the verdict.
   const gaps = [
     ...(rollouts?.gaps ?? []).map((gap) => `note: ${gap}`),

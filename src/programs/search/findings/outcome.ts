@@ -1,8 +1,7 @@
 /** What the search of a program gives. */
-import type { ReviewItem } from '../../../comparison/index.ts';
+import type { ComparisonResult, ReviewItem } from '../../../comparison/index.ts';
 import type { CampaignResult, Failure, JudgedCampaign } from '../../../simulation/index.ts';
 import type { FaultCoverage } from '../../faults/fault-coverage.ts';
-import type { SimulatedComparisonResult } from '../comparison/compare.ts';
 import type { Finding } from '../finding.ts';
 import type { RolloutCoverage } from '../rollouts/rollout-coverage.ts';
 
@@ -18,9 +17,9 @@ export interface UnconfirmedFinding {
   readonly reason: string;
 }
 
-export interface SearchOutcome {
+export interface SearchOutcome<Found = Finding> {
   /** The violations, in the order of `findingKinds`. */
-  readonly findings: readonly Finding[];
+  readonly findings: readonly Found[];
   /** What only a guess excuses, and the definition does not accept. It does not change the verdict. */
   readonly review?: readonly ReviewItem[];
   readonly unconfirmed: readonly UnconfirmedFinding[];
@@ -28,7 +27,7 @@ export interface SearchOutcome {
   /** The entries of `accept` that nothing matched. Empty unless the search was complete. */
   readonly acceptedNotSeen: readonly string[];
   /** Absent: the serial comparison did not run to a result. */
-  readonly comparison?: SimulatedComparisonResult | undefined;
+  readonly comparison?: ComparisonResult<Found> | undefined;
   /** Present if each seed was a rollout. */
   readonly rollouts?: RolloutCoverage | undefined;
   /** What the search had to cover and did not, because it was stopped. */

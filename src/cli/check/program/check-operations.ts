@@ -1,0 +1,143 @@
+/** `lightcone check FILE` compares the `operations` of a program with serial runs, on real processes. */
+import { dirname, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { LightconeError } from '../../../core/index.ts';
+import { type RealFinding, type RealResult, searchProcesses, whyNoFence } from '../../../processes/index.ts';
+import {
+  checkOnly,
+  checkOperationCount,
+  createRedactor,
+  describeComparison,
+  envFilesAround,
+  type Redactor,
+  redactError,
+  redactorOfSecrets,
+  secretsOfVariable,
+} from '../../../programs/index.ts';
+import { realProgramOf, type TranslatedProgram } from '../../../project/index.ts';
+import type { Arguments } from '../../shell/arguments.ts';
+import { refuseUnwritable } from '../../shell/output-file.ts';
+import { counted, wrapped } from '../../shell/report.ts';
+import { deliverReport } from '../../shell/supervision/handover.ts';
+import type { Io, PendingReport, Verb } from '../../shell/verb.ts';
+import { redactedIo } from '../../simulate/redacted-io.ts';
+import { textIo } from '../../simulate/report-findings.ts';
+import { refuseOtherOptions, searchAsked } from './options.ts';
+import { judgeResult } from './outcome.ts';
+import { oneLine, renderReport } from './report.ts';
+
+/** The services inherit the developer's environment. Of its many variables, only these are taken for secrets. */
+const MAY_BE_SECRET = /PASSWORD|SECRET|TOKEN$|_KEY$|_(URL|URI|DSN)$/;
+
+function redactorFor(envFiles: readonly string[], args: Arguments, io: Io): Redactor {
+  const secrets = [
+    ...args.texts('database').flatMap((url) => secretsOfVariable('DATABASE_URL', url)),
+    ...Object.entries(io.environment).flatMap(([name, value = '']) => (MAY_BE_SECRET.test(name) ? secretsOfVariable(name, value) : [])),
+  ];
+  const [ofFiles, ofOthers] = [createRedactor(envFiles), redactorOfSecrets(secrets)];
+  return (text) => ofOthers(ofFiles(text));
+}
+
+/** Nothing that it prints, writes or throws holds a secret of the project's env files or of `--database`. */
+export async function checkOperations(file: string, exported: unknown, verb: Verb, args: Arguments, io: Io): Promise<number> {
+  refuseOtherOptions(args, verb.options, file);
+  for (const output of ['html', 'junit']) refuseUnwritable(args.text(output));
+  const envFiles = [dirname(file), '.'].flatMap(envFilesAround);
+  // Until the definition has told where its services are.
+  let redact = redactorFor(envFiles, args, io);
+  try {
+    const options = { databaseUrls: args.texts('database'), nodes: args.integer('nodes'), isFenced: !args.has('no-fence') };
+    const program = realProgramOf(exported, file, pathToFileURL(resolve(file)), options);
+    redact = redactorFor([...envFiles, ...program.envFiles], args, io);
+    return await search(file, program, args, redactedIo(io, redact, args.has('json')), redact);
+  } catch (error) {
+    throw redactError(error, (text) => redact(text).split('\n').map(oneLine).join('\n'));
+  }
+}
+
+function announce({ name, services, unreplaced }: TranslatedProgram, args: Arguments, io: Io): void {
+  const only = args.text('only');
+  const instances = counted(services.flatMap((service) => service.instances).length, 'instance');
+  if (!args.has('json'))
+    io.out(
+      wrapped(
+        `Checking ${name} on real processes (${instances}): the comparison with serial runs${only === undefined ? '' : ` for ${only}`}.`,
+        '',
+        io.width,
+      ),
+    );
+  if (!args.has('no-fence')) return;
+  io.err(
+    wrapped(
+      'No fence: the addresses in variables are replaced, but any other address in the project leads to the real server.',
+      '',
+      io.width,
+    ),
+  );
+  if (unreplaced.length > 0) io.err(['These settings cannot be replaced:', ...unreplaced.map((line) => `  ${oneLine(line)}`)].join('\n'));
+}
+
+const messageOf = (error: unknown): string => (error instanceof LightconeError ? `${error.code}: ${error.message}` : String(error));
+
+async function search(file: string, program: TranslatedProgram, args: Arguments, io: Io, redact: Redactor): Promise<number> {
+  const [only, isFenced] = [args.text('only'), !args.has('no-fence')];
+  const { interruptions, keepGoing, limitMs, notTested } = searchAsked(args, program.faults);
+  checkOperationCount(program);
+  checkOnly(only, program);
+  const why = isFenced ? whyNoFence() : null;
+  if (why !== null) throw new LightconeError('LC_ENVIRONMENT', why, { fence: false });
+  announce(program, args, io);
+
+  const startMs = io.nowMs();
+  const circumstances = {
+    keepGoing,
+    notTested: [...program.notTested, ...notTested],
+    isNarrowed: ['only', 'faults', 'nodes'].some((name) => args.has(name)),
+  };
+  const judge = (result: RealResult | undefined, error?: string) =>
+    judgeResult(program, result, { ...circumstances, isInterrupted: io.signal.aborted, error });
+  const reportOf = (result: RealResult | undefined, error?: string): PendingReport => {
+    const labels = (result?.servers ?? []).map((label, i) => [program.databases[i]?.kind, label]);
+    const { name, unreplaced } = program;
+    const engines = labels.length === 0 ? undefined : Object.fromEntries(labels);
+    const seconds = (io.nowMs() - startMs) / 1000;
+    return renderReport(
+      { file, name, judged: judge(result, error), engines, unreplaced, isInterrupted: io.signal.aborted, seconds, args, redact },
+      io,
+    );
+  };
+
+  let sofar: RealResult | undefined;
+  let listed: readonly RealFinding[] = [];
+  const announced = new Set<string>();
+  const onFinding = (_: RealFinding, result: RealResult): void => {
+    sofar = { ...result, left: ['the rest of the search, which was cut off'] };
+    listed = judge(sofar).findings;
+    io.handOver?.(listed.length === 0 ? null : reportOf(sofar));
+    for (const { name, causeId = name } of listed) {
+      if (keepGoing && !announced.has(causeId)) textIo(io, args).out(`found ${oneLine(name)} (serial comparison)`);
+      announced.add(causeId);
+    }
+  };
+  const report = await searchProcesses(program, {
+    isFenced,
+    interruptions,
+    keepGoing,
+    only,
+    strict: args.has('strict'),
+    signal: io.interruption,
+    onStep: (text) => io.progress(oneLine(text)),
+    onProgress(coverage) {
+      const found = listed.length === 0 ? '' : `; ${counted(listed.length, 'finding')}`;
+      io.progress(`comparing with serial runs: ${describeComparison(coverage)}${found}`);
+      return !io.signal.aborted && io.nowMs() - startMs < limitMs;
+    },
+    onFinding,
+  }).then(reportOf, (error: unknown) => {
+    if (io.signal.aborted) return reportOf(sofar);
+    if (listed.length === 0) throw error;
+    return reportOf(sofar, messageOf(error));
+  });
+  io.handOver?.(report);
+  return io.handOver === undefined ? deliverReport(report, io) : report.exit;
+}

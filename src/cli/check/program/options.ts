@@ -1,0 +1,108 @@
+/** The options of `check` for a program with `operations`, and what they ask of the search. */
+import type { Interruption } from '../../../experiments/index.ts';
+import { allProgramFaults, interruptionsOf, type ProgramFault } from '../../../programs/index.ts';
+import { type Arguments, usageError } from '../../shell/arguments.ts';
+import { parseTime } from '../../shell/duration.ts';
+import { rerunCommand } from '../../shell/rerun.ts';
+import type { Option } from '../../shell/verb.ts';
+import { faultsAsked } from '../../simulate/program-options.ts';
+import { untilMs } from '../../simulate/seeds-asked.ts';
+
+const DEFAULT_LIMIT_MS = 30 * 60_000;
+const MOST_INSTANCES = 15;
+/** The interruptions that need no simulated time. */
+const POSSIBLE: readonly Interruption[] = ['kill', 'reset'];
+
+export const programOptions: readonly Option[] = [
+  {
+    name: 'faults',
+    kind: 'text',
+    value: 'KINDS',
+    summary: 'with `operations`: all, none, or a list such as kill,reset; default: the faults of the definition',
+  },
+  {
+    name: 'until',
+    kind: 'text',
+    value: 'WHEN',
+    excludes: ['time'],
+    summary: `with \`operations\`: stop after a time, e.g. 10m, at a \`violation\`, or when all is \`covered\`; default: ${DEFAULT_LIMIT_MS / 60_000}m`,
+  },
+  { name: 'keep-going', kind: 'flag', summary: 'with `operations`: go on after a finding, and list all of them; default: on' },
+  { name: 'no-keep-going', kind: 'flag', excludes: ['keep-going'], summary: 'with `operations`: stop at the first finding' },
+  { name: 'strict', kind: 'flag', summary: 'with `operations`: report what would be listed under "To review" as findings' },
+  { name: 'only', kind: 'text', value: 'NAME', summary: 'with `operations`: repeat one finding or item to review' },
+  {
+    name: 'database',
+    kind: 'text',
+    value: 'URL',
+    repeats: true,
+    summary: 'with `operations`: make a temporary database on this server instead of starting a server; once for each kind',
+  },
+  {
+    name: 'no-fence',
+    kind: 'flag',
+    summary: 'for programs: run without namespaces, so that the services can reach your real servers',
+  },
+];
+
+const SHARED_OPTIONS = ['time', 'nodes', 'json', 'junit', 'html'];
+
+/** Throws LC_USAGE. `name` is a system or a key-value program. */
+export function refuseProgramOptions(args: Arguments, name: string): void {
+  const option = programOptions.find((each) => args.has(each.name))?.name;
+  if (option !== undefined) throw usageError(`--${option} is for programs with \`operations\`, not for ${name}: leave it out`, { option });
+}
+
+/** Throws LC_USAGE for any of `all` that is given and means nothing to a program with `operations`. */
+export function refuseOtherOptions(args: Arguments, all: readonly Option[], file: string): void {
+  const option = all.find(
+    (each) => args.has(each.name) && !programOptions.some(({ name }) => name === each.name) && !SHARED_OPTIONS.includes(each.name),
+  )?.name;
+  if (option !== undefined) throw usageError(`--${option} does not apply to ${file}, which has \`operations\`: leave it out`, { option });
+  const nodes = args.integer('nodes') ?? 1;
+  if (nodes > MOST_INSTANCES) throw usageError(`--nodes takes a number from 1 to ${MOST_INSTANCES} for a program, not ${nodes}`, { nodes });
+}
+
+export interface SearchAsked {
+  readonly interruptions: readonly Interruption[];
+  /** The faults that real processes cannot have, as lines of the report. */
+  readonly notTested: readonly string[];
+  readonly keepGoing: boolean;
+  readonly limitMs: number;
+}
+
+function limitAsked(args: Arguments): number {
+  const [time, until] = [args.text('time'), args.text('until')];
+  if (time !== undefined) return parseTime('time', time);
+  if (until === undefined) return DEFAULT_LIMIT_MS;
+  return until === 'covered' ? Number.POSITIVE_INFINITY : untilMs(until);
+}
+
+/** `defined`: the `faults` of the definition, if it names any. Throws LC_USAGE. */
+export function searchAsked(args: Arguments, defined: readonly ProgramFault[] | undefined): SearchAsked {
+  const faults = args.has('faults') ? faultsAsked(args.text('faults'), allProgramFaults) : defined;
+  const possibleIn = (kinds: readonly ProgramFault[]): readonly Interruption[] =>
+    interruptionsOf(kinds).filter((each) => POSSIBLE.includes(each));
+  const simulated = faults?.filter((kind) => possibleIn([kind]).length === 0).join(', ') ?? 'other than a killed process and a lost answer';
+  return {
+    interruptions: faults === undefined ? POSSIBLE : possibleIn(faults),
+    notTested: simulated === '' ? [] : [`faults that only \`simulate\` has: ${simulated}`],
+    keepGoing: args.has('keep-going') || (args.text('until') !== 'violation' && !args.has('no-keep-going')),
+    limitMs: limitAsked(args),
+  };
+}
+
+const withoutPassword = (url: string): string =>
+  url.replace(/^([^:]+:\/\/[^:/@]*):.*@/s, '$1:PASSWORD@').replace(/([?&]\w*(password|pwd|token)=)[^&]*/gi, '$1PASSWORD');
+
+/** The command with these options, and with those that decide how each run goes. */
+export function commandWith(file: string, args: Arguments, options: Parameters<typeof rerunCommand>[1]): string {
+  const databases = args.texts('database').flatMap((url) => ['--database', withoutPassword(url)]);
+  return rerunCommand(['check', file, ...databases], {
+    ...options,
+    nodes: args.integer('nodes'),
+    faults: args.text('faults'),
+    strict: args.has('strict'),
+    'no-fence': args.has('no-fence'),
+  });
+}

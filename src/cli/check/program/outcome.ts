@@ -1,0 +1,45 @@
+/** The verdict of a search on real processes. */
+import { conclude } from '../../../checkers/index.ts';
+import type { RealFinding, RealProgram, RealResult } from '../../../processes/index.ts';
+import { FindingList } from '../../../programs/index.ts';
+import type { JudgedSearch } from '../../simulate/findings-files.ts';
+
+export interface Circumstances {
+  readonly keepGoing: boolean;
+  /** What the definition or the options ask for, and real processes cannot do. */
+  readonly notTested: readonly string[];
+  /** The options leave out a part of the definition, so an entry of `accept` may still be needed although it matched nothing. */
+  readonly isNarrowed: boolean;
+  readonly isInterrupted: boolean;
+  /** The message of an error that ended the search after a finding. */
+  readonly error?: string | undefined;
+}
+
+/** `comparison` is undefined if the search was interrupted before it had a result. */
+export function judgeResult(
+  program: Pick<RealProgram, 'name' | 'accept'>,
+  comparison: RealResult | undefined,
+  { keepGoing, notTested, isNarrowed, isInterrupted, error }: Circumstances,
+): JudgedSearch<RealFinding> {
+  const list = new FindingList<RealFinding>({ program });
+  for (const finding of comparison?.findings ?? []) list.add(finding);
+  for (const item of comparison?.review ?? []) list.addToReview(item);
+  const notReached = comparison?.left ?? ['all operations'];
+  const left = !keepGoing && !list.isEmpty ? [] : notReached;
+  const gaps = [
+    ...(isInterrupted && left.length > 0 ? ['interrupted'] : []),
+    ...(comparison?.gaps ?? []),
+    ...(left.length === 0 ? [] : [`the search was stopped before it had covered ${left.join(', ')}`]),
+  ];
+  return {
+    findings: list.sorted,
+    review: list.review,
+    unconfirmed: [],
+    accepted: list.accepted,
+    acceptedNotSeen: notReached.length === 0 && gaps.length === 0 && !isNarrowed && error === undefined ? list.acceptedNotSeen : [],
+    comparison,
+    left,
+    error,
+    result: conclude(list.isEmpty ? 'pass' : 'violation', { gaps, limits: [...(comparison?.notTested ?? []), ...notTested] }),
+  };
+}

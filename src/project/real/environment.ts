@@ -1,0 +1,87 @@
+/** The environment of a real process. Later sources win: the developer's own, `envFile`, what Lightcone sets, the definition's `env`. */
+import { delimiter, dirname, join } from 'node:path';
+import { percentDecode } from '../../core/index.ts';
+import { isFolder } from '../../optional-files/index.ts';
+import type { DatabaseKind, Place } from '../../processes/index.ts';
+import {
+  type DatabaseAddresses,
+  databaseVariables,
+  readEnvFile,
+  type ServiceDefinition,
+  type Variables,
+  variablesOfEnv,
+} from '../../programs/index.ts';
+import { nowhere, replaceAddresses } from './replacement.ts';
+
+/** Proxies, the settings of the clients of PostgreSQL and MySQL, and Lightcone's own variables. */
+const NOT_INHERITED = [
+  /^(npm_config_|global_agent_)?((https?|all|ftp|grpc|no)_?)?proxy$/i,
+  /^PG(?!P_)[A-Z][A-Z_]*$/,
+  /^(MYSQL|MARIADB)_(HOST|TCP_PORT|UNIX_PORT|PWD|HOME|GROUP_SUFFIX|TEST_LOGIN_FILE)$/,
+  /^LIGHTCONE_/,
+];
+
+/** The developer's own environment, which tool chains need. */
+export function inheritedVariables(environment: Partial<Variables>): Variables {
+  const isInherited = ([name, value]: [string, string | undefined]): boolean =>
+    value !== undefined && !NOT_INHERITED.some((pattern) => pattern.test(name));
+  return Object.fromEntries(Object.entries(environment).filter(isInherited)) as Variables;
+}
+
+function clientVariables({ databases: { postgres, mysql }, isFenced }: Place): Variables {
+  const url = postgres && new URL(postgres.url);
+  return {
+    // Without a host, libpq takes the socket of the developer's own server.
+    ...(!isFenced && { PGHOST: nowhere('postgres').host }),
+    ...(url && {
+      PGHOST: postgres.host,
+      PGPORT: String(postgres.port),
+      PGUSER: percentDecode(url.username),
+      PGDATABASE: percentDecode(url.pathname.slice(1)),
+    }),
+    ...(mysql && { MYSQL_HOST: mysql.host, MYSQL_TCP_PORT: String(mysql.port) }),
+  };
+}
+
+function lightconeVariables(place: Place, databases: readonly DatabaseKind[]): Variables {
+  const { self } = place;
+  return {
+    HOSTNAME: self.name,
+    PORT: String(self.port),
+    DATA_DIR: self.folder,
+    // A second Rails server refuses to start beside the first one's file.
+    PIDFILE: join(self.folder, 'server.pid'),
+    PYTHONUNBUFFERED: '1',
+    ...databaseVariables(databases, place.databases as DatabaseAddresses),
+    ...clientVariables(place),
+  };
+}
+
+/** Puts the `node_modules/.bin` of the folder and of those above it before the path, as npm does. */
+function withProjectTools(path: string | undefined, cwd: string): string {
+  const folders = [cwd];
+  for (let folder = cwd; folder !== dirname(folder); folder = dirname(folder)) folders.push(dirname(folder));
+  const tools = folders.map((folder) => join(folder, 'node_modules', '.bin')).filter(isFolder);
+  return [...tools, path ?? '/usr/local/bin:/usr/bin:/bin'].join(delimiter);
+}
+
+export interface EnvironmentSources {
+  readonly cwd: string;
+  readonly databases: readonly DatabaseKind[];
+  readonly inherited: Variables;
+  /** What the process may load by itself. */
+  readonly loaded: Variables;
+  readonly envFile: string | undefined;
+  /** The `env` of the program, of the service and of a setup step. */
+  readonly envs: readonly ServiceDefinition['env'][];
+}
+
+export function environmentAt(place: Place, { cwd, databases, inherited, loaded, envFile, envs }: EnvironmentSources): Variables {
+  const defined = envs.map((env) => variablesOfEnv(env, place.self, place.all, place.databases as DatabaseAddresses));
+  const set: Variables = Object.assign(lightconeVariables(place, databases), ...defined);
+  const fromFile = envFile === undefined ? {} : readEnvFile(envFile, set);
+  const merged = Object.entries({ ...inherited, ...fromFile, ...set }).filter(([, value]) => value !== undefined && value !== null);
+  const variables = Object.fromEntries(merged.map(([name, value]) => [name, String(value)]));
+  const replaced = place.isFenced ? {} : replaceAddresses({ ...loaded, ...variables }, { ...place.databases, mail: place.mail });
+  return { ...variables, ...replaced, PATH: withProjectTools(variables.PATH, cwd) };
+}

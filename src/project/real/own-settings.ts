@@ -1,0 +1,106 @@
+/** What the project's own settings say about its servers: the environment, env files, compose files and configuration files. */
+import { basename, relative } from 'node:path';
+import { isFile } from '../../optional-files/index.ts';
+import type { DatabaseKind, RealDatabase } from '../../processes/index.ts';
+import { foldersUpFrom, readEnvFile, type Variables } from '../../programs/index.ts';
+import { kindAtPort, usualPortOf } from '../database-kinds.ts';
+import { findCompose } from '../settings/compose.ts';
+import { type Address, findAddresses } from './addresses.ts';
+import { type AddressInFile, readConfiguration } from './config-files.ts';
+import { resolveKind } from './replacement.ts';
+
+export interface OwnSettings {
+  /** From all sources. */
+  readonly addresses: readonly Address[];
+  /** What a service may load by itself: its env files, and the defaults in its configuration files. */
+  readonly loaded: Variables;
+  /** The addresses in configuration files that no variable replaces. */
+  readonly literals: readonly AddressInFile[];
+}
+
+const EXAMPLE_FILE = /(^|[._-])(ex[ae]mpl[eo]|sample|template|tpl|dist|schema)([._-]|$)/i;
+
+/** A higher rank wins, as in the usual loaders. */
+function rankOf(path: string): number {
+  const name = basename(path);
+  return /^\.env(\.dev(elopment)?)?(\.local)?$/.test(name) ? 1 + Number(name.includes('.dev')) + 2 * Number(name.endsWith('.local')) : 0;
+}
+
+/** A file that cannot be read cannot be read by a service either. */
+function variablesIn(path: string, environment: Variables): Variables {
+  try {
+    return isFile(path) ? readEnvFile(path, environment, 'dotenv-expand') : {};
+  } catch {
+    return {};
+  }
+}
+
+/** `folders` are those in which services and setup steps start. `envFiles` begins with the nearest. */
+export function readOwnSettings(folders: readonly string[], envFiles: readonly string[], environment: Variables): OwnSettings {
+  const files = [...new Set(envFiles)]
+    .toSorted((a, b) => rankOf(b) - rankOf(a))
+    .map((path) => ({ path, variables: variablesIn(path, environment) }));
+  const own = files.filter(({ path }) => !EXAMPLE_FILE.test(basename(path))).map(({ variables }) => variables);
+  const configuration = readConfiguration(folders);
+  const loaded: Variables = Object.assign({}, configuration.defaults, ...own.toReversed());
+  const { compose } = findCompose(folders.flatMap(foldersUpFrom), { ...loaded, ...environment });
+  const published = (compose?.databases ?? []).flatMap(({ kind, publishedPorts }) =>
+    publishedPorts.map((port) => ({ kind, port, host: undefined, socket: undefined, needsTls: false })),
+  );
+  const sources = [environment, ...files.map(({ variables }) => variables), compose?.variables ?? {}];
+  const replaceable = new Set(
+    findAddresses(configuration.defaults).flatMap((address) => Object.keys(address.replace({ host: '', port: 1 }))),
+  );
+  return {
+    addresses: [...published, ...sources.flatMap(findAddresses), ...configuration.addresses],
+    loaded,
+    literals: configuration.addresses.filter(({ variable }) => variable === undefined || !replaceable.has(variable)),
+  };
+}
+
+type Routes = Pick<RealDatabase, 'ports' | 'socketPaths' | 'needsTls'>;
+
+/**
+ * The ports and sockets that have to lead to one of the program's `databases`. A port belongs to the first address that has it.
+ * `reserved` are the ports of services and of outside calls.
+ */
+export function routesTo(
+  kind: DatabaseKind,
+  databases: readonly DatabaseKind[],
+  addresses: readonly Address[],
+  reserved: readonly number[],
+): Routes {
+  const own = addresses.filter((address) => resolveKind(address, databases) === kind);
+  const ownsPort = (port: number): boolean => own.includes(addresses.find((address) => address.port === port) as Address);
+  const isFree = (port: number): boolean =>
+    !reserved.includes(port) && port !== usualPortOf(kind) && !databases.some((other) => other === kindAtPort(port));
+  const socketPaths = own.flatMap(({ socket, port = usualPortOf(kind) }) => {
+    if (socket === undefined) return [];
+    // libpq takes the folder of the socket.
+    return kind === 'postgres' && !socket.includes('.s.PGSQL.') ? `${socket.replace(/\/$/, '')}/.s.PGSQL.${port}` : socket;
+  });
+  return {
+    ports: [...new Set(own.flatMap(({ port }) => port ?? []))].filter((port) => ownsPort(port) && isFree(port)),
+    socketPaths: [...new Set(socketPaths)],
+    needsTls: own.some(({ needsTls }) => needsTls),
+  };
+}
+
+/** One line for each setting that may lead to a real server without the fence. `variables` are those that the services get. */
+export function describeUnreplaced(
+  { literals, loaded }: OwnSettings,
+  variables: Variables,
+  databases: readonly DatabaseKind[],
+): readonly string[] {
+  const inFiles = literals.map(({ path, line, host = 'localhost', port, socket }) => {
+    return `${relative('.', path)}:${line} names ${socket ?? (port === undefined ? host : `${host}:${port}`)}`;
+  });
+  const withoutPort = findAddresses({ ...loaded, ...variables }).flatMap((address) => {
+    const { variable, missingPort } = address;
+    const kind = resolveKind(address, databases);
+    const isServed = kind === 'mail' || databases.some((each) => each === kind);
+    if (missingPort === undefined || !isServed || /^(PG|MYSQL_)HOST$/.test(variable)) return [];
+    return `${variable} has no port beside it: a service that does not read ${missingPort} reaches the usual port of this machine`;
+  });
+  return [...inFiles, ...withoutPort];
+}

@@ -1,0 +1,242 @@
+/** Turns a user's definition into the program that the runner of real processes takes. */
+import type { Command, Launch, RealDatabase, RealProgram, RealService, RealSetupStep, Stub } from '../../processes/index.ts';
+import {
+  type CheckedOperations,
+  checkedOperations,
+  type DatabaseAddresses,
+  envFileOptionsOf,
+  envFilesAround,
+  envFilesOf,
+  hasOwnOperations,
+  type OperationsDefinition,
+  type ProgramFault,
+  packageFolderOf,
+  parseAddress,
+  readEnvFile,
+  refuseDefinition,
+  runSqlFiles,
+  type ServiceDefinition,
+  type StartCommand,
+  type Variables,
+} from '../../programs/index.ts';
+import { type Address, findAddresses } from './addresses.ts';
+import { environmentAt, inheritedVariables } from './environment.ts';
+import { nodeCommand } from './node-command.ts';
+import { describeUnreplaced, readOwnSettings, routesTo } from './own-settings.ts';
+import { serverUrlsOf } from './server-urls.ts';
+
+export interface RealProgramOptions {
+  /** The values of `--database`. */
+  readonly databaseUrls?: readonly string[] | undefined;
+  /** The number of instances of the first service. */
+  readonly nodes?: number | undefined;
+  /** The default is true. */
+  readonly isFenced?: boolean | undefined;
+}
+
+/** A program with what its report needs to know of the definition. */
+export interface TranslatedProgram extends RealProgram {
+  /** Undefined if the definition names none. */
+  readonly faults: readonly ProgramFault[] | undefined;
+  /** What the definition asks for and real processes cannot do. */
+  readonly notTested: readonly string[];
+  /** The settings that may lead to a real server. Empty within the fence. */
+  readonly unreplaced: readonly string[];
+  /** The files whose secrets no output may show. */
+  readonly envFiles: readonly string[];
+}
+
+/** One process alone may serve one request after the other, so that nothing overlaps. */
+const DEFAULT_INSTANCES = 2;
+/** The ports of HTTP, of mail and of the services. No database gets them, whatever a setting seems to say. */
+const RESERVED_PORTS = [25, 80, 443, 465, 587, 8080];
+
+type Endpoint = NonNullable<ReturnType<typeof parseAddress>>;
+
+interface Service {
+  readonly name: string;
+  /** What the names of its instances begin with. */
+  readonly prefix: string;
+  readonly entry: URL;
+  readonly start: StartCommand & { readonly cwd: string };
+  readonly env: ServiceDefinition['env'];
+  readonly port: RealService['port'];
+  /** Undefined if the definition names no number. */
+  readonly nodes: number | undefined;
+}
+
+function servicesOf(program: CheckedOperations, given: OperationsDefinition): readonly Service[] {
+  const startOf = ({ entry, command }: Pick<CheckedOperations, 'entry' | 'command'>): Pick<Service, 'entry' | 'start'> => ({
+    entry,
+    start: { ...(command as StartCommand), cwd: command?.cwd ?? packageFolderOf(entry) },
+  });
+  if (given.services === undefined)
+    return [{ name: 'default', prefix: 'n', ...startOf(program), env: undefined, port: given.port, nodes: given.nodes }];
+  return Object.entries(given.services).map(([name, { env, port, nodes }]) => {
+    const instance = program.instances?.find(({ service }) => service === name) as Pick<CheckedOperations, 'entry' | 'command'>;
+    return { name, prefix: `${name}-`, ...startOf(instance), env, port, nodes };
+  });
+}
+
+const shellCommand = (line: string, cwd: string): Command => ({ file: 'sh', args: ['-c', line], cwd });
+
+type LaunchOf = (service: Service, command: Command, env?: Variables) => Launch;
+
+function setupOf(
+  { setupSteps, databases }: CheckedOperations,
+  first: Service,
+  launchOf: LaunchOf,
+  source: string,
+): readonly RealSetupStep[] {
+  const { cwd } = first.start;
+  return (setupSteps?.steps ?? []).map((step): RealSetupStep => {
+    const { label } = step;
+    switch (step.kind) {
+      case 'command':
+        return { label, ...launchOf(first, shellCommand(step.command, step.cwd ?? cwd), step.env) };
+      case 'module':
+        return { label, ...launchOf(first, nodeCommand(step.url, { execArgv: envFileOptionsOf(first.start), args: [], cwd }, source)) };
+      case 'sql':
+        return { label, run: (addresses) => runSqlFiles(step.files, databases, addresses as DatabaseAddresses) };
+      default:
+        return { label, run: (addresses) => step.run(addresses as DatabaseAddresses) };
+    }
+  });
+}
+
+function simulatedOnly({ replicas, engine, check, upgrade }: CheckedOperations): readonly string[] {
+  const parts = [
+    [check, '`check`, which was not run'],
+    [replicas, '`replicas`: lag and fail-over'],
+    [upgrade.from, '`upgradeFrom`: the rollout'],
+    [engine, '`engine`: the databases were real servers'],
+  ] as const;
+  return parts.flatMap(([field, what]) => (field === undefined ? [] : `${what} (only \`simulate\` uses that field)`));
+}
+
+/** Throws LC_USAGE if two services would need the same port of this machine. */
+function checkFixedPorts(services: readonly Service[], source: string): void {
+  const clash = services.find(({ port }, i) => typeof port === 'number' && services.findIndex((other) => other.port === port) < i);
+  if (clash !== undefined)
+    refuseDefinition(source, `without the fence, two services cannot both have \`port\` ${clash.port}: let ${clash.name} listen on PORT`);
+}
+
+/** The variables that the definition gives before any address is known. */
+const staticVariablesOf = (program: CheckedOperations, { env, start: { envFile } }: Service): Variables => {
+  const sources = [envFile === undefined ? {} : readEnvFile(envFile), ...[program.env, env].filter((each) => typeof each === 'object')];
+  return Object.fromEntries(sources.flatMap(Object.entries).map(([name, value]) => [name, String(value)]));
+};
+
+function databasesOf(
+  program: CheckedOperations,
+  found: readonly Address[],
+  reserved: readonly number[],
+  serverUrls: ReadonlyMap<string, string>,
+): readonly RealDatabase[] {
+  const { databases, servers } = program;
+  const named = databases.flatMap((kind) =>
+    (servers?.[kind]?.addresses ?? []).map((address) => ({
+      ...(parseAddress(address) as Endpoint),
+      kind,
+      socket: undefined,
+      needsTls: false,
+    })),
+  );
+  const isNamed = (port: number): boolean => named.some((address) => address.port === port);
+  return databases.map((kind) => ({
+    kind,
+    names: servers?.[kind]?.databases ?? [],
+    users: servers?.[kind]?.users ?? [],
+    settings: servers?.[kind]?.settings ?? {},
+    ...routesTo(
+      kind,
+      databases,
+      [...named, ...found],
+      reserved.filter((port) => !isNamed(port)),
+    ),
+    serverUrl: serverUrls.get(kind),
+  }));
+}
+
+/** Throws LC_USAGE or LC_FILE. `source` names what holds the definition, and relative paths begin at `base`. */
+export function realProgramOf(definition: unknown, source: string, base: URL, options: RealProgramOptions = {}): TranslatedProgram {
+  if (!hasOwnOperations(definition))
+    refuseDefinition(source, 'its default export must be a program with `operations`, and with `command`, `entry` or `services`');
+  const given = definition as OperationsDefinition;
+  const program = checkedOperations({ ...given }, source, base, 'processes');
+  if (given.compare === false)
+    refuseDefinition(
+      source,
+      '`lightcone check` compares with serial runs, which `compare: false` turns off: leave it out, or use `lightcone simulate`',
+    );
+  const { databaseUrls = [], isFenced = true } = options;
+  const { databases } = program;
+  const services = servicesOf(program, given);
+  const front =
+    services.find(({ port }) => port !== null) ??
+    refuseDefinition(source, 'every service has `port: null`, so no operation can reach any: leave that out for the first');
+  if (!isFenced) checkFixedPorts(services, source);
+
+  const steps = program.setupSteps?.steps ?? [];
+  const folders = [
+    ...services.map(({ start }) => start.cwd),
+    ...steps.flatMap((step) => (step.kind === 'command' ? (step.cwd ?? []) : [])),
+  ];
+  const envFiles = [...new Set([...folders.flatMap(envFilesAround), ...envFilesOf(program)])];
+  const inherited = inheritedVariables(process.env);
+  const settings = readOwnSettings(folders, envFiles, inherited);
+  const defined = services.map((service) => staticVariablesOf(program, service));
+  const launchOf: LaunchOf = ({ start: { envFile }, env: own }, command, env) => ({
+    command,
+    environment: (place) =>
+      environmentAt(place, { cwd: command.cwd, databases, inherited, loaded: settings.loaded, envFile, envs: [program.env, own, env] }),
+  });
+
+  const wanted = (service: Service): number =>
+    service === front ? (options.nodes ?? service.nodes ?? DEFAULT_INSTANCES) : (service.nodes ?? 1);
+  const reduced = services.filter((service) => !isFenced && typeof service.port === 'number' && wanted(service) > 1);
+  const realServiceOf = (service: Service): RealService => {
+    const { name, prefix, entry, start, port } = service;
+    const command = start.line === undefined ? nodeCommand(entry, start, source) : shellCommand(start.line, start.cwd);
+    const instances = Array.from({ length: reduced.includes(service) ? 1 : wanted(service) }, (_, i) => `${prefix}${i + 1}`);
+    return { name, instances, port, ...launchOf(service, command) };
+  };
+  const hostPorts = (program.checkedHosts ?? []).map(({ port }) => port);
+  const reserved = [...RESERVED_PORTS, ...hostPorts, ...services.flatMap(({ port }) => port ?? [])];
+  const { name, state, prepare, operations, check, timeoutMs, settleMs, allowUncaught, atLeastOnce, ignore, accept } = program;
+  return {
+    name,
+    services: services.map(realServiceOf),
+    databases: databasesOf(
+      program,
+      [...defined.flatMap(findAddresses), ...settings.addresses],
+      reserved,
+      serverUrlsOf(databaseUrls, databases, source),
+    ),
+    setup: setupOf(program, services[0] as Service, launchOf, source),
+    hosts: new Map((program.checkedHosts ?? []).map(({ origin, stub }) => [origin, stub as Stub])),
+    mailHosts: (program.mailHosts ?? []).map(({ address, stub }) => ({
+      ...(parseAddress(address) as Endpoint),
+      stub: stub as Stub | null,
+    })),
+    state,
+    prepare: prepare as RealProgram['prepare'],
+    operations: operations as RealProgram['operations'],
+    check,
+    timeoutMs,
+    settleMs,
+    allowUncaught,
+    atLeastOnce,
+    ignore,
+    accept,
+    faults: given.faults,
+    notTested: [
+      ...simulatedOnly(program),
+      ...reduced.map(
+        ({ name, port }) => `races between instances of ${name}: without the fence, its fixed \`port\` ${port} allows only one`,
+      ),
+    ],
+    unreplaced: isFenced ? [] : describeUnreplaced(settings, Object.assign({}, inherited, ...defined), databases),
+    envFiles,
+  };
+}
