@@ -15,12 +15,14 @@ export const root = fileURLToPath(new URL('..', import.meta.url));
  */
 export const layers: { readonly [module: string]: number } = {
   core: 0,
+  'cache-folder': 0,
   'real-time': 0,
   'lazy-packages': 0,
   'optional-files': 0,
   'shell-words': 0,
   timeout: 0,
   clocks: 1,
+  'server-addresses': 1,
   trace: 1,
   scenario: 1,
   ordering: 1,

@@ -8,12 +8,14 @@ export {
   SLOW_ROW_MS,
   SLOW_STATEMENT_MS,
 } from './contents.ts';
+export { queryMongodb } from './mongodb/ask.ts';
 export { openMongodbStore } from './mongodb/contents.ts';
 export { BINLOG_SETTINGS } from './mysql/change-log.ts';
 export { openMysqlStore } from './mysql/contents.ts';
 export type { ConnectMysql } from './mysql/own-session.ts';
 export { SYSTEM_DATABASE } from './mysql/schema.ts';
 export { openPostgresStore, openPostgresStores } from './postgres/contents.ts';
+export { queryRedis } from './redis/ask.ts';
 export { openRedisStore } from './redis/contents.ts';
 export { READ_KEYS } from './redis/key-reader.ts';
 export {

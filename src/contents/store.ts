@@ -3,10 +3,8 @@ import { isUtf8 } from 'node:buffer';
 import { LightconeError } from '../core/index.ts';
 import { type Change, COUNTER_RANGE, type Contents, type Json, type JsonObject, MOST_CHANGES, MOST_COUNTERS } from './contents.ts';
 
-export interface ServerAddress {
-  readonly host: string;
-  readonly port: number;
-}
+/** A TCP address, or the path of a Unix socket. */
+export type ServerAddress = { readonly host: string; readonly port: number } | { readonly path: string };
 
 /** Runs a statement, and returns its rows. */
 export type SqlSession = (text: string, values: readonly unknown[]) => Promise<unknown[]>;

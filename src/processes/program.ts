@@ -75,6 +75,10 @@ export interface RealDatabase {
   readonly socketPaths: readonly string[];
   /** The project's settings demand TLS. */
   readonly needsTls: boolean;
+  /** MongoDB only: the `replicaSet` of the project's own settings. A driver refuses a server whose set has another name. */
+  readonly replicaSet?: string | undefined;
+  /** MongoDB only: the passwords in the project's own settings, decoded. With SCRAM the server has to prove that it knows the password. */
+  readonly passwords?: readonly string[] | undefined;
   /** From `--database`: Lightcone makes a database of its own on that server, and starts no temporary one. */
   readonly serverUrl?: string | undefined;
 }

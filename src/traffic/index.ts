@@ -48,6 +48,7 @@ export {
   encodeCommand,
   isDocument,
   MongodbMessages,
+  mongodbSplitter,
   timestampOf,
   timestampValue,
   withOwnTypes,
@@ -77,8 +78,9 @@ export { POSTGRES_PORT, postgresInWords } from './postgres/in-words.ts';
 export { errorField, fatal, type Message, messagesIn, PostgresMessages, query, startup, textsIn, VERSION } from './postgres/messages.ts';
 export { PostgresRequests } from './postgres/requests.ts';
 export { valuesAt } from './postgres/values.ts';
-export { RedisDecoder } from './redis/decoder.ts';
+export { lengthOfRedisValue, RedisDecoder } from './redis/decoder.ts';
 export { REDIS_PORT, redisInWords, SENTINEL_PORT } from './redis/in-words.ts';
+export { withoutRedisCredentials } from './redis/login.ts';
 export { redisRequests } from './redis/requests.ts';
 export {
   asFormerly,
@@ -92,6 +94,6 @@ export {
 } from './requests.ts';
 export { accessesOf } from './sql-access.ts';
 export { requestOfSql } from './sql-requests.ts';
-export { type Token, tokensOf } from './sql-text.ts';
+export { splitStatements, type Token, tokensOf } from './sql-text.ts';
 export { patternOfPath, withoutValues, withoutValuesInNames } from './values.ts';
 export { webSocketInWords } from './web-socket.ts';

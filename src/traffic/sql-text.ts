@@ -43,6 +43,12 @@ export function tokensOf(sql: string, parameters: readonly (string | null)[] = [
   return tokens;
 }
 
+/** Cuts the text after each semicolon that is outside of strings, names and comments. Joined, the pieces are the text again. */
+export function splitStatements(sql: string): readonly string[] {
+  const ends = [...sql.matchAll(TOKEN)].filter(([token]) => token === ';').map(({ index }) => index + 1);
+  return [0, ...ends].map((start, i) => sql.slice(start, ends[i]));
+}
+
 const isWord = (token: Token | undefined, ...words: readonly string[]): boolean => token?.kind === 'word' && words.includes(token.value);
 const isSign = (token: Token | undefined, sign: string): boolean => token?.kind === 'sign' && token.value === sign;
 const joined = (tokens: readonly Token[]): string => tokens.map(({ shown, afterSpace }) => (afterSpace ? ` ${shown}` : shown)).join('');

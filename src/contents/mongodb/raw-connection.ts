@@ -68,7 +68,7 @@ export class RawConnection {
   }
 
   #connect(): Socket {
-    const socket = connect(this.#address.port, this.#address.host).setNoDelay(true);
+    const socket = connect(this.#address).setNoDelay(true);
     const splitter = new MessageSplitter(BODY_OFFSET, (head) => head.readInt32LE());
     socket.on('data', (piece: Buffer) => {
       for (const message of splitter.add(piece)) this.#waiting.shift()?.resolve(message.subarray(BODY_OFFSET));

@@ -71,9 +71,9 @@ function readDump(socket: Duplex, requests: Buffer[], advice: string): Promise<r
   });
 }
 
-function dumpFromSimulator({ host, port }: ServerAddress, start: Position): Promise<readonly Buffer[]> {
+function dumpFromSimulator(address: ServerAddress, start: Position): Promise<readonly Buffer[]> {
   const requests = [loginPacket(), queryPacket(DECLARE_CAPABILITY), dumpPacket(start)];
-  return readDump(connect(port, host).setNoDelay(true), requests, 'let root open one more connection without a password');
+  return readDump(connect(address).setNoDelay(true), requests, 'let root open one more connection without a password');
 }
 
 async function dumpFromRealServer(server: RealMysql, start: Position): Promise<readonly Buffer[]> {

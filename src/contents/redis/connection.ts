@@ -15,8 +15,8 @@ export class RedisConnection {
   #answered = 0;
 
   /** With `onMessage`, the payloads of subscribed channels go there. */
-  constructor({ host, port }: ServerAddress, onMessage?: (payload: Reply) => void) {
-    this.#socket = connect(port, host).setNoDelay(true);
+  constructor(address: ServerAddress, onMessage?: (payload: Reply) => void) {
+    this.#socket = connect(address).setNoDelay(true);
     const parser = new RespParser();
     this.#socket.on('data', (piece: Buffer) => {
       for (const reply of parser.read(piece).map(replyOf)) {

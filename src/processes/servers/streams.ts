@@ -5,8 +5,10 @@ import { TLSSocket } from 'node:tls';
 import type { Endpoint } from '../program.ts';
 import type { Arrival } from './server.ts';
 
-/** The first byte of a TLS connection. */
-export const TLS_HANDSHAKE = 0x16;
+/** The type of the first record, and its major version. */
+const TLS_HANDSHAKE = Buffer.of(0x16, 0x03);
+/** Its minor version follows, and is at least 1. A message of MongoDB with 790 bytes has a zero there. */
+const TLS_HEAD_BYTES = 3;
 
 /** As in a URL. */
 export const authorityOf = ({ host, port }: Endpoint): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;
@@ -49,14 +51,17 @@ export function readMessage(stream: Duplex, lengthOf: (bytes: Buffer) => number 
   });
 }
 
-/** Returns the next byte and leaves it in the stream, or null if the stream ends first. */
-export async function peekByte(stream: Duplex): Promise<number | null> {
-  let first: number | null = null;
+/** Waits for the first bytes, and leaves them in the stream. False if the stream ends first. */
+export async function startsWithTls(stream: Duplex): Promise<boolean> {
+  let isTls = false;
   await readMessage(stream, (bytes) => {
-    first = bytes[0] ?? null;
+    const head = bytes.subarray(0, TLS_HANDSHAKE.length);
+    if (!head.equals(TLS_HANDSHAKE.subarray(0, head.length))) return 0;
+    if (bytes.length < TLS_HEAD_BYTES) return null;
+    isTls = bytes[TLS_HEAD_BYTES - 1] !== 0;
     return 0;
   });
-  return first;
+  return isTls;
 }
 
 /** Returns the decrypted stream, which is paused. It closes if the handshake fails. */
@@ -69,6 +74,10 @@ export function acceptTls(client: Duplex, arrival: Arrival, protocols?: string[]
   });
   return secure.on('error', () => secure.destroy()).pause();
 }
+
+/** For protocols whose clients start TLS without asking. Returns the plain protocol either way. */
+export const decryptIfTls = async (client: Duplex, arrival: Arrival): Promise<Duplex> =>
+  (await startsWithTls(client)) ? acceptTls(client, arrival) : client;
 
 /** The open connections of a server, so that all of them can be closed at once. */
 export class OpenStreams {

@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LightconeError } from '../../core/index.ts';
 import { findServer, type InstalledServer, isRoot, NOBODY, type ServerProgram } from '../../systems/index.ts';
-import type { Command } from '../program.ts';
+import type { Command, RealDatabase } from '../program.ts';
 import type { Keeper, KeptOptions, KeptProcess } from './server.ts';
 
 const START_LIMIT_MS = 120_000;
@@ -19,6 +19,13 @@ export function requireServer(program: ServerProgram, alternative?: string): Ins
     const advice = alternative === undefined ? '' : `; or ${alternative}`;
     throw new LightconeError('LC_ENVIRONMENT', `no temporary ${program.title} can be started: ${(error as Error).message}${advice}`);
   }
+}
+
+/** For a server on which the services could not be kept away from the user's own data. Throws LC_USAGE. */
+export function refuseServerUrl({ serverUrl }: RealDatabase, { title }: ServerProgram, reason: string): void {
+  if (serverUrl === undefined) return;
+  const advice = `leave that URL out and install ${title}, so that Lightcone can start a temporary server`;
+  throw new LightconeError('LC_USAGE', `--database cannot name a server of ${title}, because ${reason}: ${advice}`);
 }
 
 /** Under root, makes the server's user the owner of a file or folder. */

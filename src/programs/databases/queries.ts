@@ -1,18 +1,16 @@
 /** `sql`, `redis` and `mongodb`: how the code of a test reads and writes the databases, over the simulated network. */
 
 import { inspect } from 'node:util';
-import type { SqlSession } from '../../contents/index.ts';
+import { queryMongodb, queryRedis, type SqlSession } from '../../contents/index.ts';
 import { type AddedField, LightconeError, type OptionFields } from '../../core/index.ts';
-import { isDocument } from '../../traffic/index.ts';
+import { isDocument, MONGODB_PORT, REDIS_PORT } from '../../traffic/index.ts';
 import { hostOf } from '../runtime/network/tcp-handle.ts';
 import { checkFieldsInRun } from '../runtime/process/check-fields.ts';
 import { current, type Life, stopRun } from '../runtime/process/life.ts';
 import type { ProgramDatabases } from './addresses.ts';
 import { type DatabaseName, databases, sqlDatabases } from './databases.ts';
 import { databaseOfServices } from './logins/database-routes.ts';
-import { askMongodb } from './mongodb/queries.ts';
 import { DEFAULT_DATABASE } from './mongodb/server.ts';
-import { askRedis } from './redis/queries.ts';
 
 type Word = string | number;
 
@@ -64,7 +62,8 @@ export function createQueries({ databases: available, servers }: ProgramDatabase
     async mongodb<Document>(command: Fields): Promise<Document[]> {
       if (!available.includes('mongodb')) throw misuse("`mongodb` needs `databases: ['mongodb']`");
       if (!isDocument(command)) throw misuse(`\`mongodb\` takes a command, such as { find: 'orders' }, not ${inspect(command)}`);
-      return (await askMongodb(command, defaultDatabase('mongodb') ?? DEFAULT_DATABASE)) as Document[];
+      const database = defaultDatabase('mongodb') ?? DEFAULT_DATABASE;
+      return (await queryMongodb({ host: 'mongodb', port: MONGODB_PORT }, command, database)) as Document[];
     },
     async redis<Reply>(...command: readonly (Word | readonly Word[])[]): Promise<Reply> {
       if (!available.includes('redis')) throw misuse("`redis` needs `databases: ['redis']`");
@@ -72,7 +71,7 @@ export function createQueries({ databases: available, servers }: ProgramDatabase
       for (const word of words)
         if (!['string', 'number', 'bigint'].includes(typeof word))
           throw misuse(`\`redis\` takes strings and numbers, not ${inspect(word)}`);
-      return (await askRedis(words)) as Reply;
+      return (await queryRedis({ host: 'redis', port: REDIS_PORT }, words)) as Reply;
     },
   };
 }

@@ -89,9 +89,12 @@ function lengthOf(head: Buffer): number {
   return length;
 }
 
+/** Splits one direction of a connection into whole messages, without decoding them. */
+export const mongodbSplitter = (): MessageSplitter => new MessageSplitter(HEADER_BYTES, lengthOf);
+
 /** Reads one direction of a connection. */
 export class MongodbMessages {
-  readonly #splitter = new MessageSplitter(HEADER_BYTES, lengthOf);
+  readonly #splitter = mongodbSplitter();
 
   /** Returns the messages that `data` completes. Throws if the bytes break the protocol. */
   add(data: Uint8Array): readonly Message[] {

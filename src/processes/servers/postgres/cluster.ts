@@ -20,7 +20,7 @@ export interface Cluster {
   /** A condition on `pid`, which is true for the sessions of this search. */
   readonly ownSessions: string;
   /** For `pg`. */
-  readonly address: Pick<ClientConfig, 'host' | 'port' | 'ssl'>;
+  readonly address: Pick<ClientConfig, 'host' | 'port' | 'ssl' | 'connectionTimeoutMillis'>;
   /** A paused connection that awaits its first message. */
   dial(): Promise<Duplex>;
   /** Without the templates. */
@@ -31,8 +31,8 @@ export interface Cluster {
   realName(name: string): string;
   /** Who logs in for a client that calls itself `user`. */
   credentialsFor(user: string, mayCreateRole: boolean): Promise<Credentials>;
-  /** Wraps the stream of a client that has logged in. `resolve` returns the database that a login with a name would get. */
-  adapt?(client: Duplex, resolve: (name: string) => string): Duplex;
+  /** Wraps the stream of a client that has logged in. `resolve` returns the database that an unknown name leads to. */
+  adapt?(client: Duplex, database: string, resolve: (name: string) => string): Duplex;
   /** Leaves the server without the databases and users that have been created. */
   reset(): Promise<void>;
   close(): Promise<void>;

@@ -13,6 +13,7 @@ import { connectSession, rowsOf, withSession } from './sessions.ts';
 import { Spares } from './spares.ts';
 import { logIn, readOpening, type ServerLogin, type Startup } from './startup.ts';
 import { openTemporaryCluster } from './temporary-cluster.ts';
+import { openUsersCluster } from './users-cluster.ts';
 
 /** invalid_authorization_specification: the role has been dropped, or may not log in. */
 const BAD_ROLE = '28000';
@@ -69,14 +70,14 @@ class PostgresServer implements DatabaseServer {
         return null;
       }
       client = opening.client;
-      const { server, greeting, error } = await this.#logIn(opening);
+      const { server, greeting, error, database } = await this.#logIn(opening);
       if (error !== null || client.destroyed) {
         server.destroy();
         client.end(greeting).resume();
         return null;
       }
       client.write(greeting);
-      const adapted = this.#cluster.adapt?.(client, (name) => this.#names.withoutAlias(name)) ?? client;
+      const adapted = this.#cluster.adapt?.(client, database, (name) => this.#names.withoutAlias(name)) ?? client;
       return { client: adapted, server, login: opening.bytes };
     } catch (error) {
       client.end(fatal(CONNECTION_FAILURE, `Lightcone cannot log in to ${this.label}: ${(error as Error).message}`)).resume();
@@ -198,7 +199,7 @@ class PostgresServer implements DatabaseServer {
     return this.#routes.get(key) ?? this.#inTurn(async () => this.#routes.get(key) ?? findRoute());
   }
 
-  async #logIn(startup: Startup, mayRetry = true): Promise<ServerLogin> {
+  async #logIn(startup: Startup, mayRetry = true): Promise<ServerLogin & Pick<Route, 'database'>> {
     const key = `${startup.user}\0${startup.database}`;
     const { credentials, database } = await this.#route(key, startup);
     const { version, parameters } = startup;
@@ -207,14 +208,15 @@ class PostgresServer implements DatabaseServer {
     // Spares would miss an ALTER DATABASE of the setup, block its DROP DATABASE, or use up a limit that the test is about.
     const usesSpares = this.#databaseOfServices !== null && !('max_connections' in this.#database.settings || 'replication' in parameters);
     const login = await (usesSpares ? this.#spares.take(startup.bytes.toString('latin1'), connect) : connect());
-    if (login.error?.code !== BAD_ROLE || !mayRetry) return login;
+    if (login.error?.code !== BAD_ROLE || !mayRetry) return { ...login, database };
     this.#routes.delete(key);
     return this.#logIn(startup, false);
   }
 }
 
 export const openPostgresServer: OpenServer = async (database, keeper) => {
-  const cluster = await openTemporaryCluster(database, keeper);
+  const { serverUrl } = database;
+  const cluster = await (serverUrl === undefined ? openTemporaryCluster(database, keeper) : openUsersCluster(serverUrl, database, keeper));
   const server = new PostgresServer(database, cluster);
   await server.createListed();
   return server;

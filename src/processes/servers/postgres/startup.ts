@@ -9,7 +9,7 @@ import type { Duplex } from 'node:stream';
 import { PostgresAuthentication } from '../../../systems/index.ts';
 import { errorField, fatal, startup, textsIn, VERSION } from '../../../traffic/index.ts';
 import type { Arrival } from '../server.ts';
-import { acceptTls, peekByte, readMessage, TLS_HANDSHAKE } from '../streams.ts';
+import { acceptTls, readMessage, startsWithTls } from '../streams.ts';
 import type { Credentials } from './cluster.ts';
 
 export const SSL_REQUEST = 80_877_103;
@@ -51,7 +51,7 @@ function startupOf(client: Duplex, bytes: Buffer): Startup {
 
 export async function readOpening(plain: Duplex, arrival: Arrival, offersTls: boolean): Promise<Opening> {
   // With `sslnegotiation=direct` a client does not ask.
-  let client = (await peekByte(plain)) === TLS_HANDSHAKE ? acceptTls(plain, arrival, ['postgresql']) : plain;
+  let client = (await startsWithTls(plain)) ? acceptTls(plain, arrival, ['postgresql']) : plain;
   let hasRefusedTls = false;
   for (;;) {
     const bytes = await readMessage(client, lengthOfFirst);

@@ -9,7 +9,7 @@ import type { Keeper, KeptProcess } from '../server.ts';
 import { connectTo } from '../streams.ts';
 import { createServerFolder, requireServer, startServer } from '../temporary-server.ts';
 import { type Cluster, type Credentials, USUAL_DATABASE } from './cluster.ts';
-import { createEmptyCluster } from './empty-cluster.ts';
+import { startOnEmptyCluster } from './empty-cluster.ts';
 import { withSession } from './sessions.ts';
 
 const ADMINISTRATOR: Credentials = { user: 'postgres' };
@@ -31,7 +31,7 @@ const DEFAULT_SETTINGS = {
   log_min_error_statement: 'panic',
 };
 
-export function openTemporaryCluster(database: RealDatabase, keeper: Keeper): Promise<Cluster> {
+export async function openTemporaryCluster(database: RealDatabase, keeper: Keeper): Promise<Cluster> {
   const { binary, label } = requireServer(postgresProgram, 'name a running server with --database URL');
   const folder = createServerFolder(keeper, 'postgres');
   const data = join(folder, 'data');
@@ -53,13 +53,15 @@ export function openTemporaryCluster(database: RealDatabase, keeper: Keeper): Pr
     withSession({ ...address, ...ADMINISTRATOR, database: 'template1' }, work);
 
   async function start(): Promise<void> {
-    await createEmptyCluster(keeper, binary, folder, data);
     const probe = (): Promise<void> => administer(async () => {});
     // On SIGQUIT the server ends its children, which have sessions of their own, and removes its System V segment.
-    server = await startServer(keeper, postgresProgram.title, { file: binary, args, cwd: folder }, probe, { signal: 'SIGQUIT' });
+    server = await startOnEmptyCluster(keeper, binary, data, () =>
+      startServer(keeper, postgresProgram.title, { file: binary, args, cwd: folder }, probe, { signal: 'SIGQUIT' }),
+    );
   }
 
-  const cluster: Cluster = {
+  await start();
+  return {
     label,
     owner: ADMINISTRATOR,
     administrator: ADMINISTRATOR,
@@ -98,5 +100,4 @@ export function openTemporaryCluster(database: RealDatabase, keeper: Keeper): Pr
     },
     close: async () => {},
   };
-  return start().then(() => cluster);
 }

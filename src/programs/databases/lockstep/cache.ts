@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync, statfsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { cacheFolder } from '../../runtime/cache/folder.ts';
+import { cacheFolder } from '../../../cache-folder/index.ts';
 import { unlogged } from '../../runtime/cache/results.ts';
 
 const UNFINISHED = 'unfinished-';

@@ -1,18 +1,10 @@
 /** Turns each login of a client of Redis into one of the user `default`, which takes any password. */
 import { encodeCommand, RespParser } from '../../../systems/index.ts';
+import { withoutRedisCredentials } from '../../../traffic/index.ts';
 import type { AdapterLink, ClientAdapter } from '../../runtime/network/routes.ts';
 
 /** Logins come at the start of a write. This bounds the search in a large one. */
 const SEARCHED_BYTES = 4096;
-const ANY_LOGIN = ['AUTH', 'default', '***'];
-
-function withoutCredentials(words: readonly string[]): readonly string[] {
-  const name = words[0]?.toUpperCase();
-  if (name === 'AUTH') return ANY_LOGIN;
-  // `HELLO 3 [AUTH user password] [SETNAME name]`, with the options in either order.
-  const at = words[2]?.toUpperCase() === 'SETNAME' ? 4 : 2;
-  return name === 'HELLO' && words[at]?.toUpperCase() === 'AUTH' ? words.toSpliced(at, 3) : words;
-}
 
 export function rewriteLogins(data: Buffer): Buffer {
   if (!/\$4\r\nauth\r\n/i.test(data.toString('latin1', 0, SEARCHED_BYTES))) return data;
@@ -22,8 +14,7 @@ export function rewriteLogins(data: Buffer): Buffer {
   parser.push(data);
   try {
     for (let command = parser.next(); command !== undefined; command = parser.next()) {
-      const words = withoutCredentials((command as readonly Buffer[]).map((word) => word.toString('latin1')));
-      rewritten.push(encodeCommand(words.map((word) => Buffer.from(word, 'latin1'))));
+      rewritten.push(encodeCommand(withoutRedisCredentials(command as readonly Buffer[])));
       unread = parser.unread;
     }
   } catch {

@@ -19,10 +19,10 @@ import {
 } from 'node:fs';
 import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
+import { cacheFolder, temporaryCacheFolder } from '../../../cache-folder/index.ts';
 import { LightconeError } from '../../../core/index.ts';
 import { isAlive } from '../../../file-lock/index.ts';
 import { namesIn } from '../../../optional-files/index.ts';
-import { cacheFolder, temporaryCacheFolder } from '../../runtime/cache/folder.ts';
 import { unlogged } from '../../runtime/cache/results.ts';
 import { isInPackages } from './paths.ts';
 

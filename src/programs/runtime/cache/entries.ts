@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
-import { cacheFolder } from './folder.ts';
+import { cacheFolder } from '../../../cache-folder/index.ts';
 import { sha256 } from './inputs.ts';
 
 const MOST_BYTES = 2 ** 30;

@@ -7,18 +7,18 @@ import {
   errorInReply,
   foundIn,
   isDocument,
-  MONGODB_PORT,
   MongodbMessages,
   withOwnTypes,
-} from '../../../traffic/index.ts';
+} from '../../traffic/index.ts';
+import type { ServerAddress } from '../store.ts';
 
 /** Runs a command. Returns all documents if it opens a cursor, and otherwise a list of its one reply. */
-export async function askMongodb(command: Document, database: string): Promise<readonly Document[]> {
+export async function queryMongodb(address: ServerAddress, command: Document, database: string): Promise<readonly Document[]> {
   const [messages, found] = [new MongodbMessages(), [] as (readonly Document[])[]];
   const $db = command.$db ?? database;
   // Encoding can throw, and must not leave a socket without a listener for its errors.
   const request = encodeCommand(withOwnTypes({ ...command, $db }) as Document);
-  const socket = connect(MONGODB_PORT, 'mongodb');
+  const socket = connect(address);
   socket.write(request);
   for await (const piece of socket) {
     const [reply] = documentsIn(messages.add(piece as Buffer).map(({ body }) => body));

@@ -1,7 +1,7 @@
 /** The connection behind `redis`. */
 import { connect } from 'node:net';
-import { encodeCommand, RespError, RespParser, type RespValue } from '../../../systems/index.ts';
-import { REDIS_PORT } from '../../../traffic/index.ts';
+import { encodeCommand, RespError, RespParser, type RespValue } from '../../systems/index.ts';
+import type { ServerAddress } from '../store.ts';
 
 function replyOf(value: RespValue): unknown {
   if (value instanceof RespError) return new Error(value.text);
@@ -9,8 +9,8 @@ function replyOf(value: RespValue): unknown {
   return value === null || typeof value === 'number' ? value : value.map(replyOf);
 }
 
-export async function askRedis(command: readonly (string | number)[]): Promise<unknown> {
-  const socket = connect(REDIS_PORT, 'redis');
+export async function queryRedis(address: ServerAddress, command: readonly (string | number)[]): Promise<unknown> {
+  const socket = connect(address);
   socket.write(encodeCommand(command.map(String)));
   const parser = new RespParser();
   for await (const piece of socket) {
