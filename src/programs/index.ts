@@ -15,6 +15,7 @@ export {
 } from './definition/definition.ts';
 export { refuseDefinition } from './definition/deployment.ts';
 export { expandVariables, readEnvFile, type Variables } from './definition/env-file.ts';
+export { loadedVariables, variablesOfFile } from './definition/loaded-variables.ts';
 export {
   type CheckContext,
   type CheckedOperations,
@@ -27,7 +28,7 @@ export {
 export { createRedactor, envFilesAround, envFilesOf, foldersUpFrom, redactorOf } from './definition/secrets/env-secrets.ts';
 export { type Redactor, redactError, redactorOfSecrets, redactValue } from './definition/secrets/redactor.ts';
 export { isSecretVariable, secretsOfVariable } from './definition/secrets/secret-values.ts';
-export { envFileOptionsOf, packageFolderOf, projectFolderOf, type StartCommand } from './definition/start-fields.ts';
+export { envFileOptionsOf, packageFolderOf, type StartCommand } from './definition/start-fields.ts';
 export { type ExplainedRun, explainRun } from './explanation/explain-run.ts';
 export { effectLines, type FaultCoverage } from './faults/fault-coverage.ts';
 export { allProgramFaults, defaultFaults, type ProgramFault, programFaults } from './faults/kinds.ts';

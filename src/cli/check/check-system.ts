@@ -121,6 +121,7 @@ export function rerunOf(name: string, args: Arguments, seed: number, attachment:
     rate: given('rate'),
     workload: given('workload'),
     budget: given('budget'),
+    'no-fence': args.has('no-fence'),
     seed,
     ...(attachment === undefined ? {} : rerunOptions(name, args, attachment.endpoints)),
   });

@@ -1,6 +1,6 @@
 /** `lightcone check` checks whether a real system or a recorded history keeps its promise. */
 import { isolationLevels, modelCheckers, models } from '../../checkers/index.ts';
-import { hasOwnOperations } from '../../programs/index.ts';
+import { hasOwnOperations, isProgram } from '../../programs/index.ts';
 import { timeUnits, traceFormats } from '../../trace/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { listed } from '../shell/listed.ts';
@@ -11,7 +11,7 @@ import { campaignOptions, isCampaign } from './campaign-options.ts';
 import { checkCampaign } from './check-campaign.ts';
 import { checkRecorded } from './check-history.ts';
 import { checkOnce, listScenarios } from './check-system.ts';
-import { inOwnNetwork, needsOwnNetwork } from './own-network.ts';
+import { canHaveOnlyLoopback, inLoopbackNetwork, inOwnNetwork, needsLoopbackNetwork, needsOwnNetwork } from './own-network.ts';
 import { programOptions, refuseProgramOptions } from './program/options.ts';
 import { isHistory, systemIn, systemOf, systemsInWords } from './system-module.ts';
 
@@ -89,6 +89,9 @@ const ofHistory: readonly Option[] = [
   { name: 'initial', kind: 'text', value: 'JSON', summary: 'initial value of every key; default: the value in the history, or null' },
 ];
 
+const NO_NAMESPACE =
+  'This system allows no network namespace: the addresses in variables are replaced, but any other address in the project leads to the real server.';
+
 export const check: Verb = {
   ...listed.check,
   positionals: [
@@ -144,9 +147,13 @@ async function run(args: Arguments, io: Io): Promise<number> {
   }
   const exported = isModule(name) ? await defaultExportOf(name) : undefined;
   if (hasOwnOperations(exported)) return (await import('./program/check-operations.ts')).checkOperations(name, exported, check, args, io);
-  refuseProgramOptions(args, name);
+  refuseProgramOptions(args, name, isProgram(exported));
   const system = isModule(name) ? systemIn(exported, name) : await systemOf(name);
   if (args.text('scenario') === 'list') return listScenarios(system, io);
+  if (isProgram(exported) && needsLoopbackNetwork(args)) {
+    if (canHaveOnlyLoopback()) return inLoopbackNetwork(args, io);
+    io.err(NO_NAMESPACE);
+  }
   if (isCampaign(args)) return checkCampaign(name, system, args, io);
   if (needsOwnNetwork(args)) return inOwnNetwork(args, io);
   return checkOnce(name, system, args, io);

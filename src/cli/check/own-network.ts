@@ -1,8 +1,9 @@
 /**
- * `--links namespaces` runs the same command again in a network of its own, where the kernel's packet filters act as
- * links. Its output is passed on, and Ctrl-C is passed to it once. It ends when this process ends, for whatever reason.
+ * Runs the same command again in a network of its own: for `--links namespaces`, where the kernel's packet filters act as links, and
+ * for a key-value program, whose processes must not reach the developer's servers. Its output is passed on, and Ctrl-C is passed to it
+ * once. It ends when this process ends, for whatever reason.
  */
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { exitCodes, LightconeError } from '../../core/index.ts';
@@ -12,6 +13,10 @@ import type { Arguments } from '../shell/arguments.ts';
 import type { Io } from '../shell/verb.ts';
 
 const LOOK_MS = 100;
+const LOOPBACK_VARIABLE = 'LIGHTCONE_ONLY_LOOPBACK';
+const PROBE_MS = 20_000;
+
+type Launch = ReturnType<typeof namespaceCommand>;
 
 const wanted = (args: Arguments): boolean => args.text('links') === 'namespaces';
 
@@ -25,9 +30,47 @@ const program = (): string => fileURLToPath(new URL('../../../bin/lightcone.js',
 export async function inOwnNetwork(args: Arguments, io: Io): Promise<number> {
   const why = whyNoNamespaces();
   if (why !== null) throw new LightconeError('LC_ENVIRONMENT', `--links namespaces cannot be used here: ${why}`, { links: 'namespaces' });
-  // A process that kills us interrupts it: it still heals and stops what it started.
-  const heir = ['--pdeathsig', 'INT', '--', process.execPath];
-  const { command, args: words, env } = namespaceCommand(programPath('setpriv') as string, [...heir, program(), 'check', ...args.words]);
+  return passOn(namespaceCommand(programPath('setpriv') as string, checkAsHeir(args.words)), io);
+}
+
+/** The arguments of `setpriv`. A process that kills us interrupts the inner command, which still heals and stops what it started. */
+const checkAsHeir = (words: readonly string[]): readonly string[] => [
+  '--pdeathsig',
+  'INT',
+  '--',
+  process.execPath,
+  program(),
+  'check',
+  ...words,
+];
+
+/** Runs `setpriv` in a network that has only loopback. The user keeps their id, because PostgreSQL refuses to run as root. */
+function withOnlyLoopback(words: readonly string[]): Launch {
+  const [unshare, ip, setpriv] = ['unshare', 'ip', 'setpriv'].map((name) => programPath(name) ?? name) as [string, string, string];
+  const isRoot = process.getuid?.() === 0;
+  const user = isRoot ? [] : ['--user', '--map-current-user', '--keep-caps'];
+  const withoutCapabilities = isRoot ? [] : ['--inh-caps=-all', '--ambient-caps=-all'];
+  const script = ['/bin/sh', '-c', '"$0" link set lo up && exec "$@"', ip];
+  return {
+    command: unshare,
+    args: [...user, '--net', '--', ...script, setpriv, ...withoutCapabilities, ...words],
+    env: { [LOOPBACK_VARIABLE]: '1' },
+  };
+}
+
+/** For a key-value program. A queue is reached over the network, and `--links namespaces` brings a network of its own. */
+export const needsLoopbackNetwork = (args: Arguments): boolean =>
+  process.env[LOOPBACK_VARIABLE] === undefined && !args.has('no-fence') && !args.has('queue') && !wanted(args);
+
+export function canHaveOnlyLoopback(): boolean {
+  const { command, args } = withOnlyLoopback(['--', 'true']);
+  return process.platform === 'linux' && spawnSync(command, args, { stdio: 'ignore', timeout: PROBE_MS }).status === 0;
+}
+
+/** Returns the exit code of the inner command. */
+export const inLoopbackNetwork = (args: Arguments, io: Io): Promise<number> => passOn(withOnlyLoopback(checkAsHeir(args.words)), io);
+
+function passOn({ command, args: words, env }: Launch, io: Io): Promise<number> {
   const child = spawn(command, words, {
     stdio: ['ignore', 'pipe', 'pipe'],
     // In a group of its own: the terminal's Ctrl-C comes to us, and from us to it.

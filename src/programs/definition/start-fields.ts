@@ -63,7 +63,7 @@ export function checkedCommand(given: { readonly [field: string]: unknown }, pat
 }
 
 /** The folder of the definition, or its parent if that folder is named `lightcone`. */
-export function projectFolderOf(base: URL): string {
+function projectFolderOf(base: URL): string {
   const folder = resolve(fileURLToPath(new URL('.', base)));
   return basename(folder) === 'lightcone' ? dirname(folder) : folder;
 }

@@ -10,7 +10,6 @@ import { type DatabaseName, databases, sqlTargetOf } from '../databases/database
 import { HOST } from '../databases/listening.ts';
 import type { SqlFile } from '../databases/migrations.ts';
 import type { CheckedService, DatabaseAddresses } from '../definition/definition.ts';
-import { withEnvFile } from '../definition/env-file.ts';
 import { envFileOptionsOf, PLAIN_START, startFolderOf } from '../definition/start-fields.ts';
 import { describeError, failureError } from '../run/failures/failure-report.ts';
 import { lastLines } from '../run/failures/process-log.ts';
@@ -64,7 +63,7 @@ export async function setUpDatabases(
         const cwd = startFolderOf(entry, command) ?? directory;
         const options = {
           cwd,
-          env: { ...process.env, ...withEnvFile(command.envFile, env) },
+          env: { ...process.env, ...env },
           signal,
           timeout: SETUP_MS,
           maxBuffer: Number.POSITIVE_INFINITY,

@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { LightconeError, Random } from '../../core/index.ts';
 import { type Address, linkFaults } from '../../nemesis/index.ts';
 import { defineScenario, type Fault, type FaultAction, type FaultKind, type Scenario } from '../../scenario/index.ts';
+import { clientVariables, replaceAddresses } from '../../server-addresses/index.ts';
 import type {
   ClientOptions,
   ObservedBelief,
@@ -20,7 +21,10 @@ import type {
 import { databaseVariables } from '../databases/addresses.ts';
 import { accepts, HOST, listens } from '../databases/listening.ts';
 import { type CheckedProgram, checkedProgram, type DatabaseAddresses, type NodeAddress } from '../definition/definition.ts';
-import { withEnvFile } from '../definition/env-file.ts';
+import { type Variables, withEnvFile } from '../definition/env-file.ts';
+import { loadedVariables } from '../definition/loaded-variables.ts';
+import { envFilesOf } from '../definition/secrets/env-secrets.ts';
+
 import { PLAIN_START, startFolderOf } from '../definition/start-fields.ts';
 import { variablesOfEnv } from '../run/environment.ts';
 import { carriedOut, noteRequests } from '../run/operation.ts';
@@ -165,18 +169,24 @@ class RealNodes implements RunningSystem {
     return this.#places.get(node) as Place;
   }
 
-  #environmentOf(node: string): { readonly [name: string]: string } {
+  /** No address in it leads to one of the developer's own servers. */
+  #environmentOf(node: string): Variables {
     const { port, address } = this.#place(node);
-    const { env } = this.#program;
+    const { env, command, databases } = this.#program;
     const all = [...this.#places.values()].map((place) => place.address);
     const own = variablesOfEnv(env, address, all, this.#databases);
-    return {
+    const variables = withEnvFile(command?.envFile, {
       HOSTNAME: node,
       PORT: String(port),
       DATA_DIR: address.folder,
-      ...databaseVariables(this.#program.databases, this.#databases),
+      ...databaseVariables(databases, this.#databases),
+      ...clientVariables(this.#databases, false),
       ...own,
-    };
+    });
+    // A process also inherits Lightcone's environment, and may load the env files of its project.
+    const visible = { ...loadedVariables(envFilesOf(this.#program), process.env), ...(process.env as Variables), ...variables };
+    const nodePorts = [...this.#places.values()].flatMap((place) => [place.port, place.address.port]);
+    return { ...variables, ...replaceAddresses(visible, this.#databases, nodePorts) };
   }
 
   setUp(node: string): Promise<void> {
@@ -192,7 +202,7 @@ class RealNodes implements RunningSystem {
       command: process.execPath,
       args: [...command.execArgv, fileURLToPath(entry), ...command.args],
       cwd: startFolderOf(entry, command) ?? address.folder,
-      env: withEnvFile(command.envFile, this.#environmentOf(node)),
+      env: this.#environmentOf(node),
       logFile,
     });
   }

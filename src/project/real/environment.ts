@@ -1,6 +1,5 @@
 /** The environment of a real process. Later sources win: the developer's own, `envFile`, what Lightcone sets, the definition's `env`. */
 import { delimiter, dirname, join } from 'node:path';
-import { percentDecode } from '../../core/index.ts';
 import { isFolder } from '../../optional-files/index.ts';
 import type { DatabaseKind, Place } from '../../processes/index.ts';
 import {
@@ -11,7 +10,7 @@ import {
   type Variables,
   variablesOfEnv,
 } from '../../programs/index.ts';
-import { nowhere, replaceAddresses } from './replacement.ts';
+import { clientVariables, replaceAddresses } from '../../server-addresses/index.ts';
 
 /** Proxies, the settings of the clients of PostgreSQL and MySQL, and Lightcone's own variables. */
 const NOT_INHERITED = [
@@ -28,21 +27,6 @@ export function inheritedVariables(environment: Partial<Variables>): Variables {
   return Object.fromEntries(Object.entries(environment).filter(isInherited)) as Variables;
 }
 
-function clientVariables({ databases: { postgres, mysql }, isFenced }: Place): Variables {
-  const url = postgres && new URL(postgres.url);
-  return {
-    // Without a host, libpq takes the socket of the developer's own server.
-    ...(!isFenced && { PGHOST: nowhere('postgres').host }),
-    ...(url && {
-      PGHOST: postgres.host,
-      PGPORT: String(postgres.port),
-      PGUSER: percentDecode(url.username),
-      PGDATABASE: percentDecode(url.pathname.slice(1)),
-    }),
-    ...(mysql && { MYSQL_HOST: mysql.host, MYSQL_TCP_PORT: String(mysql.port) }),
-  };
-}
-
 function lightconeVariables(place: Place, databases: readonly DatabaseKind[]): Variables {
   const { self } = place;
   return {
@@ -53,7 +37,7 @@ function lightconeVariables(place: Place, databases: readonly DatabaseKind[]): V
     PIDFILE: join(self.folder, 'server.pid'),
     PYTHONUNBUFFERED: '1',
     ...databaseVariables(databases, place.databases as DatabaseAddresses),
-    ...clientVariables(place),
+    ...clientVariables(place.databases, place.isFenced),
   };
 }
 
@@ -82,6 +66,12 @@ export function environmentAt(place: Place, { cwd, databases, inherited, loaded,
   const fromFile = envFile === undefined ? {} : readEnvFile(envFile, set);
   const merged = Object.entries({ ...inherited, ...fromFile, ...set }).filter(([, value]) => value !== undefined && value !== null);
   const variables = Object.fromEntries(merged.map(([name, value]) => [name, String(value)]));
-  const replaced = place.isFenced ? {} : replaceAddresses({ ...loaded, ...variables }, { ...place.databases, mail: place.mail });
+  const replaced = place.isFenced
+    ? {}
+    : replaceAddresses(
+        { ...loaded, ...variables },
+        { ...place.databases, mail: place.mail },
+        place.all.map(({ port }) => port),
+      );
   return { ...variables, ...replaced, PATH: withProjectTools(variables.PATH, cwd) };
 }

@@ -1,13 +1,17 @@
 /** What the project's own settings say about its servers: the environment, env files, compose files and configuration files. */
-import { basename, relative } from 'node:path';
-import { isFile } from '../../optional-files/index.ts';
+import { relative } from 'node:path';
 import type { DatabaseKind, RealDatabase } from '../../processes/index.ts';
-import { foldersUpFrom, readEnvFile, type Variables } from '../../programs/index.ts';
-import { kindAtPort, usualPortOf } from '../database-kinds.ts';
+import { foldersUpFrom, loadedVariables, type Variables, variablesOfFile } from '../../programs/index.ts';
+import {
+  type Address,
+  type AddressInFile,
+  findAddresses,
+  kindAtPort,
+  readConfiguration,
+  resolveKind,
+  usualPortOf,
+} from '../../server-addresses/index.ts';
 import { findCompose } from '../settings/compose.ts';
-import { type Address, findAddresses } from './addresses.ts';
-import { type AddressInFile, readConfiguration } from './config-files.ts';
-import { resolveKind } from './replacement.ts';
 
 export interface OwnSettings {
   /** From all sources. */
@@ -18,36 +22,15 @@ export interface OwnSettings {
   readonly literals: readonly AddressInFile[];
 }
 
-const EXAMPLE_FILE = /(^|[._-])(ex[ae]mpl[eo]|sample|template|tpl|dist|schema)([._-]|$)/i;
-
-/** A higher rank wins, as in the usual loaders. */
-function rankOf(path: string): number {
-  const name = basename(path);
-  return /^\.env(\.dev(elopment)?)?(\.local)?$/.test(name) ? 1 + Number(name.includes('.dev')) + 2 * Number(name.endsWith('.local')) : 0;
-}
-
-/** A file that cannot be read cannot be read by a service either. */
-function variablesIn(path: string, environment: Variables): Variables {
-  try {
-    return isFile(path) ? readEnvFile(path, environment, 'dotenv-expand') : {};
-  } catch {
-    return {};
-  }
-}
-
 /** `folders` are those in which services and setup steps start. `envFiles` begins with the nearest. */
 export function readOwnSettings(folders: readonly string[], envFiles: readonly string[], environment: Variables): OwnSettings {
-  const files = [...new Set(envFiles)]
-    .toSorted((a, b) => rankOf(b) - rankOf(a))
-    .map((path) => ({ path, variables: variablesIn(path, environment) }));
-  const own = files.filter(({ path }) => !EXAMPLE_FILE.test(basename(path))).map(({ variables }) => variables);
   const configuration = readConfiguration(folders);
-  const loaded: Variables = Object.assign({}, configuration.defaults, ...own.toReversed());
+  const loaded: Variables = { ...configuration.defaults, ...loadedVariables(envFiles, environment) };
   const { compose } = findCompose(folders.flatMap(foldersUpFrom), { ...loaded, ...environment });
   const published = (compose?.databases ?? []).flatMap(({ kind, publishedPorts }) =>
     publishedPorts.map((port) => ({ kind, port, host: undefined, socket: undefined, needsTls: false })),
   );
-  const sources = [environment, ...files.map(({ variables }) => variables), compose?.variables ?? {}];
+  const sources = [environment, ...envFiles.map((path) => variablesOfFile(path, environment)), compose?.variables ?? {}];
   const replaceable = new Set(
     findAddresses(configuration.defaults).flatMap((address) => Object.keys(address.replace({ host: '', port: 1 }))),
   );

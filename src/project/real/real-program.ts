@@ -19,7 +19,7 @@ import {
   type StartCommand,
   type Variables,
 } from '../../programs/index.ts';
-import { type Address, findAddresses } from './addresses.ts';
+import { type Address, findAddresses } from '../../server-addresses/index.ts';
 import { environmentAt, inheritedVariables } from './environment.ts';
 import { nodeCommand } from './node-command.ts';
 import { describeUnreplaced, readOwnSettings, routesTo } from './own-settings.ts';

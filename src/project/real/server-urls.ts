@@ -1,7 +1,7 @@
 /** The values of `--database`. No message shows a URL, because it may hold a password. */
 import { LightconeError } from '../../core/index.ts';
 import type { DatabaseKind } from '../../processes/index.ts';
-import { kindNamedIn } from '../database-kinds.ts';
+import { kindNamedIn } from '../../server-addresses/index.ts';
 
 /** Throws LC_USAGE. */
 export function serverUrlsOf(

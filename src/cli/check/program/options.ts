@@ -47,9 +47,9 @@ export const programOptions: readonly Option[] = [
 
 const SHARED_OPTIONS = ['time', 'nodes', 'json', 'junit', 'html'];
 
-/** Throws LC_USAGE. `name` is a system or a key-value program. */
-export function refuseProgramOptions(args: Arguments, name: string): void {
-  const option = programOptions.find((each) => args.has(each.name))?.name;
+/** Throws LC_USAGE. `name` is a system, or a key-value program, which takes only `--no-fence`. */
+export function refuseProgramOptions(args: Arguments, name: string, isKeyValueProgram: boolean): void {
+  const option = programOptions.find((each) => args.has(each.name) && !(isKeyValueProgram && each.name === 'no-fence'))?.name;
   if (option !== undefined) throw usageError(`--${option} is for programs with \`operations\`, not for ${name}: leave it out`, { option });
 }
 

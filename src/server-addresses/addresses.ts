@@ -1,7 +1,7 @@
 /** Finds the addresses of servers in environment variables: URLs, DSNs, and groups such as `DB_HOST` with `DB_PORT`. */
-import type { DatabaseKind } from '../../processes/index.ts';
-import type { Variables } from '../../programs/index.ts';
-import { kindAtPort, kindNamedIn } from '../database-kinds.ts';
+import { type DatabaseKind, kindAtPort, kindNamedIn } from './kinds.ts';
+
+export type Variables = { readonly [name: string]: string };
 
 /** `other`: a database or broker for which Lightcone has no temporary server. */
 export type ServerKind = DatabaseKind | 'mail' | 'other';
@@ -10,7 +10,7 @@ export type ServerKind = DatabaseKind | 'mail' | 'other';
 export interface Target {
   readonly host: string;
   readonly port: number;
-  /** The URL of a database. Its login and parameters replace those of a URL. */
+  /** The URL of a database. It has the user, the name and the parameters that a replaced URL may lack. */
   readonly url?: string;
 }
 
@@ -66,12 +66,12 @@ export function parseLocation(text: string): Location | null {
   return match ? { host: host || undefined, port: portIn(port), socket } : null;
 }
 
-/** A password may hold any character, so the host begins after the last `@` before the parameters. */
-const URL_PARTS = /^([a-z][\w+:.-]*):\/\/(?:([^?]*|[^/?@]*:[^@]*)@)?([^/?;@]*)(\/[^?;@]*)?(?:([?;])(.*))?$/is;
+/** A password may hold any character, so the host begins after the last `@`. After a host with a port, that may be in a parameter. */
+const URL_PARTS = /^([a-z][\w+:.-]*):\/\/(?:([^/?@:]*:(?!\d+[/?][^@]*=).*|[^/?]*)@)?([^/?;@]*)(\/[^?;@]*)?(?:([?;])(.*))?$/is;
 const SOCKET_SCHEME = /^unix$|\+(unix|socket)$/i;
 
 function addressOfUrl(text: string, name: string): AddressInText | null {
-  const [, scheme, , authority = '', path = '', separator = '?', query = ''] = URL_PARTS.exec(text) ?? [];
+  const [, scheme, writtenLogin = '', authority = '', path = '', separator = '?', query = ''] = URL_PARTS.exec(text) ?? [];
   if (scheme === undefined || /^(https?|wss?|file|s3|sqlite.*|jdbc:(sqlite|h2).*)$/i.test(scheme)) return null;
   const kind = serverKindIn(scheme) ?? (/^(tcp|tls|unix|ecto)$/i.test(scheme) ? serverKindIn(name) : undefined);
   if (kind === undefined && !isAboutDatabase(name) && scheme !== 'ecto') return null;
@@ -94,7 +94,9 @@ function addressOfUrl(text: string, name: string): AddressInText | null {
     const withoutTls = [...parameters.keys()].includes('sslmode') ? ['sslmode=disable'] : [];
     const added = ownQuery.split('&').filter((pair) => pair !== '' && !kept.includes(pair));
     const pairs = [...kept, ...withoutTls, ...added];
-    const user = login === undefined || /^jdbc:/i.test(scheme) ? '' : `${login}@`;
+    // Any user can log in to a temporary SQL server, and a service may depend on its user's name.
+    const userName = login === undefined ? '' : writtenLogin.replace(/:.*/s, '') || login;
+    const user = userName === '' || /^jdbc:/i.test(scheme) ? '' : `${userName}@`;
     const database = isSocket || path.length <= 1 ? ownPath : path;
     return `${plain}://${user}${target.host}:${target.port}${database}${pairs.length === 0 ? '' : separator + pairs.join('&')}`;
   };
@@ -156,6 +158,7 @@ export function addressInText(text: string, name: string): AddressInText | null 
 const HOST_ENDINGS = [
   'HOST',
   'HOSTNAME',
+  'HOST_NAME',
   'HOSTADDR',
   'HOSTS',
   'SERVER',
@@ -170,17 +173,27 @@ const HOST_ENDINGS = [
 const PORT_ENDINGS = ['PORT', 'TCP_PORT'];
 const SOCKET_ENDINGS = ['SOCKET', 'SOCKET_PATH', 'UNIX_SOCKET', 'UNIX_PORT'];
 const DRIVER_ENDINGS = ['TYPE', 'DIALECT', 'CONNECTION', 'CLIENT', 'DRIVER', 'ENGINE', 'ADAPTER'];
-/** The last group is a suffix, as in `DB_HOST_REPLICA`. */
-const GROUP_MEMBER = new RegExp(`^(.+?)(${[...SOCKET_ENDINGS, ...PORT_ENDINGS, ...HOST_ENDINGS].join('|')})(_[A-Z\\d]+)?$`);
+/** Such as `DB_`, or `PG` in `PGHOST`. */
+const PREFIX = '.+?_|PG|DB|MYSQL|REDIS|MONGO|SMTP|MAIL';
+/** As in `DB_HOST_REPLICA`. Any other word makes it another setting, as in `EMAIL_HOST_USER`. */
+const SUFFIX =
+  '_(?:\\d+|READ(?:ER|ONLY)?|WRITER?|R[OW]|REPLICA\\d*|PRIMARY|SECONDARY|MASTER|SLAVE|TEST|DEV|DEVELOPMENT|LOCAL|STAGING|PROD|PRODUCTION)';
+const GROUP_MEMBER = new RegExp(`^(${PREFIX})(${[...SOCKET_ENDINGS, ...PORT_ENDINGS, ...HOST_ENDINGS].join('|')})(${SUFFIX})?$`, 'i');
 
-function addressOfGroup(prefix: string, suffix: string, variables: Variables): AddressInVariables | null {
-  const nameOf = (ending: string): string => prefix + ending + suffix;
+interface Group {
+  readonly prefix: string;
+  readonly suffix: string;
+  readonly isLowerCase: boolean;
+}
+
+function addressOfGroup({ prefix, suffix, isLowerCase }: Group, variables: Variables): AddressInVariables | null {
+  const nameOf = (ending: string): string => prefix + (isLowerCase ? ending.toLowerCase() : ending) + suffix;
   const present = (endings: readonly string[]): readonly string[] => endings.map(nameOf).filter((name) => variables[name]);
   const hosts = present(HOST_ENDINGS).flatMap((name) => {
     const location = parseLocation(variables[name] as string);
     // `URL` and `ADDRESS` also name what is no server.
     const isServer =
-      location !== null && (!/URL/.test(name) || location.port !== undefined) && !/^(true|false|null|\d+)$/.test(location.host ?? '');
+      location !== null && (!/URL/i.test(name) || location.port !== undefined) && !/^(true|false|null|\d+)$/.test(location.host ?? '');
     return isServer ? [{ name, ...location }] : [];
   });
   const ports = present(PORT_ENDINGS).filter((name) => portIn(variables[name]) !== undefined);
@@ -224,9 +237,11 @@ export function findAddresses(variables: Variables): readonly AddressInVariables
   });
   const groups = new Map(
     Object.keys(variables).flatMap((name) => {
-      const [, prefix, , suffix = ''] = GROUP_MEMBER.exec(name) ?? [];
-      return prefix === undefined ? [] : [[`${prefix} ${suffix}`, { prefix, suffix }] as const];
+      const [, prefix, ending = '', suffix = ''] = GROUP_MEMBER.exec(name) ?? [];
+      if (prefix === undefined) return [];
+      const group: Group = { prefix, suffix, isLowerCase: ending === ending.toLowerCase() };
+      return [[JSON.stringify(group), group] as const];
     }),
   );
-  return [...inValues, ...[...groups.values()].flatMap(({ prefix, suffix }) => addressOfGroup(prefix, suffix, variables) ?? [])];
+  return [...inValues, ...[...groups.values()].flatMap((group) => addressOfGroup(group, variables) ?? [])];
 }

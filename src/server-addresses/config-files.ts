@@ -3,10 +3,17 @@
  * line: a setting belongs to the lines above it that are indented less, to its section, and to the name of its file.
  */
 import { basename, join } from 'node:path';
-import { entriesOf } from '../../optional-files/index.ts';
-import type { Variables } from '../../programs/index.ts';
-import { textOfFile } from '../files.ts';
-import { type Address, addressInText, isAboutDatabase, parseLocation, portIn, type ServerKind, serverKindIn } from './addresses.ts';
+import { entriesOf, readText } from '../optional-files/index.ts';
+import {
+  type Address,
+  addressInText,
+  isAboutDatabase,
+  parseLocation,
+  portIn,
+  type ServerKind,
+  serverKindIn,
+  type Variables,
+} from './addresses.ts';
 
 export interface AddressInFile extends Address {
   readonly path: string;
@@ -21,6 +28,7 @@ export interface Configuration {
   readonly defaults: Variables;
 }
 
+const MAX_FILE_BYTES = 256 * 1024;
 const MOST_FILES = 200;
 const MOST_FOLDERS = 400;
 const DEEPEST = 5;
@@ -70,32 +78,45 @@ const VARIABLE = /(?:env\w*(?:\.\w+)?\s*[([]\s*['"]|env\.|config\(['"]|\$\{)([A-
 function readValue(text: string): Pick<Setting, 'value' | 'variable'> {
   const [, variable, rest = text] = VARIABLE.exec(text) ?? [];
   const quoted = /(['"`])(.*?)\1/.exec(rest);
-  if (variable === undefined) return { variable, value: (quoted?.[2] ?? rest.replace(/\s+#.*|[\s,;)]+$/g, '')).trim() };
+  if (variable === undefined) return { variable, value: (quoted?.[2] ?? rest.replace(/\s+#.*|[\s,;)}]+$/g, '')).trim() };
   return { variable, value: /^:-?([^}]*)\}/.exec(rest)?.[1] ?? quoted?.[2] ?? /\b\d{2,5}\b/.exec(rest)?.[0] ?? '' };
+}
+
+/** The places where a further setting begins within a line, as in `{ "host": "db", "port": 5433 }`. */
+const NEXT_IN_LINE = /(?<=(?<!\$)[{[,])(?=\s*['"]?[a-z]\w*['"]?\s*(?::(?![/\d])|=>))/i;
+
+/** Each setting of the text, as if it stood on its own line. Its `indent` also counts the brackets that are open before it. */
+function piecesOf(text: string): readonly { readonly written: string; readonly line: number; readonly indent: number }[] {
+  return text.split('\n').flatMap((whole, index) => {
+    if (whole.trim() === '' || whole.length > LONGEST_LINE || COMMENT.test(whole)) return [];
+    let indent = whole.search(/\S/);
+    return whole.split(NEXT_IN_LINE).map((written) => {
+      const piece = { written: written.trimEnd(), line: index + 1, indent };
+      indent += written.split(/[{[]/).length - written.split(/[}\]]/).length;
+      return piece;
+    });
+  });
 }
 
 function settingsIn(text: string, path: string): readonly Setting[] {
   const settings: Setting[] = [];
-  let section = { key: '', line: 0 };
-  let parents: { readonly indent: number; readonly key: string; readonly line: number }[] = [];
-  // YAML has no quotes, so every word of it is a literal. In code, a word without quotes is a name.
+  let section = { key: '', id: -1 };
+  let parents: { readonly indent: number; readonly key: string; readonly id: number }[] = [];
+  // YAML needs no quotes, so every word of it is a literal. In code, a word without quotes is a name.
   const isCode = /\.(php|py|rb|exs|[cm]?[jt]s)$/.test(path);
-  for (const [index, written] of text.split('\n').entries()) {
-    if (written.trim() === '' || written.length > LONGEST_LINE || COMMENT.test(written)) continue;
-    const line = index + 1;
-    const header = /^\[+([\w. -]+)\]+\s*$/.exec(written)?.[1];
-    if (header !== undefined) section = { key: header, line };
-    const indent = written.search(/\S/);
+  for (const [id, { written, line, indent }] of piecesOf(text).entries()) {
+    const header = /^\[+([\w. -]+)\]+$/.exec(written)?.[1];
+    if (header !== undefined) section = { key: header, id };
     parents = parents.filter((parent) => parent.indent < indent);
-    const [, defined, key = defined, rest = ''] = ASSIGNMENT.exec(written.trimEnd()) ?? [];
+    const [, defined, key = defined, rest = ''] = ASSIGNMENT.exec(written) ?? [];
     if (key !== undefined) {
       const scope = [...parents.map((parent) => parent.key).reverse(), section.key, basename(path)];
-      const block = `${parents.at(-1)?.line ?? section.line} ${key.replace(/[a-z]+$/i, '')}`;
+      const block = `${parents.at(-1)?.id ?? section.id} ${key.replace(/^db_type$|[a-z]+$/i, '')}`;
       const { value, variable } = readValue(rest);
       const isName = isCode && variable === undefined && !/['"`]/.test(rest) && portIn(value) === undefined;
       settings.push({ line, key, value: isName ? '' : value, variable, scope, block });
     }
-    parents.push({ indent, key: key ?? '', line });
+    parents.push({ indent, key: key ?? '', id });
   }
   return settings;
 }
@@ -163,7 +184,7 @@ export function parseConfiguration(text: string, path: string): Configuration {
 /** `folders` are those in which services and setup steps start. */
 export function readConfiguration(folders: readonly string[]): Configuration {
   const paths = [...new Set([...new Set(folders)].flatMap(configFilesIn))].slice(0, MOST_FILES);
-  const files = paths.map((path) => parseConfiguration(textOfFile(path), path));
+  const files = paths.map((path) => parseConfiguration(readText(path, MAX_FILE_BYTES) ?? '', path));
   return {
     addresses: files.flatMap(({ addresses }) => addresses),
     defaults: Object.assign({}, ...files.map(({ defaults }) => defaults).reverse()),

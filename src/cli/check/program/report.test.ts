@@ -1,0 +1,139 @@
+import { describe, expect, it } from 'vitest';
+import type { RealFinding, RealResult } from '../../../processes/index.ts';
+import { parseArguments } from '../../shell/arguments.ts';
+import { recordingIo } from '../../testing.ts';
+import { check } from '../check.ts';
+import { refuseOtherOptions, refuseProgramOptions, searchAsked } from './options.ts';
+import { judgeResult } from './outcome.ts';
+import { renderReport } from './report.ts';
+
+const argumentsOf = (options: string) => parseArguments(check, `program.mjs ${options}`.trim().split(' '));
+
+const RACE: RealFinding = {
+  name: 'race:pay+pay:orders',
+  aliases: ['race:pay+refund:orders'],
+  kind: 'race',
+  summary: 'Two payments of one order both succeed.',
+  details: ['orders: paid twice by hunter2\u001b[2J\n::error::forged'],
+  repeats: { seen: 4, tried: 5 },
+  timeline: Array.from({ length: 40 }, (_, i) => ({
+    instance: `n${1 + (i % 2)}`,
+    operation: i === 21 ? null : 'pay',
+    text: `SELECT ${i} <b>`,
+    source: i === 20 ? 'shop.py:31' : null,
+    isHit: i === 20,
+  })),
+};
+const done = { done: 1, total: 1 };
+const COMPLETE: RealResult = {
+  findings: [],
+  coverage: { operations: done, pairs: done, skippedPairs: 0, triples: { done: 0, total: 0 }, retries: done, experiments: 12 },
+  left: [],
+  gaps: [],
+  notTested: [],
+  notes: [],
+  servers: ['PostgreSQL 15.8'],
+};
+
+function report(result: Partial<RealResult>, options = '', { accept = {}, isInterrupted = false, environment = {} } = {}) {
+  const circumstances = { keepGoing: true, notTested: ['`replicas`'], isNarrowed: false, isInterrupted };
+  const judged = judgeResult({ name: 'shop', accept }, { ...COMPLETE, ...result }, circumstances);
+  const redact = (text: string): string => text.replaceAll('hunter2', '[redacted]');
+  const finished = { file: 'program.mjs', name: 'shop', engines: { postgres: 'PostgreSQL 15.8' }, unreplaced: [], seconds: 2 };
+  const { output, files, exit } = renderReport(
+    { ...finished, judged, isInterrupted, args: argumentsOf(options), redact },
+    recordingIo(environment),
+  );
+  const textOf = (wanted: string): string => output.flatMap(({ stream, text }) => (stream === wanted ? text : [])).join('\n');
+  return { out: textOf('out'), err: textOf('err'), files, exit };
+}
+
+describe('the report of a search on real processes', () => {
+  it('shows a finding with its repeats, the steps around the hit, and the command that repeats it', () => {
+    const { out, exit } = report({ findings: [RACE] }, '--nodes 3 --database postgres://me:s3cret@localhost/x');
+    expect(exit).toBe(1);
+    expect(out).toContain('FINDING 1 of 1  race:pay+pay:orders\n');
+    expect(out).toMatch(/\n {2}> n1 {2}pay +SELECT 20 <b> {2}\(shop\.py:31\)\n {4}n2 {2}\(background\) {2}SELECT 21/);
+    expect(out.match(/SELECT/g)).toHaveLength(14);
+    expect(out).toContain('Seen in 4 of 5 runs.');
+    expect(out).toMatch(
+      /Again: npx lightcone check program.mjs --database '?postgres:\/\/me:PASSWORD@localhost\/x'? --only '?race:pay\+pay:orders'? --nodes 3\n/,
+    );
+    expect(out).toContain('VIOLATION  1 finding in the serial comparison on real processes, in 2.0 s');
+  });
+
+  it('keeps secrets, control characters and line breaks of the services out of every output', () => {
+    const { out, files } = report({ findings: [RACE] }, '--junit a.xml --html a.html');
+    for (const text of [out, ...files.map(({ content }) => content)])
+      expect(text).toContain('paid twice by [redacted] [2J ::error::forged');
+  });
+
+  it('lists the whole timeline in JSON, JUnit and HTML, and annotates on standard error', () => {
+    const { out, err, files } = report({ findings: [RACE] }, '--json --junit a.xml --html a.html', {
+      environment: { GITHUB_ACTIONS: 'true' },
+    });
+    const json = JSON.parse(out);
+    expect(json).toMatchObject({
+      verdict: 'violation',
+      name: RACE.name,
+      fenced: true,
+      not_tested: ['`replicas`'],
+      comparison: { experiments: 12 },
+    });
+    expect(json.findings[0]).toMatchObject({
+      origin: 'comparison',
+      aliases: RACE.aliases,
+      repeats: RACE.repeats,
+      timeline: { length: 40, 20: { hit: true } },
+    });
+    expect(files.map(({ content }) => content.match(/SELECT \d+ &lt;b&gt;/g)?.length)).toEqual([40, 40]);
+    expect(err).toBe(`::error title=lightcone check program.mjs::${RACE.name}: ${RACE.summary}`);
+  });
+
+  it('passes a finding that is accepted under an alias, and lists what is to review', () => {
+    const review = [{ name: 'race:view+view:pages', summary: 'A count differs.', excuse: 'counter', reason: 'it is a counter' }];
+    const { out, exit } = report({ findings: [RACE], review }, '', { accept: { 'race:pay+refund:*': 'known', 'race:gone': 'fixed' } });
+    expect([exit, out.split('\n')[0]]).toEqual([
+      0,
+      'PASS    no violation in the serial comparison on real processes, in 2.0 s; 1 to review',
+    ]);
+    for (const line of ['accepted: race:pay+pay:orders (known)', 'no longer found: race:gone', 'To review:\n  race:view+view:pages'])
+      expect(out).toContain(line);
+  });
+
+  it.each([
+    [{ gaps: ['no two requests overlapped'] }, false, 3, /^UNKNOWN no two requests overlapped/],
+    [{ left: ['3 of 10 pairs'] }, false, 3, /covered 3 of 10 pairs.*To cover the rest: npx lightcone check program.mjs --until covered$/s],
+    [{ left: ['3 of 10 pairs'] }, true, 130, /^UNKNOWN interrupted/],
+  ])('gives no pass for %j', (result, isInterrupted, code, pattern) => {
+    const { out, exit } = report(result, '', { isInterrupted });
+    expect([exit, out]).toEqual([code, expect.stringMatching(pattern)]);
+  });
+});
+
+describe('the options for a program with operations', () => {
+  it.each([
+    ['', undefined, ['kill', 'reset'], /other than a killed process/],
+    ['', ['restart', 'partition'], ['kill'], /has: partition$/],
+    ['--faults reset', ['kill'], ['reset'], /^$/],
+    ['--faults none', undefined, [], /^$/],
+  ] as const)('turns "%s" and the faults %j into interruptions', (options, faults, interruptions, notTested) => {
+    const asked = searchAsked(argumentsOf(options), faults);
+    expect([asked.interruptions, asked.notTested.join()]).toEqual([interruptions, expect.stringMatching(notTested)]);
+  });
+
+  it.each([
+    ['', 1_800_000, true],
+    ['--time 5m --no-keep-going', 300_000, false],
+    ['--until violation', Number.POSITIVE_INFINITY, false],
+  ])('takes the limit from "%s"', (options, limitMs, keepGoing) => {
+    expect(searchAsked(argumentsOf(options), [])).toMatchObject({ limitMs, keepGoing });
+  });
+
+  it('refuses the options of the other kind of subject', () => {
+    expect(() => refuseOtherOptions(argumentsOf('--seed 2'), check.options, 'program.mjs')).toThrow('--seed does not apply to program.mjs');
+    expect(() => refuseProgramOptions(argumentsOf('--strict'), 'etcd', false)).toThrow(
+      '--strict is for programs with `operations`, not for etcd',
+    );
+  });
+});
