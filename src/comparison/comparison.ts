@@ -1,6 +1,7 @@
 /** One comparison from the survey to its result: goes through the pairs and the retries, and collects the findings. */
 
 import { hash } from 'node:crypto';
+import { getOrCreate } from '../core/index.ts';
 import { abilityNeededBy, type Experiment, hasMissedAim, type Outcome, type Runner, type Work } from '../experiments/index.ts';
 import { plural } from '../report/index.ts';
 import { acceptedReason } from './acceptance.ts';
@@ -20,6 +21,9 @@ import { comparesRaces, listUnits, type Unit } from './units.ts';
 
 const NO_EFFECT = 'no operation had an effect in a database, at a host or in later answers (files are not compared), so no race could show';
 const ADD_WRITES = ': add operations that change data, or a `check`';
+
+const FEWER_CASES = 'races within the memory of one instance, and further starting states, because the operations send many statements';
+const MOST_LABELS = 4;
 
 const ABILITY_WORDS = {
   together: 'with requests that begin together',
@@ -47,6 +51,14 @@ const newState = (label: string): UnitState => ({ label, hasFinding: false, less
 /** After a finding, a pair goes on in search of another cause. Further calls, interruptions and repetitions would only show the same. */
 const mayShowAnotherCause = ({ calls, schedule }: Experiment): boolean =>
   (schedule.kind === 'overlap' || schedule.kind === 'together') && calls.length <= 2;
+
+const overlapsOnOneInstance = ({ calls, schedule }: Experiment): boolean =>
+  schedule.kind !== 'redelivery' && calls.length > 1 && calls.every(({ instance }) => instance === calls[0]?.instance);
+
+function listLabels(labels: ReadonlySet<string>): string {
+  const named = [...labels].slice(0, MOST_LABELS).join(', ');
+  return labels.size > MOST_LABELS ? `${named} and ${labels.size - MOST_LABELS} more` : named;
+}
 
 function isAlike(a: Objection, b: Objection): boolean {
   const keyOf = (objection: Objection): string =>
@@ -76,6 +88,8 @@ export class Comparison {
   readonly #crashOfGap = new Map<string, string>();
   readonly #done = { pairs: 0, triples: 0, retries: 0, redeliveries: 0 };
   readonly #limits = new Set<string>();
+  /** In real time: for each ability that the runner lacks, the labels of the units that need it. */
+  readonly #unarranged = new Map<keyof typeof ABILITY_WORDS, Set<string>>();
   /** Null during the survey. */
   #units: readonly Unit[] | null = null;
   #skippedPairs = 0;
@@ -87,12 +101,13 @@ export class Comparison {
     this.#program = program;
     this.#request = request;
     this.#runner = runner;
-    const { timing, abilities, instanceNames } = runner;
+    const { timing, abilities, instanceNames, isRealTime = false } = runner;
     this.#knowledge = {
-      outcomes: new Outcomes(),
+      outcomes: new Outcomes(isRealTime),
       effects: new Effects(program.ignore, instanceNames, timing.setupDateMs),
       timing,
       abilities,
+      isRealTime,
       isAccepted: (name) => acceptedReason(program.accept, name) !== undefined,
     };
     this.#survey = new Survey(this.#knowledge, Object.keys(program.operations), program.settleMs);
@@ -151,6 +166,11 @@ export class Comparison {
       ],
       notTested: [
         ...this.#limits,
+        ...[...this.#unarranged].map(
+          ([needed, labels]) => `${listLabels(labels)} ${ABILITY_WORDS[needed]}, which this runner cannot arrange`,
+        ),
+        ...this.#examiner.limits,
+        ...(this.#survey.isCostly ? [FEWER_CASES] : []),
         ...[...profiles.values()].flatMap(({ untriedChoices }) => untriedChoices ?? []),
         ...(abilities.includes('skip-time') ? [] : [`work that begins more than ${timing.longWaitMs / 1000} s after an answer`]),
         ...never.map((operation) => `${hasRaces ? 'the races of' : 'repetitions after'} ${operation}`),
@@ -290,6 +310,7 @@ export class Comparison {
       survey: this.#survey,
       outcomes: this.#knowledge.outcomes,
       instances: this.#runner.frontCount,
+      servesInTurn: () => this.#runner.servesInTurn === true,
       hasSeveralInstances: this.#runner.hasSeveralInstances,
       addGap: (reason) => this.#gaps.add(reason),
       addLimit: (limit) => this.#limits.add(limit),
@@ -326,9 +347,12 @@ export class Comparison {
     if (this.hasToStop || (state.hasFinding && !mayShowAnotherCause(experiment))) return null;
     const needed = abilityNeededBy(experiment);
     if (needed !== null && !this.#runner.abilities.includes(needed)) {
-      this.#limits.add(`${state.label} ${ABILITY_WORDS[needed]}, which this runner cannot arrange`);
+      const limit = `${state.label} ${ABILITY_WORDS[needed]}, which this runner cannot arrange`;
+      if (this.#runner.isRealTime) getOrCreate(this.#unarranged, needed, () => new Set()).add(state.label);
+      else this.#limits.add(limit);
       return null;
     }
+    if (this.#runner.servesInTurn && overlapsOnOneInstance(experiment)) return null;
     const { outcome, verdict } = yield* this.#examiner.judge(experiment, this.#findings.listedGuessesFor(experiment));
     if (hasMissedAim(experiment, outcome)) this.#missedSteps++;
     if (this.#knowledge.outcomes.hasLostLogin(outcome)) this.#withoutLogin.add(state.label);

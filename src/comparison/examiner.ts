@@ -6,7 +6,7 @@ import { isEmpty } from './effects/difference.ts';
 import type { Trial } from './effects/effects.ts';
 import { refusalLeavesSuccess } from './excuses/refusals.ts';
 import { type ExcuseId, Excuses, isGuess } from './excuses/table.ts';
-import type { ComparisonFinding, Evidence } from './finding.ts';
+import { type ComparisonFinding, type Evidence, labelOfExperiment, nameOf } from './finding.ts';
 import { Judge, type Knowledge, type Objection } from './judge.ts';
 import { joinName } from './name-words.ts';
 
@@ -20,6 +20,7 @@ export type Verdict = readonly Objection[];
 export interface Confirmation {
   readonly objection: Objection;
   readonly runId: number | undefined;
+  readonly repeats?: Evidence['repeats'];
 }
 
 export const isOfData = ({ kind }: Objection): boolean => kind === 'effects' || kind === 'results';
@@ -47,7 +48,18 @@ export function* verdictOf(knowledge: Knowledge, trial: Trial, needsFreshRuns = 
   return doubts.length > 0 ? doubts : [{ ...strict, excuse: guesses[0] as ExcuseId }];
 }
 
+/** In real time: the runs of an experiment on used processes, and the tries on fresh ones. */
+const REPEATS = 4;
+const FRESH_TRIES = 2;
+
+const hasFurtherCall = (objection: Objection): boolean =>
+  objection.kind === 'effects' && objection.difference.extra.some(({ fact }) => fact.kind === 'called');
+
 export class Examiner {
+  /** In real time: what was seen, but could not be followed up. */
+  readonly limits = new Set<string>();
+  /** In real time: the operations whose damage after an interruption has been mended within the longest wait. */
+  readonly #mendedLate = new Set<string>();
   readonly #knowledge: Knowledge;
 
   constructor(knowledge: Knowledge) {
@@ -76,16 +88,48 @@ export class Examiner {
           ? [{ ...experiment, settleMs: settleMs + longWaitMs }]
           : [];
     const lasts = (objection: Objection): boolean => isOfData(objection) && [undefined, suspicion.excuse].includes(objection.excuse);
-    for (const each of isOfData(suspicion) ? later : []) {
+    const isCostly = this.#knowledge.isRealTime === true && schedule.kind === 'retry';
+    const label = labelOfExperiment(experiment);
+    // No wait takes a call back.
+    for (const each of isOfData(suspicion) && !(isCostly && hasFurtherCall(suspicion)) ? later : []) {
+      const isLongest = isCostly && each === later.at(-1);
+      if (isLongest && this.#mendedLate.has(label)) {
+        this.limits.add(`whether ${label} mends every interruption, as it has mended the first within ${recoveryMs / 1000} s`);
+        return [];
+      }
       const { outcome, verdict } = yield* this.judge(each);
       if (this.#knowledge.outcomes.hasLostLogin(outcome)) return null;
-      if (!verdict.some(lasts) && !hasMissedAim(each, outcome)) return verdict;
+      if (verdict.some(lasts) || hasMissedAim(each, outcome)) continue;
+      if (isLongest) this.#mendedLate.add(label);
+      return verdict;
     }
     return [suspicion];
   }
 
-  /** Null if fresh processes do not give the objection. */
+  /** Null if the objection does not come again. */
   *confirm(suspicion: Objection): Work<Confirmation | null> {
+    if (this.#knowledge.isRealTime !== true) return yield* this.#confirmOnFreshProcesses(suspicion);
+    const { outcomes } = this.#knowledge;
+    const { experiment } = suspicion.trial;
+    let [seen, tried, latest] = [1, 1, suspicion];
+    for (; tried < REPEATS; tried++) {
+      const { outcome } = yield* outcomes.run(experiment, outcomes.needsFreshProcesses(experiment) ? 'fresh' : 'any');
+      const verdict = hasMissedAim(experiment, outcome) ? [] : yield* verdictOf(this.#knowledge, { experiment, outcome });
+      const again = verdict.find(({ excuse }) => excuse === suspicion.excuse);
+      if (again !== undefined) [seen, latest] = [seen + 1, again];
+    }
+    // A line to review is not worth a start.
+    if (seen > 1 && suspicion.excuse !== undefined) return { objection: latest, runId: undefined, repeats: { seen, tried } };
+    while (seen > 1 && tried++ < REPEATS + FRESH_TRIES) {
+      const confirmation = yield* this.#confirmOnFreshProcesses(latest);
+      if (confirmation !== null) return { ...confirmation, repeats: { seen: seen + 1, tried } };
+    }
+    const how = seen === 1 ? `once, but not in ${REPEATS - 1} further runs` : `${seen} times, but not on newly started processes`;
+    if (suspicion.excuse === undefined) this.limits.add(`${nameOf(suspicion)}, which was seen ${how}`);
+    return null;
+  }
+
+  *#confirmOnFreshProcesses(suspicion: Objection): Work<Confirmation | null> {
     const { outcomes, effects } = this.#knowledge;
     const { experiment } = suspicion.trial;
     const { outcome, runId } = yield* outcomes.run(experiment, 'own');

@@ -58,6 +58,8 @@ export interface Evidence {
   readonly serial?: Trial;
   /** That of the runner's reply. */
   readonly runId: number | undefined;
+  /** In real time: of `tried` runs of the experiment, `seen` gave the finding. */
+  readonly repeats?: { readonly seen: number; readonly tried: number } | undefined;
 }
 
 export interface ComparisonFinding extends DescribedFinding {

@@ -1,11 +1,13 @@
 /** The serial comparison: which experiment comes next, the judge, and its findings. */
+
+export type { Refusal } from '../experiments/index.ts';
 export { acceptedReason, acceptLine, matchesPattern, unusedEntries } from './acceptance.ts';
 export { Comparison } from './comparison.ts';
 export { crashName } from './crash-name.ts';
 export { EXCUSES } from './excuses/table.ts';
 export { type ComparisonFinding, type DescribedFinding, findingKinds, type ReviewItem } from './finding.ts';
 export { joinName, nameWords } from './name-words.ts';
-export { PreparedRuns, type Refusal } from './prepared-runs.ts';
+export { PreparedRuns } from './prepared-runs.ts';
 export { noRequestToRepeat } from './redelivery/redelivery-cases.ts';
 export type { ComparisonCoverage, ComparisonOptions, ComparisonResult } from './result.ts';
 export type { UnitReport } from './unit-report.ts';

@@ -61,6 +61,8 @@ export interface Knowledge {
   readonly effects: Effects;
   readonly timing: Timing;
   readonly abilities: readonly Ability[];
+  /** As in `Runner`. */
+  readonly isRealTime?: boolean;
   /** Whether the definition accepts the finding of that name. */
   isAccepted(name: string): boolean;
 }

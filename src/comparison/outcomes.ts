@@ -38,6 +38,12 @@ function isDoubtful(experiment: Experiment, outcome: Outcome): boolean {
   );
 }
 
+const aimOf = ({ calls, schedule }: Experiment): string =>
+  JSON.stringify([
+    calls[0]?.operation,
+    schedule.kind === 'overlap' ? schedule.hold.aim : schedule.kind === 'retry' ? schedule.aim : schedule,
+  ]);
+
 export class Outcomes {
   /** Operations whose results depend on the memory of a process. Their experiments always get fresh processes. */
   readonly statefulOperations = new Set<string>();
@@ -50,6 +56,12 @@ export class Outcomes {
   readonly preparedRuns = new PreparedRuns();
   readonly #withoutLogin = new WeakSet<Outcome>();
   readonly #known = new Map<string, { readonly outcome: Outcome; readonly isFresh: boolean }>();
+  /** In real time: the aims that fresh processes have missed too, so that no further start is spent on them. */
+  readonly #unreachableAims: Set<string> | null;
+
+  constructor(isRealTime = false) {
+    this.#unreachableAims = isRealTime ? new Set() : null;
+  }
 
   needsFreshProcesses({ prefix, calls, probes }: Experiment): boolean {
     return [...prefix, ...calls, ...probes].some(({ operation }) => this.statefulOperations.has(operation));
@@ -66,7 +78,11 @@ export class Outcomes {
     const known = this.#known.get(JSON.stringify(experiment));
     if (known !== undefined && (known.isFresh || !needsFresh)) return known.outcome;
     const { outcome, isFresh } = yield* this.run(experiment, needsFresh ? 'fresh' : 'any');
-    return isFresh || !isDoubtful(experiment, outcome) ? outcome : (yield* this.run(experiment, 'fresh')).outcome;
+    if (isFresh || !isDoubtful(experiment, outcome)) return outcome;
+    if (hasMissedAim(experiment, outcome) && this.#unreachableAims?.has(aimOf(experiment)) === true) return outcome;
+    const fresh = (yield* this.run(experiment, 'fresh')).outcome;
+    if (hasMissedAim(experiment, fresh)) this.#unreachableAims?.add(aimOf(experiment));
+    return fresh;
   }
 
   /** Throws a BrokenRun. */

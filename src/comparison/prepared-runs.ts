@@ -2,27 +2,12 @@
  * What the comparison has to mind in a program with `prepare`. It runs once for each set of processes, and makes the same ids and
  * tokens each time, because those runs have the same seed. Only a twin that starts its own processes has another one.
  */
-import { type Answer, type Experiment, type OperationCall, type Outcome, refusesLogin } from '../experiments/index.ts';
+import { type Experiment, type Outcome, type Refusal, refusalsIn } from '../experiments/index.ts';
 
 /** Shorter texts may be part of others by chance. */
 const SHORTEST_VALUE = 8;
 
-export interface Refusal extends Pick<OperationCall, 'operation' | 'instance'> {
-  readonly status: Answer['status'];
-}
-
 const keyOf = ({ operation, instance, status }: Refusal): string => `${operation} ${instance} ${status}`;
-
-function refusalsIn({ prefix, calls, probes }: Experiment, { prefixAnswers, answers, probeAnswers }: Outcome): readonly Refusal[] {
-  const refusalOf = (call: OperationCall | undefined, { status }: Answer): readonly Refusal[] =>
-    call !== undefined && refusesLogin(status) ? [{ operation: call.operation, instance: call.instance, status }] : [];
-  const callOf = ({ id }: Answer): OperationCall | undefined => calls.find((call) => call.id === id);
-  return [
-    ...prefixAnswers.flatMap((answer, i) => refusalOf(prefix[i], answer)),
-    ...answers.flatMap((answer) => refusalOf(callOf(answer), answer)),
-    ...probeAnswers.flatMap((answer, i) => refusalOf(probes[i], answer)),
-  ];
-}
 
 export class PreparedRuns {
   /** What `prepare` made in the first run. */

@@ -1,5 +1,5 @@
 /** What a worker has seen in one unit of the comparison. It is plain data. */
-import type { Refusal } from './prepared-runs.ts';
+import type { Refusal } from '../experiments/index.ts';
 
 export interface UnitReport {
   /** Their names, also those of accepted findings. */

@@ -134,6 +134,15 @@ export interface Experiment {
   readonly isTwin?: boolean;
 }
 
+/** Generated ids begin here. They are easy to tell from amounts and counts. */
+const FIRST_ID = 7_310_101;
+const FIRST_SHORT_ID = 101;
+const IDS_BEFORE_TWIN = 500;
+
+/** Where the counters of the databases begin in an experiment. */
+export const firstIdOf = ({ hasShortIds, isTwin }: Pick<Experiment, 'hasShortIds' | 'isTwin'>): number =>
+  (hasShortIds ? FIRST_SHORT_ID : FIRST_ID) + (isTwin ? IDS_BEFORE_TWIN : 0);
+
 /** The rows of a table that a statement selects. */
 export interface RowFilter {
   /** As in `reads`. */
@@ -174,6 +183,9 @@ export interface ServiceStep extends Aim {
   readonly reads: readonly string[];
   readonly writes: readonly string[];
   readonly filters: readonly RowFilter[];
+  /** On real processes: the operation whose request took it, and the place in the code, as far as they are known. */
+  readonly operation?: string | undefined;
+  readonly source?: string | undefined;
 }
 
 /** How a call ended. */
@@ -198,6 +210,25 @@ export interface Answer {
 /** How services refuse a login that has expired or is unknown. 419 and 440 are those of Laravel's and Microsoft's conventions. */
 const REFUSALS: readonly (number | null)[] = [401, 403, 419, 440];
 export const refusesLogin = (status: number | null): boolean => REFUSALS.includes(status);
+
+export interface Refusal extends Pick<OperationCall, 'operation' | 'instance'> {
+  readonly status: Answer['status'];
+}
+
+/** The calls of an experiment whose login was refused. */
+export function refusalsIn(
+  { prefix, calls, probes }: Experiment,
+  { prefixAnswers, answers, probeAnswers }: Pick<Outcome, 'prefixAnswers' | 'answers' | 'probeAnswers'>,
+): readonly Refusal[] {
+  const refusalOf = (call: OperationCall | undefined, { status }: Answer): readonly Refusal[] =>
+    call !== undefined && refusesLogin(status) ? [{ operation: call.operation, instance: call.instance, status }] : [];
+  const callOf = ({ id }: Answer): OperationCall | undefined => calls.find((call) => call.id === id);
+  return [
+    ...prefixAnswers.flatMap((answer, i) => refusalOf(prefix[i], answer)),
+    ...answers.flatMap((answer) => refusalOf(callOf(answer), answer)),
+    ...probeAnswers.flatMap((answer, i) => refusalOf(probes[i], answer)),
+  ];
+}
 
 export interface OutsideCall extends HostRequest {
   readonly origin: string;

@@ -7,6 +7,7 @@ export {
   type Crash,
   callOfMail,
   type Experiment,
+  firstIdOf,
   hasMissedAim,
   type Interruption,
   MOST_CALLS,
@@ -14,9 +15,11 @@ export {
   type Outcome,
   type OutsideCall,
   type RedeliverySchedule,
+  type Refusal,
   type Repetition,
   type RetrySchedule,
   type RowFilter,
+  refusalsIn,
   refusesLogin,
   type SerialSchedule,
   type ServiceStep,
@@ -26,6 +29,7 @@ export { type Mailbox, MailStore } from './mail/mail-store.ts';
 export { type Mail, parseMail } from './mail/parse-mail.ts';
 export { type Envelope, SmtpSession } from './mail/smtp-session.ts';
 export { plainValue } from './plain-value.ts';
+export { rehearseOperations } from './rehearsal.ts';
 export {
   type Ability,
   abilityNeededBy,
@@ -37,7 +41,7 @@ export {
   type Work,
 } from './runner.ts';
 export { runSchedule } from './schedules.ts';
-export type { GatedClient, Stage, StepControl } from './stage.ts';
+export type { GatedClient, RecordedRequest, Stage, StepControl } from './stage.ts';
 export { LOGIN_ADVICE, Logins } from './state/logins.ts';
 export { snapshotState } from './state/state-snapshot.ts';
 export { copyState, resetState, StubWrites } from './state/test-state.ts';

@@ -62,6 +62,10 @@ export interface Timing {
 
 export interface Runner {
   readonly abilities: readonly Ability[];
+  /** Its runs do not repeat exactly, and experiments and starts are costly. */
+  readonly isRealTime?: boolean;
+  /** It has found that an instance serves one request at a time, so only calls on different instances can overlap. */
+  readonly servesInTurn?: boolean;
   readonly timing: Timing;
   /** Of the instances of all services. Stored rows may hold these names. */
   readonly instanceNames: readonly string[];

@@ -80,12 +80,20 @@ export class StepReader {
     this.#decoder = createDecoder(port);
   }
 
-  add(direction: keyof Decoder, data: Uint8Array): void {
+  /** False after bytes that it could not read. */
+  get isReadable(): boolean {
+    return this.#decoder !== null;
+  }
+
+  /** Returns the exchanges that the bytes begin or end. */
+  add(direction: keyof Decoder, data: Uint8Array): readonly Exchange[] {
     try {
       const exchanges = this.#decoder?.[direction](data) ?? [];
       if (direction === 'received') this.#answered.push(...exchanges);
+      return exchanges;
     } catch {
       this.#decoder = null;
+      return [];
     }
   }
 

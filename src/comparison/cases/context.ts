@@ -11,6 +11,8 @@ export interface CaseContext {
   readonly outcomes: Outcomes;
   /** The number of instances that clients ask. */
   readonly instances: number;
+  /** As in `Runner`. */
+  servesInTurn(): boolean;
   /** Some service has more than one instance. */
   readonly hasSeveralInstances: boolean;
   /** The program's faults include long delays. */

@@ -107,9 +107,9 @@ export function holdPoints(
   otherUse: DataUse,
   isSameInstance: boolean,
 ): readonly ServiceStep[] {
-  const steps = survey.isSmall
-    ? survey.stepsOf(held).filter(({ kind }) => kind !== 'begin')
-    : conflictingSteps(survey, held, other, otherUse);
+  // Real instances share no memory, and their experiments are costly.
+  const triesAll = survey.isSmall && (isSameInstance || survey.knowledge.isRealTime !== true);
+  const steps = triesAll ? survey.stepsOf(held).filter(({ kind }) => kind !== 'begin') : conflictingSteps(survey, held, other, otherUse);
   const points = (survey.isSmall && isSameInstance ? steps : steps.slice(0, -1)).filter(
     (step) => step.peer !== SQLITE && isEarlyOccurrence(step),
   );

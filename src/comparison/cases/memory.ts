@@ -1,5 +1,5 @@
 /** Which operations depend on the memory of a process. Experiments share processes, and only the databases are put back between them. */
-import type { Answer, Work } from '../../experiments/index.ts';
+import type { Answer, Experiment, Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { expand, isNumber, leavesOf } from '../effects/values.ts';
 import { joinUses, MEMORY } from './data-use.ts';
@@ -7,6 +7,15 @@ import type { Profile, Survey } from './survey.ts';
 
 /** A larger number in an answer is probably a time. */
 const LARGEST_COUNT = 1e9;
+
+/** In real time, a stored duration or a short random code differs without any memory. */
+function* differsOnFreshProcesses({ knowledge: { effects, outcomes } }: Survey, experiment: Experiment): Work<boolean> {
+  const first = { experiment, outcome: (yield* outcomes.run(experiment, 'fresh')).outcome };
+  return effects.differBeyondChance(first, {
+    experiment,
+    outcome: (yield* outcomes.run({ ...experiment, isTwin: true }, 'fresh')).outcome,
+  });
+}
 
 /** Finds out whether the operation ends otherwise when the databases are put back and the processes are not. */
 export function* examineMemory(survey: Survey, operation: string, first: Trial): Work<void> {
@@ -19,6 +28,7 @@ export function* examineMemory(survey: Survey, operation: string, first: Trial):
   const hasSameShape =
     first.outcome.answers[0]?.ok === second.outcome.answers[0]?.ok && effects.factsOf(first).length === effects.factsOf(second).length;
   if (hasSameShape && !effects.differBeyondChance(second, yield* survey.tryOut(experiment))) return;
+  if (hasSameShape && survey.knowledge.isRealTime === true && (yield* differsOnFreshProcesses(survey, experiment))) return;
   // A large program is slow to start, so it is worth waiting for its caches to expire instead.
   const rested =
     survey.isSmall || !abilities.includes('skip-time')

@@ -71,6 +71,7 @@ function* overlapCases(context: CaseContext, group: Experiment, solos: readonly 
 /** Operations that share no table, key or host can still share a variable, but only on one instance. */
 export function* sharedVariableCases(context: CaseContext, first: Profile, second: Profile): Work<void> {
   const { survey } = context;
+  if (context.servesInTurn()) return;
   const calls = [first, second].map(({ operation }, i) => survey.callOf({ operation, variant: 0 }, i + 1));
   const group = survey.experimentOf(mergeActions(survey, needsOf(first), needsOf(second)), calls);
   yield* overlapCases(context, group, yield* solosOf(context, group));
@@ -94,7 +95,7 @@ export function* pairCases(context: CaseContext, first: Profile, second: Profile
     shapes.add(shape);
     if (shapes.size === 1 && first === second) yield* ownJobCases(context, solos[0] as Trial);
     yield* overlapCases(context, apart, solos);
-    if (instances === 1 || context.isOver()) continue;
+    if (instances === 1 || context.isOver() || context.servesInTurn()) continue;
     if (survey.isSmall && isEssential) yield* overlapCases(context, beside, yield* solosOf(context, beside));
     else if (shapes.size === 1 && first === second) yield* togetherCases(context, beside, solos);
   }

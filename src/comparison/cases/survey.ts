@@ -54,6 +54,7 @@ const MOST_REPEATED_BYTES = 4_000_000;
 const REPETITIONS = { small: 26, large: 12 };
 /** A program with more operations gets fewer experiments for each pair. */
 const SMALL_PROGRAM = 8;
+const MOST_STEPS_IN_SMALL_PROGRAM = 16;
 
 const actionsOf = (operations: readonly string[]): readonly Action[] => operations.map((operation) => ({ operation, variant: 0 }));
 const succeeded = ({ outcome }: Trial): boolean => outcome.answers.every(({ ok }) => ok);
@@ -62,7 +63,8 @@ export class Survey {
   readonly profiles = new Map<string, Profile>();
   /** For each operation that never succeeded, its first error. */
   readonly failures = new Map<string, string>();
-  readonly isSmall: boolean;
+  /** In real time: an operation sends so many statements that the program counts as large. */
+  isCostly = false;
   /** The longest pause between two polls of a worker. */
   pollMs = 0;
   readonly knowledge: Knowledge;
@@ -81,7 +83,10 @@ export class Survey {
     this.timing = knowledge.timing;
     this.#operations = operations;
     this.#leastSettleMs = settleMs;
-    this.isSmall = operations.length <= SMALL_PROGRAM;
+  }
+
+  get isSmall(): boolean {
+    return this.#operations.length <= SMALL_PROGRAM && !this.isCostly;
   }
 
   get hasPeriodicWork(): boolean {
@@ -218,6 +223,7 @@ export class Survey {
 
   *#profile(operation: string, found: Trial): Work<Profile> {
     const { effects, outcomes } = this.knowledge;
+    this.isCostly ||= this.knowledge.isRealTime === true && this.stepsOf(found.outcome).length > MOST_STEPS_IN_SMALL_PROGRAM;
     yield* examineMemory(this, operation, found);
     const long = yield* this.tryOut({ ...found.experiment, settleMs: this.timing.longWaitMs });
     const lastUs = Math.max(0, ...this.stepsOf(long.outcome).flatMap(({ isBackground, atUs }) => (isBackground ? atUs : [])));

@@ -125,9 +125,9 @@ export class Causes {
   }
 
   /** `notes` follow the details. */
-  add(conflict: Conflict, { runId }: Confirmation, notes: readonly string[]): void {
+  add(conflict: Conflict, confirmation: Confirmation, notes: readonly string[]): void {
     if (this.join(conflict)) return;
-    const finding = findingOf({ objection: conflict.objection, runId }, this.#rules.timing, notes);
+    const finding = findingOf({ ...confirmation, objection: conflict.objection }, this.#rules.timing, notes);
     const namesakes = this.#causes.filter((cause) => cause.finding.name === finding.name && cause.conflict.suffix === conflict.suffix);
     const suffix = namesakes.length === 0 ? conflict.suffix : `${conflict.suffix}-${namesakes.length + 1}`;
     this.#causes.push({ conflict, finding, suffix, windows: [...conflict.windows], damage: new Set(conflict.damage), related: new Map() });

@@ -7,7 +7,7 @@ import { type ComparisonFinding, kindOf, nameOf } from '../finding.ts';
 import { describe } from '../words.ts';
 
 /** `notes` follow the details. */
-export function findingOf({ objection, runId }: Confirmation, timing: Timing, notes: readonly string[]): ComparisonFinding {
+export function findingOf({ objection, runId, repeats }: Confirmation, timing: Timing, notes: readonly string[]): ComparisonFinding {
   const { summary, details } = describe(objection, timing);
   const { experiment, outcome } = objection.trial;
   const deadlockTables = deadlockTablesIn(outcome);
@@ -17,6 +17,6 @@ export function findingOf({ objection, runId }: Confirmation, timing: Timing, no
     summary,
     details: [...details, ...notes],
     ...(deadlockTables.length > 0 && { deadlockTables }),
-    evidence: { experiment, outcome, serial: objection.order, runId },
+    evidence: { experiment, outcome, serial: objection.order, runId, ...(repeats && { repeats }) },
   };
 }

@@ -61,6 +61,9 @@ function parse(bytes: Buffer, from: number): { readonly value: Reply; readonly n
   return { value, next };
 }
 
+/** The length of the first command or reply, or null if it is not complete. */
+export const lengthOfRedisValue = (bytes: Buffer): number | null => parse(bytes, 0)?.next ?? null;
+
 class Values {
   #rest = Buffer.alloc(0);
 

@@ -7,6 +7,7 @@ import {
   callOfMail,
   copyState,
   type Experiment,
+  firstIdOf,
   type OperationCall,
   type Outcome,
   resetState,
@@ -75,10 +76,6 @@ const WARM_UP_MS = 1000;
 const RECONNECT_MS = 5000;
 /** More than a second, so that times in seconds differ. */
 const TWIN_SHIFT_MS = 1700;
-/** Generated ids begin here. They are easy to tell from amounts and counts. */
-const FIRST_ID = 7_310_101;
-const FIRST_SHORT_ID = 101;
-const IDS_BEFORE_TWIN = 500;
 
 export class Session implements Stage {
   readonly instances: Instances;
@@ -318,7 +315,7 @@ export class Session implements Stage {
     const prefixAnswers = await this.#runPrefix(prefix);
     const prefixChanges = prefix.length === 0 ? [] : await contents.takeChanges();
     const tables = calls.every((call) => call.tables !== undefined) ? calls.flatMap((call) => call.tables ?? []) : undefined;
-    await contents.spreadCounters((hasShortIds ? FIRST_SHORT_ID : FIRST_ID) + (isTwin ? IDS_BEFORE_TWIN : 0), tables);
+    await contents.spreadCounters(firstIdOf({ hasShortIds, isTwin }), tables);
     const stateOfProbes = copyState(this.#run.state);
     const hosts = Object.entries(this.#run.hostRequests).map(([origin, requests]) => ({ origin, requests, earlier: requests.length }));
     const earlierMail = this.#run.mail.mailbox.length;

@@ -1,6 +1,6 @@
 /** The trial run of `init program`: starts a program without faults, and then lets a function use it, or runs each operation once. */
 import type { NodeId } from '../../../core/index.ts';
-import type { Experiment, Work } from '../../../experiments/index.ts';
+import { type ExperimentReply, rehearseOperations } from '../../../experiments/index.ts';
 import type { Plan, Subject } from '../../../simulation/index.ts';
 import { type CheckedOperations, checkedOperations, type PrepareContext } from '../../definition/operations.ts';
 import { setupLinesOf } from '../../run/backends.ts';
@@ -125,36 +125,15 @@ export function tryProgram<T>(
   return runTrial({ ...definition, prepare, operations: { none: () => undefined } }, base, () => value, listener);
 }
 
-/**
- * Runs each operation on the data that `prepare` has left, and if it fails there, after the operations before it. `prepare` uses the
- * first instance and the operations use the last, which shows whether the instances share their data. The value says why an
- * operation was not acknowledged, by its name.
- */
+/** The value says why an operation was not acknowledged, by its name. */
 export function tryOperations(definition: Definition, base: URL): Promise<Trial<ReadonlyMap<string, string>>> {
   return runTrial(definition, base, async ({ program, subjects, plan }) => {
     const errors = new Map<string, string>();
     const runner = new SimulatedRunner(program, program.nodes, plan, subjects.experiments);
     const instance = subjects.currentRun().frontUrls.length - 1;
-    function* runAfter(earlier: readonly string[], operation: string): Work<string | null> {
-      const createCall = (name: string, id: number) => ({ operation: name, id, variant: 0, instance, settleMs: SETTLE_MS });
-      const prefix = earlier.map((name, index) => createCall(name, index + 2));
-      const schedule = { kind: 'serial', turns: [{ id: 1 }] } as const;
-      const calls = [createCall(operation, 1)];
-      const experiment: Experiment = { prefix, calls, schedule, settleMs: SETTLE_MS, probes: [], hasShortIds: true };
-      const { outcome, runId = 0 } = yield { experiment, processes: 'any' };
-      return outcome === null ? (runner.runs[runId]?.violation?.message ?? 'no answer') : (outcome.answers[0]?.error ?? null);
-    }
-    function* runEach(): Work<void> {
-      const acknowledged: string[] = [];
-      for (const operation of Object.keys(program.operations)) {
-        const error = yield* runAfter([], operation);
-        // An operation may need another one first, as an order needs a full cart. The comparison finds that out as well.
-        const worksLater = error !== null && acknowledged.length > 0 && (yield* runAfter(acknowledged, operation)) === null;
-        if (error === null || worksLater) acknowledged.push(operation);
-        else errors.set(operation, error);
-      }
-    }
-    await runner.run(runEach(), () => true);
+    const describeBreakdown = ({ runId = 0 }: ExperimentReply): string => runner.runs[runId]?.violation?.message ?? 'no answer';
+    const rehearsal = { operations: Object.keys(program.operations), instance, settleMs: SETTLE_MS, describeBreakdown };
+    await runner.run(rehearseOperations(rehearsal, errors), () => true);
     return errors;
   });
 }

@@ -1,0 +1,49 @@
+/** The command that gives an instance its namespaces, and why a system does not allow them. */
+import { spawnSync } from 'node:child_process';
+import { programPath } from '../../nemesis/index.ts';
+
+const PACKAGES = { unshare: 'util-linux', mount: 'mount', ip: 'iproute2' } as const;
+const NAMESPACES = ['--net', '--mount', '--uts', '--pid', '--fork', '--kill-child', '--mount-proc'];
+/** The service keeps its user id, because servers refuse to run as root and drivers log in under the user's name. */
+const AS_USER = ['--user', '--map-current-user', '--keep-caps'];
+const PROBE_MS = 20_000;
+
+const HOW_TO_ALLOW =
+  'On Ubuntu and its CI runners, `sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0` allows them; start a container with `--cap-add SYS_ADMIN --security-opt apparmor=unconfined`';
+const OR_WITHOUT = 'Or run with --no-fence, where a service can reach any address that its own settings name';
+
+export const toolPath = (name: keyof typeof PACKAGES): string => programPath(name) ?? name;
+
+function findOptions(): { readonly options: readonly string[] } | { readonly reason: string } {
+  if (process.platform !== 'linux')
+    return {
+      reason: `the fence needs the namespaces of Linux, and this is ${process.platform}. Use a container or virtual machine with Linux`,
+    };
+  const lacking = Object.entries(PACKAGES).find(([name]) => programPath(name) === null);
+  if (lacking !== undefined) return { reason: `the fence needs the program ${lacking[0]}. Install the package ${lacking[1]}` };
+  const probe = ['sh', '-c', '"$0" link set lo up && "$1" -t tmpfs tmpfs /run', toolPath('ip'), toolPath('mount')];
+  let complaint = '';
+  // Within a user namespace, root would lose its access to the files of other users.
+  for (const user of process.getuid?.() === 0 ? [[], AS_USER] : [AS_USER]) {
+    const options = [...user, ...NAMESPACES];
+    const tried = spawnSync(toolPath('unshare'), [...options, '--', ...probe], { encoding: 'utf8', timeout: PROBE_MS });
+    if (tried.status === 0) return { options };
+    complaint = tried.error?.message ?? tried.stderr.trim().split('\n')[0] ?? '';
+  }
+  return { reason: `this system does not allow the namespaces of the fence (${complaint}). ${HOW_TO_ALLOW}` };
+}
+
+let found: ReturnType<typeof findOptions> | undefined;
+
+/** Null if the fence can be built. Otherwise the reason, and what the user can do. */
+export function whyNoFence(): string | null {
+  found ??= findOptions();
+  return 'reason' in found ? `${found.reason}. ${OR_WITHOUT}` : null;
+}
+
+/** The words that run `command` in new namespaces. Their first process is a shell, which collects orphans and ends with the command. */
+export function inNamespaces(command: readonly string[]): readonly string[] {
+  found ??= findOptions();
+  if ('reason' in found) throw new Error(found.reason);
+  return [toolPath('unshare'), ...found.options, '--', '/bin/sh', '-c', '"$@"; exit', 'sh', ...command];
+}

@@ -1,0 +1,82 @@
+/** Looks into the namespaces of an instance from outside: whether its threads compute, and where they listen. */
+import { closeSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs';
+import { endianness } from 'node:os';
+import type { Endpoint } from '../program.ts';
+
+/** The shell that collects orphans. The agent is its first child. */
+const FIRST_PID = 1;
+const AGENT_PID = 2;
+/** Among the fields of a `stat` file after the name. */
+const THREAD_COUNT = 17;
+const LISTEN = /^ *\d+: ([\dA-F]+):([\dA-F]{4}) \S+ 0A /gm;
+
+/** A process may end at any moment. */
+function namesIn(folder: string): readonly string[] {
+  try {
+    return readdirSync(folder);
+  } catch {
+    return [];
+  }
+}
+
+function hostOf(hex: string): string {
+  const bytes = Buffer.from(hex, 'hex');
+  if (endianness() === 'LE') bytes.swap32();
+  if (bytes.every((byte) => byte === 0)) return bytes.length === 4 ? '127.0.0.1' : '::1';
+  const isMapped = bytes.length === 16 && bytes.readUInt16BE(10) === 0xffff;
+  return bytes.length === 4 || isMapped ? bytes.subarray(-4).join('.') : bytes.toString('hex').replace(/(.{4})(?!$)/g, '$1:');
+}
+
+export class ProcessView {
+  readonly #pid: number;
+  readonly #line = Buffer.alloc(512);
+  /** The open `stat` files, by their paths. */
+  #files = new Map<string, number>();
+
+  /** `pid` is that of any process in the namespaces, as Lightcone sees it. */
+  constructor(pid: number) {
+    this.#pid = pid;
+  }
+
+  /** The threads that run, or wait for a core or a disk. On a loaded machine, silence on the wire does not show that. */
+  busyThreads(): readonly string[] {
+    const proc = `/proc/${this.#pid}/root/proc`;
+    const earlier = this.#files;
+    this.#files = new Map();
+    const busy: string[] = [];
+    const look = (path: string): readonly string[] => {
+      const fields = this.#read(`${proc}/${path}/stat`, earlier);
+      if (fields[0] === 'R' || fields[0] === 'D') busy.push(path);
+      return fields;
+    };
+    for (const pid of namesIn(proc).filter((name) => Number(name) > FIRST_PID)) {
+      if (!(Number(look(pid)[THREAD_COUNT]) > 1) || Number(pid) === AGENT_PID) continue;
+      for (const thread of namesIn(`${proc}/${pid}/task`)) if (thread !== pid) look(`${pid}/task/${thread}`);
+    }
+    for (const file of earlier.values()) closeSync(file);
+    return busy;
+  }
+
+  #read(path: string, earlier: Map<string, number>): readonly string[] {
+    try {
+      const file = earlier.get(path) ?? openSync(path, 'r');
+      earlier.delete(path);
+      this.#files.set(path, file);
+      const text = this.#line.toString('latin1', 0, readSync(file, this.#line, 0, this.#line.length, 0));
+      return text.slice(text.lastIndexOf(')') + 2).split(' ', THREAD_COUNT + 1);
+    } catch {
+      return [];
+    }
+  }
+
+  listeningEndpoints(): readonly Endpoint[] {
+    const tables = namesIn(`/proc/${this.#pid}/net`).filter((name) => name === 'tcp' || name === 'tcp6');
+    const text = tables.map((name) => readFileSync(`/proc/${this.#pid}/net/${name}`, 'latin1')).join('');
+    return Array.from(text.matchAll(LISTEN), ([, host = '', port = '']) => ({ host: hostOf(host), port: Number.parseInt(port, 16) }));
+  }
+
+  close(): void {
+    for (const file of this.#files.values()) closeSync(file);
+    this.#files.clear();
+  }
+}

@@ -1,0 +1,18 @@
+/** The runner of real processes: commands, the fence, proxies and temporary servers. */
+export { whyNoFence } from './fence/namespaces.ts';
+export type {
+  Command,
+  DatabaseAddress,
+  DatabaseAddresses,
+  DatabaseKind,
+  Launch,
+  Place,
+  RealDatabase,
+  RealProgram,
+  RealService,
+  RealSetupStep,
+  Stub,
+} from './program.ts';
+export type { RealFinding, RealResult, RealTrial, RunOptions, SearchOptions, TimelineStep, TrialListener } from './results.ts';
+export { searchProcesses } from './search.ts';
+export { tryOperationsOnProcesses, tryProcesses } from './trial.ts';

@@ -1,0 +1,61 @@
+/** What real processes could not show: the reasons for which a search is no pass, and what it has not tested. */
+import { getOrCreate } from '../core/index.ts';
+import type { Experiment, Outcome } from '../experiments/index.ts';
+import type { RealRunner } from './run/runner.ts';
+import type { Session } from './run/session.ts';
+
+const MOST_NAMED = 3;
+
+function listed(items: Iterable<string>): string {
+  const all = [...items];
+  return [...all.slice(0, MOST_NAMED), ...(all.length > MOST_NAMED ? [`and ${all.length - MOST_NAMED} more`] : [])].join(', ');
+}
+
+export class Limits {
+  readonly #session: Session;
+  readonly #runner: RealRunner;
+  /** For each pair whose calls were to overlap: whether one of them has ever been held. */
+  readonly #holds = new Map<string, { wasHit: boolean }>();
+
+  constructor(session: Session, runner: RealRunner) {
+    this.#session = session;
+    this.#runner = runner;
+  }
+
+  observe({ calls, schedule }: Experiment, { hit }: Outcome): void {
+    if (schedule.kind !== 'overlap' || calls.length !== 2) return;
+    const label = calls.map(({ operation }) => operation).sort();
+    getOrCreate(this.#holds, label.join('+'), () => ({ wasHit: false })).wasHit ||= hit !== null;
+  }
+
+  get gaps(): readonly string[] {
+    const { tap } = this.#session.deployment;
+    const neverHeld = [...this.#holds].flatMap(([label, { wasHit }]) => (wasHit ? [] : label));
+    const isSerial = this.#runner.servesInTurn && this.#runner.frontCount === 1;
+    return [
+      ...(isSerial ? ['no requests overlapped, because the only instance serves one at a time: give it two `nodes`, or more workers'] : []),
+      ...(neverHeld.length > 0
+        ? [`the requests of ${listed(neverHeld)} never overlapped, because their statements differ from run to run`]
+        : []),
+      ...[...tap.unreadable].map((peer) => `some traffic to ${peer} could not be read, and its connections were closed`),
+    ];
+  }
+
+  get notTested(): readonly string[] {
+    const { deployment, outside, program, waiting } = this.#session;
+    const { lateSteps } = deployment.tap;
+    const unused = program.databases.filter(({ kind }) => !deployment.usedDatabases.has(kind));
+    const lines = [
+      lateSteps.size > 0 &&
+        `work that came after the wait or from a timer (${listed(lateSteps.values())}); \`settleMs\` makes the wait longer`,
+      outside.unknownOrigins.size > 0 && `what follows a call to ${listed(outside.unknownOrigins)}, which \`hosts\` lacks`,
+      outside.distrusted.size > 0 &&
+        `what follows a call to ${listed(outside.distrusted)}, whose client does not trust the certificate in SSL_CERT_FILE`,
+      unused.length > 0 && `${listed(unused.map(({ kind }) => kind))}, to which no service has connected`,
+      waiting.restlessCount > 0 && `the end of some work, because the services did not come to rest in ${waiting.restlessCount} waits`,
+      this.#runner.observations.hasGotPage && 'the text of HTML pages; their statuses and effects were compared',
+      'files that the services write, also SQLite: they are neither compared nor put back',
+    ];
+    return lines.filter((line) => line !== false);
+  }
+}

@@ -1,0 +1,44 @@
+/** What the environment of a process needs, so that its outside calls reach the stubs. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Authority, TRUST_STORE_PASSWORD } from '../network/certificates.ts';
+import type { Endpoint, Variables } from '../program.ts';
+
+const CERTIFICATE_VARIABLES = ['SSL_CERT_FILE', 'NODE_EXTRA_CA_CERTS', 'REQUESTS_CA_BUNDLE', 'CURL_CA_BUNDLE', 'AWS_CA_BUNDLE'];
+
+export interface TrustFiles {
+  readonly certificate: string;
+  readonly javaStore: string;
+}
+
+export function writeTrustFiles(authority: Authority, folder: string): TrustFiles {
+  const files = { certificate: join(folder, 'authority.pem'), javaStore: join(folder, 'authority.jks') };
+  writeFileSync(files.certificate, authority.certificate.toString());
+  writeFileSync(files.javaStore, authority.trustStore());
+  return files;
+}
+
+/** `proxy` is null in the fence. */
+export function withOutsideCalls(env: Variables, { certificate, javaStore }: TrustFiles, proxy: Endpoint | null): Variables {
+  const proxyUrl = `http://${proxy?.host}:${proxy?.port}`;
+  const javaOptions = [
+    `-Djavax.net.ssl.trustStore=${javaStore}`,
+    '-Djavax.net.ssl.trustStoreType=JKS',
+    `-Djavax.net.ssl.trustStorePassword=${TRUST_STORE_PASSWORD}`,
+    ...(proxy === null
+      ? []
+      : ['http', 'https'].flatMap((scheme) => [`-D${scheme}.proxyHost=${proxy.host}`, `-D${scheme}.proxyPort=${proxy.port}`])),
+  ];
+  return {
+    ...env,
+    ...Object.fromEntries(CERTIFICATE_VARIABLES.map((name) => [name, certificate])),
+    ...(proxy !== null && {
+      HTTP_PROXY: proxyUrl,
+      HTTPS_PROXY: proxyUrl,
+      http_proxy: proxyUrl,
+      https_proxy: proxyUrl,
+      NODE_USE_ENV_PROXY: '1',
+    }),
+    JAVA_TOOL_OPTIONS: [env.JAVA_TOOL_OPTIONS ?? [], javaOptions].flat().join(' '),
+  };
+}

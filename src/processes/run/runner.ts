@@ -1,0 +1,187 @@
+/** Real processes as a runner of experiments. Starts are slow, so the processes live on as long as the comparison allows it. */
+import { LightconeError } from '../../core/index.ts';
+import {
+  type Ability,
+  type Experiment,
+  type ExperimentReply,
+  type ExperimentRequest,
+  type Outcome,
+  type Runner,
+  refusalsIn,
+  type Timing,
+  type Work,
+} from '../../experiments/index.ts';
+import type { Session } from './session.ts';
+import { type Observations, RealStage } from './stage.ts';
+
+const LONG_WAIT_MS = 1500;
+/** Sees two polls of a worker that asks every three seconds. */
+const LONG_WAIT_WITH_WORKERS_MS = 7000;
+/** Outlasts a lease or a sweeper of one minute. */
+const RECOVERY_MS = 65_000;
+/** Times in whole seconds have to differ between a run and its twin. */
+const TWIN_SHIFT_MS = 1000;
+/** A login that expires sooner is renewed before an experiment. */
+const LOGIN_MARGIN_MS = 10_000;
+
+const keyOfTwins = ({ prefix, calls, schedule }: Experiment): string =>
+  JSON.stringify([[prefix, calls].map((list) => list.map(({ operation, id }) => [operation, id])), schedule]);
+
+export class RealRunner implements Runner {
+  readonly abilities: readonly Ability[] = ['kill', 'reset', 'together', 'slow-rows', 'redelivery'];
+  readonly isRealTime = true;
+  readonly timing: Timing;
+  readonly instanceNames: readonly string[];
+  readonly frontCount: number;
+  readonly hasSeveralInstances: boolean;
+  readonly observations: Observations = { hasGotPage: false, count: 0 };
+  /** Told of each outcome. */
+  onOutcome = (_experiment: Experiment, _outcome: Outcome): void => undefined;
+  readonly #session: Session;
+  readonly #groupEnds = new Map<string, number>();
+  /** The refusals that operations also get with a new login. */
+  readonly #usualRefusals = new Set<string>();
+  /** The processes have served no experiment. */
+  #isFresh = true;
+  /** A process may still be working on a request that was given up. */
+  #needsRestart = false;
+  /** A process has ended since `prepare`. */
+  #hasRestarted = false;
+  #keepsLoginsInMemory = false;
+
+  /** `startMs` is the date before `setup`. */
+  constructor(session: Session, startMs: number) {
+    const { program, deployment, waiting } = session;
+    this.#session = session;
+    this.instanceNames = deployment.instances.map(({ name }) => name);
+    this.frontCount = deployment.fronts.length;
+    this.hasSeveralInstances = program.services.some(({ instances }) => instances.length > 1);
+    const hasWorkers = deployment.instances.some(({ endpoint }) => endpoint === null);
+    this.timing = {
+      setupDateMs: startMs - TWIN_SHIFT_MS,
+      roundTripMs: 5,
+      quietMs: waiting.quietMs,
+      slackMs: 50 + 6 * waiting.quietMs,
+      retryMs: 100,
+      longestHoldMs: 3000,
+      stallMs: 8000,
+      lagMs: 0,
+      get longWaitMs() {
+        return Math.max(program.settleMs ?? 0, hasWorkers || deployment.tap.hasRoutine ? LONG_WAIT_WITH_WORKERS_MS : LONG_WAIT_MS);
+      },
+      recoveryMs: RECOVERY_MS,
+    };
+  }
+
+  get servesInTurn(): boolean {
+    return this.observations.servesInTurn === true;
+  }
+
+  async run(work: Work<void>, goesOn: () => boolean): Promise<void> {
+    for (let next = work.next(); !next.done; ) {
+      next = work.next(await this.#reply(next.value));
+      if (!goesOn()) return;
+    }
+  }
+
+  async #reply({ experiment, processes }: ExperimentRequest): Promise<ExperimentReply> {
+    try {
+      let reply = await this.#attempt(experiment, processes !== 'any');
+      while (reply === null) reply = await this.#attempt(experiment, processes !== 'any');
+      this.onOutcome(experiment, reply.outcome);
+      return reply;
+    } catch (error) {
+      const instance = this.#session.deployment.instances.find(({ name }) => error instanceof LightconeError && error.data.node === name);
+      // An instance that stays down after an experiment is a finding. One that does not start on restored data ends the search.
+      if (instance === undefined || this.#session.deployment.tap.isBetweenCalls) throw error;
+      await this.#renew();
+      const summary = (error as Error).message
+        .split('\n', 1)
+        .join()
+        .replace(/; [^;]*$/, '')
+        .replace('does not start', 'does not start again');
+      return { outcome: null, isFresh: true, breakdown: { kind: 'stays-down', service: instance.service, error: '', summary } };
+    }
+  }
+
+  async #renew(): Promise<void> {
+    this.#session.deployment.tap.isBetweenCalls = false;
+    await this.#session.renew();
+    [this.#isFresh, this.#needsRestart, this.#hasRestarted] = [true, false, false];
+  }
+
+  async #restart(): Promise<boolean> {
+    const session = this.#session;
+    const { instances, tap } = session.deployment;
+    await Promise.all(instances.filter(({ isUsed }) => isUsed).map((instance) => instance.stop()));
+    if (!(await session.restore())) return false;
+    tap.isStarting = true;
+    await session.start();
+    tap.isStarting = false;
+    // What a service writes as it starts is no effect of a call.
+    await session.contents?.takeChanges();
+    [this.#isFresh, this.#needsRestart, this.#hasRestarted] = [true, false, true];
+    return true;
+  }
+
+  /** Brings the program into its first state. */
+  async #reset(mustBeFresh: boolean): Promise<void> {
+    if (this.#isFresh) return;
+    const session = this.#session;
+    const restarts = mustBeFresh || this.#needsRestart || session.deployment.instances.some(({ isUp }) => !isUp);
+    const hasLostLogins = this.#keepsLoginsInMemory && (restarts || this.#hasRestarted);
+    const needsPrepare = hasLostLogins || session.test.logins?.hasExpired(Date.now() + LOGIN_MARGIN_MS) === true;
+    if (needsPrepare || !(await (restarts ? this.#restart() : session.restore()))) await this.#renew();
+  }
+
+  /** Null: the experiment has to be carried out again. */
+  async #attempt(experiment: Experiment, mustBeFresh: boolean): Promise<{ readonly outcome: Outcome; readonly isFresh: boolean } | null> {
+    const session = this.#session;
+    const { tap } = session.deployment;
+    const key = keyOfTwins(experiment);
+    const shiftMs = experiment.isTwin === true ? (this.#groupEnds.get(key) ?? 0) + TWIN_SHIFT_MS - Date.now() : 0;
+    if (shiftMs > 0) await session.waiting.sleep(shiftMs);
+    await this.#reset(mustBeFresh);
+    const [isFresh, wasRestarted, starts] = [this.#isFresh, this.#hasRestarted, session.deployment.startCount];
+    const stage = new RealStage(session, experiment, this.timing, this.observations);
+    const isIdle = experiment.prefix.length + experiment.calls.length === 0;
+    tap.isBetweenCalls = false;
+    const outcome = await (isIdle ? this.#watchIdle(experiment) : stage.carryOut());
+    tap.isBetweenCalls = true;
+    const hasLostProcess = session.deployment.startCount > starts;
+    this.#isFresh = false;
+    this.#hasRestarted ||= hasLostProcess;
+    this.#needsRestart = [outcome.answers, outcome.prefixAnswers, outcome.probeAnswers].flat().some(({ error }) => error === 'LC_TIMEOUT');
+    if (experiment.isTwin !== true) this.#groupEnds.set(key, stage.groupEndMs);
+    if (stage.isSpoiled) return null;
+    const { logins } = session.test;
+    if (logins === null) return { outcome, isFresh };
+    const prepared = { texts: logins.texts, hasExpired: logins.hasExpired(stage.groupEndMs), mayBeGone: hasLostProcess };
+    const refusals = refusalsIn(experiment, outcome).map((refusal) => JSON.stringify(refusal));
+    const isUnusual = refusals.some((refusal) => !this.#usualRefusals.has(refusal));
+    if (isUnusual && logins.mayBeGone([401], Date.now(), wasRestarted) && !hasLostProcess)
+      return this.#attemptWithNewLogins(experiment, refusals, wasRestarted);
+    if (!hasLostProcess) for (const refusal of refusals) this.#usualRefusals.add(refusal);
+    return { outcome: { ...outcome, prepared }, isFresh };
+  }
+
+  /** The logins of `prepare` may have gone with a process, or with time. */
+  async #attemptWithNewLogins(experiment: Experiment, refusals: readonly string[], wasRestarted: boolean) {
+    await this.#renew();
+    const reply = await this.#attempt(experiment, true);
+    this.#keepsLoginsInMemory ||= wasRestarted && refusals.some((refusal) => !this.#usualRefusals.has(refusal));
+    return reply;
+  }
+
+  /** Learns the polls and heartbeats. If there are any, slower ones are likely too. */
+  async #watchIdle(experiment: Experiment): Promise<Omit<Outcome, 'prepared'>> {
+    const { tap } = this.#session.deployment;
+    const watch = (settleMs: number) =>
+      new RealStage(this.#session, { ...experiment, settleMs }, this.timing, this.observations).carryOut();
+    tap.learnsRoutine = true;
+    const short = await watch(experiment.settleMs);
+    const outcome = this.timing.longWaitMs > experiment.settleMs ? await watch(this.timing.longWaitMs) : short;
+    tap.learnsRoutine = false;
+    return outcome === short ? short : { ...outcome, crashes: [...short.crashes, ...outcome.crashes] };
+  }
+}

@@ -1,0 +1,220 @@
+/** The running program of one search: brings it into its first state, and lets the calls of the test reach it. */
+import { type Contents, joinStores } from '../../contents/index.ts';
+import { LightconeError } from '../../core/index.ts';
+import type { OperationCall } from '../../experiments/index.ts';
+import { isSafeMethod, oneLine } from '../../traffic/index.ts';
+import { type HttpRequest, type HttpResponse, sendTo } from '../network/http-messages.ts';
+import { Outside } from '../network/outside.ts';
+import type { RealProgram } from '../program.ts';
+import type { RunOptions } from '../results.ts';
+import { Caller } from './caller.ts';
+import { Deployment } from './deployment.ts';
+import { Fronts } from './fronts.ts';
+import type { Instance } from './instance.ts';
+import { describeOutput } from './output.ts';
+import { runSetup } from './setup.ts';
+import { TestCode } from './test-code.ts';
+import { abortable, Waiting } from './waiting.ts';
+
+/** For the work that a service goes on with after it listens, or after its last answer to `prepare`. */
+const SETTLE_MS = 100;
+const LONGEST_PREPARE_MS = 3_600_000;
+const LONGEST_ANSWER = 1000;
+/** How often open transactions are waited for before the databases are put back. */
+const TRANSACTION_WAITS = 50;
+
+export interface CallOptions {
+  readonly state: unknown;
+  readonly streamName: string;
+  /** Is added to the client's timeout. */
+  readonly delayMs: number;
+}
+
+export class Session {
+  readonly program: RealProgram;
+  readonly deployment: Deployment;
+  readonly waiting: Waiting;
+  readonly outside: Outside;
+  readonly test: TestCode;
+  /** Its reason is the error that has ended the search. */
+  readonly signal: AbortSignal;
+  /** Null until `watchContents`. */
+  contents: Contents | null = null;
+  views: readonly string[] = [];
+  /** Called after each answer to the test. */
+  onAnswer = (): void => undefined;
+  readonly #options: RunOptions;
+  readonly #failure = new AbortController();
+  readonly #fronts: Fronts;
+  /** The calls that have not ended, by their ids, the oldest first. */
+  readonly #callers = new Map<string, Caller>();
+  #nextCallId = 0;
+  #latestRequest = 'It had sent no request.';
+
+  constructor(program: RealProgram, options: RunOptions) {
+    this.program = program;
+    this.#options = options;
+    this.signal = AbortSignal.any([this.#failure.signal, ...(options.signal === undefined ? [] : [options.signal])]);
+    const [{ signal }, { isFenced }] = [this, options];
+    const fail = (error: unknown): void => this.#failure.abort(error);
+    const refuseHttp2 = (): void =>
+      fail(new LightconeError('LC_USAGE', 'an operation speaks HTTP/2, which only `simulate` can order: use HTTP/1 here'));
+    this.#fronts = new Fronts(this.#atGate.bind(this), refuseHttp2);
+    this.test = new TestCode({
+      program,
+      route: (destination) => this.#fronts.route(destination) ?? this.deployment.routeToDatabase(destination),
+      serverOf: (kind) => this.deployment.servers.get(kind),
+      urls: () =>
+        Object.fromEntries(program.services.map(({ name }) => [name, this.#instancesOf(name).map((each) => this.#fronts.urlOf(each))])),
+      fail,
+    });
+    this.outside = new Outside({ program, mail: this.test.mail, runStub: (work) => this.test.run(work), fail });
+    this.deployment = new Deployment({ program, isFenced, outside: this.outside, signal, fail });
+    this.waiting = new Waiting(this.deployment, isFenced, signal);
+  }
+
+  #instancesOf(service: string): readonly Instance[] {
+    return this.deployment.instances.filter((instance) => instance.service === service);
+  }
+
+  /** Runs `setup`, starts the services and runs `prepare`. Call `close` even if it rejects. */
+  async open(): Promise<void> {
+    this.#options.onStep?.('starting the databases');
+    await this.deployment.open();
+    await this.#fronts.open(this.deployment.instances);
+    try {
+      await this.#launch();
+    } catch (error) {
+      if (this.signal.aborted || ![...this.deployment.servers.values()].some(({ hasLearnedTls }) => hasLearnedTls)) throw error;
+      await this.deployment.reset();
+      await this.#launch();
+    }
+  }
+
+  /** Begins again from empty databases. */
+  async renew(): Promise<void> {
+    await this.deployment.reset();
+    await this.#launch();
+    await this.watchContents();
+  }
+
+  async #launch(): Promise<void> {
+    const { deployment, program, test, signal } = this;
+    test.begin();
+    this.outside.beginExperiment(test.state, 0);
+    await runSetup(program, deployment, signal, this.#options.onStep);
+    deployment.usedDatabases.clear();
+    this.#options.onStep?.('starting the services');
+    // A service may migrate its database as it starts. And the first is likely to call the others.
+    const [first, ...others] = program.services.map(({ name }) => this.#instancesOf(name)[0] as Instance);
+    await deployment.start(others.filter(({ options }) => options.mustListen));
+    await deployment.start([first as Instance]);
+    await this.waiting.rest();
+    await this.start();
+    if (program.prepare !== undefined) await this.#prepare();
+    test.remember();
+  }
+
+  /** Starts the instances that are down, and waits until they are at rest. */
+  async start(): Promise<void> {
+    if (this.deployment.instances.every(({ isUp }) => isUp)) return this.waiting.rest();
+    await this.deployment.start();
+    await this.waiting.rest(SETTLE_MS);
+  }
+
+  async #prepare(): Promise<void> {
+    this.#options.onStep?.('running `prepare`');
+    const front = this.deployment.fronts[0] as Instance;
+    front.output.take();
+    try {
+      await abortable(
+        this.test.prepare(this.#fronts.urlOf(front)),
+        AbortSignal.any([this.signal, AbortSignal.timeout(LONGEST_PREPARE_MS)]),
+      );
+    } catch (error) {
+      this.signal.throwIfAborted();
+      const what = error instanceof Error ? error.message : String(error);
+      const output = describeOutput(front.output.take())
+        .replace('Its last lines', `The last lines of ${front.name}`)
+        .replace('It printed', `${front.name} printed`);
+      throw new LightconeError('LC_USAGE', `\`prepare\` failed: ${what}\n${this.#latestRequest}${output}`, {}, error);
+    }
+    await this.waiting.sleep(SETTLE_MS);
+  }
+
+  async watchContents(): Promise<void> {
+    await this.#whilePaused(async () => {
+      const stores = await Promise.all([...this.deployment.servers.values()].map((server) => server.openStores()));
+      this.contents = joinStores(stores.flat());
+      this.views = await this.contents.viewNames();
+    });
+  }
+
+  /** A poller would otherwise keep its tables busy. */
+  async #whilePaused<T>(work: () => Promise<T>): Promise<T> {
+    const { tap } = this.deployment;
+    const resume = tap.pause();
+    const isBusy = (): boolean => tap.awaitingLinks.length > 0 || [...tap.links].some(({ transaction }) => transaction?.owner === null);
+    try {
+      for (let waits = 0; waits < TRANSACTION_WAITS && isBusy(); waits++) await this.waiting.pause();
+      return await abortable(work(), this.signal);
+    } finally {
+      resume();
+    }
+  }
+
+  /** Puts the databases and the state of the test back. False: that was not possible. */
+  async restore(): Promise<boolean> {
+    return this.test.restore() && this.#whilePaused(() => (this.contents as Contents).restore());
+  }
+
+  /** Starts the operation. Its first request waits at the gate. */
+  call(call: OperationCall, { state, streamName, delayMs }: CallOptions): Caller {
+    const { fronts } = this.deployment;
+    const [callId, url] = [String(this.#nextCallId++), this.#fronts.urlOf(fronts[call.instance % fronts.length] as Instance)];
+    for (const [id, { answer }] of this.#callers) if (answer !== null) this.#callers.delete(id);
+    const caller = new Caller(call, {
+      timeoutMs: this.program.timeoutMs + delayMs,
+      perform: (random) => this.test.perform({ operation: call.operation, id: call.id, url, state, random, callId, streamName }),
+      instanceAfter: (instance, offset) => {
+        const all = this.#instancesOf(instance.service);
+        return all[(all.indexOf(instance) + offset) % all.length] as Instance;
+      },
+      isComputing: () => this.waiting.isComputing,
+      changed: () => this.waiting.changed(),
+      fail: (error) => this.#failure.abort(error),
+    });
+    this.#callers.set(callId, caller);
+    return caller;
+  }
+
+  async #atGate(request: HttpRequest, instance: Instance, callId: string | undefined): Promise<HttpResponse | null> {
+    // A request that does not name its call, such as that of a child process, comes from the call that is moving.
+    const caller =
+      callId === undefined ? [...this.#callers.values()].findLast(({ isBetweenRequests }) => isBetweenRequests) : this.#callers.get(callId);
+    if (caller === undefined && callId !== undefined) return null;
+    const response = await (caller?.send(request, instance) ?? sendTo(instance, request, { operation: undefined }));
+    // The body of a success may hold a token.
+    const body = response !== null && response.status >= 400 ? `: ${oneLine(String(response.body), LONGEST_ANSWER)}` : '';
+    const ending = response === null ? 'got no answer' : `got status ${response.status}${body}`;
+    this.#latestRequest = `Its last request, ${request.method} ${request.path.split('?', 1)[0]}, ${ending}`;
+    if (response !== null && response.status < 400 && !isSafeMethod(request.method)) this.#demandDatabase();
+    this.onAnswer();
+    return response;
+  }
+
+  /** Without the fence, a service that has taken a write but has not logged in here may be writing to a real database. */
+  #demandDatabase(): void {
+    const kinds = this.program.databases.map(({ kind }) => kind);
+    const main = kinds.find((kind) => kind !== 'redis') ?? kinds[0];
+    if (this.#options.isFenced || main === undefined || this.deployment.usedDatabases.has(main)) return;
+    const advice = 'let it read the address from the environment, or use the fence';
+    const message = `the service has answered a writing request without using the temporary ${main}, so it may be using a real database: ${advice}`;
+    this.#failure.abort(new LightconeError('LC_USAGE', message, { database: main }));
+  }
+
+  async close(): Promise<void> {
+    this.#fronts.close();
+    await this.deployment.close();
+  }
+}

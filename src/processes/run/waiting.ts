@@ -1,0 +1,130 @@
+/**
+ * Waiting in real time. Only time in which nothing computes counts towards a limit, so a slow or busy machine changes no schedule.
+ * The services are at rest when no statement is open, no thread runs, and nothing but routine has been sent for a moment.
+ */
+import type { DatabaseKind } from '../program.ts';
+import type { Deployment } from './deployment.ts';
+
+/** Without the fence the threads cannot be seen, so only a longer silence shows rest. */
+export const QUIET_MS = { fenced: 2, open: 25 };
+/** Rest is not waited for any longer. */
+const LONGEST_UNREST_MS = 5000;
+/** The most by which computing can delay a limit. */
+const LONGEST_DELAY_MS = 60_000;
+const LONGEST_TICK_MS = 20;
+
+export function abortable<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const abort = (): void => reject(signal.reason);
+    if (signal.aborted) abort();
+    signal.addEventListener('abort', abort);
+    promise.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
+  });
+}
+
+export class Waiting {
+  readonly quietMs: number;
+  /** How often the services have not come to rest. */
+  restlessCount = 0;
+  readonly #deployment: Deployment;
+  readonly #signal: AbortSignal;
+  /** Threads that were never seen to pause, such as those that spin while they wait for work. */
+  readonly #spinning = new Set<string>();
+  #wakeUp = (): void => undefined;
+
+  constructor(deployment: Deployment, isFenced: boolean, signal: AbortSignal) {
+    this.#deployment = deployment;
+    this.#signal = signal;
+    this.quietMs = QUIET_MS[isFenced ? 'fenced' : 'open'];
+  }
+
+  /** Something has happened that `until` may wait for. */
+  changed(): void {
+    this.#wakeUp();
+  }
+
+  /** Resolves with the time that has passed, as far as this process was awake to watch it. */
+  async #tick(ms: number): Promise<number> {
+    const startMs = performance.now();
+    await new Promise<void>((resolve) => {
+      const timer = setTimeout(resolve, ms);
+      this.#wakeUp = () => {
+        clearTimeout(timer);
+        resolve();
+      };
+    });
+    this.#signal.throwIfAborted();
+    return Math.min(performance.now() - startMs, ms + 0.5);
+  }
+
+  /** The shortest wait. */
+  async pause(): Promise<void> {
+    await this.#tick(1);
+  }
+
+  #busyThreads(): readonly string[] {
+    const all = this.#deployment.instances.flatMap(
+      ({ id, machine }) => machine.view?.busyThreads().map((thread) => `${id} ${thread}`) ?? [],
+    );
+    return all.filter((thread) => !this.#spinning.has(thread));
+  }
+
+  get isComputing(): boolean {
+    return this.#busyThreads().length > 0;
+  }
+
+  /** Whether all open statements wait for locks. */
+  async #waitsForLocks(): Promise<boolean> {
+    const { tap, servers } = this.#deployment;
+    const [links, { activity }] = [tap.awaitingLinks, tap];
+    const peers = new Set(links.map(({ peer }) => peer as DatabaseKind));
+    const counts = await Promise.all([...peers].map((peer) => servers.get(peer)?.countLockWaits() ?? 0));
+    return counts.reduce((a, b) => a + b, 0) >= links.length && tap.activity === activity && links.every(({ isAwaiting }) => isAwaiting);
+  }
+
+  /** Resolves with false if the time is up first. While a step is held, a request that waits for a lock ends the wait early. */
+  async until(condition: () => boolean, limitMs = Number.POSITIVE_INFINITY): Promise<boolean> {
+    const { tap } = this.#deployment;
+    const endMs = performance.now() + limitMs + LONGEST_DELAY_MS;
+    for (let idleMs = 0, lockedTicks = 0; !condition(); ) {
+      if (idleMs >= limitMs || performance.now() > endMs) return false;
+      const { activity } = tap;
+      const passedMs = await this.#tick(
+        limitMs === Number.POSITIVE_INFINITY ? 10 * LONGEST_TICK_MS : Math.min(LONGEST_TICK_MS, 1 + idleMs / 4),
+      );
+      if (limitMs === Number.POSITIVE_INFINITY || condition() || tap.activity !== activity || this.isComputing) continue;
+      const isLocked = tap.awaitingLinks.length > 0 && (await this.#waitsForLocks());
+      if (isLocked || tap.awaitingLinks.length === 0) idleMs += passedMs;
+      // A poller may wait for a lock too, and a request may for a moment wait for one of a poller.
+      lockedTicks = isLocked && tap.heldCount > 0 && tap.awaitingLinks.every(({ isForRequest }) => isForRequest) ? lockedTicks + 1 : 0;
+      if (lockedTicks > Number(tap.hasRoutine)) return condition();
+    }
+    return true;
+  }
+
+  async rest(quietMs = this.quietMs): Promise<void> {
+    const { tap } = this.#deployment;
+    const endMs = performance.now() + quietMs + LONGEST_UNREST_MS;
+    let alwaysBusy: readonly string[] | null = null;
+    for (let idleMs = 0; idleMs < quietMs; ) {
+      const { activity } = tap;
+      const passedMs = await this.#tick(1);
+      const busy = this.#busyThreads();
+      alwaysBusy = (alwaysBusy ?? busy).filter((thread) => busy.includes(thread));
+      const isAwaiting = tap.awaitingLinks.length > 0 && !(tap.heldCount > 0 && (await this.#waitsForLocks()));
+      idleMs = busy.length > 0 || isAwaiting || tap.activity !== activity ? 0 : idleMs + Math.max(1, passedMs);
+      if (performance.now() < endMs) continue;
+      this.restlessCount++;
+      // The start of a service may well compute for that long.
+      if (this.restlessCount > 2) for (const thread of alwaysBusy) this.#spinning.add(thread);
+      return;
+    }
+  }
+
+  /** Lets the time pass, and then waits for rest. */
+  async sleep(ms: number): Promise<void> {
+    const endMs = performance.now() + ms - this.quietMs;
+    while (performance.now() < endMs) await this.#tick(Math.min(10 * LONGEST_TICK_MS, endMs - performance.now()));
+    await this.rest();
+  }
+}

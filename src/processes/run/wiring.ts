@@ -1,0 +1,129 @@
+/** Opens the listeners through which an instance reaches its databases, outside hosts, the mail server and the other services. */
+import { mkdirSync } from 'node:fs';
+import type { Socket } from 'node:net';
+import { join } from 'node:path';
+import type { SocketRoute } from '../fence/orders.ts';
+import { DatabaseProxy, passThrough } from '../network/database-proxy.ts';
+import { type GatewayParts, HttpGateway, localHostOf } from '../network/http-gateway.ts';
+import { acceptMail, MAIL_PORTS } from '../network/mail-gateway.ts';
+import { PROTOCOLS } from '../network/protocols.ts';
+import type { DatabaseKind, Endpoint, RealDatabase, RealProgram } from '../program.ts';
+import type { Admission, DatabaseServer } from '../servers/server.ts';
+import type { Instance } from './instance.ts';
+
+const WEB_PORTS = [80, 443];
+const PLAIN_MAIL_PORT = 2525;
+
+export interface WiringParts extends GatewayParts {
+  readonly program: RealProgram;
+  /** The file with the certificate of the authority. */
+  readonly certificate: string;
+  /** Where the other services are called, by their host names. */
+  readonly servicePorts: ReadonlyMap<string, number>;
+  serverOf(kind: DatabaseKind): DatabaseServer;
+  /** Told of each login. Returns whether the statements of that connection are steps. */
+  onLogin(kind: DatabaseKind): boolean;
+}
+
+export const portsOf = ({ kind, ports }: RealDatabase): readonly number[] => [PROTOCOLS[kind].port, ...ports];
+export const portOfOrigin = ({ port, protocol }: URL): number => Number(port || (protocol === 'https:' ? 443 : 80));
+
+export function admit(parts: Pick<WiringParts, 'serverOf' | 'authority'>, kind: DatabaseKind, socket: Socket): Promise<Admission | null> {
+  const endpoint = socket.localPort === undefined ? null : { host: localHostOf(socket), port: socket.localPort };
+  socket.setNoDelay(true).on('error', () => undefined);
+  return parts.serverOf(kind).admit(socket, { endpoint, secureContextFor: (host) => parts.authority.contextFor(host) });
+}
+
+export class Wiring {
+  /** Where the instance finds them. */
+  readonly databases = new Map<DatabaseKind, Endpoint>();
+  mail: Endpoint = { host: '', port: 0 };
+  /** Without the fence, outside calls have to go through this proxy. */
+  proxy: Endpoint | null = null;
+  readonly #parts: WiringParts;
+  readonly #instance: Instance;
+  readonly #gateway: HttpGateway;
+  readonly #socketFolder: string;
+
+  constructor(parts: WiringParts, instance: Instance) {
+    this.#parts = parts;
+    this.#instance = instance;
+    this.#gateway = new HttpGateway(parts, instance);
+    this.#socketFolder = join(instance.options.folder, 'fence');
+  }
+
+  async #acceptDatabase(kind: DatabaseKind, socket: Socket): Promise<void> {
+    const { tap, onLogin } = this.#parts;
+    const link = tap.open(this.#instance, kind);
+    const admission = await admit(this.#parts, kind, socket);
+    if (admission !== null && onLogin(kind)) return void new DatabaseProxy(tap, link, kind, admission);
+    tap.links.delete(link);
+    if (admission !== null) passThrough(admission);
+  }
+
+  async openWithoutFence(): Promise<void> {
+    const { machine } = this.#instance;
+    for (const { kind } of this.#parts.program.databases)
+      this.databases.set(kind, await machine.listen(0, (socket) => void this.#acceptDatabase(kind, socket)));
+    const mailPort = this.#parts.program.mailHosts[0]?.port ?? PLAIN_MAIL_PORT;
+    this.mail = await machine.listen(0, (socket) => acceptMail(this.#parts, this.#instance, socket, mailPort));
+    this.proxy = await machine.listen(0, (socket) => this.#gateway.accept(socket, 0));
+  }
+
+  async openFence(): Promise<void> {
+    const instance = this.#instance;
+    const { program, certificate, servicePorts } = this.#parts;
+    const { machine, options, takenPorts } = instance;
+    mkdirSync(this.#socketFolder);
+    // A call to such a name would arrive at the instance itself.
+    const unknownNames = [...servicePorts].flatMap(([name, port]) =>
+      port === options.port && ![instance.name, instance.service].includes(name) ? name : [],
+    );
+    const keptFolders = program.services.map(({ command }) => command.cwd);
+    await machine.buildFence({
+      hostname: instance.name,
+      firstPid: 2000 * instance.id,
+      folder: this.#socketFolder,
+      certificate,
+      keptFolders,
+      unknownNames,
+    });
+    const listen = async (port: number, onConnection: (socket: Socket) => void): Promise<Endpoint | undefined> => {
+      if (port === options.port || takenPorts.has(port)) return undefined;
+      takenPorts.add(port);
+      return machine.listen(port, onConnection);
+    };
+    const listenForDatabase = (kind: DatabaseKind, port: number) => listen(port, (socket) => void this.#acceptDatabase(kind, socket));
+    for (const database of program.databases) {
+      const { kind, socketPaths } = database;
+      const [endpoint] = await Promise.all(portsOf(database).map((port) => listenForDatabase(kind, port)));
+      if (endpoint !== undefined) this.databases.set(kind, endpoint);
+      await machine.listenAt(this.#socketOf(kind), (socket) => void this.#acceptDatabase(kind, socket));
+      await machine.routeSockets([...PROTOCOLS[kind].socketPaths, ...socketPaths].map((path) => ({ path, target: this.#socketOf(kind) })));
+    }
+    const hostPorts = [...program.hosts.keys()].map((origin) => portOfOrigin(new URL(origin)));
+    const httpPorts = [...hostPorts, ...servicePorts.values(), ...WEB_PORTS];
+    const mailPorts = [...program.mailHosts.map(({ port }) => port), ...MAIL_PORTS];
+    await Promise.all([
+      ...httpPorts.map((port) => listen(port, (socket) => this.#gateway.accept(socket, port))),
+      ...mailPorts.map((port) => listen(port, (socket) => acceptMail(this.#parts, instance, socket, port))),
+      ...program.databases.flatMap(({ kind }) => PROTOCOLS[kind].otherPorts.map((port) => listenForDatabase(kind, port))),
+    ]);
+    this.mail = { host: '127.0.0.1', port: PLAIN_MAIL_PORT };
+  }
+
+  #socketOf(kind: DatabaseKind): string {
+    return join(this.#socketFolder, kind);
+  }
+
+  /** From now on, a socket of the user's system leads to the temporary server of its kind, or nowhere. */
+  async coverSockets(paths: readonly string[]): Promise<void> {
+    const routeOf = (path: string): SocketRoute => {
+      const database = this.#parts.program.databases.find(
+        ({ kind, socketPaths }) => PROTOCOLS[kind].socketName.test(path) || socketPaths.includes(path),
+      );
+      return { path, target: database === undefined ? null : this.#socketOf(database.kind) };
+    };
+    if (paths.length > 0) await this.#instance.machine.routeSockets(paths.map(routeOf));
+  }
+}
