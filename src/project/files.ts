@@ -12,15 +12,15 @@ export const filesIn = (folder: string): readonly string[] => namesIn(folder).fi
 /** Empty if the file is absent, unreadable or too large to have been written by hand. */
 export const textOfFile = (path: string): string => readText(path, MAX_FILE_BYTES) ?? '';
 
-/** The JavaScript and TypeScript files below a folder, without tests and build output, nearest first. */
-export function sourceFilesIn(root: string): readonly string[] {
+/** The files below a folder whose names match, by default JavaScript and TypeScript. Without tests and build output, nearest first. */
+export function sourceFilesIn(root: string, wanted = /(?<!\.(test|spec|d))\.[cm]?[jt]s$/, skipped?: RegExp): readonly string[] {
   const [folders, files] = [[root], [] as string[]];
   for (const folder of folders) {
     if (files.length >= MOST_SOURCE_FILES) break;
     for (const entry of entriesOf(folder)) {
       const path = posix.join(folder, entry.name);
-      if (entry.isDirectory() && !NOT_SOURCE.test(entry.name)) folders.push(path);
-      else if (/(?<!\.(test|spec|d))\.[cm]?[jt]s$/.test(entry.name)) files.push(path);
+      if (entry.isDirectory() && !NOT_SOURCE.test(entry.name) && skipped?.test(entry.name) !== true) folders.push(path);
+      else if (wanted.test(entry.name)) files.push(path);
     }
   }
   return files;

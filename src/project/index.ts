@@ -1,11 +1,25 @@
 export { type RenderedWorkflow, renderWorkflow } from './api/workflow/render-workflow.ts';
 export { withoutSecrets } from './api/workflow/without-secrets.ts';
+export { type Backend, type GivenCommands, readBackend, readNodeBackend } from './backends/backend.ts';
 export { type Project, readProject } from './project.ts';
 export { realProgramOf, type TranslatedProgram } from './real/real-program.ts';
 export { findSourceVariables } from './settings/source-variables.ts';
 export type { Start } from './start-script.ts';
 export { readApiKnowledge } from './trial/api-knowledge.ts';
-export { DEFINITION, type Draft, describeStep, type Fields, fieldsOf, firstDraft, startFieldsOf, stepsOf } from './trial/draft.ts';
-export { type ApiKnowledge, type Exploration, explore } from './trial/exploration.ts';
+export { type BackendDraft, backendFieldsOf, firstBackendDraft } from './trial/backend-draft.ts';
+export { findBackendStart, lacksDependencies } from './trial/backend-repairs.ts';
+export {
+  type BaseDraft,
+  DEFINITION,
+  type Draft,
+  describeStep,
+  type Fields,
+  fieldsOf,
+  firstDraft,
+  startFieldsOf,
+  stepsOf,
+} from './trial/draft.ts';
+export { type ApiKnowledge, type Exploration, explore, type Failure } from './trial/exploration.ts';
 export { findStart } from './trial/find-start.ts';
 export { type GeneratedCode, type Rehearsal, rehearse } from './trial/rehearsal.ts';
+export { createRealRunner, simulatedRunner, type TrialRunner } from './trial/runners.ts';

@@ -25,6 +25,7 @@ const SQL_PLACES = ['schema.sql', 'db/schema.sql', 'migrations', 'db/migrations'
   'db/init.sql',
   'sql',
 ]);
+const OTHER_SQL_PLACES = ['db/migration', 'sql/migrations', 'sql/schema', 'internal/db/migrations', 'internal/database/migrations'];
 const MIGRATES = /migrat|db[:_-]?(push|setup|init|sync|deploy)|(setup|init)[:_-]?db|schema[:_-](sync|update|create)/i;
 /** Scripts that write files, undo something, wait for input, or aim at another database. */
 const DOES_SOMETHING_ELSE =
@@ -33,6 +34,12 @@ const TOOL_DOES_SOMETHING_ELSE = /docker|migrate dev\b|migrate reset\b|[: ](gene
 
 const hasSql = (path: string): boolean =>
   existsSync(path) && (statSync(path).isFile() || readdirSync(path, { recursive: true }).some((name) => /\.sql$/i.test(String(name))));
+
+/** The SQL files and folders in the usual places of a project in any language. */
+export function findSqlFiles(folder: string): readonly SetupStep[] {
+  const places = [...OTHER_SQL_PLACES, ...SQL_PLACES].map((path) => posix.join(folder, path));
+  return places.filter(hasSql).map((path) => ({ path }));
+}
 
 /** The scripts of a package whose names match, as commands. */
 function scriptsNamed(workspace: Workspace, home: Package, wanted: RegExp): readonly SetupStep[] {

@@ -27,7 +27,7 @@ const blocks = allFiles()
 const templates = [
   ...Object.entries(programFiles()).map(([page, code]) => ({ page, code })),
   ...(['jest', 'vitest', 'node'] as const).map(testFileFor).map(({ path, text }) => ({ page: path, code: text })),
-  { page: 'lightcone/operations.mjs', code: operationsSource([], exampleOperations(null)) },
+  { page: 'lightcone/operations.mjs', code: operationsSource('simulate', [], exampleOperations(null)) },
 ];
 
 export const shownChecks: readonly ShownCheck[] = [...blocks, ...templates].filter(({ code }) => hasCheck(code));

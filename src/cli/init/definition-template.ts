@@ -1,10 +1,18 @@
 /** The text of the definitions that `init program` writes for a service with its own operations. */
 
 import { stubAnswerOf } from '../../programs/index.ts';
-import { DEFINITION, type Draft, type Fields, fieldsOf, type RenderedWorkflow } from '../../project/index.ts';
+import { DEFINITION, type Fields, type RenderedWorkflow } from '../../project/index.ts';
 import { fieldSource, quote, sourceOf } from './source-text.ts';
 
 export const OPERATIONS = 'lightcone/operations.mjs';
+
+/** The command that runs a definition. */
+export type RunVerb = 'simulate' | 'check';
+
+const HEADERS: { readonly [verb in RunVerb]: string } = {
+  simulate: 'Lightcone runs these services on simulated networks, under faults',
+  check: 'Lightcone runs these commands against temporary databases, and looks for races',
+};
 
 const COMMENTS: { readonly [field: string]: string } = {
   servers: "The project's own addresses and names. Any user and password are accepted.",
@@ -38,8 +46,8 @@ function hostsSource(origins: readonly string[], first: readonly string[] = []):
 const importLine = ({ imports }: RenderedWorkflow): string =>
   `import { ${[...imports, 'defineProgram'].join(', ')} } from 'lightcone/programs';\n`;
 
-function moduleSource(path: string, workflow: RenderedWorkflow, fields: string, imports = ''): string {
-  return `/** Lightcone runs these services on simulated networks, under faults: npx lightcone simulate ./${path} */
+function moduleSource(verb: RunVerb, path: string, workflow: RenderedWorkflow, fields: string, imports = ''): string {
+  return `/** ${HEADERS[verb]}: npx lightcone ${verb} ./${path} */
 ${importLine(workflow)}${imports}
 ${workflow.helpers === '' ? '' : `${workflow.helpers}\n`}export default defineProgram({
 ${fields}
@@ -55,17 +63,16 @@ function fieldsSource(fields: Fields): string {
   return lines.map((line) => `  ${line}\n`).join('');
 }
 
-export const definitionSource = (draft: Draft, workflow: RenderedWorkflow): string =>
-  moduleSource(
-    DEFINITION,
-    { ...workflow, imports: [...workflow.imports, 'defaultFaults'] },
-    fieldsSource(fieldsOf(draft)) + hostsSource(draft.hosts) + FAULTS,
-  );
+export function definitionSource(verb: RunVerb, fields: Fields, origins: readonly string[], workflow: RenderedWorkflow): string {
+  const text = fieldsSource(fields) + hostsSource(origins);
+  if (verb === 'check') return moduleSource(verb, DEFINITION, workflow, text);
+  return moduleSource(verb, DEFINITION, { ...workflow, imports: [...workflow.imports, 'defaultFaults'] }, text + FAULTS);
+}
 
 /** A definition that takes all but the operations from the user's own. */
-export function operationsSource(origins: readonly string[], workflow: RenderedWorkflow): string {
+export function operationsSource(verb: RunVerb, origins: readonly string[], workflow: RenderedWorkflow): string {
   const imports = `import program from ${quote('./program.mjs')};\n\nconst { prepare, operations, check, ...deployment } = program;\n`;
-  return moduleSource(OPERATIONS, workflow, `  ...deployment,\n${hostsSource(origins, ['...program.hosts'])}`, imports);
+  return moduleSource(verb, OPERATIONS, workflow, `  ...deployment,\n${hostsSource(origins, ['...program.hosts'])}`, imports);
 }
 
 /** A module with the generated code alone, which can be loaded before any file is written. */

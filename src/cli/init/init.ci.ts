@@ -30,20 +30,26 @@ it.each([[{ 'better-sqlite3': '12' }], [{}]])(
   },
 );
 
-it('init names the standalone server of Next.js, and says how to build it', async () => {
+it('for `next start` init writes a definition for real processes, and asks for the build before it runs anything', async () => {
   enterProject({ scripts: { start: 'next start' }, dependencies: { next: '16' } }, []);
   const [printed, definition] = await init();
-  expect(definition).toContain("entry: new URL('../.next/standalone/server.js', import.meta.url)");
-  expect(printed).toContain("Set `output: 'standalone'` in its configuration, and run `next build`.");
+  expect(definition).toContain("command: 'next start --port $PORT'");
+  expect(printed).toMatch(/output: 'standalone'.*is for `npx lightcone check`.*Nothing was run.*Run `npx next build` first/s);
 });
 
+const SQLITE_DJANGO = [
+  ['manage.py', "import django; open('db.sqlite3', 'w')"],
+  ['settings.py', "DATABASES = {'default': {'ENGINE': 'django.db.backends.sqlite3'}}"],
+] as const;
+
 it.each([
-  [{ scripts: { start: 'strapi start' } }, 'the start script runs `strapi start`, which names no file that exists: name the file'],
-  [{ dependencies: { pg: '8' } }, 'package.json has no start script: name the file'],
-])('init asks for the entry of %j, and writes no example', async (manifest, text) => {
-  enterProject(manifest, []);
+  [{ dependencies: { pg: '8' } }, [], 'package.json has no start script: name the file'],
+  [null, ['Cargo.toml'], 'no start command was found in this folder: give the command'],
+  [null, SQLITE_DJANGO, /keeps its data in SQLite.*nothing was run.*DATABASE_URL/],
+])('init says what %j with %j lacks, and writes no example', async (manifest, files, text) => {
+  enterProject(manifest, files);
   await expect(init()).rejects.toThrow(text);
-  expect(existsSync('lightcone')).toBe(false);
+  expect([existsSync('lightcone'), existsSync('db.sqlite3')]).toEqual([false, false]);
 });
 
 it('in a repository whose backend is in a subfolder, init names that folder and writes no example', async () => {

@@ -1,6 +1,6 @@
 /**
  * `lightcone init` creates an example for the user to change: a service, its system, a scenario and a nightly workflow.
- * `lightcone init program` creates what simulates a Node.js service, the user's own where there is one. `lightcone init
+ * `lightcone init program` creates the definition of a backend, the user's own where there is one. `lightcone init
  * protocol` creates an example protocol, and `lightcone init exercise` the starter of an exercise. No file is ever overwritten.
  */
 import { type Arguments, usageError } from '../shell/arguments.ts';
@@ -16,12 +16,12 @@ export const initVerb: Verb = {
     {
       name: 'folder',
       required: false,
-      summary: 'folder of your project, `program` for a Node.js service, `protocol` or `exercise`; default: this folder',
+      summary: 'folder of your project, `program` for a backend, `protocol` or `exercise`; default: this folder',
     },
     {
       name: 'service',
       required: false,
-      summary: 'after `program`: the file that starts your service (default: the one in package.json); after `exercise`: its name',
+      summary: 'after `program`: the file that starts your Node.js service (default: the one in package.json); after `exercise`: its name',
     },
   ],
   options: [
@@ -43,12 +43,30 @@ export const initVerb: Verb = {
       kind: 'flag',
       summary: 'after `program`: start the services of lightcone/program.mjs as it is, and write lightcone/operations.mjs',
     },
+    {
+      name: 'command',
+      kind: 'text',
+      value: 'CMD',
+      summary: 'after `program`: the command that starts a service in any language on the port $PORT; default: what the project says',
+    },
+    {
+      name: 'migrate',
+      kind: 'text',
+      value: 'CMD',
+      summary: 'after `program`: the command that creates the tables, for a trial on real processes; default: what the project says',
+    },
+    {
+      name: 'no-fence',
+      kind: 'flag',
+      summary: 'after `program`: try real processes without namespaces, so that they can reach what their own settings name',
+    },
   ],
   examples: [
     ['init', 'writes lightcone/my-system.ts, an example system, and its tests; existing files are kept'],
-    ['init program', 'tries your Node.js service, and writes lightcone/program.mjs and a test; without a service, an example'],
+    ['init program', 'tries your backend, and writes lightcone/program.mjs, for Node.js with a test; without a backend, an example'],
     ['init program src/server.js', 'the same for the service in src/server.js'],
     ['init program --har shop.har', 'the same with the requests of a recording'],
+    ["init program --command 'bin/serve --port $PORT' --migrate bin/migrate", 'the same for a backend in any language'],
     ['init protocol', 'writes lightcone/my-protocol.ts, an example protocol with a bug, and a test'],
     ['init exercise cart', 'writes lightcone/cart.ts, an exercise of the course; the others are election and bank'],
   ],

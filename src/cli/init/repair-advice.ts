@@ -2,6 +2,7 @@
 import { groupBy } from '../../core/index.ts';
 import type { Exploration, Rehearsal } from '../../project/index.ts';
 import { PROGRAM } from '../shell/help.ts';
+import type { RunVerb } from './definition-template.ts';
 import { printable, type Row, rowsOf } from './trial-report.ts';
 
 interface Advice {
@@ -59,7 +60,12 @@ function adviceWithoutWrites({ source, interruption }: Exploration): Advice {
 }
 
 /** Returns the lines that replace the next step, or null if an operation in `file` writes. */
-export function describeRepairs(file: string, exploration: Exploration, rehearsal: Rehearsal | null): readonly string[] | null {
+export function describeRepairs(
+  verb: RunVerb,
+  file: string,
+  exploration: Exploration,
+  rehearsal: Rehearsal | null,
+): readonly string[] | null {
   const writes = rowsOf(exploration, rehearsal).filter((row) => row.writes);
   if (writes.some(({ isOk, isIncluded }) => isOk && isIncluded)) return null;
   const failed = writes.filter(({ isOk }) => !isOk);
@@ -69,6 +75,6 @@ export function describeRepairs(file: string, exploration: Exploration, rehearsa
     'No operation changes anything yet, so a search could find no race.',
     ...advice.map(({ text }) => `  ${text}`),
     `Next: edit \`operations\` in ${file}. See ${guides.join(' and ')} in the package lightcone.`,
-    `When an operation writes: ${PROGRAM} simulate ./${file}`,
+    `When an operation writes: ${PROGRAM} ${verb} ./${file}`,
   ];
 }

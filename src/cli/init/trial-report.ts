@@ -1,7 +1,17 @@
 /** What `init program` tells the user about the project and about its trial run. */
-import { DEFINITION, type Draft, describeStep, type Exploration, type Project, type Rehearsal, stepsOf } from '../../project/index.ts';
+import {
+  type BaseDraft,
+  DEFINITION,
+  type Draft,
+  describeStep,
+  type Exploration,
+  type Project,
+  type Rehearsal,
+  stepsOf,
+} from '../../project/index.ts';
 import { statusOfCode } from '../../traffic/index.ts';
 import { PROGRAM } from '../shell/help.ts';
+import type { RunVerb } from './definition-template.ts';
 
 const PRISMA_ADVICE =
   'Prisma connects through its native engine, which is not simulated. Give PrismaClient a driver adapter, such as @prisma/adapter-pg.';
@@ -9,23 +19,30 @@ const PRISMA_ADVICE =
 const GRPC_ADVICE =
   'No operations are generated for gRPC or Connect. See docs/guides/grpc.md in the package lightcone for how to write them.';
 
-/** How the services start, and what was left out. */
-export function describeDraft(draft: Draft, project: Project): readonly string[] {
-  const { service, worker, envFile, compose, databases } = draft;
-  const command = [...service.execArgv, service.entry, ...service.args].join(' ');
-  const dropped = [...new Set([...service.dropped, ...(worker?.dropped ?? [])])];
+export function describeSettings(draft: BaseDraft): readonly string[] {
+  const { envFile, compose, databases } = draft;
   const sources = [envFile?.path ?? [], compose?.path ?? []].flat();
   const steps = stepsOf(draft).map(describeStep);
   return [
-    `It starts ${command === service.entry ? command : `\`node ${command}\``}.`,
-    project.service?.note ?? [],
-    dropped.length === 0 ? [] : `Left out of the start command: ${dropped.join(', ')}.`,
-    project.others.length === 0 ? [] : `Not started: ${project.others.join(', ')}. Add to \`services\` what takes part.`,
     sources.length === 0 ? [] : `Settings: ${sources.join(' and ')}.`,
     draft.unreadable.map((path) => `Not read: ${path}, which is not valid YAML.`),
     databases.length === 0 ? [] : `Databases: ${databases.join(', ')}.`,
     steps.length === 0 ? [] : `Setup: ${steps.join(', then ')}.`,
     draft.notes,
+  ].flat();
+}
+
+/** How the services start, and what was left out. */
+export function describeDraft(draft: Draft, project: Project): readonly string[] {
+  const { service, worker } = draft;
+  const command = [...service.execArgv, service.entry, ...service.args].join(' ');
+  const dropped = [...new Set([...service.dropped, ...(worker?.dropped ?? [])])];
+  return [
+    `It starts ${command === service.entry ? command : `\`node ${command}\``}.`,
+    project.service?.note ?? [],
+    dropped.length === 0 ? [] : `Left out of the start command: ${dropped.join(', ')}.`,
+    project.others.length === 0 ? [] : `Not started: ${project.others.join(', ')}. Add to \`services\` what takes part.`,
+    describeSettings(draft),
     project.usesGrpc ? GRPC_ADVICE : [],
     project.lacksPrismaAdapter ? PRISMA_ADVICE : [],
     project.unsupported.length === 0
@@ -44,6 +61,8 @@ export const describeFailedStart = ({ failure, setupLines, origins }: Exploratio
     ? `After that, delete the folder lightcone, and run this command again: ${PROGRAM} init program`
     : `Correct ${DEFINITION}, and then let this command write the operations: ${PROGRAM} init program --operations`,
 ];
+
+export const describeNextStep = (verb: RunVerb, path: string): string => `Next: ${PROGRAM} ${verb} ./${path}`;
 
 export interface Row {
   readonly request: string;
@@ -109,9 +128,14 @@ function describeOperations(exploration: Exploration, rehearsal: Rehearsal | nul
     .concat(rehearsal?.failure ?? []);
 }
 
-export function describeTrial(exploration: Exploration, rehearsal: Rehearsal | null, hosts: readonly string[]): readonly string[] {
+export function describeTrial(
+  verb: RunVerb,
+  exploration: Exploration,
+  rehearsal: Rehearsal | null,
+  hosts: readonly string[],
+): readonly string[] {
   return [
-    'The service starts in the simulator.',
+    verb === 'simulate' ? 'The service starts in the simulator.' : 'The service starts on real processes.',
     ...exploration.setupLines,
     ...(exploration.hasTables ? [] : ['The database has no tables. Name your migrations in `setup`.']),
     ...describeOperations(exploration, rehearsal),

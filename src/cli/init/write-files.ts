@@ -6,16 +6,18 @@ import { writeOutput } from '../shell/output-file.ts';
 import type { Io } from '../shell/verb.ts';
 import type { Files } from './templates.ts';
 
+export function fileExistsError(path: string): LightconeError {
+  const message = `${path} is there already, and nothing is overwritten: keep working on it, or move it away and run this command again`;
+  return new LightconeError('LC_FILE_EXISTS', message, { path });
+}
+
 /** All or none. What is there already, word for word, stays. */
 export function writeFiles(folder: string, texts: Files, io: Io): void {
   const files = Object.entries(texts)
     .map(([path, text]) => ({ path, full: join(folder, path), text }))
     .filter(({ full, text }) => !existsSync(full) || readFileSync(full, 'utf8') !== text);
   const path = files.find(({ full }) => existsSync(full))?.full;
-  if (path !== undefined) {
-    const message = `${path} is there already, and nothing is overwritten: keep working on it, or move it away and run this command again`;
-    throw new LightconeError('LC_FILE_EXISTS', message, { path });
-  }
+  if (path !== undefined) throw fileExistsError(path);
   for (const { full, text, path } of files) {
     mkdirSync(dirname(full), { recursive: true });
     writeOutput(full, text);

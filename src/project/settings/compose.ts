@@ -17,11 +17,24 @@ export interface ComposeDatabase {
   readonly initScripts: readonly string[];
 }
 
+/** A command line, or its words. Variables stay as they are written. */
+export type ComposeCommand = string | readonly string[];
+
+/** A service whose image is built from the project. Paths begin at the working directory. */
+export interface BuiltService {
+  readonly name: string;
+  readonly context: string;
+  readonly dockerfile: string;
+  readonly command: ComposeCommand | undefined;
+  readonly entrypoint: ComposeCommand | undefined;
+}
+
 export interface Compose {
   readonly path: string;
   /** The `environment` of the service that is built from the project. */
   readonly variables: Variables;
   readonly databases: readonly ComposeDatabase[];
+  readonly built: readonly BuiltService[];
 }
 
 type Fields = { readonly [field: string]: unknown };
@@ -78,6 +91,18 @@ function applicationIn(services: readonly Fields[], folder: string, serviceFolde
   return built.find(isHome) ?? (built.length === 1 ? built[0] : undefined) ?? {};
 }
 
+function commandOf(value: unknown): ComposeCommand | undefined {
+  const unescaped = (text: unknown): string => String(text).replaceAll('$$', '$');
+  return Array.isArray(value) ? value.map(unescaped) : typeof value === 'string' ? unescaped(value) : undefined;
+}
+
+function builtServiceOf(name: string, { build, command, entrypoint }: Fields, folder: string): readonly BuiltService[] {
+  if (build === undefined) return [];
+  const context = posix.join(folder, String(typeof build === 'string' ? build : (fieldsOf(build).context ?? '.')), '.');
+  const dockerfile = posix.join(context, String(fieldsOf(build).dockerfile ?? 'Dockerfile'));
+  return [{ name, context, dockerfile, command: commandOf(command), entrypoint: commandOf(entrypoint) }];
+}
+
 /** By name. Null: the file is not valid YAML. */
 function servicesIn(path: string): Fields | null {
   try {
@@ -120,6 +145,7 @@ function readCompose(path: string, serviceFolder: string, variables: Variables):
     path,
     variables: variablesOf(application, expand),
     databases: services.flatMap(([name, fields]) => databaseOf(name, fields, folder, expand)),
+    built: services.flatMap(([name, fields]) => builtServiceOf(name, fields, folder)),
   };
 }
 

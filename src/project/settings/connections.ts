@@ -13,7 +13,7 @@ export interface Connection {
 const FOR_TESTS = /(^|_)(TEST|TESTING|SHADOW|E2E|PROD|PRODUCTION)(_|$)/;
 const ABOUT_DATABASE = /(^|_)(DB|DATABASE|SQL|TYPEORM|SEQUELIZE|KNEX)(_|$)/;
 /** A password may hold any character, so the host begins after the last `@`. */
-const DATABASE_URL = /^([a-z0-9+]+):\/\/(?:.*@)?([\w.-]+)(?::(\d+))?[^/?@]*(?:\/([^?@]*))?(?:\?[^@]*)?$/is;
+const DATABASE_URL = /^(?:jdbc:|r2dbc:)?([a-z0-9+]+):\/\/(?:.*@)?([\w.-]+)(?::(\d+))?[^/?@]*(?:\/([^?@]*))?(?:\?[^@]*)?$/is;
 
 function connectionOfUrl(url: string): readonly Connection[] {
   const [, scheme = '', host = '', port, name] = DATABASE_URL.exec(url) ?? [];

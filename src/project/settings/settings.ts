@@ -41,6 +41,8 @@ export interface SettingsSource {
 const SET_BY_LIGHTCONE = /^(PORT|HOSTNAME|DATA_DIR|NODE_OPTIONS)$/;
 /** It sets these too, but a service that rejects their form needs others. */
 const DATABASE_URLS = /^(DATABASE|REDIS|MYSQL|MONGODB)_URL$/;
+/** Their values look like secrets, and only name a part of the project. */
+const NAMES_CODE = /^(DJANGO_SETTINGS_MODULE|FLASK_APP|PYTHONPATH|SPRING_PROFILES_ACTIVE|(DB|SQL|DATABASE)_ENGINE)$/;
 const RATE_LIMIT = /(RATE_?LIMIT|THROTTLE)\w*(MAX|LIMIT|POINTS|REQUESTS|ATTEMPTS)$|^RATE_?LIMIT$/;
 
 export const mainDatabaseOf = (databases: readonly DatabaseKind[]): DatabaseKind | undefined => databases.find((kind) => kind !== 'redis');
@@ -58,7 +60,7 @@ function withoutSecrets(variables: Variables, main: DatabaseKind | undefined): V
     const hasLogin = /:\/\/.*@/.test(value);
     const url = value.replace(/(:\/\/[^:@]*):.*@/, '$1:password@').replace(/\?.*/, '');
     if (hasLogin && findConnections({ [name]: value }).length > 0) return [name, url];
-    return [name, isSecretVariable(name, value) ? madeUpValue(name, main) : value];
+    return [name, isSecretVariable(name, value) && !NAMES_CODE.test(name) ? madeUpValue(name, main) : value];
   };
   return Object.fromEntries(Object.entries(variables).map(safe));
 }

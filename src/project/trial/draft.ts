@@ -11,9 +11,8 @@ import { mainDatabaseOf, readSettings, type Settings } from '../settings/setting
 import type { SourceVariables } from '../settings/source-variables.ts';
 import type { Start } from '../start-script.ts';
 
-export interface Draft extends Settings {
-  readonly service: Start;
-  readonly worker: Start | null;
+/** What the drafts for both runners have. */
+export interface BaseDraft extends Settings {
   readonly nodes: number;
   /** Absent: the service listens on `PORT`. */
   readonly port?: number;
@@ -27,11 +26,28 @@ export interface Draft extends Settings {
   readonly notes: readonly string[];
 }
 
+export interface Draft extends BaseDraft {
+  readonly service: Start;
+  readonly worker: Start | null;
+}
+
 /** The files that the containers of the chosen databases would run at their first start. */
 function initFilesOf({ compose, databases }: Settings): readonly string[] {
   const mounted = compose?.databases.filter(({ kind }) => databases.includes(kind)).flatMap(({ initScripts }) => initScripts) ?? [];
   return mounted.flatMap((path) => (statSync(path).isDirectory() ? filesIn(path).map((name) => posix.join(path, name)) : path));
 }
+
+export function initScriptsOf(settings: Settings): Pick<BaseDraft, 'initScripts' | 'notes'> {
+  const files = initFilesOf(settings);
+  const skipped = files.filter((path) => /\.(sh|js|gz|xz|zst)$/i.test(path));
+  return {
+    initScripts: files.filter((path) => /\.sql$/i.test(path)).map((path) => ({ path })),
+    notes: skipped.map((path) => `Left out of \`setup\`: ${path} of the compose file, which is no SQL file.`),
+  };
+}
+
+export const isInitScript = (step: SetupStep, initScripts: readonly SetupStep[]): boolean =>
+  'path' in step && initScripts.some((script) => 'path' in script && script.path.startsWith(step.path));
 
 /** `envFile` stands in for the env files that a fresh clone lacks. */
 function withoutAbsentEnvFiles(start: Start, envFile: EnvFile | null): Start {
@@ -45,7 +61,11 @@ function withoutAbsentEnvFiles(start: Start, envFile: EnvFile | null): Start {
 }
 
 /** Of several examples for different databases, the one that suits the main compose file comes first. */
-function chooseSettings({ folders, databases, envFiles }: Project, source: SourceVariables, given: EnvFile | undefined): Settings {
+export function chooseSettings(
+  { folders, databases, envFiles }: Pick<Project, 'folders' | 'databases' | 'envFiles'>,
+  source: SourceVariables,
+  given: EnvFile | undefined,
+): Settings {
   const settingsOf = (envFile: EnvFile | null): Settings => readSettings({ folders, databases, envFile, source });
   const suitsCompose = ({ compose, databases: chosen }: Settings): boolean =>
     compose?.databases.some(({ kind }) => kind === mainDatabaseOf(chosen)) === true;
@@ -64,11 +84,7 @@ export function firstDraft(project: Project, service: Start, source: SourceVaria
   const settings = chooseSettings(project, source, given);
   const { envFile } = settings;
   const hasDatabase = settings.databases.length > 0 || project.usesSqlite;
-  const initFiles = initFilesOf(settings);
-  const initScripts = initFiles.filter((path) => /\.sql$/i.test(path)).map((path) => ({ path }));
-  const skipped = initFiles.filter((path) => /\.(sh|js|gz|xz|zst)$/i.test(path));
-  const isInitScript = (step: SetupStep): boolean =>
-    'path' in step && initScripts.some((script) => 'path' in script && script.path.startsWith(step.path));
+  const { initScripts, notes } = initScriptsOf(settings);
   return {
     ...settings,
     env: { ...settings.env, ...service.env },
@@ -77,14 +93,14 @@ export function firstDraft(project: Project, service: Start, source: SourceVaria
     // Each instance would have its own data.
     nodes: settings.databases.every((kind) => kind === 'redis') && (project.usesSqlite || !hasDatabase) ? 1 : 2,
     initScripts,
-    schema: hasDatabase ? (project.schemas.find((step) => !isInitScript(step)) ?? null) : null,
+    schema: hasDatabase ? (project.schemas.find((step) => !isInitScript(step, initScripts)) ?? null) : null,
     seed: hasDatabase ? (project.seeds[0] ?? null) : null,
     hosts: [],
-    notes: skipped.map((path) => `Left out of \`setup\`: ${path} of the compose file, which is no SQL file.`),
+    notes,
   };
 }
 
-export const stepsOf = ({ initScripts, schema, seed }: Draft): readonly SetupStep[] =>
+export const stepsOf = ({ initScripts, schema, seed }: BaseDraft): readonly SetupStep[] =>
   [...initScripts, schema, seed].filter((step) => step !== null);
 
 export const describeStep = (step: SetupStep): string =>
@@ -96,7 +112,7 @@ export type Fields = { readonly [field: string]: unknown };
 export const DEFINITION = 'lightcone/program.mjs';
 export const definitionUrl = (): URL => pathToFileURL(DEFINITION);
 
-const folderUrl = (folder: string): URL => pathToFileURL(`${folder}/`);
+export const folderUrl = (folder: string): URL => pathToFileURL(`${folder}/`);
 const isEmpty = (value: object): boolean => Object.keys(value).length === 0;
 
 export function startFieldsOf({ entry, folder, execArgv, args }: Start, envFile: EnvFile | null): Fields {
@@ -109,24 +125,33 @@ export function startFieldsOf({ entry, folder, execArgv, args }: Start, envFile:
   };
 }
 
-function stepField(step: SetupStep, service: Start): unknown {
+function stepField(step: SetupStep, serviceFolder: string): unknown {
   if ('path' in step) return pathToFileURL(step.path);
-  return { command: step.command, ...(step.folder !== service.folder && { cwd: folderUrl(step.folder) }) };
+  return { command: step.command, ...(step.folder !== serviceFolder && { cwd: folderUrl(step.folder) }) };
+}
+
+const envField = (variables: Variables): Fields => (isEmpty(variables) ? {} : { env: variables });
+
+/** The fields after `services`. */
+export function commonFieldsOf(draft: BaseDraft, serviceFolder: string): Fields {
+  const { databases, servers, env } = draft;
+  const setup = stepsOf(draft).map((step) => stepField(step, serviceFolder));
+  return {
+    ...(databases.length > 0 && { databases }),
+    ...(!isEmpty(servers) && { servers }),
+    ...(setup.length > 0 && { setup }),
+    ...envField(env),
+  };
 }
 
 /** The definition, without `hosts` and the operations. The trial runs these fields, and the same fields are written. */
 export function fieldsOf(draft: Draft): Fields {
-  const { service, worker, envFile, nodes, port, databases, servers, env } = draft;
-  const own = (variables: Variables): Fields => (isEmpty(variables) ? {} : { env: variables });
-  const setup = stepsOf(draft).map((step) => stepField(step, service));
+  const { service, worker, envFile, nodes, port } = draft;
   return {
     services: {
       api: { ...startFieldsOf(service, envFile), ...(port !== undefined && { port }), nodes },
-      ...(worker !== null && { worker: { ...startFieldsOf(worker, envFile), ...own(worker.env), nodes } }),
+      ...(worker !== null && { worker: { ...startFieldsOf(worker, envFile), ...envField(worker.env), nodes } }),
     },
-    ...(databases.length > 0 && { databases }),
-    ...(!isEmpty(servers) && { servers }),
-    ...(setup.length > 0 && { setup }),
-    ...own(env),
+    ...commonFieldsOf(draft, service.folder),
   };
 }

@@ -1,13 +1,14 @@
 /** Starts the services of a definition once, and learns their operations from a description or a recording. */
 import { type ErrorCode, LightconeError } from '../../core/index.ts';
-import { type PrepareContext, type ServerSetting, tryProgram } from '../../programs/index.ts';
+import type { PrepareContext, ServerSetting } from '../../programs/index.ts';
 import { type Learned, learnWorkflow } from '../api/learn/learn-workflow.ts';
 import { type DescriptionHints, findServedDescription } from '../api/openapi/served-description.ts';
 import { findSeededAccounts } from '../api/source/seeded-accounts.ts';
 import type { ApiSource, Endpoint, SeededAccount } from '../api/source/source.ts';
 import type { LiveService } from '../api/workflow/interpreter.ts';
 import type { Workflow } from '../api/workflow/workflow.ts';
-import { definitionUrl, type Fields } from './draft.ts';
+import type { Fields } from './draft.ts';
+import { simulatedRunner } from './runners.ts';
 
 /** What the files of a project say about its API. */
 export interface ApiKnowledge {
@@ -66,6 +67,8 @@ export interface Exploration {
 const MOST_REFUSED = 8;
 const NO_LISTENER = { onRequest: () => undefined, onPrinted: () => undefined, onCrash: () => undefined };
 const MOST_LOG_LINES = 200;
+/** For rate limits, in all. */
+const MOST_REAL_WAIT_MS = 10_000;
 const TIMEOUT_MS = 10_000;
 const USUAL_ROUTES = ['/', '/health', '/api', '/api/health', '/healthz', '/status', '/ping', '/api/v1', '/v1'];
 const SYSTEM_SCHEMAS = "'pg_catalog', 'information_schema', 'mysql', 'performance_schema', 'sys'";
@@ -73,7 +76,7 @@ const SYSTEM_SCHEMAS = "'pg_catalog', 'information_schema', 'mysql', 'performanc
 const TOOL_TABLE = /migration|sequelizemeta|schemaversion|adonis_schema|^lightcone/i;
 
 export function failureOf(error: unknown): Failure {
-  if (!(error instanceof LightconeError)) throw error;
+  if (!(error instanceof LightconeError) || error.code === 'LC_INTERRUPTED') throw error;
   return { ...error.data, code: error.code, message: error.message };
 }
 
@@ -105,7 +108,11 @@ function endpointOf(request: string, endpoints: readonly Endpoint[]): Endpoint |
 }
 
 /** A request that is refused ends the run, so the exploration begins again without its endpoint. */
-export async function explore(fields: Fields, { source: given, hints, accounts, roleNames }: ApiKnowledge): Promise<Exploration> {
+export async function explore(
+  fields: Fields,
+  { source: given, hints, accounts, roleNames }: ApiKnowledge,
+  runner = simulatedRunner,
+): Promise<Exploration> {
   const databases = (fields.databases ?? []) as readonly string[];
   const hasSql = databases.includes('postgres') || databases.includes('mysql');
   const refused: RefusedEndpoint[] = [];
@@ -121,17 +128,18 @@ export async function explore(fields: Fields, { source: given, hints, accounts, 
     takeLog: () => log.splice(0).join('\n'),
     // A served description has example logins too.
     accounts: given === null ? [...accounts, ...findSeededAccounts([], found.source)] : accounts,
+    ...(runner.usesRealTime && { mostWaitedMs: MOST_REAL_WAIT_MS }),
     ...(hasSql && { sql }),
     ...(databases.includes('mongodb') && { mongodb }),
   });
   const assembleAgain = async (learned: Learned): Promise<Workflow | null> => {
-    const trial = await tryProgram(fields, definitionUrl(), (context) => learned.assembleAgain(serviceOf(context)), NO_LISTENER);
+    const trial = await runner.tryWork(fields, (context) => learned.assembleAgain(serviceOf(context)), NO_LISTENER);
     return 'value' in trial ? trial.value : null;
   };
   const work = async (context: PrepareContext<unknown>): Promise<Learned | null> => {
     found.hasStarted = true;
     found.hasTables = !hasSql || (await hasTablesIn(context));
-    found.source ??= await findServedDescription(context, hints);
+    found.source ??= await findServedDescription(context, { ...hints, isAnyFramework: runner.usesRealTime });
     found.workingRoute ??= await findWorkingRoute(context.url);
     if (found.source === null) return null;
     const endpoints = found.source.endpoints.filter((endpoint) => refused.every((one) => one.endpoint !== endpoint));
@@ -139,7 +147,7 @@ export async function explore(fields: Fields, { source: given, hints, accounts, 
   };
   for (;;) {
     let lastRequest = '';
-    const trial = await tryProgram(fields, definitionUrl(), work, {
+    const trial = await runner.tryWork(fields, work, {
       onRequest(line) {
         lastRequest = line;
       },
@@ -152,7 +160,7 @@ export async function explore(fields: Fields, { source: given, hints, accounts, 
     });
     for (const origin of trial.origins) origins.add(origin);
     const { hasStarted, ...facts } = found;
-    const known = { ...facts, setupLines: trial.setupLines, origins: [...origins].toSorted(), refused, crashes };
+    const known = { ...facts, setupLines: trial.setupLines ?? [], origins: [...origins].toSorted(), refused, crashes };
     if ('value' in trial) {
       const { value: learned } = trial;
       const again = learned === null ? {} : { assembleAgain: () => assembleAgain(learned) };

@@ -1,12 +1,12 @@
 /** Changes a draft until its services start, or until nothing is left to try. */
 import type { Project } from '../project.ts';
 import type { SourceVariables } from '../settings/source-variables.ts';
-import { type Draft, fieldsOf } from './draft.ts';
+import { type BaseDraft, type Draft, type Fields, fieldsOf } from './draft.ts';
 import type { Exploration, Failure } from './exploration.ts';
 import { certainRepairOf, improvementsOf, type Repair, repairsOf } from './repairs.ts';
 
-export interface Attempt {
-  readonly draft: Draft;
+export interface Attempt<D extends BaseDraft = Draft> {
+  readonly draft: D;
   readonly exploration: Exploration;
 }
 
@@ -15,6 +15,17 @@ export interface StartSearch {
   readonly source: SourceVariables;
   /** Starts the services of a draft, and explores them. */
   tryDraft(draft: Draft): Promise<Exploration>;
+}
+
+/** How the drafts of one runner are tried and changed. */
+interface Strategy<D extends BaseDraft> {
+  readonly mostAttempts: number;
+  fieldsOf(draft: D): Fields;
+  tryDraft(draft: D): Promise<Exploration>;
+  /** The change that the error itself names. */
+  certainRepairOf(draft: D, failure: Failure): D | undefined;
+  repairsOf(draft: D, failure: Failure): Iterable<Repair<D>>;
+  improvementsOf(draft: D, exploration: Exploration): readonly D[];
 }
 
 const MOST_ATTEMPTS = 16;
@@ -27,7 +38,7 @@ const phaseOf = ({ step }: Failure): number => step ?? Number.POSITIVE_INFINITY;
 /** Logs hold times and process ids. */
 const gistOf = ({ message }: Failure): string => message.replace(/\d+/g, '0');
 
-function isProgress(before: Failure, { failure, hasTables }: Exploration, { keptAfter }: Repair): boolean {
+function isProgress(before: Failure, { failure, hasTables }: Exploration, { keptAfter }: Repair<BaseDraft>): boolean {
   if (failure === null) return keptAfter !== 'success' || hasTables;
   if (keptAfter === 'success') return false;
   if (keptAfter === 'next-phase') return phaseOf(failure) > phaseOf(before);
@@ -43,34 +54,45 @@ function isImprovement(before: Exploration, after: Exploration): boolean {
 }
 
 /** Returns the attempt that got furthest. */
-export async function findStart(first: Draft, { project, source, tryDraft }: StartSearch): Promise<Attempt> {
+export async function searchStart<D extends BaseDraft>(first: D, strategy: Strategy<D>): Promise<Attempt<D>> {
   const tried = new Set<string>();
   /** Returns null for a draft that was tried before, or after the last attempt. */
-  const tryNew = async (draft: Draft): Promise<Attempt | null> => {
-    const key = JSON.stringify(fieldsOf(draft));
-    if (tried.has(key) || tried.size >= MOST_ATTEMPTS) return null;
+  const tryNew = async (draft: D): Promise<Attempt<D> | null> => {
+    const key = JSON.stringify(strategy.fieldsOf(draft));
+    if (tried.has(key) || tried.size >= strategy.mostAttempts) return null;
     tried.add(key);
-    const exploration = await tryDraft(draft);
+    const exploration = await strategy.tryDraft(draft);
     const { failure } = exploration;
-    const corrected = failure === null ? undefined : certainRepairOf({ draft, failure, project, source });
+    const corrected = failure === null ? undefined : strategy.certainRepairOf(draft, failure);
     return (corrected && (await tryNew(corrected))) ?? { draft, exploration };
   };
-  const advance = async ({ draft, exploration: before }: Attempt): Promise<Attempt | null> => {
+  const advance = async ({ draft, exploration: before }: Attempt<D>): Promise<Attempt<D> | null> => {
     const { failure } = before;
     if (failure === null) {
-      for (const other of improvementsOf(draft, before, { project, source })) {
+      for (const other of strategy.improvementsOf(draft, before)) {
         const attempt = await tryNew(other);
         if (attempt !== null && isImprovement(before, attempt.exploration)) return attempt;
       }
     } else if (!OF_THIS_MACHINE.test(failure.code)) {
-      for (const repair of repairsOf({ draft, failure, project, source })) {
+      for (const repair of strategy.repairsOf(draft, failure)) {
         const attempt = await tryNew(repair.draft);
         if (attempt !== null && isProgress(failure, attempt.exploration, repair)) return attempt;
       }
     }
     return null;
   };
-  let best = (await tryNew(first)) as Attempt;
+  let best = (await tryNew(first)) as Attempt<D>;
   for (let next = await advance(best); next !== null; next = await advance(best)) best = next;
   return best;
 }
+
+/** The same for a Node.js service in the simulator. */
+export const findStart = (first: Draft, { tryDraft, ...files }: StartSearch): Promise<Attempt> =>
+  searchStart(first, {
+    mostAttempts: MOST_ATTEMPTS,
+    fieldsOf,
+    tryDraft,
+    certainRepairOf: (draft, failure) => certainRepairOf({ draft, failure, ...files }),
+    repairsOf: (draft, failure) => repairsOf({ draft, failure, ...files }),
+    improvementsOf: (draft, exploration) => improvementsOf(draft, exploration, files),
+  });

@@ -1,7 +1,8 @@
 /** Runs the generated `prepare` and each generated operation once, so that the report describes the code that was written. */
-import { type OperationsDefinition, tryOperations } from '../../programs/index.ts';
-import { definitionUrl, type Fields } from './draft.ts';
+import type { OperationsDefinition } from '../../programs/index.ts';
+import type { Fields } from './draft.ts';
 import { failureOf } from './exploration.ts';
+import { simulatedRunner } from './runners.ts';
 
 export type GeneratedCode = Pick<OperationsDefinition<unknown>, 'state' | 'prepare' | 'operations'>;
 
@@ -13,8 +14,8 @@ export interface Rehearsal {
   readonly origins: readonly string[];
 }
 
-export async function rehearse(fields: Fields, code: GeneratedCode): Promise<Rehearsal> {
-  const trial = await tryOperations({ ...fields, ...code }, definitionUrl());
+export async function rehearse(fields: Fields, code: GeneratedCode, runner = simulatedRunner): Promise<Rehearsal> {
+  const trial = await runner.tryOperations({ ...fields, ...code });
   const { origins } = trial;
   return 'value' in trial
     ? { failure: null, errors: trial.value, origins }

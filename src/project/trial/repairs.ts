@@ -4,15 +4,16 @@ import { posix } from 'node:path';
 import { DATA_FOLDER } from '../../programs/index.ts';
 import { type DatabaseKind, databaseKinds, kindAtPort } from '../database-kinds.ts';
 import { sourceFilesIn, textOfFile } from '../files.ts';
+import type { Migrations } from '../migrations.ts';
 import type { Project } from '../project.ts';
 import { isPlaceholder, MADE_UP_SECRET, madeUpValue } from '../settings/made-up-values.ts';
 import { isSetByLightcone, mainDatabaseOf } from '../settings/settings.ts';
 import type { SourceVariables } from '../settings/source-variables.ts';
-import { type Draft, describeStep, firstDraft, stepsOf } from './draft.ts';
+import { type BaseDraft, type Draft, describeStep, firstDraft, stepsOf } from './draft.ts';
 import type { Exploration, Failure } from './exploration.ts';
 
-export interface Repair {
-  readonly draft: Draft;
+export interface Repair<D extends BaseDraft = Draft> {
+  readonly draft: D;
   /**
    * When the change is kept. `another-error`: it answers the error, so another error is progress. `next-phase`: it is a guess, which
    * has to get past the phase that failed. `success`: it gives something up, which only a working service justifies.
@@ -20,24 +21,26 @@ export interface Repair {
   readonly keptAfter: 'another-error' | 'next-phase' | 'success';
 }
 
-interface Case {
-  readonly draft: Draft;
+export interface Case<D extends BaseDraft> {
+  readonly draft: D;
   readonly failure: Failure;
-  readonly project: Project;
+  readonly project: Migrations;
   readonly source: SourceVariables;
 }
+
+type NodeCase = Case<Draft> & { readonly project: Project };
 
 const ACCOUNT_OF_THIRD_PARTY = /(KEY|SECRET|_ID|SID|TOKEN|CALLBACK\w*|BUCKET\w*|REGION|DOMAIN)$/i;
 const EXISTS_ALREADY = /already exists|duplicate (column|key name)/i;
 
-const withNote = (draft: Draft, note: string): Draft => ({ ...draft, notes: [...draft.notes, note] });
-const firstLine = ({ message }: Failure): string => (message.split('\n', 1)[0] as string).slice(0, 300);
+export const withNote = <D extends BaseDraft>(draft: D, note: string): D => ({ ...draft, notes: [...draft.notes, note] });
+export const firstLine = ({ message }: Failure): string => (message.split('\n', 1)[0] as string).slice(0, 300);
 /** Lightcone sets the URLs of the databases itself. */
-const hasValue = (draft: Draft, name: string): boolean =>
+const hasValue = (draft: BaseDraft, name: string): boolean =>
   /^(DATABASE|REDIS|MYSQL|MONGODB)_URL$/.test(name) || !isPlaceholder(name, currentValue(draft, name));
-const currentValue = ({ env, fileVariables }: Draft, name: string): string => env[name] ?? fileVariables[name] ?? '';
+const currentValue = ({ env, fileVariables }: BaseDraft, name: string): string => env[name] ?? fileVariables[name] ?? '';
 
-function withValues(draft: Draft, values: readonly (readonly [name: string, value: string])[]): Draft {
+function withValues<D extends BaseDraft>(draft: D, values: readonly (readonly [name: string, value: string])[]): D {
   return { ...draft, env: { ...draft.env, ...Object.fromEntries(values.filter(([name]) => !isSetByLightcone(name))) } };
 }
 
@@ -56,7 +59,7 @@ function valueDemanded(complaint: string, proposed: string): string {
 }
 
 /** Sets the variables that the error names. */
-function setNamedVariables({ draft, failure, source }: Case): readonly Repair[] {
+export function setNamedVariables<D extends BaseDraft>({ draft, failure, source }: Case<D>): readonly Repair<D>[] {
   const main = mainDatabaseOf(draft.databases);
   const isKnown = (name: string): boolean => source.possible.has(name) || Object.hasOwn(draft.fileVariables, name);
   const mentions = [...failure.message.matchAll(/\b[A-Z][A-Z0-9_]{2,}\b|\b[a-z]+(_[a-z]+)+\b/g)].filter(([name]) => isKnown(name));
@@ -69,7 +72,7 @@ function setNamedVariables({ draft, failure, source }: Case): readonly Repair[] 
 }
 
 /** Clients of third parties refuse to be created without a key, and do not know the variable's name. */
-function fillBlankVariables({ draft, source }: Pick<Case, 'draft' | 'source'>): readonly Repair[] {
+export function fillBlankVariables<D extends BaseDraft>({ draft, source }: Pick<Case<D>, 'draft' | 'source'>): readonly Repair<D>[] {
   const main = mainDatabaseOf(draft.databases);
   const names = [...new Set([...Object.keys(draft.fileVariables), ...source.withoutDefault])];
   const values = names.filter((name) => !hasValue(draft, name)).map((name) => [name, madeUpValue(name, main, draft.databaseName)] as const);
@@ -80,18 +83,18 @@ function fillBlankVariables({ draft, source }: Pick<Case, 'draft' | 'source'>): 
   ];
 }
 
-function useItsPort({ draft, failure: { port } }: Case): readonly Repair[] {
+function useItsPort({ draft, failure: { port } }: NodeCase): readonly Repair[] {
   return port === undefined ? [] : [{ draft: { ...draft, port }, keptAfter: 'another-error' }];
 }
 
-function addDatabase({ draft, failure }: Case): readonly Repair[] {
+export function addDatabase<D extends BaseDraft>({ draft, failure }: Case<D>): readonly Repair<D>[] {
   const ports = [...failure.message.matchAll(/(?:localhost|127\.0\.0\.1|::1\]?):(\d+)/g)].map(([, port]) => Number(port));
   const wanted = ports.map(kindAtPort);
   const databases = databaseKinds.filter((kind) => draft.databases.includes(kind) || wanted.includes(kind));
   return [{ draft: { ...draft, databases }, keptAfter: 'another-error' }];
 }
 
-function addServerSetting({ draft, failure: { setting } }: Case): readonly Repair[] {
+function addServerSetting({ draft, failure: { setting } }: NodeCase): readonly Repair[] {
   if (setting === undefined) return [];
   const { field, names } = setting;
   const kind = setting.server as DatabaseKind;
@@ -100,7 +103,7 @@ function addServerSetting({ draft, failure: { setting } }: Case): readonly Repai
 }
 
 /** The developer's own SQLite file must not be the start of a run, and its folder may not exist. */
-function moveDataFiles({ draft, failure }: Case): readonly Repair[] {
+function moveDataFiles({ draft, failure }: NodeCase): readonly Repair[] {
   const values = Object.entries(draft.fileVariables).flatMap(([name, value]) => {
     const [, scheme = '', file] = /^(file:|sqlite:)?(?:.*\/)?([\w.-]+\.(?:db|sqlite3?))$/.exec(value) ?? [];
     const isCause = file !== undefined && (failure.message.includes(file) || /SQLITE_CANTOPEN|open database/.test(failure.message));
@@ -109,7 +112,7 @@ function moveDataFiles({ draft, failure }: Case): readonly Repair[] {
   return [{ draft: { ...draft, env: { ...draft.env, ...Object.fromEntries(values) } }, keptAfter: 'another-error' }];
 }
 
-function changeSetup({ draft, failure, project }: Case): readonly Repair[] {
+export function changeSetup<D extends BaseDraft>({ draft, failure, project }: Case<D>): readonly Repair<D>[] {
   const failed = failure.step === undefined ? undefined : stepsOf(draft)[failure.step];
   if (failed === undefined) {
     const withoutSetup = withNote({ ...draft, schema: null, seed: null }, 'The service creates its tables itself, so there is no `setup`.');
@@ -126,7 +129,7 @@ function changeSetup({ draft, failure, project }: Case): readonly Repair[] {
 }
 
 /** The service can do without its seeds, and may create its tables itself. */
-function leaveOutStep({ draft, failure }: Case): readonly Repair[] {
+export function leaveOutStep<D extends BaseDraft>({ draft, failure }: Case<D>): readonly Repair<D>[] {
   const failed = failure.step === undefined ? undefined : stepsOf(draft)[failure.step];
   if (failed === undefined) return [];
   const noted = withNote(draft, `Left out of \`setup\`: ${describeStep(failed)}, because ${firstLine(failure)}`);
@@ -134,12 +137,12 @@ function leaveOutStep({ draft, failure }: Case): readonly Repair[] {
   return [{ draft: { ...noted, schema: null, seed: null }, keptAfter: 'success' }];
 }
 
-function leaveOutWorker({ draft, failure }: Case): readonly Repair[] {
+function leaveOutWorker({ draft, failure }: NodeCase): readonly Repair[] {
   if (draft.worker === null || failure.code !== 'LC_NOT_SIMULATED' || failure.node?.startsWith('worker-') !== true) return [];
   return [{ draft: withNote({ ...draft, worker: null }, `Left out: the ${firstLine(failure)}`), keptAfter: 'success' }];
 }
 
-function useBuiltEntry({ draft, failure }: Case): readonly Repair[] {
+function useBuiltEntry({ draft, failure }: NodeCase): readonly Repair[] {
   const { folder, entry } = draft.service;
   const within = posix.relative(folder, entry).replace(/\.ts$/, '.js');
   const paths = ['dist', 'build'].flatMap((output) =>
@@ -152,7 +155,7 @@ function useBuiltEntry({ draft, failure }: Case): readonly Repair[] {
 }
 
 /** A start script that was not understood may have led to a file that only exports the application. */
-function useAnotherEntry({ draft, failure }: Case): readonly Repair[] {
+function useAnotherEntry({ draft, failure }: NodeCase): readonly Repair[] {
   const { folder, entry } = draft.service;
   const listens = (path: string): boolean => /\.listen\(|\bserve\(|server\.start\(/.test(textOfFile(path));
   if (failure.isIdle !== true) return [];
@@ -160,12 +163,12 @@ function useAnotherEntry({ draft, failure }: Case): readonly Repair[] {
   return others.slice(0, 2).map((path) => ({ draft: { ...draft, service: { ...draft.service, entry: path } }, keptAfter: 'success' }));
 }
 
-function useDevelopmentMode({ draft }: Case): readonly Repair[] {
+function useDevelopmentMode({ draft }: NodeCase): readonly Repair[] {
   if (currentValue(draft, 'NODE_ENV') === 'development') return [];
   return [{ draft: withValues(draft, [['NODE_ENV', 'development']]), keptAfter: 'next-phase' }];
 }
 
-function useAnotherEnvFile({ draft, project, source }: Case): readonly Repair[] {
+function useAnotherEnvFile({ draft, project, source }: NodeCase): readonly Repair[] {
   const others = project.envFiles.filter((file) => file.path !== draft.envFile?.path);
   return others.map((file) => ({ draft: firstDraft(project, draft.service, source, file), keptAfter: 'next-phase' }));
 }
@@ -186,28 +189,35 @@ const REPAIRS = [
 ];
 
 /** Some of the drafts may equal the one that failed. */
-export function* repairsOf(failed: Case): Generator<Repair> {
+export function* repairsOf(failed: NodeCase): Generator<Repair> {
   for (const repair of REPAIRS) yield* repair(failed);
 }
 
 /** The change that the simulator's own error names, if there is one. */
-export const certainRepairOf = (failed: Case): Draft | undefined => [...useItsPort(failed), ...addServerSetting(failed)][0]?.draft;
+export const certainRepairOf = (failed: NodeCase): Draft | undefined => [...useItsPort(failed), ...addServerSetting(failed)][0]?.draft;
 
-/** For a service that starts, but has no tables, serves no description, or answers most writes with errors of its own. */
-export function improvementsOf(
-  draft: Draft,
-  { hasTables, source, workflow }: Exploration,
-  files: Pick<Case, 'project' | 'source'>,
-): readonly Draft[] {
+/** For a service that starts, but has no tables, or answers most writes with errors of its own. `between` come after the migrations. */
+export function setupImprovementsOf<D extends BaseDraft>(
+  draft: D,
+  { hasTables, workflow }: Exploration,
+  files: Pick<Case<D>, 'project' | 'source'>,
+  between: readonly D[] = [],
+): readonly D[] {
   const writes = workflow?.report.filter((row) => row.writes) ?? [];
   const serverErrors = writes.filter(({ status }) => (status ?? 0) >= 500);
   const isBroken = serverErrors.length > 0 && writes.filter(({ succeeded }) => succeeded).length < writes.length / 2;
   const lacksTables = !hasTables || (isBroken && serverErrors.some(({ reason }) => /(not|n't) exist|no such|unknown column/i.test(reason)));
   const schemas = lacksTables ? files.project.schemas.filter((schema) => schema !== draft.schema) : [];
-  const mayHideDescription = source === null && files.project.hasOpenApiPackage && currentValue(draft, 'NODE_ENV') !== 'development';
   return [
     ...schemas.map((schema) => ({ ...draft, schema })),
-    ...(mayHideDescription ? [withValues(draft, [['NODE_ENV', 'development']])] : []),
+    ...between,
     ...(isBroken ? fillBlankVariables({ draft, source: files.source }).map((repair) => repair.draft) : []),
   ];
+}
+
+/** The same for a Node.js service, which may also serve its description only in development. */
+export function improvementsOf(draft: Draft, exploration: Exploration, files: Pick<NodeCase, 'project' | 'source'>): readonly Draft[] {
+  const mayHideDescription =
+    exploration.source === null && files.project.hasOpenApiPackage && currentValue(draft, 'NODE_ENV') !== 'development';
+  return setupImprovementsOf(draft, exploration, files, mayHideDescription ? [withValues(draft, [['NODE_ENV', 'development']])] : []);
 }

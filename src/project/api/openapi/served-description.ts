@@ -20,6 +20,12 @@ const USUAL_ROUTES = [
   ...['/docs', '/api-docs', '/documentation', '/swagger', '/doc', '/reference', '/openapi', '/api'],
   ...['/openapi.json', '/swagger.json', '/docs-json', '/api-json', '/docs/json', '/documentation/json'],
 ];
+/** FastAPI, drf-spectacular, drf-yasg, springdoc, Springfox, rswag, L5-Swagger, Scramble and swaggo, in that order. */
+const ROUTES_OF_OTHER_LANGUAGES = [
+  ...['/openapi.json', '/api/schema/', '/schema/', '/api/v1/schema/', '/swagger/?format=openapi', '/v3/api-docs', '/v2/api-docs'],
+  ...['/api-docs/v1/swagger.yaml', '/api-docs/v1/swagger.json', '/docs/api-docs.json', '/docs?api-docs.json', '/docs/api.json'],
+  '/swagger/doc.json',
+];
 const USUAL_PREFIXES = ['', '/api', '/v1', '/api/v1'];
 const DOCUMENTATION = /swagger|openapi|scalar|redoc|api-?docs?|apiReference/i;
 const ACCOUNT_ROUTE = /(?:post\(|route\(|path:|url:)\s*['"`]([\w/-]{0,60}\b(?:log-?in|sign-?in|authenticate|register|sign-?up))['"`]/gi;
@@ -112,12 +118,18 @@ async function download(url: string): Promise<{ readonly text: string; readonly 
 /** `log` is what the service has printed: it often names the address of its documentation. Returns null if nothing is served. */
 export async function findServedDescription(
   service: { readonly url: string },
-  hints: DescriptionHints & { readonly log?: string },
+  hints: DescriptionHints & { readonly log?: string; readonly isAnyFramework?: boolean },
 ): Promise<ApiSource | null> {
   const logged = captures(hints.log ?? '', /https?:\/\/[^/\s]+(\/[\w./-]*(?:doc|swagger|openapi|reference)[\w/-]*(?:\.\w+)?)/gi);
   const prefixes = [...new Set(['', ...hints.prefixes, ...USUAL_PREFIXES])];
   const withPrefixes = (routes: readonly string[]) => prefixes.flatMap((prefix) => routes.map((route) => prefix + route));
-  const queue = [...logged, ...withPrefixes(hints.routes), ...withPrefixes(USUAL_ROUTES), '/'];
+  const queue = [
+    ...logged,
+    ...(hints.isAnyFramework === true ? ROUTES_OF_OTHER_LANGUAGES : []),
+    ...withPrefixes(hints.routes),
+    ...withPrefixes(USUAL_ROUTES),
+    '/',
+  ];
   const visited = new Set<string>();
   for (let route = queue.shift(); route !== undefined && visited.size < MAX_REQUESTS; route = queue.shift()) {
     if (visited.has(route)) continue;

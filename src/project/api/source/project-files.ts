@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { entriesOf, readText } from '../../../optional-files/index.ts';
 
-const SKIPPED = /^(\..*|node_modules|coverage|vendor|lightcone)$/;
+const SKIPPED = /^(\..*|node_modules|coverage|vendor|venv|site-packages|__pycache__|lightcone)$/;
 const MAX_FILES = 5000;
 
 /** The shallowest files come first. Symbolic links, hidden folders and dependencies are left out. */

@@ -6,13 +6,14 @@ import { isPasswordName } from './words.ts';
 
 const MAX_BYTES = 300_000;
 const MAX_ACCOUNTS = 12;
-const SEED_FILE = /(seed|fixture|initdb|init\.sql|bootstrap|migration|(^|[\\/])(data|db|sql)[\\/.]).*(?<=\.([cm]?[jt]s|sql|json|ya?ml))$/i;
+const SEED_FILE =
+  /(seed|fixture|initdb|init\.sql|bootstrap|migration|(^|[\\/])(data|db|sql)[\\/.]).*(?<=\.([cm]?[jt]s|py|rb|php|sql|json|ya?ml))$/i;
 const EXAMPLE_ENV = /^\.?env[.-](.*[.-])?(example|sample|template|dist)([.-].*)?$|^(example|sample)\.env$/i;
 const EMAIL = /['"`]([\w.+-]{1,64}@[\w-]{1,64}(?:\.[\w-]{1,30}){1,3})['"`]/g;
 const USERNAME = /user_?name['"]?\s*[:=]\s*['"`]([\w.-]{2,40})['"`]/gi;
 const PASSWORDS = [
   /(?:hash\w{0,20}|encrypt\w{0,20}|\bmake|crypt)\(\s*['"`]([^'"`\s]{3,64})['"`]/gi,
-  /pass(?:word|wd)?\w{0,20}['"]?\s*(?:[:=]|\|\||\?\?)\s*['"`]([^'"`\s]{3,64})['"`]/gi,
+  /pass(?:word|wd)?\w{0,20}['"]?\s*(?:=>|[:=]|\|\||\?\?)\s*['"`]([^'"`\s]{3,64})['"`]/gi,
   /(?:--|\/\/|#)[^\n]{0,80}password(?: is|:| =)\s+['"]?([^\s'"]{3,64})/gi,
 ];
 

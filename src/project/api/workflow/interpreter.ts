@@ -27,6 +27,8 @@ export interface LiveService {
   readonly roleNames?: readonly string[];
   /** Returns what the service has printed since the last call. */
   readonly takeLog?: () => string;
+  /** How long rate limits may make the trial wait in all. The default suits simulated time. */
+  readonly mostWaitedMs?: number;
   /** By default `setTimeout`, which costs nothing in simulated time. */
   readonly sleep?: (ms: number) => Promise<void>;
 }
@@ -131,7 +133,7 @@ export class Interpreter {
 
   /** Returns false, without waiting, if no time is left for that. */
   async waitForLimit(ms: number): Promise<boolean> {
-    if (this.waitedMs + ms > MAX_WAITED_MS) return false;
+    if (this.waitedMs + ms > (this.service.mostWaitedMs ?? MAX_WAITED_MS)) return false;
     this.waitedMs += ms;
     await this.sleep(ms);
     return true;

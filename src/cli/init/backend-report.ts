@@ -1,0 +1,48 @@
+/** What `init program` tells the user about a backend on real processes. */
+import { type Backend, type BackendDraft, DEFINITION, type Exploration, type Failure, lacksDependencies } from '../../project/index.ts';
+import { PROGRAM } from '../shell/help.ts';
+import { describeFailedStart, describeSettings, printable } from './trial-report.ts';
+
+export const describeRefusal = (refusal: string | undefined): readonly string[] =>
+  refusal === undefined
+    ? []
+    : [
+        `The simulator cannot run this project: ${refusal.replace(/\.$/, '')}.`,
+        `So the definition is for \`${PROGRAM} check\`, which runs real processes, and not for \`${PROGRAM} simulate\`.`,
+      ];
+
+export function describeBackend(draft: BackendDraft, { name }: Backend): readonly string[] {
+  const { start, folder, workers, databases } = draft;
+  const source = start.isUsual === true ? `as is usual for ${name}` : `from ${start.source}`;
+  return [
+    `It starts \`${start.command}\`${folder === '.' ? '' : ` in ${folder}`}, ${source}.`,
+    ...workers.map((command) => `Worker: \`${command}\`.`),
+    ...(databases.length === 0 ? ["No database was found. Name the kinds that the service uses, as in `databases: ['postgres']`."] : []),
+    ...describeSettings(draft),
+  ].map(printable);
+}
+
+export const describeUntried = (obstacle: string): readonly string[] => [
+  `Nothing was run, and ${DEFINITION} has only what the files say: ${obstacle}.`,
+  `After that, let this command try the definition and write its operations: ${PROGRAM} init program --operations`,
+];
+
+function adviceFor(failure: Failure, { install, folder }: Backend): string {
+  if (lacksDependencies(failure)) {
+    const how = install === undefined ? '' : `, as with \`${install}\`${folder === '.' ? '' : ` in ${folder}`}`;
+    return `Something is not installed, and the trial has no network. Install the project's dependencies first${how}.`;
+  }
+  if (failure.step !== undefined) return 'Change that step of `setup`, or add the variables that it needs to `env`.';
+  return `Change the \`command\` of \`services.${failure.node?.replace(/-\d+$/, '') ?? 'web'}\`, or add the variables that it needs to \`env\`. The web service has to listen on $PORT, or on its \`port\`.`;
+}
+
+export function describeFailedBackend(exploration: Exploration, failure: Failure, backend: Backend): readonly string[] {
+  const lines = describeFailedStart(exploration);
+  return failure.code === 'LC_ENVIRONMENT' && failure.step === undefined && failure.node === undefined
+    ? lines
+    : [
+        ...lines.slice(0, -1),
+        adviceFor(failure, backend),
+        `After that, let this command write the operations: ${PROGRAM} init program --operations`,
+      ];
+}

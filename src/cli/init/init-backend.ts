@@ -1,0 +1,80 @@
+/** Tries a backend in any language on real processes, and writes its definition. */
+import { existsSync } from 'node:fs';
+import { whyNoFence } from '../../processes/index.ts';
+import {
+  type Backend,
+  type BackendDraft,
+  backendFieldsOf,
+  createRealRunner,
+  DEFINITION,
+  type Exploration,
+  findBackendStart,
+  firstBackendDraft,
+} from '../../project/index.ts';
+import { usageError } from '../shell/arguments.ts';
+import { describeBackend, describeFailedBackend, describeRefusal, describeUntried } from './backend-report.ts';
+import { definitionSource, exampleOperations } from './definition-template.ts';
+import { describeRepairs } from './repair-advice.ts';
+import { describeNextStep, describeTrial } from './trial-report.ts';
+import { chooseInstances, exploreWithProgress, generate, type Job, originsOf } from './trial-steps.ts';
+import { fileExistsError, writeFiles } from './write-files.ts';
+
+export interface BackendOptions {
+  readonly isFenced: boolean;
+  /** Why the simulator cannot run this Node.js project. */
+  readonly refusal?: string | undefined;
+}
+
+/** Null if real processes may run. */
+export const whyNotRun = (isFenced: boolean): string | null => (isFenced ? whyNoFence() : null);
+
+export const fenceOptionOf = (isFenced: boolean): string => (isFenced ? '' : ' --no-fence');
+
+export function onRealProcesses(job: Job, isFenced: boolean): Job {
+  const { io, redact } = job;
+  const onStep = (text: string): void => io.progress(redact(`trial run: ${text}`));
+  return { ...job, runner: createRealRunner({ isFenced, signal: io.interruption, onStep }) };
+}
+
+function obstacleOf({ embedded, missingBuild }: Backend, isFenced: boolean): string | null {
+  if (embedded !== undefined)
+    return `the project may use ${embedded.name}, and a trial would then write to your own file. ${embedded.advice}. If a variable chooses the database, set it in \`env\``;
+  if (missingBuild !== undefined) return `the project is not built. Run \`${missingBuild}\` first`;
+  return whyNotRun(isFenced);
+}
+
+export async function initBackend(simulated: Job, backend: Backend, { isFenced, refusal }: BackendOptions): Promise<void> {
+  const { io, redact } = simulated;
+  const { embedded } = backend;
+  if (embedded?.isCertain === true)
+    throw usageError(
+      `this project keeps its data in ${embedded.name}, which real processes cannot compare, and a trial would write to your own data, so nothing was run. ${embedded.advice}. Then run this command again`,
+      {},
+    );
+  const print = (draft: BackendDraft, lines: readonly string[]): void =>
+    io.out(redact([...describeRefusal(refusal), ...describeBackend(draft, backend), '', ...lines].join('\n')));
+  const first = firstBackendDraft(backend);
+  const obstacle = obstacleOf(backend, isFenced);
+  if (obstacle !== null) {
+    writeFiles('.', { [DEFINITION]: definitionSource('check', backendFieldsOf(first), [], exampleOperations(null)) }, io);
+    print(first, describeUntried(obstacle));
+    return;
+  }
+  // The trial takes real time, which a file in the way would waste.
+  if (existsSync(DEFINITION)) throw fileExistsError(DEFINITION);
+  const job = onRealProcesses(simulated, isFenced);
+  let attempts = 0;
+  const tryDraft = (draft: BackendDraft): Promise<Exploration> => exploreWithProgress(job, backendFieldsOf(draft), ++attempts);
+  const started = await findBackendStart(first, backend, tryDraft);
+  const generated = await generate(job, backendFieldsOf(started.draft), started.exploration);
+  const { exploration, code } = generated;
+  const { draft, rehearsal } = await chooseInstances(job, started.draft, backendFieldsOf, generated);
+  const hosts = originsOf(exploration, rehearsal);
+  const operations = code ?? exampleOperations(exploration.workingRoute);
+  writeFiles('.', { [DEFINITION]: definitionSource('check', backendFieldsOf(draft), hosts, operations) }, io);
+  if (exploration.failure !== null) return print(draft, describeFailedBackend(exploration, exploration.failure, backend));
+  const next = describeRepairs('check', DEFINITION, exploration, rehearsal) ?? [
+    describeNextStep('check', DEFINITION) + fenceOptionOf(isFenced),
+  ];
+  print(draft, [...describeTrial('check', exploration, rehearsal, hosts), '', ...next]);
+}

@@ -1,0 +1,27 @@
+/** The environment variables that the source of a backend in another language than JavaScript mentions. */
+import type { SourceVariables } from '../settings/source-variables.ts';
+import { filesBelow, textIn } from './stacks/stack.ts';
+
+const SOURCE = /\.(py|rb|php|go|java|kt|exs?|rs|cs)$|^(application.*\.(properties|ya?ml)|database\.yml)$/;
+/** The forms of Python, Ruby, PHP, Go and Java that give no default value. */
+const READ =
+  /(?:environ\[|ENV\[|(?:ENV\.fetch|environ\.get|[gG]etenv|\benv(?:\.\w+)?|\bconfig)\()\s*['"]([A-Z][A-Z0-9_]+)['"]\s*[\])](?!\s*(?:or\b|\|\||\?|\{|do\b|[!=]=))/g;
+const PLACEHOLDER_OF_SPRING = /\$\{([A-Z][A-Z0-9_]+)\}/g;
+/** A field of pydantic's settings is read from the variable of that name, in any case. */
+const FIELD_OF_PYDANTIC = /^ {4}(\w+): [\w.[\]]+$/gm;
+
+export function findBackendVariables(folder: string): SourceVariables {
+  const [withoutDefault, possible] = [new Set<string>(), new Set<string>()];
+  for (const path of filesBelow(folder, SOURCE)) {
+    const text = textIn(folder, path);
+    const isSpring = /\.(properties|ya?ml)$/.test(path) && !path.endsWith('database.yml');
+    if (!isSpring && !/env|BaseSettings|decouple/i.test(text)) continue;
+    for (const [word] of text.matchAll(/\b[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+\b/g)) possible.add(word);
+    // Laravel's own settings read dozens of variables that may stay unset.
+    if (!/(^|\/)config\/\w+\.php$/i.test(path))
+      for (const [, name = ''] of text.matchAll(isSpring ? PLACEHOLDER_OF_SPRING : READ)) withoutDefault.add(name);
+    if (text.includes('(BaseSettings)'))
+      for (const [, name = ''] of text.matchAll(FIELD_OF_PYDANTIC)) withoutDefault.add(name.toUpperCase());
+  }
+  return { withoutDefault, possible: new Set([...possible, ...withoutDefault]) };
+}

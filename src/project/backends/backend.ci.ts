@@ -1,0 +1,179 @@
+/** It changes the working directory, and so it needs its own process. */
+import assert from 'node:assert/strict';
+import { afterEach, expect, it } from 'vitest';
+import { readProject } from '../project.ts';
+import { enterProject, leaveProject } from '../testing.ts';
+import { firstBackendDraft } from '../trial/backend-draft.ts';
+import { type GivenCommands, readBackend, readNodeBackend } from './backend.ts';
+
+afterEach(leaveProject);
+
+type Files = { readonly [path: string]: string };
+
+/** What the first draft of a project has. */
+function read(files: Files, given: GivenCommands = {}) {
+  enterProject(null, Object.entries(files));
+  const backend = readBackend(given) ?? assert.fail('no backend');
+  const { start, schema, seed, ...draft } = firstBackendDraft(backend);
+  const [migrate, seeds] = [schema, seed].map((step) => step && ('path' in step ? step.path : step.command));
+  return { ...draft, command: start.command, migrate, seeds, embedded: backend.embedded };
+}
+
+const django = (settings: string): Files => ({ 'manage.py': 'import django', 'shop/settings.py': settings });
+const DJANGO = django("DATABASES = {'default': {'ENGINE': 'django.db.backends.postgresql'}}");
+const SQLITE = "DATABASES = {'default': {'ENGINE': 'django.db.backends.sqlite3'}}\n";
+const rails = (database: string): Files => ({
+  'config/application.rb': 'class Application < Rails::Application',
+  'config/database.yml': database,
+  'bin/rails': '',
+});
+const spring = (dependencies: string): Files => ({ 'pom.xml': `spring-boot ${dependencies}`, 'src/main/App.java': '' });
+
+it('Django runs in its virtual environment, with the database of its settings and a Celery worker', () => {
+  const files = { 'requirements.txt': 'mysqlclient\npsycopg\nredis', 'shop/celery.py': "app = Celery('shop')", '.venv/bin/python': '' };
+  expect(read({ ...DJANGO, ...files })).toMatchObject({
+    command: '.venv/bin/python manage.py runserver --noreload 127.0.0.1:$PORT',
+    migrate: '.venv/bin/python manage.py migrate --noinput --run-syncdb',
+    workers: ['.venv/bin/python -m celery -A shop.celery worker --concurrency 2'],
+    databases: ['postgres', 'redis'],
+  });
+});
+
+it('a Procfile comes before the layout', () => {
+  const Procfile = 'web: gunicorn shop.wsgi\nworker: python manage.py rqworker\nclock: python clock.py\nrelease: python manage.py migrate';
+  expect(read({ ...DJANGO, Procfile, 'venv/bin/python': '', 'venv/bin/gunicorn': '' })).toMatchObject({
+    command: 'venv/bin/gunicorn shop.wsgi --bind 127.0.0.1:$PORT --threads 4',
+    workers: ['venv/bin/python manage.py rqworker'],
+    migrate: 'venv/bin/python manage.py migrate',
+  });
+});
+
+it('a compose file gives the commands, variables and databases of an unknown stack, without its secrets', () => {
+  const compose = `services:
+  app: { build: ., environment: { DJANGO_SETTINGS_MODULE: shop.settings.dev, API_TOKEN: k8Jw2mXp91Lq } }
+  jobs: { build: ., command: [mix, run, --no-halt] }
+  db: { image: 'postgres:16', ports: ['5544:5432'] }`;
+  const draft = read({ 'compose.yml': compose, Dockerfile: 'FROM elixir\nCMD mix ecto.migrate && \\\n mix phx.server' });
+  expect(draft).toMatchObject({
+    command: 'mix phx.server',
+    migrate: 'mix ecto.migrate',
+    workers: ['mix run --no-halt'],
+    databases: ['postgres'],
+    servers: { postgres: { addresses: ['localhost:5544'] } },
+  });
+  expect(draft.env).toEqual({ DJANGO_SETTINGS_MODULE: 'shop.settings.dev', API_TOKEN: expect.stringContaining('made-up') });
+});
+
+it('FastAPI in a subfolder gets the scheme of its own URL, and no part of the login', () => {
+  const draft = read({
+    'backend/requirements.txt': 'sqlalchemy\nasyncpg',
+    'backend/app/main.py': 'from fastapi import FastAPI\napi = FastAPI()',
+    'backend/alembic.ini': '',
+    '.env': 'DATABASE_URL=postgresql+asyncpg://owner:k8Jw2mXp91Lq@db.example/shop',
+  });
+  expect(draft).toMatchObject({
+    folder: 'backend',
+    command: 'python3 -m uvicorn app.main:api --host 127.0.0.1 --port $PORT',
+    migrate: 'python3 -m alembic upgrade head',
+    envFile: { path: '.env' },
+  });
+  expect(draft.env).toEqual({ DATABASE_URL: 'postgresql+asyncpg://app:password@localhost:5432/shop' });
+});
+
+it('Flask starts from its factory, and SQLAlchemy gets the installed driver', () => {
+  const files = { 'requirements.txt': 'Flask-SQLAlchemy\nFlask-Migrate\nPyMySQL', 'shop/__init__.py': 'import flask\ndef create_app():' };
+  expect(read(files)).toMatchObject({
+    migrate: 'python3 -m flask db upgrade',
+    env: { FLASK_APP: 'shop:create_app', DATABASE_URL: 'mysql+pymysql://app:password@localhost:3306/app' },
+  });
+});
+
+it('Rails loads its schema, and uses the adapter of development', () => {
+  const database = 'test:\n  adapter: sqlite3\ndevelopment:\n  adapter: trilogy';
+  expect(read({ ...rails(database), Gemfile: "gem 'sidekiq'", 'db/schema.rb': '', 'db/seeds.rb': '# Nothing yet.' })).toMatchObject({
+    command: expect.stringContaining('bin/rails server --binding 127.0.0.1 --port $PORT'),
+    migrate: 'ruby bin/rails db:schema:load',
+    seeds: null,
+    workers: ['bundle exec sidekiq'],
+    databases: ['redis', 'mysql'],
+    env: { DATABASE_URL: expect.stringMatching(/^trilogy:/) },
+    embedded: undefined,
+  });
+});
+
+it('Laravel takes its databases and its queue from the env file, and gets a key', () => {
+  expect(read({ artisan: '', '.env.example': 'APP_KEY=\nDB_CONNECTION=pgsql\nQUEUE_CONNECTION=redis' })).toMatchObject({
+    migrate: 'php artisan migrate --force',
+    workers: ['php artisan queue:work --sleep 1'],
+    databases: ['postgres', 'redis'],
+    env: { APP_KEY: expect.stringMatching(/^.{32}$/) },
+  });
+});
+
+it('Spring Boot runs its built jar, with the profile that has a database server', () => {
+  const profile = { 'src/main/resources/application-local.properties': 'spring.datasource.url=jdbc:mysql://localhost/shop' };
+  const jars = { 'target/shop-sources.jar': '', 'target/shop.jar': '' };
+  expect(read({ ...spring('com.h2database postgresql mysql-connector-j'), ...profile, ...jars })).toMatchObject({
+    command: 'SERVER_PORT=$PORT java -jar target/shop.jar',
+    migrate: null,
+    databases: ['mysql'],
+    env: { SPRING_PROFILES_ACTIVE: 'local' },
+  });
+});
+
+it('Go runs the package of its server, on the port in its source, after its SQL files', () => {
+  const files = {
+    'go.mod': 'require (\n github.com/lib/pq v1\n github.com/go-sql-driver/mysql v1 // indirect\n)',
+    'cmd/admin/main.go': 'package main\nfunc main() {}',
+    'cmd/api/main.go': 'package main\nfunc main() { http.ListenAndServe(":4000", nil) }',
+    'migrations/1_init.up.sql': '',
+  };
+  expect(read(files)).toMatchObject({ command: 'go run ./cmd/api', port: 4000, migrate: 'migrations', databases: ['postgres'] });
+});
+
+it.each([
+  [[], 'npx next build'],
+  [['.next/BUILD_ID'], undefined],
+])('Next.js with the files %j lacks the build %s', (files, missingBuild) => {
+  enterProject({ scripts: { start: 'next start -p 4000' }, dependencies: { next: '16' } }, files);
+  expect(readNodeBackend(readProject())).toMatchObject({ starts: [{ command: 'next start --port $PORT' }], missingBuild });
+});
+
+it('--command and --migrate make a project without any usual file work', () => {
+  const given = { command: 'php -S localhost:8000', migrate: 'php migrate.php' };
+  expect(read({ 'index.php': "<?php new PDO('mysql:host=db');" }, given)).toMatchObject({ ...given, port: 8000, databases: ['mysql'] });
+});
+
+it.each<[string, Files, boolean]>([
+  ['Django', { ...django(SQLITE), 'requirements.txt': 'psycopg' }, true],
+  ['Django with an unknown switch', django(`${SQLITE}if IS_LIVE: DATABASES['default']['ENGINE'] = 'django.db.backends.mysql'`), false],
+  [
+    'Django with a server only in production',
+    {
+      'manage.py': "setdefault('DJANGO_SETTINGS_MODULE', 'settings.dev'); import django",
+      'settings/base.py': SQLITE,
+      'settings/dev.py': 'from .base import *',
+      'settings/live.py': 'DATABASES = dj_database_url.config()',
+      'requirements.txt': 'psycopg',
+    },
+    true,
+  ],
+  ['an env file', { Procfile: 'web: serve', 'Cargo.toml': 'postgres', '.env': 'STORE_URI=sqlite:shop.db' }, false],
+  ['FastAPI', { 'main.py': "from fastapi import FastAPI\napp = FastAPI()\nURL = 'sqlite:///shop.db'" }, true],
+  ['Rails', rails('default: &default\n  adapter: sqlite3\ndevelopment:\n  <<: *default'), true],
+  ['Laravel', { artisan: '', '.env': 'DB_CONNECTION=sqlite' }, true],
+  ['Spring Boot', spring('com.h2database'), true],
+  ['Go', { 'go.mod': 'require modernc.org/sqlite v1', 'main.go': 'package main\nfunc main() {}' }, true],
+])('the reader sees the embedded database of %s', (_, files, isCertain) => {
+  expect(read(files).embedded).toMatchObject({ isCertain });
+});
+
+it('a variable that switches Django from SQLite to a server is set', () => {
+  const draft = read(django(`${SQLITE}if os.getenv("DB") == "postgres": use('django.db.backends.postgresql')`));
+  expect(draft).toMatchObject({ env: { DB: 'postgres' }, databases: ['postgres'], embedded: undefined });
+});
+
+it('a folder without a backend has none', () => {
+  enterProject(null, ['README.md', 'tools/script.py']);
+  expect(readBackend()).toBeNull();
+});

@@ -1,0 +1,45 @@
+/** The usual layout of a Go module: a main package, and a folder of SQL migrations. */
+import { posix } from 'node:path';
+import { findSqlFiles } from '../../migrations.ts';
+import { clientsIn, hasMainDatabase } from '../clients.ts';
+import { filesBelow, has, quoteWord, type Stack, textIn, withoutComments } from './stack.ts';
+
+const LISTENS_ON_LITERAL = /(?:ListenAndServe\(|\.(?:Run|Start|Listen)\(|Addr:\s*)"[\w.]*:(\d{2,5})"/;
+const MIGRATES = /\.AutoMigrate\(|\bgoose\.Up|\bmigrate\.New|\.Schema\.Create\(|CREATE TABLE/i;
+const ADVICE = 'Let it use a driver for PostgreSQL or MySQL, and read the address from the variable DATABASE_URL';
+
+function rankOf(path: string): number {
+  if (/^(server|api|web|app|serve|http)|(server|api)$/.test(posix.basename(path))) return 0;
+  return path === '.' ? 1 : /migrat|seed|tool|script|gen|worker|cli|contrib/.test(path) ? 3 : 2;
+}
+
+export function readGo(folder: string): Stack | null {
+  if (!has(folder, 'go.mod')) return null;
+  const sources = filesBelow(folder, /(?<!_test)\.go$/).map((path) => ({ path, text: withoutComments(textIn(folder, path)) }));
+  const mains = sources.filter(({ text }) => /^package main\b/m.test(text) && /^func main\(/m.test(text));
+  const packages = [...new Set(mains.map(({ path }) => posix.dirname(path)))].toSorted((a, b) => rankOf(a) - rankOf(b));
+  if (packages.length === 0) return null;
+  const run = (path: string): string => `go run ${path === '.' ? '.' : quoteWord(`./${path}`)}`;
+  const all = sources.map(({ text }) => text).join('\n');
+  const subcommand = /\b(?:Use|Name):\s*"(serve|server|web)"/.exec(all)?.[1];
+  const required = textIn(folder, 'go.mod').replace(/^.*\/\/ indirect$/gm, '');
+  const databases = clientsIn(
+    required.includes('require') ? required : (all.match(/^\s*(import )?([\w.]+ )?"[\w./-]+"$/gm)?.join('\n') ?? ''),
+  );
+  const port = /"PORT"/.test(all) ? undefined : LISTENS_ON_LITERAL.exec(all)?.[1];
+  const worker = packages.slice(1).find((path) => posix.basename(path) === 'worker');
+  const starts = packages.filter((path, i) => i === 0 || rankOf(path) < 3).map(run);
+  return {
+    name: 'Go',
+    starts: [...(subcommand === undefined ? [] : [`${starts[0]} ${subcommand}`]), ...starts.slice(0, 2)],
+    worker: worker && run(worker),
+    schemas: findSqlFiles(folder),
+    migratesAtStart: sources.some(({ path, text }) => MIGRATES.test(text) && !/^(cmd|tools|scripts)\/(migrat|seed)/.test(path)),
+    databases,
+    embedded: /sqlite/.test(required) ? { name: 'SQLite', isCertain: !hasMainDatabase(databases), advice: ADVICE } : undefined,
+    // A module that was not downloaded then fails at once.
+    env: { GOPROXY: 'off' },
+    port: port === undefined ? undefined : Number(port),
+    install: 'go mod download',
+  };
+}

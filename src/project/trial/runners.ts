@@ -1,0 +1,50 @@
+/** The two runners behind the trial of `init program`: the simulator, and real processes. */
+import { type RealProgram, type RealTrial, type RunOptions, tryOperationsOnProcesses, tryProcesses } from '../../processes/index.ts';
+import { type PrepareContext, stubAnswerOf, tryOperations, tryProgram } from '../../programs/index.ts';
+import { realProgramOf } from '../real/real-program.ts';
+import { DEFINITION, definitionUrl, type Fields } from './draft.ts';
+
+/** An error of the definition or of the run is part of the result. */
+export type TrialResult<T> = RealTrial<T> & {
+  /** What the steps of `setup` ran and skipped. */
+  readonly setupLines?: readonly string[];
+};
+
+export interface TrialRunner {
+  /** False: waiting costs nothing. */
+  readonly usesRealTime: boolean;
+  /** Starts the services, and runs `work` in the place of `prepare`. */
+  tryWork<T>(
+    fields: Fields,
+    work: (context: PrepareContext<unknown>) => Promise<T>,
+    listener: Parameters<typeof tryProgram>[3],
+  ): Promise<TrialResult<T>>;
+  /** Runs each operation once. The value says why an operation was not acknowledged, by its name. */
+  tryOperations(fields: Fields): Promise<TrialResult<ReadonlyMap<string, string>>>;
+}
+
+export const simulatedRunner: TrialRunner = {
+  usesRealTime: false,
+  tryWork: (fields, work, listener) => tryProgram(fields, definitionUrl(), work, listener),
+  tryOperations: (fields) => tryOperations(fields, definitionUrl()),
+};
+
+export function createRealRunner(options: RunOptions): TrialRunner {
+  async function run<T>(fields: Fields, trial: (program: RealProgram) => Promise<RealTrial<T>>): Promise<TrialResult<T>> {
+    let program: RealProgram;
+    try {
+      program = realProgramOf(fields, DEFINITION, definitionUrl(), { isFenced: options.isFenced });
+    } catch (error) {
+      return { error, origins: [] };
+    }
+    return trial({ ...program, anyHost: ({ url }) => Response.json(stubAnswerOf(new URL(url).origin)) });
+  }
+  return {
+    usesRealTime: true,
+    tryWork: (fields, work, listener) =>
+      run({ ...fields, operations: { none: () => undefined } }, (program) =>
+        tryProcesses(program, options, (context) => work(context as PrepareContext<unknown>), listener),
+      ),
+    tryOperations: (fields) => run(fields, (program) => tryOperationsOnProcesses(program, options)),
+  };
+}
