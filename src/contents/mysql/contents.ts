@@ -16,6 +16,7 @@ import {
 } from '../store.ts';
 import type { LogSource } from './binlog-dump.ts';
 import { ChangeLog, COUNT_DDL, guardTriggers, keyIn, mayCascade, watchTransactions } from './change-log.ts';
+import { awaitPurge, findOpenTransaction, readInnodbStatus } from './innodb-status.ts';
 import {
   type ConnectMysql,
   connectOwnSession,
@@ -25,8 +26,17 @@ import {
   runWhenFree,
   tryWhenFree,
 } from './own-session.ts';
-import { checkServer, findOpenTransaction, READ_POSITION, type RealMysql, readPosition } from './real-server.ts';
-import { autoIncrementsQuery, type Counter, readSchema, type Schema, type TableFilter, tableFilterOf, viewNamesQuery } from './schema.ts';
+import { checkServer, READ_POSITION, type RealMysql, readPosition } from './real-server.ts';
+import {
+  autoIncrementsQuery,
+  type Counter,
+  FIRST_VALUE,
+  readSchema,
+  type Schema,
+  type TableFilter,
+  tableFilterOf,
+  viewNamesQuery,
+} from './schema.ts';
 import { slowRowTriggers } from './slow-rows.ts';
 import { BEGIN_SNAPSHOT, purgeUpTo, READ_HISTORY, RELEASE_LOCKS } from './snapshot.ts';
 import { columnsNamed, idOf, project, rowOf, type Table } from './tables.ts';
@@ -120,12 +130,17 @@ class MysqlStore implements Store {
     await this.#changesUpTo(position, ddl);
     if (!this.#isRestorable) return false;
     const nextValues = new Map(counters.map(([database = '', table = '', value]) => [idOf(database, table), value]));
-    const moved = this.#countersAtOpening.filter(({ id, nextValue }) => nextValues.get(id) !== nextValue);
+    const moved = this.#countersAtOpening.filter(
+      ({ id, nextValue, isSequence }) => isSequence || (nextValues.get(id) ?? FIRST_VALUE) !== nextValue,
+    );
     const writes = [...this.#tables.values()].flatMap((rows) => rows.statementsToRestore());
     const statements = [
       ...(writes.length > 0 ? ['BEGIN', ...writes, 'COMMIT'] : []),
       ...moved.map((each) => setCounter(each, each.nextValue)),
     ];
+    const needsPurge = writes.length > 0 || this.#hasUnpurgedWrites;
+    const { real } = this.#server;
+    const before = real !== null && needsPurge ? await readInnodbStatus(this.#session, real) : null;
     try {
       if (!(await tryWhenFree(this.#session, statements))) return false;
     } catch (error) {
@@ -134,7 +149,10 @@ class MysqlStore implements Store {
     }
     for (const rows of this.#tables.values()) rows.markRestored();
     // The snapshot must also be renewed if it holds a row that was just put back.
-    return (writes.length === 0 && !this.#hasUnpurgedWrites) || this.#purge();
+    if (real === null || before === null) return !needsPurge || this.#purge();
+    await this.#replaceSnapshot();
+    // The writes above have at least the next number. Without them, any progress shows that the old snapshot no longer holds the purge back.
+    return this.#isRestorable && awaitPurge(this.#session, real, writes.length > 0 ? before.nextNumber : before.purgedBelow);
   }
 
   slowDownRows(tables: readonly string[]): Promise<boolean> {
@@ -157,11 +175,6 @@ class MysqlStore implements Store {
 
   /** Returns false if deleted index records may be left. */
   async #purge(): Promise<boolean> {
-    const { real } = this.#server;
-    if (real !== null) {
-      await this.#replaceSnapshot();
-      return this.#isRestorable;
-    }
     for (let attempt = 0; attempt < PURGE_ATTEMPTS; attempt++)
       if (await purgeUpTo(this.#session, await this.#replaceSnapshot())) return this.#isRestorable;
     return false;

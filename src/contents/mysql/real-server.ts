@@ -27,7 +27,8 @@ const COMMIT_POLL_MS = 1;
 const logStatusQuery = ({ isMariadb, version }: RealMysql): string =>
   isMariadb || version < 8_02_00 ? 'SHOW MASTER STATUS' : 'SHOW BINARY LOG STATUS';
 
-const sessionsOfServices = (processes: Rows, { user }: RealMysql): Rows => processes.filter((row) => row[1] === user);
+/** `processes` is the result of SHOW PROCESSLIST. */
+export const sessionsOfServices = (processes: Rows, { user }: RealMysql): Rows => processes.filter((row) => row[1] === user);
 
 /** Returns the same rows as READ_POSITION. What the services have written before that position is visible. */
 export async function readPosition(session: OwnSession, server: RealMysql): Promise<Rows> {
@@ -45,17 +46,6 @@ export async function readPosition(session: OwnSession, server: RealMysql): Prom
     ['Binlog_snapshot_file', file],
     ['Binlog_snapshot_position', offset],
   ];
-}
-
-const WRITING_TRANSACTION = /, undo log entries \d+\n(?:MySQL|MariaDB) thread id (\d+),/g;
-
-/** Whether an open transaction of a service has written. Unlike `innodb_trx`, InnoDB's status text is never stale. */
-export async function findOpenTransaction(session: OwnSession, server: RealMysql): Promise<'busy' | 'idle'> {
-  const [[[, , status = ''] = []] = [], processes = []] = await session(['SHOW ENGINE INNODB STATUS', 'SHOW PROCESSLIST']);
-  // The report of the last deadlock comes before the list.
-  const list = status.slice(Math.max(0, status.indexOf('\nLIST OF TRANSACTIONS')));
-  const writers = [...list.matchAll(WRITING_TRANSACTION)].map(([, id]) => id);
-  return sessionsOfServices(processes, server).some(([id]) => writers.includes(id)) ? 'busy' : 'idle';
 }
 
 /** A variable that the server lacks is no obstacle. */

@@ -76,6 +76,9 @@ export const autoIncrementsQuery = (
 export const viewNamesQuery = (ofUser: TableFilter): string =>
   `SELECT table_name FROM information_schema.tables WHERE ${ofUser('table_schema')} AND table_type = 'VIEW'`;
 
+/** MySQL lists no value for a counter that has never been used. */
+export const FIRST_VALUE = '1';
+
 const INTEGER_BITS: { readonly [type: string]: number } = { tinyint: 8, smallint: 16, mediumint: 24, int: 32, bigint: 64 };
 
 function kindOf(type: string): Column['kind'] {
@@ -145,7 +148,8 @@ export async function readSchema(session: OwnSession, filter: TableFilter, isMar
     });
     const [, dataType = '', , , , columnType = ''] = rows.find((row) => row[4]?.includes('auto_increment')) ?? [];
     const bits = (INTEGER_BITS[dataType] ?? 0) - (columnType.includes('unsigned') ? 0 : 1);
-    if (nextValue !== '') counters.push({ id, database, name, isSequence: false, nextValue, highest: 2 ** bits - 1 });
+    if (nextValue !== '' || dataType !== '')
+      counters.push({ id, database, name, isSequence: false, nextValue: nextValue || FIRST_VALUE, highest: 2 ** bits - 1 });
   }
   const triggers = (details.at(-1) ?? []).map(([database = '', table = '', name = '']) => ({
     database,

@@ -39,6 +39,8 @@ function isQualifier(tokens: readonly Token[], index: number, isAlsoTable: () =>
 export function renameDatabases(sql: string, aliases: Aliases): string {
   if (![...aliases.keys()].some((name) => sql.includes(Buffer.from(name).toString('latin1')))) return sql;
   const tokens = tokenize(sql);
+  // An application's own table may have a column `schema_name` too.
+  const asksCatalog = /information_schema|^\W*show\b/i.test(sql);
   let bareNames: ReadonlySet<string> | undefined;
   const isBare = (name: string): boolean => {
     bareNames ??= new Set(tokens.filter((token, i) => !isString(token) && tokens[i + 1]?.text !== '.').map(nameOf));
@@ -50,7 +52,7 @@ export function renameDatabases(sql: string, aliases: Aliases): string {
     if (real === undefined) continue;
     const before = wordsBefore(tokens, i);
     const isDatabase = isString(token)
-      ? SCHEMA_COMPARISON.test(before)
+      ? asksCatalog && SCHEMA_COMPARISON.test(before)
       : BEFORE_DATABASE.test(before) || BEFORE_SHOWN_DATABASE.test(before) || isQualifier(tokens, i, () => isBare(nameOf(token)));
     if (!isDatabase) continue;
     const quote = isString(token) ? "'" : '`';

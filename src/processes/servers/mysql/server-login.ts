@@ -21,6 +21,8 @@ export type Address = { readonly socketPath: string } | { readonly host: string;
 export interface Account {
   readonly user: string;
   readonly password: string;
+  /** The password may be encrypted with a key that the server sends, which somebody on the network could replace. */
+  readonly allowPublicKeyRetrieval?: boolean;
 }
 
 export const NATIVE_PASSWORD = 'mysql_native_password';
@@ -46,7 +48,7 @@ function prove(password: string, { plugin, nonce }: Challenge): Buffer {
 }
 
 /** Answers the server until it accepts or refuses the login. Returns that packet. */
-async function authenticate(conversation: Conversation, password: string, first: Challenge): Promise<Buffer> {
+async function authenticate(conversation: Conversation, { password, allowPublicKeyRetrieval }: Account, first: Challenge): Promise<Buffer> {
   let challenge = first;
   for (;;) {
     const payload = await conversation.read();
@@ -61,6 +63,8 @@ async function authenticate(conversation: Conversation, password: string, first:
       const secret = Buffer.from(`${password}\0`);
       // On a Unix socket, the server takes the next packet for the password itself.
       if ((conversation.stream as Socket).remotePort === undefined) conversation.write(secret);
+      else if (!allowPublicKeyRetrieval)
+        throw new Error('the server needs the password itself: add `?allowPublicKeyRetrieval=true` to --database');
       else {
         conversation.write(Buffer.of(sha2.sendPublicKey));
         conversation.write(publicEncrypt((await conversation.read()).subarray(1), xor(secret, challenge.nonce)));
@@ -93,32 +97,34 @@ export class ServerConnection {
   }
 
   /** Keeps the capabilities, the character set and the attributes of `client`. Returns the server's OK or error packet. */
-  logIn({ user, password }: Account, database: string | null, client: Pick<HandshakeResponse, 'fixed' | 'attributes'>): Promise<Buffer> {
+  logIn(account: Account, database: string | null, client: Pick<HandshakeResponse, 'fixed' | 'attributes'>): Promise<Buffer> {
     const challenge = this.#challenge();
     const fixed = Buffer.from(client.fixed);
     const kept = fixed.readUInt32LE() & ~(COMPRESSION | capabilities.withDatabase);
     const needed = capabilities.secureConnection | capabilities.pluginAuth | (database === null ? 0 : capabilities.withDatabase);
     fixed.writeUInt32LE((kept | needed) >>> 0);
-    const proof = withLength(prove(password, challenge));
-    this.#conversation.write(encodeResponse({ fixed, user, proof, database, plugin: challenge.plugin, attributes: client.attributes }));
-    return authenticate(this.#conversation, password, challenge);
+    const proof = withLength(prove(account.password, challenge));
+    this.#conversation.write(
+      encodeResponse({ fixed, user: account.user, proof, database, plugin: challenge.plugin, attributes: client.attributes }),
+    );
+    return authenticate(this.#conversation, account, challenge);
   }
 
   /** Sends COM_CHANGE_USER, which resets the session. Returns the server's OK or error packet. */
-  logInAgain({ user, password }: Account, database: string, characterSet: Buffer): Promise<Buffer> {
+  logInAgain(account: Account, database: string, characterSet: Buffer): Promise<Buffer> {
     const [conversation, challenge] = [new Conversation(this.socket), this.#challenge()];
     const text = (value: string): Buffer => Buffer.from(`${value}\0`);
-    const [proof, noAttributes] = [withLength(prove(password, challenge)), Buffer.of(0)];
+    const [proof, noAttributes] = [withLength(prove(account.password, challenge)), Buffer.of(0)];
     conversation.write(
       Buffer.of(commands.changeUser),
-      text(user),
+      text(account.user),
       proof,
       text(database),
       characterSet,
       text(challenge.plugin),
       noAttributes,
     );
-    return authenticate(conversation, password, challenge);
+    return authenticate(conversation, account, challenge);
   }
 
   #challenge(): Challenge {

@@ -13,6 +13,7 @@ import type { Account, Address } from './server-login.ts';
 const REMOVAL_SCRIPT = new URL(`./removal-process${import.meta.url.endsWith('.ts') ? '.ts' : '.js'}`, import.meta.url);
 const USUAL_PORT = 3306;
 const URL_FORM = 'mysql://root:PASSWORD@127.0.0.1:3306';
+const LOOPBACK = /^(localhost|127(\.\d+){3}|::1)$/;
 const ACCESS_DENIED = [1045, 1698];
 const NEEDS_TLS = 3159;
 const CATALOGS = ['information_schema', 'performance_schema'];
@@ -34,13 +35,19 @@ function parseUrl(text: string): { readonly address: Address; readonly administr
   }
   const socketPath = url.searchParams.get('socket') ?? url.searchParams.get('socketPath');
   const host = url.hostname.replace(/^\[|\]$/g, '') || 'localhost';
-  return { address: socketPath === null ? { host, port: Number(url.port || USUAL_PORT) } : { socketPath }, administrator };
+  const allowPublicKeyRetrieval = LOOPBACK.test(host) || url.searchParams.get('allowPublicKeyRetrieval') === 'true';
+  const address = socketPath === null ? { host, port: Number(url.port || USUAL_PORT) } : { socketPath };
+  return { address, administrator: { ...administrator, allowPublicKeyRetrieval } };
 }
 
 function explain(error: unknown, address: Address, { user }: Account): LightconeError {
   if (error instanceof LightconeError) return error;
   const { errno = 0, code, message, sqlState } = error as NodeJS.ErrnoException & { readonly sqlState?: string };
   const server = `the MySQL server of --database at ${placeOf(address)}`;
+  if (code === 'PUBLIC_KEY_RETRIEVAL_NOT_ALLOWED')
+    return refuse(
+      `${server} wants the password encrypted with a key that it sends: if you trust the network, add \`?allowPublicKeyRetrieval=true\` to the URL`,
+    );
   if (errno === NEEDS_TLS)
     return refuse(`${server} demands TLS, which Lightcone does not use there: start it with \`--require-secure-transport=OFF\``);
   if (ACCESS_DENIED.includes(errno))
@@ -79,7 +86,7 @@ export async function openSharedBackend(url: string, keeper: Keeper): Promise<Ba
   const { address, administrator } = parseUrl(url);
   const prefix = `lightcone_${randomBytes(6).toString('hex')}`;
   // The start satisfies the usual password policies.
-  const serviceAccount = { user: prefix, password: `Aa1-${randomBytes(14).toString('hex')}` };
+  const serviceAccount = { ...administrator, user: prefix, password: `Aa1-${randomBytes(14).toString('hex')}` };
   const fail = (error: unknown): never => {
     throw explain(error, address, administrator);
   };
