@@ -150,6 +150,8 @@ async function end(folder: string): Promise<void> {
 }
 
 function main(): void {
+  // `killall -9 node` then spares this process.
+  process.title = 'lightcone-keeper';
   let folder: string;
   // A handler runs only after this function has returned, so no signal comes between the folder and its removal.
   for (const event of ['disconnect', 'SIGINT', 'SIGTERM', 'SIGHUP']) process.on(event, () => end(folder));

@@ -10,7 +10,10 @@ import type { SecureContext } from 'node:tls';
 import type { Store } from '../../contents/index.ts';
 import type { Command, Endpoint, RealDatabase, Variables } from '../program.ts';
 
-/** Both streams carry the plain protocol from the end of the login on. They are paused, and no byte of them has been lost. */
+/**
+ * Both streams carry the plain protocol from the end of the login on. They are paused, and no byte of them has been lost. In Redis and
+ * MongoDB, where a login is a command like any other, `client` starts at the first byte, and replaces or answers the logins in it.
+ */
 export interface Admission {
   readonly client: Duplex;
   readonly server: Duplex;
@@ -41,13 +44,13 @@ export interface DatabaseServer extends ServerQueries {
   admit(client: Duplex, arrival: Arrival): Promise<Admission | null>;
   /** A client has given up because it was offered no TLS. From now on clients are offered it, so another start may succeed. */
   readonly hasLearnedTls: boolean;
-  /** How many statements wait for a lock right now. It is asked every few milliseconds while a statement is unanswered. */
+  /** How many statements wait for a lock right now. It is asked every few milliseconds while a statement is unanswered. Redis has no locks. */
   countLockWaits(): Promise<number>;
   /** Starts to record changes. It is called once after each `reset`, when the services have started. */
   openStores(): Promise<readonly Store[]>;
-  /** Closes all connections, and leaves the databases and users as they were at the start. */
+  /** Closes all connections, and leaves the databases and users as they were at the start. What was learned about TLS and names stays. */
   reset(): Promise<void>;
-  /** Closes all connections, and drops what Lightcone has made on the user's server. The `Keeper` ends the processes. */
+  /** Closes all connections, and drops what Lightcone has made on the user's server. If that rejects, the `Keeper` tries again. */
   close(): Promise<void>;
 }
 
@@ -78,5 +81,5 @@ export interface Keeper {
   runAtEnd(command: Command, env: Variables): () => void;
 }
 
-/** Rejects with LC_ENVIRONMENT if the server is not installed, cannot start or cannot be used, and says what to do. */
+/** Rejects with LC_ENVIRONMENT if the server is not installed, cannot start or cannot be used, and with LC_USAGE for a bad `serverUrl`. */
 export type OpenServer = (database: RealDatabase, keeper: Keeper) => Promise<DatabaseServer>;

@@ -43,7 +43,8 @@ const KEYWORDS = /\b(create|drop|alter|grant|revoke|comment)\b/i;
 const NOTHING = 'DO $$BEGIN END$$';
 /** Rules on the words of a statement, in which each quoted name or value is `_`. All services share one role, which owns everything. */
 const ABOUT_ROLES =
-  /^((create|alter|drop) (role|user|group) (?!mapping )|(grant|revoke) |alter default privileges |comment on (database|role) |alter .* owner to \S+$)/;
+  /^((create|alter|drop) (role|user|group) (?!mapping )|(grant|revoke) |alter default privileges |comment on (database|role) |alter .*(?<!,| rename| rename \S+) owner to \S+$)/;
+const SETTING = /\balter\s+(?:database|role|user)\s+(?:"(?:[^"]|"")*"|[^\s"]+)\s*((?:re)?set\s[\s\S]*)$/i;
 
 const quote = (text: string): string => `E'${text.replace(/['\\]/g, '\\$&')}'`;
 const shapeOf = (tokens: readonly Token[]): string =>
@@ -75,15 +76,14 @@ async function replaceStatement(statement: string, databases: OwnDatabases): Pro
     return NOTHING;
   }
   const [, kind] = /^alter (database|role|user) \S+ (?:re)?set /.exec(shape) ?? [];
-  const setting = /[\s"]((?:re)?set\s[\s\S]*)$/i.exec(statement.slice(statement.search(/\balter\s+(database|role|user)\b/i)))?.[1];
+  const setting = SETTING.exec(statement)?.[1];
   if (kind !== undefined && setting !== undefined) {
     const target = (tokens[2] as Token).value;
     if (kind !== 'database') return `ALTER ROLE CURRENT_USER ${setting}`;
     const own = databases.has(target) ? target : databases.resolve(target);
     return databases.has(own) ? `ALTER DATABASE ${databases.realName(own)} ${setting}` : NOTHING;
   }
-  // `ALTER TABLE t RENAME owner TO x` is about a column.
-  return ABOUT_ROLES.test(shape) && !/ rename (\S+ )?owner to /.test(shape) ? NOTHING : null;
+  return ABOUT_ROLES.test(shape) ? NOTHING : null;
 }
 
 export async function replaceStatements(sql: string, databases: OwnDatabases): Promise<string> {
