@@ -1,4 +1,5 @@
 /** Finds the addresses of servers in environment variables: URLs, DSNs, and groups such as `DB_HOST` with `DB_PORT`. */
+import { percentDecode } from '../core/index.ts';
 import { type DatabaseKind, kindAtPort, kindNamedIn } from './kinds.ts';
 
 export type Variables = { readonly [name: string]: string };
@@ -22,6 +23,8 @@ export interface Address {
   /** The path of a Unix socket, or of the folder that holds it. */
   readonly socket: string | undefined;
   readonly needsTls: boolean;
+  /** Of a URL of MongoDB. */
+  readonly mongodb?: { readonly replicaSet: string | null; readonly password: string } | undefined;
 }
 
 export interface AddressInText extends Address {
@@ -106,6 +109,10 @@ function addressOfUrl(text: string, name: string): AddressInText | null {
     port: portIn(parameters.get('port') ?? undefined) ?? location?.port,
     socket: location?.socket,
     needsTls: /^(rediss|valkeys|tls)$|\+srv$/i.test(scheme) || DEMANDS_TLS.test(query),
+    mongodb:
+      kind === 'mongodb'
+        ? { replicaSet: parameters.get('replicaSet'), password: percentDecode(writtenLogin.replace(/^[^:]*:?/, '')) }
+        : undefined,
     replace,
   };
 }

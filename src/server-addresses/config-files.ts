@@ -165,16 +165,7 @@ export function parseConfiguration(text: string, path: string): Configuration {
     return address === null ? [] : [{ setting, address }];
   });
   return {
-    addresses: found.map(({ setting: { line, variable }, address: { kind, host, port, socket, needsTls } }) => ({
-      kind,
-      host,
-      port,
-      socket,
-      needsTls,
-      path,
-      line,
-      variable,
-    })),
+    addresses: found.map(({ setting: { line, variable }, address }) => ({ ...address, path, line, variable })),
     defaults: Object.fromEntries(
       found.flatMap(({ setting: { variable, value } }) => (variable === undefined ? [] : [[variable, value]])).reverse(),
     ),

@@ -69,6 +69,18 @@ export function routesTo(
   };
 }
 
+/** What a driver of MongoDB checks of its server. `variables` may hold a password beside a host. */
+export function mongodbLogin(addresses: readonly Address[], variables: Variables): Pick<RealDatabase, 'replicaSet' | 'passwords'> {
+  const valuesOf = (pattern: RegExp): readonly string[] =>
+    Object.entries(variables).flatMap(([name, value]) => (pattern.test(name) ? value : []));
+  const ofUrls = addresses.flatMap(({ mongodb }) => mongodb ?? []);
+  const passwords = [...ofUrls.map(({ password }) => password), ...valuesOf(/(MONGO|^DB_|^DATABASE_).*(PASS(WORD)?|PWD)$/)];
+  return {
+    replicaSet: [...ofUrls.flatMap(({ replicaSet }) => replicaSet ?? []), ...valuesOf(/MONGO.*REPLICA_?SET(_NAME)?$/)].find(Boolean),
+    passwords: [...new Set(passwords.filter(Boolean))],
+  };
+}
+
 /** One line for each setting that may lead to a real server without the fence. `variables` are those that the services get. */
 export function describeUnreplaced(
   { literals, loaded }: OwnSettings,

@@ -139,6 +139,12 @@ describe('the environment of a real process', () => {
     expect([environmentOf(services[0]).DB_HOST, unreplaced]).toEqual([undefined, []]);
   });
 
+  it('passes on the replica set and the passwords that a driver of MongoDB checks', () => {
+    const env = 'MONGO_URI=mongodb://app:p%40ss@db/shop?replicaSet=main\nMONGO_PASSWORD=other';
+    const { databases } = translate({ command: 'serve', databases: ['mongodb'] }, { '.env': env });
+    expect(databases).toMatchObject([{ replicaSet: 'main', passwords: ['p@ss', 'other'] }]);
+  });
+
   it('without the fence, replaces the addresses of env files, and names the settings that it cannot replace', () => {
     const { services, unreplaced } = translate(fields, files, { isFenced: false });
     const { DB_HOST, DB_PORT, REDIS_URL, OTHER } = environmentOf(services[0], false);

@@ -22,7 +22,7 @@ import {
 import { type Address, findAddresses } from '../../server-addresses/index.ts';
 import { environmentAt, inheritedVariables } from './environment.ts';
 import { nodeCommand } from './node-command.ts';
-import { describeUnreplaced, readOwnSettings, routesTo } from './own-settings.ts';
+import { describeUnreplaced, mongodbLogin, readOwnSettings, routesTo } from './own-settings.ts';
 import { serverUrlsOf } from './server-urls.ts';
 
 export interface RealProgramOptions {
@@ -130,6 +130,7 @@ const staticVariablesOf = (program: CheckedOperations, { env, start: { envFile }
 function databasesOf(
   program: CheckedOperations,
   found: readonly Address[],
+  variables: Variables,
   reserved: readonly number[],
   serverUrls: ReadonlyMap<string, string>,
 ): readonly RealDatabase[] {
@@ -154,6 +155,7 @@ function databasesOf(
       [...named, ...found],
       reserved.filter((port) => !isNamed(port)),
     ),
+    ...(kind === 'mongodb' && mongodbLogin(found, variables)),
     serverUrl: serverUrls.get(kind),
   }));
 }
@@ -186,6 +188,7 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
   const inherited = inheritedVariables(process.env);
   const settings = readOwnSettings(folders, envFiles, inherited);
   const defined = services.map((service) => staticVariablesOf(program, service));
+  const variables: Variables = Object.assign({}, inherited, ...defined);
   const launchOf: LaunchOf = ({ start: { envFile }, env: own }, command, env) => ({
     command,
     environment: (place) =>
@@ -210,6 +213,7 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
     databases: databasesOf(
       program,
       [...defined.flatMap(findAddresses), ...settings.addresses],
+      { ...settings.loaded, ...variables },
       reserved,
       serverUrlsOf(databaseUrls, databases, source),
     ),
@@ -236,7 +240,7 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
         ({ name, port }) => `races between instances of ${name}: without the fence, its fixed \`port\` ${port} allows only one`,
       ),
     ],
-    unreplaced: isFenced ? [] : describeUnreplaced(settings, Object.assign({}, inherited, ...defined), databases),
+    unreplaced: isFenced ? [] : describeUnreplaced(settings, variables, databases),
     envFiles,
   };
 }

@@ -83,7 +83,7 @@ export function searchAsked(args: Arguments, defined: readonly ProgramFault[] | 
   const faults = args.has('faults') ? faultsAsked(args.text('faults'), allProgramFaults) : defined;
   const possibleIn = (kinds: readonly ProgramFault[]): readonly Interruption[] =>
     interruptionsOf(kinds).filter((each) => POSSIBLE.includes(each));
-  const simulated = faults?.filter((kind) => possibleIn([kind]).length === 0).join(', ') ?? 'other than a killed process and a lost answer';
+  const simulated = faults?.filter((kind) => possibleIn([kind]).length === 0).join(', ') ?? 'all but a killed process and a lost answer';
   return {
     interruptions: faults === undefined ? POSSIBLE : possibleIn(faults),
     notTested: simulated === '' ? [] : [`faults that only \`simulate\` has: ${simulated}`],

@@ -113,7 +113,7 @@ describe('the report of a search on real processes', () => {
 
 describe('the options for a program with operations', () => {
   it.each([
-    ['', undefined, ['kill', 'reset'], /other than a killed process/],
+    ['', undefined, ['kill', 'reset'], /all but a killed process/],
     ['', ['restart', 'partition'], ['kill'], /has: partition$/],
     ['--faults reset', ['kill'], ['reset'], /^$/],
     ['--faults none', undefined, [], /^$/],
