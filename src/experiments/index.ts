@@ -41,6 +41,7 @@ export {
   type Work,
 } from './runner.ts';
 export { runSchedule } from './schedules.ts';
+export { SourcePlaces } from './source-places.ts';
 export type { GatedClient, RecordedRequest, Stage, StepControl } from './stage.ts';
 export { LOGIN_ADVICE, Logins } from './state/logins.ts';
 export { snapshotState } from './state/state-snapshot.ts';

@@ -1,10 +1,13 @@
 /** What real processes could not show: the reasons for which a search is no pass, and what it has not tested. */
+import { basename } from 'node:path';
 import { getOrCreate } from '../core/index.ts';
 import type { Experiment, Outcome } from '../experiments/index.ts';
 import type { RealRunner } from './run/runner.ts';
 import type { Session } from './run/session.ts';
 
 const MOST_NAMED = 3;
+
+const isSqliteFile = (path: string): boolean => /\.(sqlite3?|db)$/.test(path) && !path.startsWith('/usr/');
 
 function listed(items: Iterable<string>): string {
   const all = [...items];
@@ -29,7 +32,9 @@ export class Limits {
   }
 
   get gaps(): readonly string[] {
-    const { tap } = this.#session.deployment;
+    const { tap, instances } = this.#session.deployment;
+    const files = instances.flatMap(({ machine }) => machine.view?.openFiles() ?? []);
+    const sqlite = new Set(files.filter(isSqliteFile).map((path) => basename(path)));
     const neverHeld = [...this.#holds].flatMap(([label, { wasHit }]) => (wasHit ? [] : label));
     const isSerial = this.#runner.servesInTurn && this.#runner.frontCount === 1;
     return [
@@ -37,6 +42,7 @@ export class Limits {
       ...(neverHeld.length > 0
         ? [`the requests of ${listed(neverHeld)} never overlapped, because their statements differ from run to run`]
         : []),
+      ...(sqlite.size > 0 ? [`the services keep data in SQLite (${listed(sqlite)}), which only \`simulate\` compares`] : []),
       ...[...tap.unreadable].map((peer) => `some traffic to ${peer} could not be read, and its connections were closed`),
     ];
   }
@@ -54,7 +60,7 @@ export class Limits {
       unused.length > 0 && `${listed(unused.map(({ kind }) => kind))}, to which no service has connected`,
       waiting.restlessCount > 0 && `the end of some work, because the services did not come to rest in ${waiting.restlessCount} waits`,
       this.#runner.observations.hasGotPage && 'the text of HTML pages; their statuses and effects were compared',
-      'files that the services write, also SQLite: they are neither compared nor put back',
+      'files that the services write, which are not compared',
     ];
     return lines.filter((line) => line !== false);
   }

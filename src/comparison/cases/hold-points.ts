@@ -117,3 +117,18 @@ export function holdPoints(
   // A lock may change no row, so it is also looked for among the steps that seem to share none.
   return [...new Set([...chosen, ...[steps, survey.stepsOf(held)].flatMap((each) => firstOfSharedLocks(each, other))])];
 }
+
+/**
+ * In real time, where experiments are costly: the later steps of `held` at which a hold would give the same as that in `overlap`. There a
+ * lock has stopped the other calls before their first step, and the lock lasts until the end of the transaction.
+ */
+export function equivalentHolds(survey: Survey, held: Outcome, step: ServiceStep, overlap: Outcome): readonly ServiceStep[] {
+  const { hit, wasBlocked, steps } = overlap;
+  const next =
+    steps[steps.findIndex(({ signature, occurrence }) => signature === hit?.step.signature && occurrence === hit.step.occurrence) + 1];
+  const wasAlone = hit !== null && next?.node === hit.step.node && steps.some(({ node }) => node !== next.node);
+  if (survey.knowledge.isRealTime !== true || !wasBlocked || !wasAlone || !step.isInTransaction) return [];
+  const later = held.steps.slice(held.steps.indexOf(step) + 1);
+  const end = later.findIndex(({ peer, isInTransaction }) => peer === step.peer && !isInTransaction);
+  return later.slice(0, Math.max(0, end));
+}

@@ -1,8 +1,8 @@
 /** The experiments for one pair of operations: in several states, each is held at its steps while the other runs. */
-import { type Experiment, type OperationCall, type Outcome, SQLITE, type Work } from '../../experiments/index.ts';
+import { type Experiment, type OperationCall, type Outcome, type ServiceStep, SQLITE, type Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { type CaseContext, isEarlyOccurrence, mergeActions, needsOf, overlapAt, probesFor, solosOf } from './context.ts';
-import { holdPoints } from './hold-points.ts';
+import { equivalentHolds, holdPoints } from './hold-points.ts';
 import { situationsOf } from './situations.ts';
 import type { Profile } from './survey.ts';
 import { togetherCases } from './together-cases.ts';
@@ -20,9 +20,12 @@ function* holdCases(context: CaseContext, group: Experiment, held: Trial, other:
   const { survey, mayStall } = context;
   const [a, b] = [held, other].map(({ experiment }) => experiment.calls[0]) as [OperationCall, OperationCall];
   const { data } = survey.profiles.get(b.operation) as Profile;
+  const covered: ServiceStep[] = [];
   for (const step of holdPoints(survey, held.outcome, other.outcome, data, a.instance === b.instance)) {
+    if (covered.includes(step)) continue;
     const outcome = yield* context.attempt(overlapAt(context, group, step, [a, b], [other]));
     if (outcome === null) return;
+    covered.push(...equivalentHolds(survey, held.outcome, step, outcome));
     const meetsLock = outcome.wasBlocked || (isOk(other) && outcome.answers.some(({ id, ok }) => id === b.id && !ok));
     const countIn = ({ steps }: Outcome): number => steps.filter(({ signature }) => signature === step.signature).length;
     const isRepeated = countIn(outcome) > countIn(held.outcome) + countIn(other.outcome);

@@ -22,6 +22,9 @@ export function* togetherCases(context: CaseContext, group: Experiment, solos: r
   const isSame = a.operation === b.operation;
   const canBeHeld = solos.every(({ outcome }) => outcome.steps.length > 0 && outcome.steps.every(({ peer }) => peer !== SQLITE));
   if (canBeHeld && !isSame && !survey.isSmall) return;
+  // In real time, chance would decide on the order of their steps. Holds try these orders one by one.
+  const hasSingleRequests = solos.every(({ outcome }) => outcome.answers[0]?.requests.length === 1);
+  if (canBeHeld && hasSingleRequests && a.instance !== b.instance && survey.knowledge.isRealTime === true) return;
   const counts = solos.map(({ outcome }) => Math.max(1, outcome.answers[0]?.requests.length ?? 1));
   const attempt = (calls: readonly OperationCall[], leading: readonly number[], offsetUs: number): Work<unknown> =>
     context.attempt({ ...group, calls, schedule: { kind: 'together', offsetUs, leading } });

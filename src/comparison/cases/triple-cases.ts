@@ -1,9 +1,9 @@
 /** The experiments in which one operation is held while two others run, as when a value is changed and changed back. */
-import type { Work } from '../../experiments/index.ts';
+import type { ServiceStep, Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { type CaseContext, mergeActions, needsOf, overlapAt, probesFor, solosOf } from './context.ts';
 import { conflicts } from './data-use.ts';
-import { holdPoints } from './hold-points.ts';
+import { equivalentHolds, holdPoints } from './hold-points.ts';
 import type { Profile } from './survey.ts';
 
 export type Triple = readonly [held: Profile, second: Profile, third: Profile];
@@ -26,6 +26,9 @@ export function* tripleCases(context: CaseContext, triple: Triple): Work<void> {
   const calls = triple.map(({ operation }, i) => survey.callOf({ operation, variant: 0 }, i + 1, Math.min(i, 1, instances - 1)));
   const group = survey.experimentOf(mergeActions(survey, ...triple.map((each) => needsOf(each))), calls, probesFor(context, triple));
   const [held, second, third] = (yield* solosOf(context, group)) as readonly [Trial, Trial, Trial];
-  for (const step of holdPoints(survey, held.outcome, second.outcome, triple[1].data, false))
-    yield* context.attempt(overlapAt(context, group, step, calls, [second, third]));
+  const covered: ServiceStep[] = [];
+  for (const step of holdPoints(survey, held.outcome, second.outcome, triple[1].data, false)) {
+    const outcome = covered.includes(step) ? null : yield* context.attempt(overlapAt(context, group, step, calls, [second, third]));
+    if (outcome !== null) covered.push(...equivalentHolds(survey, held.outcome, step, outcome));
+  }
 }

@@ -79,7 +79,7 @@ const describe = (error: NodeJS.ErrnoException & { readonly stderr?: Buffer }): 
 
 process.on('message', async ({ id, order }: { readonly id: number; readonly order: Order }) => {
   const { handle, ...reply } = await carryOut(order).catch(describe);
-  process.send?.({ id, ...reply }, handle, () => {
+  process.send?.({ id, ...reply }, handle, {}, () => {
     if (order.do === 'listen') (handle as Server | undefined)?.close();
   });
 });

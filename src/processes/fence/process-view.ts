@@ -1,5 +1,5 @@
 /** Looks into the namespaces of an instance from outside: whether its threads compute, and where they listen. */
-import { closeSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs';
+import { closeSync, openSync, readdirSync, readFileSync, readlinkSync, readSync } from 'node:fs';
 import { endianness } from 'node:os';
 import type { Endpoint } from '../program.ts';
 
@@ -67,6 +67,21 @@ export class ProcessView {
     } catch {
       return [];
     }
+  }
+
+  /** The paths of the files that the processes have open. */
+  openFiles(): readonly string[] {
+    const proc = `/proc/${this.#pid}/root/proc`;
+    const links = namesIn(proc).flatMap((pid) =>
+      Number(pid) > AGENT_PID ? namesIn(`${proc}/${pid}/fd`).map((fd) => `${proc}/${pid}/fd/${fd}`) : [],
+    );
+    return links.flatMap((link) => {
+      try {
+        return readlinkSync(link);
+      } catch {
+        return [];
+      }
+    });
   }
 
   listeningEndpoints(): readonly Endpoint[] {

@@ -11,6 +11,7 @@ import type { Asked, Link, Tap } from './tap.ts';
 interface Pending extends Sent {
   readonly exchange: Exchange | undefined;
   asked?: Asked;
+  source?: string | undefined;
 }
 
 /** For connections whose statements are no steps, such as those of `setup`. */
@@ -72,6 +73,7 @@ export class DatabaseProxy {
     const send = (pending?: Pending): void => {
       const bytes = Buffer.concat(batch);
       batch = [];
+      if (pending?.request) pending.source = this.#link.instance.sources.of(bytes, pending.exchange);
       this.#upstream = this.#upstream.then(async () => {
         if (pending?.request) pending.asked = await this.#tap.ask(this.#link, pending.request);
         this.#streams.server.write(bytes);
@@ -108,7 +110,7 @@ export class DatabaseProxy {
   #deliver(pending?: Pending): void {
     const bytes = Buffer.concat(this.#answer);
     this.#answer = [];
-    const content = pending?.request ? this.#reader.take(pending.request) : null;
+    const content = pending?.request ? { ...this.#reader.take(pending.request), source: pending.source } : null;
     this.#downstream = this.#downstream.then(async () => {
       if (content === null || pending?.asked === undefined || (await this.#tap.answer(this.#link, pending.asked, content)))
         this.#streams.client.write(bytes);

@@ -6,7 +6,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { StepReader } from '../../experiments/index.ts';
-import { HttpRequests } from '../../traffic/index.ts';
+import { HttpRequests, SEND_MAIL } from '../../traffic/index.ts';
 import type { Authority } from './certificates.ts';
 import {
   type HttpRequest,
@@ -67,7 +67,8 @@ export class HttpGateway {
       isTrusted = true;
     });
     secure.once('close', () => {
-      if (!isTrusted && typeof secure.servername === 'string') this.#parts.outside.distrusted.add(secure.servername);
+      const { servername } = secure as { readonly servername?: unknown };
+      if (!isTrusted && typeof servername === 'string') this.#parts.outside.distrusted.add(servername);
     });
     this.#server.emit('connection', secure);
   }
@@ -106,6 +107,8 @@ export async function asStep<Answer extends Pick<HttpResponse, 'status' | 'body'
   try {
     const bytes = Buffer.from(text, 'latin1');
     const request = new HttpRequests().read(bytes) ?? { kind: 'call', statement: text.split(' ', 1).join() };
+    const line = text.slice(0, text.indexOf(' HTTP/1.1'));
+    const source = link.instance.sources.of(Buffer.from(line === SEND_MAIL ? 'MAIL FROM:' : `${line} HTTP/1.1`, 'latin1'));
     const asked = await tap.ask(link, request);
     const answer = await carryOut(asked.owner);
     if (answer === null) return null;
@@ -115,7 +118,7 @@ export async function asStep<Answer extends Pick<HttpResponse, 'status' | 'body'
       'received',
       Buffer.concat([Buffer.from(`HTTP/1.1 ${answer.status}\r\ncontent-length: ${answer.body.length}\r\n\r\n`), answer.body]),
     );
-    return (await tap.answer(link, asked, reader.take(request))) ? answer : null;
+    return (await tap.answer(link, asked, { ...reader.take(request), source })) ? answer : null;
   } finally {
     tap.links.delete(link);
   }

@@ -7,6 +7,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Aim, type ServiceStep, type StepContent, type StepControl, signaturesOf, unansweredStep } from '../../experiments/index.ts';
 import type { ServiceRequest } from '../../traffic/index.ts';
+import type { Sources } from '../sources/sources.ts';
 import { isHousekeeping } from './housekeeping.ts';
 
 /** On whose behalf a request is served. The operation is unknown for `prepare` and for the background work of another service. */
@@ -21,6 +22,7 @@ export interface TappedInstance {
   readonly serving: ReadonlySet<Owner>;
   /** It has served a request or taken a step since its start, so its memory may hold something of that. */
   isUsed: boolean;
+  readonly sources: Sources;
   kill(): void;
 }
 

@@ -1,5 +1,5 @@
 /** One instance of a service: starts its command, finds out where it listens, and notices when it ends by itself. */
-import { mkdirSync } from 'node:fs';
+import { cpSync, lstatSync, mkdirSync, rmSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -8,6 +8,7 @@ import { LOOPBACK, Machine } from '../fence/machine.ts';
 import type { HttpTarget } from '../network/http-messages.ts';
 import type { Owner, TappedInstance } from '../network/tap.ts';
 import type { Endpoint, RealService, Variables } from '../program.ts';
+import { Sources } from '../sources/sources.ts';
 import { describeEnding, describeOutput, errorIn, Output } from './output.ts';
 
 const POLL_MS = 15;
@@ -32,6 +33,16 @@ export interface InstanceOptions {
   onCrash(instance: Instance, error: string): void;
 }
 
+function replaceFolder(folder: string, source: string): void {
+  rmSync(folder, { recursive: true, force: true });
+  // Sockets and pipes cannot be copied, and a running service may remove a file meanwhile.
+  const filter = (path: string): boolean => {
+    const found = lstatSync(path, { throwIfNoEntry: false });
+    return found !== undefined && (found.isFile() || found.isDirectory() || found.isSymbolicLink());
+  };
+  cpSync(source, folder, { recursive: true, verbatimSymlinks: true, preserveTimestamps: true, filter });
+}
+
 export class Instance implements TappedInstance, HttpTarget {
   readonly id: number;
   readonly name: string;
@@ -39,6 +50,7 @@ export class Instance implements TappedInstance, HttpTarget {
   readonly options: InstanceOptions;
   readonly machine: Machine;
   readonly output: Output;
+  readonly sources: Sources;
   readonly serving = new Set<Owner>();
   /** The ports at which Lightcone listens in its fence. */
   readonly takenPorts = new Set<number>();
@@ -56,11 +68,22 @@ export class Instance implements TappedInstance, HttpTarget {
     this.service = options.definition.name;
     mkdirSync(this.dataFolder, { recursive: true });
     this.output = new Output(join(options.folder, 'output.log'));
+    this.sources = new Sources(options.folder);
     this.machine = new Machine(options.isFenced);
   }
 
   get dataFolder(): string {
     return join(this.options.folder, 'data');
+  }
+
+  /** `restoreData` returns to this moment. */
+  rememberData(): void {
+    replaceFolder(`${this.dataFolder}-copy`, this.dataFolder);
+  }
+
+  /** Call it while the instance is down. */
+  restoreData(): void {
+    replaceFolder(this.dataFolder, `${this.dataFolder}-copy`);
   }
 
   get isUp(): boolean {
@@ -91,7 +114,7 @@ export class Instance implements TappedInstance, HttpTarget {
     this.#life = life;
     this.isUsed = false;
     this.output.take();
-    void this.machine.run(this.options.definition.command, env, this.output.path).then((ending) => {
+    void this.machine.run(this.options.definition.command, this.sources.withPreload(env), this.output.path).then((ending) => {
       life.ending = ending;
       if (this.#life !== life || life.isReady !== true) return;
       this.kill();

@@ -86,8 +86,8 @@ export class RealRunner implements Runner {
 
   async #reply({ experiment, processes }: ExperimentRequest): Promise<ExperimentReply> {
     try {
-      let reply = await this.#attempt(experiment, processes !== 'any');
-      while (reply === null) reply = await this.#attempt(experiment, processes !== 'any');
+      let reply = await this.#attempt(experiment, processes);
+      while (reply === null) reply = await this.#attempt(experiment, processes);
       this.onOutcome(experiment, reply.outcome);
       return reply;
     } catch (error) {
@@ -113,7 +113,7 @@ export class RealRunner implements Runner {
   async #restart(): Promise<boolean> {
     const session = this.#session;
     const { instances, tap } = session.deployment;
-    await Promise.all(instances.filter(({ isUsed }) => isUsed).map((instance) => instance.stop()));
+    await Promise.all(instances.filter(({ isUsed }) => isUsed).map((instance) => instance.stop().then(() => instance.restoreData())));
     if (!(await session.restore())) return false;
     tap.isStarting = true;
     await session.start();
@@ -135,19 +135,27 @@ export class RealRunner implements Runner {
   }
 
   /** Null: the experiment has to be carried out again. */
-  async #attempt(experiment: Experiment, mustBeFresh: boolean): Promise<{ readonly outcome: Outcome; readonly isFresh: boolean } | null> {
+  async #attempt(
+    experiment: Experiment,
+    processes: ExperimentRequest['processes'],
+  ): Promise<{ readonly outcome: Outcome; readonly isFresh: boolean } | null> {
     const session = this.#session;
     const { tap } = session.deployment;
     const key = keyOfTwins(experiment);
     const shiftMs = experiment.isTwin === true ? (this.#groupEnds.get(key) ?? 0) + TWIN_SHIFT_MS - Date.now() : 0;
     if (shiftMs > 0) await session.waiting.sleep(shiftMs);
-    await this.#reset(mustBeFresh);
+    await this.#reset(processes !== 'any');
+    // Its outcome may become the evidence of a finding.
+    const traced = processes === 'own' ? session.deployment.instances : [];
+    for (const { sources } of traced) sources.startTracing();
+    if (traced.length > 0) await session.waiting.rest();
     const [isFresh, wasRestarted, starts] = [this.#isFresh, this.#hasRestarted, session.deployment.startCount];
     const stage = new RealStage(session, experiment, this.timing, this.observations);
     const isIdle = experiment.prefix.length + experiment.calls.length === 0;
     tap.isBetweenCalls = false;
     const outcome = await (isIdle ? this.#watchIdle(experiment) : stage.carryOut());
     tap.isBetweenCalls = true;
+    for (const { sources } of traced) sources.stopTracing();
     const hasLostProcess = session.deployment.startCount > starts;
     this.#isFresh = false;
     this.#hasRestarted ||= hasLostProcess;
@@ -168,7 +176,7 @@ export class RealRunner implements Runner {
   /** The logins of `prepare` may have gone with a process, or with time. */
   async #attemptWithNewLogins(experiment: Experiment, refusals: readonly string[], wasRestarted: boolean) {
     await this.#renew();
-    const reply = await this.#attempt(experiment, true);
+    const reply = await this.#attempt(experiment, 'fresh');
     this.#keepsLoginsInMemory ||= wasRestarted && refusals.some((refusal) => !this.#usualRefusals.has(refusal));
     return reply;
   }

@@ -113,6 +113,7 @@ export class Session {
     await this.start();
     if (program.prepare !== undefined) await this.#prepare();
     test.remember();
+    for (const instance of deployment.instances) instance.rememberData();
   }
 
   /** Starts the instances that are down, and waits until they are at rest. */

@@ -124,7 +124,7 @@ export class Waiting {
   /** Lets the time pass, and then waits for rest. */
   async sleep(ms: number): Promise<void> {
     const endMs = performance.now() + ms - this.quietMs;
-    while (performance.now() < endMs) await this.#tick(Math.min(10 * LONGEST_TICK_MS, endMs - performance.now()));
+    while (performance.now() < endMs) await this.#tick(Math.max(1, Math.min(10 * LONGEST_TICK_MS, endMs - performance.now())));
     await this.rest();
   }
 }

@@ -1,8 +1,7 @@
 /** Turns the stacks of origins and errors into lines of the user's source files. */
-import { readFileSync } from 'node:fs';
-import { SourceMap } from 'node:module';
-import { dirname, isAbsolute, relative, resolve, sep } from 'node:path';
+import { isAbsolute } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { SourcePlaces } from '../../experiments/index.ts';
 import { sourceMapOf } from '../runtime/modules/typescript-project.ts';
 import type { Origin } from './origins.ts';
 
@@ -50,25 +49,9 @@ function framesOf(sites: readonly NodeJS.CallSite[]): readonly Frame[] {
   });
 }
 
-/** The map of a built file, and the folder that its sources are relative to. */
-function builtMap(path: string): { readonly text: string; readonly folder: string } | null {
-  const url = /^\/\/# sourceMappingURL=(\S+)\s*$/m.exec(readFileSync(path, 'utf8'))?.[1];
-  if (url === undefined) return null;
-  if (url.startsWith('data:')) return { text: Buffer.from(url.slice(url.indexOf(',') + 1), 'base64').toString(), folder: dirname(path) };
-  const file = resolve(dirname(path), url);
-  return { text: readFileSync(file, 'utf8'), folder: dirname(file) };
-}
-
-function shownPath(path: string): string {
-  const inside = relative(process.cwd(), path);
-  const inPackage = path.lastIndexOf(`node_modules${sep}`);
-  return (inPackage >= 0 ? path.slice(inPackage) : inside.startsWith('..') ? path : inside).replaceAll(sep, '/');
-}
-
 export class CallSites {
   readonly #frames = new WeakMap<object, readonly Frame[]>();
-  /** `folder` is null for a TypeScript file, which is its own source. */
-  readonly #maps = new Map<string, { readonly map: SourceMap; readonly folder: string | null } | null>();
+  readonly #places = new SourcePlaces(sourceMapOf);
 
   #framesOf({ trace }: Origin<unknown>): readonly Frame[] {
     if (!this.#frames.has(trace)) {
@@ -79,28 +62,6 @@ export class CallSites {
       this.#frames.set(trace, Array.isArray(stack) ? stack : []);
     }
     return this.#frames.get(trace) as readonly Frame[];
-  }
-
-  #mapOf(path: string) {
-    if (!this.#maps.has(path)) {
-      try {
-        const found = /\.[cm]?ts$/.test(path) ? { text: sourceMapOf(path), folder: null } : builtMap(path);
-        this.#maps.set(path, found?.text ? { map: new SourceMap(JSON.parse(found.text)), folder: found.folder } : null);
-      } catch {
-        // A file of the node's own disk, or a map that is missing. The line of the file that ran is still right.
-        this.#maps.set(path, null);
-      }
-    }
-    return this.#maps.get(path) ?? null;
-  }
-
-  #place({ path, line, column }: Pick<Frame, 'path' | 'line' | 'column'>): string {
-    const found = path.includes('node_modules') ? null : this.#mapOf(path);
-    const entry = found?.map.findEntry(line - 1, column - 1) ?? {};
-    if (found === null || !('originalLine' in entry)) return `${shownPath(path)}:${line}`;
-    const { originalSource, originalLine } = entry as { readonly originalSource: string; readonly originalLine: number };
-    const source = found.folder === null ? path : (pathOf(originalSource) ?? resolve(found.folder, originalSource));
-    return `${shownPath(source)}:${originalLine + 1}`;
   }
 
   /** The frames of the nearest origin that has a wanted one on its stack, or else of the first that awaits one. */
@@ -119,7 +80,7 @@ export class CallSites {
     const own = this.#nearest(origin, isUsers);
     const frames = own.length > 0 ? own : this.#nearest(origin, ({ path }) => !CARRIERS.test(path)).slice(0, 1);
     const firsts = frames.filter((frame, i) => frames.findIndex(({ path }) => path === frame.path) === i);
-    return firsts.slice(0, MOST_LINES).map((frame) => this.#place(frame));
+    return firsts.slice(0, MOST_LINES).map((frame) => this.#places.describe(frame));
   }
 
   /** The user's code is on its stack, and does not only await it. */
@@ -155,7 +116,7 @@ export class CallSites {
       const [, name, file = '', line, column] = /^\s+at (?:(.*?) \(|async )?(.*):(\d+):(\d+)\)?$/.exec(text) ?? [];
       const path = pathOf(file);
       if (path === null) return [];
-      const place = this.#place({ path, line: Number(line), column: Number(column) });
+      const place = this.#places.describe({ path, line: Number(line), column: Number(column) });
       return [name === undefined ? place : `${name} (${place})`];
     });
   }

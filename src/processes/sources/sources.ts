@@ -1,0 +1,77 @@
+/** Finds the lines of an instance's code that have sent a statement or an outside call. */
+import { mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { parseJson } from '../../core/index.ts';
+import { SourcePlaces } from '../../experiments/index.ts';
+import type { Exchange } from '../../traffic/index.ts';
+import type { Variables } from '../program.ts';
+import { preloadScript, TRACED_BYTES, type TracedWrite } from './preload.ts';
+import { sourceInComments } from './sql-comments.ts';
+
+const MOST_FILES = 2;
+const MOST_WRITES = 200;
+
+export class Sources {
+  readonly #script: string;
+  readonly #marker: string;
+  readonly #log: string;
+  readonly #places = new SourcePlaces();
+  /** Null while nothing is traced. */
+  #writes: TracedWrite[] | null = null;
+  #readBytes = 0;
+
+  /** `parent` is the folder of the instance. */
+  constructor(parent: string) {
+    mkdirSync(join(parent, 'sources', 'switch'), { recursive: true });
+    const folder = realpathSync(join(parent, 'sources'));
+    this.#script = join(folder, 'preload.cjs');
+    this.#marker = join(folder, 'switch', 'on');
+    this.#log = join(folder, 'writes.jsonl');
+    writeFileSync(this.#script, preloadScript(folder, this.#marker, this.#log));
+  }
+
+  withPreload(env: Variables): Variables {
+    return { ...env, NODE_OPTIONS: `${env.NODE_OPTIONS ?? ''} --require ${JSON.stringify(this.#script)}`.trim() };
+  }
+
+  /** Tracing makes a process of Node.js several times slower. */
+  startTracing(): void {
+    [this.#writes, this.#readBytes] = [[], 0];
+    for (const path of [this.#log, this.#marker]) writeFileSync(path, '');
+  }
+
+  stopTracing(): void {
+    this.#writes = null;
+    rmSync(this.#marker, { force: true });
+  }
+
+  /** Call it as soon as the bytes of a request have arrived, so that no later write of the same bytes is taken for them. */
+  of(bytes: Buffer, exchange?: Exchange): string | undefined {
+    const [sql] = exchange?.whole?.includes('/*') === true ? [parseJson(exchange.whole)].flat() : [];
+    return this.#tracedLinesOf(bytes) ?? (typeof sql === 'string' ? sourceInComments(sql) : undefined);
+  }
+
+  #tracedLinesOf(bytes: Buffer): string | undefined {
+    if (this.#writes === null) return undefined;
+    const unread = readFileSync(this.#log).subarray(this.#readBytes);
+    const whole = unread.subarray(0, unread.lastIndexOf('\n') + 1);
+    this.#readBytes += whole.length;
+    const added = String(whole)
+      .split('\n')
+      .flatMap((line) => (parseJson(line) as TracedWrite | undefined) ?? []);
+    this.#writes = [...this.#writes, ...added].slice(-MOST_WRITES);
+    // A driver may write a request in pieces, or several requests at once. The longest piece says most.
+    const sent = bytes.toString('latin1');
+    const overlapOf = ({ text }: TracedWrite): number =>
+      sent.includes(text) ? text.length : text.includes(sent.slice(0, TRACED_BYTES)) ? sent.length : 0;
+    const longest = Math.max(1, ...this.#writes.map(overlapOf));
+    const frames = this.#writes.findLast((write) => overlapOf(write) === longest)?.frames ?? [];
+    const places = frames.flatMap((frame) => {
+      const [, file = '', line, column] = /^(.*):(\d+):(\d+)$/.exec(frame) ?? [];
+      return { path: file.startsWith('file:') ? fileURLToPath(file) : file, line: Number(line), column: Number(column) };
+    });
+    const firsts = places.filter((place, i) => places.findIndex(({ path }) => path === place.path) === i).slice(0, MOST_FILES);
+    return firsts.map((place) => this.#places.describe(place)).join(', from ') || undefined;
+  }
+}
