@@ -36,17 +36,16 @@ function cachePathOf(binary: string): string | null {
   }
 }
 
-/** The copy appears by one rename, so two searches need no lock. */
-function storeInCache(keeper: Keeper, data: string, cached: string): void {
+/** The cached folder appears and disappears by one rename from or to a draft, so two searches need no lock. */
+function withDraft(keeper: Keeper, cached: string, work: (draft: string) => void): void {
   const draft = `${cached}-${randomUUID()}`;
   const cancel = keeper.runAtEnd({ file: '/bin/rm', args: ['-rf', draft], cwd: '/' }, {});
   try {
-    copyFolder(data, draft);
-    renameSync(draft, cached);
+    work(draft);
   } catch {
     // The disk is full, or another search was faster.
-    remove(draft);
   }
+  remove(draft);
   cancel();
 }
 
@@ -69,10 +68,14 @@ export async function startOnEmptyCluster<T>(keeper: Keeper, link: string, data:
       return await start();
     } catch {
       remove(data);
-      remove(cached);
+      withDraft(keeper, cached, (draft) => renameSync(cached, draft));
     }
   }
   await runInitdb(keeper, binary, data);
-  if (cached !== null) storeInCache(keeper, data, cached);
+  if (cached !== null)
+    withDraft(keeper, cached, (draft) => {
+      copyFolder(data, draft);
+      renameSync(draft, cached);
+    });
   return start();
 }
