@@ -10,8 +10,8 @@ const summaryOf = (text: string, path: string): readonly string[] =>
 it.each([
   [
     'config/database.yml',
-    'default: &default\n  adapter: postgresql\n  host: localhost\n  port: <%= ENV.fetch("DB_PORT") { 5433 } %>\n  # host: old\ncache:\n  adapter: mysql2\n  socket: /tmp/my.sock',
-    ['3 postgres localhost 5433', '4 postgres 5433 DB_PORT', '8 mysql /tmp/my.sock'],
+    'default: &default\n  adapter: postgresql\n  host: localhost\n  port: <%= ENV.fetch("DB_PORT") { 5433 } %>\n  # host: old\ncache:\n  adapter: mysql2\n  socket: /run/my.sock',
+    ['3 postgres localhost 5433', '4 postgres 5433 DB_PORT', '8 mysql /run/my.sock'],
   ],
   [
     'application.properties',

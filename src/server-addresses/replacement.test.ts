@@ -27,7 +27,7 @@ describe('replaceAddresses', () => {
     ['URI', 'mongodb+srv://u:p@a.example/shop?authSource=admin', 'mongodb://127.0.0.1:40004/shop?directConnection=true'],
     ['MAILER_DSN', 'smtps://u:p@mail.example:465', 'smtp://127.0.0.1:40005'],
     ['DSN', "host=db port=5433 dbname=shop password='a b'", "host=127.0.0.1 port=40001 dbname=shop password='a b'"],
-    ['DSN', 'mysql:unix_socket=/tmp/mysql.sock;dbname=shop', 'mysql:host=127.0.0.1;port=40002;dbname=shop'],
+    ['DSN', 'mysql:unix_socket=/run/mysql.sock;dbname=shop', 'mysql:host=127.0.0.1;port=40002;dbname=shop'],
     ['ConnectionStrings__Shop', 'Server=db;Database=shop;User Id=app', 'host=127.0.0.1;port=40001;Database=shop;User Id=app'],
     ['DSN', 'app:p@ss@tcp(db:3307)/shop?parseTime=true', 'app:p@ss@tcp(127.0.0.1:40002)/shop?parseTime=true'],
     ['REDIS_ADDR', 'cache:6380', '127.0.0.1:40003'],
@@ -41,7 +41,7 @@ describe('replaceAddresses', () => {
       { DB_HOST: host, DB_PORT: '40001' },
     ],
     [
-      { DB_CONNECTION: 'mysql', DB_HOST: 'db', DB_SOCKET: '/tmp/mysql.sock' },
+      { DB_CONNECTION: 'mysql', DB_HOST: 'db', DB_SOCKET: '/run/mysql.sock' },
       { DB_HOST: host, DB_PORT: '40002', DB_SOCKET: '' },
     ],
     [

@@ -160,64 +160,28 @@ function databasesOf(
   }));
 }
 
-/** Throws LC_USAGE or LC_FILE. `source` names what holds the definition, and relative paths begin at `base`. */
-export function realProgramOf(definition: unknown, source: string, base: URL, options: RealProgramOptions = {}): TranslatedProgram {
-  if (!hasOwnOperations(definition))
-    refuseDefinition(source, 'its default export must be a program with `operations`, and with `command`, `entry` or `services`');
-  const given = definition as OperationsDefinition;
-  const program = checkedOperations({ ...given }, source, base, 'processes');
-  if (given.compare === false)
-    refuseDefinition(
-      source,
-      '`lightcone check` compares with serial runs, which `compare: false` turns off: leave it out, or use `lightcone simulate`',
-    );
-  const { databaseUrls = [], isFenced = true } = options;
-  const { databases } = program;
-  const services = servicesOf(program, given);
-  const front =
-    services.find(({ port }) => port !== null) ??
+/** How many instances each service gets. Throws LC_USAGE. */
+function planInstances(services: readonly Service[], { nodes, isFenced = true }: RealProgramOptions, source: string) {
+  const front = services.find(({ port }) => port !== null);
+  if (front === undefined)
     refuseDefinition(source, 'every service has `port: null`, so no operation can reach any: leave that out for the first');
   if (!isFenced) checkFixedPorts(services, source);
-
-  const steps = program.setupSteps?.steps ?? [];
-  const folders = [
-    ...services.map(({ start }) => start.cwd),
-    ...steps.flatMap((step) => (step.kind === 'command' ? (step.cwd ?? []) : [])),
-  ];
-  const envFiles = [...new Set([...folders.flatMap(envFilesAround), ...envFilesOf(program)])];
-  const inherited = inheritedVariables(process.env);
-  const settings = readOwnSettings(folders, envFiles, inherited);
-  const defined = services.map((service) => staticVariablesOf(program, service));
-  const variables: Variables = Object.assign({}, inherited, ...defined);
-  const launchOf: LaunchOf = ({ start: { envFile }, env: own }, command, env) => ({
-    command,
-    environment: (place) =>
-      environmentAt(place, { cwd: command.cwd, databases, inherited, loaded: settings.loaded, envFile, envs: [program.env, own, env] }),
-  });
-
-  const wanted = (service: Service): number =>
-    service === front ? (options.nodes ?? service.nodes ?? DEFAULT_INSTANCES) : (service.nodes ?? 1);
+  const wanted = (service: Service): number => (service === front ? (nodes ?? service.nodes ?? DEFAULT_INSTANCES) : (service.nodes ?? 1));
   const reduced = services.filter((service) => !isFenced && typeof service.port === 'number' && wanted(service) > 1);
-  const realServiceOf = (service: Service): RealService => {
-    const { name, prefix, entry, start, port } = service;
-    const command = start.line === undefined ? nodeCommand(entry, start, source) : shellCommand(start.line, start.cwd);
-    const instances = Array.from({ length: reduced.includes(service) ? 1 : wanted(service) }, (_, i) => `${prefix}${i + 1}`);
-    return { name, instances, port, ...launchOf(service, command) };
+  return {
+    namesOf: (service: Service): readonly string[] =>
+      Array.from({ length: reduced.includes(service) ? 1 : wanted(service) }, (_, i) => `${service.prefix}${i + 1}`),
+    notTested: reduced.map(
+      ({ name, port }) => `races between instances of ${name}: without the fence, its fixed \`port\` ${port} allows only one`,
+    ),
   };
-  const hostPorts = (program.checkedHosts ?? []).map(({ port }) => port);
-  const reserved = [...RESERVED_PORTS, ...hostPorts, ...services.flatMap(({ port }) => port ?? [])];
+}
+
+/** The fields that real processes take as the simulator does. */
+function clientsAndStubsOf(program: CheckedOperations): Omit<RealProgram, 'services' | 'databases' | 'setup'> {
   const { name, state, prepare, operations, check, timeoutMs, settleMs, allowUncaught, atLeastOnce, ignore, accept } = program;
   return {
     name,
-    services: services.map(realServiceOf),
-    databases: databasesOf(
-      program,
-      [...defined.flatMap(findAddresses), ...settings.addresses],
-      { ...settings.loaded, ...variables },
-      reserved,
-      serverUrlsOf(databaseUrls, databases, source),
-    ),
-    setup: setupOf(program, services[0] as Service, launchOf, source),
     hosts: new Map((program.checkedHosts ?? []).map(({ origin, stub }) => [origin, stub as Stub])),
     mailHosts: (program.mailHosts ?? []).map(({ address, stub }) => ({
       ...(parseAddress(address) as Endpoint),
@@ -233,13 +197,53 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
     atLeastOnce,
     ignore,
     accept,
+  };
+}
+
+/** Throws LC_USAGE or LC_FILE. `source` names what holds the definition, and relative paths begin at `base`. */
+export function realProgramOf(definition: unknown, source: string, base: URL, options: RealProgramOptions = {}): TranslatedProgram {
+  if (!hasOwnOperations(definition))
+    refuseDefinition(source, 'its default export must be a program with `operations`, and with `command`, `entry` or `services`');
+  const given = definition as OperationsDefinition;
+  const program = checkedOperations({ ...given }, source, base, 'processes');
+  if (given.compare === false)
+    refuseDefinition(
+      source,
+      '`lightcone check` compares with serial runs, which `compare: false` turns off: leave it out, or use `lightcone simulate`',
+    );
+  const { databaseUrls = [], isFenced = true } = options;
+  const { databases, setupSteps, checkedHosts = [] } = program;
+  const services = servicesOf(program, given);
+  const instances = planInstances(services, options, source);
+
+  const setupFolders = (setupSteps?.steps ?? []).flatMap((step) => (step.kind === 'command' ? (step.cwd ?? []) : []));
+  const folders = [...services.map(({ start }) => start.cwd), ...setupFolders];
+  const envFiles = [...new Set([...folders.flatMap(envFilesAround), ...envFilesOf(program)])];
+  const inherited = inheritedVariables(process.env);
+  const settings = readOwnSettings(folders, envFiles, inherited);
+  const { loaded } = settings;
+  const defined = services.map((service) => staticVariablesOf(program, service));
+  const variables: Variables = Object.assign({}, inherited, ...defined);
+  const addresses = [...defined.flatMap(findAddresses), ...settings.addresses];
+  const reserved = [...RESERVED_PORTS, ...[...checkedHosts, ...services].flatMap(({ port }) => port ?? [])];
+
+  const launchOf: LaunchOf = ({ start: { envFile }, env: own }, command, env) => ({
+    command,
+    environment: (place) =>
+      environmentAt(place, { cwd: command.cwd, databases, inherited, loaded, envFile, envs: [program.env, own, env] }),
+  });
+  const realServiceOf = (service: Service): RealService => {
+    const { name, entry, start, port } = service;
+    const command = start.line === undefined ? nodeCommand(entry, start, source) : shellCommand(start.line, start.cwd);
+    return { name, instances: instances.namesOf(service), port, ...launchOf(service, command) };
+  };
+  return {
+    ...clientsAndStubsOf(program),
+    services: services.map(realServiceOf),
+    databases: databasesOf(program, addresses, { ...loaded, ...variables }, reserved, serverUrlsOf(databaseUrls, databases, source)),
+    setup: setupOf(program, services[0] as Service, launchOf, source),
     faults: given.faults,
-    notTested: [
-      ...simulatedOnly(program),
-      ...reduced.map(
-        ({ name, port }) => `races between instances of ${name}: without the fence, its fixed \`port\` ${port} allows only one`,
-      ),
-    ],
+    notTested: [...simulatedOnly(program), ...instances.notTested],
     unreplaced: isFenced ? [] : describeUnreplaced(settings, variables, databases),
     envFiles,
   };

@@ -91,6 +91,7 @@ async function search(file: string, program: TranslatedProgram, args: Arguments,
   const startMs = io.nowMs();
   const circumstances = {
     keepGoing,
+    only,
     notTested: [...program.notTested, ...notTested],
     isNarrowed: ['only', 'faults', 'nodes'].some((name) => args.has(name)),
   };

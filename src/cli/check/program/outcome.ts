@@ -6,6 +6,8 @@ import type { JudgedSearch } from '../../simulate/findings-files.ts';
 
 export interface Circumstances {
   readonly keepGoing: boolean;
+  /** The value of `--only`. The search ends at that finding, also if it is accepted. */
+  readonly only?: string | undefined;
   /** What the definition or the options ask for, and real processes cannot do. */
   readonly notTested: readonly string[];
   /** The options leave out a part of the definition, so an entry of `accept` may still be needed although it matched nothing. */
@@ -19,13 +21,14 @@ export interface Circumstances {
 export function judgeResult(
   program: Pick<RealProgram, 'name' | 'accept'>,
   comparison: RealResult | undefined,
-  { keepGoing, notTested, isNarrowed, isInterrupted, error }: Circumstances,
+  { keepGoing, only, notTested, isNarrowed, isInterrupted, error }: Circumstances,
 ): JudgedSearch<RealFinding> {
   const list = new FindingList<RealFinding>({ program });
   for (const finding of comparison?.findings ?? []) list.add(finding);
   for (const item of comparison?.review ?? []) list.addToReview(item);
   const notReached = comparison?.left ?? ['all operations'];
-  const left = !keepGoing && !list.isEmpty ? [] : notReached;
+  const hasOnly = comparison?.findings.some(({ name, aliases = [] }) => [name, ...aliases].some((each) => each === only));
+  const left = hasOnly || (!keepGoing && !list.isEmpty) ? [] : notReached;
   const gaps = [
     ...(isInterrupted && left.length > 0 ? ['interrupted'] : []),
     ...(comparison?.gaps ?? []),
