@@ -3,13 +3,10 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { pipeline } from 'node:stream';
 import pg from 'pg';
-import { startKeeper } from '../../src/processes/keeper/keeper.ts';
-import { Authority } from '../../src/processes/network/certificates.ts';
-import type { DatabaseKind, RealDatabase } from '../../src/processes/program.ts';
-import { openServer } from '../../src/processes/servers/open-server.ts';
-import type { DatabaseServer } from '../../src/processes/servers/server.ts';
+import type { DatabaseKind, RealDatabase } from '../../src/processes/index.ts';
+import { Authority, type DatabaseServer, openServer, startKeeper } from '../../src/processes/testing.ts';
 
-export const authority = new Authority();
+const authority = new Authority();
 export const trustedCertificate = authority.certificate.toString();
 
 export interface ProxiedServer {

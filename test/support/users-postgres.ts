@@ -2,9 +2,14 @@
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { loopbackPorts } from '../../src/nemesis/index.ts';
-import { startKeeper } from '../../src/processes/keeper/keeper.ts';
-import { startOnEmptyCluster } from '../../src/processes/servers/postgres/empty-cluster.ts';
-import { createServerFolder, giveToServer, requireServer, startServer } from '../../src/processes/servers/temporary-server.ts';
+import {
+  createServerFolder,
+  giveToServer,
+  requireServer,
+  startKeeper,
+  startOnEmptyCluster,
+  startServer,
+} from '../../src/processes/testing.ts';
 import { postgresProgram } from '../../src/systems/index.ts';
 import { askPg } from './database-servers.ts';
 import { makeCertificates } from './own-certificates.ts';

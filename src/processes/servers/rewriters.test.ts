@@ -7,7 +7,7 @@ import { encodeCommand as encodeRedis } from '../../systems/index.ts';
 import { encodeCommand, MongodbMessages, query, splitStatements, startup } from '../../traffic/index.ts';
 import { MongodbLogins } from './mongodb/logins.ts';
 import { ScramServer } from './mongodb/scram.ts';
-import { type OwnDatabases, PrivilegedStatements, replaceStatements } from './postgres/privileged-statements.ts';
+import { type Connection, PrivilegedStatements, replaceStatements } from './postgres/privileged-statements.ts';
 import { readOpening } from './postgres/startup.ts';
 import { RedisLogins } from './redis/logins.ts';
 import { rewriteStream } from './rewriting-stream.ts';
@@ -96,14 +96,16 @@ it('a rewritten stream delivers what the client sent before it hung up, and clos
   await once(abandoned, 'close');
 });
 
-function ownDatabases(log: string[] = []): OwnDatabases {
+function connection(log: string[] = []): Connection {
   return {
     current: 'postgres',
     resolve: () => 'postgres',
-    has: (name) => ['postgres', 'Old'].includes(name),
-    realName: (name) => `own_${name.length}`,
-    create: async (name, template) => void log.push(`create ${name} ${template}`),
-    drop: async (name) => void log.push(`drop ${name}`),
+    databases: {
+      has: (name) => ['postgres', 'Old'].includes(name),
+      realName: (name) => `own_${name.length}`,
+      create: async (name, template) => void log.push(`create ${name} ${template}`),
+      drop: async (name) => void log.push(`drop ${name}`),
+    },
   };
 }
 
@@ -119,7 +121,7 @@ it.each([
   ["SELECT ';'; ALTER TABLE t OWNER TO app; SELECT 1", `SELECT ';';${NOTHING}; SELECT 1`, []],
 ])("on the user's server, %s is replaced", async (sql, replacement, actions) => {
   const log: string[] = [];
-  expect(await replaceStatements(sql, ownDatabases(log))).toBe(replacement);
+  expect(await replaceStatements(sql, connection(log))).toBe(replacement);
   expect(log).toEqual(actions);
 });
 
@@ -134,7 +136,7 @@ it('other statements reach the server byte for byte, wherever they are cut', asy
   );
   const property = fc.asyncProperty(fc.array(statement), cuts, async (statements, places) => {
     const message = query(statements.join(';'));
-    const rewriter = new PrivilegedStatements(ownDatabases());
+    const rewriter = new PrivilegedStatements(connection());
     const sent: Buffer[] = [];
     for (const piece of cut(message, places)) sent.push(...(await rewriter.fromClient(piece)));
     expect(Buffer.concat(sent).toString()).toBe(message.toString());

@@ -2,6 +2,7 @@
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
@@ -20,7 +21,7 @@ const OTHER_USER = { uid: 1, gid: 1 };
 const run = async (file: string, ...args: string[]): Promise<string> => (await promisify(execFile)(file, args)).stdout.trim();
 
 function createFolder(): string {
-  const folder = mkdtempSync('/tmp/servers-');
+  const folder = mkdtempSync(join(tmpdir(), 'servers-'));
   chmodSync(folder, 0o777);
   onTestFinished(() => rmSync(folder, { recursive: true }));
   return folder;

@@ -9,14 +9,18 @@ import { lengthOfMessage } from './startup.ts';
 
 /** The search's databases, by the names that services know. */
 export interface OwnDatabases {
-  /** The database of this connection. */
-  readonly current: string;
-  /** The database that an unknown name leads to. */
-  resolve(name: string): string;
   has(name: string): boolean;
   realName(name: string): string;
   create(name: string, template?: string): Promise<void>;
   drop(name: string): Promise<void>;
+}
+
+export interface Connection {
+  readonly databases: OwnDatabases;
+  /** The database of this connection. */
+  readonly current: string;
+  /** The database that an unknown name leads to. */
+  resolve(name: string): string;
 }
 
 /** Only a superuser may create these, and none of them gives access to files or to other databases. Trusted extensions need no help. */
@@ -57,7 +61,7 @@ function optionOf(tokens: readonly Token[], keyword: string): string | undefined
 }
 
 /** Carries out what the statement means for the search's databases. Returns the statement to send in its place, or null. */
-async function replaceStatement(statement: string, databases: OwnDatabases): Promise<string | null> {
+async function replaceStatement(statement: string, { databases, current, resolve }: Connection): Promise<string | null> {
   const tokens = tokensOf(statement);
   const shape = shapeOf(tokens);
   const [head = '', verb] = /^(create|drop) (?:database|extension) (?:if (?:not )?exists )?/.exec(shape) ?? [];
@@ -70,7 +74,7 @@ async function replaceStatement(statement: string, databases: OwnDatabases): Pro
   }
   if (head.includes('database') && name !== '') {
     // The server refuses that in its own words.
-    if (verb === 'drop' && name === databases.current) return `DROP DATABASE ${databases.realName(name)}`;
+    if (verb === 'drop' && name === current) return `DROP DATABASE ${databases.realName(name)}`;
     if (verb === 'drop' && databases.has(name)) await databases.drop(name);
     if (verb === 'create' && !databases.has(name)) await databases.create(name, optionOf(options, 'template'));
     return NOTHING;
@@ -80,17 +84,17 @@ async function replaceStatement(statement: string, databases: OwnDatabases): Pro
   if (kind !== undefined && setting !== undefined) {
     const target = (tokens[2] as Token).value;
     if (kind !== 'database') return `ALTER ROLE CURRENT_USER ${setting}`;
-    const own = databases.has(target) ? target : databases.resolve(target);
+    const own = databases.has(target) ? target : resolve(target);
     return databases.has(own) ? `ALTER DATABASE ${databases.realName(own)} ${setting}` : NOTHING;
   }
   return ABOUT_ROLES.test(shape) ? NOTHING : null;
 }
 
-export async function replaceStatements(sql: string, databases: OwnDatabases): Promise<string> {
+export async function replaceStatements(sql: string, connection: Connection): Promise<string> {
   let result = '';
   for (const piece of splitStatements(sql)) {
     const statement = piece.replace(/;$/, '');
-    const replacement = KEYWORDS.test(statement) ? await replaceStatement(statement, databases).catch(asFailure) : null;
+    const replacement = KEYWORDS.test(statement) ? await replaceStatement(statement, connection).catch(asFailure) : null;
     result += replacement === null ? piece : `${replacement}${piece.slice(statement.length)}`;
   }
   return result;
@@ -100,11 +104,11 @@ export async function replaceStatements(sql: string, databases: OwnDatabases): P
 const asFailure = (error: Error): string => `DO ${quote(`BEGIN RAISE '%', ${quote(error.message)}; END`)}`;
 
 export class PrivilegedStatements implements Rewriter {
-  readonly #databases: OwnDatabases;
+  readonly #connection: Connection;
   readonly #messages = new MessageSplitter(HEADER_BYTES, lengthOfMessage);
 
-  constructor(databases: OwnDatabases) {
-    this.#databases = databases;
+  constructor(connection: Connection) {
+    this.#connection = connection;
   }
 
   async fromClient(piece: Buffer): Promise<readonly Buffer[]> {
@@ -124,7 +128,7 @@ export class PrivilegedStatements implements Rewriter {
     if (!KEYWORDS.test(sql) || !isUtf8(message.subarray(start, end))) return message;
     const changed = Buffer.concat([
       message.subarray(0, start),
-      Buffer.from(await replaceStatements(sql, this.#databases)),
+      Buffer.from(await replaceStatements(sql, this.#connection)),
       message.subarray(end),
     ]);
     changed.writeInt32BE(changed.length - 1, 1);

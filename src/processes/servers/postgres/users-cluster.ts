@@ -14,7 +14,7 @@ import { rewriteStream } from '../rewriting-stream.ts';
 import type { Keeper } from '../server.ts';
 import { type Cluster, USUAL_DATABASE } from './cluster.ts';
 import { createPrefix, databaseName, dropOwnObjects } from './own-objects.ts';
-import { createExtensionFunction, PrivilegedStatements } from './privileged-statements.ts';
+import { createExtensionFunction, type OwnDatabases, PrivilegedStatements } from './privileged-statements.ts';
 import { clientConfigOf, dialServer, type ReachedServer, reachServer } from './server-url.ts';
 import { withSession } from './sessions.ts';
 
@@ -43,6 +43,47 @@ function dropAtEnd(keeper: Keeper, url: string, prefix: string): () => void {
   return keeper.runAtEnd({ file: process.execPath, args: [fileURLToPath(DROP_SCRIPT)], cwd: process.cwd() }, env);
 }
 
+type Administer = <T>(work: (client: Client) => Promise<T>, database?: string) => Promise<T>;
+
+/** The search's databases, by the names that services know. No name leads to any other database. */
+class SearchDatabases implements OwnDatabases {
+  readonly existing = new Set<string>();
+  readonly #prefix: string;
+  readonly #administer: Administer;
+  /** A name keeps its number, also while it has no database. */
+  readonly #numbers = new Map<string, number>();
+
+  constructor(prefix: string, administer: Administer) {
+    this.#prefix = prefix;
+    this.#administer = administer;
+  }
+
+  has(name: string): boolean {
+    return this.existing.has(name);
+  }
+
+  realName(name: string): string {
+    if (!this.#numbers.has(name)) this.#numbers.set(name, this.#numbers.size + 1);
+    return databaseName(this.#prefix, this.#numbers.get(name) as number);
+  }
+
+  async create(name: string, template?: string): Promise<void> {
+    const [role, realName] = [this.#prefix, this.realName(name)];
+    const isCopy = template !== undefined && this.has(template);
+    const source = isCopy ? this.realName(template) : "template0 ENCODING 'UTF8'";
+    await this.#administer((client) => client.query(`CREATE DATABASE ${realName} OWNER ${role} TEMPLATE ${source}`));
+    // Before version 15, the owner of a database does not own this schema.
+    const preparation = `ALTER SCHEMA public OWNER TO ${role}; ${createExtensionFunction(role)}`;
+    if (!isCopy) await this.#administer((client) => client.query(preparation), realName);
+    this.existing.add(name);
+  }
+
+  async drop(name: string): Promise<void> {
+    await this.#administer((client) => client.query(`DROP DATABASE IF EXISTS ${this.realName(name)} WITH (FORCE)`));
+    this.existing.delete(name);
+  }
+}
+
 export async function openUsersCluster(url: string, { settings }: RealDatabase, keeper: Keeper): Promise<Cluster> {
   const server = await reachServer(url);
   const prefix = createPrefix();
@@ -51,28 +92,7 @@ export async function openUsersCluster(url: string, { settings }: RealDatabase, 
   const administer = <T>(work: (client: Client) => Promise<T>, database = server.login.database): Promise<T> =>
     withSession({ ...clientConfigOf(server), database, application_name: prefix }, work);
 
-  /** A name keeps its number, also while it has no database. */
-  const numbers = new Map<string, number>();
-  const existing = new Set<string>();
-  function realName(name: string): string {
-    if (!numbers.has(name)) numbers.set(name, numbers.size + 1);
-    return databaseName(prefix, numbers.get(name) as number);
-  }
-
-  async function createDatabase(name: string, template?: string): Promise<void> {
-    const isCopy = template !== undefined && existing.has(template);
-    const source = isCopy ? realName(template) : "template0 ENCODING 'UTF8'";
-    await administer((client) => client.query(`CREATE DATABASE ${realName(name)} OWNER ${prefix} TEMPLATE ${source}`));
-    // Before version 15, the owner of a database does not own this schema.
-    const preparation = `ALTER SCHEMA public OWNER TO ${prefix}; ${createExtensionFunction(prefix)}`;
-    if (!isCopy) await administer((client) => client.query(preparation), realName(name));
-    existing.add(name);
-  }
-
-  async function dropDatabase(name: string): Promise<void> {
-    await administer((client) => client.query(`DROP DATABASE IF EXISTS ${realName(name)} WITH (FORCE)`));
-    existing.delete(name);
-  }
+  const databases = new SearchDatabases(prefix, administer);
 
   async function createObjects(): Promise<void> {
     await administer(async (client) => {
@@ -83,13 +103,13 @@ export async function openUsersCluster(url: string, { settings }: RealDatabase, 
         await client.query(`ALTER ROLE ${prefix} SET ${client.escapeIdentifier(name)} FROM CURRENT; RESET ALL`);
       }
     });
-    await createDatabase(USUAL_DATABASE);
+    await databases.create(USUAL_DATABASE);
     // pg_hba.conf may admit only certain users.
-    await withSession({ ...address, ...owner, database: realName(USUAL_DATABASE) }, async () => {});
+    await withSession({ ...address, ...owner, database: databases.realName(USUAL_DATABASE) }, async () => {});
   }
 
   async function dropObjects(): Promise<void> {
-    existing.clear();
+    databases.existing.clear();
     await administer((client) => dropOwnObjects(client, prefix));
   }
 
@@ -104,7 +124,6 @@ export async function openUsersCluster(url: string, { settings }: RealDatabase, 
     throw cannotUse(server, `${(error as Error).message}; change that on the server, or leave --database out`);
   }
 
-  const has = (name: string): boolean => existing.has(name);
   return {
     label: `${postgresProgram.title} ${version}`,
     owner,
@@ -113,13 +132,12 @@ export async function openUsersCluster(url: string, { settings }: RealDatabase, 
     ownSessions: `(SELECT usesysid FROM pg_catalog.pg_stat_get_activity(pid)) = pg_catalog.to_regrole('${prefix}')::oid AND pid IS NOT NULL`,
     address,
     dial: () => dialServer(server),
-    listDatabases: async () => [...existing].sort(),
-    hasDatabase: async (name) => has(name),
-    createDatabase,
-    realName,
+    listDatabases: async () => [...databases.existing].sort(),
+    hasDatabase: async (name) => databases.has(name),
+    createDatabase: (name) => databases.create(name),
+    realName: (name) => databases.realName(name),
     credentialsFor: async () => owner,
-    adapt: (client, current, resolve) =>
-      rewriteStream(client, new PrivilegedStatements({ current, resolve, has, realName, create: createDatabase, drop: dropDatabase })),
+    adapt: (client, current, resolve) => rewriteStream(client, new PrivilegedStatements({ databases, current, resolve })),
     async reset(): Promise<void> {
       await dropObjects();
       await createObjects();

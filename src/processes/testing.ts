@@ -1,0 +1,7 @@
+/** The parts of the runner that the helpers of tests put together themselves. */
+export { startKeeper } from './keeper/keeper.ts';
+export { Authority } from './network/certificates.ts';
+export { openServer } from './servers/open-server.ts';
+export { startOnEmptyCluster } from './servers/postgres/empty-cluster.ts';
+export type { DatabaseServer } from './servers/server.ts';
+export { createServerFolder, giveToServer, requireServer, startServer } from './servers/temporary-server.ts';
