@@ -50,7 +50,8 @@ export async function readPosition(session: OwnSession, server: RealMysql): Prom
 
 /** A variable that the server lacks is no obstacle. */
 const NEEDED_SETTINGS = [
-  { name: 'log_bin', value: 'ON', flag: '--log-bin' },
+  // Without the second flag, the log keeps ordinary users from creating triggers and functions.
+  { name: 'log_bin', value: 'ON', flag: '--log-bin --log-bin-trust-function-creators' },
   { name: 'binlog_format', value: 'ROW', flag: '--binlog-format=ROW' },
   { name: 'binlog_row_image', value: 'FULL', flag: '--binlog-row-image=FULL' },
   { name: 'binlog_row_value_options', value: '', flag: '--binlog-row-value-options=' },

@@ -26,6 +26,10 @@ export async function readResponse(client: Conversation, arrival: Arrival): Prom
   return parseResponse(await client.read());
 }
 
+/** What a client expects before the OK packet. For an empty password, its proof is empty or a zero. */
+export const confirmProof = (plugin: string, proof: Buffer): Buffer[] =>
+  plugin === CACHING_SHA2 && proof.length > 1 ? [Buffer.of(sha2.more, sha2.accepted)] : [];
+
 /** Plays the server's part of the client's plugin, up to the OK packet. */
 export async function acceptPassword(client: Conversation, greeting: Buffer, response: HandshakeResponse): Promise<void> {
   if (!response.plugin) return;
@@ -37,6 +41,5 @@ export async function acceptPassword(client: Conversation, greeting: Buffer, res
     client.write(Buffer.of(SWITCH_PLUGIN), Buffer.from(`${plugin}\0`), nonce, Buffer.of(0));
     proof = await client.read();
   }
-  // For an empty password, a client sends nothing or a zero.
-  if (plugin === CACHING_SHA2 && proof.length > 1) client.write(Buffer.of(sha2.more, sha2.accepted));
+  for (const payload of confirmProof(plugin, proof)) client.write(payload);
 }

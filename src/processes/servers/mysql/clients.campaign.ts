@@ -120,7 +120,7 @@ for (const [name, binary] of Object.entries({ MariaDB: findBinary(mariadbd), MyS
           proxied.exchanges.length = 0;
           const go = { GO111MODULE: 'off', GOPATH: '/usr/share/gocode', SSL_CERT_FILE: authority };
           const env = { ...process.env, ...go, PORT: String(proxied.port), PASSWORD, CA };
-          expect((await promisify(execFile)(file, args, { cwd: folder, env })).stdout.trim()).toBe('7');
+          expect((await promisify(execFile)(file, args, { cwd: folder, env, timeout: 60_000 })).stdout.trim()).toBe('7');
           expect(proxied.exchanges.at(-1)?.text).toMatch(/^select n from/i);
         }
       });

@@ -121,7 +121,9 @@ describe.skipIf(mariadb === null)('MariaDB as its image starts it', () => {
     async () => {
       const { url: serverUrl, root } = await startUsersServer(keeper, mariadb ?? '', []);
       const proxied = await openProxied({ serverUrl });
-      await expect(proxied.server.openStores()).rejects.toThrow('start it with `--log-bin --binlog-format=ROW`');
+      await expect(proxied.server.openStores()).rejects.toThrow(
+        'start it with `--log-bin --log-bin-trust-function-creators --binlog-format=ROW`',
+      );
       await proxied.close();
       for (const sql of ['CREATE DATABASE test', 'GRANT ALL ON test.* TO PUBLIC']) await root(sql);
       await expect(openProxied({ serverUrl })).rejects.toThrow('lets every user into the database test');

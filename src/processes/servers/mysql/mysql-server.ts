@@ -24,7 +24,8 @@ class MysqlServer implements DatabaseServer {
   readonly #backend: Backend;
   readonly #options: RealDatabase;
   readonly #streams = new OpenStreams();
-  readonly #admitted = new Set<TranslatingStream>();
+  /** The open connections that may have chosen a database, from before the server has accepted their login. */
+  readonly #admitted = new Map<ServerConnection, { readonly database: string | null }>();
   readonly #connections = new Set<Connection>();
   /** Lightcone's own sessions, by their purpose. */
   readonly #sessions = new Map<string, Promise<Query>>();
@@ -97,7 +98,7 @@ class MysqlServer implements DatabaseServer {
   readonly #administer: Query = (sql, values) => this.#session('administration', this.#backend.administrator)(sql, values);
 
   #createNames(): DatabaseNames {
-    const isInUse = (name: string): boolean => [...this.#admitted].some(({ database }) => database === name);
+    const isInUse = (name: string): boolean => [...this.#admitted.values()].some(({ database }) => database === name);
     return new DatabaseNames(this.#backend, this.#administer, this.#options.names, isInUse);
   }
 
@@ -117,11 +118,14 @@ class MysqlServer implements DatabaseServer {
     await acceptPassword(client, server.greeting, response);
     await this.#backend.noteUser(this.#administer, response.user);
     const database = response.database ? await this.#names.choose(response.database) : null;
+    if (server.socket.destroyed) return null;
+    this.#admitted.set(server, { database });
+    server.socket.once('close', () => this.#admitted.delete(server));
     const answer = await server.logIn(this.#backend.serviceAccount, database, response);
     client.write(answer);
     if (answer[0] !== marks.ok || client.stream.destroyed) return null;
     const translating = this.#streams.add(new TranslatingStream(server, this.#backend, this.#names, database));
-    this.#admitted.add(translating.once('close', () => this.#admitted.delete(translating)));
+    if (this.#admitted.has(server)) this.#admitted.set(server, translating);
     return { client: client.stream, server: translating, login: encodePacket(1, encodeResponse(response)) };
   }
 

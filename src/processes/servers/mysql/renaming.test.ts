@@ -16,7 +16,10 @@ it.each([
   ['SHOW FULL TABLES FROM shop', 'SHOW FULL TABLES FROM `real`'],
   ['SHOW FULL COLUMNS FROM shop FROM shop', 'SHOW FULL COLUMNS FROM shop FROM `real`'],
   ["SHOW DATABASES LIKE 'shop'", "SHOW DATABASES LIKE 'real'"],
-  ["WHERE t.`table_schema` IN ('a', 'shop') AND table_name = 'shop'", "WHERE t.`table_schema` IN ('a', 'real') AND table_name = 'shop'"],
+  [
+    "FROM information_schema.tables t WHERE t.`table_schema` IN ('a', 'shop') AND table_name = 'shop'",
+    "FROM information_schema.tables t WHERE t.`table_schema` IN ('a', 'real') AND table_name = 'shop'",
+  ],
 ])('only the database is renamed in %s', (sql, renamed) => expect(renameDatabases(sql, aliases)).toBe(renamed));
 
 it.each([

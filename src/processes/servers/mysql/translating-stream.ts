@@ -2,6 +2,7 @@
 import { Duplex } from 'node:stream';
 import { commands, encodePacket, knowsMysqlCollations, MessageSplitter, translateCommand } from '../../../traffic/index.ts';
 import type { Backend } from './backend.ts';
+import { confirmProof } from './client-login.ts';
 import type { DatabaseNames } from './database-names.ts';
 import { errorPayload } from './packet-io.ts';
 import { countSchemaParameters, findDatabaseStatements, removeDefiners, renameDatabases, renameParameters } from './renaming.ts';
@@ -70,8 +71,8 @@ export class TranslatingStream extends Duplex {
     }
   }
 
-  #answer(payload: Buffer): null {
-    this.push(encodePacket(1, payload));
+  #answer(...payloads: readonly Buffer[]): null {
+    this.push(Buffer.concat(payloads.map((payload, i) => encodePacket(1 + i, payload))));
     return null;
   }
 
@@ -83,7 +84,7 @@ export class TranslatingStream extends Duplex {
         this.database = await this.#names.choose(payload.toString('utf8', 1));
         return encodePacket(0, payload.subarray(0, 1), Buffer.from(this.database));
       case commands.changeUser:
-        return this.#answer(await this.#changeUser(payload));
+        return this.#answer(...(await this.#changeUser(payload)));
       case commands.query:
       case commands.prepare:
         return this.#translateStatement(packet);
@@ -117,17 +118,19 @@ export class TranslatingStream extends Duplex {
     return this.#backend.isMariadb ? translateCommand(renamed, knowsMysqlCollations(this.#connection.greeting)) : renamed;
   }
 
-  /** Pools reset a connection with this command. It has a user, a proof with its length, a database and a character set. */
-  async #changeUser(payload: Buffer): Promise<Buffer> {
+  /** Pools reset a connection with this command. It has a user, a proof with its length, a database, a character set and a plugin. */
+  async #changeUser(payload: Buffer): Promise<Buffer[]> {
     const proofAt = payload.indexOf(0) + 1;
     const nameAt = proofAt + 1 + payload.readUInt8(proofAt);
     const nameEnd = payload.indexOf(0, nameAt);
     this.database = nameEnd > nameAt ? await this.#names.choose(payload.toString('utf8', nameAt, nameEnd)) : null;
     const characterSet = Buffer.concat([payload.subarray(nameEnd + 1)], 2);
+    const [plugin = ''] = payload.toString('latin1', nameEnd + 3).split('\0');
+    const confirmation = confirmProof(plugin, payload.subarray(proofAt + 1, nameAt));
     const { socket } = this.#connection;
     socket.off('data', this.#forward).pause();
     try {
-      return await this.#connection.logInAgain(this.#backend.serviceAccount, this.database ?? '', characterSet);
+      return [...confirmation, await this.#connection.logInAgain(this.#backend.serviceAccount, this.database ?? '', characterSet)];
     } finally {
       socket.on('data', this.#forward).resume();
     }

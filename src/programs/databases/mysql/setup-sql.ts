@@ -57,7 +57,9 @@ export function statementsOf(text: string): readonly Statement[] {
 async function createDefiners(connection: Connection): Promise<void> {
   const used = ['views', 'triggers', 'routines', 'events'].map((table) => `SELECT definer FROM information_schema.${table}`);
   const [definers] = await connection.query<RowDataPacket[]>(used.join(' UNION '));
-  const [users] = await connection.query<RowDataPacket[]>("SELECT CONCAT(user, '@', host) AS name FROM mysql.global_priv");
+  // Only the proxy of real processes leads to a server on which this fails, and that proxy removes the definers.
+  const [users] = await connection.query<RowDataPacket[]>("SELECT CONCAT(user, '@', host) AS name FROM mysql.global_priv").catch(() => []);
+  if (users === undefined) return;
   for (const { definer } of definers) {
     const account = /^(.+)@([^@]+)$/.exec(definer)?.slice(1);
     if (account === undefined || users.some(({ name }) => name === definer)) continue;
