@@ -20,13 +20,19 @@ export const pgbouncer: Requirement = { binary: 'pgbouncer', paths: ['/usr/sbin'
 export const patroni: Requirement = { binary: 'patroni', package: 'patroni' };
 export const etcdctl: Requirement = { binary: 'etcdctl', package: 'etcd-client' };
 export const clangFormat: Requirement = { binary: 'clang-format', package: 'clang-format' };
+/** For the services in Python and PHP that run on real processes. */
+export const django: Requirement = { binary: 'django-admin', package: 'python3-django' };
+const psycopg2: Requirement = { binary: 'psycopg2', paths: ['/usr/lib/python3/dist-packages'], package: 'python3-psycopg2' };
+export const gunicorn: Requirement = { binary: 'gunicorn', package: 'gunicorn' };
+export const php: Requirement = { binary: 'php', package: 'php-cli' };
+const phpMysql: Requirement = { binary: 'pdo_mysql.so', paths: ['/usr/lib/php/*'], package: 'php-mysql' };
 
 /** dpkg asks it whether a service may be started; 101: no. */
 const POLICY = '/usr/sbin/policy-rc.d';
 const CLUSTERS = '/etc/postgresql-common/createcluster.conf';
 
 export interface Missing {
-  /** A system, `browser`, `clocks`, `promtool`, `patroni`, `pgbouncer`, `etcdctl`, `mariadbd`, `clang-format` or `mongodb`. */
+  /** A system, `mongodb`, or another requirement of this file, such as `browser`. */
   readonly name: string;
   readonly packages: readonly string[];
 }
@@ -36,7 +42,7 @@ function missingFromDebian(): Missing[] {
     .filter(({ missing }) => missing.length > 0)
     .map(({ system, missing }) => ({ name: system, packages: [...new Set(missing.map((requirement) => requirement.package))] }));
   const others = { browser, clocks, promtool, patroni, pgbouncer, etcdctl, mariadbd, 'clang-format': clangFormat };
-  for (const [name, requirement] of Object.entries(others))
+  for (const [name, requirement] of Object.entries({ ...others, django, psycopg2, gunicorn, php, phpMysql }))
     if (findBinary(requirement) === null) lacking.push({ name, packages: [requirement.package] });
   return lacking;
 }

@@ -9,7 +9,7 @@ import { Session } from './run/session.ts';
 function timelineOf({ deployment: { tap, instances } }: Session, { outcome }: ComparisonFinding['evidence']): readonly TimelineStep[] {
   const hit = outcome?.hit?.step;
   return (outcome?.steps ?? [])
-    .filter((step) => !tap.isRoutine(step))
+    .filter((step) => !tap.routine.hasStep(step))
     .map(({ node, operation, isBackground, text, source, signature, occurrence }) => ({
       instance: instances[node - 1]?.name ?? '',
       operation: isBackground ? null : (operation ?? null),
@@ -46,6 +46,7 @@ async function compare(session: Session, runner: RealRunner, options: SearchOpti
   });
   try {
     await runner.run(comparison.run(), () => options.onProgress?.(comparison.coverage) !== false);
+    await runner.linger();
   } catch (error) {
     if (options.signal?.aborted !== true) throw error;
   }

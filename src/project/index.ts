@@ -22,4 +22,4 @@ export {
 export { type ApiKnowledge, type Exploration, explore, type Failure } from './trial/exploration.ts';
 export { findStart } from './trial/find-start.ts';
 export { type GeneratedCode, type Rehearsal, rehearse } from './trial/rehearsal.ts';
-export { createRealRunner, simulatedRunner, type TrialRunner } from './trial/runners.ts';
+export { createRealRunner, simulatedRunner, type TrialRunner, unreplacedSettingsOf } from './trial/runners.ts';

@@ -138,6 +138,7 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
   },
   'check ./examples/accounts/system.ts --time 5s': { ...keeps('accounts'), ci: false },
   'check ./examples/accounts/system.ts --time 5s --scenario careless': { ...breaks('accounts'), ci: false },
+  'check ./lightcone/program.mjs': { ...breaks('settings.mjs'), cwd: 'new-program', after: 'init program', ci: false },
   'check ./lightcone/program.mjs --time 10s': { ...breaks('settings.mjs'), cwd: 'new-program', after: 'init program', ci: '--time 1s' },
   'check ./examples/regions/system.ts': { ...keeps('regions'), ci: false },
   'check ./examples/regions/system.ts --scenario without-tokens': { ...breaks('regions'), ci: false },

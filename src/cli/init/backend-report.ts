@@ -22,9 +22,10 @@ export function describeBackend(draft: BackendDraft, { name }: Backend): readonl
   ].map(printable);
 }
 
-export const describeUntried = (obstacle: string): readonly string[] => [
+/** `options` are those that the next command needs again. */
+export const describeUntried = (obstacle: string, options: string): readonly string[] => [
   `Nothing was run, and ${DEFINITION} has only what the files say: ${obstacle}.`,
-  `After that, let this command try the definition and write its operations: ${PROGRAM} init program --operations`,
+  `After that, let this command try the definition and write its operations: ${PROGRAM} init program --operations${options}`,
 ];
 
 function adviceFor(failure: Failure, { install, folder }: Backend): string {
@@ -36,13 +37,13 @@ function adviceFor(failure: Failure, { install, folder }: Backend): string {
   return `Change the \`command\` of \`services.${failure.node?.replace(/-\d+$/, '') ?? 'web'}\`, or add the variables that it needs to \`env\`. The web service has to listen on $PORT, or on its \`port\`.`;
 }
 
-export function describeFailedBackend(exploration: Exploration, failure: Failure, backend: Backend): readonly string[] {
+export function describeFailedBackend(exploration: Exploration, failure: Failure, backend: Backend, options: string): readonly string[] {
   const lines = describeFailedStart(exploration);
   return failure.code === 'LC_ENVIRONMENT' && failure.step === undefined && failure.node === undefined
     ? lines
     : [
         ...lines.slice(0, -1),
         adviceFor(failure, backend),
-        `After that, let this command write the operations: ${PROGRAM} init program --operations`,
+        `After that, let this command write the operations: ${PROGRAM} init program --operations${options}`,
       ];
 }

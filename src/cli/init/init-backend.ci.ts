@@ -62,7 +62,7 @@ it.skipIf(!hasDjango || !hasFence)('check finds the race of a Django project wit
   expect(definition).toContain("'http://payments.example': ()");
   expect(out + definition).not.toContain(SECRET);
   expect(readdirSync(join(folder, 'lightcone'))).toEqual(['program.mjs']);
-  expect(await runNext()).toMatchObject({ code: 1, out: expect.stringMatching(/UPDATE.*shop_item/) });
+  expect(await runNext('--faults none')).toMatchObject({ code: 1, out: expect.stringMatching(/UPDATE.*shop_item/) });
 });
 
 it.skipIf(!hasFence)('init writes the file for a service that is not installed, and says so', { timeout: 60_000 }, async () => {
@@ -79,4 +79,11 @@ it('without the tools of the fence, init runs nothing and writes what it has rea
   expect(out).toMatch(/Nothing was run.*--no-fence/);
   expect(definition).toContain("command: 'touch started'");
   expect(existsSync(join(folder, 'started'))).toBe(false);
+});
+
+it('with --no-fence, init runs no migration while a setting names a real server', { timeout: 60_000 }, async () => {
+  const files = { Procfile: 'web: touch started', 'config.yml': 'database:\n  host: db.invalid\n  port: 5432', Gemfile: "gem 'pg'" };
+  const { out } = await initIn(join(root, 'unreplaced'), files, '--no-fence');
+  expect(out).toMatch(/Nothing was run.*config\.yml:2 names db\.invalid.*--operations --no-fence/s);
+  expect(existsSync(join(root, 'unreplaced', 'started'))).toBe(false);
 });

@@ -8,8 +8,10 @@ import {
   createRealRunner,
   DEFINITION,
   type Exploration,
+  type Fields,
   findBackendStart,
   firstBackendDraft,
+  unreplacedSettingsOf,
 } from '../../project/index.ts';
 import { usageError } from '../shell/arguments.ts';
 import { describeBackend, describeFailedBackend, describeRefusal, describeUntried } from './backend-report.ts';
@@ -36,10 +38,14 @@ export function onRealProcesses(job: Job, isFenced: boolean): Job {
   return { ...job, runner: createRealRunner({ isFenced, signal: io.interruption, onStep }) };
 }
 
-function obstacleOf({ embedded, missingBuild }: Backend, isFenced: boolean): string | null {
+function obstacleOf({ embedded, missingBuild }: Backend, fields: Fields, isFenced: boolean): string | null {
   if (embedded !== undefined)
     return `the project may use ${embedded.name}, and a trial would then write to your own file. ${embedded.advice}. If a variable chooses the database, set it in \`env\``;
   if (missingBuild !== undefined) return `the project is not built. Run \`${missingBuild}\` first`;
+  // The migrations and seeds would run against that server, and the user has not seen them yet.
+  const unreplaced = isFenced ? [] : unreplacedSettingsOf(fields);
+  if (unreplaced.length > 0)
+    return `without the fence, these settings may lead to a real server: ${unreplaced.join('; ')}. Let the project read DATABASE_URL in their place, or make sure that nothing listens there`;
   return whyNotRun(isFenced);
 }
 
@@ -54,10 +60,10 @@ export async function initBackend(simulated: Job, backend: Backend, { isFenced, 
   const print = (draft: BackendDraft, lines: readonly string[]): void =>
     io.out(redact([...describeRefusal(refusal), ...describeBackend(draft, backend), '', ...lines].join('\n')));
   const first = firstBackendDraft(backend);
-  const obstacle = obstacleOf(backend, isFenced);
+  const obstacle = obstacleOf(backend, backendFieldsOf(first), isFenced);
   if (obstacle !== null) {
     writeFiles('.', { [DEFINITION]: definitionSource('check', backendFieldsOf(first), [], exampleOperations(null)) }, io);
-    print(first, describeUntried(obstacle));
+    print(first, describeUntried(obstacle, fenceOptionOf(isFenced)));
     return;
   }
   // The trial takes real time, which a file in the way would waste.
@@ -72,7 +78,8 @@ export async function initBackend(simulated: Job, backend: Backend, { isFenced, 
   const hosts = originsOf(exploration, rehearsal);
   const operations = code ?? exampleOperations(exploration.workingRoute);
   writeFiles('.', { [DEFINITION]: definitionSource('check', backendFieldsOf(draft), hosts, operations) }, io);
-  if (exploration.failure !== null) return print(draft, describeFailedBackend(exploration, exploration.failure, backend));
+  if (exploration.failure !== null)
+    return print(draft, describeFailedBackend(exploration, exploration.failure, backend, fenceOptionOf(isFenced)));
   const next = describeRepairs('check', DEFINITION, exploration, rehearsal) ?? [
     describeNextStep('check', DEFINITION) + fenceOptionOf(isFenced),
   ];

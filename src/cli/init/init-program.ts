@@ -12,6 +12,7 @@ import {
   readNodeBackend,
   readProject,
   simulatedRunner,
+  unreplacedSettingsOf,
 } from '../../project/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';
@@ -124,6 +125,7 @@ async function addOperations(simulated: Job, isFenced: boolean): Promise<void> {
   if (obstacle !== null) throw new LightconeError('LC_ENVIRONMENT', obstacle);
   const job = hasCommand(fields) ? onRealProcesses(simulated, isFenced) : simulated;
   const verb = verbOf(job);
+  if (verb === 'check' && !isFenced) for (const line of unreplacedSettingsOf(fields)) io.err(redact(`No fence, and not replaced: ${line}`));
   const explored = await exploreWithProgress(job, fields, 1);
   if (explored.failure !== null) throw new LightconeError(explored.failure.code, redact(explored.failure.message));
   const { exploration, code, rehearsal } = await generate(job, fields, explored);

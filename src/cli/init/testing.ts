@@ -22,8 +22,8 @@ export const DEBIAN_PYTHON: ProjectFiles = { '.venv/bin/python': '#!/bin/sh\nexe
 export interface Initialized extends Ended {
   /** The text of lightcone/program.mjs. */
   readonly definition: string;
-  /** Runs the command that `init` has printed as the next step. */
-  runNext(): Promise<Ended>;
+  /** Runs the command that `init` has printed as the next step, with further options. */
+  runNext(more?: string): Promise<Ended>;
 }
 
 /** Writes the files into the folder, and runs `init program` there. */
@@ -35,6 +35,6 @@ export async function initIn(folder: string, files: ProjectFiles, options = '', 
   const run = (line: string): Promise<Ended> => commandIn(folder).started(line.trim(), environment).ended;
   const ended = await run(`init program ${options}`);
   if (ended.code !== 0) throw new Error(`init program ended with ${ended.code}: ${ended.out}${ended.err}`);
-  const runNext = (): Promise<Ended> => run(/^Next: npx lightcone (.*)$/m.exec(ended.out)?.[1] ?? 'none');
+  const runNext = (more = ''): Promise<Ended> => run(`${/^Next: npx lightcone (.*)$/m.exec(ended.out)?.[1]} ${more}`);
   return { ...ended, definition: readFileSync(join(folder, 'lightcone/program.mjs'), 'utf8'), runNext };
 }

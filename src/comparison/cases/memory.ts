@@ -1,5 +1,5 @@
 /** Which operations depend on the memory of a process. Experiments share processes, and only the databases are put back between them. */
-import type { Answer, Experiment, Work } from '../../experiments/index.ts';
+import type { Answer, Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { expand, isNumber, leavesOf } from '../effects/values.ts';
 import { joinUses, MEMORY } from './data-use.ts';
@@ -8,10 +8,22 @@ import type { Profile, Survey } from './survey.ts';
 /** A larger number in an answer is probably a time. */
 const LARGEST_COUNT = 1e9;
 
-/** In real time, a stored duration or a short random code differs without any memory. */
-function* differsOnFreshProcesses({ knowledge: { effects, outcomes } }: Survey, experiment: Experiment): Work<boolean> {
-  const first = { experiment, outcome: (yield* outcomes.run(experiment, 'fresh')).outcome };
-  return effects.differBeyondChance(first, {
+const hasSameShape = ({ effects }: Survey['knowledge'], a: Trial, b: Trial): boolean =>
+  a.outcome.answers[0]?.ok === b.outcome.answers[0]?.ok && effects.factsOf(a).length === effects.factsOf(b).length;
+
+/**
+ * In real time, two runs also differ without any memory: a worker may have taken the job in only one of them, and a stored duration or
+ * a short random code differs on fresh processes too.
+ */
+function* isDueToMemory(survey: Survey, trials: readonly [Trial, Trial]): Work<boolean> {
+  const { effects, outcomes } = survey.knowledge;
+  const hasJob = trials.some(({ outcome }) => survey.stepsOf(outcome).some(({ isBackground }) => isBackground));
+  const experiment = { ...trials[0].experiment, ...(hasJob && { settleMs: survey.timing.longWaitMs }) };
+  const fresh = { experiment, outcome: (yield* outcomes.run(experiment, 'fresh')).outcome };
+  const used = { experiment, outcome: (yield* outcomes.run(experiment, 'any')).outcome };
+  if (!effects.differBeyondChance(fresh, used)) return false;
+  if (!hasSameShape(survey.knowledge, fresh, used)) return true;
+  return !effects.differBeyondChance(fresh, {
     experiment,
     outcome: (yield* outcomes.run({ ...experiment, isTwin: true }, 'fresh')).outcome,
   });
@@ -25,10 +37,8 @@ export function* examineMemory(survey: Survey, operation: string, first: Trial):
   const second = yield* survey.tryOut(experiment);
   if (!effects.differBeyondChance(first, second)) return;
   // The first run may only have been slower, because it opened connections.
-  const hasSameShape =
-    first.outcome.answers[0]?.ok === second.outcome.answers[0]?.ok && effects.factsOf(first).length === effects.factsOf(second).length;
-  if (hasSameShape && !effects.differBeyondChance(second, yield* survey.tryOut(experiment))) return;
-  if (hasSameShape && survey.knowledge.isRealTime === true && (yield* differsOnFreshProcesses(survey, experiment))) return;
+  if (hasSameShape(survey.knowledge, first, second) && !effects.differBeyondChance(second, yield* survey.tryOut(experiment))) return;
+  if (survey.knowledge.isRealTime === true && !(yield* isDueToMemory(survey, [first, second]))) return;
   // A large program is slow to start, so it is worth waiting for its caches to expire instead.
   const rested =
     survey.isSmall || !abilities.includes('skip-time')

@@ -49,6 +49,8 @@ export interface NearLimit {
   readonly nextVariants: readonly [number, number];
 }
 
+/** In real time, an operation whose background work takes longer is repeated as seldom as in a large program. */
+const SLOW_SETTLE_MS = 500;
 const LONGEST_POLL_MS = 10_000;
 const MOST_REPEATED_BYTES = 4_000_000;
 const REPETITIONS = { small: 26, large: 12 };
@@ -254,10 +256,11 @@ export class Survey {
   }
 
   /** How often an operation is repeated in search of its limit. */
-  repetitionsOf({ isReader: isOnlyReading }: Profile, found: Trial): number {
+  repetitionsOf({ isReader: isOnlyReading, settleMs }: Profile, found: Trial): number {
     // If each call appends to one row, the work grows with the square of the count.
     const affordable = Math.max(2, Math.floor(Math.sqrt(MOST_REPEATED_BYTES / JSON.stringify(found.outcome.changes).length)));
-    return Math.min(affordable, this.isSmall ? REPETITIONS.small : isOnlyReading ? 2 : REPETITIONS.large);
+    const isSlow = this.knowledge.isRealTime === true && settleMs > SLOW_SETTLE_MS;
+    return Math.min(affordable, this.isSmall && !isSlow ? REPETITIONS.small : isOnlyReading ? 2 : REPETITIONS.large);
   }
 
   /** Repeats the operation until it is refused or takes other steps. */

@@ -4,13 +4,16 @@
  */
 import type { StepContent } from '../../experiments/index.ts';
 
-const CATALOG = /^\w+ (pg_catalog\.|information_schema\.|performance_schema\.|pg_[a-z_]+$)/;
-const OF_SESSION = /^(;?$|set |show |use |reset |discard |deallocate |describe |ping\b|list(Indexes|Collections)\b|script load\b)/i;
-const WITHOUT_TABLE = /^select (#|@@|(pg_catalog\.)?(version|database|current_\w+|connection_id|user|set_config)\b)(?!.*\bfrom\b)/i;
+const CATALOG =
+  /^\w+ ((pg_catalog|information_schema|performance_schema)\.|pg_(type|range|enum|class|namespace|attribute|attrdef|index|constraint|collation|description|inherits|extension|settings|database|proc|tables|views|indexes|timezone_names)$)/;
+const OF_SESSION = /^((set|show|use|reset|discard|deallocate|describe) [^;]*(; ?set [^;]*)*)?;?$|^list(Indexes|Collections)\b/i;
+const OF_REDIS = /^(PING|QUIT|SCRIPT|COMMAND|CONFIG)\b/;
+const HARMLESS_CALL = /\b(version|database|current_\w+|connection_id|user|set_config)\(/gi;
+
+const selectsConstants = (statement: string): boolean => /^select (?!.*(\bfrom\b|\(|;.))/i.test(statement.replace(HARMLESS_CALL, ''));
 
 export function isHousekeeping({ kind, statement, peer, reads }: StepContent): boolean {
-  if (kind === 'login') return true;
   if (kind === 'call' || kind === 'lock') return false;
-  if (peer === 'redis') return /^(PING|QUIT|SCRIPT|COMMAND|CONFIG)\b/.test(statement);
-  return OF_SESSION.test(statement) || WITHOUT_TABLE.test(statement) || (kind === 'read' && reads.some((name) => CATALOG.test(name)));
+  if (peer === 'redis') return kind === 'login' || OF_REDIS.test(statement);
+  return OF_SESSION.test(statement) || selectsConstants(statement) || (kind === 'read' && reads.some((name) => CATALOG.test(name)));
 }

@@ -9,6 +9,7 @@ import { type Aim, type ServiceStep, type StepContent, type StepControl, signatu
 import type { ServiceRequest } from '../../traffic/index.ts';
 import type { Sources } from '../sources/sources.ts';
 import { isHousekeeping } from './housekeeping.ts';
+import { Routine } from './routine.ts';
 
 /** On whose behalf a request is served. The operation is unknown for `prepare` and for the background work of another service. */
 export interface Owner {
@@ -33,6 +34,8 @@ export interface Link {
   /** Its peer is expected to say something. */
   isAwaiting: boolean;
   isDelayed?: boolean;
+  /** It has sent a blocking command, such as BRPOP. */
+  waitsForWork?: boolean;
   /** Its latest request is no background work. */
   isForRequest: boolean;
   /** The number of its requests and answers that are held. */
@@ -41,8 +44,12 @@ export interface Link {
   transaction?: { readonly begin?: StepContent; readonly owner?: Owner | null } | undefined;
 }
 
-/** Null: background work. */
-export type Asked = { readonly owner: Owner | null };
+export interface Asked {
+  /** Null: background work. */
+  readonly owner: Owner | null;
+  /** It came between two experiments, and is no routine. */
+  readonly isLate: boolean;
+}
 
 interface Armed extends Aim {
   readonly effect: 'hold' | 'kill' | 'reset';
@@ -55,25 +62,20 @@ export class Tap implements StepControl {
   /** Since `beginPhase`. */
   steps: ServiceStep[] = [];
   postponesBackground = false;
-  /** While it is true, all steps are taken for polls and heartbeats. */
-  learnsRoutine = false;
-  /** While it is true, no call can have caused background work. */
-  isBetweenCalls = false;
+  readonly routine = new Routine();
   /** While it is true, steps are those of processes that start. */
   isStarting = false;
   /** While it is true, each answer takes a little longer, so that measured durations show as noise. */
   isSlow = false;
-  /** Counts the steps that are not routine. */
-  activity = 0;
   /** Counts the statements and calls that were sent for requests, answered or not. */
   requestTraffic = 0;
-  /** The texts of steps that came between calls, by their signatures. */
+  /** Since `pause`, a statement has come that is no routine. */
+  hasLateWork = false;
+  /** The texts of the steps that came between experiments, by their statements. */
   readonly lateSteps = new Map<string, string>();
   /** The peers whose traffic could not be read. */
   readonly unreadable = new Set<string>();
   readonly links = new Set<Link>();
-  readonly #routineSignatures = new Set<string>();
-  readonly #routineStatements = new Set<string>();
   readonly #occurrences = new Map<string, number>();
   readonly #held: (() => void)[] = [];
   readonly #heldOwners = new Set<Owner | null>();
@@ -81,12 +83,9 @@ export class Tap implements StepControl {
   #armed: Armed | null = null;
   #startMs = 0;
 
-  get hasRoutine(): boolean {
-    return this.#routineStatements.size > 0;
-  }
-
-  isRoutine({ signature }: ServiceStep): boolean {
-    return this.#routineSignatures.has(signature);
+  /** Whether the workers have no job left. */
+  get isDrained(): boolean {
+    return this.routine.isDrained([...this.links].flatMap(({ waitsForWork, instance }) => (waitsForWork ? instance.service : [])));
   }
 
   /** The links whose peers are at work, or wait for a lock. */
@@ -129,19 +128,22 @@ export class Tap implements StepControl {
     throw new Error('real processes have no replicas');
   }
 
-  /** Until the returned function is called, only open transactions go on. */
-  pause(): () => void {
-    const paused: (() => void)[] = [];
-    this.#paused = paused;
-    return () => {
-      this.#paused = null;
-      for (const resume of paused) resume();
-    };
+  /** Until `resume`, only open transactions go on. */
+  pause(): void {
+    this.#paused ??= [];
+  }
+
+  /** Returns whether work other than routine has had to wait. */
+  resume(): boolean {
+    const { hasLateWork } = this;
+    for (const resume of this.#paused ?? []) resume();
+    [this.#paused, this.hasLateWork] = [null, false];
+    return hasLateWork;
   }
 
   #ownerOf({ instance, transaction }: Link, { statement }: ServiceRequest): Owner | null {
     if (transaction?.owner !== undefined) return transaction.owner;
-    if (this.#routineStatements.has(`${instance.service} ${statement}`)) return null;
+    if (this.routine.hasStatement(instance.service, statement)) return null;
     const serving = [...instance.serving];
     return serving.findLast((owner) => !this.#heldOwners.has(owner)) ?? serving.at(-1) ?? null;
   }
@@ -149,55 +151,53 @@ export class Tap implements StepControl {
   /** Resolves when the request may go to its peer. */
   async ask(link: Link, request: ServiceRequest): Promise<Asked> {
     const { service, id: node } = link.instance;
-    if (this.learnsRoutine && request.kind !== 'begin') this.#learnStatement(link, request);
     const owner = this.#ownerOf(link, request);
     const isBackground = owner === null;
     link.isForRequest = !isBackground;
     if (!isBackground) this.requestTraffic++;
-    if (this.#paused !== null && link.transaction === undefined) await this.#hold(link, owner, this.#paused);
+    const paused = link.transaction === undefined ? this.#paused : null;
+    const isLate =
+      this.#paused !== null &&
+      !this.routine.isLearning &&
+      link.transaction?.owner === undefined &&
+      !this.routine.hasStatement(service, request.statement);
+    this.hasLateWork ||= isLate && request.kind !== 'begin';
+    if (paused !== null) await this.#hold(link, owner, paused);
     const signatures = signaturesOf(service, { ...request, isEmpty: false }, isBackground);
     const place = { ...signatures, node, occurrence: this.#occurrences.get(signatures.signature) ?? 0, isBackground, atUs: 0 };
     const isAimedAt = this.#armed?.isBefore === true && this.#hits({ ...unansweredStep(link.peer, request), ...place }) !== null;
     if (isAimedAt || (isBackground && this.postponesBackground)) await this.#hold(link, owner, this.#held);
-    return { owner };
-  }
-
-  #learnStatement({ instance, transaction }: Link, { statement }: ServiceRequest): void {
-    if (transaction?.owner === undefined) this.#routineStatements.add(`${instance.service} ${statement}`);
+    return { owner, isLate };
   }
 
   /** Resolves when the answer may go to the service, with false if it is lost. */
-  async answer(link: Link, { owner }: Asked, content: StepContent & Pick<ServiceStep, 'source'>): Promise<boolean> {
-    if (isHousekeeping(content)) {
-      this.#routineStatements.delete(`${link.instance.service} ${content.statement}`);
-      return true;
-    }
+  async answer(link: Link, { owner, isLate }: Asked, content: StepContent & Pick<ServiceStep, 'source'>): Promise<boolean> {
+    if (isHousekeeping(content)) return true;
+    if (isLate && content.kind !== 'begin') this.lateSteps.set(content.statement, content.text);
     if (content.kind === 'begin' && content.isInTransaction) {
       link.transaction = { begin: content };
       return true;
     }
-    if (link.transaction?.begin !== undefined) this.#add(link, owner, link.transaction.begin);
+    if (link.transaction?.begin !== undefined) this.#add(link, owner, link.transaction.begin, false);
+    const opensWork = link.transaction?.owner === undefined;
     link.transaction = content.isInTransaction ? { owner } : undefined;
-    const effect = this.#hits(this.#add(link, owner, content))?.effect;
+    const effect = this.#hits(this.#add(link, owner, content, opensWork))?.effect;
     if (effect === 'hold') await this.#hold(link, owner, this.#held);
     if (effect === undefined && this.isSlow) await this.#delay(link);
     if (effect === 'kill') link.instance.kill();
     return effect !== 'kill' && effect !== 'reset';
   }
 
-  #add({ instance }: Link, owner: Owner | null, { statement, ...content }: StepContent): ServiceStep {
+  #add({ instance }: Link, owner: Owner | null, { statement, ...content }: StepContent, opensWork: boolean): ServiceStep {
     const isBackground = owner === null;
     const { signature, idleSignature } = signaturesOf(instance.service, { statement, ...content }, isBackground);
     const occurrence = this.#occurrences.get(signature) ?? 0;
     this.#occurrences.set(signature, occurrence + 1);
     const atUs = Math.round(1000 * (performance.now() - this.#startMs));
     const step = { ...content, node: instance.id, signature, idleSignature, occurrence, isBackground, atUs, operation: owner?.operation };
-    if (this.learnsRoutine) this.#routineSignatures.add(signature);
+    this.routine.note(instance.service, statement, step, opensWork);
+    instance.isUsed ||= !this.isStarting && !this.routine.hasStep(step);
     this.steps.push(step);
-    if (this.isRoutine(step)) return step;
-    this.activity++;
-    instance.isUsed ||= !this.isStarting;
-    if (this.isBetweenCalls && !this.isStarting && step.kind !== 'begin') this.lateSteps.set(signature, step.text);
     return step;
   }
 

@@ -211,6 +211,7 @@ export class Deployment {
   async reset(): Promise<void> {
     await Promise.all(this.instances.map((instance) => instance.stop()));
     this.tap.release();
+    this.tap.resume();
     this.crashes.length = 0;
     for (const { dataFolder } of this.instances) {
       rmSync(dataFolder, { recursive: true, force: true });
@@ -223,6 +224,7 @@ export class Deployment {
     clearInterval(this.#socketWatch);
     await this.#covering;
     this.tap.release();
+    this.tap.resume();
     for (const server of this.#ownListeners.values()) server.close();
     await Promise.allSettled(this.instances.map((instance) => instance.stop().then(() => instance.machine.close())));
     await Promise.allSettled([...this.servers.values()].map((server) => server.close()));

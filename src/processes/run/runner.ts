@@ -24,6 +24,8 @@ const TWIN_SHIFT_MS = 1000;
 /** A login that expires sooner is renewed before an experiment. */
 const LOGIN_MARGIN_MS = 10_000;
 
+const LINGER_MS = 200;
+
 const keyOfTwins = ({ prefix, calls, schedule }: Experiment): string =>
   JSON.stringify([[prefix, calls].map((list) => list.map(({ operation, id }) => [operation, id])), schedule]);
 
@@ -34,7 +36,7 @@ export class RealRunner implements Runner {
   readonly instanceNames: readonly string[];
   readonly frontCount: number;
   readonly hasSeveralInstances: boolean;
-  readonly observations: Observations = { hasGotPage: false, count: 0 };
+  readonly observations: Observations = { hasGotPage: false, drains: new Map(), count: 0 };
   /** Told of each outcome. */
   onOutcome = (_experiment: Experiment, _outcome: Outcome): void => undefined;
   readonly #session: Session;
@@ -48,6 +50,7 @@ export class RealRunner implements Runner {
   /** A process has ended since `prepare`. */
   #hasRestarted = false;
   #keepsLoginsInMemory = false;
+  #isCarryingOut = false;
 
   /** `startMs` is the date before `setup`. */
   constructor(session: Session, startMs: number) {
@@ -67,7 +70,7 @@ export class RealRunner implements Runner {
       stallMs: 8000,
       lagMs: 0,
       get longWaitMs() {
-        return Math.max(program.settleMs ?? 0, hasWorkers || deployment.tap.hasRoutine ? LONG_WAIT_WITH_WORKERS_MS : LONG_WAIT_MS);
+        return Math.max(program.settleMs ?? 0, hasWorkers || !deployment.tap.routine.isEmpty ? LONG_WAIT_WITH_WORKERS_MS : LONG_WAIT_MS);
       },
       recoveryMs: RECOVERY_MS,
     };
@@ -84,6 +87,13 @@ export class RealRunner implements Runner {
     }
   }
 
+  /** After the last experiment: sees whether work of earlier ones is still coming. */
+  async linger(): Promise<void> {
+    const { waiting, deployment } = this.#session;
+    await waiting.sleep(LINGER_MS);
+    if (deployment.tap.resume()) await waiting.rest();
+  }
+
   async #reply({ experiment, processes }: ExperimentRequest): Promise<ExperimentReply> {
     try {
       let reply = await this.#attempt(experiment, processes);
@@ -93,7 +103,8 @@ export class RealRunner implements Runner {
     } catch (error) {
       const instance = this.#session.deployment.instances.find(({ name }) => error instanceof LightconeError && error.data.node === name);
       // An instance that stays down after an experiment is a finding. One that does not start on restored data ends the search.
-      if (instance === undefined || this.#session.deployment.tap.isBetweenCalls) throw error;
+      if (instance === undefined || !this.#isCarryingOut) throw error;
+      this.#isCarryingOut = false;
       await this.#renew();
       const summary = (error as Error).message
         .split('\n', 1)
@@ -105,19 +116,16 @@ export class RealRunner implements Runner {
   }
 
   async #renew(): Promise<void> {
-    this.#session.deployment.tap.isBetweenCalls = false;
     await this.#session.renew();
     [this.#isFresh, this.#needsRestart, this.#hasRestarted] = [true, false, false];
   }
 
   async #restart(): Promise<boolean> {
     const session = this.#session;
-    const { instances, tap } = session.deployment;
+    const { instances } = session.deployment;
     await Promise.all(instances.filter(({ isUsed }) => isUsed).map((instance) => instance.stop().then(() => instance.restoreData())));
     if (!(await session.restore())) return false;
-    tap.isStarting = true;
     await session.start();
-    tap.isStarting = false;
     // What a service writes as it starts is no effect of a call.
     await session.contents?.takeChanges();
     [this.#isFresh, this.#needsRestart, this.#hasRestarted] = [true, false, true];
@@ -140,7 +148,6 @@ export class RealRunner implements Runner {
     processes: ExperimentRequest['processes'],
   ): Promise<{ readonly outcome: Outcome; readonly isFresh: boolean } | null> {
     const session = this.#session;
-    const { tap } = session.deployment;
     const key = keyOfTwins(experiment);
     const shiftMs = experiment.isTwin === true ? (this.#groupEnds.get(key) ?? 0) + TWIN_SHIFT_MS - Date.now() : 0;
     if (shiftMs > 0) await session.waiting.sleep(shiftMs);
@@ -152,9 +159,9 @@ export class RealRunner implements Runner {
     const [isFresh, wasRestarted, starts] = [this.#isFresh, this.#hasRestarted, session.deployment.startCount];
     const stage = new RealStage(session, experiment, this.timing, this.observations);
     const isIdle = experiment.prefix.length + experiment.calls.length === 0;
-    tap.isBetweenCalls = false;
+    this.#isCarryingOut = true;
     const outcome = await (isIdle ? this.#watchIdle(experiment) : stage.carryOut());
-    tap.isBetweenCalls = true;
+    this.#isCarryingOut = false;
     for (const { sources } of traced) sources.stopTracing();
     const hasLostProcess = session.deployment.startCount > starts;
     this.#isFresh = false;
@@ -186,10 +193,11 @@ export class RealRunner implements Runner {
     const { tap } = this.#session.deployment;
     const watch = (settleMs: number) =>
       new RealStage(this.#session, { ...experiment, settleMs }, this.timing, this.observations).carryOut();
-    tap.learnsRoutine = true;
+    tap.routine.isLearning = true;
     const short = await watch(experiment.settleMs);
+    tap.resume();
     const outcome = this.timing.longWaitMs > experiment.settleMs ? await watch(this.timing.longWaitMs) : short;
-    tap.learnsRoutine = false;
+    tap.routine.isLearning = false;
     return outcome === short ? short : { ...outcome, crashes: [...short.crashes, ...outcome.crashes] };
   }
 }

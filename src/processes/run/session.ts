@@ -23,6 +23,8 @@ const LONGEST_ANSWER = 1000;
 /** How often open transactions are waited for before the databases are put back. */
 const TRANSACTION_WAITS = 50;
 
+const MOST_RESTORES = 3;
+
 export interface CallOptions {
   readonly state: unknown;
   readonly streamName: string;
@@ -108,8 +110,7 @@ export class Session {
     // A service may migrate its database as it starts. And the first is likely to call the others.
     const [first, ...others] = program.services.map(({ name }) => this.#instancesOf(name)[0] as Instance);
     await deployment.start(others.filter(({ options }) => options.mustListen));
-    await deployment.start([first as Instance]);
-    await this.waiting.rest();
+    await this.start([first as Instance]);
     await this.start();
     if (program.prepare !== undefined) await this.#prepare();
     test.remember();
@@ -117,10 +118,14 @@ export class Session {
   }
 
   /** Starts the instances that are down, and waits until they are at rest. */
-  async start(): Promise<void> {
-    if (this.deployment.instances.every(({ isUp }) => isUp)) return this.waiting.rest();
-    await this.deployment.start();
-    await this.waiting.rest(SETTLE_MS);
+  async start(instances?: readonly Instance[]): Promise<void> {
+    const { deployment, waiting } = this;
+    deployment.tap.resume();
+    deployment.tap.isStarting = true;
+    await deployment.start(instances);
+    await waiting.rest();
+    if (instances === undefined) await waiting.sleep(SETTLE_MS);
+    deployment.tap.isStarting = false;
   }
 
   async #prepare(): Promise<void> {
@@ -144,29 +149,31 @@ export class Session {
   }
 
   async watchContents(): Promise<void> {
-    await this.#whilePaused(async () => {
-      const stores = await Promise.all([...this.deployment.servers.values()].map((server) => server.openStores()));
-      this.contents = joinStores(stores.flat());
-      this.views = await this.contents.viewNames();
-    });
+    await this.pause();
+    const stores = await Promise.all([...this.deployment.servers.values()].map((server) => server.openStores()));
+    this.contents = joinStores(stores.flat());
+    this.views = await this.contents.viewNames();
+    this.deployment.tap.resume();
   }
 
-  /** A poller would otherwise keep its tables busy. */
-  async #whilePaused<T>(work: () => Promise<T>): Promise<T> {
+  /** Stops the pollers, which would otherwise keep their tables busy, and take jobs that belong to no experiment. */
+  async pause(): Promise<void> {
     const { tap } = this.deployment;
-    const resume = tap.pause();
-    const isBusy = (): boolean => tap.awaitingLinks.length > 0 || [...tap.links].some(({ transaction }) => transaction?.owner === null);
-    try {
-      for (let waits = 0; waits < TRANSACTION_WAITS && isBusy(); waits++) await this.waiting.pause();
-      return await abortable(work(), this.signal);
-    } finally {
-      resume();
-    }
+    const isBusy = (): boolean => tap.awaitingLinks.length > 0 || [...tap.links].some(({ transaction }) => transaction !== undefined);
+    tap.pause();
+    for (let waits = 0; waits < TRANSACTION_WAITS && isBusy(); waits++) await this.waiting.pause();
   }
 
-  /** Puts the databases and the state of the test back. False: that was not possible. */
+  /** Puts the databases and the state of the test back, and ends the pause. False: that was not possible. */
   async restore(): Promise<boolean> {
-    return this.test.restore() && this.#whilePaused(() => (this.contents as Contents).restore());
+    const { tap } = this.deployment;
+    for (let round = 1; ; round++) {
+      await this.pause();
+      if (!(await abortable((this.contents as Contents).restore(), this.signal))) return false;
+      if (!tap.resume() || round === MOST_RESTORES) return this.test.restore();
+      // Late work of an earlier experiment must not count for the next.
+      await this.waiting.rest();
+    }
   }
 
   /** Starts the operation. Its first request waits at the gate. */

@@ -26,6 +26,8 @@ export interface Observations {
   /** Whether an instance serves only one request at a time. Undefined until a request has had to wait. */
   servesInTurn?: boolean;
   hasGotPage: boolean;
+  /** For each operation that was watched for the long wait: whether its work was over when the polls found nothing. */
+  readonly drains: Map<string, boolean>;
   /** The number of experiments. */
   count: number;
 }
@@ -63,10 +65,27 @@ export class RealStage implements Stage {
     this.#callers.set(call.id, this.#session.call(call, { state: this.#session.test.state, streamName, delayMs }));
   }
 
-  /** Only the wait before a retry is worth more than the usual long one. */
-  sleep(ms: number): Promise<void> {
-    const { schedule, settleMs } = this.#experiment;
-    return this.#session.waiting.sleep(schedule.kind === 'retry' ? ms : Math.min(ms, Math.max(settleMs, this.timing.longWaitMs)));
+  /** A wait for background work ends when the workers have no job left, if a whole wait has shown that nothing comes after that. */
+  async sleep(wantedMs: number): Promise<void> {
+    const { waiting } = this.#session;
+    const { drains } = this.#observations;
+    const { schedule, settleMs, prefix, calls } = this.#experiment;
+    const { longWaitMs, quietMs } = this.timing;
+    if (schedule.kind === 'retry') return void (await waiting.sleep(wantedMs));
+    const ms = Math.min(wantedMs, Math.max(settleMs, longWaitMs));
+    const isDrained = (): boolean => this.instances.isDrained;
+    const [only] = calls;
+    if (ms === longWaitMs && calls.length === 1 && only !== undefined && !drains.has(only.operation)) {
+      const endMs = this.nowMs + ms;
+      const [wasDrained, { activity }] = [await waiting.sleep(ms, isDrained), this.instances.routine];
+      await waiting.sleep(endMs - this.nowMs);
+      return void drains.set(only.operation, wasDrained && activity === this.instances.routine.activity);
+    }
+    const allDrain = [...prefix, ...calls].every((call) => call.settleMs <= quietMs || drains.get(call.operation) === true);
+    await waiting.sleep(
+      ms,
+      allDrain && calls.length + prefix.length > 0 && ms <= longWaitMs && schedule.kind !== 'redelivery' ? isDrained : undefined,
+    );
   }
 
   async until(condition: () => boolean, limitMs?: number): Promise<boolean> {
@@ -159,6 +178,7 @@ export class RealStage implements Stage {
     const steps = tap.steps.map((step) => throughViews(step, views));
     const [outsideCalls, stubState] = [[...outside.calls], outside.stubWrites.overwritten];
     const probeAnswers = await this.#runProbes(stateOfProbes);
+    await this.#session.pause();
     this.#observations.hasGotPage ||= [...this.#callers.values()].some(({ hasGotPage }) => hasGotPage);
     const heldMs = group.heldMs && (NOMINAL_HOLDS_MS.find((ms) => ms >= group.heldMs) ?? Math.max(...NOMINAL_HOLDS_MS));
     const [changes, crashes] = [await contents.takeChanges(), deployment.crashes.splice(0)];

@@ -8,7 +8,7 @@ import type { Deployment } from './deployment.ts';
 /** Without the fence the threads cannot be seen, so only a longer silence shows rest. */
 export const QUIET_MS = { fenced: 2, open: 25 };
 /** Rest is not waited for any longer. */
-const LONGEST_UNREST_MS = 5000;
+const LONGEST_UNREST_MS = 20_000;
 /** The most by which computing can delay a limit. */
 const LONGEST_DELAY_MS = 60_000;
 const LONGEST_TICK_MS = 20;
@@ -76,10 +76,12 @@ export class Waiting {
   /** Whether all open statements wait for locks. */
   async #waitsForLocks(): Promise<boolean> {
     const { tap, servers } = this.#deployment;
-    const [links, { activity }] = [tap.awaitingLinks, tap];
+    const [links, { activity }] = [tap.awaitingLinks, tap.routine];
     const peers = new Set(links.map(({ peer }) => peer as DatabaseKind));
     const counts = await Promise.all([...peers].map((peer) => servers.get(peer)?.countLockWaits() ?? 0));
-    return counts.reduce((a, b) => a + b, 0) >= links.length && tap.activity === activity && links.every(({ isAwaiting }) => isAwaiting);
+    return (
+      counts.reduce((a, b) => a + b, 0) >= links.length && tap.routine.activity === activity && links.every(({ isAwaiting }) => isAwaiting)
+    );
   }
 
   /** Resolves with false if the time is up first. While a step is held, a request that waits for a lock ends the wait early. */
@@ -88,43 +90,48 @@ export class Waiting {
     const endMs = performance.now() + limitMs + LONGEST_DELAY_MS;
     for (let idleMs = 0, lockedTicks = 0; !condition(); ) {
       if (idleMs >= limitMs || performance.now() > endMs) return false;
-      const { activity } = tap;
+      const { activity } = tap.routine;
       const passedMs = await this.#tick(
         limitMs === Number.POSITIVE_INFINITY ? 10 * LONGEST_TICK_MS : Math.min(LONGEST_TICK_MS, 1 + idleMs / 4),
       );
-      if (limitMs === Number.POSITIVE_INFINITY || condition() || tap.activity !== activity || this.isComputing) continue;
+      if (limitMs === Number.POSITIVE_INFINITY || condition() || tap.routine.activity !== activity || this.isComputing) continue;
       const isLocked = tap.awaitingLinks.length > 0 && (await this.#waitsForLocks());
       if (isLocked || tap.awaitingLinks.length === 0) idleMs += passedMs;
       // A poller may wait for a lock too, and a request may for a moment wait for one of a poller.
       lockedTicks = isLocked && tap.heldCount > 0 && tap.awaitingLinks.every(({ isForRequest }) => isForRequest) ? lockedTicks + 1 : 0;
-      if (lockedTicks > Number(tap.hasRoutine)) return condition();
+      if (lockedTicks > Number(!tap.routine.isEmpty)) return condition();
     }
     return true;
   }
 
-  async rest(quietMs = this.quietMs): Promise<void> {
-    const { tap } = this.#deployment;
+  async rest(): Promise<void> {
+    const [{ tap }, { quietMs }] = [this.#deployment, this];
     const endMs = performance.now() + quietMs + LONGEST_UNREST_MS;
     let alwaysBusy: readonly string[] | null = null;
     for (let idleMs = 0; idleMs < quietMs; ) {
-      const { activity } = tap;
+      const { activity } = tap.routine;
       const passedMs = await this.#tick(1);
       const busy = this.#busyThreads();
       alwaysBusy = (alwaysBusy ?? busy).filter((thread) => busy.includes(thread));
       const isAwaiting = tap.awaitingLinks.length > 0 && !(tap.heldCount > 0 && (await this.#waitsForLocks()));
-      idleMs = busy.length > 0 || isAwaiting || tap.activity !== activity ? 0 : idleMs + Math.max(1, passedMs);
+      idleMs = busy.length > 0 || isAwaiting || tap.routine.activity !== activity ? 0 : idleMs + Math.max(1, passedMs);
       if (performance.now() < endMs) continue;
-      this.restlessCount++;
-      // The start of a service may well compute for that long.
-      if (this.restlessCount > 2) for (const thread of alwaysBusy) this.#spinning.add(thread);
+      this.restlessCount += Number(!tap.isStarting);
+      for (const thread of alwaysBusy) this.#spinning.add(thread);
       return;
     }
   }
 
-  /** Lets the time pass, and then waits for rest. */
-  async sleep(ms: number): Promise<void> {
+  /** Lets the time pass, and then waits for rest. Resolves with true if `isOver` has ended that early. */
+  async sleep(ms: number, isOver?: () => boolean): Promise<boolean> {
     const endMs = performance.now() + ms - this.quietMs;
-    while (performance.now() < endMs) await this.#tick(Math.max(1, Math.min(10 * LONGEST_TICK_MS, endMs - performance.now())));
+    const tickMs = isOver === undefined ? 10 * LONGEST_TICK_MS : LONGEST_TICK_MS / 4;
+    while (performance.now() < endMs) {
+      if (isOver?.() === true) await this.rest();
+      if (isOver?.() === true) return true;
+      await this.#tick(Math.max(1, Math.min(tickMs, endMs - performance.now())));
+    }
     await this.rest();
+    return false;
   }
 }

@@ -10,9 +10,7 @@ import type { ServiceDefinition } from './definition.ts';
 import { checkedCommand, checkedShellCommand, START_FIELDS, type StartCommand, type StartFields } from './start-fields.ts';
 
 /** One of several services of a program. Its instances are named `api-1`, `api-2` and so on. */
-export interface NamedService extends Pick<ServiceDefinition, 'env'>, StartFields {
-  /** The module that `node` would be started with; a text is a path from the file that holds the definition. */
-  readonly entry?: string | URL;
+export interface NamedService extends Partial<Pick<ServiceDefinition, 'entry' | 'env'>>, StartFields {
   /** In place of `entry`: a line for `sh -c`, such as `celery -A shop worker`. Only `lightcone check` runs it. */
   readonly command?: string;
   /** The number of instances. The default is 1, but `lightcone check` runs 2 of the first service. */

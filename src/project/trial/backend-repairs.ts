@@ -26,6 +26,12 @@ const NOT_INSTALLED =
 
 export const lacksDependencies = ({ message }: Failure): boolean => NOT_INSTALLED.test(message);
 
+/** The message of a real process's failure ends with its last lines, each indented. */
+function withPrintedError(failure: Failure): Failure {
+  const lines = failure.message.match(/(?<=^ {2}).+/gm) ?? [];
+  return { ...failure, printed: lines.findLast((line) => /error|exception|fatal|not found/i.test(line)) ?? lines.at(-1) };
+}
+
 function useAnotherStart({ draft, failure, project }: BackendCase): readonly Repair<BackendDraft>[] {
   if (failure.step !== undefined || failure.node?.startsWith('worker') === true) return [];
   const later = project.starts.slice(project.starts.indexOf(draft.start) + 1);
@@ -67,7 +73,7 @@ export function findBackendStart(
     fieldsOf: backendFieldsOf,
     tryDraft,
     certainRepairOf: () => undefined,
-    repairsOf: (draft, failure) => repairsOf({ draft, failure, ...files }),
+    repairsOf: (draft, failure) => repairsOf({ draft, failure: withPrintedError(failure), ...files }),
     improvementsOf: (draft, exploration) => setupImprovementsOf(draft, exploration, files),
   });
 }

@@ -33,6 +33,8 @@ export interface Failure {
   readonly setting?: ServerSetting;
   /** The process that failed, such as `worker-1`. */
   readonly node?: string;
+  /** The line of a real process's output that best says why it failed. */
+  readonly printed?: string | undefined;
   /** That process runs without listening, or has ended with code 0. */
   readonly isIdle?: boolean;
 }

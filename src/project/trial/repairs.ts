@@ -34,7 +34,8 @@ const ACCOUNT_OF_THIRD_PARTY = /(KEY|SECRET|_ID|SID|TOKEN|CALLBACK\w*|BUCKET\w*|
 const EXISTS_ALREADY = /already exists|duplicate (column|key name)/i;
 
 export const withNote = <D extends BaseDraft>(draft: D, note: string): D => ({ ...draft, notes: [...draft.notes, note] });
-export const firstLine = ({ message }: Failure): string => (message.split('\n', 1)[0] as string).slice(0, 300);
+export const firstLine = ({ message, printed }: Failure): string =>
+  (printed === undefined ? (message.split('\n', 1)[0] as string) : `it printed: ${printed}`).slice(0, 300);
 /** Lightcone sets the URLs of the databases itself. */
 const hasValue = (draft: BaseDraft, name: string): boolean =>
   /^(DATABASE|REDIS|MYSQL|MONGODB)_URL$/.test(name) || !isPlaceholder(name, currentValue(draft, name));

@@ -23,11 +23,17 @@ export interface TrialRunner {
   tryOperations(fields: Fields): Promise<TrialResult<ReadonlyMap<string, string>>>;
 }
 
+const NO_OPERATIONS = { operations: { none: () => undefined } };
+
 export const simulatedRunner: TrialRunner = {
   usesRealTime: false,
   tryWork: (fields, work, listener) => tryProgram(fields, definitionUrl(), work, listener),
   tryOperations: (fields) => tryOperations(fields, definitionUrl()),
 };
+
+/** The settings of the project that would lead to a real server without the fence. Throws LC_USAGE or LC_FILE. */
+export const unreplacedSettingsOf = (fields: Fields): readonly string[] =>
+  realProgramOf({ ...fields, ...NO_OPERATIONS }, DEFINITION, definitionUrl(), { isFenced: false }).unreplaced;
 
 export function createRealRunner(options: RunOptions): TrialRunner {
   async function run<T>(fields: Fields, trial: (program: RealProgram) => Promise<RealTrial<T>>): Promise<TrialResult<T>> {
@@ -42,7 +48,7 @@ export function createRealRunner(options: RunOptions): TrialRunner {
   return {
     usesRealTime: true,
     tryWork: (fields, work, listener) =>
-      run({ ...fields, operations: { none: () => undefined } }, (program) =>
+      run({ ...fields, ...NO_OPERATIONS }, (program) =>
         tryProcesses(program, options, (context) => work(context as PrepareContext<unknown>), listener),
       ),
     tryOperations: (fields) => run(fields, (program) => tryOperationsOnProcesses(program, options)),

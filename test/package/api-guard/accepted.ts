@@ -111,6 +111,10 @@ export const accepted: readonly Accepted[] = [
     reason: 'Only users write `setup`, and theirs is still the path or the function that it was written as. A list is new.',
     differences: ['OperationsDefinition.setup: no longer callable', 'OperationsDefinition.setup: was URL, is readonly SetupStep*'],
   },
+  {
+    reason: 'Only users write services, and theirs still have the `entry` and the strings in `env` that they were written with.',
+    differences: ['NamedService.entry: now optional', 'Environment[key]: may now be number', 'SetupCommand.env[key]: may now be number'],
+  },
 ];
 
 export function matches(pattern: string, difference: string): boolean {

@@ -1,0 +1,68 @@
+/** The verdicts of the serial comparison on real processes, and what it says about the limits of real time. */
+import { describe, expect, it } from 'vitest';
+import { whyNoFence } from '../../src/processes/index.ts';
+import { LOST_UPDATE, programIn, STOCK, search, service, shop, writeProject } from './projects.ts';
+
+const shopWith = (server: string, more: object = {}, isFenced = true) =>
+  programIn(writeProject({ 'server.cjs': server, 'schema.sql': STOCK }), { ...shop, ...more }, isFenced);
+
+describe.skipIf(whyNoFence() !== null)('in the fence', { timeout: 240_000 }, () => {
+  it('two instances with one fixed port show a lost update, with its count and its source lines', async () => {
+    const { findings, gaps } = await search(shopWith(service(LOST_UPDATE, '3000'), { port: 3000 }), { keepGoing: false });
+    expect([findings.map(({ name, repeats }) => [name, repeats]), gaps]).toEqual([[['race:buy+buy:stock', { seen: 5, tried: 5 }]], []]);
+    const timeline = findings[0]?.timeline.map(({ instance, text, isHit, source }) => [
+      instance,
+      text.split(' ')[0],
+      isHit,
+      source?.split('/').at(-1),
+    ]);
+    expect(timeline).toEqual([
+      ['n1', 'SELECT', true, 'server.cjs:2'],
+      ['n2', 'SELECT', false, 'server.cjs:2'],
+      ['n2', 'UPDATE', false, 'server.cjs:2'],
+      ['n1', 'UPDATE', false, 'server.cjs:2'],
+    ]);
+  });
+
+  it('a retry after a crash charges twice, although the login lived in the memory of the killed process', async () => {
+    const handler = `if (request.url === '/login') return response.end(globalThis.token = String(Math.random()));
+if (request.headers.token !== globalThis.token) return response.writeHead(401).end();
+await fetch('https://payments.example/charges', { method: 'POST' });
+await sql('UPDATE stock SET amount = amount - 1');`;
+    type Context = { url: string; state: { token: string } };
+    const program = shopWith(service(handler), {
+      nodes: 1,
+      hosts: { 'https://payments.example': () => Response.json({}) },
+      prepare: async ({ url, state }: Context) => Object.assign(state, { token: await (await fetch(`${url}/login`)).text() }),
+      operations: { buy: ({ url, state }: Context) => fetch(url, { method: 'POST', headers: state }) },
+    });
+    const { findings } = await search(program, { interruptions: ['reset'], only: 'retry:buy:payments.example' });
+    expect(findings.map(({ name }) => name)).toEqual(['retry:buy:payments.example']);
+  });
+
+  it('a server that takes one request at a time gives no pass, and late work is named', async () => {
+    const late = "if (amount === 80) globalThis.timer ??= setInterval(() => sql('DELETE FROM stock WHERE id = 2'), 40);";
+    const oneAtATime = `const turn = globalThis.queue; globalThis.queue = require('node:events').once(response, 'close'); await turn;\n${LOST_UPDATE}${late}`;
+    const { findings, gaps, notTested } = await search(shopWith(service(oneAtATime), { nodes: 1 }));
+    expect([findings, gaps]).toEqual([[], [expect.stringContaining('no requests overlapped')]]);
+    expect(notTested).toContainEqual(expect.stringMatching(/after the wait.*DELETE FROM stock/));
+  });
+
+  it('a service that cannot start is named with its error', async () => {
+    await expect(search(shopWith("throw new RangeError('no licence')"))).rejects.toMatchObject({
+      code: 'LC_USAGE',
+      message: expect.stringMatching(/^n1 does not start: its command has ended with exit code 1.*RangeError: no licence/s),
+    });
+  });
+});
+
+describe('without the fence', { timeout: 240_000 }, () => {
+  it('a lost update is found', async () => {
+    const { findings } = await search(shopWith(service(LOST_UPDATE), {}, false), { isFenced: false, keepGoing: false });
+    expect(findings.map(({ name }) => name)).toEqual(['race:buy+buy:stock']);
+  });
+
+  it('the search stops if the service takes a write without the temporary database', async () => {
+    await expect(search(shopWith(service(''), {}, false), { isFenced: false })).rejects.toThrow(/without using the temporary postgres/);
+  });
+});
