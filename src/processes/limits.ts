@@ -59,6 +59,7 @@ export class Limits {
         `what follows a call to ${listed(outside.distrusted)}, whose client does not trust the certificate in SSL_CERT_FILE`,
       unused.length > 0 && `${listed(unused.map(({ kind }) => kind))}, to which no service has connected`,
       waiting.restlessCount > 0 && `the end of some work, because the services did not come to rest in ${waiting.restlessCount} waits`,
+      this.#runner.servesInTurn && this.#runner.frontCount > 1 && 'overlaps within one instance, which serves one request at a time',
       this.#runner.observations.hasGotPage && 'the text of HTML pages; their statuses and effects were compared',
       'files that the services write, which are not compared',
     ];

@@ -67,8 +67,6 @@ export class Tap implements StepControl {
   isStarting = false;
   /** While it is true, each answer takes a little longer, so that measured durations show as noise. */
   isSlow = false;
-  /** Counts the statements and calls that were sent for requests, answered or not. */
-  requestTraffic = 0;
   /** Since `pause`, a statement has come that is no routine. */
   hasLateWork = false;
   /** The texts of the steps that came between experiments, by their statements. */
@@ -154,7 +152,6 @@ export class Tap implements StepControl {
     const owner = this.#ownerOf(link, request);
     const isBackground = owner === null;
     link.isForRequest = !isBackground;
-    if (!isBackground) this.requestTraffic++;
     const paused = link.transaction === undefined ? this.#paused : null;
     const isLate =
       this.#paused !== null &&

@@ -89,9 +89,8 @@ export class RealStage implements Stage {
   }
 
   async until(condition: () => boolean, limitMs?: number): Promise<boolean> {
-    const { requestTraffic } = this.instances;
     if (await this.#session.waiting.until(condition, limitMs)) return true;
-    if (this.instances.heldCount > 0 && this.instances.requestTraffic === requestTraffic) await this.#findOutWhyNothingMoves();
+    if (this.instances.heldCount > 0 && this.instances.awaitingLinks.length === 0) await this.#findOutWhyNothingMoves();
     return condition();
   }
 

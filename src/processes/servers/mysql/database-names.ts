@@ -27,7 +27,7 @@ export class DatabaseNames {
   #hasSecondName = false;
   #queue: Promise<unknown> = Promise.resolve();
 
-  /** `isInUse` tells whether an open connection has chosen a database. */
+  /** `isInUse` tells whether an open connection has chosen a database, or its tables are being watched. */
   constructor(backend: Backend, query: Query, listed: readonly string[], isInUse: (database: string) => boolean) {
     this.#backend = backend;
     this.#query = query;

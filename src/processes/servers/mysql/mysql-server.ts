@@ -30,6 +30,7 @@ class MysqlServer implements DatabaseServer {
   /** Lightcone's own sessions, by their purpose. */
   readonly #sessions = new Map<string, Promise<Query>>();
   #names: DatabaseNames;
+  #hasStores = false;
 
   constructor(backend: Backend, options: RealDatabase) {
     this.label = backend.label;
@@ -71,6 +72,7 @@ class MysqlServer implements DatabaseServer {
 
   async openStores(): Promise<readonly Store[]> {
     const { address, administrator, serviceAccount, isMariadb, version, prefix } = this.#backend;
+    this.#hasStores = true;
     const server = {
       isMariadb,
       version,
@@ -84,6 +86,7 @@ class MysqlServer implements DatabaseServer {
 
   async reset(): Promise<void> {
     this.#disconnect();
+    this.#hasStores = false;
     await killSessions(this.#administer, this.#backend.serviceAccount.user);
     await this.#backend.clear(this.#administer);
     this.#names = this.#createNames();
@@ -98,7 +101,8 @@ class MysqlServer implements DatabaseServer {
   readonly #administer: Query = (sql, values) => this.#session('administration', this.#backend.administrator)(sql, values);
 
   #createNames(): DatabaseNames {
-    const isInUse = (name: string): boolean => [...this.#admitted.values()].some(({ database }) => database === name);
+    // A service may first connect during an experiment, and a rename would count as its change.
+    const isInUse = (name: string): boolean => this.#hasStores || [...this.#admitted.values()].some(({ database }) => database === name);
     return new DatabaseNames(this.#backend, this.#administer, this.#options.names, isInUse);
   }
 
