@@ -1,4 +1,4 @@
-/** Runs the built `lightcone simulate` on a program, with its default settings, in one thread and without caches of earlier commands. */
+/** Runs the built `lightcone simulate` or `check` on a program, with its default settings, in one thread and without caches of earlier commands. */
 import { execFileSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { root } from '../../tools/modules.ts';
@@ -14,14 +14,16 @@ export interface Finding {
 /** What `lightcone simulate --json` prints. */
 interface Report {
   readonly verdict: 'pass' | 'violation' | 'unknown';
-  readonly seeds: number;
+  /** Absent for `check`. */
+  readonly seeds?: number;
   readonly reason?: string;
   readonly violation?: { readonly message: string };
   readonly findings?: readonly Finding[];
   readonly review?: readonly Pick<Finding, 'name'>[];
 }
 
-export interface Simulation extends Pick<Report, 'verdict' | 'seeds'> {
+export interface Simulation extends Pick<Report, 'verdict'> {
+  readonly seeds: number;
   /** The first violation, or why the verdict is unknown. */
   readonly message: string;
   readonly findings: readonly Finding[];
@@ -32,6 +34,8 @@ export interface Simulation extends Pick<Report, 'verdict' | 'seeds'> {
   /** By `stopsAt`. */
   readonly wasInterrupted: boolean;
 }
+
+type Variables = { readonly [name: string]: string };
 
 interface SimulateOptions {
   readonly seeds: number;
@@ -54,26 +58,33 @@ export function buildCommand(): void {
 function parseReport(stdout: string, stderr: string): Report {
   try {
     const report = JSON.parse(stdout) as Partial<Report>;
-    if (report.verdict !== undefined && report.seeds !== undefined) return report as Report;
+    if (report.verdict !== undefined) return report as Report;
   } catch {
     // The command failed before it had a verdict.
   }
   return { verdict: 'unknown', seeds: 0, reason: `${stdout}${stderr}`.trim() };
 }
 
-export async function simulate(program: string, { seeds, until, shrinks = true, stopsAt }: SimulateOptions): Promise<Simulation> {
+export function simulate(program: string, { seeds, until, shrinks = true, stopsAt }: SimulateOptions): Promise<Simulation> {
   const command = ['simulate', program, '--seeds', String(seeds), '--parallel', '1', '--json', ...(until ? ['--until', until] : [])];
   const env = { LIGHTCONE_ENGINE: 'real', LIGHTCONE_CACHE: 'off', ...(!shrinks && { LIGHTCONE_SHRINK_SECONDS: '0' }) };
+  return search(command, dirname(program), env, stopsAt);
+}
+
+/** On real processes. */
+export const check = (program: string, env: Variables = {}): Promise<Simulation> => search(['check', program, '--json'], dirname(program), env);
+
+async function search(command: readonly string[], cwd: string, env: Variables, stopsAt?: SimulateOptions['stopsAt']): Promise<Simulation> {
   const interruptsAt = (line: string): boolean => {
     const name = /^found (\S+) /.exec(line)?.[1];
     return name !== undefined && stopsAt?.(name) === true;
   };
   const args = [join(root, 'bench', 'built-command.js'), ...command];
-  const { stdout, stderr, cpuSeconds, wasInterrupted } = await runNode(args, dirname(program), { env, interruptsAt });
+  const { stdout, stderr, cpuSeconds, wasInterrupted } = await runNode(args, cwd, { env, interruptsAt });
   const report = parseReport(stdout, stderr);
   return {
     verdict: report.verdict,
-    seeds: report.seeds,
+    seeds: report.seeds ?? 0,
     message: report.violation?.message ?? report.reason ?? '',
     findings: (report.findings ?? []).map(({ name, kind, summary, details }) => ({ name, kind, summary, details })),
     review: (report.review ?? []).map(({ name }) => name),
