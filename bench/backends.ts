@@ -64,10 +64,10 @@ export async function run(): Promise<Figure[]> {
   buildCommand();
   if (selected.includes('next')) buildNext();
   const figures: Figure[] = [];
-    for (const label of selected) {
-      const backend = BACKENDS[label];
-      if (backend === undefined) throw new Error(`LC_USAGE: BACKENDS takes ${Object.keys(BACKENDS).join(', ')}, not ${label}`);
-      figures.push(...(await Promise.all([false, true].map((isFixed) => measure(label, backend, isFixed)))));
-    }
+  for (const label of selected) {
+    const backend = BACKENDS[label];
+    if (backend === undefined) throw new Error(`LC_USAGE: BACKENDS takes ${Object.keys(BACKENDS).join(', ')}, not ${label}`);
+    figures.push(...(await Promise.all([false, true].map((isFixed) => measure(label, backend, isFixed)))));
+  }
   return figures;
 }

@@ -72,7 +72,8 @@ export function simulate(program: string, { seeds, until, shrinks = true, stopsA
 }
 
 /** On real processes. */
-export const check = (program: string, env: Variables = {}): Promise<Simulation> => search(['check', program, '--json'], dirname(program), env);
+export const check = (program: string, env: Variables = {}): Promise<Simulation> =>
+  search(['check', program, '--json'], dirname(program), env);
 
 async function search(command: readonly string[], cwd: string, env: Variables, stopsAt?: SimulateOptions['stopsAt']): Promise<Simulation> {
   const interruptsAt = (line: string): boolean => {

@@ -26,7 +26,7 @@ export interface SourceFile {
   readonly pure: boolean;
 }
 
-const skipped = new Set(['node_modules', 'dist', '.git', '.lightcone', 'coverage']);
+const skipped = new Set(['node_modules', 'dist', '.git', '.lightcone', '.next', 'coverage']);
 
 /** Every file of the repository that is not built, installed or ignored. */
 export function allFiles(folder = root): string[] {

@@ -1,7 +1,7 @@
 /** Finds the Unix sockets of the user's system. A network namespace does not hide them, because they are files. */
-import { type Dirent, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { readFileSync, realpathSync, statSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
-import { namesIn } from '../../optional-files/index.ts';
+import { entriesOf, namesIn } from '../../optional-files/index.ts';
 
 /** The columns of /proc/net/unix: flags, type, inode and path. */
 const LINE = /^\S+ \S+ \S+ (\S+) (\S+) \S+ +(\d+) ([^@].*)$/gm;
@@ -23,21 +23,13 @@ function socketAt(path: string): string | null {
 const placesOf = (path: string): readonly string[] =>
   isAbsolute(path) ? [path] : namesIn('/proc').flatMap((name) => (/^\d+$/.test(name) ? `/proc/${name}/cwd/${path}` : []));
 
-function entriesIn(folder: string): readonly Dirent[] {
-  try {
-    return readdirSync(folder, { withFileTypes: true });
-  } catch {
-    return [];
-  }
-}
-
 /** A server in a container may share its socket through a folder of the project. The kernel lists it only within that container. */
 export function serverSocketsBelow(roots: readonly string[]): readonly string[] {
   const folders = [...new Set(roots)];
   const sockets: string[] = [];
   for (let i = 0; i < Math.min(folders.length, MOST_FOLDERS); i++) {
     const folder = folders[i] as string;
-    for (const entry of entriesIn(folder)) {
+    for (const entry of entriesOf(folder)) {
       if (entry.isSocket() && SERVER_SOCKET.test(entry.name)) sockets.push(join(folder, entry.name));
       else if (entry.isDirectory() && !['node_modules', '.git', 'site-packages'].includes(entry.name))
         folders.push(join(folder, entry.name));

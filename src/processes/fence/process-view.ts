@@ -1,6 +1,8 @@
 /** Looks into the namespaces of an instance from outside: whether its threads compute, and where they listen. */
-import { closeSync, openSync, readdirSync, readFileSync, readlinkSync, readSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, readlinkSync, readSync } from 'node:fs';
 import { endianness } from 'node:os';
+import { join } from 'node:path';
+import { namesIn } from '../../optional-files/index.ts';
 import type { Endpoint } from '../program.ts';
 
 /** The shell that collects orphans. The agent is its first child. */
@@ -9,15 +11,6 @@ const AGENT_PID = 2;
 /** Among the fields of a `stat` file after the name. */
 const THREAD_COUNT = 17;
 const LISTEN = /^ *\d+: ([\dA-F]+):([\dA-F]{4}) \S+ 0A /gm;
-
-/** A process may end at any moment. */
-function namesIn(folder: string): readonly string[] {
-  try {
-    return readdirSync(folder);
-  } catch {
-    return [];
-  }
-}
 
 function hostOf(hex: string): string {
   const bytes = Buffer.from(hex, 'hex');
@@ -29,6 +22,8 @@ function hostOf(hex: string): string {
 
 export class ProcessView {
   readonly #pid: number;
+  /** The /proc of the namespaces. */
+  readonly #proc: string;
   readonly #line = Buffer.alloc(512);
   /** The open `stat` files, by their paths. */
   #files = new Map<string, number>();
@@ -36,11 +31,12 @@ export class ProcessView {
   /** `pid` is that of any process in the namespaces, as Lightcone sees it. */
   constructor(pid: number) {
     this.#pid = pid;
+    this.#proc = join('/proc', String(pid), 'root', 'proc');
   }
 
   /** The threads that run, or wait for a core or a disk. On a loaded machine, silence on the wire does not show that. */
   busyThreads(): readonly string[] {
-    const proc = `/proc/${this.#pid}/root/proc`;
+    const proc = this.#proc;
     const earlier = this.#files;
     this.#files = new Map();
     const busy: string[] = [];
@@ -71,7 +67,7 @@ export class ProcessView {
 
   /** The paths of the files that the processes have open. */
   openFiles(): readonly string[] {
-    const proc = `/proc/${this.#pid}/root/proc`;
+    const proc = this.#proc;
     const links = namesIn(proc).flatMap((pid) =>
       Number(pid) > AGENT_PID ? namesIn(`${proc}/${pid}/fd`).map((fd) => `${proc}/${pid}/fd/${fd}`) : [],
     );

@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { openStore, takeChanges, testServer } from '../../../../test/support/mysql-server-cases.ts';
 import { condaBinary } from '../../../../tools/conda.ts';
 import { mariadbd } from '../../../../tools/servers.ts';
 import { findBinary } from '../../../systems/index.ts';
 import { type RunningKeeper, startKeeper } from '../../keeper/keeper.ts';
 import { openMysqlServer } from './mysql-server.ts';
 import { databaseWith, openProxied, type Proxied, startUsersServer, type UsersServer } from './testing.ts';
-import { openStore, takeChanges, testServer } from './testing-cases.ts';
 
 const [mariadb, mysqld] = [findBinary(mariadbd), condaBinary('mysql')];
 const START_MS = 240_000;

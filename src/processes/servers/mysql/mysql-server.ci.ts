@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { testServer } from '../../../../test/support/mysql-server-cases.ts';
 import { threadedServers } from '../../../../test/support/threaded-servers.ts';
 import { queryOn } from './backend.ts';
 import { openProxied, type Proxied } from './testing.ts';
-import { testServer } from './testing-cases.ts';
 
 describe.skipIf(threadedServers[0].lacks !== null)('a temporary MariaDB', () => {
   let proxied: Proxied;

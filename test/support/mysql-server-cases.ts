@@ -1,8 +1,7 @@
 /** The tests that every kind of server has to pass: temporary or the user's, MariaDB or MySQL. */
 import { beforeEach, expect, it, vi } from 'vitest';
-import type { Store } from '../../../contents/index.ts';
-import { queryOn } from './backend.ts';
-import type { Proxied } from './testing.ts';
+import type { Store } from '../../src/contents/index.ts';
+import { type Proxied, queryOn } from '../../src/processes/testing.ts';
 
 const WAIT = { timeout: 20_000, interval: 5 };
 /** By type. */
