@@ -43,6 +43,8 @@ interface Wallet {
   readonly losesUpdates: boolean;
   /** A top-up also renews the wallet for an hour. In an overlap, it is for this long. */
   readonly renewsForMs?: number;
+  /** In real time: whether the update is lost in each overlap, from the first on. */
+  readonly lossesInRealTime?: readonly boolean[];
 }
 
 function outcomeOf({ losesUpdates, renewsForMs = HOUR_MS }: Wallet, { prefix, calls, schedule }: Experiment, startMs: number): Outcome {
@@ -71,7 +73,9 @@ function outcomeOf({ losesUpdates, renewsForMs = HOUR_MS }: Wallet, { prefix, ca
 
 async function compare(wallet: Wallet, abilities: readonly Ability[], more: Partial<ComparedProgram & ComparisonOptions> = {}) {
   const requests: { readonly experiment: Experiment; readonly processes: string }[] = [];
+  const losses = [...(wallet.lossesInRealTime ?? [])];
   const runner: Runner = {
+    isRealTime: losses.length > 0,
     abilities,
     timing,
     instanceNames: ['n1', 'n2'],
@@ -80,7 +84,11 @@ async function compare(wallet: Wallet, abilities: readonly Ability[], more: Part
     async run(work) {
       for (let step = work.next(); step.done !== true; ) {
         const startMs = SETUP_DATE_MS + 5000 * requests.push(step.value);
-        step = work.next({ outcome: outcomeOf(wallet, step.value.experiment, startMs), isFresh: step.value.processes !== 'any' });
+        const losesUpdates = (step.value.experiment.schedule.kind === 'overlap' ? losses.shift() : undefined) ?? wallet.losesUpdates;
+        step = work.next({
+          outcome: outcomeOf({ ...wallet, losesUpdates }, step.value.experiment, startMs),
+          isFresh: step.value.processes !== 'any',
+        });
       }
     },
   };
@@ -145,5 +153,18 @@ describe('the comparison on another runner', () => {
   it("reads numbers of the runner's years as times, so that a doubled expiry is no noise", async () => {
     const { findings } = await compare({ losesUpdates: false, renewsForMs: 2 * HOUR_MS }, []);
     expect(findings.map(({ name, summary }) => [name, /expires/.test(summary)])).toEqual([['race:topUp+topUp:wallets', true]]);
+  });
+});
+
+describe('the comparison in real time', () => {
+  it('counts how often a finding has come again', async () => {
+    const { findings } = await compare({ losesUpdates: true, lossesInRealTime: [true, false, true, false] }, []);
+    expect(findings.map(({ name, evidence }) => [name, evidence.repeats])).toEqual([['race:topUp+topUp:wallets', { seen: 3, tried: 5 }]]);
+  });
+
+  it('lists a difference that never comes again as not tested', async () => {
+    const { findings, notTested } = await compare({ losesUpdates: false, lossesInRealTime: [true] }, []);
+    expect(findings).toEqual([]);
+    expect(notTested).toContain('race:topUp+topUp:wallets, which was seen once, but not in 3 further runs');
   });
 });
