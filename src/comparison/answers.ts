@@ -10,6 +10,7 @@ import { EXCUSES, type Excuses } from './excuses/table.ts';
 
 /** Fields that name something which only one client may get. */
 const IDENTIFYING_FIELD = EXCUSES['newer-answer'].words.identifier;
+const REFERENCE = EXCUSES['newer-answer'].words.reference;
 
 function differsInAmount({ actual: [own], expected: [serial] }: Difference): boolean {
   const amountsOf = (text = ''): boolean => text.split(',').every(isNumber);
@@ -150,6 +151,7 @@ export class AnswerJudge {
       const sharedPath = [...this.#leaves(trial, id).keys()].find(
         (path) =>
           IDENTIFYING_FIELD.test(path === '' ? operation : fieldOf(path)) &&
+          !REFERENCE.test(path) &&
           !this.#effects.exclusions.excludes(operation, operation + path) &&
           isShared(trial, path) &&
           !orders.some((order) => isShared(order, path) || !this.#leaves(order, id).has(path)),

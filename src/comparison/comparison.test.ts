@@ -50,9 +50,9 @@ interface Wallet {
 function outcomeOf({ losesUpdates, renewsForMs = HOUR_MS }: Wallet, { prefix, calls, schedule }: Experiment, startMs: number): Outcome {
   const hit = schedule.kind === 'overlap' || schedule.kind === 'retry' ? { step: stepOf('read', 0), request: 1 } : null;
   const isOverlap = schedule.kind === 'overlap' && schedule.hold.aim.signature === hit?.step.signature;
-  const before = { id: 1, balance: 10 * prefix.length, expires: 0 };
+  const before = { id: 1, terms: 'long text '.repeat(30), balance: 10 * prefix.length, expires: 0 };
   const expires = Math.floor((startMs + (isOverlap ? renewsForMs : HOUR_MS)) / 1000);
-  const after = { id: 1, balance: before.balance + 10 * (isOverlap && losesUpdates ? 1 : calls.length), expires };
+  const after = { ...before, balance: before.balance + 10 * (isOverlap && losesUpdates ? 1 : calls.length), expires };
   return {
     answers: calls.map(answerOf),
     prefixAnswers: prefix.map((call) => ({ ...answerOf(call), signatures: [] })),
@@ -116,6 +116,11 @@ describe('the comparison on another runner', () => {
     const { experiment, outcome, serial } = JSON.parse(JSON.stringify(findings[0]?.evidence));
     expect(experiment.schedule.hold.aim.signature).toBe('default request: read wallets');
     expect([outcome.changes[0].after.balance, serial.outcome.changes[0].after.balance]).toEqual([10, 20]);
+  });
+
+  it('shows the column that differs, also if the row is too wide for a line', async () => {
+    const { findings } = await compare({ losesUpdates: true }, []);
+    expect(findings[0]?.details.at(-1)).toMatch(/^ {2}wallets: updated \{"id":1,"balance":10,/);
   });
 
   it('lists nothing as not tested if the runner has all abilities', async () => {

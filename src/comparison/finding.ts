@@ -56,6 +56,8 @@ export interface Evidence {
   readonly outcome: Outcome | null;
   /** The nearest serial run. Absent for a crash. */
   readonly serial?: Trial;
+  /** The table, key or host that gives the finding its name, as in the `reads` of a step. Absent if only answers differ. */
+  readonly damaged?: string;
   /** That of the runner's reply. */
   readonly runId: number | undefined;
   /** In real time: of `tried` runs of the experiment, `seen` gave the finding. */

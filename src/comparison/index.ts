@@ -2,6 +2,7 @@
 
 export type { Refusal } from '../experiments/index.ts';
 export { acceptedReason, acceptLine, matchesPattern, unusedEntries } from './acceptance.ts';
+export { intersects } from './cases/data-use.ts';
 export { Comparison } from './comparison.ts';
 export { crashName } from './crash-name.ts';
 export { EXCUSES } from './excuses/table.ts';

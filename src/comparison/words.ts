@@ -119,8 +119,8 @@ export function describe(objection: Objection, timing: Timing): Description {
     ...(victim === undefined ? [] : [`The database reports a deadlock, and ends ${victim.text}.`]),
     `Answers, ${sides[0]}: ${resultsOf(order)}${bodies[0]}`,
     `Answers, ${sides[1]}: ${resultsOf(trial)}${bodies[1]}`,
-    ...linesInWords(`Only ${sides[0]}:`, missing),
-    ...linesInWords(`Only ${sides[1]}:`, extra),
+    ...linesInWords(`Only ${sides[0]}:`, missing, extra),
+    ...linesInWords(`Only ${sides[1]}:`, extra, missing),
   ];
   return { summary: headline(objection, sides), details };
 }

@@ -20,6 +20,8 @@ export interface TimelineStep {
   readonly source: string | null;
   /** Its answer was held or lost, or its process was killed. */
   readonly isHit: boolean;
+  /** For a timeline that has to be shortened: 2 for a write of the damaged data, 1 for a read of it or another write, and otherwise 0. */
+  readonly relevance: number;
 }
 
 export interface RealFinding extends DescribedFinding {

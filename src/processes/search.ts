@@ -1,21 +1,25 @@
 /** The serial comparison of a program on real processes. */
-import { Comparison, type ComparisonFinding } from '../comparison/index.ts';
+import { Comparison, type ComparisonFinding, intersects } from '../comparison/index.ts';
 import { Limits } from './limits.ts';
 import type { RealProgram } from './program.ts';
 import type { RealFinding, RealResult, SearchOptions, TimelineStep } from './results.ts';
 import { RealRunner } from './run/runner.ts';
 import { Session } from './run/session.ts';
 
-function timelineOf({ deployment: { tap, instances } }: Session, { outcome }: ComparisonFinding['evidence']): readonly TimelineStep[] {
+function timelineOf(
+  { deployment: { tap, instances } }: Session,
+  { outcome, damaged = '' }: ComparisonFinding['evidence'],
+): readonly TimelineStep[] {
   const hit = outcome?.hit?.step;
   return (outcome?.steps ?? [])
     .filter((step) => !tap.routine.hasStep(step))
-    .map(({ node, operation, isBackground, text, source, signature, occurrence }) => ({
+    .map(({ node, operation, isBackground, text, source, signature, occurrence, reads, writes }) => ({
       instance: instances[node - 1]?.name ?? '',
       operation: isBackground ? null : (operation ?? null),
       text,
       source: source ?? null,
       isHit: signature === hit?.signature && occurrence === hit.occurrence,
+      relevance: Number(writes.length > 0) + Number(intersects([damaged], [...reads, ...writes])),
     }));
 }
 

@@ -1,7 +1,9 @@
 /** Turns a confirmed objection into a finding. */
 
 import type { Timing } from '../../experiments/index.ts';
+import { nameOfFact } from '../cases/data-use.ts';
 import { deadlockTablesIn } from '../deadlocks.ts';
+import { leadingFact } from '../effects/difference.ts';
 import type { Confirmation } from '../examiner.ts';
 import { type ComparisonFinding, kindOf, nameOf } from '../finding.ts';
 import { describe } from '../words.ts';
@@ -11,12 +13,13 @@ export function findingOf({ objection, runId, repeats }: Confirmation, timing: T
   const { summary, details } = describe(objection, timing);
   const { experiment, outcome } = objection.trial;
   const deadlockTables = deadlockTablesIn(outcome);
+  const damaged = objection.kind === 'effects' && nameOfFact(leadingFact(objection.difference));
   return {
     name: nameOf(objection),
     kind: kindOf(objection),
     summary,
     details: [...details, ...notes],
     ...(deadlockTables.length > 0 && { deadlockTables }),
-    evidence: { experiment, outcome, serial: objection.order, runId, ...(repeats && { repeats }) },
+    evidence: { experiment, outcome, serial: objection.order, runId, ...(damaged && { damaged }), ...(repeats && { repeats }) },
   };
 }

@@ -3,7 +3,7 @@ import type { Json } from '../../contents/index.ts';
 import { plural } from '../../report/index.ts';
 import { oneLine, SEND_MAIL } from '../../traffic/index.ts';
 import { type Difference, differingPaths, type Line, leadingFact } from './difference.ts';
-import type { Fact } from './facts.ts';
+import { changedFields, type Fact } from './facts.ts';
 import { leavesOf } from './values.ts';
 
 const MOST_LINES = 6;
@@ -13,13 +13,32 @@ const LONGEST_VALUE = 60;
 
 export const show = (value: Json | undefined, most: number): string => oneLine(JSON.stringify(value ?? null), most);
 
-function rowInWords({ kind, store, title, value, keyColumns }: Fact): string {
+const nearestOf = (own: Line, others: readonly Line[]): Line | undefined =>
+  others.toSorted((a, b) => differingPaths(own, a).length - differingPaths(own, b).length)[0];
+
+/** A wide row is cut off, so its key and the columns that differ come first. */
+function withDifferencesFirst(line: Line, others: readonly Line[]): Fact['value'] {
+  const { place, scope, value, keyColumns } = line.fact;
+  if (JSON.stringify(value).length <= LONGEST_ROW) return value;
+  const nearest = nearestOf(
+    line,
+    others.filter(({ fact }) => fact.place === place),
+  );
+  const differing = nearest && differingPaths(line, nearest).map((path) => path.slice(scope.length + 1).split('.', 1)[0] as string);
+  const first = [...keyColumns, ...(differing ?? changedFields(line.fact))].filter((name) => Object.hasOwn(value, name));
+  return { ...Object.fromEntries(first.map((name) => [name, null])), ...value };
+}
+
+function rowInWords(line: Line, others: readonly Line[]): string {
+  const { kind, store, title, value, keyColumns } = line.fact;
   if (kind === 'called') return `${title} ${value.body === '' ? '' : show(value.body, LONGEST_ROW)}`.trim();
   if (kind === 'read') return `a later ${title} gets ${value.status} ${show(value.body, LONGEST_ROW)}`;
   if (store === 'redis' || store === 'stub')
     return `${title} ${kind === 'deleted' ? 'is deleted' : `= ${show(value.value ?? value, LONGEST_ROW)}`}`;
   const shown =
-    kind === 'deleted' && keyColumns.length > 0 ? Object.fromEntries(keyColumns.map((name) => [name, value[name] ?? null])) : value;
+    kind === 'deleted' && keyColumns.length > 0
+      ? Object.fromEntries(keyColumns.map((name) => [name, value[name] ?? null]))
+      : withDifferencesFirst(line, others);
   return `${title}: ${kind} ${show(shown, LONGEST_ROW)}`;
 }
 
@@ -63,8 +82,7 @@ export function contrast(difference: Difference): { readonly serial: string; rea
     other.place === fact.place && other.kind === fact.kind && (fact.kind !== 'called' || other.title === fact.title);
   const [count, serialCount] = [actual, expected].map((lines) => lines.filter(isAlike).length) as [number, number];
   const own = extra.find(isAlike);
-  const [nearest] =
-    own === undefined ? [] : missing.filter(isAlike).sort((a, b) => differingPaths(own, a).length - differingPaths(own, b).length);
+  const nearest = own && nearestOf(own, missing.filter(isAlike));
   if (count !== serialCount || own === undefined || nearest === undefined)
     return { serial: countInWords(fact, serialCount), own: count + changeInWords(own) };
   const paths = differingPaths(own, nearest);
@@ -72,7 +90,8 @@ export function contrast(difference: Difference): { readonly serial: string; rea
   return { serial: `${subjectOf(nearest.fact)} ${fieldsInWords(nearest, paths)}`, own: fieldsInWords(own, paths) };
 }
 
-export function linesInWords(title: string, lines: readonly Line[]): readonly string[] {
-  const shown = lines.slice(0, MOST_LINES).map(({ fact }) => `  ${rowInWords(fact)}`);
+/** `others` are the lines that only the other run has. */
+export function linesInWords(title: string, lines: readonly Line[], others: readonly Line[]): readonly string[] {
+  const shown = lines.slice(0, MOST_LINES).map((line) => `  ${rowInWords(line, others)}`);
   return lines.length === 0 ? [] : [title, ...shown, ...(lines.length > MOST_LINES ? [`  and ${lines.length - MOST_LINES} more`] : [])];
 }

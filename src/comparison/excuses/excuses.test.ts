@@ -433,3 +433,10 @@ it('a rate limit may count the request that it refuses', () => {
 it('`ignore` settles two acknowledged calls if it names all their effects', () => {
   expect(judge({ ...bothAcknowledged('POST /end', closed), ignore: ['cards'] })).toEqual([]);
 });
+
+it('two writers may be shown the same newest revision, but not get the same revision', () => {
+  const getting = (wrap: (id: number) => JsonObject): Case =>
+    differing({ bodies: [wrap(1)] }, { bodies: [wrap(2), wrap(2)] }, { twice: { bodies: [wrap(1), wrap(2)] } });
+  expect(judge(getting((id) => ({ _links: { revision: { id } } })))).toEqual(['newer-answer']);
+  expect(judge(getting((id) => ({ revision: { id } })))).toEqual(['wrong answer']);
+});

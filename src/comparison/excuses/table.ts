@@ -55,6 +55,8 @@ export const EXCUSES = {
     words: {
       identifier:
         /(^|_)(id|no|num|number|seq|sequence|serial|position|slot|seat|ticket|code|token|key)$|[a-z](Id|No|Number|Code|Token|Key)$/,
+      /** A path that leads to another resource, or to the newest of its kind. */
+      reference: /\._?(links|latest|last|newest|previous|predecessor)([._-]|[A-Z])/,
     },
   },
   'unusual-answer': { basis: 'guess', reason: 'the answer is unlike that of any success, so it may be a refusal' },

@@ -51,8 +51,8 @@ export function describeRedelivery(objection: Objection): Description {
     summary: `${ONCE}: ${serial}; ${AGAIN}: ${own}`,
     details: [
       ...details,
-      ...linesInWords(`Only when ${ONCE}:`, difference.missing),
-      ...linesInWords(`Only when ${AGAIN}:`, difference.extra),
+      ...linesInWords(`Only when ${ONCE}:`, difference.missing, difference.extra),
+      ...linesInWords(`Only when ${AGAIN}:`, difference.extra, difference.missing),
     ],
   };
 }

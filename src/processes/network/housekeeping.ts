@@ -10,10 +10,17 @@ const OF_SESSION = /^((set|show|use|reset|discard|deallocate|describe) [^;]*(; ?
 const OF_REDIS = /^(PING|QUIT|SCRIPT|COMMAND|CONFIG)\b/;
 const HARMLESS_CALL = /\b(version|database|current_\w+|connection_id|user|set_config)\(/gi;
 
-const selectsConstants = (statement: string): boolean => /^select (?!.*(\bfrom\b|\(|;.))/i.test(statement.replace(HARMLESS_CALL, ''));
+/** A long statement is shortened in its middle, where its tables and calls may be. Only a list of settings is still known then. */
+const selectsConstants = (statement: string): boolean =>
+  /^select (?!.*(\bfrom\b|\(|;.))(@@|(?!.*\.{3}))/i.test(statement.replace(HARMLESS_CALL, ''));
 
-export function isHousekeeping({ kind, statement, peer, reads }: StepContent): boolean {
-  if (kind === 'call' || kind === 'lock') return false;
+/** MySQL can read rows into a variable. */
+const setsVariable = (statement: string): boolean => /^set @\w/i.test(statement);
+
+export function isHousekeeping({ kind, statement, peer, reads, writes }: StepContent): boolean {
+  if (kind === 'call' || kind === 'lock' || writes.length > 0) return false;
   if (peer === 'redis') return kind === 'login' || OF_REDIS.test(statement);
-  return OF_SESSION.test(statement) || selectsConstants(statement) || (kind === 'read' && reads.some((name) => CATALOG.test(name)));
+  if (OF_SESSION.test(statement)) return !setsVariable(statement);
+  const tables = reads.filter((name) => name !== `${peer} *`);
+  return tables.length === 0 ? selectsConstants(statement) : kind === 'read' && tables.some((name) => CATALOG.test(name));
 }

@@ -59,6 +59,7 @@ describe('housekeeping', () => {
     'SELECT 1',
     'SELECT version()',
     'SHOW search_path',
+    `SELECT ${'@@time_zone AS time_zone, '.repeat(9)}@@wait_timeout`,
     'SELECT t.oid FROM pg_type t JOIN pg_range r ON r.rngtypid = t.oid',
     'SELECT column_name FROM information_schema.columns',
   ])('includes %s', (sql) => expect(isSo(sql)).toBe(true));
@@ -72,5 +73,8 @@ describe('housekeeping', () => {
     "SELECT nextval('orders_id_seq')",
     'SET LOCAL lock_timeout = 5; UPDATE stock SET amount = 1',
     'UPDATE users SET name = 5',
+    'SET @left = (SELECT amount FROM stock)',
+    `SELECT ${'item.name, '.repeat(9)}item.id FROM item WHERE ${'item.sold AND '.repeat(9)}true`,
+    `SELECT ${'1 AS one, '.repeat(9)}take_seat(5)${', 2 AS two'.repeat(9)}`,
   ])('does not include %s', (sql) => expect(isSo(sql)).toBe(false));
 });

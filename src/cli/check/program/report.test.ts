@@ -22,6 +22,7 @@ const RACE: RealFinding = {
     text: `SELECT ${i} <b>`,
     source: i === 20 ? 'shop.py:31' : null,
     isHit: i === 20,
+    relevance: Number(i === 38),
   })),
 };
 const done = { done: 1, total: 1 };
@@ -49,12 +50,13 @@ function report(result: Partial<RealResult>, options = '', { accept = {}, isInte
 }
 
 describe('the report of a search on real processes', () => {
-  it('shows a finding with its repeats, the steps around the hit, and the command that repeats it', () => {
+  it('shows a finding with its repeats, the relevant steps and those around the hit, and the command that repeats it', () => {
     const { out, exit } = report({ findings: [RACE] }, '--nodes 3 --database postgres://me:s3cret@localhost/x');
     expect(exit).toBe(1);
     expect(out).toContain('FINDING 1 of 1  race:pay+pay:orders\n');
     expect(out).toMatch(/\n {2}> n1 {2}pay +SELECT 20 <b> {2}\(shop\.py:31\)\n {4}n2 {2}\(background\) {2}SELECT 21/);
     expect(out.match(/SELECT/g)).toHaveLength(14);
+    expect(out).toMatch(/SELECT 26 <b>\n {4}\.{3}\n.*SELECT 38 <b>\n {4}\(26 more/);
     expect(out).toContain('Seen in 4 of 5 runs.');
     expect(out).toMatch(
       /Again: npx lightcone check program.mjs --database '?postgres:\/\/me:PASSWORD@localhost\/x'? --only '?race:pay\+pay:orders'? --nodes 3\n/,

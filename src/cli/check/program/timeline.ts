@@ -2,37 +2,39 @@
 import type { TimelineStep } from '../../../processes/index.ts';
 
 const STEPS_IN_TERMINAL = 14;
-/** What other requests do while an answer is held follows the hit, so most of the lines go there. */
-const STEPS_BEFORE_HIT = 4;
 const SHORTEST_STATEMENT = 48;
 
 function shorten(text: string, width: number): string {
   return text.length <= width ? text : `${text.slice(0, width - 3)}...`;
 }
 
-/** With a finite `width`, only the steps around the hit are shown, and long statements are cut. */
+/** The places of the hit and of the most relevant steps. Among equals, those nearest to the hit are taken. */
+function placesToShow(timeline: readonly TimelineStep[], most: number): readonly number[] {
+  const hit = timeline.findIndex(({ isHit }) => isHit);
+  const rankOf = (i: number): number => (i === hit ? Number.MAX_SAFE_INTEGER : (timeline[i] as TimelineStep).relevance);
+  const ranked = [...timeline.keys()].sort((a, b) => rankOf(b) - rankOf(a) || Math.abs(a - hit) - Math.abs(b - hit));
+  return ranked.slice(0, most).sort((a, b) => a - b);
+}
+
+/** With a finite `width`, only the most relevant steps are shown, and long statements are cut. */
 export function timelineLines(timeline: readonly TimelineStep[], width: number): readonly string[] {
   if (timeline.length === 0) return [];
-  const most = Number.isFinite(width) ? STEPS_IN_TERMINAL : timeline.length;
-  const hit = timeline.findIndex(({ isHit }) => isHit);
-  const start = Math.max(0, Math.min(hit - STEPS_BEFORE_HIT, timeline.length - most));
-  const shown = timeline.slice(start, start + most);
-  const later = timeline.length - start - shown.length;
+  const places = placesToShow(timeline, Number.isFinite(width) ? STEPS_IN_TERMINAL : timeline.length);
+  const shown = places.map((place) => timeline[place] as TimelineStep);
   const actorOf = ({ operation }: TimelineStep): string => operation ?? '(background)';
   const [instanceWidth, actorWidth] = [shown.map(({ instance }) => instance), shown.map(actorOf)].map((column) =>
     column.reduce((widest, cell) => Math.max(widest, cell.length), 0),
   ) as [number, number];
-  const lines = shown.map((step) => {
+  const lines = shown.flatMap((step, i) => {
     const before = `  ${step.isHit ? '>' : ' '} ${step.instance.padEnd(instanceWidth)}  ${actorOf(step).padEnd(actorWidth)}  `;
     const after = step.source === null ? '' : `  (${step.source})`;
-    return before + shorten(step.text, Math.max(SHORTEST_STATEMENT, width - before.length - after.length)) + after;
+    const line = before + shorten(step.text, Math.max(SHORTEST_STATEMENT, width - before.length - after.length)) + after;
+    return (places[i] as number) - (places[i - 1] ?? -1) > 1 ? ['    ...', line] : line;
   });
-  const leftOut = (count: number, when: string): readonly string[] =>
-    count === 0 ? [] : [`    (${count} ${when}, which --json and --html list)`];
+  const leftOut = timeline.length - shown.length;
   return [
-    hit < 0 ? 'Timeline:' : 'Timeline (at >, the answer was held or lost, or the process was killed):',
-    ...leftOut(start, 'earlier'),
+    shown.some(({ isHit }) => isHit) ? 'Timeline (at >, the answer was held or lost, or the process was killed):' : 'Timeline:',
     ...lines,
-    ...leftOut(later, 'later'),
+    ...(leftOut === 0 ? [] : [`    (${leftOut} more, which --json and --html list)`]),
   ];
 }

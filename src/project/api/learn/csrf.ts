@@ -8,6 +8,7 @@ import { concernsAccount, hasPathParameter, isLogin, listFields, resetsService }
 import type { Trial } from './trial.ts';
 
 export const CSRF_TOKEN = reference(ACCOUNT, 'csrfToken');
+const DJANGO_COOKIE = 'csrftoken';
 
 const PAGE_PATTERNS = [
   `name=["'](?:[\\w-]*(?:csrf|CSRF|xsrf)[\\w-]*|_token)["'][^>]*?(?:value|content)=["']([^"']+)`,
@@ -20,7 +21,7 @@ export function captureCsrfToken(trial: Trial, answer: Answer, isTokenRoute = fa
   const cookies = answer.headers.getSetCookie().map((cookie) => cookie.split('=')[0] as string);
   // `_csrf` holds the secret from which tokens are made.
   const cookie = cookies.find((name) => isCsrfName(name) && name !== '_csrf');
-  const usual = cookie !== undefined && /xsrf/i.test(cookie) ? 'x-xsrf-token' : 'x-csrf-token';
+  const usual = cookie === DJANGO_COOKIE ? 'x-csrftoken' : /xsrf/i.test(cookie ?? '') ? 'x-xsrf-token' : 'x-csrf-token';
   const name = csrfHeader ?? tokenHeaders.find((header) => isCsrfName(header.name))?.name ?? usual;
   const send: Step = { kind: 'header', account: reference(ACCOUNT), name, value: CSRF_TOKEN };
   const inBody = findCsrfToken(answer.body) ?? (isTokenRoute ? findAccessToken(answer.body) : undefined);
