@@ -45,14 +45,18 @@ interface Wallet {
   readonly renewsForMs?: number;
   /** In real time: whether the update is lost in each overlap, from the first on. */
   readonly lossesInRealTime?: readonly boolean[];
+  /** What a top-up stores beside the balance, in the run with this number. */
+  noteIn?(run: number, experiment: Experiment): string;
 }
 
-function outcomeOf({ losesUpdates, renewsForMs = HOUR_MS }: Wallet, { prefix, calls, schedule }: Experiment, startMs: number): Outcome {
+function outcomeOf({ losesUpdates, renewsForMs = HOUR_MS, noteIn }: Wallet, experiment: Experiment, startMs: number): Outcome {
+  const { prefix, calls, schedule } = experiment;
+  const note = noteIn?.((startMs - SETUP_DATE_MS) / 5000, experiment) ?? '';
   const hit = schedule.kind === 'overlap' || schedule.kind === 'retry' ? { step: stepOf('read', 0), request: 1 } : null;
   const isOverlap = schedule.kind === 'overlap' && schedule.hold.aim.signature === hit?.step.signature;
   const before = { id: 1, terms: 'long text '.repeat(30), balance: 10 * prefix.length, expires: 0 };
   const expires = Math.floor((startMs + (isOverlap ? renewsForMs : HOUR_MS)) / 1000);
-  const after = { ...before, balance: before.balance + 10 * (isOverlap && losesUpdates ? 1 : calls.length), expires };
+  const after = { ...before, balance: before.balance + 10 * (isOverlap && losesUpdates ? 1 : calls.length), expires, note };
   return {
     answers: calls.map(answerOf),
     prefixAnswers: prefix.map((call) => ({ ...answerOf(call), signatures: [] })),
@@ -165,6 +169,19 @@ describe('the comparison in real time', () => {
   it('counts how often a finding has come again', async () => {
     const { findings } = await compare({ losesUpdates: true, lossesInRealTime: [true, false, true, false] }, []);
     expect(findings.map(({ name, evidence }) => [name, evidence.repeats])).toEqual([['race:topUp+topUp:wallets', { seen: 3, tried: 5 }]]);
+  });
+
+  it('takes a text whose words come in any order for the same text', async () => {
+    const noteIn = (_: number, { isTwin, schedule }: Experiment): string =>
+      isTwin ? 'b c a' : schedule.kind === 'serial' ? 'a b c' : 'c a b';
+    expect((await compare({ losesUpdates: false, lossesInRealTime: [false], noteIn }, [])).findings).toEqual([]);
+  });
+
+  it('reports no difference in a place where serial runs differ from each other, and says so', async () => {
+    const noteIn = (run: number): string => '#'.repeat(run);
+    const { findings, notTested } = await compare({ losesUpdates: false, lossesInRealTime: [false], noteIn }, []);
+    expect(findings).toEqual([]);
+    expect(notTested).toContainEqual(expect.stringMatching(/^race:topUp\+topUp:wallets, because serial runs also differ/));
   });
 
   it('lists a difference that never comes again as not tested', async () => {

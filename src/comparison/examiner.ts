@@ -2,7 +2,7 @@
 
 import { type Breakdown, type Experiment, hasMissedAim, type Outcome, type Work } from '../experiments/index.ts';
 import { crashName } from './crash-name.ts';
-import { isEmpty } from './effects/difference.ts';
+import { isEmpty, leadingFact } from './effects/difference.ts';
 import type { Trial } from './effects/effects.ts';
 import { refusalLeavesSuccess } from './excuses/refusals.ts';
 import { type ExcuseId, Excuses, isGuess } from './excuses/table.ts';
@@ -118,6 +118,10 @@ export class Examiner {
       const again = verdict.find(({ excuse }) => excuse === suspicion.excuse);
       if (again !== undefined) [seen, latest] = [seen + 1, again];
     }
+    if (seen > 1 && (yield* this.#differsBetweenSerialRuns(latest))) {
+      this.limits.add(`${nameOf(latest)}, because serial runs also differ from each other there; \`ignore\` the fields that vary`);
+      return null;
+    }
     // A line to review is not worth a start.
     if (seen > 1 && suspicion.excuse !== undefined) return { objection: latest, runId: undefined, repeats: { seen, tried } };
     while (seen > 1 && tried++ < REPEATS + FRESH_TRIES) {
@@ -127,6 +131,28 @@ export class Examiner {
     const how = seen === 1 ? `once, but not in ${REPEATS - 1} further runs` : `${seen} times, but not on newly started processes`;
     if (suspicion.excuse === undefined) this.limits.add(`${nameOf(suspicion)}, which was seen ${how}`);
     return null;
+  }
+
+  /** Real processes may store something that varies in a way which no twin has taught. Three serial runs then all differ in that place. */
+  *#differsBetweenSerialRuns(objection: Objection): Work<boolean> {
+    if (objection.kind !== 'effects') return false;
+    const { outcomes, effects } = this.#knowledge;
+    const { experiment } = objection.order;
+    const { place } = leadingFact(objection.difference);
+    const differsThere = (a: Trial, b: Trial): boolean => {
+      const { extra, missing } = effects.differenceOf(a, b);
+      return [...extra, ...missing].some(({ fact }) => fact.place === place);
+    };
+    const runs = [objection.order];
+    while (runs.length < 3) {
+      const run = {
+        experiment,
+        outcome: (yield* outcomes.run(experiment, outcomes.needsFreshProcesses(experiment) ? 'fresh' : 'any')).outcome,
+      };
+      if (!runs.every((earlier) => differsThere(run, earlier))) return false;
+      runs.push(run);
+    }
+    return true;
   }
 
   *#confirmOnFreshProcesses(suspicion: Objection): Work<Confirmation | null> {

@@ -63,6 +63,9 @@ function changedNothing(exchange: Exchange): boolean {
   return failed || (isConditional && hasFoundNothing(exchange));
 }
 
+const opensTransaction = ({ control, transaction, isInTransaction }: Exchange): boolean =>
+  control === 'begin' || control === 'snapshot' || transaction !== undefined || isInTransaction === true;
+
 /** Reads one connection of a service. */
 export class StepReader {
   readonly #peer: string;
@@ -105,12 +108,12 @@ export class StepReader {
       .flatMap((exchange) => exchange.accesses)
       .map((access) => (this.#hasKeys ? { ...access, name: withoutValues(access.name) } : access));
     const { reads, writes: own, filters } = dataOf(this.#peer, request, accesses);
-    if (exchanges.some(({ control, transaction }) => control === 'begin' || control === 'snapshot' || transaction !== undefined))
-      this.#written ??= [];
+    const last = exchanges.at(-1);
+    if (exchanges.some(opensTransaction)) this.#written ??= [];
     this.#written?.push(...own);
     const writes = request.kind === 'commit' ? (this.#written ?? own) : own;
-    if (exchanges.some(({ control }) => control === 'commit' || control === 'rollback')) this.#written = null;
-    const last = exchanges.at(-1);
+    if (exchanges.some(({ control }) => control === 'commit' || control === 'rollback') || last?.isInTransaction === false)
+      this.#written = null;
     const errors = exchanges.flatMap(({ error }) => (error === undefined ? [] : `${error.code} ${error.message}`));
     return {
       kind: request.kind,

@@ -2,6 +2,7 @@
 import { basename } from 'node:path';
 import { getOrCreate } from '../core/index.ts';
 import type { Experiment, Outcome } from '../experiments/index.ts';
+import { plural } from '../report/index.ts';
 import type { RealRunner } from './run/runner.ts';
 import type { Session } from './run/session.ts';
 
@@ -14,15 +15,20 @@ function listed(items: Iterable<string>): string {
   return [...all.slice(0, MOST_NAMED), ...(all.length > MOST_NAMED ? [`and ${all.length - MOST_NAMED} more`] : [])].join(', ');
 }
 
+const countRefused = ({ deployment }: Session): number =>
+  deployment.instances.reduce((sum, { machine }) => sum + (machine.view?.refusedCount ?? 0), 0);
+
 export class Limits {
   readonly #session: Session;
   readonly #runner: RealRunner;
+  readonly #refusedAtStart: number;
   /** For each pair whose calls were to overlap: whether one of them has ever been held. */
   readonly #holds = new Map<string, { wasHit: boolean }>();
 
   constructor(session: Session, runner: RealRunner) {
     this.#session = session;
     this.#runner = runner;
+    this.#refusedAtStart = countRefused(session);
   }
 
   observe({ calls, schedule }: Experiment, { hit }: Outcome): void {
@@ -51,7 +57,10 @@ export class Limits {
     const { deployment, outside, program, waiting } = this.#session;
     const { lateSteps } = deployment.tap;
     const unused = program.databases.filter(({ kind }) => !deployment.usedDatabases.has(kind));
+    const refused = countRefused(this.#session) - this.#refusedAtStart;
     const lines = [
+      refused > 0 &&
+        `what follows ${plural(refused, 'connection')} that nothing in the fence took; add a server to \`hosts\` with its port, or to \`services\``,
       lateSteps.size > 0 &&
         `work that came after the wait or from a timer (${listed(lateSteps.values())}); \`settleMs\` makes the wait longer`,
       outside.unknownOrigins.size > 0 && `what follows a call to ${listed(outside.unknownOrigins)}, which \`hosts\` lacks`,

@@ -56,6 +56,8 @@ export interface Exchange {
   streamId?: number;
   /** Redis and MongoDB: the database in which it ran. */
   database?: string;
+  /** MySQL: a transaction is open after it. Without autocommit, no statement begins it. */
+  isInTransaction?: boolean;
   /** MongoDB: the transaction that it belongs to, whose commands may use several connections. */
   transaction?: string;
   /** MongoDB: the same for all attempts of a write that the server carries out only once. */

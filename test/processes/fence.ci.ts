@@ -5,6 +5,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { commandIn } from '../../src/cli/testing.ts';
 import { tryProcesses, whyNoFence } from '../../src/processes/index.ts';
 import { root } from '../../tools/modules.ts';
 import { LOST_UPDATE, programIn, requireOf, STOCK, service, shop, writeProject } from './projects.ts';
@@ -89,6 +90,38 @@ describe.skipIf(whyNoFence() !== null)('the fence', () => {
     });
     expect([database, other, ...sockets].map(({ connections }) => connections)).toEqual([0, 0, 0, 0]);
   }, 120_000);
+
+  it('keeps the temporary server itself from a server that a migration names', async () => {
+    const decoy = await openDecoy(0);
+    const schema = `CREATE EXTENSION dblink; SELECT dblink_exec('host=127.0.0.1 port=${decoy.port}', 'DELETE FROM stock');`;
+    const trial = await tryProcesses(
+      programIn(writeProject({ 'server.cjs': PROBE, 'schema.sql': schema }), shop),
+      { isFenced: true },
+      async () => 0,
+      quiet,
+    );
+    expect([trial, decoy.connections]).toMatchObject([
+      { error: { message: expect.stringContaining('could not establish connection') } },
+      0,
+    ]);
+  }, 60_000);
+
+  it.each(['connectToDecoy()', 'await connectToDecoy()', 'setTimeout(connectToDecoy, 200)'])(
+    'lets no setup write through a client that the definition makes on import, with %s',
+    async (statement) => {
+      const decoy = await openDecoy(0);
+      const program = `import { connect } from 'node:net';
+const connectToDecoy = () => new Promise((resolve) => (globalThis.client = connect(${decoy.port}, resolve).on('error', resolve)));
+${statement};
+export default { command: 'exit 1', operations: { buy() {} }, async setup() {
+  while (globalThis.client === undefined) await new Promise((resolve) => setTimeout(resolve, 10));
+  await new Promise((resolve, reject) => globalThis.client.write('FLUSHALL', (error) => (error ? reject(error) : resolve())));
+} };`;
+      const { code, err } = await commandIn(writeProject({ 'program.mjs': program })).started('check program.mjs').ended;
+      expect([code, err]).toEqual([2, expect.stringMatching(/when it is\s+imported|setup. step .* failed/)]);
+    },
+    60_000,
+  );
 
   it('refuses a process that a function of `setup` starts, because it would be outside', async () => {
     const folder = writeProject({ 'server.cjs': PROBE });

@@ -48,6 +48,13 @@ await sql('UPDATE stock SET amount = amount - 1');`;
     expect(notTested).toContainEqual(expect.stringMatching(/after the wait.*DELETE FROM stock/));
   });
 
+  it('a connection that the fence refuses is listed as not tested', async () => {
+    const server = service(`${LOST_UPDATE}await fetch('http://search.example:9200').catch(() => {});`);
+    expect((await search(shopWith(server), { keepGoing: false })).notTested).toContainEqual(
+      expect.stringMatching(/\d+ connections that nothing/),
+    );
+  });
+
   it('a service that cannot start is named with its error', async () => {
     await expect(search(shopWith("throw new RangeError('no licence')"))).rejects.toMatchObject({
       code: 'LC_USAGE',

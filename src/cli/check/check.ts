@@ -4,13 +4,14 @@ import { hasOwnOperations, isProgram } from '../../programs/index.ts';
 import { timeUnits, traceFormats } from '../../trace/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { listed } from '../shell/listed.ts';
-import { defaultExportOf, isModule } from '../shell/user-module.ts';
+import { isModule } from '../shell/user-module.ts';
 import type { Io, Option, Verb } from '../shell/verb.ts';
 import { attachOptions } from './attach.ts';
 import { campaignOptions, isCampaign } from './campaign-options.ts';
 import { checkCampaign } from './check-campaign.ts';
 import { checkRecorded } from './check-history.ts';
 import { checkOnce, listScenarios } from './check-system.ts';
+import { importGuarded } from './import-guard.ts';
 import { canHaveOnlyLoopback, inLoopbackNetwork, inOwnNetwork, needsLoopbackNetwork, needsOwnNetwork } from './own-network.ts';
 import { programOptions, refuseProgramOptions } from './program/options.ts';
 import { isHistory, systemIn, systemOf, systemsInWords } from './system-module.ts';
@@ -145,7 +146,7 @@ async function run(args: Arguments, io: Io): Promise<number> {
     if (option !== undefined) throw usageError(`--${option.name} is for systems; ${name} is read as a recorded history`);
     return checkRecorded(name, args, io);
   }
-  const exported = isModule(name) ? await defaultExportOf(name) : undefined;
+  const exported = isModule(name) ? await importGuarded(name, hasOwnOperations) : undefined;
   if (hasOwnOperations(exported)) return (await import('./program/check-operations.ts')).checkOperations(name, exported, check, args, io);
   refuseProgramOptions(args, name, isProgram(exported));
   const system = isModule(name) ? systemIn(exported, name) : await systemOf(name);

@@ -14,9 +14,10 @@ import {
   simulatedRunner,
   unreplacedSettingsOf,
 } from '../../project/index.ts';
+import { importGuarded } from '../check/import-guard.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';
-import { defaultExportOf, registerUserHooks } from '../shell/user-module.ts';
+import { registerUserHooks } from '../shell/user-module.ts';
 import type { Io } from '../shell/verb.ts';
 import { OPERATIONS, operationsSource } from './definition-template.ts';
 import { fenceOptionOf, initBackend, onRealProcesses, whyNotRun } from './init-backend.ts';
@@ -120,7 +121,8 @@ const hasCommand = ({ command, services }: Fields): boolean =>
 /** For a definition that the user has corrected. */
 async function addOperations(simulated: Job, isFenced: boolean): Promise<void> {
   const { io, redact } = simulated;
-  const { prepare: _prepare, operations: _operations, check: _check, ...fields } = Object(await defaultExportOf(DEFINITION)) as Fields;
+  const definition = await importGuarded(DEFINITION, (exported) => hasCommand(Object(exported)));
+  const { prepare: _prepare, operations: _operations, check: _check, ...fields } = Object(definition) as Fields;
   const obstacle = hasCommand(fields) ? whyNotRun(isFenced) : null;
   if (obstacle !== null) throw new LightconeError('LC_ENVIRONMENT', obstacle);
   const job = hasCommand(fields) ? onRealProcesses(simulated, isFenced) : simulated;

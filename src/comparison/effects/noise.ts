@@ -44,11 +44,19 @@ interface NoisyField {
   shortest: number;
   /** Pieces that both twins had. */
   readonly stable: Set<string>;
+  /** The twins had these pieces in different orders, as in a text that is made from a hash. */
+  isShuffled?: boolean;
 }
 
-function piecesByPath(facts: readonly Fact[], patternOf: (text: string) => RegExp): ReadonlyMap<string, ReadonlyMap<string, boolean>> {
+type Leaves = ReadonlyMap<string, readonly string[]>;
+
+function leavesOfFacts(facts: readonly Fact[]): Leaves {
   const leaves = new Map<string, string[]>();
   for (const { value, before, scope } of facts) for (const row of [value, before]) leavesOf(row, scope, leaves);
+  return leaves;
+}
+
+function piecesByPath(leaves: Leaves, patternOf: (text: string) => RegExp): ReadonlyMap<string, ReadonlyMap<string, boolean>> {
   const isTimeByPiece = (text: string): [string, boolean][] =>
     [...text.matchAll(patternOf(text))].map(([piece, time]) => [piece, time !== undefined]);
   return new Map([...leaves].map(([path, texts]) => [path, new Map(texts.flatMap(isTimeByPiece))]));
@@ -78,13 +86,16 @@ export class Noise {
     const [counts, twinCounts] = [countsOf(first), countsOf(twin)];
     // Where the twin has done something else, values do not correspond.
     const isComparable = ({ scope }: Fact): boolean => counts.get(scope) === twinCounts.get(scope);
-    const others = piecesByPath(twin.filter(isComparable), this.#patternOf);
-    for (const [path, pieces] of piecesByPath(first.filter(isComparable), this.#patternOf)) {
+    const [leaves, twinLeaves] = [first, twin].map((facts) => leavesOfFacts(facts.filter(isComparable))) as [Leaves, Leaves];
+    const others = piecesByPath(twinLeaves, this.#patternOf);
+    for (const [path, pieces] of piecesByPath(leaves, this.#patternOf)) {
       const other = others.get(path) ?? pieces;
       const varying = [...pieces, ...other].filter(([piece]) => !pieces.has(piece) || !other.has(piece));
-      if (varying.length === 0 && !this.#fields.has(path)) continue;
-      const field = this.#fields.get(path) ?? { shortest: Number.POSITIVE_INFINITY, stable: new Set() };
+      const isShuffled = this.#differInOrder(leaves.get(path), twinLeaves.get(path), (piece) => pieces.has(piece) && other.has(piece));
+      if (varying.length === 0 && !isShuffled && !this.#fields.has(path)) continue;
+      const field: NoisyField = this.#fields.get(path) ?? { shortest: Number.POSITIVE_INFINITY, stable: new Set() };
       this.#fields.set(path, field);
+      field.isShuffled ||= isShuffled;
       for (const piece of pieces.keys()) if (other.has(piece)) field.stable.add(piece);
       for (const [piece, isTime] of varying) {
         field.stable.delete(piece);
@@ -92,6 +103,19 @@ export class Noise {
         if (!isTime) field.shortest = Math.min(field.shortest, FRACTION.test(piece) ? 1 : piece.length);
       }
     }
+  }
+
+  #differInOrder(texts: readonly string[] = [], others: readonly string[] = [], isShared: (piece: string) => boolean): boolean {
+    if (texts.join() === others.join()) return false;
+    const lists = [texts, others].map((all) => all.map((text) => this.piecesOf(text).filter(isShared)));
+    const [own, other] = lists.map((all) => all.map(String).sort().join('\n'));
+    const [sorted, otherSorted] = lists.map((all) =>
+      all
+        .map((pieces) => String(pieces.toSorted()))
+        .sort()
+        .join('\n'),
+    );
+    return own !== other && sorted === otherSorted;
   }
 
   /** Some field varies in short values, as a counter does. */
@@ -119,8 +143,8 @@ export class Noise {
   mask(text: string, path: string, label: (piece: Piece) => string): string {
     const field = this.#fields.get(path);
     if (field === undefined) return text;
-    const { shortest, stable } = field;
-    return text.replace(this.#patternOf(text), (piece: string, time: string | undefined) => {
+    const { shortest, stable, isShuffled } = field;
+    const maskPiece = (piece: string, time: string | undefined): string => {
       const ms = time === undefined ? Number.NaN : millisecondsOf(time);
       if (!Number.isNaN(ms)) return label({ kind: 'time', text: piece, ms });
       const isMeasured = shortest < SHORTEST_TOKEN && /^-?[\d.]+[a-z]{0,2}$/.test(piece);
@@ -128,6 +152,10 @@ export class Noise {
       const isLongEnough = piece.length >= Math.min(shortest, SHORTEST_TOKEN + 2) - 2 && shortest !== Number.POSITIVE_INFINITY;
       if (!isMeasured && (stable.has(piece) || !isLongEnough)) return piece;
       return label({ kind: piece.length < SHORTEST_TOKEN || FRACTION.test(piece) ? 'measure' : 'token', text: piece });
-    });
+    };
+    if (!isShuffled) return text.replace(this.#patternOf(text), maskPiece);
+    return Array.from(text.matchAll(this.#patternOf(text)), ([piece, time]) => maskPiece(piece, time))
+      .sort()
+      .join(' ');
   }
 }

@@ -47,3 +47,12 @@ export function inNamespaces(command: readonly string[]): readonly string[] {
   if ('reason' in found) throw new Error(found.reason);
   return [toolPath('unshare'), ...found.options, '--', '/bin/sh', '-c', '"$@"; exit', 'sh', ...command];
 }
+
+/** The words that run a command without any network, or none if the system forbids that. Root has to name the `userId` to change to. */
+export function withoutNetwork(userId: number): { readonly words: readonly string[]; readonly changesUser: boolean } {
+  found ??= findOptions();
+  if ('reason' in found) return { words: [], changesUser: false };
+  const changesUser = !found.options.includes('--user');
+  const user = changesUser ? [`--setgid=${userId}`, `--setuid=${userId}`] : ['--user', '--map-current-user'];
+  return { words: [toolPath('unshare'), '--net', ...user, '--'], changesUser };
+}

@@ -2,7 +2,7 @@
 import { closeSync, openSync, readFileSync, readlinkSync, readSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { join } from 'node:path';
-import { namesIn } from '../../optional-files/index.ts';
+import { namesIn, readText } from '../../optional-files/index.ts';
 import type { Endpoint } from '../program.ts';
 
 /** The shell that collects orphans. The agent is its first child. */
@@ -84,6 +84,14 @@ export class ProcessView {
     const tables = namesIn(`/proc/${this.#pid}/net`).filter((name) => name === 'tcp' || name === 'tcp6');
     const text = tables.map((name) => readFileSync(`/proc/${this.#pid}/net/${name}`, 'latin1')).join('');
     return Array.from(text.matchAll(LISTEN), ([, host = '', port = '']) => ({ host: hostOf(host), port: Number.parseInt(port, 16) }));
+  }
+
+  /** How many connections of TCP have been refused. */
+  get refusedCount(): number {
+    const [names = [], values = []] = Array.from(readText(`/proc/${this.#pid}/net/snmp`)?.matchAll(/^Tcp: .*/gm) ?? [], ([line]) =>
+      line.split(' '),
+    );
+    return Number(values[names.indexOf('AttemptFails')] ?? 0);
   }
 
   close(): void {

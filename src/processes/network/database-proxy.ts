@@ -4,6 +4,7 @@ import { StepReader } from '../../experiments/index.ts';
 import type { Exchange } from '../../traffic/index.ts';
 import type { DatabaseKind } from '../program.ts';
 import type { Admission } from '../servers/server.ts';
+import { withoutColumnOrder } from './column-order.ts';
 import { type Framing, PROTOCOLS, type Sent } from './protocols.ts';
 import type { Asked, Link, Tap } from './tap.ts';
 
@@ -88,7 +89,7 @@ export class DatabaseProxy {
         this.#awaitsInterim ||= sent.isAnsweredAtOnce;
         continue;
       }
-      const pending = { ...sent, exchange };
+      const pending = { ...sent, request: sent.request && withoutColumnOrder(sent.request), exchange };
       this.#pending.push(pending);
       send(pending);
     }

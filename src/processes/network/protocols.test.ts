@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { StepReader } from '../../experiments/index.ts';
 import { encodeCommand as encodeRedis } from '../../systems/index.ts';
 import { encodeCommand as encodeMongodb, encodePacket, query, requestOfSql, startup } from '../../traffic/index.ts';
+import { withoutColumnOrder } from './column-order.ts';
 import { isHousekeeping } from './housekeeping.ts';
 import { PROTOCOLS } from './protocols.ts';
 
@@ -25,6 +26,25 @@ describe('a framing', () => {
     fc.assert(property, { seed: 85 });
   });
 
+  it.each([
+    ['a result', '>PBEH <12DC >PBES <12CZ', 'H C S Z'],
+    ['a part of a cursor', '>PBEH <12Ds >EH <DC >S <Z', 'H s H C S Z'],
+    ['an error, after which nothing is answered before the Sync', '>PBEH >BEH <1E >BEH >S <Z >Q <CZ', 'H E S Z Q Z'],
+    ['nothing if the statement is only described', '>PDH <1tT >BES <2CZ', 'S Z'],
+  ])('of PostgreSQL ends a request at a Flush, and its answer at %s', (_, dialogue, ends) => {
+    const framing = PROTOCOLS.postgres.createFraming();
+    const endsAt = (direction: string | undefined, type: string): boolean => {
+      const message = Buffer.from(`${type}\0\0\0\x06\0\0`, 'latin1');
+      return direction === '>' ? framing.sent(message, false).endsRequest : framing.received(message, false) === 'end';
+    };
+    expect(
+      dialogue
+        .split(' ')
+        .flatMap(([direction, ...types]) => types.filter((type) => endsAt(direction, type)))
+        .join(' '),
+    ).toBe(ends);
+  });
+
   it('of PostgreSQL expects one answer to a COPY that has two Syncs', () => {
     const framing = PROTOCOLS.postgres.createFraming();
     const message = (type: string) => Buffer.from(`${type}\0\0\0\x04`, 'latin1');
@@ -43,6 +63,42 @@ describe('a framing', () => {
       ['job', false],
     ]);
   });
+});
+
+describe('the steps of MySQL', () => {
+  const END = Buffer.from([0xfe, 0, 0, 2, 0]);
+  const okWith = (status: number): Buffer => Buffer.from([0, 1, 0, status, 0, 0, 0]);
+
+  function open() {
+    const reader = new StepReader('mysql', PROTOCOLS.mysql.port);
+    const ask = (payload: string, answer: Buffer) => {
+      reader.add('sent', encodePacket(0, Buffer.from(payload, 'latin1')));
+      return reader.add('received', encodePacket(1, answer));
+    };
+    const run = (sql: string, status: number) => ask(`\x03${sql}`, okWith(status)) && reader.take(requestOfSql(sql));
+    return { ask, run };
+  }
+
+  it('are in a transaction without BEGIN if the server says so', () => {
+    const { run } = open();
+    expect(run('INSERT INTO users VALUES (1)', 1)).toMatchObject({ isInTransaction: true });
+    expect(run('COMMIT', 0)).toMatchObject({ isInTransaction: false, writes: ['mysql users'], isEmpty: false });
+  });
+
+  it('go on after an option has been set', () => {
+    const { ask } = open();
+    ask('\x1b\0\0', END);
+    expect(ask('\x03DELETE FROM users', okWith(2))).toMatchObject([{ changedRows: 1 }]);
+  });
+});
+
+it.each([
+  ['INSERT INTO users (name, age) VALUES (1, 2)', 'INSERT INTO users (age, name) VALUES (2, 1)'],
+  ['UPDATE users SET name = 1, age = 2 WHERE id = 3', 'UPDATE users SET age = 2, name = 1 WHERE id = 3'],
+])('%s is the same step with its columns in another order', (sql, shuffled) => {
+  const [first, second, other] = [sql, shuffled, sql.replace('users', 'pets')].map((text) => withoutColumnOrder(requestOfSql(text)));
+  expect(first).toEqual(second);
+  expect(first).not.toEqual(other);
 });
 
 describe('housekeeping', () => {

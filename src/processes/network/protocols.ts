@@ -56,12 +56,18 @@ function splitter(headBytes: number, lengthOf: (head: Buffer) => number): Splitt
   return (data) => messages.add(data);
 }
 
-/** A request ends with Query, Sync or FunctionCall, and its answer with ReadyForQuery ("Message Flow" in the manual). */
+/**
+ * A request ends with Query, Sync or FunctionCall, and its answer with ReadyForQuery ("Message Flow" in the manual). Pipelines and cursors
+ * also end one with Execute and Flush, and its answer then ends with the result of that Execute.
+ */
 function postgresFraming(): Framing {
   const split = (): Splitter => splitter(5, (head) => 1 + head.readInt32BE(1));
   const requests = new PostgresRequests();
   let statements: Buffer[] = [];
-  let isLatestExtended = false;
+  /** The types of the messages that await an answer. It has at most one Flush. */
+  let open = '';
+  /** After an error, the server answers nothing up to the next Sync. */
+  let isSkipping = false;
   /** During a COPY that began with Execute, the server has ignored one Sync, and answers the next in its place. */
   let awaitsSecondSync = false;
   return {
@@ -70,15 +76,22 @@ function postgresFraming(): Framing {
     sent(message) {
       const type = String.fromCharCode(message[0] ?? 0);
       if ('QPB'.includes(type)) statements.push(message);
-      if (!'QSF'.includes(type)) return { endsRequest: false, request: null, isAnsweredAtOnce: false };
+      if (type === 'E' && !isSkipping) open += type;
+      if (!'QSF'.includes(type) && !(type === 'H' && /^[^H]*E$/.test(open)))
+        return { endsRequest: false, request: null, isAnsweredAtOnce: false };
       const [request, isRepeated] = [requests.read(Buffer.concat(statements)), awaitsSecondSync && type === 'S'];
-      [statements, isLatestExtended, awaitsSecondSync] = [[], type === 'S', false];
+      [statements, isSkipping, awaitsSecondSync] = [[], false, false];
+      if (!isRepeated) open += type;
       return { endsRequest: !isRepeated, request, isAnsweredAtOnce: true };
     },
     received(message) {
-      const type = String.fromCharCode(message[0] ?? 0);
-      if (type === 'G') awaitsSecondSync = isLatestExtended;
-      return type === 'Z' ? 'end' : 'GW'.includes(type) ? 'interim' : 'part';
+      const [type, before] = [String.fromCharCode(message[0] ?? 0), open];
+      if (type === 'G') awaitsSecondSync = /^EH?S/.test(open);
+      if ('CIs'.includes(type)) open = open.replace(/^EH?/, '');
+      if (type === 'E') open = open.replace(/^[EH]*/, '');
+      isSkipping ||= type === 'E' && open === '';
+      if (type === 'Z') open = open.replace(/^E*./, '');
+      return type === 'Z' || (before.includes('H') && !open.includes('H')) ? 'end' : 'GW'.includes(type) ? 'interim' : 'part';
     },
   };
 }

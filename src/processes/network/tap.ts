@@ -169,7 +169,11 @@ export class Tap implements StepControl {
 
   /** Resolves when the answer may go to the service, with false if it is lost. */
   async answer(link: Link, { owner, isLate }: Asked, content: StepContent & Pick<ServiceStep, 'source'>): Promise<boolean> {
-    if (isHousekeeping(content)) return true;
+    if (isHousekeeping(content)) {
+      // `SET autocommit = 1` commits.
+      if (!content.isInTransaction) link.transaction = undefined;
+      return true;
+    }
     if (isLate && content.kind !== 'begin') this.lateSteps.set(content.statement, content.text);
     if (content.kind === 'begin' && content.isInTransaction) {
       link.transaction = { begin: content };

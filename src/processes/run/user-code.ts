@@ -22,7 +22,7 @@ export interface UserContext {
   readonly callId?: string;
   /** A retry has to draw the same idempotency key. */
   readonly random?: Random;
-  /** A process that it starts would be outside the fence. */
+  /** A process that it starts, or native code that it loads, would be outside the fence. */
   readonly refusesProcesses?: boolean;
 }
 
@@ -77,6 +77,11 @@ function guardConnections(): void {
         throw new Error('it starts a process, which would be outside the fence; make that a step { command } of its own');
       return start(...args);
     });
+  intercept(process, 'dlopen', ({ refusesProcesses }, args, load) => {
+    if (refusesProcesses)
+      throw new Error('it loads native code, which would be outside the fence; make that a step { command } of its own');
+    return load(...args);
+  });
 }
 
 function labelRequests(): void {

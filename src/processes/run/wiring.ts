@@ -79,7 +79,8 @@ export class Wiring {
     const unknownNames = [...servicePorts].flatMap(([name, port]) =>
       port === options.port && ![instance.name, instance.service].includes(name) ? name : [],
     );
-    const keptFolders = program.services.map(({ command }) => command.cwd);
+    // Version managers such as fnm put their tools below /run.
+    const keptFolders = [...program.services.map(({ command }) => command.cwd), ...(process.env.PATH ?? '').split(':')];
     await machine.buildFence({
       hostname: instance.name,
       firstPid: 2000 * instance.id,

@@ -4,6 +4,7 @@ import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LightconeError } from '../../core/index.ts';
 import { findServer, type InstalledServer, isRoot, NOBODY, type ServerProgram } from '../../systems/index.ts';
+import { withoutNetwork } from '../fence/namespaces.ts';
 import type { Command, RealDatabase } from '../program.ts';
 import type { Keeper, KeptOptions, KeptProcess } from './server.ts';
 
@@ -42,12 +43,18 @@ export function createServerFolder(keeper: Keeper, name: string): string {
 }
 
 /** The environment is small by default, because variables such as `PGPORT` would change the server. */
-export type ServerProcessOptions = Partial<Pick<KeptOptions, 'env' | 'signal' | 'input'>>;
+export type ServerProcessOptions = Partial<Pick<KeptOptions, 'env' | 'signal' | 'input'>> & {
+  /** A migration can make the server itself connect to others, as with dblink. */
+  readonly isOffline?: boolean;
+};
 
-function spawnAsServerUser(keeper: Keeper, command: Command, options: ServerProcessOptions): KeptProcess {
+function spawnAsServerUser(keeper: Keeper, command: Command, { isOffline, ...options }: ServerProcessOptions): KeptProcess {
   // Without a valid locale, PostgreSQL refuses to start on macOS.
   const env = { PATH: '/usr/bin:/bin', TZ: 'UTC', LC_ALL: 'C', ...options.env };
-  return keeper.spawn(command, { ...options, env, user: isRoot() ? { uid: NOBODY, gid: NOBODY } : undefined });
+  const { words = [], changesUser = false } = isOffline ? withoutNetwork(NOBODY) : {};
+  const [file = '', ...args] = [...words, command.file, ...command.args];
+  const user = isRoot() && !changesUser ? { uid: NOBODY, gid: NOBODY } : undefined;
+  return keeper.spawn({ ...command, file, args }, { ...options, env, user });
 }
 
 /** The line of the output that most likely says why the process has failed. */

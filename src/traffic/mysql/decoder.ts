@@ -15,7 +15,9 @@ const capabilities = { noEndAfterColumns: 1 << 24, queryAttributes: 1 << 27 } as
 /** Among MariaDB's own capabilities. */
 const CACHES_COLUMNS = 1 << 4;
 const HAS_PARAMETER_COUNT = 8;
+const IN_TRANSACTION = 1;
 const MORE_RESULTS = 8;
+const HAS_CURSOR = 64;
 const UNSIGNED_COLUMN = 32;
 const DUPLICATE_ENTRY = 1062;
 const UNANSWERED: readonly unknown[] = [commands.quit, commands.longData, commands.closeStatement];
@@ -101,7 +103,7 @@ export class MysqlDecoder implements Decoder {
       const prepared = this.#prepared.get(payload.readUInt32LE(1)) ?? { sql: 'EXECUTE', parameterTypes: [], columns: [] };
       statement = execution(prepared.sql, this.#parameters(payload, prepared));
       this.#expect(this.#results(statement, prepared));
-    } else if (!UNANSWERED.includes(command)) this.#expect(this.#otherAnswer());
+    } else if (!UNANSWERED.includes(command)) this.#expect(this.#otherAnswer(command));
     return statement;
   }
 
@@ -126,17 +128,18 @@ export class MysqlDecoder implements Decoder {
     return binaryValues(fields, nulls, 0, prepared.parameterTypes);
   }
 
-  *#otherAnswer(): Answer {
-    // A change of the user is a new login, which takes several packets.
-    for (let [mark] = yield; mark !== marks.ok && mark !== marks.error; ) [mark] = yield;
+  /** A change of the user is a new login, and two commands are answered with lists. All other answers have one packet. */
+  *#otherAnswer(command: number | undefined): Answer {
+    const isList = command === commands.fetch || command === commands.listFields;
+    const last = command === commands.changeUser ? marks.ok : isList ? marks.end : undefined;
+    for (let [mark] = yield; last !== undefined && mark !== last && mark !== marks.error; ) [mark] = yield;
     return [];
   }
 
-  *#columns(count: number, areSent = true): Generator<undefined, readonly Column[], Buffer> {
+  *#columns(count: number, areSent = true): Generator<undefined, { columns: readonly Column[]; end?: Buffer }, Buffer> {
     const columns: Column[] = [];
     while (areSent && columns.length < count) columns.push(columnOf(yield));
-    if (count > 0 && !this.#has(capabilities.noEndAfterColumns)) yield;
-    return columns;
+    return count > 0 && !this.#has(capabilities.noEndAfterColumns) ? { columns, end: yield } : { columns };
   }
 
   *#preparation(prepared: Prepared): Answer {
@@ -144,7 +147,7 @@ export class MysqlDecoder implements Decoder {
     if (head[0] === marks.error) return fail(execution(prepared.sql), head);
     this.#prepared.set(head.readUInt32LE(1), prepared);
     yield* this.#columns(head.readUInt16LE(7));
-    prepared.columns = yield* this.#columns(head.readUInt16LE(5));
+    prepared.columns = (yield* this.#columns(head.readUInt16LE(5))).columns;
     return [];
   }
 
@@ -158,6 +161,7 @@ export class MysqlDecoder implements Decoder {
       const end = head[0] === marks.ok ? head : yield* this.#rows(statement, prepared, new Fields(head));
       if (end[0] === marks.error) return fail(statement, end);
       status = end[0] === marks.end && !this.#has(capabilities.noEndAfterColumns) ? end.readUInt16LE(3) : readOk(end).status;
+      statement.exchange.isInTransaction = (status & IN_TRANSACTION) !== 0;
       const isCounted = /^(insert|update|delete|replace)\b/i.test(statement.exchange.text);
       if (end === head) statement.complete({ names: [], count: isCounted ? readOk(end).changed : undefined, changesRows: true });
     }
@@ -168,11 +172,12 @@ export class MysqlDecoder implements Decoder {
   *#rows(statement: SqlExecution, prepared: Prepared | null, head: Fields): Generator<undefined, Buffer, Buffer> {
     const count = head.count();
     const areSent = !this.#cachesColumns || head.number(1) === 1;
-    const sent = yield* this.#columns(count, areSent);
+    const { columns: sent, end } = yield* this.#columns(count, areSent);
     if (prepared !== null && areSent) prepared.columns = sent;
     const columns = prepared?.columns ?? sent;
     const types = columns.map(({ type }) => type);
-    for (let row = yield; ; row = yield) {
+    // The rows of a cursor come only when the client fetches them.
+    for (let row = end !== undefined && end.readUInt16LE(3) & HAS_CURSOR ? end : yield; ; row = yield) {
       // A row begins with the mark of the end only if its first value has 16 MB.
       if (row[0] === marks.error || (row[0] === marks.end && row.length < 0xff_ff_ff)) {
         statement.complete({ names: columns.map(({ name }) => name), count: statement.rowCount, changesRows: false });

@@ -5,11 +5,13 @@ export const commands = {
   quit: 0x01,
   useDatabase: 0x02,
   query: 0x03,
+  listFields: 0x04,
   changeUser: 0x11,
   prepare: 0x16,
   execute: 0x17,
   longData: 0x18,
   closeStatement: 0x19,
+  fetch: 0x1c,
 } as const;
 /** The first byte of an answer. */
 export const marks = { ok: 0x00, null: 0xfb, end: 0xfe, error: 0xff } as const;

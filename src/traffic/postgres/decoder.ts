@@ -55,7 +55,7 @@ class Execution {
 
 /** A message of the client that the server has yet to answer. */
 type Expected =
-  | { readonly type: 'Q' | 'E'; readonly execution: Execution }
+  | { readonly type: 'Q' | 'E'; readonly execution: Execution; isFlushed?: true }
   | { readonly type: 'P' | 'D'; readonly prepared: Prepared }
   | { readonly type: 'S' };
 
@@ -116,6 +116,8 @@ export class PostgresDecoder implements Decoder {
       const name = first.slice(1);
       return { type, prepared: first.startsWith('S') ? this.#statement(name) : (this.#portals.get(name)?.prepared ?? prepare('')) };
     } else if (type === 'E') return { type, execution: this.#portals.get(first) ?? new Execution(prepare(`FETCH ${first}`)) };
+    const latest = this.#expected.at(-1);
+    if (type === 'H' && latest?.type === 'E') latest.isFlushed = true;
     return type === 'S' ? { type } : null;
   }
 
@@ -129,7 +131,7 @@ export class PostgresDecoder implements Decoder {
     return [...ended];
   }
 
-  /** Clients hand a result over at ReadyForQuery, and an error either there or at once. Both count as an end. */
+  /** Clients hand a result over at ReadyForQuery or after their Flush, and an error either there or at once. Both count as an end. */
   #answer({ type, body }: Message): readonly Execution[] {
     const [head] = this.#expected;
     if (head === undefined) return [];
@@ -149,6 +151,7 @@ export class PostgresDecoder implements Decoder {
       if (head.type === 'Q') return [];
       this.#expected.shift();
       this.#unsynced.push(execution);
+      if (head.isFlushed) return this.#unsynced.splice(0);
     }
     return [];
   }

@@ -56,7 +56,11 @@ export async function openTemporaryCluster(database: RealDatabase, keeper: Keepe
     const probe = (): Promise<void> => administer(async () => {});
     // On SIGQUIT the server ends its children, which have sessions of their own, and removes its System V segment.
     server = await startOnEmptyCluster(keeper, binary, data, () =>
-      startServer(keeper, postgresProgram.title, { file: binary, args, cwd: folder }, probe, { signal: 'SIGQUIT' }),
+      startServer(keeper, postgresProgram.title, { file: binary, args, cwd: folder }, probe, {
+        signal: 'SIGQUIT',
+        isOffline: true,
+        env: { PGHOST: folder },
+      }),
     );
   }
 
