@@ -151,6 +151,7 @@ export class Comparison {
     const neverRepeated = [...failures].filter(([operation]) => this.#program.atLeastOnce.includes(operation)).map(describeFailure);
     const hasRaces = comparesRaces(this.#program);
     const { refusedElsewhere } = this.#knowledge.outcomes.preparedRuns;
+    const reported = new Set(this.#findings.all.flatMap(({ name, aliases = [] }) => [name, ...aliases]));
     const isComplete = left.length === 0 && this.#request.only === undefined;
     return {
       findings: this.#findings.all,
@@ -170,6 +171,7 @@ export class Comparison {
           ([needed, labels]) => `${listLabels(labels)} ${ABILITY_WORDS[needed]}, which this runner cannot arrange`,
         ),
         ...this.#examiner.limits,
+        ...[...this.#examiner.unconfirmed].flatMap(([name, why]) => (reported.has(name) ? [] : `${name}, ${why}`)),
         ...(this.#survey.isCostly ? [FEWER_CASES] : []),
         ...[...profiles.values()].flatMap(({ untriedChoices }) => untriedChoices ?? []),
         ...(abilities.includes('skip-time') ? [] : [`work that begins more than ${timing.longWaitMs / 1000} s after an answer`]),

@@ -52,12 +52,16 @@ export function* verdictOf(knowledge: Knowledge, trial: Trial, needsFreshRuns = 
 const REPEATS = 4;
 const FRESH_TRIES = 2;
 
+const resultsOf = ({ outcome }: Trial): string => outcome.answers.map(({ status }) => status).join();
+
 const hasFurtherCall = (objection: Objection): boolean =>
   objection.kind === 'effects' && objection.difference.extra.some(({ fact }) => fact.kind === 'called');
 
 export class Examiner {
   /** In real time: what was seen, but could not be followed up. */
   readonly limits = new Set<string>();
+  /** In real time: why a difference is no finding, by its name. Another experiment may still confirm that name. */
+  readonly unconfirmed = new Map<string, string>();
   /** In real time: the operations whose damage after an interruption has been mended within the longest wait. */
   readonly #mendedLate = new Set<string>();
   readonly #knowledge: Knowledge;
@@ -97,6 +101,7 @@ export class Examiner {
         this.limits.add(`whether ${label} mends every interruption, as it has mended the first within ${recoveryMs / 1000} s`);
         return [];
       }
+      if (yield* this.#staysTheSame(suspicion.trial, each)) continue;
       const { outcome, verdict } = yield* this.judge(each);
       if (this.#knowledge.outcomes.hasLostLogin(outcome)) return null;
       if (verdict.some(lasts) || hasMissedAim(each, outcome)) continue;
@@ -104,6 +109,14 @@ export class Examiner {
       return verdict;
     }
     return [suspicion];
+  }
+
+  /** In real time, a longer wait that changes nothing is not worth serial runs with that wait. */
+  *#staysTheSame(trial: Trial, experiment: Experiment): Work<boolean> {
+    const { isRealTime, outcomes, effects } = this.#knowledge;
+    if (isRealTime !== true) return false;
+    const later = { experiment, outcome: yield* outcomes.of(experiment) };
+    return resultsOf(later) === resultsOf(trial) && isEmpty(effects.differenceOf(later, trial, { excuses: new Excuses(() => false) }));
   }
 
   /** Null if the objection does not come again. */
@@ -119,17 +132,17 @@ export class Examiner {
       if (again !== undefined) [seen, latest] = [seen + 1, again];
     }
     if (seen > 1 && (yield* this.#differsBetweenSerialRuns(latest))) {
-      this.limits.add(`${nameOf(latest)}, because serial runs also differ from each other there; \`ignore\` the fields that vary`);
+      this.unconfirmed.set(nameOf(latest), 'because serial runs also differ from each other there; `ignore` the fields that vary');
       return null;
     }
     // A line to review is not worth a start.
     if (seen > 1 && suspicion.excuse !== undefined) return { objection: latest, runId: undefined, repeats: { seen, tried } };
     while (seen > 1 && tried++ < REPEATS + FRESH_TRIES) {
-      const confirmation = yield* this.#confirmOnFreshProcesses(latest);
+      const confirmation = yield* this.#confirmOnFreshProcesses(latest, tried === REPEATS + FRESH_TRIES);
       if (confirmation !== null) return { ...confirmation, repeats: { seen: seen + 1, tried } };
     }
     const how = seen === 1 ? `once, but not in ${REPEATS - 1} further runs` : `${seen} times, but not on newly started processes`;
-    if (suspicion.excuse === undefined) this.limits.add(`${nameOf(suspicion)}, which was seen ${how}`);
+    if (suspicion.excuse === undefined) this.unconfirmed.set(nameOf(suspicion), `which was seen ${how}`);
     return null;
   }
 
@@ -155,14 +168,16 @@ export class Examiner {
     return true;
   }
 
-  *#confirmOnFreshProcesses(suspicion: Objection): Work<Confirmation | null> {
+  /** With `warmsUp`, the processes first serve the serial run, because first requests may take further steps, such as loading settings. */
+  *#confirmOnFreshProcesses(suspicion: Objection, warmsUp = false): Work<Confirmation | null> {
     const { outcomes, effects } = this.#knowledge;
     const { experiment } = suspicion.trial;
-    const { outcome, runId } = yield* outcomes.run(experiment, 'own');
+    const isWarm = warmsUp && !outcomes.needsFreshProcesses(experiment);
+    if (isWarm) yield* outcomes.run(suspicion.order.experiment, 'fresh');
+    const { outcome, runId } = yield* outcomes.run(experiment, isWarm ? 'any' : 'own');
     if (hasMissedAim(experiment, outcome)) return null;
     // If the nearest serial run is the same on fresh processes, the others need not be made again.
     const order: Trial = { ...suspicion.order, outcome: yield* outcomes.of(suspicion.order.experiment, true) };
-    const resultsOf = (trial: Trial): string => trial.outcome.answers.map(({ status }) => status).join();
     const isReliable = isEmpty(effects.differenceOf(order, suspicion.order)) && resultsOf(order) === resultsOf(suspicion.order);
     const verdict = yield* verdictOf(this.#knowledge, { experiment, outcome }, !isReliable);
     const objection = verdict.find(({ excuse }) => excuse === suspicion.excuse) ?? verdict[0];

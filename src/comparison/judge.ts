@@ -286,9 +286,14 @@ export class Judge {
       const isLost = objection.kind === 'effects' && (isOverwritten || losesAmount(objection.difference));
       return isLost && trial.outcome.answers.every(({ ok }) => ok);
     };
+    const callsMore = (): boolean => {
+      const objection = this.#objection();
+      const countIn = (lines: readonly Line[]): number => lines.filter(({ fact }) => fact.kind === 'called').length;
+      return objection.kind === 'effects' && countIn(objection.difference.extra) > countIn(objection.difference.missing);
+    };
     if (hasBackgroundWork) this.#isRacy = (order) => hasOverlappingJobs(order, solos);
     const byGuess = (): Trial | undefined =>
-      this.#racyMatch !== undefined && !losesUpdate() && this.#excuses.allows('overlapping-jobs')
+      this.#racyMatch !== undefined && !losesUpdate() && !callsMore() && this.#excuses.allows('overlapping-jobs')
         ? this.#explainBy(this.#racyMatch)
         : undefined;
     const match = (yield* this.#try(whole)) ?? (yield* this.#try(retimed)) ?? byGuess();

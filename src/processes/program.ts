@@ -95,7 +95,7 @@ export interface RealProgram {
   readonly hosts: ReadonlyMap<string, Stub>;
   /** Answers for the origins that `hosts` lacks. Absent: calls to these fail. */
   readonly anyHost?: Stub | undefined;
-  /** The mail servers that the definition names, besides those on the usual ports. */
+  /** The mail servers that the definition and the settings name, besides those on the usual ports. */
   readonly mailHosts: readonly (Endpoint & { readonly stub: Stub | null })[];
   readonly state?: (() => unknown) | undefined;
   /** These get the contexts that `defineProgram` documents. */

@@ -45,7 +45,11 @@ else require('node:http').createServer(async (request, response) => {
 describe.skipIf(whyNoFence() !== null)('the fence', () => {
   it("leads the project's own addresses to the temporary servers, and all others nowhere", async () => {
     const [database, other] = [await openDecoy(0), await openDecoy(0)];
-    const folder = writeProject({ 'server.cjs': PROBE, 'schema.sql': STOCK, '.env': `DB_HOST=127.0.0.1\nDB_PORT=${database.port}\n` });
+    const folder = writeProject({
+      'server.cjs': PROBE,
+      'schema.sql': STOCK,
+      '.env': `DB_HOST=127.0.0.1\nDB_PORT=${database.port}\nEMAIL_HOST=localhost\nEMAIL_PORT=4025\n`,
+    });
     const sockets = [await openDecoy(join(folder, '.s.PGSQL.5432')), await openDecoy(join(folder, 'other.sock'))];
     const settings = { host: '127.0.0.1', port: database.port };
     const program = programIn(folder, {
@@ -68,6 +72,7 @@ describe.skipIf(whyNoFence() !== null)('the fence', () => {
         stub: await ask('https', 'https://payments.example/charges'),
         unknownHost: await ask('https', 'https://unknown.example/'),
         mail: await ask('mail', { host: 'smtp.example', port: 587, requireTLS: true, auth: { user: 'a', pass: 'b' } }),
+        mailOfSettings: await ask('mail', { host: 'localhost', port: 4025 }),
         subjects: mail.map(({ subject }) => subject),
         fromTest: await once(connect(other.port, '127.0.0.1'), 'connect').catch((error) => error.code),
       };
@@ -84,7 +89,8 @@ describe.skipIf(whyNoFence() !== null)('the fence', () => {
         stub: 201,
         unknownHost: 'ECONNRESET',
         mail: 'sent',
-        subjects: ['Hello'],
+        mailOfSettings: 'sent',
+        subjects: ['Hello', 'Hello'],
         fromTest: 'ENETUNREACH',
       },
     });

@@ -55,6 +55,12 @@ await sql('UPDATE stock SET amount = amount - 1');`;
     );
   });
 
+  it('a server error is explained by what the service printed', async () => {
+    const { gaps, notTested } = await search(shopWith(service("console.error('TypeError: no price'); response.writeHead(500);")));
+    expect(gaps).toEqual([expect.stringContaining('nothing was compared')]);
+    expect(notTested).toContain('what follows the error that the service printed for buy: TypeError: no price');
+  });
+
   it('a service that cannot start is named with its error', async () => {
     await expect(search(shopWith("throw new RangeError('no licence')"))).rejects.toMatchObject({
       code: 'LC_USAGE',

@@ -440,3 +440,9 @@ it('two writers may be shown the same newest revision, but not get the same revi
   expect(judge(getting((id) => ({ _links: { revision: { id } } })))).toEqual(['newer-answer']);
   expect(judge(getting((id) => ({ revision: { id } })))).toEqual(['wrong answer']);
 });
+
+it('jobs that overlap are no excuse for a further outside call', () => {
+  const { actual, ...serial } = withJobs(call('POST', '/mails'), call('POST', '/mails'), call('POST', '/mails'));
+  const sendingTwice = { ...actual, effects: [call('POST', '/mails'), ...(actual.effects ?? [])] };
+  expect(judge({ ...serial, late: sendingTwice, actual: sendingTwice })).toEqual(['wrong effects']);
+});

@@ -86,12 +86,11 @@ export class ProcessView {
     return Array.from(text.matchAll(LISTEN), ([, host = '', port = '']) => ({ host: hostOf(host), port: Number.parseInt(port, 16) }));
   }
 
-  /** How many connections of TCP have been refused. */
-  get refusedCount(): number {
-    const [names = [], values = []] = Array.from(readText(`/proc/${this.#pid}/net/snmp`)?.matchAll(/^Tcp: .*/gm) ?? [], ([line]) =>
-      line.split(' '),
-    );
-    return Number(values[names.indexOf('AttemptFails')] ?? 0);
+  /** A counter of the namespace: the connections that were refused, or the segments that were sent. */
+  countOfTcp(name: 'AttemptFails' | 'OutSegs'): number {
+    const lines = readText(`/proc/${this.#pid}/net/snmp`)?.match(/^Tcp: .*/gm) ?? [];
+    const [names = [], values = []] = lines.map((line) => line.split(' '));
+    return Number(values[names.indexOf(name)] ?? 0);
   }
 
   close(): void {

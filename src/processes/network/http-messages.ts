@@ -20,7 +20,7 @@ export interface HttpResponse {
 }
 
 export interface HttpTarget {
-  readonly serving: Set<Owner>;
+  readonly serving: Map<Owner, number>;
   connect(): Promise<Socket>;
 }
 
@@ -57,7 +57,7 @@ export const textOfRequest = ({ method, path, headers, body }: HttpRequest): str
 export async function sendTo(target: HttpTarget, message: HttpRequest, owner: Owner): Promise<HttpResponse | null> {
   const { method, path, body } = message;
   const headers = { ...message.headers, connection: 'close', ...(body.length > 0 && { 'content-length': String(body.length) }) };
-  target.serving.add(owner);
+  target.serving.set(owner, performance.now());
   try {
     const socket = await target.connect();
     const incoming = await new Promise<IncomingMessage>((resolve, reject) => {

@@ -45,6 +45,22 @@ describe('a framing', () => {
     ).toBe(ends);
   });
 
+  it('of MySQL knows a statement that was prepared before another', () => {
+    const framing = PROTOCOLS.mysql.createFraming();
+    for (const [i, sql] of ['DELETE FROM users', 'SELECT name FROM pets'].entries()) {
+      framing.sent(encodePacket(0, Buffer.from(`\x16${sql}`)), false);
+      framing.received(encodePacket(1, Buffer.from([0, i + 1, ...Buffer.alloc(10)])), false);
+    }
+    expect(framing.sent(encodePacket(0, Buffer.from([0x17, 1, 0, 0, 0])), true).request?.statement).toBe('DELETE FROM users');
+  });
+
+  it('of Redis names a transaction by its first command', () => {
+    const { sent } = PROTOCOLS.redis.createFraming();
+    const commands = [['MULTI'], ['INCR', 'stock'], ['DEL', 'cart'], ['EXEC'], ['GET', 'stock']];
+    const statements = commands.flatMap((words) => sent(Buffer.from(encodeRedis(words)), true).request?.statement ?? []);
+    expect(statements).toEqual(['EXEC INCR stock', 'GET stock']);
+  });
+
   it('of PostgreSQL expects one answer to a COPY that has two Syncs', () => {
     const framing = PROTOCOLS.postgres.createFraming();
     const message = (type: string) => Buffer.from(`${type}\0\0\0\x04`, 'latin1');

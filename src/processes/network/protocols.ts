@@ -110,7 +110,10 @@ function mysqlFraming(): Framing {
       request: requests.read(message),
       isAnsweredAtOnce: beginsExchange || (message[3] === 0 && !UNANSWERED_COMMANDS.includes(message[4])),
     }),
-    received: (message, endsExchange) => (endsExchange ? 'end' : message[3] === 1 && message[4] === REQUEST_FOR_FILE ? 'interim' : 'part'),
+    received(message, endsExchange) {
+      if (message[3] === 1) requests.noteAnswer(message.subarray(4));
+      return endsExchange ? 'end' : message[3] === 1 && message[4] === REQUEST_FOR_FILE ? 'interim' : 'part';
+    },
   };
 }
 
@@ -127,17 +130,22 @@ function redisSplitter(): Splitter {
   };
 }
 
-/** TCP joins commands by chance, so each is a step of its own. A transaction is one step, its EXEC. */
+/** TCP joins commands by chance, so each is a step of its own. A transaction is one step: its EXEC, named with its first command. */
 function redisFraming(): Framing {
-  let isQueueing = false;
+  /** The commands since MULTI. Null outside a transaction. */
+  let queued: string[] | null = null;
   return {
     fromClient: redisSplitter(),
     fromServer: redisSplitter(),
     sent(message) {
       const request = redisRequests.read(message);
-      isQueueing = request?.kind === 'begin' || (isQueueing && !/^(EXEC|DISCARD|RESET)$/.test(request?.statement ?? ''));
-      const mayBlock = !isQueueing && /^(B[LRZ]|XREAD|WAIT)/.test(request?.statement ?? '');
-      return { endsRequest: true, request: isQueueing ? null : request, isAnsweredAtOnce: !mayBlock };
+      const { statement = '' } = request ?? {};
+      if (queued === null && request?.kind !== 'begin')
+        return { endsRequest: true, request, isAnsweredAtOnce: !/^(B[LRZ]|XREAD|WAIT)/.test(statement) };
+      const [, first = ''] = queued ?? [];
+      queued = /^(EXEC|DISCARD|RESET)$/.test(statement) ? null : [...(queued ?? []), statement].slice(0, 2);
+      const named = request && { ...request, statement: `${statement} ${first}`.trim() };
+      return { endsRequest: true, request: queued === null ? named : null, isAnsweredAtOnce: true };
     },
     received: (_, endsExchange) => (endsExchange ? 'end' : 'interim'),
   };

@@ -2,7 +2,7 @@
  * Sees each statement and outside call of the services, says whose it is, and holds or breaks the step that is aimed at.
  *
  * No statement names its request. But only one call moves at a time, and each instance has listeners of its own. So a statement belongs
- * to a request that its instance is serving, unless the service also sends it when idle. All others are background work.
+ * to a request that its instance is serving, unless `Routine` takes it for a poll. All others are background work.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Aim, type ServiceStep, type StepContent, type StepControl, signaturesOf, unansweredStep } from '../../experiments/index.ts';
@@ -19,10 +19,12 @@ export interface Owner {
 export interface TappedInstance {
   readonly id: number;
   readonly service: string;
-  /** The requests that it is serving, the oldest first. */
-  readonly serving: ReadonlySet<Owner>;
+  /** The requests that it is serving, the oldest first, each with the time of its arrival. */
+  readonly serving: ReadonlyMap<Owner, number>;
   /** It has served a request or taken a step since its start, so its memory may hold something of that. */
   isUsed: boolean;
+  /** The signatures of its background writes since its start. */
+  readonly backgroundWrites: Set<string>;
   readonly sources: Sources;
   kill(): void;
 }
@@ -75,6 +77,8 @@ export class Tap implements StepControl {
   readonly unreadable = new Set<string>();
   readonly links = new Set<Link>();
   readonly #occurrences = new Map<string, number>();
+  /** Those that have sent a statement since `beginPhase`. */
+  readonly #operations = new Set<string>();
   readonly #held: (() => void)[] = [];
   readonly #heldOwners = new Set<Owner | null>();
   #paused: (() => void)[] | null = null;
@@ -100,6 +104,8 @@ export class Tap implements StepControl {
   beginPhase(): void {
     this.steps = [];
     this.#occurrences.clear();
+    this.routine.beginPhase(this.#operations);
+    this.#operations.clear();
     this.#armed = null;
     this.#startMs = performance.now();
   }
@@ -141,9 +147,12 @@ export class Tap implements StepControl {
 
   #ownerOf({ instance, transaction }: Link, { statement }: ServiceRequest): Owner | null {
     if (transaction?.owner !== undefined) return transaction.owner;
-    if (this.routine.hasStatement(instance.service, statement)) return null;
-    const serving = [...instance.serving];
-    return serving.findLast((owner) => !this.#heldOwners.has(owner)) ?? serving.at(-1) ?? null;
+    const serving = [...instance.serving.keys()];
+    const moving = serving.findLast((owner) => !this.#heldOwners.has(owner));
+    if (!this.routine.hasStatement(instance.service, statement)) return moving ?? serving.at(-1) ?? null;
+    if (moving?.operation === undefined) return null;
+    const servedMs = performance.now() - (instance.serving.get(moving) as number);
+    return this.routine.isAlsoOf(moving.operation, instance.service, statement, servedMs) ? moving : null;
   }
 
   /** Resolves when the request may go to its peer. */
@@ -152,6 +161,7 @@ export class Tap implements StepControl {
     const owner = this.#ownerOf(link, request);
     const isBackground = owner === null;
     link.isForRequest = !isBackground;
+    if (owner?.operation !== undefined) this.#operations.add(owner.operation);
     const paused = link.transaction === undefined ? this.#paused : null;
     const isLate =
       this.#paused !== null &&
@@ -198,6 +208,7 @@ export class Tap implements StepControl {
     const step = { ...content, node: instance.id, signature, idleSignature, occurrence, isBackground, atUs, operation: owner?.operation };
     this.routine.note(instance.service, statement, step, opensWork);
     instance.isUsed ||= !this.isStarting && !this.routine.hasStep(step);
+    if (isBackground && step.writes.length > 0) instance.backgroundWrites.add(idleSignature);
     this.steps.push(step);
     return step;
   }

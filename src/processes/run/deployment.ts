@@ -1,13 +1,16 @@
 /** All that runs for one search: the database servers, and the instances with their fences and listeners. */
 import { once } from 'node:events';
-import { mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync, rmSync, statfsSync } from 'node:fs';
 import { type AddressInfo, createServer, type Server } from 'node:net';
-import { join } from 'node:path';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
 import { LightconeError } from '../../core/index.ts';
 import type { Crash } from '../../experiments/index.ts';
+import { isRoot } from '../../systems/index.ts';
 import { LOOPBACK } from '../fence/machine.ts';
 import { whyNoFence } from '../fence/namespaces.ts';
 import { OuterSockets, serverSocketsBelow } from '../fence/outer-sockets.ts';
+import type { ProcessView } from '../fence/process-view.ts';
 import { startKeeper } from '../keeper/keeper.ts';
 import { Authority } from '../network/certificates.ts';
 import { passThrough } from '../network/database-proxy.ts';
@@ -25,6 +28,7 @@ import { admit, portOfOrigin, portsOf, Wiring, type WiringParts } from './wiring
 
 /** How often the user's system is searched for new Unix sockets. */
 const SOCKET_WATCH_MS = 100;
+const LEAST_FREE_BYTES = 1 << 20;
 
 export interface DeploymentParts {
   readonly program: RealProgram;
@@ -64,6 +68,16 @@ export class Deployment {
   /** The instances that clients ask. */
   get fronts(): readonly Instance[] {
     return this.instances.filter(({ options }) => options.definition === this.#frontService);
+  }
+
+  /** Of all fences. Without them it is 0. */
+  countOfTcp(name: Parameters<ProcessView['countOfTcp']>[0]): number {
+    return this.instances.reduce((sum, { machine }) => sum + (machine.view?.countOfTcp(name) ?? 0), 0);
+  }
+
+  get isDiskFull(): boolean {
+    const { bavail, bsize } = statfsSync(this.#keeper?.folder ?? tmpdir());
+    return bavail * bsize < LEAST_FREE_BYTES;
   }
 
   get #frontService(): RealProgram['services'][number] | undefined {
@@ -192,7 +206,10 @@ export class Deployment {
       mail,
       isFenced: this.#parts.isFenced,
     };
-    return withOutsideCalls(launch.environment(place), this.#trustFiles, proxy);
+    const env = launch.environment(place);
+    // A killed process leaves its temporary files. But workers that give up root could not enter Lightcone's folder.
+    const isMoved = place.isFenced && !isRoot() && env.TMPDIR === process.env.TMPDIR;
+    return withOutsideCalls({ ...env, ...(isMoved && { TMPDIR: dirname(instance.options.folder) }) }, this.#trustFiles, proxy);
   }
 
   /** Starts those of the instances that are down. Rejects with LC_USAGE. */

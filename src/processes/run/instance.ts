@@ -51,7 +51,8 @@ export class Instance implements TappedInstance, HttpTarget {
   readonly machine: Machine;
   readonly output: Output;
   readonly sources: Sources;
-  readonly serving = new Set<Owner>();
+  readonly serving = new Map<Owner, number>();
+  readonly backgroundWrites = new Set<string>();
   /** The ports at which Lightcone listens in its fence. */
   readonly takenPorts = new Set<number>();
   /** Null until it has listened. */
@@ -113,6 +114,7 @@ export class Instance implements TappedInstance, HttpTarget {
     const life: { ending?: number | string; isReady?: boolean } = {};
     this.#life = life;
     this.isUsed = false;
+    this.backgroundWrites.clear();
     this.output.take();
     void this.machine.run(this.options.definition.command, this.sources.withPreload(env), this.output.path).then((ending) => {
       life.ending = ending;

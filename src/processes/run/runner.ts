@@ -11,6 +11,7 @@ import {
   type Timing,
   type Work,
 } from '../../experiments/index.ts';
+import type { Instance } from './instance.ts';
 import type { Session } from './session.ts';
 import { type Observations, RealStage } from './stage.ts';
 
@@ -25,6 +26,7 @@ const TWIN_SHIFT_MS = 1000;
 const LOGIN_MARGIN_MS = 10_000;
 
 const LINGER_MS = 200;
+const LONGEST_SILENT_START_MS = 3000;
 
 const keyOfTwins = ({ prefix, calls, schedule }: Experiment): string =>
   JSON.stringify([[prefix, calls].map((list) => list.map(({ operation, id }) => [operation, id])), schedule]);
@@ -51,11 +53,16 @@ export class RealRunner implements Runner {
   #hasRestarted = false;
   #keepsLoginsInMemory = false;
   #isCarryingOut = false;
+  /** The signatures of what each instance wrote by itself before the first experiment. */
+  #writesOfStart: readonly (readonly [Instance, string])[];
 
   /** `startMs` is the date before `setup`. */
   constructor(session: Session, startMs: number) {
     const { program, deployment, waiting } = session;
     this.#session = session;
+    this.#writesOfStart = deployment.instances.flatMap((instance) =>
+      [...instance.backgroundWrites].map((signature) => [instance, signature] as const),
+    );
     this.instanceNames = deployment.instances.map(({ name }) => name);
     this.frontCount = deployment.fronts.length;
     this.hasSeveralInstances = program.services.some(({ instances }) => instances.length > 1);
@@ -115,8 +122,22 @@ export class RealRunner implements Runner {
     }
   }
 
+  /** What a service writes as it starts is no effect of a call. A worker may be silent for a moment before it has written all of that. */
+  async #awaitWritesOfStart(): Promise<void> {
+    const { waiting, contents, deployment } = this.#session;
+    const hasCome = ([instance, signature]: readonly [Instance, string]): boolean => instance.backgroundWrites.has(signature);
+    deployment.tap.isStarting = true;
+    await waiting.until(() => this.#writesOfStart.every(hasCome), LONGEST_SILENT_START_MS);
+    await waiting.rest();
+    deployment.tap.isStarting = false;
+    // The others were jobs of `prepare`.
+    this.#writesOfStart = this.#writesOfStart.filter(hasCome);
+    await contents?.takeChanges();
+  }
+
   async #renew(): Promise<void> {
     await this.#session.renew();
+    await this.#awaitWritesOfStart();
     [this.#isFresh, this.#needsRestart, this.#hasRestarted] = [true, false, false];
   }
 
@@ -126,8 +147,7 @@ export class RealRunner implements Runner {
     await Promise.all(instances.filter(({ isUsed }) => isUsed).map((instance) => instance.stop().then(() => instance.restoreData())));
     if (!(await session.restore())) return false;
     await session.start();
-    // What a service writes as it starts is no effect of a call.
-    await session.contents?.takeChanges();
+    await this.#awaitWritesOfStart();
     [this.#isFresh, this.#needsRestart, this.#hasRestarted] = [true, false, true];
     return true;
   }

@@ -108,13 +108,17 @@ export class Waiting {
     const [{ tap }, { quietMs }] = [this.#deployment, this];
     const endMs = performance.now() + quietMs + LONGEST_UNREST_MS;
     let alwaysBusy: readonly string[] | null = null;
-    for (let idleMs = 0; idleMs < quietMs; ) {
+    for (let idleMs = 0, segments = -1; idleMs < quietMs; ) {
       const { activity } = tap.routine;
       const passedMs = await this.#tick(1);
       const busy = this.#busyThreads();
       alwaysBusy = (alwaysBusy ?? busy).filter((thread) => busy.includes(thread));
       const isAwaiting = tap.awaitingLinks.length > 0 && !(tap.heldCount > 0 && (await this.#waitsForLocks()));
-      idleMs = busy.length > 0 || isAwaiting || tap.routine.activity !== activity ? 0 : idleMs + Math.max(1, passedMs);
+      const isActive = busy.length > 0 || isAwaiting || tap.routine.activity !== activity;
+      // In a handshake or a dialogue of SMTP, the service waits for Lightcone each time that Lightcone looks.
+      const earlierSegments = segments;
+      segments = isActive ? -1 : this.#deployment.countOfTcp('OutSegs');
+      idleMs = isActive ? 0 : (segments === earlierSegments ? idleMs : 0) + Math.min(quietMs - 1, Math.max(1, passedMs));
       if (performance.now() < endMs) continue;
       this.restlessCount += Number(!tap.isStarting);
       for (const thread of alwaysBusy) this.#spinning.add(thread);

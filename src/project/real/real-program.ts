@@ -178,15 +178,15 @@ function planInstances(services: readonly Service[], { nodes, isFenced = true }:
 }
 
 /** The fields that real processes take as the simulator does. */
-function clientsAndStubsOf(program: CheckedOperations): Omit<RealProgram, 'services' | 'databases' | 'setup'> {
+function clientsAndStubsOf(program: CheckedOperations, found: readonly Address[]): Omit<RealProgram, 'services' | 'databases' | 'setup'> {
   const { name, state, prepare, operations, check, timeoutMs, settleMs, allowUncaught, atLeastOnce, ignore, accept } = program;
   return {
     name,
     hosts: new Map((program.checkedHosts ?? []).map(({ origin, stub }) => [origin, stub as Stub])),
-    mailHosts: (program.mailHosts ?? []).map(({ address, stub }) => ({
-      ...(parseAddress(address) as Endpoint),
-      stub: stub as Stub | null,
-    })),
+    mailHosts: [
+      ...(program.mailHosts ?? []).map(({ address, stub }) => ({ ...(parseAddress(address) as Endpoint), stub: stub as Stub | null })),
+      ...found.flatMap(({ kind, host = 'localhost', port }) => (kind === 'mail' && port !== undefined ? { host, port, stub: null } : [])),
+    ],
     state,
     prepare: prepare as RealProgram['prepare'],
     operations: operations as RealProgram['operations'],
@@ -238,7 +238,7 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
     return { name, instances: instances.namesOf(service), port, ...launchOf(service, command) };
   };
   return {
-    ...clientsAndStubsOf(program),
+    ...clientsAndStubsOf(program, addresses),
     services: services.map(realServiceOf),
     databases: databasesOf(program, addresses, { ...loaded, ...variables }, reserved, serverUrlsOf(databaseUrls, databases, source)),
     setup: setupOf(program, services[0] as Service, launchOf, source),

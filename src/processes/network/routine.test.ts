@@ -1,0 +1,30 @@
+import { expect, it, onTestFinished, vi } from 'vitest';
+import type { ServiceStep } from '../../experiments/index.ts';
+import { Routine } from './routine.ts';
+
+/** For each run of an operation, whether the statement is taken for its own. It comes 10 ms into the request, or not at all. */
+function attribute(periodMs: number, comes: readonly boolean[], routine = new Routine()): readonly boolean[] {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  onTestFinished(() => void vi.useRealTimers());
+  routine.isLearning = true;
+  for (let i = 0; i < 5; i++) {
+    routine.note('web', 'SELECT stock', { signature: 'poll' } as ServiceStep, true);
+    vi.advanceTimersByTime(periodMs);
+  }
+  return comes.map((isSent) => {
+    routine.beginPhase(['buy']);
+    return isSent && routine.isAlsoOf('buy', 'web', 'SELECT stock', 10);
+  });
+}
+
+it('a statement of a slow poll that comes in each request belongs to the request too', () =>
+  expect(attribute(500, [true, true, true])).toEqual([false, true, true]));
+
+it('a poll that meets a request now and then stays a poll', () =>
+  expect(attribute(60_000, [true, false, true, false, true])).not.toContain(true));
+
+it('a poll that is fast enough to meet each request stays a poll, and is in doubt', () => {
+  const routine = new Routine();
+  expect(attribute(10, Array(20).fill(true), routine)).not.toContain(true);
+  expect([...routine.doubtful]).toEqual(['SELECT stock']);
+});
