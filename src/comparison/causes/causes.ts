@@ -55,13 +55,14 @@ function explains(cause: Cause, { objection, windows, damage, isCertain }: Confl
   if (familyOf(first) !== familyOf(objection) || (isOfAnswers(first) && !isOfAnswers(objection) && !hasSameDamage)) return false;
   if (familyOf(first) === 'redelivery') return nameOf(first) === nameOf(objection);
   const isKnown = (window: Window): boolean => cause.windows.some((each) => sharesOpening(each, window) && sharesClosing(each, window));
-  const isRelated =
-    labelOfExperiment(first.trial.experiment) === labelOfExperiment(objection.trial.experiment) ||
-    heldOperationOf(first) === heldOperationOf(objection);
+  const isSamePair = labelOfExperiment(first.trial.experiment) === labelOfExperiment(objection.trial.experiment);
+  const isRelated = isSamePair || heldOperationOf(first) === heldOperationOf(objection);
   if (!isRelated) return hasSameDamage && windows.length > 0 && (isCertain ? windows.some(isKnown) : windows.every(isKnown));
   if (isCertain) return hasSameDamage || windows.some(isKnown);
   const touches = (window: Window): boolean => cause.windows.some((each) => sharesOpening(each, window) || sharesClosing(each, window));
-  return hasSameDamage || nameOf(first) === nameOf(objection) || windows.some(touches);
+  // A request with many statements has many open windows, and another operation may have met any of them.
+  const sharesWindow = isSamePair ? windows.some(touches) : windows.length > 0 && windows.every(touches);
+  return hasSameDamage || nameOf(first) === nameOf(objection) || sharesWindow;
 }
 
 export class Causes {

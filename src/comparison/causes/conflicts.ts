@@ -157,7 +157,10 @@ export function* conflictsOf(survey: Survey, objection: Objection, isKnown: (con
     difference.extra.some(({ fact }) => fact.place === place && fact.kind === 'inserted');
   const leading = leadingFact(difference).place;
   const places = [...new Set([leading, ...lines.map(({ fact }) => fact.place)])];
-  const certain = places.filter((place) => windowsOn(place).length > 0 && (isLost(place) || isDuplicated(place)));
+  const damaged = places.filter((place) => windowsOn(place).length > 0 && (isLost(place) || isDuplicated(place)));
+  // One SELECT with a join decides on the rows of several tables.
+  const openingOf = (place: string): ServiceStep | undefined => windowsOn(place)[0]?.opening;
+  const certain = damaged.filter((place) => damaged.find((other) => openingOf(other) === openingOf(place)) === place);
   const rest = places.filter((place) => !certain.includes(place));
   const partFor = (own: readonly string[], place?: string): Conflict =>
     conflictOfData(

@@ -191,3 +191,21 @@ describe('a comparison without any effect', () => {
     expect((await compare('return String(Date.now() + Math.random());')).gaps).toHaveLength(1);
   });
 });
+
+describe('a request with several tables', () => {
+  it('has one cause if one SELECT decides on the rows of both', async () => {
+    const handler = `if ((await db.query('SELECT 1 FROM days JOIN notes ON true')).rowCount > 0) return;
+      await db.query('INSERT INTO days VALUES (1)'); await db.query("INSERT INTO notes VALUES ('a')");`;
+    expect((await compare(handler)).names).toHaveLength(1);
+  });
+
+  it('has another cause with an operation that meets it in another window', async () => {
+    const handler = `if (request.url === '/close') { await db.query("UPDATE cards SET state = 'shut'"); await db.query('DELETE FROM notes'); return void (await db.query('UPDATE shops SET id = 1')); }
+      const [sales, state] = [await read('shops', 'sales'), await read('cards', 'state')];
+      if (state === 'open') await db.query("INSERT INTO notes VALUES ('paid')");
+      await db.query('UPDATE cards SET id = 1');
+      await write('shops', 'sales', sales + 1);`;
+    const { names } = await compare(handler, { operations: { pay: post('pay'), close: post('close') } });
+    expect(names).toEqual(['race:pay+pay:shops', 'race:close+pay:notes']);
+  });
+});
