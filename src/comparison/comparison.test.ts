@@ -177,11 +177,13 @@ describe('the comparison in real time', () => {
     expect((await compare({ losesUpdates: false, lossesInRealTime: [false], noteIn }, [])).findings).toEqual([]);
   });
 
-  it('reports no difference in a place where serial runs differ from each other, and says so', async () => {
-    const noteIn = (run: number): string => '#'.repeat(run);
-    const { findings, notTested } = await compare({ losesUpdates: false, lossesInRealTime: [false], noteIn }, []);
+  it('leaves out a text in which serial runs differ from each other, and still compares the rest of its row', async () => {
+    const wallet = { lossesInRealTime: [false], noteIn: (run: number): string => '#'.repeat(20 + run) };
+    const { findings, notTested } = await compare({ ...wallet, losesUpdates: false }, []);
     expect(findings).toEqual([]);
-    expect(notTested).toContainEqual(expect.stringMatching(/^race:topUp\+topUp:wallets, because serial runs also differ/));
+    expect(notTested).toContain('races in wallets.note, where serial runs also differ from each other');
+    const lost = await compare({ ...wallet, losesUpdates: true }, []);
+    expect(lost.findings.map(({ summary }) => summary)).toEqual([expect.stringMatching(/balance = 10$/)]);
   });
 
   it('lists a difference that never comes again as not tested', async () => {

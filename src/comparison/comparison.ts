@@ -136,7 +136,7 @@ export class Comparison {
     const { coverage } = this;
     const { failures, profiles } = this.#survey;
     const { abilities, timing } = this.#runner;
-    const { idlePlaces, unusedPatterns } = this.#knowledge.effects.exclusions;
+    const { idlePlaces, unstableTexts, unusedPatterns } = this.#knowledge.effects.exclusions;
     const parts = [
       [coverage.operations, 'operation', ''],
       [coverage.redeliveries ?? { done: 0, total: 0 }, 'operation', 'the redeliveries of '],
@@ -172,6 +172,7 @@ export class Comparison {
         ),
         ...this.#examiner.limits,
         ...[...this.#examiner.unconfirmed].flatMap(([name, why]) => (reported.has(name) ? [] : `${name}, ${why}`)),
+        ...(unstableTexts.size > 0 ? [`races in ${[...unstableTexts].join(', ')}, where serial runs also differ from each other`] : []),
         ...(this.#survey.isCostly ? [FEWER_CASES] : []),
         ...[...profiles.values()].flatMap(({ untriedChoices }) => untriedChoices ?? []),
         ...(abilities.includes('skip-time') ? [] : [`work that begins more than ${timing.longWaitMs / 1000} s after an answer`]),

@@ -2,13 +2,14 @@
 
 import { type Breakdown, type Experiment, hasMissedAim, type Outcome, type Work } from '../experiments/index.ts';
 import { crashName } from './crash-name.ts';
-import { isEmpty, leadingFact } from './effects/difference.ts';
+import { isEmpty } from './effects/difference.ts';
 import type { Trial } from './effects/effects.ts';
 import { refusalLeavesSuccess } from './excuses/refusals.ts';
 import { type ExcuseId, Excuses, isGuess } from './excuses/table.ts';
 import { type ComparisonFinding, type Evidence, labelOfExperiment, nameOf } from './finding.ts';
 import { Judge, type Knowledge, type Objection } from './judge.ts';
 import { joinName } from './name-words.ts';
+import { learnUnstableTexts } from './unstable-texts.ts';
 
 export function findingOfBreakdown({ kind, service, error, summary }: Breakdown, evidence: Evidence): ComparisonFinding {
   return { name: kind === 'crash' ? crashName(service, error) : joinName(kind, service), kind, summary, details: [], evidence };
@@ -124,16 +125,14 @@ export class Examiner {
     if (this.#knowledge.isRealTime !== true) return yield* this.#confirmOnFreshProcesses(suspicion);
     const { outcomes } = this.#knowledge;
     const { experiment } = suspicion.trial;
+    if ((yield* learnUnstableTexts(this.#knowledge, suspicion)) && (yield* verdictOf(this.#knowledge, suspicion.trial)).length === 0)
+      return null;
     let [seen, tried, latest] = [1, 1, suspicion];
     for (; tried < REPEATS; tried++) {
       const { outcome } = yield* outcomes.run(experiment, outcomes.needsFreshProcesses(experiment) ? 'fresh' : 'any');
       const verdict = hasMissedAim(experiment, outcome) ? [] : yield* verdictOf(this.#knowledge, { experiment, outcome });
       const again = verdict.find(({ excuse }) => excuse === suspicion.excuse);
       if (again !== undefined) [seen, latest] = [seen + 1, again];
-    }
-    if (seen > 1 && (yield* this.#differsBetweenSerialRuns(latest))) {
-      this.unconfirmed.set(nameOf(latest), 'because serial runs also differ from each other there; `ignore` the fields that vary');
-      return null;
     }
     // A line to review is not worth a start.
     if (seen > 1 && suspicion.excuse !== undefined) return { objection: latest, runId: undefined, repeats: { seen, tried } };
@@ -144,28 +143,6 @@ export class Examiner {
     const how = seen === 1 ? `once, but not in ${REPEATS - 1} further runs` : `${seen} times, but not on newly started processes`;
     if (suspicion.excuse === undefined) this.unconfirmed.set(nameOf(suspicion), `which was seen ${how}`);
     return null;
-  }
-
-  /** Real processes may store something that varies in a way which no twin has taught. Three serial runs then all differ in that place. */
-  *#differsBetweenSerialRuns(objection: Objection): Work<boolean> {
-    if (objection.kind !== 'effects') return false;
-    const { outcomes, effects } = this.#knowledge;
-    const { experiment } = objection.order;
-    const { place } = leadingFact(objection.difference);
-    const differsThere = (a: Trial, b: Trial): boolean => {
-      const { extra, missing } = effects.differenceOf(a, b);
-      return [...extra, ...missing].some(({ fact }) => fact.place === place);
-    };
-    const runs = [objection.order];
-    while (runs.length < 3) {
-      const run = {
-        experiment,
-        outcome: (yield* outcomes.run(experiment, outcomes.needsFreshProcesses(experiment) ? 'fresh' : 'any')).outcome,
-      };
-      if (!runs.every((earlier) => differsThere(run, earlier))) return false;
-      runs.push(run);
-    }
-    return true;
   }
 
   /** With `warmsUp`, the processes first serve the serial run, because first requests may take further steps, such as loading settings. */

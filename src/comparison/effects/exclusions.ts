@@ -16,6 +16,8 @@ function withoutQueueState(fact: Fact, excuses: Excuses): readonly Fact[] {
 }
 
 export class Exclusions {
+  /** In real time: the fields in which serial runs differ from each other, as `place.field`. */
+  readonly unstableTexts = new Set<string>();
   readonly #patterns: readonly string[];
   readonly #usedPatterns = new Set<string>();
   /** Places, and columns as `place.column`. */
@@ -52,14 +54,14 @@ export class Exclusions {
   excludes(...names: readonly string[]): boolean {
     const patterns = this.#patterns.filter((pattern) => names.some((name) => matchesPattern(pattern.replace(/^https?:\/\//, ''), name)));
     for (const pattern of patterns) this.#usedPatterns.add(pattern);
-    return patterns.length > 0 || names.some((name) => this.#idle.has(name));
+    return patterns.length > 0 || names.some((name) => this.#idle.has(name) || this.unstableTexts.has(name));
   }
 
   apply(facts: readonly Fact[], excuses = new Excuses()): readonly Fact[] {
     const withJobs = facts.flatMap((fact) => withoutQueueState(fact, excuses));
     return withJobs.flatMap((fact) => {
       const { place, title, scope } = fact;
-      if (this.#patterns.length + this.#idle.size === 0) return fact;
+      if (this.#patterns.length + this.#idle.size + this.unstableTexts.size === 0) return fact;
       if (this.excludes(place, title)) return [];
       const kept = mapFact(fact, (value, path) => {
         const field = path.slice(scope.length);
