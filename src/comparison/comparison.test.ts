@@ -189,6 +189,8 @@ describe('the comparison in real time', () => {
   it('lists a difference that never comes again as not tested', async () => {
     const { findings, notTested } = await compare({ losesUpdates: false, lossesInRealTime: [true] }, []);
     expect(findings).toEqual([]);
-    expect(notTested).toContain('race:topUp+topUp:wallets, which was seen once, but not in 3 further runs');
+    expect(notTested).toContainEqual(
+      expect.stringMatching(/^race:topUp\+topUp:wallets, which was seen once, but not in 3 further runs .*balance = 10/),
+    );
   });
 });

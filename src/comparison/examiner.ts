@@ -10,6 +10,7 @@ import { type ComparisonFinding, type Evidence, labelOfExperiment, nameOf } from
 import { Judge, type Knowledge, type Objection } from './judge.ts';
 import { joinName } from './name-words.ts';
 import { learnUnstableTexts } from './unstable-texts.ts';
+import { describe } from './words.ts';
 
 export function findingOfBreakdown({ kind, service, error, summary }: Breakdown, evidence: Evidence): ComparisonFinding {
   return { name: kind === 'crash' ? crashName(service, error) : joinName(kind, service), kind, summary, details: [], evidence };
@@ -141,7 +142,8 @@ export class Examiner {
       if (confirmation !== null) return { ...confirmation, repeats: { seen: seen + 1, tried } };
     }
     const how = seen === 1 ? `once, but not in ${REPEATS - 1} further runs` : `${seen} times, but not on newly started processes`;
-    if (suspicion.excuse === undefined) this.unconfirmed.set(nameOf(suspicion), `which was seen ${how}`);
+    if (suspicion.excuse === undefined)
+      this.unconfirmed.set(nameOf(suspicion), `which was seen ${how} (${describe(suspicion, this.#knowledge.timing).summary})`);
     return null;
   }
 

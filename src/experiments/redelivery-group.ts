@@ -15,8 +15,6 @@ export class RedeliveryGroup {
   readonly #stage: Stage;
   readonly #calls: readonly OperationCall[];
   readonly #schedule: RedeliverySchedule;
-  /** Of the first call, whose request is repeated. */
-  readonly #caller: GatedClient;
   #repeated: RecordedRequest | null = null;
   /** The statuses of the repetition and its retries, as far as they have ended. */
   readonly #statuses: (number | null)[] = [];
@@ -28,7 +26,11 @@ export class RedeliveryGroup {
     this.#stage = stage;
     this.#calls = calls;
     this.#schedule = schedule;
-    this.#caller = stage.callerOf((calls[0] as OperationCall).id);
+  }
+
+  /** Of the first call, whose request is repeated. It exists once that call has begun. */
+  get #caller(): GatedClient {
+    return this.#stage.callerOf((this.#calls[0] as OperationCall).id);
   }
 
   get #requests(): readonly RecordedRequest[] {

@@ -55,6 +55,15 @@ await sql('UPDATE stock SET amount = amount - 1');`;
     );
   });
 
+  it('a request that is delivered again is a finding, unless the service knows it again', async () => {
+    const namesOf = async (condition: string) => {
+      const program = shopWith(service(`await sql('UPDATE stock SET amount = amount - 1 ${condition}');`), { atLeastOnce: ['buy'] });
+      const { findings, gaps } = await search(program, { only: 'redelivery:buy:stock' });
+      return [...findings.map(({ name }) => name), ...gaps];
+    };
+    expect([await namesOf(''), await namesOf('WHERE amount = 100')]).toEqual([['redelivery:buy:stock'], []]);
+  });
+
   it('a server error is explained by what the service printed', async () => {
     const { gaps, notTested } = await search(shopWith(service("console.error('TypeError: no price'); response.writeHead(500);")));
     expect(gaps).toEqual([expect.stringContaining('nothing was compared')]);

@@ -1,6 +1,8 @@
 /** What the comparison leaves out: what the user ignores, what services write while they are idle, and the bookkeeping of job queues. */
 
+import type { RowFilter, ServiceStep } from '../../experiments/index.ts';
 import { matchesPattern } from '../acceptance.ts';
+import { intersects, nameOfFact } from '../cases/data-use.ts';
 import { EXCUSES, Excuses } from '../excuses/table.ts';
 import { changedFields, type Fact, mapFact } from './facts.ts';
 import { isObject } from './values.ts';
@@ -15,6 +17,12 @@ function withoutQueueState(fact: Fact, excuses: Excuses): readonly Fact[] {
   return [{ ...fact, title: fact.place, keyColumns: [], value: Object.fromEntries(JOB_FIELDS.map((name) => [name, row[name] ?? null])) }];
 }
 
+function selects({ name, equalities }: RowFilter, fact: Fact): boolean {
+  const conditions = Object.entries(equalities);
+  const holds = ([column, values]: (typeof conditions)[number]): boolean => values.includes(String(fact.before?.[column]));
+  return intersects([name], [nameOfFact(fact)]) && conditions.length > 0 && conditions.every(holds);
+}
+
 export class Exclusions {
   /** In real time: the fields in which serial runs differ from each other, as `place.field`. */
   readonly unstableTexts = new Set<string>();
@@ -22,6 +30,8 @@ export class Exclusions {
   readonly #usedPatterns = new Set<string>();
   /** Places, and columns as `place.column`. */
   readonly #idle = new Set<string>();
+  /** The updates of the run without operations. */
+  readonly #idleUpdates: Fact[] = [];
 
   /** `ignore` is that of the definition. */
   constructor(ignore: readonly string[]) {
@@ -32,6 +42,7 @@ export class Exclusions {
   learnIdle(facts: readonly Fact[]): void {
     for (const fact of this.apply(facts)) {
       const isOfColumns = fact.kind === 'updated' && fact.store !== 'redis';
+      if (isOfColumns) this.#idleUpdates.push(fact);
       for (const name of isOfColumns ? changedFields(fact).map((column) => `${fact.place}.${column}`) : [fact.place]) this.#idle.add(name);
     }
   }
@@ -52,22 +63,36 @@ export class Exclusions {
 
   /** Whether anything is excluded under one of these names. */
   excludes(...names: readonly string[]): boolean {
-    const patterns = this.#patterns.filter((pattern) => names.some((name) => matchesPattern(pattern.replace(/^https?:\/\//, ''), name)));
-    for (const pattern of patterns) this.#usedPatterns.add(pattern);
-    return patterns.length > 0 || names.some((name) => this.#idle.has(name) || this.unstableTexts.has(name));
+    return this.#isAlwaysExcluded(names) || names.some((name) => this.#idle.has(name));
   }
 
-  apply(facts: readonly Fact[], excuses = new Excuses()): readonly Fact[] {
+  #isAlwaysExcluded(names: readonly string[]): boolean {
+    const patterns = this.#patterns.filter((pattern) => names.some((name) => matchesPattern(pattern.replace(/^https?:\/\//, ''), name)));
+    for (const pattern of patterns) this.#usedPatterns.add(pattern);
+    return patterns.length > 0 || names.some((name) => this.unstableTexts.has(name));
+  }
+
+  /** Whether a request has picked the row by a condition that no row of the idle work meets, as in a table of settings with a heartbeat. */
+  #isOfRequest(fact: Fact, steps: readonly ServiceStep[]): boolean {
+    const idle = this.#idleUpdates.filter(({ place }) => place === fact.place);
+    if (idle.length === 0 || fact.kind !== 'updated') return false;
+    const filters = steps.flatMap(({ isBackground, writes, filters }) => (isBackground || writes.length === 0 ? [] : filters));
+    return filters.some((filter) => selects(filter, fact) && !idle.some((other) => selects(filter, other)));
+  }
+
+  apply(facts: readonly Fact[], excuses = new Excuses(), steps: readonly ServiceStep[] = []): readonly Fact[] {
     const withJobs = facts.flatMap((fact) => withoutQueueState(fact, excuses));
     return withJobs.flatMap((fact) => {
       const { place, title, scope } = fact;
       if (this.#patterns.length + this.#idle.size + this.unstableTexts.size === 0) return fact;
       if (this.excludes(place, title)) return [];
+      const isOfRequest = this.#isOfRequest(fact, steps);
       const kept = mapFact(fact, (value, path) => {
         const field = path.slice(scope.length);
         // The content of a key or a call is named without its wrapper: `cart:*.updatedAt`.
         const inner = field.replace(/^\.(value|body)\./, '.');
-        return this.excludes(place + field, title + field, place + inner, title + inner) ? undefined : value;
+        const names = [place + field, title + field, place + inner, title + inner];
+        return (isOfRequest ? this.#isAlwaysExcluded(names) : this.excludes(...names)) ? undefined : value;
       });
       return kept.kind === 'updated' && changedFields(kept).length === 0 ? [] : kept;
     });

@@ -209,3 +209,11 @@ describe('a request with several tables', () => {
     expect(names).toEqual(['race:pay+pay:shops', 'race:close+pay:notes']);
   });
 });
+
+it('a timer that writes another row of the column hides no lost update', async () => {
+  const timer = `await db.query('INSERT INTO shops VALUES (2, 0)');
+    setInterval(() => db.query('UPDATE shops SET sales = sales + 1 WHERE id = 2'), 1000);`;
+  const handler = `await db.query('UPDATE shops SET sales = $1 WHERE id = 1', [(await read('shops WHERE id = 1', 'sales')) + 1]);`;
+  const services = { api: { entry: writeService(CLIENT + timer + serving(handler)) } };
+  expect((await compare('', { services }, { keepGoing: false })).names).toEqual(['race:pay+pay:shops']);
+});
