@@ -33,12 +33,12 @@ export class Limits {
     this.#refusedAtStart = session.deployment.countOfTcp('AttemptFails');
   }
 
-  /** Only the service's output says why it gives a server error. */
+  /** Only the service's output says why it gives a server error, or no answer. */
   #observeErrors({ calls }: Experiment, { answers }: Outcome): void {
     const [call, answer] = [calls[0], answers[0]];
     if (calls.length !== 1 || call === undefined || answer === undefined) return;
     if (answer.ok) this.#errors.set(call.operation, null);
-    if ((answer.status ?? 0) < 500 || this.#errors.has(call.operation)) return;
+    if ((answer.status ?? 500) < 500 || this.#errors.has(call.operation)) return;
     const lines = this.#session.deployment.fronts.flatMap(({ output }) => output.take());
     const error = errorIn(lines) ?? lines.findLast((line) => /error|exception|fatal/i.test(line));
     if (error !== undefined) this.#errors.set(call.operation, oneLine(error, LONGEST_ERROR));
@@ -89,7 +89,7 @@ export class Limits {
       unused.length > 0 && `${listed(unused.map(({ kind }) => kind))}, to which no service has connected`,
       waiting.restlessCount > 0 && `the end of some work, because the services did not come to rest in ${waiting.restlessCount} waits`,
       this.#runner.servesInTurn && this.#runner.frontCount > 1 && 'overlaps within one instance, which serves one request at a time',
-      this.#runner.observations.hasGotPage && 'the text of HTML pages; their statuses and effects were compared',
+      this.#runner.observations.hasGotPage && 'the text of HTML pages; their statuses, redirects and effects were compared',
       'files that the services write, which are not compared',
     ];
     return lines.filter((line) => line !== false);

@@ -64,6 +64,16 @@ await sql('UPDATE stock SET amount = amount - 1');`;
     expect([await namesOf(''), await namesOf('WHERE amount = 100')]).toEqual([['redelivery:buy:stock'], []]);
   });
 
+  it('a form that refuses by a redirect hides no double booking', async () => {
+    const handler = `if (request.method === 'GET') return response.writeHead(200, { 'content-type': 'text/html' }).end('<p>');
+const isFree = (await sql('SELECT 1 FROM stock WHERE amount = 100')).length > 0;
+if (isFree) await sql('UPDATE stock SET amount = $1', [request.url.slice(1)]);
+response.writeHead(303, { location: isFree ? '/thanks' : '/sorry' });`;
+    const operations = { book: ({ url, id }: { url: string; id: number }) => fetch(`${url}/${id}`, { method: 'POST' }) };
+    const { findings } = await search(shopWith(service(handler), { operations }), { keepGoing: false });
+    expect(findings.map(({ summary }) => summary)).toEqual([expect.stringMatching(/sorry.*thanks/)]);
+  });
+
   it('a server error is explained by what the service printed', async () => {
     const { gaps, notTested } = await search(shopWith(service("console.error('TypeError: no price'); response.writeHead(500);")));
     expect(gaps).toEqual([expect.stringContaining('nothing was compared')]);

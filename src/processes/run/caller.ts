@@ -68,6 +68,8 @@ export class Caller implements GatedClient {
   readonly #open = new Set<Promise<unknown>>();
   /** Null after a request that has failed. */
   #latest: HttpResponse | null = null;
+  /** Where the latest redirect has led, without the host. */
+  #location: string | undefined;
   #startMs: number | null = null;
   #waitedMs = 0;
 
@@ -135,6 +137,7 @@ export class Caller implements GatedClient {
   async #deliver(exchange: Exchange, isLost: boolean): Promise<HttpResponse | null> {
     const own = await sendTo(exchange.instance, exchange.request, { operation: this.#call.operation });
     exchange.response.status = own?.status ?? null;
+    if (own?.headers.location !== undefined && own.status >= 300) this.#location = own.headers.location.replace(/^\w+:\/\/[^/]*/, '');
     this.hasGotPage ||= isPage(own?.headers['content-type']) && own?.body.length !== 0;
     if (isLost) return null;
     // The sender of a repeated request goes on with the answer of the delivery that was handled.
@@ -167,10 +170,12 @@ export class Caller implements GatedClient {
     }
   }
 
-  /** What the operation has returned. Where that says nothing, the body that arrived last. */
+  /** What the operation has returned. Where that says nothing, the body that arrived last. A form tells its result by a redirect. */
   #bodyOf(value: unknown): Json {
     const latest = this.#latest;
-    return plainValue(value) ?? (latest === null || isPage(latest.headers['content-type']) ? null : plainValue(parseBody(latest.body)));
+    const body =
+      plainValue(value) ?? (latest === null || isPage(latest.headers['content-type']) ? null : plainValue(parseBody(latest.body)));
+    return this.#location === undefined || (typeof body === 'object' && body !== null) ? body : { location: this.#location, body };
   }
 
   #end(value: unknown, error: string | null): void {

@@ -18,7 +18,7 @@ import type { Caller } from './caller.ts';
 import type { Session } from './session.ts';
 
 /** The judge puts the length of a hold into its serial runs, and reuses those only if it is the same. */
-const NOMINAL_HOLDS_MS = [16, 64, 256];
+const nominalHoldOf = (ms: number): number => [0, 16, 64, 256].find((each) => each >= ms) ?? 1000 * Math.ceil(ms / 1000);
 const PROBE = { method: 'GET', path: '/lightcone-probe', headers: { host: 'localhost' }, body: Buffer.alloc(0) };
 
 /** What the experiments of a search have shown so far. */
@@ -71,7 +71,9 @@ export class RealStage implements Stage {
     const { drains } = this.#observations;
     const { schedule, settleMs, prefix, calls } = this.#experiment;
     const { longWaitMs, quietMs } = this.timing;
-    if (schedule.kind === 'retry') return void (await waiting.sleep(wantedMs));
+    // A serial run has to meet the same timeouts of the service as the overlap did.
+    const isSerialHold = schedule.kind === 'serial' && schedule.hold !== undefined && this.instances.heldCount > 0;
+    if (schedule.kind === 'retry' || isSerialHold) return void (await waiting.sleep(wantedMs));
     const ms = Math.min(wantedMs, Math.max(settleMs, longWaitMs));
     const isDrained = (): boolean => this.instances.isDrained;
     const [only] = calls;
@@ -179,7 +181,7 @@ export class RealStage implements Stage {
     const probeAnswers = await this.#runProbes(stateOfProbes);
     await this.#session.pause();
     this.#observations.hasGotPage ||= [...this.#callers.values()].some(({ hasGotPage }) => hasGotPage);
-    const heldMs = group.heldMs && (NOMINAL_HOLDS_MS.find((ms) => ms >= group.heldMs) ?? Math.max(...NOMINAL_HOLDS_MS));
+    const heldMs = nominalHoldOf(group.heldMs);
     const [changes, crashes] = [await contents.takeChanges(), deployment.crashes.splice(0)];
     const durationMs = Date.now() - prefixStartMs;
     return {
