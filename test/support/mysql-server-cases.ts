@@ -37,9 +37,7 @@ export async function openStore({ server }: Proxied): Promise<Store> {
 export const takeChanges = async (store: Store): Promise<unknown[]> =>
   (await store.takeChanges()).map(({ table, before, after }) => [table, before, after]);
 
-export function testServer(current: () => Proxied): void {
-  beforeEach(() => current().server.reset());
-
+function testNamesAndLocks(current: () => Proxied): void {
   it('the first unknown name leads to the tables of the setup, also in statements and in the catalog', async () => {
     const { sql, connect, logIn } = current();
     await sql('CREATE TABLE todo (id int PRIMARY KEY)');
@@ -95,7 +93,9 @@ export function testServer(current: () => Proxied): void {
       expect(await server.countLockWaits()).toBe(0);
     }
   });
+}
 
+function testStore(current: () => Proxied): void {
   it('the store reads changes with cascades and triggers in two databases, and puts them back', async () => {
     const { logIn } = current();
     const [query, queue] = [await logIn('shop'), await logIn('queue')];
@@ -161,6 +161,12 @@ export function testServer(current: () => Proxied): void {
     await query('DELETE FROM keyed');
     expect(await store.restore()).toBe(false);
   });
+}
+
+export function testServer(current: () => Proxied): void {
+  beforeEach(() => current().server.reset());
+  testNamesAndLocks(current);
+  testStore(current);
 
   it('a reset ends a statement that holds a lock, and empties the databases', async () => {
     const { server, logIn } = current();

@@ -146,7 +146,7 @@ describe('a comparison with another commit', () => {
 
 describe('the arguments of npm run bench', () => {
   it.each([
-    ['raft rafts', 'there is no benchmark "rafts"; there are: checkers, '],
+    ['raft rafts', 'there is no benchmark "rafts"; there are: backends, '],
     ['raft --against', '--against needs a value.'],
     ['--fast', 'there is no option --fast; there are: --against REF, --rounds N, --only-timings.'],
     ['--against HEAD --rounds=0', '--rounds takes a whole number from 1, not "0".'],

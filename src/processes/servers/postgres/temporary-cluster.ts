@@ -31,11 +31,7 @@ const DEFAULT_SETTINGS = {
   log_min_error_statement: 'panic',
 };
 
-export async function openTemporaryCluster(database: RealDatabase, keeper: Keeper): Promise<Cluster> {
-  const { binary, label } = requireServer(postgresProgram, 'name a running server with --database URL');
-  const folder = createServerFolder(keeper, 'postgres');
-  const data = join(folder, 'data');
-  const address = { host: folder, port: POSTGRES_PORT, ssl: false };
+function settingsArguments(database: RealDatabase, folder: string): readonly string[] {
   const settings = {
     ...DEFAULT_SETTINGS,
     ...database.settings,
@@ -45,7 +41,15 @@ export async function openTemporaryCluster(database: RealDatabase, keeper: Keepe
     // Segments in /dev/shm would outlive a killed server.
     dynamic_shared_memory_type: 'mmap',
   };
-  const args = ['-D', data, ...Object.entries(settings).flatMap(([name, value]) => ['-c', `${name}=${value}`])];
+  return Object.entries(settings).flatMap(([name, value]) => ['-c', `${name}=${value}`]);
+}
+
+export async function openTemporaryCluster(database: RealDatabase, keeper: Keeper): Promise<Cluster> {
+  const { binary, label } = requireServer(postgresProgram, 'name a running server with --database URL');
+  const folder = createServerFolder(keeper, 'postgres');
+  const data = join(folder, 'data');
+  const address = { host: folder, port: POSTGRES_PORT, ssl: false };
+  const args = ['-D', data, ...settingsArguments(database, folder)];
   let server: KeptProcess | null = null;
 
   /** A lasting session would be in the way of DROP DATABASE, or of CREATE DATABASE with its database as the template. */
