@@ -51,7 +51,7 @@ export class HttpGateway {
     this.#instance = instance;
     this.#server = createServer({ keepAliveTimeout: 0, noDelay: true }, (incoming, outgoing) => void this.#serve(incoming, outgoing));
     this.#server.on('connect', ({ url = '' }: IncomingMessage, socket: Socket) => {
-      const target = URL.parse(`tunnel://${url}`);
+      const target = URL.canParse(`tunnel://${url}`) ? new URL(`tunnel://${url}`) : undefined;
       socket.on('error', () => undefined).write('HTTP/1.1 200 OK\r\n\r\n');
       this.accept(socket, Number(target?.port), target?.hostname);
     });
