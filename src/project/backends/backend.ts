@@ -183,5 +183,8 @@ export function readBackend(given: GivenCommands = {}): Backend | null {
 export function readNodeBackend(project: Project, given: GivenCommands = {}): Backend | null {
   const folder = project.service?.folder ?? '.';
   const place = { ...readPlace(folder), folders: project.folders, envFiles: project.envFiles, declared: [] };
-  return combine(place, readNode(folder, project), given, findSourceVariables(folder));
+  const stack = readNode(folder, project);
+  // Without a package.json, only the sources name the clients.
+  const { databases } = has(folder, 'package.json') ? stack : readOther(folder, place.variables);
+  return combine(place, { ...stack, databases }, given, findSourceVariables(folder));
 }
