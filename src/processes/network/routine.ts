@@ -51,8 +51,8 @@ export class Routine {
     if (phase >= WATCHED_PHASES || known?.phase === phase) return false;
     const times = this.#statements.get(`${service} ${statement}`) ?? [];
     const periodMs = times.length < 2 ? Number.POSITIVE_INFINITY : ((times.at(-1) as number) - (times[0] as number)) / (times.length - 1);
-    // One coincidence is never enough.
     const streak = known?.phase === phase - 1 ? known : { chance: 1, count: 0 };
+    // One coincidence is never enough.
     const [chance, count] = [Math.max(2 * LEAST_CHANCE, Math.min(1, servedMs / periodMs)) * streak.chance, streak.count + 1];
     this.#chances.set(key, { chance, phase, count });
     if (chance >= LEAST_CHANCE && count >= WATCHED_PHASES / 2) this.doubtful.add(statement);
