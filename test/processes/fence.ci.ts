@@ -129,6 +129,17 @@ export default { command: 'exit 1', operations: { buy() {} }, async setup() {
     60_000,
   );
 
+  it('refuses native code that a function of `setup` loads', async () => {
+    const setup = () => process.dlopen({ exports: {} }, 'engine.node');
+    const program = programIn(writeProject({ 'server.cjs': PROBE }), {
+      entry: './server.cjs',
+      operations: shop.operations,
+      setup: [setup],
+    });
+    const trial = await tryProcesses(program, { isFenced: true }, async () => 0, quiet);
+    expect(trial).toMatchObject({ error: { code: 'LC_FILE', message: expect.stringContaining('it loads native code') } });
+  }, 60_000);
+
   it('refuses a process that a function of `setup` starts, because it would be outside', async () => {
     const folder = writeProject({ 'server.cjs': PROBE });
     const setup = () => execSync('touch escaped', { cwd: folder });

@@ -74,6 +74,14 @@ response.writeHead(303, { location: isFree ? '/thanks' : '/sorry' });`;
     expect(findings.map(({ summary }) => summary)).toEqual([expect.stringMatching(/sorry.*thanks/)]);
   });
 
+  it('a comment of sqlcommenter names the source of a statement', async () => {
+    const handler = LOST_UPDATE.replace("'SELECT amount FROM stock'", `"SELECT amount FROM stock /*controller='orders',action='create'*/"`);
+    // Without the preload, as in another language.
+    const command = `NODE_OPTIONS= '${process.execPath}' server.cjs`;
+    const { findings } = await search(shopWith(service(handler), { entry: undefined, command }), { keepGoing: false });
+    expect(findings[0]?.timeline.slice(0, 3).map(({ source }) => source)).toEqual(['orders#create', 'orders#create', null]);
+  });
+
   it('a server error is explained by what the service printed', async () => {
     const { gaps, notTested } = await search(shopWith(service("console.error('TypeError: no price'); response.writeHead(500);")));
     expect(gaps).toEqual([expect.stringContaining('nothing was compared')]);

@@ -20,7 +20,7 @@ export interface RealMysql {
   openSession(): Promise<Duplex>;
 }
 
-/** Where the committed transactions end. Within a consistent snapshot: those that it sees. Only MariaDB has this status. */
+/** Reads the position in the binary log of the last commit that this session sees. Only MariaDB has this status. */
 export const READ_POSITION = "SHOW STATUS LIKE 'binlog_snapshot_%'";
 
 const COMMIT_POLL_MS = 1;

@@ -169,7 +169,7 @@ class RealNodes implements RunningSystem {
     return this.#places.get(node) as Place;
   }
 
-  /** No address in it leads to one of the developer's own servers. */
+  /** The node's environment, with the addresses of the developer's own servers replaced. */
   #environmentOf(node: string): Variables {
     const { port, address } = this.#place(node);
     const { env, command, databases } = this.#program;

@@ -11,7 +11,7 @@ import { has, textIn } from './stacks/stack.ts';
 type Words = readonly string[];
 
 export interface CommandLine {
-  /** The server, or else the last command. Null if that cannot run on this machine. */
+  /** The command that starts a known server, or else the last command of the line. Null if that command cannot run on this machine. */
   readonly main: string | null;
   /** `main` is a server whose options are known, and it listens on `PORT`. */
   readonly isKnownServer: boolean;

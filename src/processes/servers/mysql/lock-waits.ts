@@ -4,7 +4,7 @@
  */
 import type { Query } from './backend.ts';
 
-/** Metadata locks, table locks and GET_LOCK. */
+/** The states in SHOW PROCESSLIST of a session that waits for a metadata lock, a table lock or GET_LOCK. */
 const WAITING_STATE = /^(Waiting for .*\b(lock|flush)|User lock)$/;
 /** A transaction whose statement waits for a row lock or an auto-increment lock. The report of the last deadlock has no such heading. */
 const WAITING_TRANSACTION = /^---TRANSACTION .*\n(?:mysql tables in use .*\n)?LOCK WAIT .*\n(?:MySQL|MariaDB) thread id (\d+),/gm;

@@ -199,7 +199,7 @@ describe('a request with several tables', () => {
     expect((await compare(handler)).names).toHaveLength(1);
   });
 
-  it('has another cause with an operation that meets it in another window', async () => {
+  it('gives two findings if two operations race with different reads of the request', async () => {
     const handler = `if (request.url === '/close') { await db.query("UPDATE cards SET state = 'shut'"); await db.query('DELETE FROM notes'); return void (await db.query('UPDATE shops SET id = 1')); }
       const [sales, state] = [await read('shops', 'sales'), await read('cards', 'state')];
       if (state === 'open') await db.query("INSERT INTO notes VALUES ('paid')");
