@@ -19,6 +19,7 @@ export const layers: { readonly [module: string]: number } = {
   'real-time': 0,
   'lazy-packages': 0,
   'optional-files': 0,
+  'route-words': 0,
   'shell-words': 0,
   timeout: 0,
   clocks: 1,
@@ -28,6 +29,7 @@ export const layers: { readonly [module: string]: number } = {
   ordering: 1,
   'durable-write': 1,
   'file-lock': 1,
+  'input-file': 1,
   'store/messages': 1,
   'store/etcd': 2,
   'store/state': 2,
@@ -63,6 +65,7 @@ export const layers: { readonly [module: string]: number } = {
   'store/verify': 7,
   experiments: 7,
   comparison: 8,
+  recording: 8,
   catalog: 8,
   cases: 8,
   exercises: 8,
@@ -80,7 +83,7 @@ export const FOLDER_LAYERS: { readonly [module: string]: readonly string[] } = {
 };
 
 /** The serial comparison and the modules below it. They serve every runner, so none imports the simulator, not even through another module. */
-export const WITHOUT_SIMULATOR: readonly string[] = ['comparison', 'experiments', 'contents', 'traffic'];
+export const WITHOUT_SIMULATOR: readonly string[] = ['comparison', 'recording', 'experiments', 'contents', 'traffic'];
 
 /** Folders whose subfolders are the modules. */
 const groups: ReadonlySet<string> = new Set(['protocols', 'store']);

@@ -1,6 +1,6 @@
 /** The API calls among the entries of a HAR file. Any field of an entry may be missing or of another type. */
 import { parseJson } from '../../../core/index.ts';
-import { fileError, MEGABYTE, readInputFile } from '../source/input-file.ts';
+import { fileError, MEGABYTE, readInputFile } from '../../../input-file/index.ts';
 import { asArray, asObject, asString, type Fields, type Json } from '../source/json.ts';
 import { type Encoding, METHODS, type Method } from '../source/source.ts';
 

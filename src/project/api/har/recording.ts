@@ -1,10 +1,19 @@
 /** Reads a HAR file as a source of endpoints. Its secrets are dropped here, so that no later step can copy one. */
 import { isObject } from '../../../core/index.ts';
-import { nameEndpoints } from '../source/endpoint-names.ts';
-import { fileError } from '../source/input-file.ts';
+import { fileError } from '../../../input-file/index.ts';
+import {
+  camelCase,
+  flatten,
+  isCsrfName,
+  isSecretName,
+  namedSegments,
+  nameEndpoints,
+  singular,
+  splitPath,
+  splitWords,
+} from '../../../route-words/index.ts';
 import { type Json, listScalars, type Path } from '../source/json.ts';
 import type { ApiSource, Endpoint, Link, Parameter, Shape, TokenHeader } from '../source/source.ts';
-import { camelCase, flatten, isCsrfName, isSecretName, namedSegments, singular, splitPath, splitWords } from '../source/words.ts';
 import { type RecordedCall, readCalls } from './entries.ts';
 import { Secrets } from './secrets.ts';
 

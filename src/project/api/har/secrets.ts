@@ -1,7 +1,7 @@
 /** The secrets of a recording: whatever stands under a secret's name anywhere in it, and whatever looks like a key. */
 import { percentDecode } from '../../../core/index.ts';
+import { isPasswordName, isSecretName, splitWords } from '../../../route-words/index.ts';
 import { listScalars } from '../source/json.ts';
-import { isPasswordName, isSecretName, splitWords } from '../source/words.ts';
 import type { RecordedCall } from './entries.ts';
 
 /** A shorter secret is recognized only as a whole value: it would be part of too many harmless texts. */

@@ -1,7 +1,8 @@
 /** The accounts of a workflow: how they come to exist, and which of them is an administrator. */
+
+import { camelCase, splitWords } from '../../../route-words/index.ts';
 import { asObject, type Fields, type Path } from '../source/json.ts';
 import type { Endpoint, SeededAccount } from '../source/source.ts';
-import { camelCase, splitWords } from '../source/words.ts';
 import { ACCOUNT, type Expression, literal, object, PASSWORD, ROUND, reference, renameRoot, rewrite } from '../workflow/expressions.ts';
 import type { Call, Step } from '../workflow/workflow.ts';
 import { summarize } from './complaints.ts';

@@ -1,7 +1,7 @@
 /** Finds resources and tokens in answers and mails. */
 import { isObject } from '../../../core/index.ts';
+import { flatten, isCsrfName, singular } from '../../../route-words/index.ts';
 import { asObject, type Fields, listMembers, listScalars, type Member, type Path } from '../source/json.ts';
-import { flatten, isCsrfName, singular } from '../source/words.ts';
 import { mailText, type ReceivedMail } from '../workflow/interpreter.ts';
 
 const JWT = /^(Bearer )?eyJ[\w-]+\.[\w-]+\.[\w-]*$/;

@@ -1,8 +1,8 @@
 /** Reads the validation messages of Joi, Zod, class-validator, Ajv, express-validator, Mongoose, Prisma and hand-written checks. */
 import { isObject, parseJson } from '../../../core/index.ts';
+import { flatten, splitWords } from '../../../route-words/index.ts';
 import { asArray, asObject, asString, listMembers, listScalars } from '../source/json.ts';
 import type { Shape } from '../source/source.ts';
-import { flatten, splitWords } from '../source/words.ts';
 import type { Answer } from '../workflow/interpreter.ts';
 
 export interface Complaint {

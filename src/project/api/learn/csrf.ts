@@ -1,5 +1,5 @@
 /** Finds out where a service hands out CSRF tokens. */
-import { isCsrfName } from '../source/words.ts';
+import { isCsrfName } from '../../../route-words/index.ts';
 import { ACCOUNT, type Expression, reference, text } from '../workflow/expressions.ts';
 import type { Answer } from '../workflow/interpreter.ts';
 import type { Call, Capture, Step } from '../workflow/workflow.ts';

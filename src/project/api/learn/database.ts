@@ -1,7 +1,7 @@
 /** What the API does not offer, done in the test's database: confirming an account, making it an administrator, finding or inserting a row. */
 
+import { flatten, singular } from '../../../route-words/index.ts';
 import { asArray, asObject, type Fields } from '../source/json.ts';
-import { flatten, singular } from '../source/words.ts';
 import { type Expression, literal, object, type Reference } from '../workflow/expressions.ts';
 import type { LiveService } from '../workflow/interpreter.ts';
 import type { Step } from '../workflow/workflow.ts';

@@ -1,6 +1,7 @@
 /** A request in the making: each field has several possible values, and the service's refusals choose among them. */
+
+import { flatten, isPasswordName, splitWords } from '../../../route-words/index.ts';
 import type { Encoding, Endpoint, Property, Shape } from '../source/source.ts';
-import { flatten, isPasswordName, splitWords } from '../source/words.ts';
 import { apply, type Expression, ID, listExpressions, literal, ROUND, reference, text } from '../workflow/expressions.ts';
 import type { Answer } from '../workflow/interpreter.ts';
 import type { Call } from '../workflow/workflow.ts';

@@ -1,5 +1,5 @@
 /** INSERT statements for rows that the API cannot make: the first account, or a row that every account refers to. */
-import { flatten } from '../source/words.ts';
+import { flatten } from '../../../route-words/index.ts';
 import { MADE_UP_PASSWORD } from '../workflow/workflow.ts';
 
 export interface Column {

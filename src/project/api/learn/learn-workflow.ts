@@ -1,6 +1,7 @@
 /** Learns against the live service which requests work, and assembles them into a workflow. */
+
+import { isParameter, splitPath } from '../../../route-words/index.ts';
 import type { ApiSource, Endpoint } from '../source/source.ts';
-import { isParameter, splitPath } from '../source/words.ts';
 import { listExpressions, listRoots } from '../workflow/expressions.ts';
 import type { Answer, LiveService } from '../workflow/interpreter.ts';
 import type { Fixture, Operation, OperationReport, Workflow } from '../workflow/workflow.ts';

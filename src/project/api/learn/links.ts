@@ -1,7 +1,8 @@
 /** Decides which fields of a request take their values from accounts, resources and tokens. */
+
+import { flatten, isCsrfName, isPasswordName, singular, splitWords } from '../../../route-words/index.ts';
 import { asObject } from '../source/json.ts';
 import type { Endpoint } from '../source/source.ts';
-import { flatten, isCsrfName, isPasswordName, singular, splitWords } from '../source/words.ts';
 import { ACCOUNT, apply, type Expression, ID, listRoots, PASSWORD, ROUND, reference, text } from '../workflow/expressions.ts';
 import type { Accounts } from './accounts.ts';
 import { findRefreshToken } from './answers.ts';

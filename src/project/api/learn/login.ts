@@ -1,8 +1,8 @@
 /** Learns the steps that log an account in, and where its token and its id are. */
 import { isObject } from '../../../core/index.ts';
+import { flatten, isCsrfName, isPasswordName } from '../../../route-words/index.ts';
 import { asObject, type Fields, listMembers, type Path } from '../source/json.ts';
 import type { Endpoint, Property, TokenHeader } from '../source/source.ts';
-import { flatten, isCsrfName, isPasswordName } from '../source/words.ts';
 import { ACCOUNT, type Expression, type Reference, reference, text } from '../workflow/expressions.ts';
 import type { Call, Capture, Step } from '../workflow/workflow.ts';
 import { describesAccount, findAccessToken, listIdKeys } from './answers.ts';

@@ -1,6 +1,7 @@
 /** Finds the login and the registration of a service whose description leaves them out. */
+
+import { claimName } from '../../../route-words/index.ts';
 import type { Endpoint } from '../source/source.ts';
-import { claimName } from '../source/words.ts';
 import { literal, text } from '../workflow/expressions.ts';
 import { createsAccount, isLogin, isRegistration } from './roles.ts';
 import type { Trial } from './trial.ts';

@@ -1,7 +1,8 @@
 /** Learns the steps that register an account and confirm it. */
+
+import { camelCase, flatten, isPasswordName, splitWords } from '../../../route-words/index.ts';
 import { asObject, type Fields } from '../source/json.ts';
 import type { Endpoint } from '../source/source.ts';
-import { camelCase, flatten, isPasswordName, splitWords } from '../source/words.ts';
 import { ACCOUNT, type Expression, listExpressions, literal, object, PASSWORD, reference, rewrite, text } from '../workflow/expressions.ts';
 import { MAIL_WAIT_MS, type Step } from '../workflow/workflow.ts';
 import { escapePattern, findMailTokens } from './answers.ts';

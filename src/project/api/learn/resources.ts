@@ -1,7 +1,8 @@
 /** Makes the resources whose ids a request needs: with the endpoint that creates them, or else from a list or the database. */
+
+import { camelCase, flatten, isParameter, namedSegments, singular, splitPath, splitWords } from '../../../route-words/index.ts';
 import { asArray, asObject, listScalars, type Path, valueAt } from '../source/json.ts';
 import type { Endpoint, Link } from '../source/source.ts';
-import { camelCase, flatten, isParameter, namedSegments, singular, splitPath, splitWords } from '../source/words.ts';
 import { type Expression, listExpressions, reference } from '../workflow/expressions.ts';
 import type { Capture, Step } from '../workflow/workflow.ts';
 import { findResource, listIdKeys } from './answers.ts';

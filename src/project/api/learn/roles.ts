@@ -1,6 +1,7 @@
 /** What an endpoint is for, as far as its method, path and fields tell. */
+
+import { flatten, isCsrfName, isParameter, isPasswordName, namedSegments, splitPath, splitWords } from '../../../route-words/index.ts';
 import type { Endpoint, Property, Shape } from '../source/source.ts';
-import { flatten, isCsrfName, isParameter, isPasswordName, namedSegments, splitPath, splitWords } from '../source/words.ts';
 
 /** The words of the path, each between spaces. */
 export const pathWords = ({ path }: Endpoint): string => ` ${namedSegments(path).flatMap(splitWords).join(' ')} `;

@@ -1,6 +1,7 @@
 /** Gets the tokens that work once, such as that of a password reset: from the mail or the answer of the endpoint that issues them. */
+
+import { camelCase } from '../../../route-words/index.ts';
 import type { Endpoint } from '../source/source.ts';
-import { camelCase } from '../source/words.ts';
 import { type Expression, listExpressions, object, reference } from '../workflow/expressions.ts';
 import { MAIL_WAIT_MS, type Step } from '../workflow/workflow.ts';
 import { findIssuedToken, findMailTokens } from './answers.ts';

@@ -1,6 +1,7 @@
 /** The state of learning: the fixtures found so far, and which of them have to be made again before their next use. */
+
+import { claimName } from '../../../route-words/index.ts';
 import type { ApiSource, Endpoint } from '../source/source.ts';
-import { claimName } from '../source/words.ts';
 import { ACCOUNT, type Expression, listRoots, reference } from '../workflow/expressions.ts';
 import { type Answer, Interpreter, type LiveService, type Scope } from '../workflow/interpreter.ts';
 import type { Call, Step } from '../workflow/workflow.ts';

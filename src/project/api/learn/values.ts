@@ -1,7 +1,8 @@
 /** Plausible values for a field, from its name and its shape. The likeliest comes first. */
+
+import { flatten, splitWords } from '../../../route-words/index.ts';
 import type { Json } from '../source/json.ts';
 import type { Shape } from '../source/source.ts';
-import { flatten, splitWords } from '../source/words.ts';
 import { apply, type Expression, literal, text } from '../workflow/expressions.ts';
 
 export interface ValueContext {

@@ -2,7 +2,7 @@
 import { basename, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { isObject, LightconeError, parseJson } from '../../../core/index.ts';
-import { fileError, readInputFile } from '../source/input-file.ts';
+import { fileError, readInputFile } from '../../../input-file/index.ts';
 import type { Fields } from '../source/json.ts';
 import { listProjectFiles, readForSearch } from '../source/project-files.ts';
 import type { ApiSource } from '../source/source.ts';

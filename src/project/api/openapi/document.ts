@@ -1,6 +1,6 @@
 /** From an OpenAPI document to its endpoints. Whatever does not follow the specification is read as far as it makes sense. */
 import { isObject, parseJson } from '../../../core/index.ts';
-import { nameEndpoints } from '../source/endpoint-names.ts';
+import { nameEndpoints } from '../../../route-words/index.ts';
 import { asArray, asObject, asString, type Fields } from '../source/json.ts';
 import { withExample } from '../source/shapes.ts';
 import { type ApiSource, type Encoding, type Endpoint, METHODS, type Parameter, type TokenHeader } from '../source/source.ts';

@@ -1,8 +1,8 @@
 /** Finds the logins that a project's seeds make. It reads seed files, example env files and a description, and never a real `.env`. */
 import { basename, relative } from 'node:path';
+import { isPasswordName } from '../../../route-words/index.ts';
 import { listProjectFiles, readForSearch } from './project-files.ts';
 import type { ApiSource, SeededAccount, Shape } from './source.ts';
-import { isPasswordName } from './words.ts';
 
 const MAX_BYTES = 300_000;
 const MAX_ACCOUNTS = 12;

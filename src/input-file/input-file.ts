@@ -1,6 +1,6 @@
 /** Reads a description or a recording from disk. */
 import { readFileSync, statSync } from 'node:fs';
-import { LightconeError } from '../../../core/index.ts';
+import { LightconeError } from '../core/index.ts';
 
 export const MEGABYTE = 1_000_000;
 

@@ -1,16 +1,22 @@
 /** Short, unique names for endpoints. They become the names of operations, and so appear in findings. */
-import type { Endpoint } from './source.ts';
 import { camelCase, claimName, isParameter, namedSegments, singular, splitPath, splitWords } from './words.ts';
 
-const VERBS = { GET: 'get', POST: 'create', PUT: 'update', PATCH: 'update', DELETE: 'delete' };
+const VERBS: { readonly [method: string]: string } = { GET: 'get', POST: 'create', PUT: 'update', PATCH: 'update', DELETE: 'delete' };
 const ACTION =
   /^(create|add|update|edit|delete|remove|get|set|approve|reject|accept|decline|cancel|resolve|refresh|forgot|reset|verify|confirm|send|resend|change|toggle|assign|apply|upload|import|publish|archive|restore|complete|close|join|leave|pay|(un)?follow|(un)?like|(un)?block|register|request|read|clear)$/;
 const MAX_LENGTH = 32;
 
-type Unnamed = Pick<Endpoint, 'method' | 'path' | 'name'>;
+interface Unnamed {
+  readonly method: string;
+  /** With its parameters in braces. */
+  readonly path: string;
+  readonly name: string;
+}
+
+export const isActionWord = (word: string): boolean => ACTION.test(word);
 
 /** `parentCount`: how many segments before the last go into the name. `hasItems`: other paths continue this one with a parameter. */
-function nameFromPath({ method, path }: Unnamed, parentCount: number, hasItems: boolean): string {
+export function nameFromPath({ method, path }: Omit<Unnamed, 'name'>, parentCount: number, hasItems: boolean): string {
   const segments = namedSegments(path);
   const [first = 'root', ...rest] = splitWords(segments.at(-1) ?? '');
   const words = [first, ...rest];
@@ -28,7 +34,7 @@ function nameFromPath({ method, path }: Unnamed, parentCount: number, hasItems: 
   if (isAction && !undoes) return camelCase([first, ...parents, ...rest]);
   if (method === 'GET' && isCollection && !endsInParameter) return camelCase(['list', ...parents, ...words]);
   if (method === 'POST' && !isCollection) return camelCase([...parents, ...words]);
-  return camelCase([VERBS[method], ...parents, ...words.map(singular)]);
+  return camelCase([VERBS[method] ?? method.toLowerCase(), ...parents, ...words.map(singular)]);
 }
 
 /** The names that an endpoint could have, the best first. Generated ids such as `UsersController_create_v1` are not used. */

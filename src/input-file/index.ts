@@ -1,0 +1,1 @@
+export { fileError, MEGABYTE, readInputFile } from './input-file.ts';
