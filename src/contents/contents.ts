@@ -41,8 +41,20 @@ export interface Contents {
    * without schema or database. Services can notice that. False: a service has kept a lock on one of the tables.
    */
   slowDownRows(tables: readonly string[]): Promise<boolean>;
-  /** Puts rows, keys and counters back as they were at the opening. False: that was not possible, and the run has to end. */
+  /** Puts rows, keys and counters back as they were at the checkpoint, or else at the opening. False: that was not possible, and the run has to end. */
   restore(): Promise<boolean>;
+  /**
+   * From now on `restore` returns to the present rows, keys and counters, and `takeChanges` counts from here. It can be called again, and
+   * also after DDL. It ends `slowDownRows`. This method and the next two are only for real processes.
+   */
+  checkpoint(): Promise<void>;
+  /** Forgets the checkpoint, and returns to the opening. False: that was not possible, as after DDL, and the servers have to be reset. */
+  rewind(): Promise<boolean>;
+  /**
+   * Stops watching, keeps the data, and removes Lightcone's objects and sessions. The stores can then be opened again. If an open
+   * transaction keeps a trigger from being removed, it rejects with LC_USAGE, and the next opening removes that trigger.
+   */
+  close(): Promise<void>;
 }
 
 /** The pause of `slowDownRows`. Saved runs depend on this value and the next. */

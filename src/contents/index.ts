@@ -15,6 +15,7 @@ export { openMysqlStore } from './mysql/contents.ts';
 export type { ConnectMysql } from './mysql/own-session.ts';
 export { SYSTEM_DATABASE } from './mysql/schema.ts';
 export { openPostgresStore, openPostgresStores } from './postgres/contents.ts';
+export { type MovableStore, openRealStore } from './real-store.ts';
 export { queryRedis } from './redis/ask.ts';
 export { openRedisStore } from './redis/contents.ts';
 export { READ_KEYS } from './redis/key-reader.ts';

@@ -9,8 +9,8 @@ export type ServerAddress = { readonly host: string; readonly port: number } | {
 /** Runs a statement, and returns its rows. */
 export type SqlSession = (text: string, values: readonly unknown[]) => Promise<unknown[]>;
 
-/** One database, or one server whose databases share a connection. */
-export interface Store extends Pick<Contents, 'takeChanges' | 'restore'> {
+/** One database, or one server whose databases share a connection. Only real servers need the optional methods of `Contents`. */
+export interface Store extends Pick<Contents, 'takeChanges' | 'restore'>, Partial<Pick<Contents, 'checkpoint' | 'rewind' | 'close'>> {
   /** Absent if it has no sequences or auto-increment columns. */
   readonly counters?: Counters;
   /** Unqualified. Absent if it cannot have views. */
@@ -25,6 +25,8 @@ export interface Counters {
   /** Gives the n-th counter `nextValues[n]` as its next value. The list may be shorter than `count`. For `tables`, see `Contents`. */
   advance(nextValues: readonly number[], tables?: readonly string[]): Promise<void>;
 }
+
+const unsupported = (method: string): Promise<never> => Promise.reject(new Error(`only the stores of real processes have \`${method}\``));
 
 /** Joins the stores of all databases of a program. */
 export function joinStores(stores: readonly Store[]): Contents {
@@ -49,6 +51,13 @@ export function joinStores(stores: readonly Store[]): Contents {
     },
     slowDownRows: async (tables) => (await Promise.all(stores.map((store) => store.slowDownRows?.(tables) ?? true))).every(Boolean),
     restore: async () => (await Promise.all(stores.map((store) => store.restore()))).every(Boolean),
+    checkpoint: async () => void (await Promise.all(stores.map((store) => store.checkpoint?.() ?? unsupported('checkpoint')))),
+    rewind: async () => (await Promise.all(stores.map((store) => store.rewind?.() ?? unsupported('rewind')))).every(Boolean),
+    async close(): Promise<void> {
+      const closing = stores.map((store) => store.close?.() ?? unsupported('close'));
+      await Promise.allSettled(closing);
+      await Promise.all(closing);
+    },
   };
 }
 

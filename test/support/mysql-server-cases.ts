@@ -2,6 +2,7 @@
 import { beforeEach, expect, it, vi } from 'vitest';
 import type { Store } from '../../src/contents/index.ts';
 import { type Proxied, queryOn } from '../../src/processes/testing.ts';
+import { checkCheckpoints, sqlSubject } from './checkpoint-cases.ts';
 
 const WAIT = { timeout: 20_000, interval: 5 };
 /** By type. */
@@ -167,6 +168,14 @@ export function testServer(current: () => Proxied): void {
   beforeEach(() => current().server.reset());
   testNamesAndLocks(current);
   testStore(current);
+
+  it('the store restores to a checkpoint, rewinds to the opening, and leaves the triggers as they were when it is closed', async () => {
+    const query = await current().logIn('shop');
+    const subject = await sqlSubject(query);
+    await query('CREATE TRIGGER doubled BEFORE INSERT ON items FOR EACH ROW SET NEW.n = 2 * NEW.n');
+    await checkCheckpoints(current().server, subject);
+    expect(await query('SHOW TRIGGERS')).toMatchObject([{ Statement: 'SET NEW.n = 2 * NEW.n' }]);
+  });
 
   it('a reset ends a statement that holds a lock, and empties the databases', async () => {
     const { server, logIn } = current();

@@ -5,6 +5,7 @@
 import { bson } from '../../lazy-packages/index.ts';
 import { type Document, documentsIn, timestampValue } from '../../traffic/index.ts';
 import type { Change, JsonObject } from '../contents.ts';
+import type { MovableStore } from '../real-store.ts';
 import {
   cannotCompare,
   changesOf,
@@ -13,7 +14,6 @@ import {
   type RowDelta,
   retryWhileBusy,
   type ServerAddress,
-  type Store,
   wholeTableChange,
 } from '../store.ts';
 import { plainJsonOf } from './plain-json.ts';
@@ -31,6 +31,8 @@ const WRITE_TIMEOUT_MS = 20_000;
 interface Touched {
   readonly id: unknown;
   readonly original: Buffer | null;
+  /** What `restore` returns to. */
+  baseline: Buffer | null;
   current: Buffer | null;
 }
 
@@ -46,7 +48,7 @@ function isInternal(database: string, collection: unknown): boolean {
   return INTERNAL_DATABASES.includes(database) && !isOfService;
 }
 
-class MongodbStore implements Store {
+class MongodbStore implements MovableStore {
   readonly #connection: RawConnection;
   readonly #defaultDatabase: string;
   readonly #openedAt: unknown;
@@ -83,6 +85,21 @@ class MongodbStore implements Store {
     return restored.every(Boolean);
   }
 
+  async tryCheckpoint(): Promise<boolean> {
+    await this.takeChanges();
+    this.#setBaselines('current');
+    return this.#isRestorable;
+  }
+
+  rewind(): Promise<boolean> {
+    this.#setBaselines('original');
+    return this.restore();
+  }
+
+  async close(): Promise<void> {
+    this.#connection.close();
+  }
+
   async viewNames(): Promise<readonly string[]> {
     const { databases } = await this.#connection.run({ listDatabases: 1, nameOnly: true, $db: 'admin' });
     const names = documentsIn(databases).map(({ name }) => String(name));
@@ -90,6 +107,10 @@ class MongodbStore implements Store {
     for (const name of names.filter((each) => !INTERNAL_DATABASES.includes(each)))
       views.push(...(await this.#connection.find(`${name}.system.views`, {})));
     return views.map((view) => splitNamespace(String(decode(view)._id))[1]);
+  }
+
+  #setBaselines(version: 'current' | 'original'): void {
+    for (const documents of this.#touched.values()) for (const document of documents.values()) document.baseline = document[version];
   }
 
   #tableOf(namespace: string): string {
@@ -148,7 +169,7 @@ class MongodbStore implements Store {
       raw === null ? [] : [{ table, row: plainJsonOf(decode(raw)) as JsonObject, count }];
     const changed = [...ids].flatMap(([key, id]) => {
       const original = originals.get(key) ?? null;
-      const document = documents.get(key) ?? { id, original, current: original };
+      const document = documents.get(key) ?? { id, original, baseline: original, current: original };
       const before = document.current;
       document.current = currents.get(key) ?? null;
       documents.set(key, document);
@@ -165,11 +186,11 @@ class MongodbStore implements Store {
   }
 
   async #restoreCollection(namespace: string, documents: ReadonlyMap<string, Touched>): Promise<boolean> {
-    const changed = [...documents.values()].filter(({ original, current }) => !isSame(original, current));
+    const changed = [...documents.values()].filter(({ baseline, current }) => !isSame(baseline, current));
     const [$db, collection] = splitNamespace(namespace);
     const common = { maxTimeMS: WRITE_TIMEOUT_MS, $db };
-    const replacements = changed.flatMap(({ id, original }) =>
-      original ? [encodeWith({ q: { _id: id }, upsert: true }, 'u', original)] : [],
+    const replacements = changed.flatMap(({ id, baseline }) =>
+      baseline ? [encodeWith({ q: { _id: id }, upsert: true }, 'u', baseline)] : [],
     );
     const write = async (deleted: readonly Touched[]): Promise<boolean> => {
       const update = { update: collection, bypassDocumentValidation: true, ...common };
@@ -184,13 +205,13 @@ class MongodbStore implements Store {
       }
     };
     // Replacing in place keeps the natural order, but can violate a unique index on the way.
-    if (!(await write(changed.filter(({ original }) => original === null))) && !(await write(changed))) return false;
-    for (const document of changed) document.current = document.original;
+    if (!(await write(changed.filter(({ baseline }) => baseline === null))) && !(await write(changed))) return false;
+    for (const document of changed) document.current = document.baseline;
     return true;
   }
 }
 
-export async function openMongodbStore(address: ServerAddress, defaultDatabase: string): Promise<Store> {
+export async function openMongodbStore(address: ServerAddress, defaultDatabase: string): Promise<MovableStore> {
   const connection = new RawConnection(address);
   await connection.run({ setParameter: 1, minSnapshotHistoryWindowInSeconds: SNAPSHOT_HISTORY_SECONDS, $db: 'admin' });
   const [last] = await connection.find(OPLOG, {}, { sort: { $natural: -1 }, limit: 1 });

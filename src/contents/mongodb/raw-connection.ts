@@ -67,6 +67,10 @@ export class RawConnection {
     return found;
   }
 
+  close(): void {
+    this.#socket?.destroy();
+  }
+
   #connect(): Socket {
     const socket = connect(this.#address).setNoDelay(true);
     const splitter = new MessageSplitter(BODY_OFFSET, (head) => head.readInt32LE());

@@ -94,23 +94,34 @@ export function watchTransactions(session: OwnSession): () => Promise<'busy' | '
   };
 }
 
+const GUARD_START = ` IF ${OWN_SESSION} IS NULL THEN `;
+const GUARD_END = '\n; END IF';
+
+const withoutGuard = (sql: string): string =>
+  sql.includes(GUARD_START) && sql.endsWith(GUARD_END) ? sql.replace(GUARD_START, '').slice(0, -GUARD_END.length) : sql;
+const withGuard = (sql: string): string => withoutGuard(sql).replace(/\bFOR\s+EACH\s+ROW\b/i, `$&${GUARD_START}`) + GUARD_END;
+
 /** Triggers cannot be disabled, so each one of the user gets a condition that is false in the own session. */
-export async function guardTriggers(session: OwnSession, triggers: readonly Trigger[], isMariadb: boolean): Promise<void> {
+export const guardTriggers = (session: OwnSession, triggers: readonly Trigger[], isMariadb: boolean): Promise<void> =>
+  rewriteTriggers(session, triggers, isMariadb, withGuard);
+
+export const unguardTriggers = (session: OwnSession, triggers: readonly Trigger[], isMariadb: boolean): Promise<void> =>
+  rewriteTriggers(session, triggers, isMariadb, withoutGuard);
+
+async function rewriteTriggers(
+  session: OwnSession,
+  triggers: readonly Trigger[],
+  isMariadb: boolean,
+  rewrite: (sql: string) => string,
+): Promise<void> {
   const definitions = await session(triggers.map(({ database, name }) => `SHOW CREATE TRIGGER ${idOf(database, name)}`));
   for (const [i, { database, name }] of triggers.entries()) {
     const [, mode, sql = ''] = definitions[i]?.[0] ?? [];
-    const guarded = sql
+    const replacing = sql
       .replace(/^CREATE( OR REPLACE)?/i, isMariadb ? 'CREATE OR REPLACE' : 'CREATE')
-      .replace(/\bTRIGGER\s+IF\s+NOT\s+EXISTS\b/i, 'TRIGGER')
-      .replace(/\bFOR\s+EACH\s+ROW\b/i, `$& IF ${OWN_SESSION} IS NULL THEN `);
+      .replace(/\bTRIGGER\s+IF\s+NOT\s+EXISTS\b/i, 'TRIGGER');
     const drop = isMariadb ? [] : [`DROP TRIGGER IF EXISTS ${idOf(database, name)}`];
-    await runWhenFree(session, [
-      `USE ${quoteName(database)}`,
-      ...drop,
-      `SET sql_mode = '${mode}'`,
-      `${guarded}\n; END IF`,
-      `SET ${SQL_MODE}`,
-    ]);
+    await runWhenFree(session, [`USE ${quoteName(database)}`, ...drop, `SET sql_mode = '${mode}'`, rewrite(replacing), `SET ${SQL_MODE}`]);
   }
 }
 

@@ -4,18 +4,10 @@
  * so that InnoDB can purge the index records of the rows that are gone.
  */
 import { type Change, COUNTER_RANGE } from '../contents.ts';
-import {
-  type Counters,
-  changesOf,
-  checkChangeCount,
-  heldOpen,
-  type RowDelta,
-  retryWhileBusy,
-  type Store,
-  wholeTableChange,
-} from '../store.ts';
+import type { MovableStore } from '../real-store.ts';
+import { type Counters, changesOf, checkChangeCount, heldOpen, type RowDelta, retryWhileBusy, wholeTableChange } from '../store.ts';
 import type { LogSource } from './binlog-dump.ts';
-import { ChangeLog, COUNT_DDL, guardTriggers, keyIn, mayCascade, watchTransactions } from './change-log.ts';
+import { ChangeLog, COUNT_DDL, guardTriggers, keyIn, mayCascade, unguardTriggers, watchTransactions } from './change-log.ts';
 import { awaitPurge, findOpenTransaction, readInnodbStatus } from './innodb-status.ts';
 import {
   type ConnectMysql,
@@ -79,7 +71,7 @@ interface Server {
   readonly real: RealMysql | null;
 }
 
-class MysqlStore implements Store {
+class MysqlStore implements MovableStore {
   readonly counters: Counters;
   readonly #session: OwnSession;
   readonly #server: Server;
@@ -87,6 +79,8 @@ class MysqlStore implements Store {
   readonly #tables = new Map<string, WrittenRows>();
   readonly #findOpenTransaction: () => Promise<'busy' | 'idle'>;
   readonly #log: ChangeLog;
+  /** As `restore` sets them. */
+  #counters: readonly Counter[];
   #snapshot: OwnSession;
   /** It takes the next snapshot. Null before the first restore. */
   #spare: OwnSession | null = null;
@@ -105,6 +99,7 @@ class MysqlStore implements Store {
     this.#snapshot = snapshot;
     this.#schema = schema;
     this.#countersAtOpening = schema.counters;
+    this.#counters = schema.counters;
     this.counters = { count: schema.counters.length, advance: (nextValues, tables) => this.#advanceCounters(nextValues, tables) };
   }
 
@@ -124,15 +119,9 @@ class MysqlStore implements Store {
 
   async restore(): Promise<boolean> {
     if ((await retryWhileBusy(this.#findOpenTransaction)) === 'busy') return false;
-    if (!(await tryWhenFree(this.#session, this.#dropSlowRowTriggers))) return false;
-    this.#dropSlowRowTriggers = [];
-    const [position = [], ddl = [], counters = []] = await this.#readStatus([autoIncrementsQuery(this.#server.filter)]);
-    await this.#changesUpTo(position, ddl);
-    if (!this.#isRestorable) return false;
-    const nextValues = new Map(counters.map(([database = '', table = '', value]) => [idOf(database, table), value]));
-    const moved = this.#countersAtOpening.filter(
-      ({ id, nextValue, isSequence }) => isSequence || (nextValues.get(id) ?? FIRST_VALUE) !== nextValue,
-    );
+    const nextValues = await this.#catchUp();
+    if (nextValues === null) return false;
+    const moved = this.#counters.filter(({ id, nextValue, isSequence }) => isSequence || (nextValues.get(id) ?? FIRST_VALUE) !== nextValue);
     const writes = [...this.#tables.values()].flatMap((rows) => rows.statementsToRestore());
     const statements = [
       ...(writes.length > 0 ? ['BEGIN', ...writes, 'COMMIT'] : []),
@@ -155,6 +144,36 @@ class MysqlStore implements Store {
     return this.#isRestorable && awaitPurge(this.#session, real, writes.length > 0 ? before.nextNumber : before.purgedBelow);
   }
 
+  async tryCheckpoint(): Promise<boolean> {
+    const nextValues = await this.#catchUp();
+    if (nextValues === null) return false;
+    for (const counter of this.#counters.filter(({ isSequence }) => isSequence)) {
+      const [[[value = ''] = []] = []] = await this.#session([`SELECT next_not_cached_value FROM ${counter.id}`]);
+      await runWhenFree(this.#session, [setCounter(counter, value)]);
+      nextValues.set(counter.id, value);
+    }
+    this.#counters = this.#counters.map((counter) => ({ ...counter, nextValue: nextValues.get(counter.id) ?? FIRST_VALUE }));
+    for (const rows of this.#tables.values()) rows.checkpoint();
+    if (!this.#hasUnpurgedWrites) return true;
+    await this.#replaceSnapshot();
+    // The next restore waits for the purge.
+    this.#hasUnpurgedWrites = true;
+    return this.#isRestorable;
+  }
+
+  rewind(): Promise<boolean> {
+    for (const rows of this.#tables.values()) rows.forgetCheckpoint();
+    this.#counters = this.#countersAtOpening;
+    return this.restore();
+  }
+
+  async close(): Promise<void> {
+    const { filter, isMariadb } = this.#server;
+    await runWhenFree(this.#session, this.#dropSlowRowTriggers);
+    if (this.#schema.triggers.length === 0) return;
+    await unguardTriggers(this.#session, (await readSchema(this.#session, filter, isMariadb)).triggers, isMariadb);
+  }
+
   slowDownRows(tables: readonly string[]): Promise<boolean> {
     const { create, drop } = slowRowTriggers([...this.#schema.tables.values()].filter(({ name }) => tables.includes(name.toLowerCase())));
     this.#dropSlowRowTriggers = drop;
@@ -164,6 +183,15 @@ class MysqlStore implements Store {
   async viewNames(): Promise<readonly string[]> {
     const [views = []] = await this.#session([viewNamesQuery(this.#server.filter)]);
     return views.map(([name = '']) => name);
+  }
+
+  /** Ends `slowDownRows`, and reads the log to its end. Returns the auto-increment counters by table, or null if no restore is possible. */
+  async #catchUp(): Promise<Map<string, string | undefined> | null> {
+    if (!(await tryWhenFree(this.#session, this.#dropSlowRowTriggers))) return null;
+    this.#dropSlowRowTriggers = [];
+    const [position = [], ddl = [], counters = []] = await this.#readStatus([autoIncrementsQuery(this.#server.filter)]);
+    await this.#changesUpTo(position, ddl);
+    return this.#isRestorable ? new Map(counters.map(([database = '', table = '', value]) => [idOf(database, table), value])) : null;
   }
 
   /** Returns the results of READ_POSITION, COUNT_DDL and `queries`. On a real server the log tells of DDL, so that count is empty. */
@@ -201,7 +229,7 @@ class MysqlStore implements Store {
       [name, `${this.#clientNameOf(database)}.${name}`].some((each) => tables.includes(each.toLowerCase()));
     // ALTER TABLE never sets a counter below the highest value in its column.
     const statements = nextValues.flatMap((value, i) => {
-      const counter = this.#countersAtOpening[i] as Counter;
+      const counter = this.#counters[i] as Counter;
       const fits = Number(counter.nextValue) < value && value + COUNTER_RANGE <= counter.highest;
       if (!fits || !isWanted(counter) || !this.#schema.definitions.has(counter.id)) return [];
       return [counter.isSequence ? `DO SETVAL(${counter.id}, ${value}, 0)` : setCounter(counter, value)];
@@ -333,7 +361,7 @@ class MysqlStore implements Store {
   }
 }
 
-export async function openMysqlStore(source: LogSource, connect: ConnectMysql, defaultDatabase: string): Promise<Store> {
+export async function openMysqlStore(source: LogSource, connect: ConnectMysql, defaultDatabase: string): Promise<MovableStore> {
   const real = 'openSession' in source ? source : null;
   const { isMariadb = true, prefix = null } = real ?? {};
   const filter = tableFilterOf(defaultDatabase, prefix);

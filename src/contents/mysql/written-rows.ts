@@ -1,4 +1,4 @@
-/** The rows of one table of MySQL that were written since the opening, each as it was then and as it is now. */
+/** The rows of one table of MySQL that were written since the opening or the checkpoint, each as it was then and as it is now. */
 import { checkSize, chunksOf } from '../store.ts';
 import { type Column, lineOf, matching, project, quoteName, type Table, tupleOf } from './tables.ts';
 
@@ -22,6 +22,8 @@ function countDifference(before: readonly string[], after: readonly string[]): [
 export class WrittenRows {
   readonly table: Table;
   readonly #versions = new Map<string, Versions>();
+  /** The rows that were written before the checkpoint, as they were at the opening and at the checkpoint. */
+  readonly #earlier = new Map<string, Versions>();
 
   constructor(table: Table) {
     this.table = table;
@@ -91,6 +93,20 @@ export class WrittenRows {
   markRestored(): void {
     if (!this.isReadWholly) this.#versions.clear();
     for (const versions of this.#versions.values()) versions.current = versions.original;
+  }
+
+  checkpoint(): void {
+    for (const [key, { original, current }] of this.#versions) {
+      this.#earlier.set(key, { original: this.#earlier.get(key)?.original ?? original, current });
+      this.#versions.set(key, { original: current, current });
+    }
+    this.markRestored();
+  }
+
+  forgetCheckpoint(): void {
+    for (const [key, { original, current }] of this.#earlier)
+      this.#versions.set(key, { original, current: this.#versions.get(key)?.current ?? current });
+    this.#earlier.clear();
   }
 
   #byKey(lines: readonly string[]): ReadonlyMap<string, readonly string[]> {

@@ -1,5 +1,6 @@
 /** Reads and undoes the changes in each database of PostgreSQL, through the functions of `change-log.ts`. */
 import type { Change, ContentsOptions, JsonObject } from '../contents.ts';
+import type { MovableStore } from '../real-store.ts';
 import {
   changesOf,
   checkChangeCount,
@@ -11,6 +12,7 @@ import {
   wholeTableChange,
 } from '../store.ts';
 import { installation, SESSION_SETTINGS } from './change-log.ts';
+import { CHECKPOINT, FORGET_CHECKPOINT, HAS_SAME_SCHEMA, REMOVAL } from './checkpoint.ts';
 import { RESET_STATISTICS, ROW_ORDER } from './row-order.ts';
 import { addSlowRowTriggers, DROP_SLOW_ROW_TRIGGERS } from './slow-rows.ts';
 
@@ -18,6 +20,7 @@ const STORE = 'postgres';
 const FIRST_DATABASE = 'postgres';
 /** lock_not_available and deadlock_detected. */
 const BUSY_CODES = ['55P03', '40P01'];
+const DROPPED_DATABASE = '3D000';
 
 const VIEW_NAMES = `SELECT relname FROM pg_class JOIN pg_namespace n ON n.oid = relnamespace
   WHERE relkind IN ('v', 'm') AND nspname NOT IN ('pg_catalog', 'information_schema', 'lightcone')`;
@@ -123,9 +126,26 @@ async function openDatabase(query: Query, database: string | null, { keepsRowOrd
   };
 }
 
-/** The store of one database. Its name is part of the names of its tables, unless it `isDefault`. */
-export const openPostgresStore = (connect: Connect, database: string, isDefault: boolean, options: ContentsOptions): Promise<Store> =>
-  openDatabase(createQuery(connect, database), isDefault ? null : database, options);
+/** Resolves with `fallback` if the database no longer exists. */
+const unlessDropped = <T>(work: Promise<T>, fallback: T): Promise<T> =>
+  work.catch((error: { readonly code?: string }) => (error.code === DROPPED_DATABASE ? fallback : Promise.reject(error)));
+
+/** The store of one database of a real server. Its name is part of the names of its tables, unless it `isDefault`. */
+export async function openPostgresStore(connect: Connect, database: string, isDefault: boolean): Promise<MovableStore> {
+  const query = createQuery(connect, database);
+  await queryWhenFree(query, REMOVAL);
+  const store = await openDatabase(query, isDefault ? null : database, { keepsRowOrder: true });
+  async function runIfSameSchema(sql: string): Promise<boolean> {
+    const same = await retryWhileBusy(() => unlessDropped(query(`${DROP_SLOW_ROW_TRIGGERS}; ${HAS_SAME_SCHEMA}`), []));
+    return same !== 'busy' && same.length > 0 && (await retryWhileBusy(() => query(sql))) !== 'busy';
+  }
+  return {
+    ...store,
+    tryCheckpoint: () => runIfSameSchema(CHECKPOINT),
+    rewind: async () => (await runIfSameSchema(FORGET_CHECKPOINT)) && store.restore(),
+    close: async () => void (await unlessDropped(queryWhenFree(query, REMOVAL), [])),
+  };
+}
 
 /** The stores of all databases of the server. */
 export async function openPostgresStores(

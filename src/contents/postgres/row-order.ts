@@ -4,7 +4,7 @@
  */
 
 /** A larger table would take too long to rewrite after each experiment. */
-const MOST_ORDERED_ROWS = 200;
+export const MOST_ORDERED_ROWS = 200;
 /** The planner assumes at least this size for a table that was never vacuumed or analyzed. */
 const ASSUMED_PAGES = 10;
 

@@ -1,5 +1,6 @@
 /** Reads and undoes the changes in Redis. It keeps a copy of all keys, and reads again only those that may have changed. */
 import type { Change } from '../contents.ts';
+import type { MovableStore } from '../real-store.ts';
 import { compareText, type ServerAddress, type Store } from '../store.ts';
 import type { Command, Reply } from './connection.ts';
 import { rowOf, tableOf, writeCommandsOf } from './entries.ts';
@@ -127,6 +128,10 @@ class RedisStore implements Store {
     return names.every((name) => hashesIn(this.#current.get(name)) === hashesIn(this.#baseline.get(name)));
   }
 
+  async close(): Promise<void> {
+    this.#reader.close();
+  }
+
   #commandsToRestore(names: readonly string[]): Command[] {
     const commands: Command[] = [];
     let selected: number | null = null;
@@ -180,4 +185,22 @@ class RedisStore implements Store {
   }
 }
 
-export const openRedisStore = (address: ServerAddress): Promise<Store> => RedisStore.open(address);
+/** A checkpoint is a second store. To the first, what the second restores is a write like any other. */
+export async function openRedisStore(address: ServerAddress): Promise<MovableStore> {
+  const first = await RedisStore.open(address);
+  let latest = first;
+  async function switchTo(store: RedisStore): Promise<void> {
+    if (latest !== first) await latest.close();
+    latest = store;
+  }
+  return {
+    takeChanges: () => latest.takeChanges(),
+    restore: () => latest.restore(),
+    async tryCheckpoint(): Promise<boolean> {
+      await switchTo(await RedisStore.open(address));
+      return true;
+    },
+    rewind: () => switchTo(first).then(() => first.restore()),
+    close: () => switchTo(first).then(() => first.close()),
+  };
+}

@@ -110,6 +110,11 @@ export class KeyReader {
     return (this.#connection as RedisConnection).send(commands);
   }
 
+  close(): void {
+    this.#connection?.close();
+    this.#subscriber?.close();
+  }
+
   /** Turns keyspace notifications off around `writes`, so that a subscribed service does not react to them. */
   async #withoutNotifications(writes: readonly Command[]): Promise<readonly Command[]> {
     if (this.#subscriber === null) return writes;
@@ -136,8 +141,7 @@ export class KeyReader {
   }
 
   async #connect(): Promise<void> {
-    this.#connection?.close();
-    this.#subscriber?.close();
+    this.close();
     this.#subscriber = null;
     this.#invalidated = null;
     this.#connection = new RedisConnection(this.#address);

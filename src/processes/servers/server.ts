@@ -46,7 +46,7 @@ export interface DatabaseServer extends ServerQueries {
   readonly hasLearnedTls: boolean;
   /** How many statements wait for a lock right now. It is asked every few milliseconds while a statement is unanswered. Redis has no locks. */
   countLockWaits(): Promise<number>;
-  /** Starts to record changes. It is called once after each `reset`, when the services have started. */
+  /** Starts to record changes. It is called when the services have started, and again only after `reset` or after the stores were closed. */
   openStores(): Promise<readonly Store[]>;
   /** Closes all connections, and leaves the databases and users as they were at the start. What was learned about TLS and names stays. */
   reset(): Promise<void>;

@@ -1,5 +1,6 @@
 import { MongoClient, type MongoClientOptions } from 'mongodb';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { checkCheckpoints } from '../../../../test/support/checkpoint-cases.ts';
 import { openProxied, type ProxiedServer, trustedCertificate } from '../../../../test/support/database-servers.ts';
 import { threadedServers } from '../../../../test/support/threaded-servers.ts';
 import { isContinuous } from '../../../../tools/continuous.ts';
@@ -32,6 +33,19 @@ describe.skipIf(lacks !== null && !isContinuous(process.env))('a temporary Mongo
     await expect(connectMongo('app:unknown@')).rejects.toThrow('Lightcone does not know the password of the user "app"');
     await (await connectMongo('')).db().command({ createUser: 'made', pwd: 'in-setup', roles: [] });
     expect(await (await connectMongo('made:in-setup@')).db().command({ ping: 1 })).toMatchObject({ ok: 1 });
+  });
+
+  it('restores documents to a checkpoint, and rewinds to the opening', async () => {
+    const items = (await connectMongo('')).db().collection<{ _id: number; n: number }>('items');
+    await checkCheckpoints(proxied.server, {
+      async write(n) {
+        await items.insertOne({ _id: n, n });
+        await items.updateOne({ _id: n - 1 }, { $inc: { n: 1 } });
+        await items.deleteOne({ _id: n - 3 });
+      },
+      read: () => items.find().sort('_id').toArray(),
+      changeSchema: () => items.createIndex({ n: 1 }),
+    });
   });
 
   it('counts a write that waits for a transaction, restores documents, and is empty after a reset', async () => {

@@ -1,6 +1,6 @@
 /** A temporary MongoDB: a replica set of one member, for transactions and the oplog. It listens only on a Unix socket in a private folder. */
 import { join } from 'node:path';
-import { openMongodbStore, queryMongodb } from '../../../contents/index.ts';
+import { openMongodbStore, openRealStore, queryMongodb } from '../../../contents/index.ts';
 import { LightconeError } from '../../../core/index.ts';
 import { mongodbProgram } from '../../../systems/index.ts';
 import { type Document, documentsIn } from '../../../traffic/index.ts';
@@ -97,7 +97,7 @@ export const openMongodbServer: OpenServer = async (database, keeper) => {
     },
     mongodb: async (command) => [...(await ask(command, '$db' in command ? String(command.$db) : findDatabaseOfServices()))],
     countLockWaits: async () => Number((await ask({ aggregate: 1, pipeline: LOCK_WAITS, cursor: {} }))[0]?.waits ?? 0),
-    openStores: async () => [await openMongodbStore(address, defaultName)],
+    openStores: async () => [await openRealStore(async () => [await openMongodbStore(address, defaultName)])],
     async reset(): Promise<void> {
       streams.destroyAll();
       await dropEverything(ask);

@@ -1,7 +1,7 @@
 /** MariaDB or MySQL as the database `mysql` of real processes. */
 import type { Duplex } from 'node:stream';
 import type { Connection, ConnectionOptions } from 'mysql2/promise';
-import { openMysqlStore, type Store } from '../../../contents/index.ts';
+import { type MovableStore, openMysqlStore, openRealStore, type Store } from '../../../contents/index.ts';
 import { LightconeError } from '../../../core/index.ts';
 import { encodePacket, encodeResponse, marks } from '../../../traffic/index.ts';
 import type { Endpoint, RealDatabase } from '../../program.ts';
@@ -72,7 +72,6 @@ class MysqlServer implements DatabaseServer {
 
   async openStores(): Promise<readonly Store[]> {
     const { address, administrator, serviceAccount, isMariadb, version, prefix } = this.#backend;
-    this.#hasStores = true;
     const server = {
       isMariadb,
       version,
@@ -81,7 +80,24 @@ class MysqlServer implements DatabaseServer {
       clientNameOf: (database: string) => this.#names.clientNameOf(database),
       openSession: async () => this.#streams.add(await openPlainSession(address, administrator)),
     };
-    return [await openMysqlStore(server, (options) => this.#connect(administrator, options), await this.#names.databaseOfServices())];
+    const connections: Connection[] = [];
+    const connect = async (options: ConnectionOptions): Promise<Connection> => {
+      const connection = await this.#connect(administrator, options);
+      connections.push(connection);
+      return connection;
+    };
+    const open = async (): Promise<MovableStore[]> => {
+      this.#hasStores = true;
+      return [await openMysqlStore(server, connect, await this.#names.databaseOfServices())];
+    };
+    const release = async (): Promise<void> => {
+      this.#hasStores = false;
+      for (const connection of connections.splice(0)) {
+        this.#connections.delete(connection);
+        connection.destroy();
+      }
+    };
+    return [await openRealStore(open, release)];
   }
 
   async reset(): Promise<void> {

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { checkCheckpoints, sqlSubject } from '../../../../test/support/checkpoint-cases.ts';
 import { askPg, connectPg, openProxied, type ProxiedServer, trustedCertificate } from '../../../../test/support/database-servers.ts';
 import { joinStores } from '../../../contents/index.ts';
 
@@ -46,6 +47,25 @@ describe('a temporary PostgreSQL', () => {
     const left =
       "SELECT datname FROM pg_database WHERE NOT datistemplate UNION SELECT rolname FROM pg_roles WHERE rolname !~ '^pg_' ORDER BY 1";
     expect(await server.sql?.(left, [], undefined)).toEqual([{ datname: 'postgres' }, { datname: 'reader' }]);
+  });
+
+  it('restores rows, their order and counters to a checkpoint, and rewinds to the opening', async () => {
+    const client = await connectPg(proxied, 'shop');
+    await checkCheckpoints(proxied.server, await sqlSubject(async (text) => (await client.query(text)).rows));
+  });
+
+  it('watches a new database from the next checkpoint on, and leaves no object or session when the contents are closed', async () => {
+    const { server } = proxied;
+    const contents = joinStores(await server.openStores());
+    await askPg(proxied, 'postgres', 'CREATE DATABASE made');
+    await askPg(proxied, 'made', 'CREATE TABLE t (n int)');
+    await contents.checkpoint();
+    for (const n of [1, 2]) await askPg(proxied, 'made', `INSERT INTO t VALUES (${n})`);
+    expect(await contents.takeChanges()).toHaveLength(2);
+    await server.sql?.('SELECT', [], 'made');
+    await contents.close();
+    expect(await askPg(proxied, 'made', "SELECT FROM pg_trigger UNION SELECT FROM pg_namespace WHERE nspname = 'lightcone'")).toEqual([]);
+    await askPg(proxied, 'postgres', 'DROP DATABASE made');
   });
 
   it('gives each connection an unused session from the spares, also after the server has ended the spares', async () => {

@@ -2,7 +2,7 @@
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Client, ClientConfig } from 'pg';
-import { openPostgresStore, type SqlSession, type Store } from '../../../contents/index.ts';
+import { type MovableStore, openPostgresStore, openRealStore, type SqlSession, type Store } from '../../../contents/index.ts';
 import { fatal } from '../../../traffic/index.ts';
 import type { Endpoint, RealDatabase } from '../../program.ts';
 import type { Admission, Arrival, DatabaseServer, OpenServer } from '../server.ts';
@@ -37,8 +37,11 @@ class PostgresServer implements DatabaseServer {
   readonly #routes = new Map<string, Route>();
   /** Those of `sql` and of the locks. */
   readonly #sessions = new Map<string, Promise<Client>>();
+  readonly #storeSessions = new Set<Client>();
+  /** Since the reset. A later opening must not bring back a database that the project has dropped. */
+  #hasOpenedStores = false;
   #routing: Promise<unknown> = Promise.resolve();
-  /** Null until the stores are open. Till then, the setup may create and drop databases and roles. */
+  /** Null unless the stores are open. While they are not, the project may create and drop databases and roles. */
   #databaseOfServices: string | null = null;
 
   constructor(database: RealDatabase, cluster: Cluster) {
@@ -100,20 +103,38 @@ class PostgresServer implements DatabaseServer {
   }
 
   async openStores(): Promise<readonly Store[]> {
-    await this.#inTurn(() => this.#names.createExpected());
+    if (!this.#hasOpenedStores) await this.#inTurn(() => this.#names.createExpected());
+    this.#hasOpenedStores = true;
+    return [
+      await openRealStore(
+        () => this.#openDatabases(),
+        () => this.#releaseDatabases(),
+      ),
+    ];
+  }
+
+  async #openDatabases(): Promise<readonly MovableStore[]> {
     const main = await this.#findDatabaseOfServices();
     this.#databaseOfServices = main;
     const connect = async (name: string, onEnd: () => void): Promise<SqlSession> => {
       const client = await connectSession(this.#configOf(this.#cluster.administrator, this.#cluster.realName(name)), onEnd);
+      this.#storeSessions.add(client);
       return (text, values) => rowsOf(client, text, values);
     };
-    const stores: Store[] = [];
+    const stores: MovableStore[] = [];
     for (const name of await this.#cluster.listDatabases()) {
       // Each store costs time in every experiment.
       const isForAdministration = name === USUAL_DATABASE && name !== main && !(await this.#hasTables(name));
-      if (!isForAdministration) stores.push(await openPostgresStore(connect, name, name === main, { keepsRowOrder: true }));
+      if (!isForAdministration) stores.push(await openPostgresStore(connect, name, name === main));
     }
     return stores;
+  }
+
+  /** Any session in a database would block its DROP DATABASE. */
+  async #releaseDatabases(): Promise<void> {
+    const sessions = [...this.#storeSessions, ...this.#sessions.values()];
+    await this.#forgetSessions();
+    await Promise.allSettled(sessions.map(async (session) => (await session).end()));
   }
 
   async reset(): Promise<void> {
@@ -130,7 +151,14 @@ class PostgresServer implements DatabaseServer {
   async #disconnect(): Promise<void> {
     this.#spares.clear();
     this.#streams.destroyAll();
+    this.#hasOpenedStores = false;
+    await this.#forgetSessions();
+  }
+
+  async #forgetSessions(): Promise<void> {
     await this.#routing;
+    this.#spares.clear();
+    this.#storeSessions.clear();
     this.#sessions.clear();
     this.#routes.clear();
     this.#databaseOfServices = null;

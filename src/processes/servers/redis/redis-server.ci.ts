@@ -1,6 +1,7 @@
 import { Redis, type RedisOptions } from 'ioredis';
 import { createClient } from 'redis';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { checkCheckpoints } from '../../../../test/support/checkpoint-cases.ts';
 import { openProxied, type ProxiedServer, trustedCertificate } from '../../../../test/support/database-servers.ts';
 import { joinStores } from '../../../contents/index.ts';
 
@@ -35,6 +36,22 @@ it('the store of Redis restores keys, and a reset forgets keys and settings and 
   await Promise.all([new Promise((resolve) => client.once('end', resolve)), server.reset()]);
   expect(await server.redis?.(['DBSIZE'])).toBe(0);
   expect(await server.redis?.(['CONFIG', 'GET', 'maxmemory-policy'])).toEqual(['maxmemory-policy', 'allkeys-lru']);
+});
+
+it('the store of Redis restores to a checkpoint, and rewinds to the opening', async () => {
+  const client = connectRedis();
+  await checkCheckpoints(proxied.server, {
+    write: (n) =>
+      client
+        .multi()
+        .set(`item:${n}`, n)
+        .incr(`item:${n - 1}`)
+        .del(`item:${n - 3}`)
+        .exec(),
+    read: async () => Promise.all((await client.keys('item:*')).sort().map(async (key) => [key, await client.get(key)])),
+  });
+  await expect.poll(() => client.pubsub('CHANNELS')).toEqual([]);
+  await client.quit();
 });
 
 it('a bad setting and --database each get a sentence that names the cause', async () => {

@@ -1,7 +1,7 @@
 /** A temporary Redis or Valkey. It listens only on a Unix socket in a private folder, and keeps nothing on disk. */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { openRedisStore, queryRedis } from '../../../contents/index.ts';
+import { openRealStore, openRedisStore, queryRedis } from '../../../contents/index.ts';
 import { redisProgram } from '../../../systems/index.ts';
 import type { KeptProcess, OpenServer } from '../server.ts';
 import { admitWithRewriter } from '../socket-admission.ts';
@@ -36,7 +36,7 @@ export const openRedisServer: OpenServer = async (database, keeper) => {
     redis: (words) => queryRedis(address, words),
     // A command such as BLPOP waits for data, and not for a lock.
     countLockWaits: async () => 0,
-    openStores: async () => [await openRedisStore(address)],
+    openStores: async () => [await openRealStore(async () => [await openRedisStore(address)])],
     // A restart also undoes CONFIG SET, and forgets users, scripts and functions.
     async reset(): Promise<void> {
       await stop();
