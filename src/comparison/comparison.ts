@@ -6,7 +6,7 @@ import { abilityNeededBy, type Experiment, hasMissedAim, type Outcome, type Runn
 import { plural } from '../report/index.ts';
 import { acceptedReason } from './acceptance.ts';
 import type { CaseContext } from './cases/context.ts';
-import { Survey } from './cases/survey.ts';
+import { type RecordedWalk, Survey } from './cases/survey.ts';
 import { Findings } from './causes/findings.ts';
 import { crashName } from './crash-name.ts';
 import { deadlockTablesIn } from './deadlocks.ts';
@@ -33,6 +33,11 @@ const ABILITY_WORDS = {
   stall: 'with a step that stalls',
   lag: 'with replication lag',
   redelivery: 'with a repeated request',
+} as const;
+
+const PAIR_LIMITS = {
+  'no-state': ', whose requests succeed together in no state of the recording',
+  'one-instance': ' on two instances, because only the first has the logins or files of the replay',
 } as const;
 
 /** What is known of the unit that is being tried. */
@@ -90,6 +95,9 @@ export class Comparison {
   readonly #limits = new Set<string>();
   /** In real time: for each ability that the runner lacks, the labels of the units that need it. */
   readonly #unarranged = new Map<keyof typeof ABILITY_WORDS, Set<string>>();
+  readonly #pairLimits = new Map<string, Set<string>>();
+  /** The kinds and labels of the units that were compared during the survey. */
+  readonly #comparedEarly = new Set<string>();
   /** Null during the survey. */
   #units: readonly Unit[] | null = null;
   #skippedPairs = 0;
@@ -110,7 +118,7 @@ export class Comparison {
       isRealTime,
       isAccepted: (name) => acceptedReason(program.accept, name) !== undefined,
     };
-    this.#survey = new Survey(this.#knowledge, Object.keys(program.operations), program.settleMs);
+    this.#survey = new Survey(this.#knowledge, Object.keys(program.operations), program.settleMs, program.recorded);
     this.#examiner = new Examiner(this.#knowledge);
     this.#findings = new Findings(this.#survey, this.#examiner, request);
   }
@@ -118,7 +126,7 @@ export class Comparison {
   get coverage(): ComparisonCoverage {
     const progressOf = (kind: Unit['kind']) => ({
       done: this.#done[kind],
-      total: this.#units?.filter((unit) => unit.kind === kind).length ?? 0,
+      total: this.#units?.filter((unit) => unit.kind === kind).length ?? this.#done[kind],
     });
     const total = Object.keys(this.#program.operations).length;
     return {
@@ -159,14 +167,17 @@ export class Comparison {
       coverage,
       left: this.#units === null && left.length === 0 ? ['all pairs'] : left,
       gaps: [
+        ...this.#knowledge.outcomes.replayFailures.values(),
         ...this.#gaps,
         ...(this.#units !== null && profiles.size === 0
-          ? [`nothing was compared: ${never.join('; ')}`]
+          ? [`nothing was compared: ${never.join('; ') || 'no recorded request replays'}`]
           : neverRepeated.map((operation) => `\`atLeastOnce\` was not compared for ${operation}`)),
         ...(this.#lacksEffects ? [NO_EFFECT + (never.length === 0 ? ADD_WRITES : `: mend ${never.join('; ')}`)] : []),
       ],
       notTested: [
         ...this.#limits,
+        ...this.#limitsOfPairs,
+        ...(this.#program.recorded?.notTested ?? []),
         ...[...this.#unarranged].map(
           ([needed, labels]) => `${listLabels(labels)} ${ABILITY_WORDS[needed]}, which this runner cannot arrange`,
         ),
@@ -194,6 +205,10 @@ export class Comparison {
     };
   }
 
+  get #limitsOfPairs(): readonly string[] {
+    return [...this.#pairLimits].map(([why, labels]) => listLabels(labels) + why);
+  }
+
   /** Without a `check`, only effects can be compared. */
   get #lacksEffects(): boolean {
     const profiles = [...this.#survey.profiles.values()];
@@ -208,13 +223,36 @@ export class Comparison {
   }
 
   *run(): Work<void> {
-    yield* this.survey();
+    const { only } = this.#request;
+    const named =
+      only
+        ?.split(':')[1]
+        ?.split('+')
+        .filter((name) => Object.hasOwn(this.#program.operations, name)) ?? [];
+    // A replay waits for the jobs of a request only as long as its survey has shown them to take.
+    const isNeeded = (operation: string): boolean => named.length === 0 || named.includes(operation) || this.#survey.hasPeriodicWork;
+    yield* this.survey({
+      wants: (operation) => !this.hasToStop && isNeeded(operation),
+      visit: (operation) => this.#compareEarly(operation, named),
+    });
     yield* this.#tryUnits();
   }
 
+  /** Compares the units that start from the state before this recorded operation. `named` are the operations of `only`. */
+  *#compareEarly(operation: string, named: readonly string[]): Work<void> {
+    if (!named.every((name) => this.#survey.profiles.has(name))) return;
+    const isDue = ({ label }: Unit): boolean =>
+      this.#program.recorded?.isForwardOnly ? label.split('+').includes(operation) : label === labelOf([operation, operation]);
+    for (const unit of listUnits(this.#survey, this.#program, this.#request).units.filter(isDue)) {
+      if (this.hasToStop) return;
+      yield* this.#compare(unit);
+      this.#comparedEarly.add(`${unit.kind} ${unit.label}`);
+    }
+  }
+
   /** Learns what the operations do, and lists the `units`. */
-  *survey(): Work<void> {
-    if (yield* this.#guarded(this.#survey.run())) this.#listUnits(this.#request);
+  *survey(walk?: RecordedWalk): Work<void> {
+    if (yield* this.#guarded(this.#survey.run(walk))) this.#listUnits(this.#request);
     else this.#gaps.add('nothing was compared, because a service failed without any overlap or fault');
   }
 
@@ -233,7 +271,8 @@ export class Comparison {
   }
 
   *#tryUnits(): Work<void> {
-    for (const unit of this.units) if (!this.hasToStop) yield* this.#compare(unit);
+    for (const unit of this.units)
+      if (!this.hasToStop && !this.#comparedEarly.has(`${unit.kind} ${unit.label}`)) yield* this.#compare(unit);
   }
 
   /** Whether the unit would only show the finding of another unit again. */
@@ -252,7 +291,7 @@ export class Comparison {
   *report(unit: Unit): Work<UnitReport> {
     const { outcomes, effects } = this.#knowledge;
     this.#findings = new Findings(this.#survey, this.#examiner, this.#request);
-    for (const said of [this.#racing, this.#examinedCrashes, this.#gaps, this.#limits, this.#withoutLogin]) said.clear();
+    for (const said of [this.#racing, this.#examinedCrashes, this.#gaps, this.#limits, this.#pairLimits, this.#withoutLogin]) said.clear();
     this.#missedSteps = 0;
     outcomes.count = 0;
     yield* this.#compare(unit);
@@ -263,7 +302,7 @@ export class Comparison {
       missedSteps: this.#missedSteps,
       hasLostLogin: this.#withoutLogin.size > 0,
       gaps: [...this.#gaps].map((text) => ({ text, crash: this.#crashOfGap.get(text) ?? null })),
-      limits: [...this.#limits],
+      limits: [...this.#limits, ...this.#limitsOfPairs],
       unusedPatterns: effects.exclusions.unusedPatterns,
       refusals: outcomes.preparedRuns.usualRefusals,
     };
@@ -317,6 +356,7 @@ export class Comparison {
       hasSeveralInstances: this.#runner.hasSeveralInstances,
       addGap: (reason) => this.#gaps.add(reason),
       addLimit: (limit) => this.#limits.add(limit),
+      addPairLimit: (limit) => getOrCreate(this.#pairLimits, PAIR_LIMITS[limit], () => new Set()).add(state.label),
       mayStall: this.#request.interruptions.includes('stall'),
       hasFinding: (...operations) => {
         const hasFinding = this.#racing.has(labelOf(operations));

@@ -5,6 +5,7 @@ import {
   type Experiment,
   type ExperimentRequest,
   hasMissedAim,
+  keyOfStart,
   type Outcome,
   type Work,
 } from '../experiments/index.ts';
@@ -51,7 +52,10 @@ export class Outcomes {
   readonly cachingOperations = new Set<string>();
   /** The crashes that have not been reported yet, each with the experiment that had it. */
   readonly crashes: (Crash & { readonly experiment: Experiment })[] = [];
+  /** Why each recorded request has not replayed, by its name. */
+  readonly replayFailures = new Map<string, string>();
   count = 0;
+  #start = keyOfStart(undefined);
   #hasFilledCaches = false;
   readonly preparedRuns = new PreparedRuns();
   readonly #withoutLogin = new WeakSet<Outcome>();
@@ -72,6 +76,14 @@ export class Outcomes {
     return this.#withoutLogin.has(outcome);
   }
 
+  /** A state that is reached again has other ids and times, so its earlier outcomes cannot be compared with later ones. */
+  #enter({ start }: Experiment): void {
+    if (keyOfStart(start) === this.#start) return;
+    this.#start = keyOfStart(start);
+    this.#known.clear();
+    this.preparedRuns.beginState();
+  }
+
   /** A remembered outcome if there is one. With `mustBeFresh`, it comes from processes that had served no other experiment. */
   *of(experiment: Experiment, mustBeFresh = false): Work<Outcome> {
     const needsFresh = mustBeFresh || this.needsFreshProcesses(experiment);
@@ -88,6 +100,7 @@ export class Outcomes {
   /** Throws a BrokenRun. */
   *run(experiment: Experiment, processes: ExperimentRequest['processes']): Work<FinishedRun> {
     this.count++;
+    this.#enter(experiment);
     const { prefix, calls, probes } = experiment;
     const fillsCaches = [...prefix, ...calls, ...probes].some(({ operation }) => this.cachingOperations.has(operation));
     const needsRest = processes === 'any' && (fillsCaches || this.#hasFilledCaches);
@@ -100,6 +113,8 @@ export class Outcomes {
       if (!isFresh) return yield* this.run(experiment, 'fresh');
       this.#withoutLogin.add(outcome);
     }
+    for (const [name, reason] of Object.entries(outcome.replayFailures ?? {}))
+      if (!this.replayFailures.has(name)) this.replayFailures.set(name, reason);
     this.crashes.push(...outcome.crashes.map((crash) => ({ ...crash, experiment })));
     if (this.#known.size >= MOST_REMEMBERED) this.#known.delete(this.#known.keys().next().value as string);
     const { schedule } = experiment;

@@ -14,6 +14,14 @@ export class PreparedRuns {
   #texts: readonly string[] | null = null;
   /** The refusals that operations also get with a new login, as for a wrong password. */
   readonly #usualRefusals = new Map<string, Refusal>();
+  /** The same in the current starting state of a recording, which may lack a login on purpose. */
+  readonly #refusalsOfState = new Set<string>();
+
+  /** The following experiments have another starting state. */
+  beginState(): void {
+    this.#texts = null;
+    this.#refusalsOfState.clear();
+  }
 
   get usualRefusals(): readonly Refusal[] {
     return [...this.#usualRefusals.values()];
@@ -35,6 +43,10 @@ export class PreparedRuns {
     if (outcome.prepared === undefined) return false;
     const { hasExpired, mayBeGone } = outcome.prepared;
     const refusals = refusalsIn(experiment, outcome);
+    if (experiment.start !== undefined) {
+      for (const refusal of mayBeGone ? [] : refusals) this.#refusalsOfState.add(keyOf(refusal));
+      return hasExpired || refusals.some((refusal) => !this.#refusalsOfState.has(keyOf(refusal)));
+    }
     if (isFresh && !mayBeGone) this.adoptRefusals(refusals);
     return hasExpired || refusals.some((refusal) => !this.#usualRefusals.has(keyOf(refusal)));
   }

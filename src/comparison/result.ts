@@ -1,5 +1,5 @@
 /** What the serial comparison is asked to do, and what it reports. */
-import type { Interruption } from '../experiments/index.ts';
+import type { Interruption, RecordedOperations } from '../experiments/index.ts';
 import type { Accept } from './acceptance.ts';
 import type { ComparisonFinding, ReviewItem } from './finding.ts';
 
@@ -28,6 +28,8 @@ export interface ComparisonCoverage {
 /** The fields of a checked definition that the comparison reads. */
 export interface ComparedProgram {
   readonly operations: { readonly [name: string]: unknown };
+  /** Present if some of the operations come from a recording. */
+  readonly recorded?: RecordedOperations | undefined;
   readonly atLeastOnce: readonly string[];
   readonly check?: unknown;
   readonly compare: boolean;

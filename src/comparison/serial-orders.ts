@@ -10,9 +10,9 @@ type Losses = ReadonlyMap<number, Turn['loses']>;
 const LONGEST_PAUSE_MS = 30_000;
 
 export function serialRun(like: Experiment, turns: readonly Turn[], more: Partial<SerialSchedule> = {}): Experiment {
-  const { prefix, settleMs, probes, hasShortIds } = like;
+  const { prefix, settleMs, probes, hasShortIds, start } = like;
   const calls = like.calls.filter(({ id }) => turns.some((turn) => turn.id === id)).sort((a, b) => a.id - b.id);
-  return { prefix, calls, schedule: { kind: 'serial', turns, ...more }, settleMs, probes, hasShortIds };
+  return { prefix, calls, schedule: { kind: 'serial', turns, ...more }, settleMs, probes, hasShortIds, ...(start && { start }) };
 }
 
 export const soloRun = (like: Experiment, { id }: OperationCall): Experiment => serialRun(like, [{ id }]);

@@ -2,7 +2,7 @@
 import type { Work } from '../experiments/index.ts';
 import type { CaseContext } from './cases/context.ts';
 import { conflicts } from './cases/data-use.ts';
-import { pairCases, sharedVariableCases } from './cases/pair-cases.ts';
+import { pairCases, recordedPairCases, sharedVariableCases } from './cases/pair-cases.ts';
 import { retryCases } from './cases/retry-cases.ts';
 import type { Profile, Survey } from './cases/survey.ts';
 import { tripleCases, triplesOf } from './cases/triple-cases.ts';
@@ -40,21 +40,30 @@ function listRaceUnits(survey: Survey, { interruptions }: ComparisonOptions): Un
   const sharesData = (a: Profile, b: Profile): boolean => conflicts(a.data, b.data) || (a === b && survey.isSmall);
   // A request that waits for nothing is never interrupted.
   const waits = ({ data }: Profile): boolean => survey.isSmall && data.reads.length + data.writes.length > 0;
-  const sharing = pairs.filter(([a, b]) => sharesData(a, b) || (waits(a) && waits(b)));
+  const isRecorded = ({ operation }: Profile): boolean => survey.starts.isRecorded(operation);
+  const casesOf = (a: Profile, b: Profile): typeof pairCases | null => {
+    if (isRecorded(a) || isRecorded(b))
+      return sharesData(a, b) && survey.starts.candidatesOf(a.operation, b.operation).length > 0 ? recordedPairCases : null;
+    return sharesData(a, b) ? pairCases : waits(a) && waits(b) ? sharedVariableCases : null;
+  };
+  const sharing = pairs.flatMap(([a, b]) => {
+    const cases = casesOf(a, b);
+    return cases === null ? [] : { a, b, cases };
+  });
   const interrupted = interruptions.length === 0 ? [] : profiles.filter(({ isReader }) => !isReader);
   const units = [
     ...sharing.map(
-      ([a, b]): Unit => ({
+      ({ a, b, cases }): Unit => ({
         kind: 'pairs',
         label: labelOfProfiles(a, b),
         parts: [],
-        cases: (context) => (sharesData(a, b) ? pairCases : sharedVariableCases)(context, a, b),
+        cases: (context) => cases(context, a, b),
       }),
     ),
     ...interrupted.map(
       (each): Unit => ({ kind: 'retries', label: each.operation, parts: [], cases: (context) => retryCases(context, each, interruptions) }),
     ),
-    ...triplesOf(profiles).map((triple): Unit => {
+    ...triplesOf(profiles.filter((each) => !isRecorded(each))).map((triple): Unit => {
       const [a, b, c] = triple;
       const parts = [labelOfProfiles(a, b), labelOfProfiles(a, c), labelOfProfiles(b, c), labelOfProfiles(...triple)];
       return { kind: 'triples', label: labelOfProfiles(...triple), parts, cases: (context) => tripleCases(context, triple) };

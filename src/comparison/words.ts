@@ -20,11 +20,13 @@ const resultOf = ({ status, error }: Answer): string => String(status ?? error);
 const resultsOf = ({ experiment, outcome }: Trial): string =>
   outcome.answers.map((answer) => `${operationOf(experiment, answer)} ${resultOf(answer)}`).join(', ') || 'no request';
 
-function prefixInWords({ prefix }: Experiment): readonly string[] {
+function prefixInWords({ prefix, start }: Experiment): readonly string[] {
   const counts = [...groupBy(prefix, ({ operation }) => operation)].map(([name, { length }]) =>
     length > 1 ? `${name} (${length} times)` : name,
   );
-  return counts.length === 0 ? [] : [`First: ${counts.join(', ')}.`];
+  const without = start === undefined || start.without.length === 0 ? '' : ` (without ${start.without.join(', ')})`;
+  const parts = [...(start === undefined ? [] : [`the recording up to ${start.before ?? 'its end'}${without}`]), ...counts];
+  return parts.length === 0 ? [] : [`First: ${parts.join(', ')}.`];
 }
 
 function scheduleInWords({ experiment: { calls, schedule }, outcome }: Trial, { lagMs, stallMs }: Timing): string {

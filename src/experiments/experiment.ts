@@ -1,6 +1,7 @@
 /** An experiment is plain data: some calls of operations, and how they are ordered or disturbed. Running it gives an outcome. */
 import type { Change, Json } from '../contents/index.ts';
 import { type HostRequest, MAIL, type RequestKind } from '../traffic/index.ts';
+import type { StartingState } from './recorded.ts';
 
 /** One execution of an operation. */
 export interface OperationCall {
@@ -119,6 +120,8 @@ export interface RedeliverySchedule {
 export type Schedule = SerialSchedule | OverlapSchedule | TogetherSchedule | RetrySchedule | RedeliverySchedule;
 
 export interface Experiment {
+  /** Absent: the state that `prepare` has left. */
+  readonly start?: StartingState;
   /** These run first, one after the other. */
   readonly prefix: readonly OperationCall[];
   /** The group, whose effects are compared. */
@@ -275,6 +278,8 @@ export interface Outcome {
     /** A refusal may be due to the age of a login, or to a fault. */
     readonly mayBeGone: boolean;
   };
+  /** Why each recorded request before the starting state has not replayed, by its name. Each is a whole clause. */
+  readonly replayFailures?: { readonly [name: string]: string };
   /** The date at the start of the group. */
   readonly startMs: number;
   /** From the start of the prefix to the reading of the databases. */

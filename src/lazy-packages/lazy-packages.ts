@@ -2,6 +2,7 @@
 import { createRequire } from 'node:module';
 import type * as Amaro from 'amaro';
 import type { BSON } from 'bson';
+import type * as HtmlParser from 'htmlparser2';
 import type * as ToughCookie from 'tough-cookie';
 
 type Surround = <T>(load: () => T) => T;
@@ -27,6 +28,8 @@ const amaro = lazyPackage<typeof Amaro>('amaro');
 export const transformTypeScript: typeof Amaro.transformSync = (source, options) => amaro().transformSync(source, options);
 
 export const toughCookie: () => typeof ToughCookie = lazyPackage('tough-cookie');
+
+export const htmlParser: () => typeof HtmlParser = lazyPackage('htmlparser2');
 
 /** It draws random bytes as it loads. */
 export const bson: () => typeof BSON = lazyPackage('bson');

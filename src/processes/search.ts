@@ -3,6 +3,7 @@ import { Comparison, type ComparisonFinding, intersects } from '../comparison/in
 import { Limits } from './limits.ts';
 import type { RealProgram } from './program.ts';
 import type { RealFinding, RealResult, SearchOptions, TimelineStep } from './results.ts';
+import { ReplayedStates } from './run/replayed-states.ts';
 import { RealRunner } from './run/runner.ts';
 import { Session } from './run/session.ts';
 
@@ -43,7 +44,13 @@ async function compare(session: Session, runner: RealRunner, options: SearchOpti
     };
   };
   // A `check` is not run here, so it cannot make up for operations without effects.
-  const compared = { ...program, check: undefined, compare: true, comparesRedelivery: program.atLeastOnce.length > 0 };
+  const compared = {
+    ...program,
+    recorded: program.recording?.program,
+    check: undefined,
+    compare: true,
+    comparesRedelivery: program.atLeastOnce.length > 0,
+  };
   const comparison: Comparison = new Comparison(compared, runner, {
     ...options,
     onFinding: (finding) => options.onFinding?.(withRun(finding), resultNow()),
@@ -63,7 +70,8 @@ export async function searchProcesses(program: RealProgram, options: SearchOptio
   try {
     await session.open();
     await session.watchContents();
-    return await compare(session, new RealRunner(session, startMs), options);
+    const recorded = program.recording?.program;
+    return await compare(session, new RealRunner(session, startMs, recorded && new ReplayedStates(session, recorded)), options);
   } finally {
     await session.close();
   }

@@ -25,7 +25,15 @@ export {
   type OperationsDefinition,
   type PrepareContext,
 } from './definition/operations.ts';
-export { createRedactor, envFilesAround, envFilesOf, foldersUpFrom, redactorOf } from './definition/secrets/env-secrets.ts';
+export { type CheckedRecording, readRecording, recordingFileOf } from './definition/recording.ts';
+export {
+  createRedactor,
+  envFilesAround,
+  envFilesOf,
+  foldersUpFrom,
+  privateEnvValues,
+  redactorOf,
+} from './definition/secrets/env-secrets.ts';
 export { type Redactor, redactError, redactorOfSecrets, redactValue } from './definition/secrets/redactor.ts';
 export { isSecretVariable, secretsOfVariable } from './definition/secrets/secret-values.ts';
 export { envFileOptionsOf, packageFolderOf, type StartCommand } from './definition/start-fields.ts';

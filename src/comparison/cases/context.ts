@@ -25,6 +25,8 @@ export interface CaseContext {
   addGap(reason: string): void;
   /** Names something that was not tested. */
   addLimit(limit: string): void;
+  /** Lists the current pair among those of which this was not tested. */
+  addPairLimit(limit: 'no-state' | 'one-instance'): void;
   /** Runs and judges an experiment. Null if `isOver`, if it would only show a finding again, or if the runner cannot carry it out. */
   attempt(experiment: Experiment): Work<Outcome | null>;
 }

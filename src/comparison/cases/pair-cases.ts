@@ -3,6 +3,7 @@ import { type Experiment, type OperationCall, type Outcome, type ServiceStep, SQ
 import type { Trial } from '../effects/effects.ts';
 import { type CaseContext, isEarlyOccurrence, mergeActions, needsOf, overlapAt, probesFor, solosOf } from './context.ts';
 import { equivalentHolds, holdPoints } from './hold-points.ts';
+import { chooseStart } from './recorded-cases.ts';
 import { situationsOf } from './situations.ts';
 import type { Profile } from './survey.ts';
 import { togetherCases } from './together-cases.ts';
@@ -78,6 +79,21 @@ export function* sharedVariableCases(context: CaseContext, first: Profile, secon
   const calls = [first, second].map(({ operation }, i) => survey.callOf({ operation, variant: 0 }, i + 1));
   const group = survey.experimentOf(mergeActions(survey, needsOf(first), needsOf(second)), calls);
   yield* overlapCases(context, group, yield* solosOf(context, group));
+}
+
+/** A pair with a recorded operation first needs a state in which both work. */
+export function* recordedPairCases(context: CaseContext, first: Profile, second: Profile): Work<void> {
+  const instance = yield* chooseStart(context, first, second);
+  if (instance === null && first === second)
+    return context.addGap(`${first.operation} replayed once, but not a second time from the same data`);
+  if (instance === null) return context.addPairLimit('no-state');
+  if (instance > 0 || context.instances === 1) return yield* pairCases(context, first, second);
+  context.addPairLimit('one-instance');
+  yield* pairCases({ ...context, instances: 1 }, first, second);
+  if (context.servesInTurn())
+    context.addGap(
+      'some requests never overlapped, because only the first instance accepts them, and that serves one at a time: give it more workers',
+    );
 }
 
 export function* pairCases(context: CaseContext, first: Profile, second: Profile): Work<void> {

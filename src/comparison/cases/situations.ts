@@ -30,7 +30,10 @@ export function situationsOf(survey: Survey, first: Profile, second: Profile): r
   const base = mergeActions(survey, needsOf(first), needsOf(second));
   const ofBothVariants = mergeActions(survey, base, needsOf(second, 1), needsOf(first, 1));
   const writers = [...survey.profiles.values()].filter(({ isReader, isCached }) => !isReader || isCached);
-  const predecessors = survey.isSmall ? writers : writers.filter((each) => each === first && each === second);
+  const isRecorded = ({ operation }: Profile): boolean => survey.starts.isRecorded(operation);
+  const predecessors = writers.filter(
+    (each) => (each === first && each === second) || (survey.isSmall && ![each, first, second].some(isRecorded)),
+  );
   return [
     essential(base, [0, 0]),
     ...(first.hasChoices || second.hasChoices ? [essential(ofBothVariants, second.hasChoices ? [0, 1] : [1, 0])] : []),

@@ -6,6 +6,8 @@ import {
   MOST_CALLS,
   type OperationCall,
   type Outcome,
+  type RecordedOperation,
+  type RecordedOperations,
   type ServiceStep,
   type Timing,
   type Work,
@@ -16,6 +18,7 @@ import type { Knowledge } from '../judge.ts';
 import { type ChoiceGroup, groupChoices, limitIn, shapeOfCall } from './choices.ts';
 import { type DataUse, hiddenWrites, intersects, joinUses, MEMORY } from './data-use.ts';
 import { answersDiffer, examineMemory, findWritersOfMemory } from './memory.ts';
+import { Starts } from './recorded-cases.ts';
 
 /** An operation with the choices of its `random`. */
 export interface Action {
@@ -49,6 +52,13 @@ export interface NearLimit {
   readonly nextVariants: readonly [number, number];
 }
 
+/** A starting state is slow to reach, so its experiments run while the survey is there. */
+export interface RecordedWalk {
+  wants(operation: string): boolean;
+  /** Called after the survey of the operation. */
+  visit(operation: string): Work<void>;
+}
+
 /** In real time, an operation whose background work takes longer is repeated as seldom as in a large program. */
 const SLOW_SETTLE_MS = 500;
 const LONGEST_POLL_MS = 10_000;
@@ -59,6 +69,7 @@ const SMALL_PROGRAM = 8;
 const MOST_STEPS_IN_SMALL_PROGRAM = 16;
 
 const actionsOf = (operations: readonly string[]): readonly Action[] => operations.map((operation) => ({ operation, variant: 0 }));
+const namesOf = (actions: readonly Action[]): readonly string[] => actions.map(({ operation }) => operation);
 const succeeded = ({ outcome }: Trial): boolean => outcome.answers.every(({ ok }) => ok);
 
 export class Survey {
@@ -71,6 +82,7 @@ export class Survey {
   pollMs = 0;
   readonly knowledge: Knowledge;
   readonly timing: Timing;
+  readonly starts: Starts;
   readonly #operations: readonly string[];
   readonly #leastSettleMs: number;
   /** The signatures of the steps that the services take without any operation. */
@@ -80,7 +92,8 @@ export class Survey {
   #hasShortIds: true | undefined;
 
   /** `settleMs` is that of the definition. */
-  constructor(knowledge: Knowledge, operations: readonly string[], settleMs = 0) {
+  constructor(knowledge: Knowledge, operations: readonly string[], settleMs = 0, recorded?: RecordedOperations) {
+    this.starts = new Starts(recorded);
     this.knowledge = knowledge;
     this.timing = knowledge.timing;
     this.#operations = operations;
@@ -119,6 +132,7 @@ export class Survey {
 
   /** A serial run of `calls`. */
   experimentOf(before: readonly Action[], calls: readonly OperationCall[], probes: readonly OperationCall[] = []): Experiment {
+    const start = this.starts.of(namesOf(before), namesOf(calls));
     return {
       prefix: before.map((action, i) => this.callOf(action, MOST_CALLS + 1 + i)),
       calls,
@@ -126,13 +140,14 @@ export class Survey {
       settleMs: Math.max(this.timing.quietMs, ...calls.map(({ settleMs }) => settleMs)),
       probes,
       hasShortIds: this.#hasShortIds,
+      ...(start && { start }),
     };
   }
 
   /** Operations that need others may come before them in the definition, so those that fail are tried again while others succeed. */
-  *run(): Work<void> {
-    yield* this.#learnRoutine();
-    const tried = new Map(this.#operations.map((operation) => [operation, new Map<string, Trial>()]));
+  *#surveyWritten(operations: readonly string[]): Work<void> {
+    this.failures.clear();
+    const tried = new Map(operations.map((operation) => [operation, new Map<string, Trial>()]));
     for (const mustHaveEffect of [true, false])
       for (let known = -1; known < this.profiles.size; ) {
         known = this.profiles.size;
@@ -143,8 +158,37 @@ export class Survey {
       }
     for (const [operation, attempts] of tried)
       if (!this.profiles.has(operation)) this.failures.set(operation, attempts.get('')?.outcome.answers[0]?.error ?? 'no answer');
+  }
+
+  *#surveyRecorded({ name: operation, request }: RecordedOperation): Work<void> {
+    const found = yield* this.#tryWithFittingIds(this.experimentOf([], [this.callOf({ operation, variant: 0 }, 1)]));
+    const mayWriteLater = succeeded(found) && this.starts.whyNotReplayed(found) !== null;
+    const reason = this.starts.whyNotReplayed(
+      mayWriteLater ? yield* this.tryOut({ ...found.experiment, settleMs: this.timing.longWaitMs }) : found,
+    );
+    // As a probe, a recorded request would run in states in which it was never sent.
+    if (reason === null) this.profiles.set(operation, { ...(yield* this.#profile(operation, found)), isCached: false });
+    else this.knowledge.outcomes.replayFailures.set(operation, `${operation} (${request}) no longer replays: ${reason}`);
+  }
+
+  *run(walk?: RecordedWalk): Work<void> {
+    const { starts } = this;
+    const { operations = [], end } = starts.recorded ?? {};
+    yield* this.#learnRoutine();
+    yield* this.#surveyWritten(this.#operations.filter((operation) => !starts.isRecorded(operation)));
+    for (const operation of operations) {
+      if (walk?.wants(operation.name) === false) continue;
+      yield* this.#surveyRecorded(operation);
+      if (walk !== undefined) yield* walk.visit(operation.name);
+    }
+    if (end !== undefined) {
+      const waiting = [...this.failures.keys()];
+      for (const operation of waiting) starts.choose([operation], end);
+      yield* this.#surveyWritten(waiting);
+    }
     for (const profile of [...this.profiles.values()])
-      if (profile.isReader && profile.data.reads.includes(MEMORY)) yield* findWritersOfMemory(this, profile);
+      if (profile.isReader && profile.data.reads.includes(MEMORY) && !starts.isRecorded(profile.operation))
+        yield* findWritersOfMemory(this, profile);
     const { writes } = joinUses([...this.profiles.values()].map(({ data }) => data));
     for (const [operation, reads] of this.isSmall ? this.#cachedInMemory : [])
       if (intersects(reads, writes)) this.knowledge.outcomes.statefulOperations.add(operation);
@@ -171,7 +215,7 @@ export class Survey {
   /** The lists of operations that may prepare another one: each known writer with its own needs, and then all of them. */
   #preparations(): readonly (readonly string[])[] {
     const chains = [...this.profiles.values()].flatMap((profile) =>
-      profile.isReader && !this.isSmall ? [] : [[...profile.needs, profile.operation]],
+      (profile.isReader && !this.isSmall) || this.starts.isRecorded(profile.operation) ? [] : [[...profile.needs, profile.operation]],
     );
     return [
       [],

@@ -47,6 +47,8 @@ export class Deployment {
   readonly crashes: Crash[] = [];
   /** The databases to which a process has logged in. */
   readonly usedDatabases = new Set<DatabaseKind>();
+  /** Where the program's `client` runs. It is none of the `instances`, so `start` leaves it alone. */
+  client: Instance | null = null;
   startCount = 0;
   /** While it is true, statements are no steps. */
   isSettingUp = false;
@@ -68,6 +70,11 @@ export class Deployment {
   /** The instances that clients ask. */
   get fronts(): readonly Instance[] {
     return this.instances.filter(({ options }) => options.definition === this.#frontService);
+  }
+
+  /** With the `client`. */
+  get everyInstance(): readonly Instance[] {
+    return this.client === null ? this.instances : [...this.instances, this.client];
   }
 
   /** Of all fences. Without them it is 0. */
@@ -119,8 +126,22 @@ export class Deployment {
         const mustListen = definition === this.#frontService || typeof definition.port === 'number';
         this.instances.push(new Instance({ id, name, definition, port, mustListen, isFenced, folder: join(folder, String(id)), onCrash }));
       }
+    if (program.client !== undefined) {
+      const [id, { port }] = [this.instances.length + 1, (this.fronts[0] as Instance).options];
+      const definition = { ...program.client, name: 'client', instances: ['client'], port: null };
+      this.client = new Instance({
+        id,
+        name: 'client',
+        definition,
+        port,
+        mustListen: false,
+        isFenced,
+        folder: join(folder, String(id)),
+        onCrash,
+      });
+    }
     const parts = this.#wiringParts();
-    for (const instance of this.instances) this.#wirings.set(instance, new Wiring(parts, instance));
+    for (const instance of this.everyInstance) this.#wirings.set(instance, new Wiring(parts, instance));
     await Promise.all([...this.#wirings.values()].map((wiring) => (isFenced ? wiring.openFence() : wiring.openWithoutFence())));
   }
 
@@ -243,7 +264,7 @@ export class Deployment {
     this.tap.release();
     this.tap.resume();
     for (const server of this.#ownListeners.values()) server.close();
-    await Promise.allSettled(this.instances.map((instance) => instance.stop().then(() => instance.machine.close())));
+    await Promise.allSettled(this.everyInstance.map((instance) => instance.stop().then(() => instance.machine.close())));
     await Promise.allSettled([...this.servers.values()].map((server) => server.close()));
     await this.#keeper?.close();
   }

@@ -33,6 +33,9 @@ export interface InstanceOptions {
   onCrash(instance: Instance, error: string): void;
 }
 
+/** `first` stays while the checkpoints of a recording replace `copy`. */
+type DataCopy = 'copy' | 'first';
+
 function replaceFolder(folder: string, source: string): void {
   rmSync(folder, { recursive: true, force: true });
   // Sockets and pipes cannot be copied, and a running service may remove a file meanwhile.
@@ -78,13 +81,13 @@ export class Instance implements TappedInstance, HttpTarget {
   }
 
   /** `restoreData` returns to this moment. */
-  rememberData(): void {
-    replaceFolder(`${this.dataFolder}-copy`, this.dataFolder);
+  rememberData(copy: DataCopy = 'copy'): void {
+    replaceFolder(`${this.dataFolder}-${copy}`, this.dataFolder);
   }
 
   /** Call it while the instance is down. */
-  restoreData(): void {
-    replaceFolder(this.dataFolder, `${this.dataFolder}-copy`);
+  restoreData(copy: DataCopy = 'copy'): void {
+    replaceFolder(this.dataFolder, `${this.dataFolder}-${copy}`);
   }
 
   get isUp(): boolean {

@@ -14,6 +14,7 @@ import {
 import type { Instance } from './instance.ts';
 import type { Session } from './session.ts';
 import { type Observations, RealStage } from './stage.ts';
+import { CurrentStart, type Effort, type StartingStates } from './starting-states.ts';
 
 const LONG_WAIT_MS = 1500;
 /** Sees two polls of a worker that asks every three seconds. */
@@ -42,6 +43,8 @@ export class RealRunner implements Runner {
   /** Told of each outcome. */
   onOutcome = (_experiment: Experiment, _outcome: Outcome): void => undefined;
   readonly #session: Session;
+  /** Null without a recording. */
+  readonly #start: CurrentStart | null;
   readonly #groupEnds = new Map<string, number>();
   /** The refusals that operations also get with a new login. */
   readonly #usualRefusals = new Set<string>();
@@ -57,9 +60,10 @@ export class RealRunner implements Runner {
   #writesOfStart: readonly (readonly [Instance, string])[];
 
   /** `startMs` is the date before `setup`. */
-  constructor(session: Session, startMs: number) {
+  constructor(session: Session, startMs: number, states?: StartingStates) {
     const { program, deployment, waiting } = session;
     this.#session = session;
+    this.#start = states === undefined ? null : new CurrentStart(states);
     this.#writesOfStart = deployment.instances.flatMap((instance) =>
       [...instance.backgroundWrites].map((signature) => [instance, signature] as const),
     );
@@ -136,7 +140,7 @@ export class RealRunner implements Runner {
   }
 
   async #renew(): Promise<void> {
-    await this.#session.renew();
+    await (this.#start?.build('restart') ?? this.#session.renew());
     await this.#awaitWritesOfStart();
     [this.#isFresh, this.#needsRestart, this.#hasRestarted] = [true, false, false];
   }
@@ -150,6 +154,21 @@ export class RealRunner implements Runner {
     await this.#awaitWritesOfStart();
     [this.#isFresh, this.#needsRestart, this.#hasRestarted] = [true, false, true];
     return true;
+  }
+
+  #noteBuilt(effort: Effort | null): void {
+    if (effort !== null) [this.#isFresh, this.#needsRestart, this.#hasRestarted] = [effort === 'restart', false, false];
+  }
+
+  /** Returns false if the outcome may be due to a starting state that was used up. That state has then been built again. */
+  async #holdsOnStart(start: CurrentStart, experiment: Experiment, outcome: Outcome, wasRestarted: boolean): Promise<boolean> {
+    const effort = start.judge(experiment, outcome);
+    if (effort === null) return true;
+    this.#keepsLoginsInMemory ||= wasRestarted && refusalsIn(experiment, outcome).length > 0;
+    const needed = wasRestarted || this.#needsRestart ? 'restart' : effort;
+    await start.build(needed);
+    this.#noteBuilt(needed);
+    return false;
   }
 
   /** Brings the program into its first state. */
@@ -171,6 +190,8 @@ export class RealRunner implements Runner {
     const key = keyOfTwins(experiment);
     const shiftMs = experiment.isTwin === true ? (this.#groupEnds.get(key) ?? 0) + TWIN_SHIFT_MS - Date.now() : 0;
     if (shiftMs > 0) await session.waiting.sleep(shiftMs);
+    const effort = this.#needsRestart ? 'restart' : this.#hasRestarted ? 'rebuild' : 'continue';
+    this.#noteBuilt((await this.#start?.enter(experiment, effort)) ?? null);
     await this.#reset(processes !== 'any');
     // Its outcome may become the evidence of a finding.
     const traced = processes === 'own' ? session.deployment.instances : [];
@@ -192,6 +213,12 @@ export class RealRunner implements Runner {
     const { logins } = session.test;
     if (logins === null) return { outcome, isFresh };
     const prepared = { texts: logins.texts, hasExpired: logins.hasExpired(stage.groupEndMs), mayBeGone: hasLostProcess };
+    if (this.#start !== null && experiment.start !== undefined) {
+      const replayFailures = this.#start.failures ?? {};
+      return (await this.#holdsOnStart(this.#start, experiment, outcome, wasRestarted))
+        ? { outcome: { ...outcome, prepared, replayFailures }, isFresh }
+        : null;
+    }
     const refusals = refusalsIn(experiment, outcome).map((refusal) => JSON.stringify(refusal));
     const isUnusual = refusals.some((refusal) => !this.#usualRefusals.has(refusal));
     if (isUnusual && logins.mayBeGone([401], Date.now(), wasRestarted) && !hasLostProcess)

@@ -50,6 +50,7 @@ export class Session {
   readonly #fronts: Fronts;
   /** The calls that have not ended, by their ids, the oldest first. */
   readonly #callers = new Map<string, Caller>();
+  #rewindTest = (): boolean => false;
   #nextCallId = 0;
   #latestRequest = 'It had sent no request.';
 
@@ -73,6 +74,11 @@ export class Session {
     this.outside = new Outside({ program, mail: this.test.mail, runStub: (work) => this.test.run(work), fail });
     this.deployment = new Deployment({ program, isFenced, outside: this.outside, signal, fail });
     this.waiting = new Waiting(this.deployment, isFenced, signal);
+  }
+
+  /** Where the code of the test reaches the first instance. */
+  get frontUrl(): string {
+    return this.#fronts.urlOf(this.deployment.fronts[0] as Instance);
   }
 
   #instancesOf(service: string): readonly Instance[] {
@@ -113,8 +119,11 @@ export class Session {
     await this.start([first as Instance]);
     await this.start();
     if (program.prepare !== undefined) await this.#prepare();
-    test.remember();
-    for (const instance of deployment.instances) instance.rememberData();
+    this.#rewindTest = test.remember();
+    for (const instance of deployment.instances) {
+      instance.rememberData();
+      if (program.recording !== undefined) instance.rememberData('first');
+    }
   }
 
   /** Starts the instances that are down, and waits until they are at rest. */
@@ -174,6 +183,26 @@ export class Session {
       // Late work of an earlier experiment must not count for the next.
       await this.waiting.rest();
     }
+  }
+
+  /** From now on, `restore` returns to this moment. */
+  async checkpoint(): Promise<void> {
+    await this.pause();
+    await abortable((this.contents as Contents).checkpoint(), this.signal);
+    this.test.remember();
+    for (const instance of this.deployment.instances) instance.rememberData();
+    this.deployment.tap.resume();
+  }
+
+  /** Forgets the checkpoint, and returns to the state after `prepare`. New processes may need the logins of `prepare` made again. */
+  async rewind(restarts: boolean): Promise<void> {
+    const { instances } = this.deployment;
+    if (restarts && this.program.prepare !== undefined) return this.renew();
+    if (restarts) await Promise.all(instances.map((instance) => instance.stop().then(() => instance.restoreData('first'))));
+    await this.pause();
+    const isRewound = (await abortable((this.contents as Contents).rewind(), this.signal)) && this.#rewindTest() && (await this.restore());
+    if (!isRewound) await this.renew();
+    else if (instances.some(({ isUp }) => !isUp)) await this.start();
   }
 
   /** Starts the operation. Its first request waits at the gate. */

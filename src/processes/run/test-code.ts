@@ -105,12 +105,18 @@ export class TestCode {
     if (result instanceof Response && result.status >= 400) throw new Error(`it returned a response with status ${result.status}`);
   }
 
-  /** `restore` returns to this moment. */
-  remember(): void {
-    const hasPrepare = this.#parts.program.prepare !== undefined;
+  /** `restore` returns to this moment. So does the returned function, also after later calls. */
+  remember(): () => boolean {
+    const { prepare, recording } = this.#parts.program;
+    const hasPrepare = (prepare ?? recording) !== undefined;
     this.logins = hasPrepare ? new Logins(this.state, Date.now()) : null;
     this.#restoreState = hasPrepare ? snapshotState(this.state) : null;
     this.#restoreMail = this.mail.snapshot();
+    const remembered = [this.logins, this.#restoreState, this.#restoreMail] as const;
+    return () => {
+      [this.logins, this.#restoreState, this.#restoreMail] = remembered;
+      return this.restore();
+    };
   }
 
   /** False: `prepare` has to run again. */

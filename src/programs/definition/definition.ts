@@ -175,7 +175,9 @@ export const isProgram = (value: unknown): boolean =>
   ('entry' in value || 'services' in value || ('command' in value && !('capabilities' in value)));
 
 export const hasOwnOperations = (value: unknown): boolean =>
-  isProgram(value) && ['operations', 'check', 'services', 'prepare'].some((field) => field in (value as object));
+  isProgram(value) &&
+  (['operations', 'recording', 'check', 'services', 'prepare'].some((field) => field in (value as object)) ||
+    ['model', 'write', 'read'].every((field) => !(field in (value as object))));
 
 /** Only real processes can run a `command`, and only the simulator has engines. */
 export type Runner = 'simulator' | 'processes';

@@ -1,6 +1,6 @@
 /** A program with the user's own operations and invariant. */
 
-import type { AddedField, OptionFields, Random } from '../../core/index.ts';
+import { type AddedField, isObject, type OptionFields, type Random } from '../../core/index.ts';
 import type { Mailbox } from '../../experiments/index.ts';
 import type { HostRequest } from '../../traffic/index.ts';
 import type { Queries } from '../databases/queries.ts';
@@ -10,6 +10,7 @@ import { checkedAtLeastOnce } from './at-least-once.ts';
 import { type CheckedService, checkedService, DEPLOYMENT_FIELDS, type DeploymentDefinition, type Runner } from './definition.ts';
 import { namedIn, refuseDefinition } from './deployment.ts';
 import { checkedFaults } from './faults.ts';
+import { type CheckedRecording, checkedRecording, type RecordingField } from './recording.ts';
 import { checkedUpgrade, type UpgradeFrom, type UpgradeOptions } from './upgrade.ts';
 
 /** `mail` is the mail that the services have sent by SMTP. */
@@ -82,6 +83,8 @@ export interface OperationsDefinition<State = undefined> extends DeploymentDefin
   prepare?(context: PrepareContext<State>): unknown;
   /** What clients do, by name. An operation is acknowledged if it resolves, not with an Error, and the service answered with a success status. */
   readonly operations: { readonly [name: string]: (context: OperationContext<State>) => unknown };
+  /** The file of `lightcone record`, whose requests are further operations. The default is `NAME.recording.har` beside the definition. */
+  readonly recording?: RecordingField;
   /**
    * The operations whose HTTP requests may each be delivered again, at once or after later requests, as webhooks are. A repetition that
    * changes the outcome is a finding.
@@ -116,6 +119,7 @@ export interface CheckedOperations
   readonly accept: { readonly [finding: string]: string };
   readonly ignore: readonly string[];
   readonly upgrade: UpgradeOptions;
+  readonly recording?: CheckedRecording | undefined;
 }
 
 /** Whether a search begins with experiments: for races, for repeated requests, or for both. */
@@ -127,6 +131,7 @@ export const OPERATIONS_FIELDS: OptionFields<OperationsDefinition> = {
   faults: 'refuse',
   prepare: 'refuse',
   operations: 'refuse',
+  recording: 'refuse',
   atLeastOnce: 'refuse',
   check: 'refuse',
   compare: 'refuse',
@@ -155,6 +160,20 @@ function checkedComparison(
   return { compare, accept: accept as CheckedOperations['accept'], ignore };
 }
 
+/** The operations that were written by hand, and those of the recording. */
+function checkedFunctions(given: unknown, recording: CheckedRecording | undefined, source: string): CheckedOperations['operations'] {
+  const isEmpty = given === undefined || (isObject(given) && Object.keys(given).length === 0);
+  if (isEmpty && recording === undefined)
+    refuseDefinition(source, '`operations` must be an object with at least one field: write one, or run `npx lightcone record`');
+  for (const [name, operation] of isEmpty ? [] : namedIn(given, 'operations', source))
+    if (typeof operation !== 'function') refuseDefinition(source, `\`operations.${name}\` must be a function`);
+  const own = given as CheckedOperations['operations'];
+  return recording === undefined ? own : { ...own, ...recording.program?.functions };
+}
+
+/** Whether requests are sent before the first operation: by `prepare`, or by the replay of a recording. */
+export const needsPreparation = ({ prepare, recording }: CheckedOperations): boolean => (prepare ?? recording) !== undefined;
+
 /** Throws LC_USAGE or LC_FILE. `source` names what holds the definition, and relative paths begin at `base`. */
 export function checkedOperations(
   given: { readonly [field: string]: unknown },
@@ -163,9 +182,9 @@ export function checkedOperations(
   runner?: Runner,
 ): CheckedOperations {
   const service = checkedService(given, source, base, OPERATIONS_FIELDS, runner);
-  const { operations, check, faults = defaultFaults, settleMs = 0, timeoutMs = TIMEOUT_MS } = given;
-  for (const [name, operation] of namedIn(operations, 'operations', source))
-    if (typeof operation !== 'function') refuseDefinition(source, `\`operations.${name}\` must be a function`);
+  const recording = checkedRecording(given, service, { source, base, runner });
+  const operations = checkedFunctions(given.operations, recording, source);
+  const { check, faults = defaultFaults, settleMs = 0, timeoutMs = TIMEOUT_MS } = given;
   if (check !== undefined && typeof check !== 'function')
     refuseDefinition(source, '`check` must be a function that throws if your invariant is broken');
   if (given.prepare !== undefined && typeof given.prepare !== 'function')
@@ -173,14 +192,16 @@ export function checkedOperations(
   for (const [field, ms, least] of [['settleMs', settleMs, 0] as const, ['timeoutMs', timeoutMs, 1] as const])
     if (typeof ms !== 'number' || !(ms >= least && ms <= LONGEST_MS))
       refuseDefinition(source, `\`${field}\` must be ${least} to ${LONGEST_MS}, not ${JSON.stringify(ms)}`);
-  const atLeastOnce = checkedAtLeastOnce(given.atLeastOnce, Object.keys(operations as object), source);
+  const atLeastOnce = checkedAtLeastOnce(given.atLeastOnce, Object.keys(operations), source);
   return {
     ...(given as unknown as CheckedOperations),
     ...service,
     ...checkedComparison(given, source),
+    operations,
+    recording,
     atLeastOnce,
     comparesRedelivery: atLeastOnce.length > 0 && given.compare !== false,
-    ...(given.prepare !== undefined && given.state === undefined && { state: () => ({}) }),
+    ...((given.prepare ?? recording) !== undefined && given.state === undefined && { state: () => ({}) }),
     faults: checkedFaults(faults, source),
     hasDefaultFaults: given.faults === undefined,
     timeoutMs: timeoutMs as number,

@@ -44,6 +44,8 @@ export interface TranslatedProgram extends RealProgram {
   readonly unreplaced: readonly string[];
   /** The files whose secrets no output may show. */
   readonly envFiles: readonly string[];
+  /** A line for the shell with the environment of the first service, as a `client`. */
+  launchOf(line: string, cwd: string): Launch;
 }
 
 /** One process alone may serve one request after the other, so that nothing overlaps. */
@@ -190,6 +192,7 @@ function clientsAndStubsOf(program: CheckedOperations, found: readonly Address[]
     state,
     prepare: prepare as RealProgram['prepare'],
     operations: operations as RealProgram['operations'],
+    recording: program.recording,
     check,
     timeoutMs,
     settleMs,
@@ -246,5 +249,6 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
     notTested: [...simulatedOnly(program), ...instances.notTested],
     unreplaced: isFenced ? [] : describeUnreplaced(settings, variables, databases),
     envFiles,
+    launchOf: (line, cwd) => launchOf(services[0] as Service, shellCommand(line, cwd)),
   };
 }

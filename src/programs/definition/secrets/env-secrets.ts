@@ -4,6 +4,7 @@ import { homedir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseEnv } from 'node:util';
+import { groupBy } from '../../../core/index.ts';
 import { isFile, namesIn } from '../../../optional-files/index.ts';
 import { unlogged } from '../../runtime/cache/results.ts';
 import { outside } from '../../runtime/process/life.ts';
@@ -16,6 +17,8 @@ import { secretsOfVariable } from './secret-values.ts';
 /** `.env`, `.env.local`, `.envrc`, `app.env`. */
 export const ENV_FILE = /^\.env(rc|[._-].*)?$|\.env$/;
 const EXAMPLE = /(^|[._-])(ex[ae]mpl[eo]|ejemplo|sample|template|tpl|dist|defaults|schema)([._-]|$)/i;
+const EMAIL_ADDRESS = /^[^\s@:]+@[^\s@]+$/;
+const SHORTEST_VALUE = 4;
 const SUBFOLDERS = ['.', 'env', 'config'];
 
 const envFilesIn = (folder: string): readonly string[] =>
@@ -49,6 +52,41 @@ function secretsIn(path: string): readonly string[] {
 /** Returns a function that hides the secrets of these files in a text. Missing files and examples such as `.env.example` are ignored. */
 export const createRedactor = (envFiles: readonly string[]): ((text: string) => string) =>
   redactorOfSecrets([...new Set(envFiles)].filter((path) => !isExample(path)).flatMap(secretsIn));
+
+/** A whole value has the name of its variable, and a part of one is `NAME.1`. */
+const namedPartsOf = ([name, value]: readonly [string, string]): readonly (readonly [string, string])[] => [
+  [name, value],
+  ...secretsOfVariable(name, value).map((part, i) => [`${name}.${i + 1}`, part] as const),
+];
+
+/** The secrets and the personal values of these files, which a recording replaces by their names. */
+export function privateEnvValues(envFiles: readonly string[]): ReadonlyMap<string, string> {
+  const files = [...new Set(envFiles)].filter((path) => !isExample(path));
+  const secrets = new Set(files.flatMap(secretsIn));
+  const isPrivate = ([, value]: readonly [string, string]): boolean =>
+    value.length >= SHORTEST_VALUE && (secrets.has(value) || EMAIL_ADDRESS.test(value));
+  return new Map([...valuesByName(files)].filter(isPrivate));
+}
+
+/** Where several files give a variable different values, the later ones are `NAME-2` and so on. */
+function valuesByName(files: readonly string[]): ReadonlyMap<string, string> {
+  const variables = [...groupBy(files.toSorted().flatMap(variablesIn), ([name]) => name)].flatMap(([name, all]) =>
+    [...new Set(all.map(([, value]) => value))].map((value, i) => [i === 0 ? name : `${name}-${i + 1}`, value] as const),
+  );
+  return new Map(variables.flatMap(namedPartsOf));
+}
+
+/** Looks up a name of `privateEnvValues`: in the files, or else in the environment, or else in the examples. */
+export function envValueOf(envFiles: readonly string[]): (name: string) => string | undefined {
+  const files = [...new Set(envFiles)];
+  const inherited = Object.entries(process.env).flatMap(([name, value = '']) => namedPartsOf([name, value]));
+  const values = new Map([
+    ...valuesByName(files.filter(isExample)),
+    ...inherited,
+    ...valuesByName(files.filter((path) => !isExample(path))),
+  ]);
+  return (name) => values.get(name) ?? values.get(name.replace(/-\d+/, ''));
+}
 
 /** The folder and those above it, up to the root of its repository, or else up to the outermost package. */
 export function foldersUpFrom(start: string): readonly string[] {

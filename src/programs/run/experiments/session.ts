@@ -8,6 +8,7 @@ import {
   copyState,
   type Experiment,
   firstIdOf,
+  keyOfStart,
   type OperationCall,
   type Outcome,
   resetState,
@@ -19,7 +20,7 @@ import {
 } from '../../../experiments/index.ts';
 import type { FaultControls } from '../../../simulation/index.ts';
 import { openContents } from '../../databases/open-contents.ts';
-import type { CheckedOperations } from '../../definition/operations.ts';
+import { type CheckedOperations, needsPreparation } from '../../definition/operations.ts';
 import type { Wiring } from '../../faults/middlebox.ts';
 import { Kernel } from '../../runtime/network/kernel.ts';
 import { EPOCH_MS, type Life, outside, sleep, stopRun } from '../../runtime/process/life.ts';
@@ -217,7 +218,7 @@ export class Session implements Stage {
     await this.sleep(POLL_MS);
     await this.recover();
     await this.sleep(WARM_UP_MS);
-    if (this.#program.prepare !== undefined) await this.#prepare();
+    if (needsPreparation(this.#program)) await this.#prepare();
     this.#restoreMail = run.mail.snapshot();
     const instances = run.instanceIds.map((id) => ({ id, name: run.servers[id - 1] as string }));
     const contents = await openContents(this.#program, instances, this.#source.contentsOptions);
@@ -234,7 +235,7 @@ export class Session implements Stage {
   }
 
   async #prepare(): Promise<void> {
-    const failure = await this.#preparation.run(this.#life as Life);
+    const failure = await this.#preparation.run(this.#life as Life, this.#source.first.start ?? null);
     if (failure !== null) throw stopRun(prepareFailed(failure));
     await this.recover();
     this.#restoreState = snapshotState(this.#run.state);
@@ -242,18 +243,22 @@ export class Session implements Stage {
   }
 
   /** A run that began with a twin has another seed, so its `prepare` has made other ids than those of all other runs. */
-  #canKeepLogins({ needsRest }: NextExperiment): boolean {
+  #canKeepLogins({ needsRest, experiment }: NextExperiment): boolean {
+    if (keyOfStart(experiment.start) !== keyOfStart(this.#source.first.start)) return false;
     const { logins } = this.#preparation;
     const startMs = (this.#life as Life).dateMs + (needsRest ? REST_MS : 0);
     return logins === null || (this.#source.first.isTwin !== true && !logins.hasExpired(startMs));
   }
 
   /** `lastCallMs` is the date at which the last call ended. */
-  #describeLogins(lastCallMs: number): Pick<Outcome, 'prepared'> {
-    const { logins } = this.#preparation;
+  #describeLogins(lastCallMs: number): Pick<Outcome, 'prepared' | 'replayFailures'> {
+    const { logins, replayFailures } = this.#preparation;
     if (logins === null) return {};
     const mayBeGone = logins.mayBeGone([401], lastCallMs, this.#production.supervisor.hasHadFault);
-    return { prepared: { texts: logins.texts, hasExpired: logins.hasExpired(lastCallMs), mayBeGone } };
+    return {
+      prepared: { texts: logins.texts, hasExpired: logins.hasExpired(lastCallMs), mayBeGone },
+      ...(replayFailures && { replayFailures }),
+    };
   }
 
   /** Returns false if the next experiment needs new processes. */

@@ -6,7 +6,7 @@ import type { Fault } from '../../../scenario/index.ts';
 import { type Goal, Invariants, type PlannedOperation } from '../../../simulation/index.ts';
 import { statusOfCode } from '../../../traffic/index.ts';
 import { createQueries } from '../../databases/queries.ts';
-import type { CheckContext, CheckedOperations, OperationResult } from '../../definition/operations.ts';
+import { type CheckContext, type CheckedOperations, needsPreparation, type OperationResult } from '../../definition/operations.ts';
 import { LONGEST_BACKOFF_MS } from '../../runtime/modules/grpc-channels.ts';
 import { type Life, perLife, sleep } from '../../runtime/process/life.ts';
 import { deadlockGoal } from '../deadlocks/deadlock-goals.ts';
@@ -81,7 +81,7 @@ export class Clients extends Invariants {
   }
 
   get isPrepared(): boolean {
-    return this.#program.prepare === undefined || this.preparation.logins !== null;
+    return !needsPreparation(this.#program) || this.preparation.logins !== null;
   }
 
   /** Runs `prepare` once the services have got over their start, and over its faults. Ends the run if that fails. */

@@ -2,7 +2,7 @@
 import type { NodeId, Value } from '../../../core/index.ts';
 import type { Fault } from '../../../scenario/index.ts';
 import type { PlannedOperation, Subject } from '../../../simulation/index.ts';
-import type { CheckedOperations } from '../../definition/operations.ts';
+import { type CheckedOperations, needsPreparation } from '../../definition/operations.ts';
 import { Kernel } from '../../runtime/network/kernel.ts';
 import { stopRun } from '../../runtime/process/life.ts';
 import type { ExperimentSource } from '../experiments/session.ts';
@@ -24,7 +24,8 @@ export interface Subjects extends DeployedSubject {
 
 export function operationsSubjects(program: CheckedOperations): Subjects {
   const { subject: services, currentRun } = deployed(program);
-  const operations = Object.keys(program.operations);
+  // Seeds begin at the end of a recording, where many of its requests are rightly refused.
+  const operations = Object.keys(program.operations).filter((name) => !Object.hasOwn(program.recording?.program?.functions ?? {}, name));
   let clients: Clients;
   /** The client that runs `check`, from the heal on. */
   let checker: NodeId | null = null;
@@ -74,7 +75,7 @@ export function operationsSubjects(program: CheckedOperations): Subjects {
           },
         },
         start(life) {
-          if (program.prepare !== undefined && id === currentRun().serverCount + 1) clients.prepare(life).catch(stopRun);
+          if (needsPreparation(program) && id === currentRun().serverCount + 1) clients.prepare(life).catch(stopRun);
         },
         ask(life, { op }, answer) {
           if (op === null) clients.check(life, faults).then(stop, stopRun);

@@ -1,7 +1,7 @@
-/** Runs the user's `prepare` in a client process, and words its failure. */
+/** Runs the user's `prepare` and the replay of a recording in a client process, and words a failure. */
 
 import { isError, LightconeError } from '../../../core/index.ts';
-import { Logins } from '../../../experiments/index.ts';
+import { Logins, type Outcome, type StartingState } from '../../../experiments/index.ts';
 import { oneLine } from '../../../traffic/index.ts';
 import { createQueries } from '../../databases/queries.ts';
 import type { CheckedOperations } from '../../definition/operations.ts';
@@ -13,6 +13,8 @@ import type { RunOfProgram } from '../run-of-program.ts';
 const LIMIT_MINUTES = 60;
 /** For the work that a service goes on with after its last answer. */
 const SETTLE_MS = 1000;
+/** After each recorded write. It outlasts the usual interval of a worker's polls. */
+const REPLAY_PAUSE_MS = 5500;
 const LONGEST_ANSWER = 1000;
 
 interface LastRequest {
@@ -34,6 +36,7 @@ function requestInError(error: unknown): LastRequest | null {
 export class Preparation {
   /** Null until `prepare` has succeeded. */
   logins: Logins | null = null;
+  replayFailures: Outcome['replayFailures'];
   readonly #program: CheckedOperations;
   readonly #run: RunOfProgram;
   #last: LastRequest | null = null;
@@ -50,8 +53,8 @@ export class Preparation {
     return this.#fail !== null;
   }
 
-  /** Resolves with null, or with how it failed. */
-  async run(life: Life): Promise<string | null> {
+  /** Resolves with null, or with how it failed. A seed replays the whole recording, and an experiment up to its `start`. */
+  async run(life: Life, start: StartingState | null = this.#program.recording?.program?.end ?? null): Promise<string | null> {
     this.#run.isPreparing = true;
     const failure = await new Promise<string | null>((resolve) => {
       const limit = life.schedule(LIMIT_MINUTES * 60_000_000, () => resolve(`it did not end in ${LIMIT_MINUTES} simulated minutes`));
@@ -63,7 +66,7 @@ export class Preparation {
         this.#last = requestInError(error) ?? this.#last;
         end(describeError(error));
       };
-      this.#call().then(() => end(null), this.#fail);
+      this.#call().then(start === null ? () => end(null) : () => this.#replay(life, start).then(() => end(null), this.#fail), this.#fail);
     });
     await sleep(life, SETTLE_MS);
     this.#fail = null;
@@ -80,6 +83,17 @@ export class Preparation {
     const result = await withRequests(requests, () => this.#program.prepare?.(context));
     if (isError(result)) throw result;
     if (result instanceof Response && result.status >= 400) throw new Error(`it returned a response with status ${result.status}`);
+  }
+
+  async #replay(life: Life, start: StartingState): Promise<void> {
+    const { frontUrls, state, mail } = this.#run;
+    const context = {
+      url: frontUrls[0] as string,
+      mail: mail.mailbox,
+      settle: () => sleep(life, REPLAY_PAUSE_MS),
+      sleep: (ms: number) => sleep(life, ms),
+    };
+    this.replayFailures = await this.#program.recording?.program?.replayTo(start, state, context);
   }
 
   #note(line: string, response: Promise<Response>): void {

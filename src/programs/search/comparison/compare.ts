@@ -33,7 +33,7 @@ const FAULTS: { readonly [interruption in Interruption]: readonly ProgramFault[]
 export const interruptionsOf = (faults: readonly ProgramFault[]): readonly Interruption[] =>
   (Object.keys(FAULTS) as Interruption[]).filter((each) => FAULTS[each].some((kind) => faults.includes(kind)));
 
-/** The number of pairs grows with the square of this. */
+/** The number of pairs grows with the square of this. A recording has a limit of its own. */
 const MOST_OPERATIONS = 60;
 
 /** Throws LC_USAGE. */
@@ -48,11 +48,11 @@ function partsOf(
   return { program, plan, experiments };
 }
 
-type NamedOperations = { readonly name: string; readonly operations: object };
+type NamedOperations = { readonly name: string; readonly operations: object } & Pick<CheckedOperations, 'recording'>;
 
 /** Throws LC_USAGE. */
 export function checkOperationCount(program: NamedOperations): void {
-  const count = Object.keys(program.operations).length;
+  const count = Object.keys(program.operations).length - (program.recording?.program?.operations.length ?? 0);
   if (count <= MOST_OPERATIONS) return;
   const advice = 'split them into several programs of operations that share data, or set `compare: false`';
   throw new LightconeError(
@@ -104,7 +104,7 @@ export async function startComparison(simulated: SearchedProgram, request: Compa
   };
   return {
     runner,
-    newComparison: () => new Comparison(program, runner, options),
+    newComparison: () => new Comparison({ ...program, recorded: program.recording?.program }, runner, options),
     resultOf: ({ result }) => ({ ...result, findings: result.findings.map((finding) => runner.withReplay(finding)) }),
   };
 }

@@ -2,7 +2,7 @@
 import { LightconeError, type NodeId } from '../../../core/index.ts';
 import { type Plan, type RunControls, type Subject, simulate } from '../../../simulation/index.ts';
 import type { Instance } from '../../definition/deployment.ts';
-import type { CheckedOperations } from '../../definition/operations.ts';
+import { type CheckedOperations, needsPreparation } from '../../definition/operations.ts';
 import type { FaultTargets } from '../../faults/fault-kind.ts';
 import type { ProgramFault } from '../../faults/kinds.ts';
 import { NO_PERIODIC_WORK, type PeriodicWork } from '../../faults/periodic/periodic-work.ts';
@@ -64,7 +64,7 @@ export function createPlanner(program: CheckedOperations, { subject, services, c
       measureStart(services, drawOperationsPlan(calm(0, nodes, { startMs: 0, serviceOrder })), currentRun);
     const find = (): Start => findStart([...new Set(instances.map(({ service }) => service as string))], measure, currentRun);
     let start = starts.get(nodes) ?? cachedStart({ program, nodes, subject, measure: find, currentRun });
-    if (program.prepare !== undefined && start.preparedMs === undefined)
+    if (needsPreparation(program) && start.preparedMs === undefined)
       start = { ...start, preparedMs: measurePrepare(subject, drawOperationsPlan(calm(0, nodes, start))) };
     return measurements.addStart(nodes, start);
   };

@@ -1,0 +1,93 @@
+/** The starting states of experiments with recorded operations, and whether those operations still replay. */
+import { isObject } from '../../core/index.ts';
+import {
+  type OperationCall,
+  type RecordedOperation,
+  type RecordedOperations,
+  type StartingState,
+  stateBefore,
+  type Work,
+} from '../../experiments/index.ts';
+import type { Trial } from '../effects/effects.ts';
+import { factsOfChanges } from '../effects/facts.ts';
+import { Excuses } from '../excuses/table.ts';
+import { labelOf } from '../finding.ts';
+import { soloRun } from '../serial-orders.ts';
+import { type CaseContext, mergeActions, needsOf } from './context.ts';
+import type { Profile } from './survey.ts';
+
+const keyOf = (operations: readonly string[]): string => labelOf([...new Set(operations)]);
+
+/** The state from which each operation starts alone, and each pair together. Without a recording there are none. */
+export class Starts {
+  readonly recorded: RecordedOperations | undefined;
+  readonly #names: readonly string[];
+  readonly #chosen = new Map<string, StartingState>();
+
+  constructor(recorded?: RecordedOperations) {
+    this.recorded = recorded;
+    this.#names = recorded?.operations.map(({ name }) => name) ?? [];
+    for (const name of this.#names) this.choose([name], stateBefore(name));
+  }
+
+  isRecorded(operation: string): boolean {
+    return this.#names.includes(operation);
+  }
+
+  choose(operations: readonly string[], start: StartingState): void {
+    this.#chosen.set(keyOf(operations), start);
+  }
+
+  /** The state that was chosen for the group, or else the latest that any operation has alone. */
+  of(prefix: readonly string[], group: readonly string[]): StartingState | undefined {
+    if (this.recorded === undefined) return undefined;
+    const rankOf = ({ before }: StartingState): number => (before === null ? this.#names.length : this.#names.indexOf(before));
+    const own = [...prefix, ...group].flatMap((operation) => this.#chosen.get(keyOf([operation])) ?? []);
+    return this.#chosen.get(keyOf(group)) ?? own.sort((a, b) => rankOf(b) - rankOf(a))[0];
+  }
+
+  /** For two operations of which at least one is recorded. */
+  candidatesOf(first: string, second: string): readonly StartingState[] {
+    const [earlier = '', later] = this.#names.filter((name) => name === first || name === second);
+    if (later !== undefined) return this.recorded?.startsOf(earlier, later) ?? [];
+    return [stateBefore(earlier), ...(first === second || this.recorded?.end === undefined ? [] : [this.recorded.end])];
+  }
+
+  /** Null if the operation has done what it did when it was recorded. Otherwise a clause that begins with "it". */
+  whyNotReplayed({ experiment, outcome }: Trial): string | null {
+    const { operations = [], ambientPlaces = [] } = this.recorded ?? {};
+    const operation: Partial<RecordedOperation> = operations.find(({ name }) => name === experiment.calls[0]?.operation) ?? {};
+    const { ok = false, status = null, error = null, body = null } = outcome.answers[0] ?? {};
+    const answer = isObject(body) && typeof body.refusal === 'string' ? body.refusal : ok ? 'a success' : `no answer (${error})`;
+    if (!ok && !(operation.isRefusal === true && (status ?? 500) < 500)) return `it got ${answer}`;
+    const places = factsOfChanges(outcome.changes, 0, new Excuses(() => false)).map(({ place }) => place);
+    const hasEffect = outcome.outsideCalls.length > 0 || places.some((place) => !ambientPlaces.includes(place));
+    return hasEffect || operation.mustChangeData !== true ? null : `it got ${answer}, but changed no data`;
+  }
+}
+
+/**
+ * Chooses the first state in which each of the two operations works alone. Returns the instance for the second call, which is the
+ * first if only that has the logins or files of the replay. Null: there is no such state.
+ */
+export function* chooseStart({ survey, outcomes, instances }: CaseContext, first: Profile, second: Profile): Work<number | null> {
+  const { starts } = survey;
+  function* works(id: number, instance: number, mustChangeData: boolean): Work<boolean> {
+    const calls = [first, second].map(({ operation }, i) => survey.callOf({ operation, variant: 0 }, i + 1, i * instance));
+    const experiment = soloRun(
+      survey.experimentOf(mergeActions(survey, needsOf(first), needsOf(second)), calls),
+      calls[id - 1] as OperationCall,
+    );
+    const outcome = yield* outcomes.of(experiment);
+    return starts.whyNotReplayed({ experiment, outcome }) === null || (!mustChangeData && outcome.answers.every(({ ok }) => ok));
+  }
+  const candidates = starts.candidatesOf(first.operation, second.operation);
+  for (const start of candidates) {
+    starts.choose([first.operation, second.operation], start);
+    // A request that is sent a second time may change nothing, and still undo what the other request does meanwhile.
+    const isRepeated = start === candidates.at(-1) && first !== second;
+    for (const instance of instances > 1 ? [1, 0] : [0])
+      if ((yield* works(2, instance, true)) && (yield* works(1, instance, !isRepeated))) return instance;
+  }
+  return null;
+}

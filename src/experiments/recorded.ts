@@ -1,0 +1,37 @@
+/** What the comparison and the runners know of operations that come from a recording. Each starts from the state just before its request. */
+
+export interface StartingState {
+  /** The recording has run up to the request of this operation. Null: to its end. */
+  readonly before: string | null;
+  /** The names of earlier requests that were left out, so that they can overlap a later one. */
+  readonly without: readonly string[];
+}
+
+export interface RecordedOperation {
+  readonly name: string;
+  /** Its method and path. */
+  readonly request: string;
+  /** It was refused when it was recorded, and changed data all the same, as a failed login may. */
+  readonly isRefusal: boolean;
+  /** It no longer replays unless it changes something outside `ambientPlaces`. */
+  readonly mustChangeData: boolean;
+}
+
+export interface RecordedOperations {
+  /** In the order of the recording. */
+  readonly operations: readonly RecordedOperation[];
+  /** The tables and patterns of keys that reading requests change too, such as the sessions. */
+  readonly ambientPlaces: readonly string[];
+  /** Returning to an earlier state is so slow that all experiments of a state run before the next state. */
+  readonly isForwardOnly: boolean;
+  readonly notTested: readonly string[];
+  /** The state at the end, in which operations that were written by hand find the recorded data. Absent: there is none. */
+  readonly end?: StartingState;
+  /** The states in which both operations may succeed, the likeliest first. Empty if they are not to overlap. */
+  startsOf(earlier: string, later: string): readonly StartingState[];
+}
+
+export const stateBefore = (operation: string): StartingState => ({ before: operation, without: [] });
+
+/** Equal for equal states. Undefined is the state after `prepare`. */
+export const keyOfStart = (start: StartingState | undefined): string => JSON.stringify(start ?? null);

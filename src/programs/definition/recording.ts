@@ -1,0 +1,82 @@
+/** The field `recording` of a definition: finds its file, and makes operations of its requests. */
+import { existsSync } from 'node:fs';
+import { relative } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { matchesPattern } from '../../comparison/index.ts';
+import { isObject } from '../../core/index.ts';
+import { fileError } from '../../input-file/index.ts';
+import { fillEnvValues, RecordedProgram, type Recording, readHar, type TestCommand } from '../../recording/index.ts';
+import type { CheckedService, Runner } from './definition.ts';
+import { refuseDefinition } from './deployment.ts';
+import { envFilesAround, envFilesOf, envValueOf } from './secrets/env-secrets.ts';
+
+/** A HAR file, or false for none. `skip` names the operations to leave out, and `*` stands for any text. */
+export type RecordingField = string | URL | false | { readonly file?: string | URL; readonly skip?: readonly string[] };
+
+export interface CheckedRecording {
+  readonly path: string;
+  readonly skip: readonly string[];
+  /** Present if the requests come from the project's own tests. */
+  readonly tests?: TestCommand;
+  /** Present otherwise. */
+  readonly program?: RecordedProgram;
+}
+
+/** The number of pairs grows with the square of this. */
+const MOST_OPERATIONS = 300;
+
+const isFileName = (value: unknown): value is string | URL => (typeof value === 'string' && value !== '') || value instanceof URL;
+
+/** Where the recording of a definition is, or is to be. Null if it can have none. Throws LC_USAGE. */
+export function recordingFileOf(given: unknown, source: string, base: URL): Pick<CheckedRecording, 'path' | 'skip'> | null {
+  if (given === false || (given === undefined && !/^file:.*\.[cm]?[jt]s$/.test(base.href))) return null;
+  const fields = isFileName(given) ? { file: given } : (given ?? {});
+  const { file = base.href.replace(/\.[cm]?[jt]s$/, '.recording.har'), skip = [], ...others } = isObject(fields) ? fields : { file: null };
+  const url = isFileName(file) && URL.canParse(String(file), base.href) ? new URL(file, base) : null;
+  if (url?.protocol !== 'file:' || !Array.isArray(skip) || skip.some((name) => typeof name !== 'string') || Object.keys(others).length > 0)
+    return refuseDefinition(source, `\`recording\` must be a file, false, or { file, skip: [names] }, not ${JSON.stringify(given)}`);
+  return { path: fileURLToPath(url), skip };
+}
+
+/** With the current values of the variables that it names. Throws LC_FILE. */
+export const readRecording = (path: string, envFiles: readonly string[]): Recording =>
+  fillEnvValues(readHar(relative('.', path)), envValueOf(envFiles));
+
+/** Undefined if the definition names no recording, and has none beside it. Throws LC_USAGE or LC_FILE. */
+export function checkedRecording(
+  given: { readonly [field: string]: unknown },
+  service: CheckedService,
+  { source, base, runner }: { readonly source: string; readonly base: URL; readonly runner: Runner | undefined },
+): CheckedRecording | undefined {
+  const file = recordingFileOf(given.recording, source, base);
+  if (file === null || (given.recording === undefined && !existsSync(file.path))) return undefined;
+  const [shown, takenNames] = [relative('.', file.path), Object.keys(Object(given.operations))];
+  if (!existsSync(file.path)) throw fileError(shown, 'does not exist: make it with `npx lightcone record`');
+  const recording = readRecording(file.path, [...envFilesOf(service), ...envFilesAround('.')]);
+  const { tests } = recording;
+  if (tests !== undefined && runner !== 'processes')
+    refuseDefinition(
+      source,
+      `${shown} comes from the project's tests, which run only on real processes: use \`lightcone check\`, or set \`recording: false\``,
+    );
+  if (tests !== undefined) return { ...file, tests };
+  const program = new RecordedProgram(recording, {
+    takenNames,
+    isSkipped: (name) => file.skip.some((pattern) => matchesPattern(pattern, name)),
+  });
+  const unknown = file.skip.find((pattern) => !program.names.some((name) => matchesPattern(pattern, name)));
+  const names = program.operations.map(({ name }) => name);
+  if (unknown !== undefined)
+    refuseDefinition(
+      source,
+      `\`recording.skip\` has ${JSON.stringify(unknown)}, which is no request of ${shown}; there are: ${names.join(', ')}`,
+    );
+  if (names.length > MOST_OPERATIONS)
+    throw fileError(
+      shown,
+      `has ${names.length} operations, and the limit is ${MOST_OPERATIONS}: leave some out with \`recording: { skip: ['name*'] }\``,
+    );
+  if (names.length + takenNames.length === 0)
+    throw fileError(shown, 'has no request that changed data and is not skipped: record more with `npx lightcone record`');
+  return { ...file, program };
+}

@@ -1,0 +1,154 @@
+/** Reads and writes a recording as HAR 1.2. What HAR has no field for is in `_lightcone`. Any field that is read may be missing. */
+import { writeFileSync } from 'node:fs';
+import { isObject, parseJson } from '../core/index.ts';
+import { writeAtomicallySync } from '../durable-write/index.ts';
+import { fileError, MEGABYTE, readInputFile } from '../input-file/index.ts';
+import {
+  bodyOf,
+  bytesOf,
+  contentTypeOf,
+  EFFECT_KINDS,
+  type Effect,
+  type Entry,
+  type Header,
+  headerOf,
+  type Message,
+  type RecordedMail,
+  type Recording,
+} from './entry.ts';
+
+export const MOST_BYTES = 200 * MEGABYTE;
+export const MOST_ENTRIES = 20_000;
+const FORMAT = 1;
+const SHORTER = 'record a shorter session';
+
+type Fields = { readonly [name: string]: unknown };
+
+const asObject = (value: unknown): Fields => (isObject(value) ? value : {});
+const asList = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
+const asText = (value: unknown): string => (typeof value === 'string' ? value : '');
+const readPairs = (list: unknown): [string, string][] =>
+  asList(list).map((pair) => [asText(asObject(pair).name), asText(asObject(pair).value)]);
+
+function readMessage({ headers: given }: Fields, content: Fields): Message {
+  // Firefox joins the lines of Set-Cookie, and HTTP/2 has pseudo-headers.
+  const headers = readPairs(given).flatMap(([name, value]) =>
+    /^[\w!#$%&'*+.^`|~-]+$/.test(name) ? value.split(/\r?\n/).map((line): Header => [name.toLowerCase(), line]) : [],
+  );
+  const type = asText(content.mimeType);
+  if (type.includes('/') && !headers.some(([name]) => name === 'content-type')) headers.push(['content-type', type]);
+  const text = asText(content.text) || (type.includes('urlencoded') ? String(new URLSearchParams(readPairs(content.params))) : '');
+  const isBase64 = (content.encoding ?? content._encoding) === 'base64';
+  return { headers, ...(isBase64 ? bodyOf(Buffer.from(text, 'base64')) : { body: text, isBinary: false }) };
+}
+
+function readMail(value: unknown): RecordedMail {
+  const { to, subject, text, links } = asObject(value);
+  return { to: asList(to).map(asText), subject: asText(subject), text: asText(text), links: asList(links).map(asText) };
+}
+
+function readEffect(value: unknown): Effect {
+  const { kind, place } = asObject(value);
+  return { kind: EFFECT_KINDS.find((known) => known === kind) ?? 'update', place: asText(place) };
+}
+
+/** Null unless it is a request of HTTP. */
+function readEntry(value: unknown): Entry | null {
+  const entry = asObject(value);
+  const [request, response, own] = [asObject(entry.request), asObject(entry.response), asObject(entry._lightcone)];
+  const [, origin, path] = /^(https?:\/\/[^/?#]+)([^#]*)/i.exec(asText(request.url)) ?? [];
+  const method = asText(request.method).toUpperCase();
+  if (origin === undefined || !/^[A-Z-]+$/.test(method)) return null;
+  return {
+    startedMs: Date.parse(asText(entry.startedDateTime)) || 0,
+    request: { method, origin, path: path?.startsWith('/') ? path : `/${path}`, ...readMessage(request, asObject(request.postData)) },
+    response: { status: Number(response.status) || 0, ...readMessage(response, asObject(response.content)) },
+    effects: Array.isArray(own.effects) ? own.effects.map(readEffect) : undefined,
+    mail: asList(own.mail).map(readMail),
+    name: /^[A-Za-z]\w*$/.test(asText(own.name)) ? asText(own.name) : undefined,
+  };
+}
+
+/** Throws LC_FILE. */
+export function readHar(path: string): Recording {
+  // The parser's own message would quote the file, and so perhaps a secret.
+  const har = parseJson(readInputFile(path, MOST_BYTES, SHORTER));
+  if (har === undefined) throw fileError(path, 'is not JSON, or is cut off: export or record it again');
+  const { entries: given, _lightcone: own } = asObject(asObject(har).log);
+  if (!Array.isArray(given)) throw fileError(path, 'is no HAR file: it has no `log.entries`');
+  if (given.length > MOST_ENTRIES) throw fileError(path, `has ${given.length} requests, and the limit is ${MOST_ENTRIES}: ${SHORTER}`);
+  const { format = FORMAT, notTested, tests, client } = asObject(own);
+  if (format !== FORMAT) throw fileError(path, `has format ${JSON.stringify(format)}, and this release reads ${FORMAT}: update Lightcone`);
+  const read = given.map(readEntry);
+  if (own !== undefined && read.includes(null))
+    throw fileError(path, `has no method or URL in entry ${read.indexOf(null) + 1}: correct that entry, or record again`);
+  const entries = read.filter((entry) => entry !== null);
+  // HAR leaves the sorting to the reader. Lightcone's own order holds even if the clock was set back.
+  if (own === undefined && entries.every(({ startedMs }) => startedMs > 0)) entries.sort((a, b) => a.startedMs - b.startedMs);
+  return {
+    entries,
+    notTested: asList(notTested).map(asText),
+    tests: isObject(tests) ? { command: asText(tests.command), cwd: asText(tests.cwd) } : undefined,
+    client: asText(client) || undefined,
+  };
+}
+
+function harEntryOf({ startedMs, request, response, effects, mail, name }: Entry): Fields {
+  const commonOf = (message: Message): Fields => ({
+    httpVersion: 'HTTP/1.1',
+    cookies: [],
+    headers: message.headers.map(([name, value]) => ({ name, value })),
+    headersSize: -1,
+    bodySize: -1,
+  });
+  const contentOf = (message: Message, encodingField: string): Fields => ({
+    mimeType: contentTypeOf(message),
+    ...(message.isBinary ? { text: bytesOf(message).toString('base64'), [encodingField]: 'base64' } : { text: message.body }),
+  });
+  return {
+    _lightcone: { name, effects, mail: mail.length === 0 ? undefined : mail },
+    startedDateTime: new Date(startedMs).toISOString(),
+    time: 0,
+    request: {
+      method: request.method,
+      url: request.origin + request.path,
+      queryString: [],
+      ...commonOf(request),
+      ...(request.body !== '' && { postData: contentOf(request, '_encoding') }),
+    },
+    response: {
+      status: response.status,
+      statusText: '',
+      redirectURL: headerOf(response, 'location') ?? '',
+      ...commonOf(response),
+      content: { size: bytesOf(response).length, ...contentOf(response, 'encoding') },
+    },
+    cache: {},
+    timings: { send: 0, wait: 0, receive: 0 },
+  };
+}
+
+/** Each entry has a line of its own, which begins with its name. */
+export function formatHar({ entries, ...own }: Recording): string {
+  const head = JSON.stringify({
+    version: '1.2',
+    creator: { name: 'lightcone', version: String(FORMAT) },
+    _lightcone: { format: FORMAT, ...own },
+  });
+  return `{"log":${head.slice(0, -1)},"entries":[\n${entries.map((entry) => JSON.stringify(harEntryOf(entry))).join(',\n')}\n]}}\n`;
+}
+
+/** Leaves either the old or the new file. Throws LC_FILE. */
+export function writeHar(path: string, recording: Recording): void {
+  const text = formatHar(recording);
+  if (recording.entries.length > MOST_ENTRIES || Buffer.byteLength(text) > MOST_BYTES)
+    throw fileError(path, `would exceed the limit of ${MOST_ENTRIES} requests or ${MOST_BYTES / MEGABYTE} MB: ${SHORTER}`);
+  try {
+    writeAtomicallySync(path, (fd) => writeFileSync(fd, text), { temporary: `${path}.tmp` });
+  } catch (error) {
+    throw fileError(
+      path,
+      `cannot be written (${(error as NodeJS.ErrnoException).code}): check the free space and the rights of its folder`,
+    );
+  }
+}

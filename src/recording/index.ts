@@ -1,0 +1,23 @@
+/** Recordings: their HAR files, their operations, and their replay. */
+export {
+  bodyOf,
+  bytesOf,
+  describeRequest,
+  type Effect,
+  type Entry,
+  listHeaders,
+  type RecordedMail,
+  type Recording,
+  type RequestMessage,
+  type ResponseMessage,
+  type TestCommand,
+} from './entry.ts';
+export { MOST_BYTES, MOST_ENTRIES, readHar, writeHar } from './har.ts';
+export { isReading, nameOfRequest, routeOf } from './names.ts';
+export { type EnvValues, fillEnvValues, hideEnvValues } from './placeholders.ts';
+export { RecordedProgram } from './recorded-program.ts';
+export { operationResultOf, refusalOf } from './refusals.ts';
+export { entriesToKeep } from './replay/plan.ts';
+export { responseOf, sendRequest } from './replay/send.ts';
+export { type Role, Roles } from './roles.ts';
+export { serverActionsIn } from './values/answer-values.ts';

@@ -1,0 +1,66 @@
+/** Readable names for requests: from the GraphQL operation, the procedure, the action of a form, or else the route. */
+import { parseJson, percentDecode } from '../core/index.ts';
+import { camelCase, isActionWord, nameFromPath, singular, splitPath, splitWords } from '../route-words/index.ts';
+import { isSafeMethod } from '../traffic/index.ts';
+import { headerOf, pathnameOf, type RequestMessage } from './entry.ts';
+import { isVariable } from './values/place.ts';
+import { fieldsOf } from './values/request-values.ts';
+
+const GRAPHQL = /(?:^\s*|\b(?:mutation|query)\b\s*(\w*)[^{]{0,2000})\{\s*(?:\w+\s*:\s*)?(\w+)/;
+const ACTION_FIELDS = ['action', '_action', 'intent', 'cmd', 'do', 'op'];
+const MOST_WORDS = 6;
+
+type Fields = ReadonlyMap<string, string>;
+
+function graphqlOf(fields: Fields): { readonly name: string; readonly isQuery: boolean } | null {
+  // An upload has the request in a field of its form.
+  const query = fields.get('query') ?? String(Object(parseJson(fields.get('operations') ?? '')).query ?? '');
+  const [, operation, field] = GRAPHQL.exec(query.slice(0, 20_000)) ?? [];
+  const name = fields.get('operationName') || operation || field;
+  return name === undefined ? null : { name, isQuery: field !== undefined && !/\bmutation\b/.test(query) };
+}
+
+/** Whether the request means to change nothing: by its method, or as a query of GraphQL. */
+export const isReading = (request: RequestMessage): boolean =>
+  isSafeMethod(request.method) || graphqlOf(fieldsOf(request))?.isQuery === true;
+
+/** Undefined for a request whose route says what it does. `actions` has the names of server actions by their ids. */
+export function procedureOf(request: RequestMessage, actions: Fields = new Map()): string | undefined {
+  const fields = fieldsOf(request);
+  const last = percentDecode(splitPath(pathnameOf(request.path)).at(-1) ?? '');
+  const actionId = headerOf(request, 'next-action') ?? /\$ACTION_ID_(\w+)/.exec(request.body)?.[1];
+  if (actionId !== undefined) return actions.get(actionId) ?? `${isVariable(last) ? 'page' : last || 'page'} action`;
+  const isDotted = /^[a-z]\w*(\.[a-z]\w*)+(,|$)/i.test(last) && !/\.(php|json|html?|xml|js|cgi|pl|aspx?|jsp|do|data)$/.test(last);
+  return (
+    graphqlOf(fields)?.name ??
+    (fields.has('jsonrpc') ? fields.get('method') : undefined) ??
+    (isDotted || /\/t?rpc\//.test(request.path) ? last : undefined) ??
+    /\?\/(\w+)/.exec(request.path)?.[1]
+  );
+}
+
+/** The path with `{}` for its parameters. A word that follows a plural, and is no action, may be the slug of an item. */
+export function routeOf(request: RequestMessage, method = request.method): string {
+  const segments = splitPath(percentDecode(/[?&]rest_route=([^&]*)/.exec(request.path)?.[1] ?? pathnameOf(request.path)));
+  const isPlural = (word = ''): boolean => singular(word) !== word;
+  const isParameter = (segment: string, i: number): boolean => {
+    const mayBeSlug = isPlural(segments[i - 1]) && !isPlural(segment) && !isActionWord(splitWords(segment)[0] ?? '');
+    return isVariable(segment) || /[@{]/.test(segment) || (mayBeSlug && (i < segments.length - 1 || /PUT|PATCH|DELETE/.test(method)));
+  };
+  return `/${segments.map((segment, i) => (isParameter(segment, i) ? '{}' : segment.replace(/\.[a-z]{2,4}$/, ''))).join('/')}`;
+}
+
+/** Requests of the same kind get the same name. */
+export function nameOfRequest(request: RequestMessage, actions?: Fields): string {
+  const fields = fieldsOf(request);
+  const override = (fields.get('_method') ?? headerOf(request, 'x-http-method-override'))?.toUpperCase();
+  const method = override !== undefined && /^(PUT|PATCH|DELETE)$/.test(override) ? override : request.method;
+  const path = routeOf(request, method);
+  const action = ACTION_FIELDS.map((name) => fields.get(name) ?? '').find((value) => /^[a-z][a-z_.-]{1,40}$/i.test(value));
+  const subject = singular(splitPath(path).findLast((segment) => !/^(\{\}|index|api|.*ajax)$/.test(segment)) ?? '');
+  const name =
+    procedureOf(request, actions) ??
+    (action && (splitWords(action).length > 1 || action.includes(subject) ? action : `${action} ${subject}`)) ??
+    nameFromPath({ method: method === 'POST' && path.endsWith('{}') ? 'PUT' : method, path }, 0, false);
+  return camelCase(splitWords(name).slice(0, MOST_WORDS));
+}

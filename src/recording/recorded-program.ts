@@ -1,0 +1,98 @@
+/** A recording as operations of a program. The progress of its replay is a hidden part of `state`, so it is put back with that. */
+import { LightconeError } from '../core/index.ts';
+import { type RecordedOperation, type RecordedOperations, type StartingState, stateBefore } from '../experiments/index.ts';
+import { describeRequest, type Recording } from './entry.ts';
+import { operationResultOf } from './refusals.ts';
+import { type Plan, type PlannedRequest, planReplay } from './replay/plan.ts';
+import { Replay, type ReplayContext } from './replay/replay.ts';
+
+const FIELD = 'lightcone.replay';
+const MOST_NAMED = 5;
+
+type Operation = (context: { readonly url: string; readonly state: unknown }) => Promise<Response>;
+
+export interface RecordingOptions {
+  /** Those of the operations that were written by hand. */
+  readonly takenNames: readonly string[];
+  /** Such a request is still replayed for the requests after it. */
+  isSkipped(name: string): boolean;
+}
+
+function listNames(names: readonly string[]): string {
+  const all = [...new Set(names)];
+  return all.slice(0, MOST_NAMED).join(', ') + (all.length > MOST_NAMED ? ` and ${all.length - MOST_NAMED} more` : '');
+}
+
+export class RecordedProgram implements RecordedOperations {
+  readonly isForwardOnly = false;
+  readonly operations: readonly RecordedOperation[];
+  readonly functions: { readonly [name: string]: Operation };
+  /** Of all requests that are replayed. */
+  readonly names: readonly string[];
+  readonly ambientPlaces: readonly string[];
+  readonly notTested: readonly string[];
+  readonly end: StartingState;
+  readonly #plan: Plan;
+  readonly #isSkipped: RecordingOptions['isSkipped'];
+
+  constructor({ entries, notTested }: Recording, { takenNames, isSkipped }: RecordingOptions) {
+    this.#plan = planReplay(entries, takenNames);
+    this.#isSkipped = isSkipped;
+    const { requests, ambientPlaces } = this.#plan;
+    const namesOf = (matches: (request: PlannedRequest) => boolean): readonly string[] => requests.filter(matches).map(({ name }) => name);
+    const chosen = requests.filter(({ isOperation, name }) => isOperation && !isSkipped(name));
+    this.operations = chosen.map(({ name, entry: { request, effects = [] }, isRefused, isReading }) => ({
+      name,
+      request: describeRequest(request),
+      isRefusal: isRefused,
+      mustChangeData: !isReading && effects.some(({ kind, place }) => kind !== 'cache' && !ambientPlaces.includes(place)),
+    }));
+    this.functions = Object.fromEntries(chosen.map((request) => [request.name, this.#operationOf(request)]));
+    this.names = namesOf(() => true);
+    this.ambientPlaces = ambientPlaces;
+    this.end = { before: null, without: namesOf(({ isLogout }) => isLogout) };
+    const lists = [
+      [namesOf(({ name, isOperation }) => isOperation && isSkipped(name)), 'which `recording.skip` leaves out'],
+      [namesOf((each) => !each.isOperation && !each.isReading && each.isRefused), 'which failed when they were recorded'],
+      [namesOf((each) => !each.isOperation && !each.isReading && !each.isRefused), 'which changed no data when they were recorded'],
+    ] as const;
+    this.notTested = [
+      ...notTested,
+      ...lists.flatMap(([names, why]) => (names.length === 0 ? [] : `the requests ${listNames(names)}, ${why}`)),
+      ...(ambientPlaces.length === 0 ? [] : [`races of reading requests in ${listNames(ambientPlaces)}, which several of them change`]),
+    ];
+  }
+
+  #replayIn(state: unknown): Replay {
+    return (Object(state) as { readonly [FIELD]?: { readonly replay: Replay } })[FIELD]?.replay ?? new Replay(this.#plan);
+  }
+
+  #operationOf(request: PlannedRequest): Operation {
+    return async ({ url, state }) => {
+      const { response, refusal } = await this.#replayIn(state).send(request, url);
+      return operationResultOf(response, refusal);
+    };
+  }
+
+  /** First the state in which neither has happened. If the later request needs the earlier one, that is sent a second time. */
+  startsOf(earlier: string, later: string): readonly StartingState[] {
+    const between = this.#plan.requests.slice(this.names.indexOf(earlier) + 1, this.names.indexOf(later));
+    const logouts = between.flatMap(({ name, isLogout }) => (isLogout ? name : []));
+    return [[earlier, ...logouts], logouts].map((without) => ({ ...stateBefore(later), without }));
+  }
+
+  /** Whether the replay in `state` can go on to `start`. */
+  canReach(state: unknown, start: StartingState): boolean {
+    return this.#replayIn(state).canReach(start);
+  }
+
+  /** Goes on with the replay in `state`. Resolves with the `replayFailures` of an outcome. */
+  async replayTo(start: StartingState, state: unknown, context: ReplayContext): Promise<{ readonly [name: string]: string }> {
+    if (!Object.isExtensible(state))
+      throw new LightconeError('LC_USAGE', 'with a recording, `state` must return an object that is not frozen');
+    const replay = this.#replayIn(state).copy();
+    await replay.advance(start, context);
+    Object.defineProperty(state, FIELD, { value: { replay, texts: replay.texts }, configurable: true });
+    return Object.fromEntries([...replay.failures].filter(([name]) => !this.#isSkipped(name)));
+  }
+}

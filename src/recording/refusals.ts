@@ -1,0 +1,92 @@
+/** Whether an answer is a success. Many services refuse with status 200 and an error in the body, or with a redirect. */
+import type { Json } from '../contents/index.ts';
+import { isObject, parseJson } from '../core/index.ts';
+import { oneLine } from '../traffic/index.ts';
+import { contentTypeOf, headerOf, pathnameOf, type RequestMessage, type ResponseMessage } from './entry.ts';
+
+export interface Refusal {
+  /** The error status that the answer has, or stands for. */
+  readonly status: number;
+  /** Continues "it got". */
+  readonly reason: string;
+}
+
+const UNAUTHORIZED = 401;
+const UNPROCESSABLE = 422;
+const LONGEST_REASON = 200;
+const LONGEST_TEXT = 2000;
+const LOGIN_PAGE = /(^|[^a-z])(log|sign)[-_]?(in|on)(\.\w+)?\/?$|\/sessions?\/new\/?$/i;
+const LEADS_TO_LOGIN = /(log|sign)[-_]?(out|off|up)|regist|password|verif|confirm|activat|install|setup/i;
+/** Those of HTTP, Next.js, htmx, Inertia and Remix. */
+const REDIRECT_HEADERS = ['location', 'x-action-redirect', 'hx-redirect', 'x-inertia-location', 'x-remix-redirect'];
+/** Fields that hold the result of a call. */
+const RESULT_FIELD = /^(data|result|json|props)$/;
+
+function redirectOf(response: ResponseMessage): string | undefined {
+  const names = REDIRECT_HEADERS.slice(response.status >= 300 ? 0 : 1);
+  return names.map((name) => headerOf(response, name)?.replace(/;(push|replace)$/, '')).find((target) => target !== undefined);
+}
+
+/** The JSON of the body, or the value that a server action of React has returned. */
+function resultOf(response: ResponseMessage): unknown {
+  if (!contentTypeOf(response).includes('x-component')) return parseJson(response.body);
+  const row = /^0:(?:\{"a":|\[)"\$@(\w+)"/m.exec(response.body)?.[1];
+  const text = row && new RegExp(`^${row}:(.*)`, 'm').exec(response.body)?.[1];
+  return text?.startsWith('E') ? { error: 'the action has thrown an error' } : parseJson(text ?? '');
+}
+
+const isFilled = (value: unknown): boolean =>
+  typeof value === 'object' && value !== null ? Object.keys(value).length > 0 : Boolean(value) && value !== '$undefined';
+
+/** The part of a result that reports an error. An object with an id below the top is a stored record, whatever its fields say. */
+function errorIn(result: unknown, depth = 0): unknown {
+  if (Array.isArray(result))
+    return depth > 0 ? undefined : result.map((each) => (Array.isArray(each) ? undefined : errorIn(each))).find(isFilled);
+  if (!isObject(result) || depth > 3 || ('id' in result && !('jsonrpc' in result || 'result' in result))) return undefined;
+  const { error, errors, userErrors, success, ok, status, type, __typename: typeName } = result;
+  const saysFailure = [status, type, result.result].some((word) => typeof word === 'string' && /^(error|fail(ed|ure)?)$/i.test(word));
+  if (success === false || ok === false || saysFailure || (typeof typeName === 'string' && typeName.endsWith('Error'))) return result;
+  const inner = Object.entries(result).filter(([key], _, all) => RESULT_FIELD.test(key) || (depth === 1 && all.length === 1));
+  return [error, errors, userErrors].find(isFilled) ?? inner.map(([, value]) => errorIn(value, depth + 1)).find(isFilled);
+}
+
+function excerptOf(response: ResponseMessage): string {
+  const text = /^\s*</.test(response.body) ? (/<title>([^<]*)/i.exec(response.body)?.[1] ?? '') : response.body;
+  return text.trim() === '' || response.isBinary ? '' : ` (${oneLine(text.trim(), LONGEST_REASON)})`;
+}
+
+const isLoginPage = (target: string | undefined): boolean => target !== undefined && LOGIN_PAGE.test(pathnameOf(target));
+
+/** Null for a success. `success` is the answer that the request got when it was recorded and worked. */
+export function refusalOf(request: RequestMessage, response: ResponseMessage, success?: ResponseMessage): Refusal | null {
+  const { status } = response;
+  if (status >= 400 || status === 0) return { status: status || 502, reason: `status ${status}${excerptOf(response)}` };
+  const [target, usualTarget] = [redirectOf(response), success && redirectOf(success)];
+  const mayLeadToLogin = success === undefined ? LEADS_TO_LOGIN.test(request.path) : isLoginPage(usualTarget);
+  if (isLoginPage(target) && !mayLeadToLogin)
+    return { status: UNAUTHORIZED, reason: `a redirect to the login (${pathnameOf(target ?? '')})` };
+  const error = errorIn(resultOf(response));
+  if (error !== undefined)
+    return { status: UNPROCESSABLE, reason: `status ${status} with an error (${oneLine(JSON.stringify(error), LONGEST_REASON)})` };
+  // A form that is refused comes back with its complaints.
+  const isPage = target === undefined && contentTypeOf(response).includes('html') && resultOf(response) === undefined;
+  if (success === undefined || !isPage || (usualTarget === undefined && !contentTypeOf(success).includes('json'))) return null;
+  return {
+    status: UNPROCESSABLE,
+    reason: `a page${excerptOf(response)} in the place of ${usualTarget === undefined ? 'JSON' : 'a redirect'}`,
+  };
+}
+
+/** What an operation returns for an answer. The text of pages and scripts is left out, because it is not compared. */
+export function operationResultOf(response: ResponseMessage, refusal: Refusal | null): Response {
+  if (refusal !== null) return Response.json({ refusal: refusal.reason }, { status: Math.min(refusal.status, 599) });
+  const location = redirectOf(response)?.replace(/^\w+:\/\/[^/]*/, '');
+  const isPlain =
+    !response.isBinary &&
+    response.body.length <= LONGEST_TEXT &&
+    !/script|x-component/.test(contentTypeOf(response)) &&
+    !response.body.includes('<');
+  return Response.json(
+    location === undefined ? ((resultOf(response) as Json | undefined) ?? (isPlain ? response.body : {})) : { location },
+  );
+}

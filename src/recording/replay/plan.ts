@@ -1,0 +1,157 @@
+/** Decides which requests of a recording a replay has to send, and where each takes its values and cookies from. */
+import { percentDecode } from '../../core/index.ts';
+import { namedSegments, singular, splitWords } from '../../route-words/index.ts';
+import type { Entry } from '../entry.ts';
+import { procedureOf, routeOf } from '../names.ts';
+import { type Role, Roles } from '../roles.ts';
+import { valuesOfMail, valuesOfResponse } from '../values/answer-values.ts';
+import { lastNounOf, type Place, topPlace, type Visit } from '../values/place.ts';
+import { rewriteRequest } from '../values/request-values.ts';
+import { rewriteValue } from '../values/rewrite.ts';
+import { cookiesOf, jarAfter } from './cookies.ts';
+import { type Origin, OriginIndex } from './origins.ts';
+
+export interface PlannedRequest extends Role {
+  /** Among the entries. */
+  readonly index: number;
+  readonly entry: Entry;
+  readonly isOperation: boolean;
+  /** By `slotOf`. */
+  readonly origins: Map<string, readonly Origin[]>;
+  /** For each cookie that an answer has set: the request after which the client had it. */
+  readonly cookieSources: Map<string, PlannedRequest>;
+  /** The values of its answer and its mail that later requests use. */
+  readonly provides: Set<Origin>;
+}
+
+export interface Plan {
+  /** Without the reading requests on which nothing depends. */
+  readonly requests: readonly PlannedRequest[];
+  readonly ambientPlaces: readonly string[];
+  /** Of all cookies that the recording has. */
+  readonly cookieNames: ReadonlySet<string>;
+}
+
+export const slotOf = (value: string, { path }: Place): string => `${path}=${value}`;
+
+/** For a cookie that a script has set. */
+export function rewriteCookie(name: string, value: string, visit: Visit): string {
+  const decoded = percentDecode(value);
+  const replacement = rewriteValue(decoded, { ...topPlace(`cookie ${name}`), name }, visit);
+  return replacement === decoded ? value : decoded === value ? replacement : encodeURIComponent(replacement);
+}
+
+/** What a bare `id` is the id of: in the request, and in its answer. */
+function routeNounsOf({ entry: { request, effects = [] }, kind }: PlannedRequest): {
+  readonly sent: readonly string[];
+  readonly answered: readonly string[];
+} {
+  const sent = splitWords(kind).map(singular).toReversed();
+  const named = procedureOf(request) === undefined ? [lastNounOf(namedSegments(routeOf(request)).at(-1) ?? '')] : sent;
+  const inserted = effects.flatMap((effect) => (effect.kind === 'insert' ? lastNounOf(effect.place) : []));
+  const both = named.filter((noun) => inserted.includes(noun));
+  return { sent, answered: both.length > 0 ? both : [...named, ...inserted] };
+}
+
+function findOrigins(all: readonly PlannedRequest[]): void {
+  const setByAnswers = new Set(all.flatMap(({ entry }) => [...jarAfter(new Map(), entry.response, entry.startedMs)].map(String)));
+  const visitRequest = ({ entry: { request } }: PlannedRequest, visit: Visit): void => {
+    rewriteRequest(request, visit);
+    for (const cookie of cookiesOf(request)) if (!setByAnswers.has(String(cookie))) rewriteCookie(...cookie, visit);
+  };
+  const sentValues = new Set<string>();
+  for (const request of all) visitRequest(request, (value) => void sentValues.add(value));
+  const known = new OriginIndex(sentValues);
+  for (const request of all) {
+    const [{ index, entry }, nouns] = [request, routeNounsOf(request)];
+    visitRequest(request, (value, place) => {
+      const origins = known.find({ value, place }, nouns.sent);
+      if (origins.length > 0) request.origins.set(slotOf(value, place), origins);
+      return undefined;
+    });
+    known.addAnswer({ index }, valuesOfResponse(entry.response), nouns.answered);
+    for (const [mail, each] of entry.mail.entries()) known.addAnswer({ index, mail }, valuesOfMail(each), []);
+  }
+}
+
+/** The requests that may change the service or the client. A poll that only extends a session counts once between two writes. */
+function findChanging(all: readonly PlannedRequest[], roles: Roles): Set<PlannedRequest> {
+  const polled = new Set<string>();
+  const isChanging = ({ entry, isReading, isLogout, origins }: PlannedRequest): boolean => {
+    const { request, response, effects = [], mail, startedMs } = entry;
+    if (!isReading) polled.clear();
+    const sent = cookiesOf(request);
+    const after = [...jarAfter(sent, response, startedMs)];
+    const usesMail = [...origins.values()].some(([origin]) => origin?.mail !== undefined);
+    const isRedirect = response.status >= 300 && response.status < 400 && response.status !== 304;
+    if (!isReading || isLogout || usesMail || isRedirect || mail.length > 0 || after.some(([name]) => !sent.has(name))) return true;
+    if (effects.some((effect) => !roles.isAmbient(effect) || effect.kind === 'insert' || effect.kind === 'delete')) return true;
+    const isRepeated = polled.has(request.path + request.body);
+    polled.add(request.path + request.body);
+    return !isRepeated && (effects.length > 0 || String(after) !== String([...sent]));
+  };
+  return new Set(all.filter(isChanging));
+}
+
+/** Returns the names of all cookies. */
+function findCookieSources(all: readonly PlannedRequest[], needed: ReadonlySet<PlannedRequest>): ReadonlySet<string> {
+  const [sources, names] = [new Map<string, PlannedRequest>(), new Set<string>()];
+  for (const request of all) {
+    const { entry, cookieSources, isLogout } = request;
+    const sent = cookiesOf(entry.request);
+    const set = jarAfter(new Map(), entry.response, entry.startedMs);
+    for (const cookie of sent) {
+      const source = sources.get(String(cookie));
+      if (source !== undefined) cookieSources.set(cookie[0], source);
+      names.add(cookie[0]);
+    }
+    for (const [name, value] of [...(isLogout ? sent : []), ...jarAfter(sent, entry.response, entry.startedMs)]) {
+      const source = needed.has(request) ? request : cookieSources.get(name);
+      if (source !== undefined && (set.has(name) || cookieSources.has(name))) sources.set(String([name, value]), source);
+      names.add(name);
+    }
+  }
+  return names;
+}
+
+/** `takenNames` are those of the operations that were written by hand. */
+export function planReplay(entries: readonly Entry[], takenNames: readonly string[] = []): Plan {
+  const roles = new Roles(takenNames);
+  const all = entries
+    .map((entry, index) => ({ ...roles.add(entry), index, entry }))
+    .map(
+      (request): PlannedRequest => ({
+        ...request,
+        isOperation: roles.isOperation(request.entry),
+        origins: new Map(),
+        cookieSources: new Map(),
+        provides: new Set(),
+      }),
+    );
+  findOrigins(all);
+  const needed = findChanging(all, roles);
+  for (const request of all.toReversed())
+    for (const origin of needed.has(request) ? [...request.origins.values()].flat() : []) {
+      const source = all[origin.index] as PlannedRequest;
+      source.provides.add(origin);
+      needed.add(source);
+    }
+  const ambient = entries.flatMap(({ effects = [] }) => effects.filter((effect) => roles.isAmbient(effect)));
+  return {
+    requests: all.filter((request) => needed.has(request)),
+    ambientPlaces: [...new Set(ambient.map(({ place }) => place))],
+    cookieNames: findCookieSources(all, needed),
+  };
+}
+
+/** The entries that are worth saving, with their names. A request that has renewed a cookie stays without its answer's body. */
+export function entriesToKeep(entries: readonly Entry[], takenNames: readonly string[]): readonly Entry[] {
+  const planned = new Map(planReplay(entries, takenNames).requests.map((request) => [request.entry, request]));
+  return entries.flatMap((entry) => {
+    const request = planned.get(entry);
+    if (request === undefined && !entry.response.headers.some(([name]) => name === 'set-cookie')) return [];
+    const needsBody =
+      request !== undefined && (request.provides.size > 0 || !request.isReading || request.isOperation || request.isRefused);
+    return { ...entry, name: request?.name, response: needsBody ? entry.response : { ...entry.response, body: '', isBinary: false } };
+  });
+}

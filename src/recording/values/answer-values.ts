@@ -1,0 +1,100 @@
+/** Lists the values of an answer or a mail that a later request may use. */
+import { percentDecode } from '../../core/index.ts';
+import { htmlParser } from '../../lazy-packages/index.ts';
+import { contentTypeOf, pathnameOf, type RecordedMail, type ResponseMessage } from '../entry.ts';
+import { fieldAt, isVariable, type Place, topPlace, type Visit } from './place.ts';
+import { rewriteName, rewriteText, rewriteUrl, rewriteValue } from './rewrite.ts';
+
+export interface FoundValue {
+  readonly value: string;
+  readonly place: Place;
+}
+
+const PLAIN_HEADER =
+  /^(content-(?!location)|access-control|cross-origin|x-ratelimit)|^(date|server|vary|expires|cache-control|connection|keep-alive)$/;
+const PLAIN_ATTRIBUTE = /^(class|style|type|rel|role|d|points|viewbox|width|height|method|aria-.*)$/;
+const URL_ATTRIBUTE = /^(href|src|action|formaction)$/;
+const JSON_WEB_TOKEN = /^eyJ[\w-]+\.(eyJ[\w-]+)\.[\w-]*$/;
+/** How a script of Next.js refers to a server action: by an id, which each build changes, and by its name. */
+const SERVER_REFERENCE = /createServerReference(?:\\?"\])?\)?\(\\?"([\da-f]{40,})\\?",[^;\n]{0,2000}?, ?\\?"([\w$]+)\\?"\)/g;
+const LONGEST_LABEL = 200;
+
+/** Each with its id and its name. */
+export const serverActionsIn = (script: string): readonly (readonly [id: string, name: string])[] =>
+  Array.from(script.matchAll(SERVER_REFERENCE), ([, id = '', name = '']) => [id, name]);
+
+type Attributes = { readonly [name: string]: string };
+
+function visitPage(html: string, visit: Visit): void {
+  let [form, select, tag, text] = [topPlace('form'), '', '', ''];
+  let item: Place['item'];
+  const flushText = (): void => {
+    if (item !== undefined && item.label.length < LONGEST_LABEL) item.label += text.trim();
+    if (tag !== 'style') rewriteValue(text.trim(), { ...topPlace(`text ${tag}`), kind: 'word' }, visit);
+    text = '';
+  };
+  const visitAttribute = (attribute: string, value: string, { name = '', id = '', type }: Attributes): unknown => {
+    const place: Place = { ...topPlace(`${tag} ${attribute}`), name: attribute.replace(/^data-/, ''), item };
+    if (URL_ATTRIBUTE.test(attribute)) return rewriteUrl(value, place, visit);
+    if (attribute === 'name') return rewriteName(value, form, visit);
+    if (attribute !== 'value' && attribute !== 'content') return PLAIN_ATTRIBUTE.test(attribute) || rewriteValue(value, place, visit);
+    const field = fieldAt(form, tag === 'option' ? select : name || id);
+    return rewriteValue(value, { ...field, item, kind: type?.toLowerCase() === 'hidden' ? 'hidden' : 'field' }, visit);
+  };
+  new (htmlParser().Parser)({
+    onopentag(name, attributes) {
+      flushText();
+      tag = name;
+      if (name === 'a' || name === 'option') item = { label: '' };
+      if (name === 'select') select = attributes.name ?? '';
+      if (name === 'form')
+        form = topPlace(`form ${pathnameOf(attributes.action ?? '').replace(/[^/]+/g, (each) => (isVariable(each) ? '*' : each))}`);
+      for (const [attribute, value] of Object.entries(attributes)) visitAttribute(attribute, value, attributes);
+    },
+    ontext(more) {
+      text += more;
+    },
+    onclosetag(name) {
+      flushText();
+      tag = '';
+      if (name === 'a' || name === 'option') item = undefined;
+      if (name === 'form') form = topPlace('form');
+    },
+    onend: flushText,
+  }).end(html);
+}
+
+function collect(walk: (visit: Visit) => void): readonly FoundValue[] {
+  const found: FoundValue[] = [];
+  const visit: Visit = (value, place) => {
+    found.push({ value, place });
+    // A client may read the id of its user from a token.
+    const claims = JSON_WEB_TOKEN.exec(value)?.[1];
+    if (claims !== undefined) rewriteText(Buffer.from(claims, 'base64url').toString(), { ...place, name: 'user' }, visit);
+    return undefined;
+  };
+  walk(visit);
+  return found;
+}
+
+export const valuesOfResponse = (response: ResponseMessage): readonly FoundValue[] =>
+  collect((visit) => {
+    for (const [name, value] of response.headers) {
+      const [, cookie, content = ''] = (name === 'set-cookie' && /^([^=]*)=([^;]*)/.exec(value)) || [];
+      if (cookie !== undefined) rewriteValue(percentDecode(content), { ...topPlace(`cookie ${cookie}`), name: cookie }, visit);
+      else if (!PLAIN_HEADER.test(name)) rewriteValue(value, { ...topPlace(`header ${name}`), name }, visit);
+    }
+    const [{ body, isBinary }, type] = [response, contentTypeOf(response)];
+    const actions = type.includes('javascript') ? serverActionsIn(body) : [];
+    for (const [id, name] of actions) visit(id, { ...topPlace(`action ${name}`), name });
+    if (actions.length > 0 || (isBinary && !type.startsWith('text/'))) return;
+    if (/html|xml/.test(type) && !/^\s*[[{]/.test(body)) visitPage(body, visit);
+    else rewriteValue(body.trim(), topPlace('body'), visit);
+  });
+
+export const valuesOfMail = ({ subject, text, links }: RecordedMail): readonly FoundValue[] =>
+  collect((visit) => {
+    for (const link of links) rewriteUrl(link, topPlace('link'), visit);
+    rewriteValue(text.trim(), topPlace('text'), visit);
+    rewriteValue(subject, topPlace('subject'), visit);
+  });

@@ -1,0 +1,53 @@
+/** Where a value stands in a message, and what its name and form say about it. */
+import { singular, splitWords } from '../../route-words/index.ts';
+
+export interface Place {
+  /** The same in each run, and for all items of a list. */
+  readonly path: string;
+  /** Of the field. A segment of a URL's path is called `id`. */
+  readonly name: string;
+  /** The field or segment that a bare `id` belongs to. Empty at the top of a body. */
+  readonly owner: string;
+  /** The object, link or option that holds it. Its label, such as a title, is known when the whole message has been read. */
+  readonly item?: { label: string } | undefined;
+  /** `hidden` is a hidden field of a form, and `word` a part of a longer text or the name of a field. */
+  readonly kind: 'field' | 'hidden' | 'segment' | 'word';
+}
+
+/** Returns the text that is to stand in the place of the value, or undefined to have the parts of the value visited. */
+export type Visit = (value: string, place: Place) => string | undefined;
+
+const LONGEST_VALUE = 20_000;
+const SHORTEST_GENERATED = 6;
+const LONGEST_WORD = 15;
+const ID_WORD = /^(ids?|pk|uuids?|guids?|uid|slugs?|number|key|code|token)$/;
+const WRAPPER =
+  /^(data|results?|json|items|rows|records|docs|nodes?|edges|attributes|variables|input|params|payload|body|where|value|\*|)$/;
+
+export const topPlace = (path: string): Place => ({ path, name: '', owner: '', kind: 'field' });
+
+/** Whether the text may be an id, a token or a time, which is equal to another by no coincidence. */
+export function looksGenerated(text: string): boolean {
+  if (text.length < SHORTEST_GENERATED || text.length > LONGEST_VALUE || /[^\x21-\x7e]/.test(text)) return false;
+  if (/\d/.test(text)) return true;
+  const words = text.split(/[^A-Za-z]+|(?<=[a-z])(?=[A-Z])/).filter((word) => word !== '');
+  const isMixed = words.some((word) => /[A-Z]{2}[a-z]/.test(word)) || words.filter(({ length }) => length <= 2).length > 2;
+  return isMixed || words.some(({ length }) => length > LONGEST_WORD);
+}
+
+export const isVariable = (segment: string): boolean => /^\d+($|[-.])/.test(segment) || looksGenerated(segment);
+
+export function fieldAt(parent: Place, key: string): Place {
+  const name = isVariable(key) && !key.includes('[') ? '*' : key;
+  const owner = WRAPPER.test(parent.name) ? parent.owner : parent.name;
+  return { path: `${parent.path}.${name}`, name, owner, item: parent.item, kind: 'field' };
+}
+
+const wordsOf = (name: string): readonly string[] => splitWords(name.slice(-100)).filter((word) => !/^\d+$/.test(word));
+
+export const isIdPlace = ({ name }: Place): boolean => ID_WORD.test(wordsOf(name).at(-1) ?? '');
+
+export const lastNounOf = (name: string): string => singular(wordsOf(name).findLast((word) => !ID_WORD.test(word)) ?? '');
+
+/** What an id at this place is the id of: `post` for `/posts/3`, `postId` and `post: { id }`. Empty if only the route says so. */
+export const nounOf = ({ name, owner }: Place): string => (WRAPPER.test(name) ? '' : lastNounOf(name)) || lastNounOf(owner);

@@ -1,0 +1,107 @@
+/**
+ * Visits the decoded values of a URL, a form, JSON or any other text, also where one of these is nested in another. A value that the
+ * visitor replaces is encoded for its place. Every other byte stays as it is.
+ */
+import { parseJson, percentDecode } from '../../core/index.ts';
+import { isActionWord } from '../../route-words/index.ts';
+import { fieldAt, isVariable, type Place, type Visit } from './place.ts';
+
+/** Bounds the nesting. */
+const LONGEST_PATH = 600;
+const LABEL_FIELD = /^(name|title|label|subject|e-?mail|user_?name|login|display_?name|sku|text|body|content)$/i;
+const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*|[{}[\],:]/g;
+const JSON_NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?$/;
+/** What stands between quotes, brackets and spaces in a script or a sentence. PHP escapes its slashes. */
+const CHUNK = /[\w$/+%-][^\s"'`<>,;(){}[\]\\]*(?:\\\/[^\s"'`<>,;(){}[\]\\]*)*/g;
+const PART = /[^:=|&#/?]+/g;
+
+const encode = (value: string): string => encodeURIComponent(Buffer.from(value).toString());
+
+/** For the name of a field, which may be an id or a token. */
+export const rewriteName = (name: string, parent: Place, visit: Visit): string =>
+  isVariable(name) ? (visit(name, { ...parent, path: `${parent.path} name`, kind: 'word' }) ?? name) : name;
+
+export function rewriteForm(text: string, parent: Place, visit: Visit): string {
+  return text.replace(/([^&=]+)(?:=([^&]*))?/g, (_, rawName: string, rawValue?: string) => {
+    const [name = '', value = ''] = [rawName, rawValue ?? ''].map((raw) => percentDecode(raw.replaceAll('+', ' ')));
+    const [newName, newValue] = [rewriteName(name, parent, visit), rewriteValue(value, fieldAt(parent, name), visit)];
+    return (
+      (newName === name ? rawName : encode(newName)) +
+      (rawValue === undefined ? '' : `=${newValue === value ? rawValue : encode(newValue)}`)
+    );
+  });
+}
+
+export function rewriteUrl(text: string, parent: Place, visit: Visit): string {
+  const [, origin = '', pathname = '', query, fragment] = /^(\w+:\/\/[^/?#]*)?([^?#]*)(?:\?([^#]*))?(?:#(.*))?$/s.exec(
+    text,
+  ) as RegExpExecArray;
+  const segments = pathname.split('/');
+  const route = `${parent.path} ${segments.map((segment) => (isVariable(segment) ? '*' : segment)).join('/')}`.slice(0, LONGEST_PATH + 1);
+  let owner = '';
+  const rewriteSegment = (segment: string, i: number): string => {
+    const extension = /\.[a-z]{2,5}$/.exec(segment)?.[0] ?? '';
+    const value = percentDecode(segment.slice(0, segment.length - extension.length));
+    const replacement =
+      value === '' ? value : (visit(value, { path: `${route} ${i}`, name: 'id', owner, item: parent.item, kind: 'segment' }) ?? value);
+    if (value !== '' && !isVariable(value) && !isActionWord(value)) owner = value;
+    return replacement === value ? segment : encode(replacement).replaceAll('%3A', ':') + extension;
+  };
+  const path = segments.map(rewriteSegment).join('/');
+  const place: Place = { ...parent, path: route, name: '', owner };
+  const rest = fragment === undefined ? '' : `#${rewriteValue(fragment, { ...place, path: `${route}#`, kind: 'word' }, visit)}`;
+  return origin + path + (query === undefined ? '' : `?${rewriteForm(query, place, visit)}`) + rest;
+}
+
+/** `text` is valid JSON. */
+function rewriteJson(text: string, top: Place, visit: Visit): string {
+  const open: { readonly place: Place; readonly isObject: boolean }[] = [];
+  let [place, awaitsKey] = [top, false];
+  const rewriteScalar = (token: string): string => {
+    const isText = token.startsWith('"');
+    const value = isText ? (JSON.parse(token) as string) : token;
+    const parent = open.at(-1)?.place ?? top;
+    if (awaitsKey) place = parent.path.length > LONGEST_PATH ? parent : fieldAt(parent, value);
+    else if (place.item?.label === '' && LABEL_FIELD.test(place.name)) place.item.label = value;
+    const replacement = (awaitsKey ? rewriteName : rewriteValue)(value, awaitsKey ? parent : place, visit);
+    if (replacement === value) return token;
+    return !isText && JSON_NUMBER.test(replacement) ? replacement : JSON.stringify(replacement);
+  };
+  return text.replace(JSON_TOKEN, (token) => {
+    if (token === '{') open.push({ place: { ...place, item: { label: '' } }, isObject: true });
+    else if (token === '[') open.push({ place, isObject: false });
+    else if (token === '}' || token === ']') open.pop();
+    else if (token === ',') place = open.at(-1)?.place ?? top;
+    else if (token !== ':') return rewriteScalar(token);
+    awaitsKey = token !== ':' && open.at(-1)?.isObject === true;
+    return token;
+  });
+}
+
+/** Each word is named after the word before it, as in `csrfToken: "..."`. */
+function rewriteWords(text: string, pattern: RegExp, parent: Place, rewrite: (word: string, place: Place) => string): string {
+  let name = '';
+  return text.replace(pattern, (raw) => {
+    const stem = raw.replace(/[.:!?]{1,3}$/, '');
+    const word = stem.replaceAll('\\/', '/');
+    const place: Place = { ...parent, path: `${parent.path} ${name}`, name, owner: '', kind: 'word' };
+    if (!isVariable(word)) name = word.slice(-40);
+    const replacement = rewrite(word, place);
+    return replacement === word ? raw : replacement + raw.slice(stem.length);
+  });
+}
+
+/** Visits the parts of a text, but not the whole. */
+export function rewriteText(text: string, place: Place, visit: Visit): string {
+  if (place.path.length > LONGEST_PATH || /^[\w.+-]*$/.test(text)) return text;
+  if (/^\s*[[{"]/.test(text) && parseJson(text) !== undefined) return rewriteJson(text, { ...place, path: `${place.path}:` }, visit);
+  if (/^(https?:\/\/|\/|[\w./-]*\?)\S*$/.test(text)) return rewriteUrl(text, place, visit);
+  if (/^[\w%.[\]-]+=[^\s="][^\s"]*$/.test(text)) return rewriteForm(text, place, visit);
+  return rewriteWords(text, CHUNK, place, (chunk, at) => {
+    if (chunk !== text) return rewriteValue(chunk, at, visit);
+    return rewriteWords(chunk, PART, at, (part, partPlace) => (part === text ? part : (visit(part, partPlace) ?? part)));
+  });
+}
+
+export const rewriteValue = (value: string, place: Place, visit: Visit): string =>
+  value === '' ? value : (visit(value, place) ?? rewriteText(value, place, visit));
