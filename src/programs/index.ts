@@ -25,11 +25,17 @@ export {
   type OperationsDefinition,
   type PrepareContext,
 } from './definition/operations.ts';
-export { type CheckedRecording, readRecording, recordingFileOf } from './definition/recording.ts';
+export {
+  type CheckedRecording,
+  MOST_OPERATIONS as MOST_RECORDED_OPERATIONS,
+  readRecording,
+  recordingFileOf,
+} from './definition/recording.ts';
 export {
   createRedactor,
   envFilesAround,
   envFilesOf,
+  envValueOf,
   foldersUpFrom,
   privateEnvValues,
   redactorOf,

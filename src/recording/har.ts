@@ -30,6 +30,20 @@ const asText = (value: unknown): string => (typeof value === 'string' ? value : 
 const readPairs = (list: unknown): [string, string][] =>
   asList(list).map((pair) => [asText(asObject(pair).name), asText(asObject(pair).value)]);
 
+/** An export may have only the fields of a form, and not its text. */
+function formOf(type: string, params: unknown): string {
+  if (type.includes('urlencoded')) return String(new URLSearchParams(readPairs(params)));
+  const boundary = /^multipart\/.*boundary="?([^";]+)/i.exec(type)?.[1];
+  const parts = asList(params)
+    .map(asObject)
+    .map(({ name, value, fileName, contentType }) => {
+      const isFile = fileName !== undefined || value === '(binary)';
+      const file = isFile ? `; filename="${asText(fileName) || 'file'}"\r\nContent-Type: ${asText(contentType)}` : '';
+      return `--${boundary}\r\nContent-Disposition: form-data; name="${asText(name)}"${file}\r\n\r\n${asText(value)}\r\n`;
+    });
+  return boundary === undefined || parts.length === 0 ? '' : `${parts.join('')}--${boundary}--\r\n`;
+}
+
 function readMessage({ headers: given }: Fields, content: Fields): Message {
   // Firefox joins the lines of Set-Cookie, and HTTP/2 has pseudo-headers.
   const headers = readPairs(given).flatMap(([name, value]) =>
@@ -37,7 +51,7 @@ function readMessage({ headers: given }: Fields, content: Fields): Message {
   );
   const type = asText(content.mimeType);
   if (type.includes('/') && !headers.some(([name]) => name === 'content-type')) headers.push(['content-type', type]);
-  const text = asText(content.text) || (type.includes('urlencoded') ? String(new URLSearchParams(readPairs(content.params))) : '');
+  const text = asText(content.text) || formOf(headers.find(([name]) => name === 'content-type')?.[1] ?? type, content.params);
   const isBase64 = (content.encoding ?? content._encoding) === 'base64';
   return { headers, ...(isBase64 ? bodyOf(Buffer.from(text, 'base64')) : { body: text, isBinary: false }) };
 }

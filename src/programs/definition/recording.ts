@@ -23,7 +23,7 @@ export interface CheckedRecording {
 }
 
 /** The number of pairs grows with the square of this. */
-const MOST_OPERATIONS = 300;
+export const MOST_OPERATIONS = 300;
 
 const isFileName = (value: unknown): value is string | URL => (typeof value === 'string' && value !== '') || value instanceof URL;
 

@@ -90,7 +90,10 @@ function findChanging(all: readonly PlannedRequest[], roles: Roles): Set<Planned
     polled.add(request.path + request.body);
     return !isRepeated && (effects.length > 0 || String(after) !== String([...sent]));
   };
-  return new Set(all.filter(isChanging));
+  // Chrome's export has no cookies, so it does not show which request has started the session.
+  const lacksCookies = all.every(({ entry }) => entry.effects === undefined && cookiesOf(entry.request).size === 0);
+  const maySetCookie = ({ index, entry }: PlannedRequest): boolean => index === 0 || /csrf|xsrf|log-?in|sign-?in/i.test(entry.request.path);
+  return new Set(all.filter((request) => isChanging(request) || (lacksCookies && maySetCookie(request))));
 }
 
 /** Returns the names of all cookies. */

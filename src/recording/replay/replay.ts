@@ -14,6 +14,7 @@ import { type Refusal, refusalOf } from '../refusals.ts';
 import { type FoundValue, valuesOfMail, valuesOfResponse } from '../values/answer-values.ts';
 import { looksGenerated, type Visit } from '../values/place.ts';
 import { rewriteRequest } from '../values/request-values.ts';
+import { findAssumedValue, isAssumed } from './assumed-mail.ts';
 import { cookiesOf, type Jar, jarAfter, withCookies } from './cookies.ts';
 import { shiftDates } from './dates.ts';
 import { locateValues, type Origin } from './origins.ts';
@@ -45,6 +46,8 @@ interface ReplayedAnswer {
 const CONFLICT = 409;
 const TIMEOUT_MS = 120_000;
 const MAIL_POLL_MS = 100;
+/** Such a mail may never have been sent. */
+const ASSUMED_MAIL_WAIT_MS = 10_000;
 /** The first outlasts a job of each minute. The second is for a mail whose request may have been left out. */
 const MAIL_WAIT_MS = { usual: 70_000, doubtful: 1000 };
 
@@ -165,6 +168,14 @@ export class Replay {
       for (const origin of candidates) {
         if (this.#values.has(origin)) break;
         if (origin.mail === undefined) continue;
+        const recorded = this.#sourceOf(origin).entry.mail[origin.mail] as RecordedMail;
+        if (isAssumed(recorded)) {
+          const find = (): string | undefined => findAssumedValue(origin, recorded, mail, new Set(this.#values.values()));
+          for (leftMs = Math.min(leftMs, ASSUMED_MAIL_WAIT_MS); leftMs > 0 && !find(); leftMs -= MAIL_POLL_MS) await sleep(MAIL_POLL_MS);
+          const value = find();
+          if (value !== undefined) this.#values.set(origin, value);
+          continue;
+        }
         const isOnlyInMail = !candidates.some((each) => this.#values.has(each));
         for (; isOnlyInMail && leftMs > 0 && this.#findMail(origin, mail) === undefined; leftMs -= MAIL_POLL_MS) await sleep(MAIL_POLL_MS);
         const found = this.#findMail(origin, mail);
