@@ -1,5 +1,7 @@
 /** The runner of real processes: commands, the fence, proxies and temporary servers. */
 export { whyNoFence } from './fence/namespaces.ts';
+export { observeTests } from './own-tests/observe.ts';
+export { describeTest } from './own-tests/placements.ts';
 export type {
   Command,
   DatabaseAddress,
@@ -13,6 +15,7 @@ export type {
   RealSetupStep,
   Stub,
 } from './program.ts';
+export { type RecordedSession, recordRequests } from './record/record-requests.ts';
 export type { RealFinding, RealResult, RealTrial, RunOptions, SearchOptions, TimelineStep, TrialListener } from './results.ts';
 export { searchProcesses } from './search.ts';
 export { tryOperationsOnProcesses, tryProcesses } from './trial.ts';

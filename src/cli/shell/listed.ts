@@ -13,6 +13,7 @@ export const listed = {
   },
   check: { name: 'check', group: TEST, summary: 'Test real servers under real faults, or a recorded history.' },
   validate: { name: 'validate', group: TEST, summary: 'Run seven standard tests on a protocol, a system or your cluster.' },
+  record: { name: 'record', group: SET_UP, summary: 'Record your clicks or your tests as the operations of a search for races.' },
   init: { name: 'init', group: SET_UP, summary: 'Write a test for your service, system or protocol, or an exercise.' },
   doctor: { name: 'doctor', group: SET_UP, summary: 'Show what can be tested on this machine, and what is missing.' },
   worker: { name: 'worker', group: SET_UP, summary: 'Run part of a search or campaign on this machine, from a work queue.' },

@@ -71,6 +71,11 @@ export class DatabaseProxy {
   }
 
   #fromClient(data: Buffer): void {
+    const { database } = this.#streams;
+    if (database !== undefined) {
+      this.#link.instance.databaseNames.delete(database);
+      this.#link.instance.databaseNames.add(database);
+    }
     let batch: Buffer[] = [];
     const send = (pending?: Pending): void => {
       const bytes = Buffer.concat(batch);

@@ -5,6 +5,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
+import { getOrCreate } from '../../core/index.ts';
 import { StepReader } from '../../experiments/index.ts';
 import { HttpRequests, SEND_MAIL } from '../../traffic/index.ts';
 import type { Authority } from './certificates.ts';
@@ -88,6 +89,7 @@ export class HttpGateway {
     const { tap, outside, serviceAt } = this.#parts;
     const target = serviceAt(url, this.#instance);
     const link = tap.open(this.#instance, target?.service ?? url.hostname);
+    getOrCreate(outside.callers, url.origin, () => new Set()).add(this.#instance.id);
     // The other service shows for itself whether it is at work.
     link.isAwaiting = target === undefined;
     const headers = { ...message.headers, 'content-length': String(message.body.length) };

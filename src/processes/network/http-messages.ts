@@ -27,7 +27,7 @@ export interface HttpTarget {
 /** These describe one connection, and not the message. */
 const HOP_HEADER = /^(connection|keep-alive|proxy-connection|proxy-authorization|transfer-encoding|te|trailer|upgrade|expect)$/;
 
-const withoutHopHeaders = (headers: IncomingHttpHeaders): IncomingHttpHeaders =>
+export const withoutHopHeaders = (headers: IncomingHttpHeaders): IncomingHttpHeaders =>
   Object.fromEntries(Object.entries(headers).filter(([name]) => !HOP_HEADER.test(name)));
 
 export const parseBody = (body: Buffer | string): unknown => parseJson(String(body), String(body));

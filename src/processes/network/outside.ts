@@ -19,6 +19,8 @@ export class Outside {
   stubWrites = new StubWrites(undefined);
   /** The origins that were called, and that `hosts` lacks. */
   readonly unknownOrigins = new Set<string>();
+  /** The ids of the instances that have called each origin. */
+  readonly callers = new Map<string, Set<number>>();
   /** The hosts whose certificate a client has not accepted. */
   readonly distrusted = new Set<string>();
   readonly #parts: OutsideParts;

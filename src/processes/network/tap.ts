@@ -25,6 +25,8 @@ export interface TappedInstance {
   isUsed: boolean;
   /** The signatures of its background writes since its start. */
   readonly backgroundWrites: Set<string>;
+  /** The databases of PostgreSQL to which it has sent statements, the latest last. */
+  readonly databaseNames: Set<string>;
   readonly sources: Sources;
   kill(): void;
 }
@@ -82,6 +84,7 @@ export class Tap implements StepControl {
   readonly #held: (() => void)[] = [];
   readonly #heldOwners = new Set<Owner | null>();
   #paused: (() => void)[] | null = null;
+  #suspended = { instances: [] as readonly TappedInstance[], held: [] as (() => void)[] };
   #armed: Armed | null = null;
   #startMs = 0;
 
@@ -145,6 +148,13 @@ export class Tap implements StepControl {
     return hasLateWork;
   }
 
+  /** Until the next call, only the open transactions of these instances go on. */
+  suspend(instances: readonly TappedInstance[]): void {
+    const { held } = this.#suspended;
+    this.#suspended = { instances, held: [] };
+    for (const release of held) release();
+  }
+
   #ownerOf({ instance, transaction }: Link, { statement }: ServiceRequest): Owner | null {
     if (transaction?.owner !== undefined) return transaction.owner;
     const serving = [...instance.serving.keys()];
@@ -158,6 +168,8 @@ export class Tap implements StepControl {
   /** Resolves when the request may go to its peer. */
   async ask(link: Link, request: ServiceRequest): Promise<Asked> {
     const { service, id: node } = link.instance;
+    while (this.#suspended.instances.includes(link.instance) && link.transaction === undefined)
+      await this.#hold(link, null, this.#suspended.held);
     const owner = this.#ownerOf(link, request);
     const isBackground = owner === null;
     link.isForRequest = !isBackground;

@@ -1,4 +1,5 @@
 /** Turns a user's definition into the program that the runner of real processes takes. */
+import { resolve } from 'node:path';
 import type { Command, Launch, RealDatabase, RealProgram, RealService, RealSetupStep, Stub } from '../../processes/index.ts';
 import {
   type CheckedOperations,
@@ -24,6 +25,7 @@ import { environmentAt, inheritedVariables } from './environment.ts';
 import { nodeCommand } from './node-command.ts';
 import { describeUnreplaced, mongodbLogin, readOwnSettings, routesTo } from './own-settings.ts';
 import { serverUrlsOf } from './server-urls.ts';
+import { usualPortOfService } from './usual-port.ts';
 
 export interface RealProgramOptions {
   /** The values of `--database`. */
@@ -44,6 +46,8 @@ export interface TranslatedProgram extends RealProgram {
   readonly unreplaced: readonly string[];
   /** The files whose secrets no output may show. */
   readonly envFiles: readonly string[];
+  /** Where the project's own settings let the first service listen. */
+  readonly usualPort: number | undefined;
   /** A line for the shell with the environment of the first service, as a `client`. */
   launchOf(line: string, cwd: string): Launch;
 }
@@ -240,6 +244,8 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
     const command = start.line === undefined ? nodeCommand(entry, start, source) : shellCommand(start.line, start.cwd);
     return { name, instances: instances.namesOf(service), port, ...launchOf(service, command) };
   };
+  const clientOf = (line: string, cwd: string): Launch => launchOf(services[0] as Service, shellCommand(line, cwd));
+  const { tests, path = '' } = program.recording ?? {};
   return {
     ...clientsAndStubsOf(program, addresses),
     services: services.map(realServiceOf),
@@ -249,6 +255,8 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
     notTested: [...simulatedOnly(program), ...instances.notTested],
     unreplaced: isFenced ? [] : describeUnreplaced(settings, variables, databases),
     envFiles,
-    launchOf: (line, cwd) => launchOf(services[0] as Service, shellCommand(line, cwd)),
+    usualPort: usualPortOfService(realServiceOf(services[0] as Service).command, { ...loaded, ...variables }),
+    client: tests && clientOf(tests.command, resolve(path, '..', tests.cwd)),
+    launchOf: clientOf,
   };
 }

@@ -3,17 +3,7 @@ import { dirname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { LightconeError } from '../../../core/index.ts';
 import { type RealFinding, type RealResult, searchProcesses, whyNoFence } from '../../../processes/index.ts';
-import {
-  checkOnly,
-  checkOperationCount,
-  createRedactor,
-  describeComparison,
-  envFilesAround,
-  type Redactor,
-  redactError,
-  redactorOfSecrets,
-  secretsOfVariable,
-} from '../../../programs/index.ts';
+import { checkOnly, checkOperationCount, describeComparison, envFilesAround, type Redactor, redactError } from '../../../programs/index.ts';
 import { realProgramOf, type TranslatedProgram } from '../../../project/index.ts';
 import type { Arguments } from '../../shell/arguments.ts';
 import { refuseUnwritable } from '../../shell/output-file.ts';
@@ -25,18 +15,7 @@ import { textIo } from '../../simulate/report-findings.ts';
 import { refuseOtherOptions, searchAsked } from './options.ts';
 import { judgeResult } from './outcome.ts';
 import { oneLine, renderReport } from './report.ts';
-
-/** The services inherit the developer's environment. Of its many variables, only these are taken for secrets. */
-const MAY_BE_SECRET = /PASSWORD|SECRET|TOKEN$|_KEY$|_(URL|URI|DSN)$/;
-
-function redactorFor(envFiles: readonly string[], args: Arguments, io: Io): Redactor {
-  const secrets = [
-    ...args.texts('database').flatMap((url) => secretsOfVariable('DATABASE_URL', url)),
-    ...Object.entries(io.environment).flatMap(([name, value = '']) => (MAY_BE_SECRET.test(name) ? secretsOfVariable(name, value) : [])),
-  ];
-  const [ofFiles, ofOthers] = [createRedactor(envFiles), redactorOfSecrets(secrets)];
-  return (text) => ofOthers(ofFiles(text));
-}
+import { redactorFor } from './secrets.ts';
 
 /** Nothing that it prints, writes or throws holds a secret of the project's env files or of `--database`. */
 export async function checkOperations(file: string, exported: unknown, verb: Verb, args: Arguments, io: Io): Promise<number> {
@@ -55,7 +34,7 @@ export async function checkOperations(file: string, exported: unknown, verb: Ver
   }
 }
 
-function announce({ name, services, unreplaced }: TranslatedProgram, args: Arguments, io: Io): void {
+function announce({ name, services, unreplaced, recording }: TranslatedProgram, args: Arguments, io: Io): void {
   const only = args.text('only');
   const instances = counted(services.flatMap((service) => service.instances).length, 'instance');
   if (!args.has('json'))
@@ -66,6 +45,7 @@ function announce({ name, services, unreplaced }: TranslatedProgram, args: Argum
         io.width,
       ),
     );
+  if (!args.has('json') && recording?.tests !== undefined) io.out(`The requests come from the tests: ${oneLine(recording.tests.command)}`);
   if (!args.has('no-fence')) return;
   io.err(
     wrapped(
@@ -83,7 +63,8 @@ async function search(file: string, program: TranslatedProgram, args: Arguments,
   const [only, isFenced] = [args.text('only'), !args.has('no-fence')];
   const { interruptions, keepGoing, limitMs, notTested } = searchAsked(args, program.faults);
   checkOperationCount(program);
-  checkOnly(only, program);
+  // The operations of the tests are known only when these have run.
+  if (program.recording?.tests === undefined) checkOnly(only, program);
   const why = isFenced ? whyNoFence() : null;
   if (why !== null) throw new LightconeError('LC_ENVIRONMENT', why, { fence: false });
   announce(program, args, io);
@@ -115,8 +96,9 @@ async function search(file: string, program: TranslatedProgram, args: Arguments,
     sofar = { ...result, left: ['the rest of the search, which was cut off'] };
     listed = judge(sofar).findings;
     io.handOver?.(listed.length === 0 ? null : reportOf(sofar));
-    for (const { name, causeId = name } of listed) {
-      if (keepGoing && !announced.has(causeId)) textIo(io, args).out(`found ${oneLine(name)} (serial comparison)`);
+    for (const { name, causeId = name, isInTestProcess } of listed) {
+      const where = isInTestProcess ? ", in the test's own process" : '';
+      if (keepGoing && !announced.has(causeId)) textIo(io, args).out(`found ${oneLine(name)} (serial comparison${where})`);
       announced.add(causeId);
     }
   };

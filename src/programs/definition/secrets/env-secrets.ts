@@ -59,13 +59,16 @@ const namedPartsOf = ([name, value]: readonly [string, string]): readonly (reado
   ...secretsOfVariable(name, value).map((part, i) => [`${name}.${i + 1}`, part] as const),
 ];
 
-/** The secrets and the personal values of these files, which a recording replaces by their names. */
-export function privateEnvValues(envFiles: readonly string[]): ReadonlyMap<string, string> {
+/** The secrets and the personal values of these files and variables, which a recording replaces by their names. */
+export function privateEnvValues(
+  envFiles: readonly string[],
+  inherited: readonly (readonly [string, string])[] = [],
+): ReadonlyMap<string, string> {
   const files = [...new Set(envFiles)].filter((path) => !isExample(path));
-  const secrets = new Set(files.flatMap(secretsIn));
+  const secrets = new Set([...files.flatMap(secretsIn), ...inherited.flatMap((variable) => secretsOfVariable(...variable))]);
   const isPrivate = ([, value]: readonly [string, string]): boolean =>
     value.length >= SHORTEST_VALUE && (secrets.has(value) || EMAIL_ADDRESS.test(value));
-  return new Map([...valuesByName(files)].filter(isPrivate));
+  return new Map([...inherited.flatMap(namedPartsOf), ...valuesByName(files)].filter(isPrivate));
 }
 
 /** Where several files give a variable different values, the later ones are `NAME-2` and so on. */

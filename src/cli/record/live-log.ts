@@ -1,0 +1,59 @@
+/** What `lightcone record` prints while it records. */
+import { describeRequest, type Entry, type RecordedMail, type Role, Roles, refusalOf } from '../../recording/index.ts';
+import { oneLine } from '../check/program/report.ts';
+import type { RecordJob } from './job.ts';
+
+const MOST_PLACES = 5;
+const MOST_LINKS = 10;
+const LONGEST_MAIL = 600;
+
+export class LiveLog {
+  /** The address of the recorder. */
+  url = '';
+  operationCount = 0;
+  readonly #job: RecordJob;
+  readonly #roles: Roles;
+  readonly #known = new Map<Entry, Role>();
+
+  constructor(job: RecordJob) {
+    this.#job = job;
+    this.#roles = new Roles(job.takenNames);
+    for (const entry of job.earlier?.entries ?? []) this.#roles.add(entry);
+  }
+
+  #print(line: string): void {
+    this.#job.io.out(oneLine(this.#job.redact(line)));
+  }
+
+  printEntry(entry: Entry, error: string | undefined): void {
+    const { request, response, effects = [] } = entry;
+    const role = this.#known.get(entry) ?? this.#roles.add(entry);
+    this.#known.set(entry, role);
+    const isOperation = this.#roles.isOperation(entry);
+    this.operationCount += Number(isOperation);
+    if (role.isReading && !isOperation && response.status < 500) return;
+    const places = [...new Set(effects.map(({ place }) => place))];
+    const changed = places.slice(0, MOST_PLACES).join(', ') + (places.length > MOST_PLACES ? ', ...' : '');
+    const result = role.isRefused ? `refused with ${refusalOf(request, response)?.reason}` : String(response.status);
+    const change = places.length > 0 ? `, changed ${changed}` : role.isRefused || isOperation ? '' : ', changed no data';
+    this.#print(`  ${isOperation ? role.name : '-'}  ${describeRequest(request)}  ${result}${change}`);
+    if (error !== undefined) this.#print(`      the service printed: ${error}`);
+  }
+
+  /** A link may name the address of production, which is not being recorded. */
+  printMail({ to, subject, text, links }: RecordedMail): void {
+    this.#print(`  mail to ${to.join(', ')}: ${subject}`);
+    this.#print(
+      `      ${this.#job
+        .redact(text)
+        .replace(/https?:\/\/\S+/g, '(link)')
+        .replace(/\s+/g, ' ')
+        .trim()
+        .slice(0, LONGEST_MAIL)}`,
+    );
+    for (const link of links.slice(0, MOST_LINKS)) {
+      const local = link.replace(/^\w+:\/\/[^/]*/, this.url);
+      this.#print(`      ${link}${local === link ? '' : ` (here: ${local})`}`);
+    }
+  }
+}

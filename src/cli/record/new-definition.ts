@@ -1,0 +1,99 @@
+/** Writes the definition of a project that has none, for `lightcone record`. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { LightconeError } from '../../core/index.ts';
+import { createRedactor, envFilesAround } from '../../programs/index.ts';
+import {
+  type Backend,
+  backendFieldsOf,
+  createRealRunner,
+  DEFINITION,
+  type Fields,
+  findRecordableStart,
+  firstBackendDraft,
+  type Project,
+  readBackend,
+  readNodeBackend,
+  readProject,
+} from '../../project/index.ts';
+import { adviceFor, describeBackend } from '../init/backend-report.ts';
+import { definitionSource } from '../init/definition-template.ts';
+import { obstacleOf } from '../init/init-backend.ts';
+import { isNodeService } from '../init/init-program.ts';
+import { writeFiles } from '../init/write-files.ts';
+import { type Arguments, usageError } from '../shell/arguments.ts';
+import { PROGRAM } from '../shell/help.ts';
+import type { Io } from '../shell/verb.ts';
+
+export interface NewDefinition {
+  /** Why its services do not start. The project's tests may run all the same. */
+  readonly failure: LightconeError | null;
+  /** Adds a stub for each origin. False: the user has changed the file meanwhile. */
+  addHosts(origins: readonly string[]): boolean;
+}
+
+const RECORDING_FIELDS = `  // Each request of \`lightcone record\` that changed data is an operation. \`skip\` leaves some out by name.
+  recording: { file: new URL('program.recording.har', import.meta.url), skip: [] },
+  // Further operations, written by hand.
+  operations: {},
+`;
+
+function sourceOf(fields: Fields, origins: readonly string[]): string {
+  // `hosts` takes a host name once, and https comes later in this order.
+  const hosts = [...new Map(origins.toSorted().map((origin) => [new URL(origin).hostname, origin])).values()];
+  return definitionSource('check', fields, hosts, { imports: [], helpers: '', fields: RECORDING_FIELDS });
+}
+
+function findBackend(args: Arguments): { readonly backend: Backend; readonly project: Project | null } {
+  const [project, commands] = [readProject(undefined), { command: args.text('command'), migrate: args.text('migrate') }];
+  const hasStart = (project.service ?? project.startCommand) !== null;
+  const other = isNodeService(project) ? null : readBackend(commands);
+  if (other !== null && (other.name !== null || !hasStart)) return { backend: other, project: null };
+  const backend = hasStart ? readNodeBackend(project, commands) : null;
+  if (backend !== null) return { backend, project: commands.command === undefined ? project : null };
+  const elsewhere =
+    project.servicesBelow.length === 0 ? '' : `run this in the folder of your backend (${project.servicesBelow.join(', ')}), or `;
+  throw usageError(
+    `no start command was found in this folder: ${elsewhere}name it, as in \`${PROGRAM} record --command 'bin/server --port $PORT' --migrate bin/migrate\``,
+  );
+}
+
+/** Throws a LightconeError if nothing may be run. */
+export async function writeDefinition(args: Arguments, io: Io): Promise<NewDefinition> {
+  const [{ backend, project }, isFenced] = [findBackend(args), !args.has('no-fence')];
+  const { embedded } = backend;
+  if (embedded?.isCertain === true)
+    throw usageError(
+      `this project keeps its data in ${embedded.name}, so a recording would write to your own data, and nothing was run. ${embedded.advice}. Then run this command again`,
+    );
+  const redact = createRedactor(backend.folders.flatMap(envFilesAround));
+  const untried = backendFieldsOf(firstBackendDraft(backend));
+  const obstacle = obstacleOf(backend, untried, isFenced);
+  if (obstacle !== null) {
+    writeFiles('.', { [DEFINITION]: sourceOf(untried, []) }, io);
+    throw usageError(
+      redact(`nothing was run, and ${DEFINITION} has only what the files say: ${obstacle}. Then run \`${PROGRAM} record\` again`),
+    );
+  }
+  const onStep = (text: string): void => io.progress(redact(`trial run: ${text}`));
+  const runner = createRealRunner({ isFenced, signal: io.interruption, onStep }, args.texts('database'));
+  const { draft, fields, exploration } = await findRecordableStart(backend, project, runner);
+  const { failure, origins, hasTables } = exploration;
+  writeFiles('.', { [DEFINITION]: sourceOf(fields, origins) }, io);
+  io.out(
+    redact(
+      [...describeBackend(draft, backend), ...(hasTables ? [] : ['The database has no tables. Name your migrations in `setup`.']), ''].join(
+        '\n',
+      ),
+    ),
+  );
+  return {
+    failure:
+      failure &&
+      new LightconeError(failure.code, redact(`${failure.message}\n${adviceFor(failure, backend)} Then run \`${PROGRAM} record\` again.`)),
+    addHosts(more) {
+      const isUnchanged = readFileSync(DEFINITION, 'utf8') === sourceOf(fields, origins);
+      if (isUnchanged) writeFileSync(DEFINITION, sourceOf(fields, [...origins, ...more]));
+      return isUnchanged;
+    },
+  };
+}

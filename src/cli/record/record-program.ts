@@ -1,0 +1,86 @@
+/** Loads or writes the definition, and chooses between recording at a proxy and recording within the project's tests. */
+import { existsSync } from 'node:fs';
+import { dirname, relative, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { LightconeError } from '../../core/index.ts';
+import { envFilesAround, hasOwnOperations, readRecording, recordingFileOf, redactError, refuseDefinition } from '../../programs/index.ts';
+import { DEFINITION, type Fields, realProgramOf } from '../../project/index.ts';
+import type { Recording } from '../../recording/index.ts';
+import { importGuarded } from '../check/import-guard.ts';
+import { oneLine } from '../check/program/report.ts';
+import { redactorFor } from '../check/program/secrets.ts';
+import { whyNotRun } from '../init/init-backend.ts';
+import { type Arguments, usageError } from '../shell/arguments.ts';
+import type { Io } from '../shell/verb.ts';
+import { redactedIo } from '../simulate/redacted-io.ts';
+import type { RecordJob } from './job.ts';
+import { type NewDefinition, writeDefinition } from './new-definition.ts';
+import { digestOfCommand, recordAtProxy } from './record-at-proxy.ts';
+
+function readEarlier(path: string, envFiles: readonly string[], args: Arguments): Recording | null {
+  if (args.has('fresh') || !existsSync(path)) return null;
+  const [earlier, command] = [readRecording(path, envFiles), args.text('run')];
+  if (earlier.tests !== undefined && command === undefined)
+    throw usageError(
+      `${relative('.', path)} comes from the project's tests, so clicks cannot be added: replace it with --fresh, or record for a copy of the definition`,
+    );
+  return earlier.tests !== undefined || (command !== undefined && earlier.client === digestOfCommand(command)) ? null : earlier;
+}
+
+async function createJob(file: string, args: Arguments, io: Io): Promise<RecordJob> {
+  const exported = await importGuarded(file, hasOwnOperations);
+  if (!hasOwnOperations(exported))
+    refuseDefinition(
+      file,
+      'its default export must be a program with `command`, `entry` or `services`, and without `model`, `write` and `read`',
+    );
+  const [{ recording, operations, ...fields }, base, command] = [exported as Fields, pathToFileURL(resolve(file)), args.text('run')];
+  const { path } = recordingFileOf(recording, file, base) ?? refuseDefinition(file, '`recording` is false: leave that out to record');
+  const deployment = { ...fields, recording: false, operations: { none: () => undefined }, atLeastOnce: undefined, compare: undefined };
+  const program = realProgramOf(deployment, file, base, {
+    databaseUrls: args.texts('database'),
+    nodes: 1,
+    isFenced: !args.has('no-fence'),
+  });
+  const envFiles = [...program.envFiles, ...[dirname(file), '.'].flatMap(envFilesAround)];
+  const redact = redactorFor(envFiles, args, io);
+  return {
+    file,
+    program: { ...program, client: command === undefined ? undefined : program.launchOf(command, process.cwd()) },
+    path,
+    takenNames: Object.keys(Object(operations)),
+    earlier: readEarlier(path, envFiles, args),
+    envFiles,
+    args,
+    io: redactedIo(io, redact, false),
+    redact,
+  };
+}
+
+async function record(job: RecordJob, written: NewDefinition | null): Promise<number> {
+  for (const line of job.program.unreplaced) job.io.err(`No fence, and not replaced: ${oneLine(line)}`);
+  if (written?.failure) throw written.failure;
+  return (await recordAtProxy(job, written)) ?? 3;
+}
+
+export async function recordProgram(args: Arguments, io: Io): Promise<number> {
+  const [file = DEFINITION] = args.positionals;
+  const isMissing = resolve(file) === resolve(DEFINITION) && !existsSync(file);
+  for (const option of ['run', 'command', 'migrate']) {
+    if (args.text(option)?.trim() === '') throw usageError(`--${option} is empty: give a command in single quotes`, { option });
+    if (option !== 'run' && args.has(option) && !isMissing)
+      throw usageError(`--${option} is for a new ${DEFINITION}: leave it out, and change the command in ${file}`, { option });
+  }
+  const obstacle = whyNotRun(!args.has('no-fence'));
+  if (obstacle !== null) throw new LightconeError('LC_ENVIRONMENT', obstacle, { fence: false });
+  let redact = redactorFor([dirname(file), '.'].flatMap(envFilesAround), args, io);
+  try {
+    const written = isMissing ? await writeDefinition(args, io) : null;
+    const job = await createJob(file, args, io);
+    ({ redact } = job);
+    return await record(job, written);
+  } catch (error) {
+    if (!(error instanceof LightconeError)) io.breathe(() => 'nothing was recorded');
+    throw redactError(error, (text) => redact(text).split('\n').map(oneLine).join('\n'));
+  }
+}

@@ -1,0 +1,46 @@
+/** `lightcone record` makes the operations of a program from the requests of a browser, a script or the project's tests. */
+import { listed } from '../shell/listed.ts';
+import type { Verb } from '../shell/verb.ts';
+
+export const recordVerb: Verb = {
+  ...listed.record,
+  positionals: [
+    { name: 'file', required: false, summary: 'the definition; default: lightcone/program.mjs, which is written if it is missing' },
+  ],
+  options: [
+    {
+      name: 'run',
+      kind: 'text',
+      value: 'CMD',
+      summary: "record this command in place of a browser: a client that uses BASE_URL, or the project's tests",
+    },
+    { name: 'fresh', kind: 'flag', summary: 'replace the recording; default: add to it, unless the same --run command has made it' },
+    { name: 'port', kind: 'integer', value: 'N', min: 1, max: 65_535, summary: 'the port to open; default: the usual port of the service' },
+    {
+      name: 'command',
+      kind: 'text',
+      value: 'CMD',
+      summary: 'for a new definition: the command that starts the service on $PORT; default: what the project says',
+    },
+    {
+      name: 'migrate',
+      kind: 'text',
+      value: 'CMD',
+      summary: 'for a new definition: the command that creates the tables; default: what the project says',
+    },
+    {
+      name: 'database',
+      kind: 'text',
+      value: 'URL',
+      repeats: true,
+      summary: 'make a temporary database on this server instead of starting a server; once for each kind',
+    },
+    { name: 'no-fence', kind: 'flag', summary: 'run without namespaces, so that the services and the command can reach your real servers' },
+  ],
+  examples: [
+    ['record', 'starts your application on temporary databases, and records your clicks until Ctrl-C'],
+    ["record --run 'npx playwright test'", 'records a client that opens BASE_URL'],
+    ["record --run 'npm test'", "records the project's own tests"],
+  ],
+  run: async (args, io) => (await import('./record-program.ts')).recordProgram(args, io),
+};

@@ -1,0 +1,74 @@
+/** Passes the requests of a browser to an instance as streams, so that events, downloads and WebSockets work. */
+import { type IncomingMessage, request, type ServerResponse } from 'node:http';
+import { type Duplex, pipeline, type Readable } from 'node:stream';
+import { MEGABYTE } from '../../input-file/index.ts';
+import { type ResponseMessage, responseOf } from '../../recording/index.ts';
+import { type HttpTarget, withoutHopHeaders } from '../network/http-messages.ts';
+
+/** The body of a larger answer passes, but is not kept. */
+const LARGEST_KEPT = 10 * MEGABYTE;
+
+/** Without these headers an answer is never compressed, and never left to the browser's cache. */
+export function recordedHeadersOf({ headers, method }: IncomingMessage): IncomingMessage['headers'] {
+  const dropped = ['accept-encoding', ...(method === 'GET' ? ['if-none-match', 'if-modified-since'] : [])];
+  return Object.fromEntries(Object.entries(withoutHopHeaders(headers)).filter(([name]) => !dropped.includes(name)));
+}
+
+export function refuse(outgoing: ServerResponse, status: number, text: string): void {
+  if (outgoing.headersSent) outgoing.destroy();
+  else outgoing.writeHead(status, { 'content-type': 'text/plain' }).end(`Lightcone: ${text}\n`);
+}
+
+/** The answer is read to its end even if the browser has left the page, because the request has happened. */
+async function relay(answer: Readable, outgoing: ServerResponse): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of answer as AsyncIterable<Buffer>) {
+    size += chunk.length;
+    if (size <= LARGEST_KEPT) chunks.push(chunk);
+    if (!outgoing.destroyed) outgoing.write(chunk);
+    else if (size > LARGEST_KEPT) break;
+  }
+  outgoing.end();
+  return Buffer.concat(size <= LARGEST_KEPT ? chunks : []);
+}
+
+/** Resolves with null if no whole answer comes, and at once for a stream of events that lasts as long as its page. */
+export async function forward(
+  target: HttpTarget,
+  incoming: IncomingMessage,
+  body: Buffer,
+  outgoing: ServerResponse,
+): Promise<ResponseMessage | null> {
+  const { method, url: path } = incoming;
+  const headers = { ...recordedHeadersOf(incoming), connection: 'close', ...(body.length > 0 && { 'content-length': body.length }) };
+  try {
+    const socket = await target.connect();
+    const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+      const options = { method, path, headers, createConnection: () => socket, insecureHTTPParser: true, maxHeaderSize: 1 << 20 };
+      request(options, resolve).on('error', reject).end(body);
+    });
+    outgoing.writeHead(answer.statusCode ?? 502, withoutHopHeaders(answer.headers)).flushHeaders();
+    if (method !== 'GET' || !answer.headers['content-type']?.includes('event-stream'))
+      return responseOf(answer, await relay(answer, outgoing));
+    pipeline(answer, outgoing, () => undefined);
+  } catch (error) {
+    refuse(outgoing, 502, `the service has not answered (${(error as Error).message})`);
+  }
+  return null;
+}
+
+/** For a request that asks for another protocol. */
+export async function tunnel(
+  target: HttpTarget,
+  { method, url, rawHeaders }: IncomingMessage,
+  client: Duplex,
+  head: Buffer,
+): Promise<void> {
+  client.on('error', () => undefined);
+  const socket = await target.connect().catch(() => null);
+  if (socket === null) return void client.destroy();
+  socket.write(`${method} ${url} HTTP/1.1\r\n${rawHeaders.map((text, i) => text + (i % 2 === 0 ? ': ' : '\r\n')).join('')}\r\n`, 'latin1');
+  socket.write(head);
+  pipeline(client, socket, client, () => undefined);
+}

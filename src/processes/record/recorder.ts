@@ -1,0 +1,209 @@
+/**
+ * The proxy that records. Requests take turns, so that each change of data belongs to one of them.
+ *
+ * 1. What has changed since the previous turn is late work of the latest write.
+ * 2. The request is passed on. If the service leaves it waiting, as it does a long poll, its turn ends, and it gets another later.
+ * 3. When the services are at rest, the request is recorded with what has changed.
+ */
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { MEGABYTE } from '../../input-file/index.ts';
+import {
+  bodyOf,
+  describeRequest,
+  type Entry,
+  isReading,
+  listHeaders,
+  MOST_BYTES,
+  MOST_ENTRIES,
+  type RecordedMail,
+  type RequestMessage,
+  type ResponseMessage,
+  serverActionsIn,
+} from '../../recording/index.ts';
+import type { Instance } from '../run/instance.ts';
+import { errorIn } from '../run/output.ts';
+import type { Session } from '../run/session.ts';
+import { EffectReader } from './effect-reader.ts';
+import { forward, recordedHeadersOf, refuse, tunnel } from './forward.ts';
+
+export interface RecorderListener {
+  /** Called again for an entry whose effects came late. `error` is what the service has printed about a server error. */
+  onEntry(entry: Entry, error: string | undefined): void;
+  onMail(mail: RecordedMail): void;
+  /** The recording is full, or cannot go on. */
+  onEnd(reason: unknown): void;
+}
+
+/** Answers with the mail so far, for a script that has to confirm an account. */
+const MAIL_PATH = '/__lightcone/mail';
+const ASSET = /\.(m?js|css|map|png|jpe?g|gif|svg|ico|webp|avif|woff2?|ttf|otf|eot|mp[34]|webm|wasm|webmanifest)$/i;
+const ASSET_DESTINATION = /^(script|style|image|font|audio|video|manifest|\w*worker)$/;
+/** The polls that stand in for a WebSocket, and the requests of development servers. */
+const SOCKET_PATH = /\/(socket\.io|sockjs[\w-]*|engine\.io)\/|^\/(__webpack|__vite|__nextjs|@vite)/;
+/** How long an idle service may leave a request unanswered before the next request gets its turn. */
+const TURN_MS = { reading: 300, writing: 5000 };
+/** A reading request that has waited for longer is a long poll, for which no replay should wait. */
+const LONG_POLL_MS = 5000;
+/** How long the first effect of a write is waited for after its answer, and how long after it an effect still belongs to it. */
+const LATE_MS = { usual: 150, accepted: 1500, longest: 7000 };
+const LARGEST_REQUEST = 20 * MEGABYTE;
+/** The file is larger than its bodies. */
+const MOST_KEPT = MOST_BYTES / 2;
+
+type OpenEntry = { -readonly [Field in keyof Entry]: Entry[Field] };
+
+function isAsset({ method, url = '', headers }: IncomingMessage): boolean {
+  const destination = String(headers['sec-fetch-dest']);
+  return method === 'GET' && (ASSET_DESTINATION.test(destination) || (destination !== 'empty' && ASSET.test(url.split('?', 1).join())));
+}
+
+/** Null above the limit. Rejects if the client goes away. */
+async function readBody(incoming: IncomingMessage): Promise<Buffer | null> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of incoming as AsyncIterable<Buffer>) {
+    size += chunk.length;
+    if (size <= LARGEST_REQUEST) chunks.push(chunk);
+  }
+  return size <= LARGEST_REQUEST ? Buffer.concat(chunks) : null;
+}
+
+const sizeOf = ({ request, response }: Entry): number =>
+  request.body.length + response.body.length + 2 * String([request.headers, response.headers]).length;
+
+export class Recorder {
+  /** It listens nowhere, and is handed its connections. */
+  readonly server: Server;
+  readonly entries: OpenEntry[] = [];
+  readonly reader: EffectReader;
+  readonly notTested = new Set<string>();
+  readonly #session: Session;
+  readonly #front: Instance;
+  readonly #listener: RecorderListener;
+  readonly #room: { entries: number; bytes: number };
+  #turn = Promise.resolve();
+  #latestWrite: OpenEntry | null = null;
+
+  /** `earlier` are the entries that the file has already. */
+  constructor(session: Session, earlier: readonly Entry[], listener: RecorderListener) {
+    this.#session = session;
+    this.#front = session.deployment.fronts[0] as Instance;
+    this.#listener = listener;
+    this.#room = { entries: MOST_ENTRIES - earlier.length, bytes: earlier.reduce((left, entry) => left - sizeOf(entry), MOST_KEPT) };
+    this.reader = new EffectReader(session);
+    this.server = createServer({ requestTimeout: 0, keepAliveTimeout: 0, maxHeaderSize: 1 << 20 });
+    this.server.on('request', (incoming, outgoing) => void this.#serve(incoming, outgoing).catch(() => outgoing.destroy()));
+    this.server.on('upgrade', (incoming, socket, head) => {
+      this.#noteSocket(incoming);
+      void tunnel(this.#front, incoming, socket, head);
+    });
+  }
+
+  #noteSocket({ url = '', headers }: IncomingMessage): void {
+    if (!/hmr|vite|webpack|nextjs/.test(`${url} ${headers['sec-websocket-protocol']}`))
+      this.notTested.add('messages over WebSockets, which are not recorded');
+  }
+
+  #inTurn(work: () => Promise<void>): Promise<void> {
+    this.#turn = this.#turn.then(work).catch(this.#listener.onEnd);
+    return this.#turn;
+  }
+
+  /** Resolves when the requests so far have had their turns. */
+  collectLateWork(): Promise<void> {
+    return this.#inTurn(() => this.#takeLateWork());
+  }
+
+  async #takeLateWork(): Promise<void> {
+    const { effects, mail } = await this.reader.take();
+    const write = this.#latestWrite;
+    if (write?.effects?.length === 0 && effects.length > 0 && Date.now() - write.startedMs < LATE_MS.longest) {
+      write.effects = effects;
+      this.#listener.onEntry(write, undefined);
+    }
+    const sender = write ?? this.entries.at(-1);
+    if (sender !== undefined) sender.mail = [...sender.mail, ...mail];
+    for (const each of mail) this.#listener.onMail(each);
+  }
+
+  async #serve(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
+    const { method = 'GET', url: path = '/', headers } = incoming;
+    if (path === MAIL_PATH)
+      return void outgoing.setHeader('content-type', 'application/json').end(JSON.stringify(this.#session.test.mail.mailbox));
+    const body = await readBody(incoming);
+    const request = {
+      method,
+      path,
+      origin: `http://${headers.host ?? 'localhost'}`,
+      headers: listHeaders(recordedHeadersOf(incoming)),
+      ...bodyOf(body ?? Buffer.alloc(0)),
+    };
+    if (body === null) {
+      this.notTested.add(`${describeRequest(request)}, whose body had more than ${LARGEST_REQUEST / MEGABYTE} MB`);
+      return refuse(outgoing, 413, `a recorded request may have ${LARGEST_REQUEST / MEGABYTE} MB: upload a smaller file`);
+    }
+    const pass = (): Promise<ResponseMessage | null> => forward(this.#front, incoming, body, outgoing);
+    if (SOCKET_PATH.test(path)) this.#noteSocket(incoming);
+    else if (method !== 'OPTIONS' && !isAsset(incoming)) return this.#inTurn(() => this.#record(request, pass));
+    const response = await pass();
+    // An asset may start the session, and a script may have the ids of server actions.
+    const isUsed = response?.headers.some(([name]) => name === 'set-cookie') || serverActionsIn(response?.body ?? '').length > 0;
+    if (response !== null && isUsed && isAsset(incoming)) this.#add({ startedMs: Date.now(), request, response, effects: [], mail: [] });
+  }
+
+  async #record(request: RequestMessage, pass: () => Promise<ResponseMessage | null>): Promise<void> {
+    const { waiting, deployment } = this.#session;
+    await deployment.start();
+    await this.#takeLateWork();
+    const [startedMs, reads] = [Date.now(), isReading(request)];
+    let isAnswered = false;
+    const passing = pass().finally(() => {
+      isAnswered = true;
+      waiting.changed();
+    });
+    if (await waiting.until(() => isAnswered, TURN_MS[reads ? 'reading' : 'writing']))
+      return this.#finish(startedMs, request, await passing);
+    void passing.then((response) => {
+      if (!reads || Date.now() - startedMs < LONG_POLL_MS) void this.#inTurn(() => this.#finish(startedMs, request, response));
+    });
+  }
+
+  async #finish(startedMs: number, request: RequestMessage, response: ResponseMessage | null): Promise<void> {
+    const { waiting, program } = this.#session;
+    const writes = !isReading(request);
+    if (response === null)
+      return void (writes && this.notTested.add(`${describeRequest(request)}, which got no answer when it was recorded`));
+    await waiting.rest();
+    let seen = await this.reader.take();
+    if (writes && seen.effects.length === 0 && response.status < 400) {
+      await waiting.sleep(LATE_MS[response.status === 202 ? 'accepted' : 'usual']);
+      seen = await this.reader.take();
+    }
+    // What a service without a database keeps in its memory or in files cannot be seen.
+    const entry = {
+      startedMs,
+      request,
+      response,
+      ...seen,
+      ...(program.databases.length === 0 && seen.effects.length === 0 && { effects: undefined }),
+    };
+    if (writes) this.#latestWrite = entry;
+    this.#add(entry);
+    for (const mail of seen.mail) this.#listener.onMail(mail);
+  }
+
+  #add(entry: OpenEntry): void {
+    this.#room.entries--;
+    this.#room.bytes -= sizeOf(entry);
+    if (this.#room.entries < 0 || this.#room.bytes < 0) {
+      this.#listener.onEnd(new Error(`the recording has reached its limit of ${MOST_ENTRIES} requests or ${MOST_KEPT / MEGABYTE} MB`));
+      return;
+    }
+    this.entries.push(entry);
+    const printed = this.#front.output.take();
+    this.#listener.onEntry(
+      entry,
+      entry.response.status >= 500 ? (errorIn(printed) ?? printed.findLast((line) => /error|exception/i.test(line))) : undefined,
+    );
+  }
+}

@@ -1,0 +1,57 @@
+/** Finds a definition that starts a backend, without sending it any request. */
+import { existsSync } from 'node:fs';
+import type { Backend } from '../backends/backend.ts';
+import type { Project } from '../project.ts';
+import { type BackendDraft, backendFieldsOf, firstBackendDraft } from './backend-draft.ts';
+import { findBackendStart } from './backend-repairs.ts';
+import { type Fields, startFieldsOf } from './draft.ts';
+import { type Exploration, failureOf, hasTablesIn, NO_LISTENER } from './exploration.ts';
+import type { TrialRunner } from './runners.ts';
+
+export interface FoundStart {
+  readonly draft: BackendDraft;
+  readonly fields: Fields;
+  readonly exploration: Exploration;
+}
+
+async function tryStart(fields: Fields, runner: TrialRunner): Promise<Exploration> {
+  const servers = (['postgres', 'mysql'] as const).filter((kind) => [fields.databases].flat().includes(kind));
+  const work: Parameters<TrialRunner['tryWork']>[1] = async (context) => {
+    const found = servers.map((server) => hasTablesIn({ ...context, sql: (text) => context.sql(text, [], { server }) }));
+    return servers.length === 0 || (await Promise.all(found)).includes(true);
+  };
+  const trial = await runner.tryWork(fields, work, NO_LISTENER);
+  return {
+    failure: 'error' in trial ? failureOf(trial.error) : null,
+    hasTables: !('value' in trial) || trial.value === true,
+    origins: trial.origins,
+    setupLines: [],
+    source: null,
+    workflow: null,
+    refused: [],
+    crashes: new Map(),
+    interruption: null,
+    workingRoute: null,
+  };
+}
+
+/** The same definition with `entry` in the place of `command`, which the simulator can run too. Null if there is no such module. */
+function withEntries(draft: BackendDraft, { service, worker }: Project): Fields | null {
+  const { envFile, port, nodes, workers } = draft;
+  if (service === null || !existsSync(service.entry) || service.entry.includes('.next/') || (workers.length > 0 && worker === null))
+    return null;
+  const web = { ...startFieldsOf(service, envFile), ...(port !== undefined && { port }), nodes };
+  const others = worker === null || workers.length === 0 ? {} : { worker: { ...startFieldsOf(worker, envFile), port: null } };
+  return { ...backendFieldsOf(draft), services: { web, ...others } };
+}
+
+/** `project` is given for a Node.js service whose command the user has not named. */
+export async function findRecordableStart(backend: Backend, project: Project | null, runner: TrialRunner): Promise<FoundStart> {
+  const { draft, exploration } = await findBackendStart(firstBackendDraft(backend), backend, (each) =>
+    tryStart(backendFieldsOf(each), runner),
+  );
+  const fields = project && withEntries(draft, project);
+  const other = fields === null || exploration.failure?.step !== undefined ? null : await tryStart(fields, runner);
+  const isAsGood = fields !== null && other?.failure === null && (other.hasTables || !exploration.hasTables);
+  return isAsGood ? { draft, fields, exploration: other } : { draft, fields: backendFieldsOf(draft), exploration };
+}
