@@ -19,7 +19,9 @@ export {
   startFieldsOf,
   stepsOf,
 } from './trial/draft.ts';
-export { type ApiKnowledge, type Exploration, explore, type Failure } from './trial/exploration.ts';
+export { type ApiKnowledge, type Exploration, explore, type Failure, sharesData } from './trial/exploration.ts';
 export { findStart } from './trial/find-start.ts';
+export { countReplayed, type HarReplay } from './trial/har-trial.ts';
 export { type GeneratedCode, type Rehearsal, rehearse } from './trial/rehearsal.ts';
 export { createRealRunner, simulatedRunner, type TrialRunner, unreplacedSettingsOf } from './trial/runners.ts';
+export { findRecordableStart } from './trial/start-trial.ts';

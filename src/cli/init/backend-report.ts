@@ -28,7 +28,7 @@ export const describeUntried = (obstacle: string, options: string): readonly str
   `After that, let this command try the definition and write its operations: ${PROGRAM} init program --operations${options}`,
 ];
 
-function adviceFor(failure: Failure, { install, folder }: Backend): string {
+export function adviceFor(failure: Failure, { install, folder }: Backend): string {
   if (lacksDependencies(failure)) {
     const how = install === undefined ? '' : `, as with \`${install}\`${folder === '.' ? '' : ` in ${folder}`}`;
     return `Something is not installed, and the trial has no network. Install the project's dependencies first${how}.`;

@@ -71,7 +71,7 @@ export function definitionSource(verb: RunVerb, fields: Fields, origins: readonl
 
 /** A definition that takes all but the operations from the user's own. */
 export function operationsSource(verb: RunVerb, origins: readonly string[], workflow: RenderedWorkflow): string {
-  const imports = `import program from ${quote('./program.mjs')};\n\nconst { prepare, operations, check, ...deployment } = program;\n`;
+  const imports = `import program from ${quote('./program.mjs')};\n\nconst { prepare, operations, check, recording, ...deployment } = program;\n`;
   return moduleSource(verb, OPERATIONS, workflow, `  ...deployment,\n${hostsSource(origins, ['...program.hosts'])}`, imports);
 }
 

@@ -16,9 +16,10 @@ import {
 import { usageError } from '../shell/arguments.ts';
 import { describeBackend, describeFailedBackend, describeRefusal, describeUntried } from './backend-report.ts';
 import { definitionSource, exampleOperations } from './definition-template.ts';
+import { recordingField, recordingFiles } from './recording-files.ts';
 import { describeRepairs } from './repair-advice.ts';
 import { describeNextStep, describeTrial } from './trial-report.ts';
-import { chooseInstances, exploreWithProgress, generate, type Job, originsOf } from './trial-steps.ts';
+import { chooseInstances, exploreWithProgress, generate, harOptionOf, type Job, originsOf } from './trial-steps.ts';
 import { fileExistsError, writeFiles } from './write-files.ts';
 
 export interface BackendOptions {
@@ -38,7 +39,7 @@ export function onRealProcesses(job: Job, isFenced: boolean): Job {
   return { ...job, runner: createRealRunner({ isFenced, signal: io.interruption, onStep }) };
 }
 
-function obstacleOf({ embedded, missingBuild }: Backend, fields: Fields, isFenced: boolean): string | null {
+export function obstacleOf({ embedded, missingBuild }: Backend, fields: Fields, isFenced: boolean): string | null {
   if (embedded !== undefined)
     return `the project may use ${embedded.name}, and a trial would then write to your own file. ${embedded.advice}. If a variable chooses the database, set it in \`env\``;
   if (missingBuild !== undefined) return `the project is not built. Run \`${missingBuild}\` first`;
@@ -61,9 +62,12 @@ export async function initBackend(simulated: Job, backend: Backend, { isFenced, 
     io.out(redact([...describeRefusal(refusal), ...describeBackend(draft, backend), '', ...lines].join('\n')));
   const first = firstBackendDraft(backend);
   const obstacle = obstacleOf(backend, backendFieldsOf(first), isFenced);
+  const options = harOptionOf(simulated) + fenceOptionOf(isFenced);
   if (obstacle !== null) {
-    writeFiles('.', { [DEFINITION]: definitionSource('check', backendFieldsOf(first), [], exampleOperations(null)) }, io);
-    print(first, describeUntried(obstacle, fenceOptionOf(isFenced)));
+    const replay = simulated.api.har?.untried(backendFieldsOf(first));
+    const text = definitionSource('check', backendFieldsOf(first), [], recordingField(DEFINITION, replay) ?? exampleOperations(null));
+    writeFiles('.', { [DEFINITION]: text, ...recordingFiles(DEFINITION, replay) }, io);
+    print(first, [...(replay?.notes ?? []), ...describeUntried(obstacle, options)]);
     return;
   }
   // The trial takes real time, which a file in the way would waste.
@@ -76,10 +80,16 @@ export async function initBackend(simulated: Job, backend: Backend, { isFenced, 
   const { exploration, code } = generated;
   const { draft, rehearsal } = await chooseInstances(job, started.draft, backendFieldsOf, generated);
   const hosts = originsOf(exploration, rehearsal);
-  const operations = code ?? exampleOperations(exploration.workingRoute);
-  writeFiles('.', { [DEFINITION]: definitionSource('check', backendFieldsOf(draft), hosts, operations) }, io);
-  if (exploration.failure !== null)
-    return print(draft, describeFailedBackend(exploration, exploration.failure, backend, fenceOptionOf(isFenced)));
+  const operations = code ?? recordingField(DEFINITION, exploration.replay) ?? exampleOperations(exploration.workingRoute);
+  writeFiles(
+    '.',
+    {
+      [DEFINITION]: definitionSource('check', backendFieldsOf(draft), hosts, operations),
+      ...recordingFiles(DEFINITION, exploration.replay),
+    },
+    io,
+  );
+  if (exploration.failure !== null) return print(draft, describeFailedBackend(exploration, exploration.failure, backend, options));
   const next = describeRepairs('check', DEFINITION, exploration, rehearsal) ?? [
     describeNextStep('check', DEFINITION) + fenceOptionOf(isFenced),
   ];

@@ -4,6 +4,7 @@ import { LightconeError } from '../../core/index.ts';
 import { createRedactor, envFilesAround } from '../../programs/index.ts';
 import {
   type Backend,
+  countReplayed,
   DEFINITION,
   type Fields,
   type Project,
@@ -22,6 +23,7 @@ import type { Io } from '../shell/verb.ts';
 import { OPERATIONS, operationsSource } from './definition-template.ts';
 import { fenceOptionOf, initBackend, onRealProcesses, whyNotRun } from './init-backend.ts';
 import { refusalOf, trySimulator, writeSimulated } from './init-simulated.ts';
+import { recordingField, recordingFiles } from './recording-files.ts';
 import { describeRepairs } from './repair-advice.ts';
 import { programFiles } from './templates.ts';
 import { testFileFor } from './test-template.ts';
@@ -59,7 +61,7 @@ async function createJob(args: Arguments, io: Io, folders: readonly string[]): P
 }
 
 /** Projects in other languages have a package.json too, for their front end. */
-const isNodeService = ({ service, databases, startCommand }: Project): boolean =>
+export const isNodeService = ({ service, databases, startCommand }: Project): boolean =>
   service !== null && (databases.length > 0 || (startCommand !== null && service.note === undefined));
 
 export async function initProgram(args: Arguments, io: Io): Promise<number> {
@@ -130,9 +132,11 @@ async function addOperations(simulated: Job, isFenced: boolean): Promise<void> {
   if (verb === 'check' && !isFenced) for (const line of unreplacedSettingsOf(fields)) io.err(redact(`No fence, and not replaced: ${line}`));
   const explored = await exploreWithProgress(job, fields, 1);
   if (explored.failure !== null) throw new LightconeError(explored.failure.code, redact(explored.failure.message));
-  const { exploration, code, rehearsal } = await generate(job, fields, explored);
+  const { exploration, rehearsal, ...generated } = await generate(job, fields, explored);
+  const code = generated.code ?? (countReplayed(exploration.replay) > 0 ? recordingField(OPERATIONS, exploration.replay) : null);
   const hosts = originsOf(exploration, rehearsal);
-  if (code !== null) writeFiles('.', { [OPERATIONS]: operationsSource(verb, hosts, code) }, io);
+  if (code !== null)
+    writeFiles('.', { [OPERATIONS]: operationsSource(verb, hosts, code), ...recordingFiles(OPERATIONS, exploration.replay) }, io);
   io.out(redact(describeTrial(verb, exploration, rehearsal, hosts).join('\n')));
   const repairs = describeRepairs(verb, code === null ? DEFINITION : OPERATIONS, exploration, rehearsal);
   io.out(

@@ -1,5 +1,6 @@
 /** Tries a Node.js service in the simulator, and writes its definition and a test. */
 import {
+  countReplayed,
   DEFINITION,
   type Draft,
   type Exploration,
@@ -13,12 +14,13 @@ import {
   startFieldsOf,
 } from '../../project/index.ts';
 import { definitionSource, exampleOperations } from './definition-template.ts';
+import { recordingField, recordingFiles } from './recording-files.ts';
 import { describeRepairs } from './repair-advice.ts';
 import { fieldSource } from './source-text.ts';
 import { programFiles } from './templates.ts';
 import { testFileFor } from './test-template.ts';
 import { describeDraft, describeFailedStart, describeNextStep, describeTrial } from './trial-report.ts';
-import { chooseInstances, exploreWithProgress, type Generated, generate, type Job, originsOf } from './trial-steps.ts';
+import { chooseInstances, exploreWithProgress, type Generated, generate, harOptionOf, type Job, originsOf } from './trial-steps.ts';
 import { writeFiles } from './write-files.ts';
 
 export interface SimulatedTrial extends Generated {
@@ -46,23 +48,28 @@ export async function trySimulator(job: Job, project: Project, service: Start): 
 }
 
 /** Why the simulator cannot run the service, or none of its requests that write. Null if it can, or fails for another reason. */
-export function refusalOf({ failure, refused, workflow }: Exploration, { lacksPrismaAdapter }: Project): string | null {
+export function refusalOf(
+  { failure, refused, workflow, replay, notSimulated }: Exploration,
+  { lacksPrismaAdapter }: Project,
+): string | null {
   if (failure?.code === 'LC_NOT_SIMULATED' || failure?.code === 'LC_RUNTIME') return failure.message.split('\n', 1)[0] as string;
-  if (workflow?.report.some(({ writes, succeeded }) => writes && succeeded) === true) return null;
+  if (notSimulated !== undefined) return notSimulated.split('\n', 1)[0] as string;
+  if (countReplayed(replay) > 0 || workflow?.report.some(({ writes, succeeded }) => writes && succeeded) === true) return null;
   return lacksPrismaAdapter ? 'Prisma connects through its native engine' : (refused[0]?.reason.split('\n', 1)[0] ?? null);
 }
 
 export async function writeSimulated(job: Job, project: Project, trial: SimulatedTrial): Promise<void> {
   const { io, redact } = job;
-  const { exploration, code } = trial;
+  const { exploration } = trial;
+  const code = trial.code ?? recordingField(DEFINITION, exploration.replay);
   const { draft, rehearsal } = await chooseInstances(job, trial.draft, fieldsOf, trial);
   const hosts = originsOf(exploration, rehearsal);
-  const isKeyValue = draft.databases.length === 0 && !project.usesSqlite && exploration.source === null && hosts.length === 0;
+  const isKeyValue = draft.databases.length === 0 && !project.usesSqlite && (exploration.source ?? code) === null && hosts.length === 0;
   const text = isKeyValue
     ? keyValueSource(draft)
     : definitionSource('simulate', fieldsOf(draft), hosts, code ?? exampleOperations(exploration.workingRoute));
   const test = testFileFor(project.testRunner);
-  writeFiles('.', { [DEFINITION]: text, [test.path]: test.text }, io);
+  writeFiles('.', { [DEFINITION]: text, ...recordingFiles(DEFINITION, exploration.replay), [test.path]: test.text }, io);
   const ofKeyValue = [
     'The service starts in the simulator.',
     `Change \`env\`, \`write\` and \`read\` in ${DEFINITION} to what it expects.`,
@@ -70,7 +77,12 @@ export async function writeSimulated(job: Job, project: Project, trial: Simulate
   const ofTrial = isKeyValue ? ofKeyValue : describeTrial('simulate', exploration, rehearsal, hosts);
   io.out(
     redact(
-      [...describeDraft(draft, project), '', ...(exploration.failure === null ? ofTrial : describeFailedStart(exploration)), ''].join('\n'),
+      [
+        ...describeDraft(draft, project),
+        '',
+        ...(exploration.failure === null ? ofTrial : describeFailedStart(exploration, harOptionOf(job))),
+        '',
+      ].join('\n'),
     ),
   );
   if (exploration.failure !== null) return;

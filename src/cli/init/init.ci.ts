@@ -142,7 +142,7 @@ it.each([
   enterProject({ scripts: { start: 'node server.js' }, dependencies: { 'better-sqlite3': '12' } }, files);
   const [printed] = await init();
   expect(printed).toMatch(advice);
-  expect(printed.match(/^Next: \S+ \S+ in \S+|^Next: .*/gm)).toEqual(['Next: edit `operations` in lightcone/program.mjs.']);
+  expect(printed.match(/^Next: \S+ \S+ \S+/gm)).toEqual(['Next: npx lightcone record']);
 });
 
 const STAFF_ONLY = `import http from 'node:http';
@@ -186,4 +186,59 @@ it('init fills blank variables if the service starts without them and then fails
   ] as const;
   enterProject({ scripts: { start: 'node server.js' } }, files);
   expect((await init())[0]).toMatch(/^LC_FILE: swagger\.json .*2 of 2 that write succeed/s);
+});
+
+const NOTES = `const [token, id] = [crypto.randomUUID(), crypto.randomUUID()];
+require('node:http').createServer(async (request, response) => {
+  const { email, password } = await require('node:stream/consumers').json(request).catch(() => ({}));
+  const { url, headers } = request;
+  const isKnown = url === '/login' ? email + password === 'ann@shop.testseeded-2' : headers.authorization === 'Token ' + token;
+  const answer = { '/login': { token }, '/notes': { id }, ['/notes/' + id + '/pin']: {} }[url];
+  if (!isKnown || headers['x-api-key'] !== '${SECRET}') response.writeHead(401).end();
+  else response.writeHead(answer ? 200 : 404).end(JSON.stringify(answer));
+}).listen(process.env.PORT);`;
+
+it('init replays a sanitized HAR with the seeded account that works, names what fails, and overwrites nothing', async () => {
+  const entryOf = (path: string, body: object, answer: object) => ({
+    request: {
+      method: 'POST',
+      url: `https://notes.test${path}`,
+      headers: [{ name: 'x-api-key', value: SECRET }],
+      postData: { text: JSON.stringify(body) },
+    },
+    response: { status: 200, content: { text: JSON.stringify(answer) } },
+  });
+  const entries = [
+    entryOf('/login', { email: 'me@home.test', password: 'recorded-password' }, { token: 'recorded-token-1' }),
+    entryOf('/notes', {}, { id: 41 }),
+    entryOf('/notes/41/pin', {}, {}),
+    entryOf('/exports', {}, {}),
+  ];
+  enterProject({ scripts: { start: 'node server.js' } }, [
+    ['server.js', NOTES],
+    ['.env', `API_KEY=${SECRET}`],
+    [
+      'fixtures.json',
+      [
+        { email: 'admin@shop.test', password: 'seeded-1' },
+        { email: 'ann@shop.test', password: 'seeded-2' },
+      ],
+    ],
+    ['a.har', { log: { entries } }],
+  ]);
+  const [printed, definition] = await init({ har: 'a.har' });
+  expect(printed).toMatch(
+    /3 of 4 that write succeed.*failed +POST \/exports +\w+: status 404.*account ann@shop\.test.*Next: npx lightcone simulate/s,
+  );
+  expect(definition).toMatch(/nodes: 1.*file: '\.\/program\.recording\.har'/s);
+  const copy = readFileSync('lightcone/program.recording.har', 'utf8');
+  expect([SECRET, 'recorded-', 'home.test', '{{env:API_KEY}}'].filter((text) => copy.includes(text))).toEqual(['{{env:API_KEY}}']);
+
+  rmSync('fixtures.json');
+  writeFileSync('.env', `API_KEY=${SECRET}\nLIGHTCONE_LOGIN=ann@shop.test\nLIGHTCONE_PASSWORD=seeded-2`);
+  expect((await init({ har: 'a.har' }))[0]).toMatch(
+    /3 of 4.*from LIGHTCONE_LOGIN and LIGHTCONE_PASSWORD.*simulate \.\/lightcone\/operations\.mjs/s,
+  );
+  expect(readFileSync('lightcone/operations.recording.har', 'utf8')).not.toContain('seeded-2');
+  expect(readFileSync('lightcone/program.recording.har', 'utf8')).toBe(copy);
 });

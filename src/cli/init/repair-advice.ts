@@ -1,6 +1,6 @@
 /** What `init program` advises when none of the operations that it wrote changes anything. A search of those could find no race. */
 import { groupBy } from '../../core/index.ts';
-import type { Exploration, Rehearsal } from '../../project/index.ts';
+import { countReplayed, type Exploration, type Rehearsal } from '../../project/index.ts';
 import { PROGRAM } from '../shell/help.ts';
 import type { RunVerb } from './definition-template.ts';
 import { printable, type Row, rowsOf } from './trial-report.ts';
@@ -14,6 +14,7 @@ interface Advice {
 const MOST_REQUESTS = 3;
 const GENERATED = 'generated-operations.md';
 const BY_HAND = 'node-services.md#operations';
+const RECORD_ADVICE = `Next: ${PROGRAM} record (click through your application once, and its requests become the operations)`;
 
 function adviceFor(status: number | null): Advice {
   if (status === 401)
@@ -66,6 +67,14 @@ export function describeRepairs(
   exploration: Exploration,
   rehearsal: Rehearsal | null,
 ): readonly string[] | null {
+  if (countReplayed(exploration.replay) > 0) return null;
+  if (exploration.replay !== undefined)
+    return [
+      'No recorded request works yet, so a search could find no race.',
+      '  The HAR file has to include the login, and to create what it later changes. See docs/guides/har-files.md in the package lightcone.',
+      RECORD_ADVICE,
+      `When a request works: ${PROGRAM} ${verb} ./${file}`,
+    ];
   const writes = rowsOf(exploration, rehearsal).filter((row) => row.writes);
   if (writes.some(({ isOk, isIncluded }) => isOk && isIncluded)) return null;
   const failed = writes.filter(({ isOk }) => !isOk);
@@ -74,7 +83,9 @@ export function describeRepairs(
   return [
     'No operation changes anything yet, so a search could find no race.',
     ...advice.map(({ text }) => `  ${text}`),
-    `Next: edit \`operations\` in ${file}. See ${guides.join(' and ')} in the package lightcone.`,
+    RECORD_ADVICE,
+    `Or save a HAR file from the browser's network tab, and run: ${PROGRAM} init program --har FILE`,
+    `Or edit \`operations\` in ${file}. See ${guides.join(' and ')} in the package lightcone.`,
     `When an operation writes: ${PROGRAM} ${verb} ./${file}`,
   ];
 }

@@ -1,10 +1,12 @@
-/** What `init program` tells the user about the project and about its trial run. */
+/** What `init program${options}` tells the user about the project and about its trial run. */
 import {
   type BaseDraft,
+  countReplayed,
   DEFINITION,
   type Draft,
   describeStep,
   type Exploration,
+  type HarReplay,
   type Project,
   type Rehearsal,
   stepsOf,
@@ -51,7 +53,7 @@ export function describeDraft(draft: Draft, project: Project): readonly string[]
   ].flat();
 }
 
-export const describeFailedStart = ({ failure, setupLines, origins }: Exploration): readonly string[] => [
+export const describeFailedStart = ({ failure, setupLines, origins }: Exploration, options = ''): readonly string[] => [
   'The trial run failed.',
   ...setupLines,
   `${failure?.code}: ${failure?.message}`,
@@ -59,7 +61,7 @@ export const describeFailedStart = ({ failure, setupLines, origins }: Exploratio
   '',
   failure?.code === 'LC_RUNTIME' || failure?.code === 'LC_ENVIRONMENT'
     ? `After that, delete the folder lightcone, and run this command again: ${PROGRAM} init program`
-    : `Correct ${DEFINITION}, and then let this command write the operations: ${PROGRAM} init program --operations`,
+    : `Correct ${DEFINITION}, and then let this command write the operations: ${PROGRAM} init program --operations${options}`,
 ];
 
 export const describeNextStep = (verb: RunVerb, path: string): string => `Next: ${PROGRAM} ${verb} ./${path}`;
@@ -107,14 +109,28 @@ export function rowsOf({ workflow, refused }: Exploration, rehearsal: Rehearsal 
   return [...learned, ...notSimulated];
 }
 
+function describeReplay(replay: HarReplay): readonly string[] {
+  const { requests, notes } = replay;
+  const count = countReplayed(replay);
+  return [
+    `Operations from the recording: ${count} of ${requests.length} that write succeed.`,
+    ...requests.map(({ name, request, failure }) =>
+      failure === null ? `  ok      ${request}  ${name}` : `  failed  ${request}  ${name}: ${failure}`,
+    ),
+    ...(count === 0 || count === requests.length
+      ? []
+      : ['A search does not pass while a request fails. Remove its cause, or name it in `recording.skip`.']),
+    ...notes,
+    'Secrets and email addresses were replaced, but other text of the requests stays. Read the copy before you commit it.',
+  ].map(printable);
+}
+
 function describeOperations(exploration: Exploration, rehearsal: Rehearsal | null): readonly string[] {
-  const { source, workflow, interruption } = exploration;
+  const { source, workflow, replay, interruption } = exploration;
+  if (replay !== undefined)
+    return interruption === null ? describeReplay(replay) : ['The run ended while the recording was replayed:', interruption];
   if (interruption !== null) return ['No operations were written, because the run ended while they were tried:', interruption];
-  if (source === null || workflow === null)
-    return [
-      'No OpenAPI description was found, so `operations` is an example to replace.',
-      `Or save a recording from the browser's network tab, and run: ${PROGRAM} init program --har FILE`,
-    ];
+  if (source === null || workflow === null) return ['No OpenAPI description was found, so `operations` is an example to replace.'];
   const rows = rowsOf(exploration, rehearsal);
   const [writes, reads] = [rows.filter((row) => row.writes), rows.filter((row) => !row.writes)];
   const count = (some: readonly Row[]): string => `${some.filter(({ isOk }) => isOk).length} of ${some.length}`;

@@ -10,6 +10,7 @@ import {
   type RenderedWorkflow,
   rehearse,
   renderWorkflow,
+  sharesData,
   type TrialRunner,
   withoutSecrets,
 } from '../../project/index.ts';
@@ -26,6 +27,10 @@ export interface Job {
   /** Removes the secrets of the developer's own env files. */
   redact(text: string): string;
 }
+
+/** For a command that is to try the same HAR file again. */
+export const harOptionOf = ({ api: { har } }: Job): string =>
+  har === undefined ? '' : ` --har ${/^[\w./-]+$/.test(har.path) ? har.path : `'${har.path.replaceAll("'", "'\\''")}'`}`;
 
 export const verbOf = ({ runner }: Job): RunVerb => (runner.usesRealTime ? 'check' : 'simulate');
 
@@ -70,10 +75,12 @@ export async function chooseInstances<D extends BaseDraft>(
   job: Job,
   draft: D,
   fieldsOf: (draft: D) => Fields,
-  { code, rehearsal }: Generated,
+  { exploration: { replay }, code, rehearsal }: Generated,
 ): Promise<{ draft: D; rehearsal: Rehearsal | null }> {
-  if (code === null || rehearsal === null || draft.nodes === 1 || rehearsal.errors.size === 0) return { draft, rehearsal };
   const single = { ...draft, nodes: 1, notes: [...draft.notes, ONE_INSTANCE] };
+  if (job.api.har !== undefined && replay !== undefined && draft.nodes !== 1)
+    return { draft: (await sharesData(fieldsOf(draft), job.api.har, replay, job.runner)) ? draft : single, rehearsal };
+  if (code === null || rehearsal === null || draft.nodes === 1 || rehearsal.errors.size === 0) return { draft, rehearsal };
   const alone = await rehearseCode(job, fieldsOf(single), code);
   return alone.failure === null && alone.errors.size < rehearsal.errors.size ? { draft: single, rehearsal: alone } : { draft, rehearsal };
 }

@@ -1,12 +1,12 @@
 /** Reads what the files of a project say about its API, before the trial run. */
 
 import { LightconeError } from '../../core/index.ts';
-import { readRecording } from '../api/har/recording.ts';
 import { findDescriptionFile, readDescription } from '../api/openapi/description-file.ts';
 import { findDescriptionHints } from '../api/openapi/served-description.ts';
 import { findRoleNames } from '../api/source/role-names.ts';
 import { findSeededAccounts } from '../api/source/seeded-accounts.ts';
 import type { ApiKnowledge } from './exploration.ts';
+import { HarTrial } from './har-trial.ts';
 
 /** The files that the user has named. */
 export interface ApiFiles {
@@ -16,7 +16,7 @@ export interface ApiFiles {
 
 /** A broken file that the user has not named need not keep the service from starting, and the service may serve a better one. */
 async function readSource(folders: readonly string[], { openapi, har }: ApiFiles): Promise<Pick<ApiKnowledge, 'source' | 'problems'>> {
-  if (har !== undefined) return { source: readRecording(har), problems: [] };
+  if (har !== undefined) return { source: null, problems: [] };
   const path = openapi ?? findDescriptionFile(folders);
   try {
     return { source: path === null ? null : await readDescription(path), problems: [] };
@@ -30,5 +30,7 @@ async function readSource(folders: readonly string[], { openapi, har }: ApiFiles
 export async function readApiKnowledge(folders: readonly string[], files: ApiFiles): Promise<ApiKnowledge> {
   const { source, problems } = await readSource(folders, files);
   const hints = await findDescriptionHints(folders);
-  return { source, problems, hints, accounts: findSeededAccounts(folders, source), roleNames: findRoleNames(folders) };
+  const accounts = findSeededAccounts(folders, source);
+  const har = files.har === undefined ? undefined : new HarTrial(files.har, folders, accounts);
+  return { source, har, problems, hints, accounts, roleNames: findRoleNames(folders) };
 }

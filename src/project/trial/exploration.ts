@@ -1,4 +1,4 @@
-/** Starts the services of a definition once, and learns their operations from a description or a recording. */
+/** Starts the services of a definition once, and learns their operations from a description, or replays a HAR file. */
 import { type ErrorCode, LightconeError } from '../../core/index.ts';
 import type { PrepareContext, ServerSetting } from '../../programs/index.ts';
 import { type Learned, learnWorkflow } from '../api/learn/learn-workflow.ts';
@@ -8,12 +8,15 @@ import type { ApiSource, Endpoint, SeededAccount } from '../api/source/source.ts
 import type { LiveService } from '../api/workflow/interpreter.ts';
 import type { Workflow } from '../api/workflow/workflow.ts';
 import type { Fields } from './draft.ts';
-import { simulatedRunner } from './runners.ts';
+import { countReplayed, type HarReplay, type HarTrial, type RunWork } from './har-trial.ts';
+import { simulatedRunner, type TrialRunner } from './runners.ts';
 
 /** What the files of a project say about its API. */
 export interface ApiKnowledge {
   /** Null: the running service may serve a description. */
   readonly source: ApiSource | null;
+  /** It takes the place of any description. */
+  readonly har?: HarTrial | undefined;
   readonly hints: DescriptionHints;
   readonly accounts: readonly SeededAccount[];
   readonly roleNames: readonly string[];
@@ -55,6 +58,10 @@ export interface Exploration {
   readonly hasTables: boolean;
   readonly source: ApiSource | null;
   readonly workflow: Workflow | null;
+  /** Present with a HAR file, also if nothing of it could be sent. */
+  readonly replay?: HarReplay;
+  /** Why the simulator has ended that replay. */
+  readonly notSimulated?: string;
   /** For a workflow whose `prepare` fails on fresh data. Resolves with null if there is no other. */
   assembleAgain?(): Promise<Workflow | null>;
   readonly refused: readonly RefusedEndpoint[];
@@ -67,7 +74,7 @@ export interface Exploration {
 }
 
 const MOST_REFUSED = 8;
-const NO_LISTENER = { onRequest: () => undefined, onPrinted: () => undefined, onCrash: () => undefined };
+export const NO_LISTENER = { onRequest: () => undefined, onPrinted: () => undefined, onCrash: () => undefined };
 const MOST_LOG_LINES = 200;
 /** For rate limits, in all. */
 const MOST_REAL_WAIT_MS = 10_000;
@@ -82,7 +89,7 @@ export function failureOf(error: unknown): Failure {
   return { ...error.data, code: error.code, message: error.message };
 }
 
-async function hasTablesIn({ sql }: PrepareContext<unknown>): Promise<boolean> {
+export async function hasTablesIn({ sql }: PrepareContext<unknown>): Promise<boolean> {
   const rows = await sql(`SELECT table_name AS name FROM information_schema.tables WHERE table_schema NOT IN (${SYSTEM_SCHEMAS})`);
   return rows.some((row) => !TOOL_TABLE.test(String((row as { readonly name: unknown }).name)));
 }
@@ -109,14 +116,66 @@ function endpointOf(request: string, endpoints: readonly Endpoint[]): Endpoint |
   return endpoints.filter((one) => one.method === method && matches(one)).toSorted((a, b) => fixedLength(b) - fixedLength(a))[0];
 }
 
+const hasSqlIn = ({ databases = [] }: Fields): boolean =>
+  (databases as readonly string[]).some((kind) => kind === 'postgres' || kind === 'mysql');
+
+async function exploreHar(fields: Fields, har: HarTrial, runner: TrialRunner): Promise<Exploration> {
+  const [origins, crashes] = [new Set<string>(), new Map<string, string>()];
+  const found = { hasStarted: false, hasTables: true, setupLines: [] as readonly string[], failure: null as Failure | null };
+  const run: RunWork = async (work) => {
+    const start: typeof work = async (context) => {
+      found.hasStarted = true;
+      found.hasTables = !hasSqlIn(fields) || (await hasTablesIn(context));
+      return work(context);
+    };
+    const trial = await runner.tryWork(fields, start, { ...NO_LISTENER, onCrash: (error) => void crashes.set(error, '') });
+    for (const origin of trial.origins) origins.add(origin);
+    found.setupLines = trial.setupLines ?? [];
+    if ('value' in trial) return trial.value;
+    found.failure = failureOf(trial.error);
+    return null;
+  };
+  const replay = await har.findBest(fields, run, runner.usesRealTime);
+  const { hasStarted, failure, ...facts } = found;
+  return {
+    ...facts,
+    failure: hasStarted ? null : failure,
+    interruption: hasStarted && replay === null ? `${failure?.code}: ${failure?.message}` : null,
+    ...(failure?.code === 'LC_NOT_SIMULATED' && { notSimulated: failure.message }),
+    replay: replay ?? har.untried(fields),
+    origins: [...origins].toSorted(),
+    crashes,
+    source: null,
+    workflow: null,
+    refused: [],
+    workingRoute: null,
+  };
+}
+
+/** Whether as many requests succeed if they go to the instances in turn. */
+export async function sharesData(fields: Fields, har: HarTrial, replay: HarReplay, runner: TrialRunner): Promise<boolean> {
+  const run: RunWork = async (work) => {
+    const trial = await runner.tryWork(fields, work, NO_LISTENER);
+    if ('value' in trial) return trial.value;
+    // It throws an interruption.
+    failureOf(trial.error);
+    return null;
+  };
+  const count = countReplayed(replay);
+  return count === 0 || countReplayed((await har.replay(replay, run, runner.usesRealTime, true)) ?? undefined) >= count;
+}
+
+export const explore = (fields: Fields, api: ApiKnowledge, runner = simulatedRunner): Promise<Exploration> =>
+  api.har === undefined ? exploreDescription(fields, api, runner) : exploreHar(fields, api.har, runner);
+
 /** A request that is refused ends the run, so the exploration begins again without its endpoint. */
-export async function explore(
+async function exploreDescription(
   fields: Fields,
   { source: given, hints, accounts, roleNames }: ApiKnowledge,
-  runner = simulatedRunner,
+  runner: TrialRunner,
 ): Promise<Exploration> {
   const databases = (fields.databases ?? []) as readonly string[];
-  const hasSql = databases.includes('postgres') || databases.includes('mysql');
+  const hasSql = hasSqlIn(fields);
   const refused: RefusedEndpoint[] = [];
   const origins = new Set<string>();
   const crashes = new Map<string, string>();

@@ -3,6 +3,7 @@ import type { Project } from '../project.ts';
 import type { SourceVariables } from '../settings/source-variables.ts';
 import { type BaseDraft, type Draft, type Fields, fieldsOf } from './draft.ts';
 import type { Exploration, Failure } from './exploration.ts';
+import { countReplayed } from './har-trial.ts';
 import { certainRepairOf, improvementsOf, type Repair, repairsOf } from './repairs.ts';
 
 export interface Attempt<D extends BaseDraft = Draft> {
@@ -45,7 +46,8 @@ function isProgress(before: Failure, { failure, hasTables }: Exploration, { kept
   return phaseOf(failure) >= phaseOf(before) && gistOf(failure) !== gistOf(before);
 }
 
-const countSuccesses = ({ workflow }: Exploration): number => workflow?.report.filter(({ succeeded }) => succeeded).length ?? 0;
+const countSuccesses = ({ workflow, replay }: Exploration): number =>
+  workflow?.report.filter(({ succeeded }) => succeeded).length ?? countReplayed(replay);
 
 function isImprovement(before: Exploration, after: Exploration): boolean {
   if (after.failure !== null || (before.hasTables && !after.hasTables)) return false;

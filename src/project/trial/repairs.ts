@@ -200,11 +200,16 @@ export const certainRepairOf = (failed: NodeCase): Draft | undefined => [...useI
 /** For a service that starts, but has no tables, or answers most writes with errors of its own. `between` come after the migrations. */
 export function setupImprovementsOf<D extends BaseDraft>(
   draft: D,
-  { hasTables, workflow }: Exploration,
+  { hasTables, workflow, replay }: Exploration,
   files: Pick<Case<D>, 'project' | 'source'>,
   between: readonly D[] = [],
 ): readonly D[] {
-  const writes = workflow?.report.filter((row) => row.writes) ?? [];
+  const replayed = replay?.requests.map(({ failure }) => ({
+    succeeded: failure === null,
+    status: Number(/^status (\d+)/.exec(failure ?? '')?.[1] ?? 0),
+    reason: failure ?? '',
+  }));
+  const writes = replayed ?? workflow?.report.filter((row) => row.writes) ?? [];
   const serverErrors = writes.filter(({ status }) => (status ?? 0) >= 500);
   const isBroken = serverErrors.length > 0 && writes.filter(({ succeeded }) => succeeded).length < writes.length / 2;
   const lacksTables = !hasTables || (isBroken && serverErrors.some(({ reason }) => /(not|n't) exist|no such|unknown column/i.test(reason)));
@@ -219,6 +224,8 @@ export function setupImprovementsOf<D extends BaseDraft>(
 /** The same for a Node.js service, which may also serve its description only in development. */
 export function improvementsOf(draft: Draft, exploration: Exploration, files: Pick<NodeCase, 'project' | 'source'>): readonly Draft[] {
   const mayHideDescription =
-    exploration.source === null && files.project.hasOpenApiPackage && currentValue(draft, 'NODE_ENV') !== 'development';
+    (exploration.replay ?? exploration.source) === null &&
+    files.project.hasOpenApiPackage &&
+    currentValue(draft, 'NODE_ENV') !== 'development';
   return setupImprovementsOf(draft, exploration, files, mayHideDescription ? [withValues(draft, [['NODE_ENV', 'development']])] : []);
 }

@@ -23,23 +23,26 @@ export interface TrialRunner {
   tryOperations(fields: Fields): Promise<TrialResult<ReadonlyMap<string, string>>>;
 }
 
+/** A recording that lies beside the definition is no part of a trial. */
+const withoutRecording = (fields: Fields): Fields => ({ ...fields, recording: false });
+
 const NO_OPERATIONS = { operations: { none: () => undefined } };
 
 export const simulatedRunner: TrialRunner = {
   usesRealTime: false,
-  tryWork: (fields, work, listener) => tryProgram(fields, definitionUrl(), work, listener),
-  tryOperations: (fields) => tryOperations(fields, definitionUrl()),
+  tryWork: (fields, work, listener) => tryProgram(withoutRecording(fields), definitionUrl(), work, listener),
+  tryOperations: (fields) => tryOperations(withoutRecording(fields), definitionUrl()),
 };
 
 /** The settings of the project that would lead to a real server without the fence. Throws LC_USAGE or LC_FILE. */
 export const unreplacedSettingsOf = (fields: Fields): readonly string[] =>
-  realProgramOf({ ...fields, ...NO_OPERATIONS }, DEFINITION, definitionUrl(), { isFenced: false }).unreplaced;
+  realProgramOf({ ...withoutRecording(fields), ...NO_OPERATIONS }, DEFINITION, definitionUrl(), { isFenced: false }).unreplaced;
 
-export function createRealRunner(options: RunOptions): TrialRunner {
+export function createRealRunner(options: RunOptions, databaseUrls: readonly string[] = []): TrialRunner {
   async function run<T>(fields: Fields, trial: (program: RealProgram) => Promise<RealTrial<T>>): Promise<TrialResult<T>> {
     let program: RealProgram;
     try {
-      program = realProgramOf(fields, DEFINITION, definitionUrl(), { isFenced: options.isFenced });
+      program = realProgramOf(withoutRecording(fields), DEFINITION, definitionUrl(), { isFenced: options.isFenced, databaseUrls });
     } catch (error) {
       return { error, origins: [] };
     }

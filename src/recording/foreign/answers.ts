@@ -53,10 +53,16 @@ class Reducer {
     );
   }
 
+  /** The stand-in of such a token keeps only its ids. */
+  #isInClaims(token: string): boolean {
+    const claims = JSON_WEB_TOKEN.exec(token)?.[1];
+    return claims !== undefined && this.#holdsValue(Buffer.from(claims, 'base64url').toString(), TOP);
+  }
+
   #holdsValue(text: string, place: Place): boolean {
     let holds = false;
     rewriteText(text, place, (value, at) => {
-      holds ||= this.#keys.has(keyOf({ value, place: at }));
+      holds ||= this.#keys.has(keyOf({ value, place: at })) || this.#isInClaims(value);
       return holds ? value : undefined;
     });
     return holds;
@@ -75,9 +81,7 @@ class Reducer {
     const isWhole = place === null ? this.#values.has(value) : this.#keys.has(keyOf({ value, place }));
     if (isWhole) return this.#mask(value);
     if (depth > MOST_DEPTH || this.#values.size === 0) return undefined;
-    const claims = JSON_WEB_TOKEN.exec(value)?.[1];
-    const reduced = claims && this.text(Buffer.from(claims, 'base64url').toString(), TOP, depth + 1);
-    if (reduced) return value;
+    if (this.#isInClaims(value)) return value;
     const at = place ?? TOP;
     if (!this.#holdsValue(value, at)) return undefined;
     if (/^\s*[[{"]/.test(value) && parseJson(value) !== undefined) return JSON.stringify(this.#json(parseExactJson(value), at, depth + 1));

@@ -68,7 +68,11 @@ export function selectOwnRequests(all: readonly Entry[]): OwnRequests {
     ({ request }) => URL.parse(headerOf(request, 'origin') ?? headerOf(request, 'referer') ?? '')?.origin ?? [],
   );
   const others = [...new Set(calls.map(originOf))].filter((each) => each !== origin).map((each) => new URL(each).host);
+  const lostForms = own.filter(({ request }) => request.body === '' && contentTypeOf(request).startsWith('multipart')).length;
   const notes = [
+    lostForms === 0
+      ? []
+      : `The export lacks the fields of forms with a file (${lostForms}), so these send only a file, under a guessed name.`,
     others.length === 0 ? [] : `The calls to ${origin} were used, and those to ${others.slice(0, MOST_NAMED).join(', ')} left out.`,
     own.length === entries.length
       ? []

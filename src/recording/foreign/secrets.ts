@@ -14,7 +14,7 @@ export type SecretKind = (typeof KINDS)[number];
 const EMAIL = /(?<![\p{L}\d._+-])[\p{L}\d._+-]{1,64}@(?!\dx\.)[\p{L}\d-]{1,63}(?:\.[\p{L}\d-]{1,63}){0,5}\.\p{L}{2,24}/gu;
 /** The last group that matches is the secret. */
 const IN_TEXT =
-  /\b((?:sk|pk|rk|ghp|gho|xox[a-z]|whsec)[_-][\w-]{8,}|AKIA[\dA-Z]{12,})|-----BEGIN[A-Z ]+-----([^-]+)|\/\/[^/\s:@]*:([^/\s@]+)@/g;
+  /\b(eyJ[\w-]{8,}(?:\.[\w-]*){0,4}|(?:sk|pk|rk|ghp|gho|xox[a-z]|whsec)[_-][\w-]{8,}|AKIA[\dA-Z]{12,})|-----BEGIN[A-Z ]+-----([^-]+)|\/\/[^/\s:@]*:([^/\s@]+)@/g;
 /** A name that is given a value inside a text. */
 const ASSIGNMENT = /\b([\w-]{1,40})["']?\s?(?:[=:]\s?["']([^"'\n]{1,200})["']|(?:=|: )([^\s"'&,;)]{6,}))/g;
 const CONFIDENTIAL =
@@ -56,17 +56,17 @@ export function isNamedSecret({ value, place: { name, owner, path, kind, item } 
   if (isSecretName(fullName) && SURELY_SECRET.test(words)) return !/tokens$/.test(words) || !/^\d+$/.test(value);
   if (value.length < SHORTEST_PART) return false;
   if (path.startsWith('cookie')) return isSecretName(name) || looksGenerated(value) || /^\S{12,}$/.test(value);
-  const isInSecret =
-    /^(tokens?|secrets?|credentials?|passwords?|api_?keys?)$/i.test(owner) && !/name|scope|title|label|provider/.test(words);
+  const isInSecret = /\.\w*(token|secret|credential|password|api_?key)s?\./i.test(path) && !/name|scope|title|label|provider/.test(words);
   const isWordOrSentence = /^[a-z_]{1,11}$|\s/.test(value);
   return isInSecret || (!isWordOrSentence && (isSecretName(fullName) || (path.startsWith('url') && /^(key|code)$/.test(name))));
 }
 
 /** A secret may stand under any name, so this goes by the form alone. */
-function mayBeKey(value: string, { name, kind }: Place): boolean {
+function mayBeKey(value: string, { name, kind, path }: Place): boolean {
   if (value.length < SHORTEST_PART || PLAIN.test(value) || TIMESTAMP.test(value) || isStructured(value) || emailsIn(value).length > 0)
     return false;
   if (/^\+?[\d ()-]+$/.test(value)) return value.replace(/\D/g, '').length >= 8 && !/^\d{1,3}0+$/.test(value);
+  if (/colou?r|background/i.test(path) && /^[\da-f]{6,8}$/i.test(value)) return false;
   if (kind !== 'word' && CONSTANT.test(wordsOf(name))) return false;
   const isRandom =
     /^[\w+/=.-]{16,}$/.test(value) && looksGenerated(value) && !/^([a-z]+[-_./]){2}[a-z\d]{1,12}\b|^[a-z]+([A-Z.][a-z]+)*\d?$/.test(value);
@@ -112,7 +112,8 @@ function* secretsOfRequest(request: RequestMessage): Iterable<Found> {
   }
   // The names of fields are not visited.
   for (const text of [request.path, request.body])
-    for (const email of emailsIn(percentDecode(text.replace(/\\(u....|.)|\+/g, ' ')))) yield [email, 'email'];
+    for (const email of emailsIn(/^\s*[[{]/.test(text) ? text.replace(/\\(u....|.)/g, ' ') : percentDecode(text.replaceAll('+', ' '))))
+      yield [email, 'email'];
 }
 
 /** `all` are the entries of every origin, and `kept` those that are going to be written. */

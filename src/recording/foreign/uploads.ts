@@ -52,7 +52,9 @@ export function withSampleFiles(request: RequestMessage): RequestMessage | null 
       .slice(1)
       .filter((part) => part.includes('\r\n\r\n'))
       .map(replaceFile);
-    return withBytes(['', ...(parts.length > 0 ? parts : [filePart('file', sampleFor('', ''))]), '--\r\n'].join(`--${boundary}`));
+    // Playwright has nothing of a form that holds a file.
+    const field = /\/(image|avatar|photo|picture|logo|cover)s?\/?(\?|$)/.exec(request.path)?.[1] ?? 'file';
+    return withBytes(['', ...(parts.length > 0 ? parts : [filePart(field, sampleFor('', ''))]), '--\r\n'].join(`--${boundary}`));
   }
   const isText = request.body === '' || type.includes('urlencoded') || parseJson(request.body) !== undefined;
   if (isText && !request.isBinary && (request.method === 'GET' || type.startsWith('text/plain') || !FILE_TYPE.test(type))) return request;

@@ -14,8 +14,7 @@ function score({ status, headers }: Answer): number {
   return status === 401 || status === 403 || status >= 500 ? 1 : 2;
 }
 
-export const listBasePaths = ({ kind, basePaths }: ApiSource): string[] =>
-  kind === 'recording' ? [''] : [...new Set([...basePaths, ...USUAL])];
+export const listBasePaths = ({ basePaths }: ApiSource): string[] => [...new Set([...basePaths, ...USUAL])];
 
 /** The candidates under which the probes fare best. */
 async function keepBest(trial: Trial, candidates: readonly string[], probes: readonly Endpoint[]): Promise<readonly string[]> {

@@ -17,12 +17,12 @@ const PAGE_PATTERNS = [
 
 /** What keeps the token of an answer, and then sends it with each request. Null if the answer has none. */
 export function captureCsrfToken(trial: Trial, answer: Answer, isTokenRoute = false): { captures: Capture[]; steps: Step[] } | null {
-  const { csrfHeader, tokenHeaders } = trial.source;
+  const { tokenHeaders } = trial.source;
   const cookies = answer.headers.getSetCookie().map((cookie) => cookie.split('=')[0] as string);
   // `_csrf` holds the secret from which tokens are made.
   const cookie = cookies.find((name) => isCsrfName(name) && name !== '_csrf');
   const usual = cookie === DJANGO_COOKIE ? 'x-csrftoken' : /xsrf/i.test(cookie ?? '') ? 'x-xsrf-token' : 'x-csrf-token';
-  const name = csrfHeader ?? tokenHeaders.find((header) => isCsrfName(header.name))?.name ?? usual;
+  const name = tokenHeaders.find((header) => isCsrfName(header.name))?.name ?? usual;
   const send: Step = { kind: 'header', account: reference(ACCOUNT), name, value: CSRF_TOKEN };
   const inBody = findCsrfToken(answer.body) ?? (isTokenRoute ? findAccessToken(answer.body) : undefined);
   if (inBody !== undefined) return { captures: [{ into: CSRF_TOKEN, from: 'body', path: inBody.path }], steps: [send] };
@@ -36,12 +36,8 @@ export function captureCsrfToken(trial: Trial, answer: Answer, isTokenRoute = fa
 }
 
 async function demandsToken(trial: Trial): Promise<boolean> {
-  const { endpoints, csrfHeader } = trial.source;
-  if (
-    csrfHeader !== undefined ||
-    endpoints.some((endpoint) => isCsrfName(endpoint.path) || listFields(endpoint).some(({ name }) => isCsrfName(name)))
-  )
-    return true;
+  const { endpoints } = trial.source;
+  if (endpoints.some((endpoint) => isCsrfName(endpoint.path) || listFields(endpoint).some(({ name }) => isCsrfName(name)))) return true;
   // The check of the token comes before the routes, and a real route may crash on an empty body.
   const { answer } = await trial.send({
     actor: null,

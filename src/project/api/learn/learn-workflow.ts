@@ -31,13 +31,13 @@ function rankStage(endpoint: Endpoint): number {
   return destroys(endpoint) ? 4 : endpoint.method === 'POST' ? 1 : 2;
 }
 
-function sortForLearning({ endpoints, kind }: ApiSource): Endpoint[] {
-  // Parents are created before their children, and deleted after them. A recording shows the right order itself.
+function sortForLearning({ endpoints }: ApiSource): Endpoint[] {
+  // Parents are created before their children, and deleted after them.
   const depth = (endpoint: Endpoint): number => {
     const segments = splitPath(endpoint.path);
     return destroys(endpoint) ? -segments.length - (isParameter(endpoint.path) ? 10 : 0) : segments.filter(isParameter).length;
   };
-  return endpoints.toSorted((a, b) => rankStage(a) - rankStage(b) || (kind === 'recording' ? 0 : depth(a) - depth(b)));
+  return endpoints.toSorted((a, b) => rankStage(a) - rankStage(b) || depth(a) - depth(b));
 }
 
 const describeAnswer = (answer: Answer): string => (isUnknownRoute(answer) ? 'the service has no such route' : summarize(answer));

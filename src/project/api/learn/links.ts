@@ -147,14 +147,6 @@ async function linkId(sources: LinkSources, endpoint: Endpoint, field: FieldInfo
   return resources.find({ noun: listNouns(prefix).at(-1) ?? '', prefix, fieldName: field.name, consumer: endpoint });
 }
 
-/** A value that the recording took from an earlier answer. Empty if the replay does not give it. */
-async function linkRecorded(sources: LinkSources, endpoint: Endpoint, { shape: { link } }: FieldInfo): Promise<Expression[]> {
-  const from = sources.trial.source.endpoints.find(({ name }) => name === link?.endpoint);
-  if (link === undefined || from === undefined) return [];
-  if (!isLogin(from) && !isRegistration(from)) return sources.resources.follow(link);
-  return linkAccounts(sources, [concernsAccount(endpoint) ? SPARE : ACCOUNT], [isLogin(from) ? 'login' : 'registration', ...link.path]);
-}
-
 export function createLinker(sources: LinkSources, endpoint: Endpoint): Linker {
   return async (field) => {
     const { name, shape, place } = field;
@@ -167,8 +159,6 @@ export function createLinker(sources: LinkSources, endpoint: Endpoint): Linker {
       return own?.map((value) => (value.kind === 'reference' ? { ...value, root: SPARE } : value)) ?? null;
     }
     if (isPasswordName(name)) return linkPassword(sources, endpoint, field);
-    const recorded = await linkRecorded(sources, endpoint, field);
-    if (recorded.length > 0) return recorded;
     if (takesToken(endpoint, name)) return linkToken(sources, endpoint, field);
     if (place !== 'path' && isEmailField(name, shape)) return linkEmail(sources, endpoint);
     const links = await linkId(sources, endpoint, field);

@@ -93,9 +93,8 @@ async function listProtectedReads(trial: Trial): Promise<Call[]> {
 /** Tries the headers in which the token may go, and leaves the account's client with the one that works. */
 async function chooseHeader(trial: Trial, account: Fields, token: Reference, reads: readonly Call[]) {
   const described = trial.source.tokenHeaders.filter(({ name }) => !isCsrfName(name));
-  const isRecorded = trial.source.kind === 'recording';
   // A description often declares `Authorization` as an API key, and omits the prefix.
-  const trusted = described.filter(({ name }) => isRecorded || name !== 'authorization');
+  const trusted = described.filter(({ name }) => name !== 'authorization');
   const candidates = [...trusted, ...USUAL_HEADERS];
   const hasPrefix = /^Bearer /.test(String(trial.valueOf(token, account)));
   const sendAs = ({ name, prefix }: TokenHeader) => [name, prefix === '' || hasPrefix ? token : text(prefix, token)] as const;

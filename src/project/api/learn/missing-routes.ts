@@ -27,8 +27,8 @@ async function findRoute(trial: Trial, candidates: readonly Endpoint[]): Promise
 
 /** `written` are the paths in the project's source, which may lack their prefix. */
 export async function findMissingRoutes(trial: Trial, written: readonly string[]): Promise<readonly Endpoint[]> {
-  const { endpoints, kind } = trial.source;
-  if (kind === 'recording' || written.length === 0) return [];
+  const { endpoints } = trial.source;
+  if (written.length === 0) return [];
   const relative = written.map((path) => (path.startsWith(`${trial.basePath}/`) ? path.slice(trial.basePath.length) : path));
   const longestFirst = relative.toSorted((a, b) => b.length - a.length);
   const paths = [...new Set(FOLDERS.flatMap((folder) => longestFirst.map((path) => folder + path)))];

@@ -1,8 +1,8 @@
 /** Makes the resources whose ids a request needs: with the endpoint that creates them, or else from a list or the database. */
 
 import { camelCase, flatten, isParameter, namedSegments, singular, splitPath, splitWords } from '../../../route-words/index.ts';
-import { asArray, asObject, listScalars, type Path, valueAt } from '../source/json.ts';
-import type { Endpoint, Link } from '../source/source.ts';
+import { asObject, listScalars } from '../source/json.ts';
+import type { Endpoint } from '../source/source.ts';
 import { type Expression, listExpressions, reference } from '../workflow/expressions.ts';
 import type { Capture, Step } from '../workflow/workflow.ts';
 import { findResource, listIdKeys } from './answers.ts';
@@ -188,22 +188,5 @@ export class Resources {
     if (name === null) return [];
     const keys = listIdKeys(asObject(this.#trial.interpreter.state[name]), need.noun, need.fieldName);
     return keys.slice(0, 2).map((key) => reference(name, key));
-  }
-
-  /** The value that a recording took from the answer of another endpoint. */
-  async follow({ endpoint: endpointName, path }: Link): Promise<Expression[]> {
-    const endpoint = this.#trial.source.endpoints.find(({ name }) => name === endpointName);
-    const exchange = endpoint === undefined ? null : await this.#learn(endpoint);
-    if (endpoint === undefined || exchange === null || path.length === 0) return [];
-    // The recorded list was longer than the one in a new database.
-    const holder: Path = path.slice(0, -1).map((key) => (typeof key === 'number' ? 0 : key));
-    const value = valueAt(exchange.answer.body, holder);
-    const key = path.at(-1) as string | number;
-    if ((typeof key === 'number' ? asArray(value)[0] : asObject(value)[key]) === undefined) return [];
-    const known = `${endpoint.name} ${holder.join('.')}`;
-    const noun = listNouns(endpoint.path).at(-1) ?? flatten(endpoint.name);
-    const name = this.#byEndpoint.get(known) ?? this.#keep(noun, [exchange], { path: holder }, value);
-    this.#byEndpoint.set(known, name).set(endpoint.name, name);
-    return [reference(name, typeof key === 'number' ? 0 : key)];
   }
 }

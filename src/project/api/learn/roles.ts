@@ -14,7 +14,7 @@ export const listFields = (endpoint: Endpoint): Property[] => [...endpoint.param
 export const hasPathParameter = ({ path }: Endpoint): boolean => isParameter(path);
 const hasPassword = (endpoint: Endpoint): boolean => listFields(endpoint).some(({ name }) => isPasswordName(name));
 
-/** In GraphQL, the name of the recorded operation says what the path says elsewhere. */
+/** In GraphQL, the name of the operation says what the path says elsewhere. */
 export const isGraphql = (endpoint: Endpoint): boolean =>
   endpoint.body?.shape.properties?.some(({ name, shape }) => name === 'query' && /^\s*(mutation|query|\{)/.test(String(shape.example))) ===
   true;

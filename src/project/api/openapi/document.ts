@@ -111,5 +111,5 @@ export function describeApi(given: Fields, location: string, libraries: Librarie
   const unresolved = [...schemas.unresolved];
   const examples = unresolved.slice(0, 3).map((reference) => JSON.stringify(reference));
   const notes = unresolved.length === 0 ? [] : [`References that lead nowhere or to the network were left out: ${examples.join(', ')}.`];
-  return { kind: 'description', location, basePaths: [...new Set(basePaths)], tokenHeaders, endpoints, notes };
+  return { location, basePaths: [...new Set(basePaths)], tokenHeaders, endpoints, notes };
 }

@@ -1,16 +1,10 @@
-/** What a description or a recording says about an API. It is plain data without cycles, and may be incomplete or wrong. */
+/** What a description says about an API. It is plain data without cycles, and may be incomplete or wrong. */
 import type { Json } from './json.ts';
 
 export const METHODS = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'] as const;
 export type Method = (typeof METHODS)[number];
 
 export type Encoding = 'json' | 'form' | 'multipart';
-
-/** A recorded value came from the answer of another endpoint, at this path. */
-export interface Link {
-  readonly endpoint: string;
-  readonly path: readonly (string | number)[];
-}
 
 /** A JSON schema without references and alternatives. */
 export interface Shape {
@@ -26,7 +20,6 @@ export interface Shape {
   readonly max?: number | undefined;
   readonly properties?: readonly Property[] | undefined;
   readonly items?: Shape | undefined;
-  readonly link?: Link | undefined;
 }
 
 export interface Property {
@@ -60,14 +53,11 @@ export interface TokenHeader {
 }
 
 export interface ApiSource {
-  readonly kind: 'description' | 'recording';
   /** The file, or the route at which the service serves it. */
   readonly location: string;
   /** The base paths that the source suggests, the likeliest first. */
   readonly basePaths: readonly string[];
   readonly tokenHeaders: readonly TokenHeader[];
-  /** The header in which a recording sends a CSRF token. */
-  readonly csrfHeader?: string | undefined;
   readonly endpoints: readonly Endpoint[];
   /** What was left out while reading, as sentences for the user. */
   readonly notes: readonly string[];

@@ -33,7 +33,7 @@ export const BASE_PATH = '/api/v1';
 const refuse = (status: number, message: unknown): Reply => [status, { message }];
 
 class Shop {
-  readonly mail: ReceivedMail[] = [];
+  readonly mail: (ReceivedMail & { readonly subject: string })[] = [];
   recentLogins = 0;
   readonly #options: ShopOptions;
   readonly #users: Row[] = [{ id: 1, email: SEEDED_ADMIN.login, password: SEEDED_ADMIN.password, isAdmin: true, isConfirmed: true }];
@@ -68,7 +68,13 @@ class Shop {
     if (this.#users.some(({ email }) => email === body.email)) return refuse(409, 'email is taken');
     const code = `1${randomUUID()}`;
     this.#users.push({ ...body, id: ++this.#lastId, code });
-    this.mail.push({ to: [String(body.email)], text: 'Welcome', html: '', links: [`https://shop.test/welcome/confirm?code=${code}`] });
+    this.mail.push({
+      to: [String(body.email)],
+      subject: 'Welcome',
+      text: 'Welcome',
+      html: '',
+      links: [`https://shop.test/welcome/confirm?code=${code}`],
+    });
     return [204];
   }
 

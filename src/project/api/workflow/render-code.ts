@@ -1,4 +1,4 @@
-/** JavaScript for expressions and requests. Text from a description or a recording only ever appears escaped. */
+/** JavaScript for expressions and requests. Text from a description only ever appears escaped. */
 import type { Json, Path } from '../source/json.ts';
 import { ACCOUNT, type Expression, type Reference, reference } from './expressions.ts';
 import type { Call } from './workflow.ts';

@@ -1,13 +1,11 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { chromium } from 'playwright-core';
 import { afterEach, expect, it } from 'vitest';
-import { learnWorkflow } from '../learn/learn-workflow.ts';
-import { prepareDefinition, writeFiles } from '../testing/generated-code.ts';
-import { removeLeftovers } from '../testing/leftovers.ts';
-import { BASE_PATH, SEEDED_ADMIN, type ShopOptions, startShop } from '../testing/shop.ts';
-import { renderWorkflow } from '../workflow/render-workflow.ts';
-import { readRecording } from './recording.ts';
+import { writeFiles } from '../api/testing/generated-code.ts';
+import { removeLeftovers } from '../api/testing/leftovers.ts';
+import { BASE_PATH, SEEDED_ADMIN, type ShopOptions, startShop } from '../api/testing/shop.ts';
+import { HarTrial, type RunWork } from './har-trial.ts';
 
 afterEach(removeLeftovers);
 
@@ -63,15 +61,28 @@ async function record(options: ShopOptions): Promise<string> {
   return path;
 }
 
-it.skipIf(!existsSync(CHROMIUM)).each(['bearer', 'cookie'] as const)(
-  'a session with a %s login that Chromium recorded gives working operations without its secrets',
-  async (login) => {
-    const { workflow } = await learnWorkflow(readRecording(await record({ login })), await startShop({ login }));
-    expect(workflow.report.filter(({ succeeded }) => !succeeded)).toEqual([]);
-    expect(workflow.report.filter(({ writes }) => writes)).toHaveLength(12);
-    expect(JSON.stringify([workflow, renderWorkflow(workflow)])).not.toMatch(/recorded-password|home\.test|[0-9a-f]{8}-[0-9a-f]{4}-/);
-    const run = await prepareDefinition(workflow, await startShop({ login }));
-    for (const { name } of workflow.operations) expect([name, Math.floor((await run(name)) / 100)]).toEqual([name, 2]);
+/** Removes the headers that Chrome's default export leaves out. */
+function sanitize(path: string): void {
+  const revive = (key: string, value: { readonly name: string }[]): unknown =>
+    key === 'cookies' ? [] : key === 'headers' ? value.filter(({ name }) => !/^(authorization|(set-)?cookie)$/i.test(name)) : value;
+  writeFileSync(path, JSON.stringify(JSON.parse(readFileSync(path, 'utf8'), revive)));
+}
+
+it.skipIf(!existsSync(CHROMIUM)).each([
+  ['bearer', 'whole'],
+  ['bearer', 'sanitized'],
+  ['cookie', 'whole'],
+  ['cookie', 'sanitized'],
+] as const)(
+  'a session with a %s login that Chromium recorded replays without its secrets from a %s export',
+  async (login, form) => {
+    const path = await record({ login });
+    if (form === 'sanitized') sanitize(path);
+    const run: RunWork = async (work) => work((await startShop({ login })) as never);
+    const replay = await new HarTrial(path, [], [SEEDED_ADMIN]).findBest({}, run, true);
+    expect(replay?.requests.map(({ failure }) => failure)).toEqual(Array(13).fill(null));
+    const tokens = readFileSync(path, 'utf8').match(/[\da-f]{8}-[\da-f]{4}-/g) ?? [];
+    expect(['recorded-password', 'home.test', ...tokens].filter((secret) => JSON.stringify(replay).includes(secret))).toEqual([]);
   },
   120_000,
 );
