@@ -29,7 +29,7 @@ export { type Mailbox, MailStore } from './mail/mail-store.ts';
 export { type Mail, parseMail } from './mail/parse-mail.ts';
 export { type Envelope, SmtpSession } from './mail/smtp-session.ts';
 export { plainValue } from './plain-value.ts';
-export { keyOfStart, type RecordedOperation, type RecordedOperations, type StartingState, stateBefore } from './recorded.ts';
+export { keyOfStart, LostStart, type RecordedOperation, type RecordedOperations, type StartingState, stateBefore } from './recorded.ts';
 export { rehearseOperations } from './rehearsal.ts';
 export {
   type Ability,

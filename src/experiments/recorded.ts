@@ -31,6 +31,9 @@ export interface RecordedOperations {
   startsOf(earlier: string, later: string): readonly StartingState[];
 }
 
+/** A runner throws it into the work if it cannot reach a starting state, or cannot keep it. The message is a clause that says why. */
+export class LostStart extends Error {}
+
 export const stateBefore = (operation: string): StartingState => ({ before: operation, without: [] });
 
 /** Equal for equal states. Undefined is the state after `prepare`. */

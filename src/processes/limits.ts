@@ -1,11 +1,10 @@
 /** What real processes could not show: the reasons for which a search is no pass, and what it has not tested. */
 import { basename } from 'node:path';
 import { getOrCreate } from '../core/index.ts';
-import type { Experiment, Outcome } from '../experiments/index.ts';
+import type { Experiment, Outcome, Runner } from '../experiments/index.ts';
 import { plural } from '../report/index.ts';
 import { oneLine } from '../traffic/index.ts';
 import { errorIn } from './run/output.ts';
-import type { RealRunner } from './run/runner.ts';
 import type { Session } from './run/session.ts';
 
 const MOST_NAMED = 3;
@@ -13,21 +12,26 @@ const LONGEST_ERROR = 300;
 
 const isSqliteFile = (path: string): boolean => /\.(sqlite3?|db)$/.test(path) && !path.startsWith('/usr/');
 
-function listed(items: Iterable<string>): string {
+export function listed(items: Iterable<string>): string {
   const all = [...items];
   return [...all.slice(0, MOST_NAMED), ...(all.length > MOST_NAMED ? [`and ${all.length - MOST_NAMED} more`] : [])].join(', ');
 }
 
+export interface ObservedRunner extends Runner {
+  readonly servesInTurn: boolean;
+  readonly observations: { readonly hasGotPage: boolean };
+}
+
 export class Limits {
   readonly #session: Session;
-  readonly #runner: RealRunner;
+  readonly #runner: ObservedRunner;
   readonly #refusedAtStart: number;
   /** For each operation that has got a server error, what the service printed. Null once the operation has succeeded. */
   readonly #errors = new Map<string, string | null>();
   /** For each pair whose calls were to overlap: whether one of them has ever been held. */
   readonly #holds = new Map<string, { wasHit: boolean }>();
 
-  constructor(session: Session, runner: RealRunner) {
+  constructor(session: Session, runner: ObservedRunner) {
     this.#session = session;
     this.#runner = runner;
     this.#refusedAtStart = session.deployment.countOfTcp('AttemptFails');

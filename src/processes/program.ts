@@ -108,6 +108,8 @@ export interface RealProgram {
     | undefined;
   /** A command that uses the services, or the project's tests. It gets a fence of its own. */
   readonly client?: Launch | undefined;
+  /** The `client` is the project's test command, so the services start only when they are needed. */
+  readonly runsTests?: boolean;
   readonly check?: unknown;
   readonly timeoutMs: number;
   readonly settleMs?: number | undefined;

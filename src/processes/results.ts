@@ -29,6 +29,8 @@ export interface RealFinding extends DescribedFinding {
   readonly repeats: { readonly seen: number; readonly tried: number };
   /** In the order of the answers, without polls and driver housekeeping. */
   readonly timeline: readonly TimelineStep[];
+  /** Present for a request of the project's tests. True: it was raced in the test's own process, with the mocks of that test. */
+  readonly isInTestProcess?: boolean;
 }
 
 export interface RealResult extends ComparisonResult<RealFinding> {

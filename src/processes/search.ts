@@ -1,78 +1,48 @@
 /** The serial comparison of a program on real processes. */
-import { Comparison, type ComparisonFinding, intersects } from '../comparison/index.ts';
-import { Limits } from './limits.ts';
+import { LightconeError } from '../core/index.ts';
+import { compare } from './compare.ts';
+import { joinResults } from './join-results.ts';
+import { operationsIn, searchTests } from './own-tests/search-tests.ts';
 import type { RealProgram } from './program.ts';
-import type { RealFinding, RealResult, SearchOptions, TimelineStep } from './results.ts';
+import type { RealResult, SearchOptions } from './results.ts';
 import { ReplayedStates } from './run/replayed-states.ts';
 import { RealRunner } from './run/runner.ts';
 import { Session } from './run/session.ts';
 
-function timelineOf(
-  { deployment: { tap, instances } }: Session,
-  { outcome, damaged = '' }: ComparisonFinding['evidence'],
-): readonly TimelineStep[] {
-  const hit = outcome?.hit?.step;
-  return (outcome?.steps ?? [])
-    .filter((step) => !tap.routine.hasStep(step))
-    .map(({ node, operation, isBackground, text, source, signature, occurrence, reads, writes }) => ({
-      instance: instances[node - 1]?.name ?? '',
-      operation: isBackground ? null : (operation ?? null),
-      text,
-      source: source ?? null,
-      isHit: signature === hit?.signature && occurrence === hit.occurrence,
-      relevance: Number(writes.length > 0) + Number(intersects([damaged], [...reads, ...writes])),
-    }));
-}
+const WRITTEN = "the definition's own `operations`";
 
-async function compare(session: Session, runner: RealRunner, options: SearchOptions): Promise<RealResult> {
-  const { program, deployment } = session;
-  const limits = new Limits(session, runner);
-  runner.onOutcome = limits.observe.bind(limits);
-  const withRun = ({ evidence, ...finding }: ComparisonFinding): RealFinding => ({
-    ...finding,
-    repeats: evidence.repeats ?? { seen: 1, tried: 1 },
-    timeline: timelineOf(session, evidence),
-  });
-  const resultNow = (): RealResult => {
-    const { result } = comparison;
-    return {
-      ...result,
-      findings: result.findings.map(withRun),
-      gaps: [...result.gaps, ...limits.gaps],
-      notTested: [...result.notTested, ...limits.notTested],
-      servers: [...deployment.servers.values()].map(({ label }) => label),
-    };
-  };
-  // A `check` is not run here, so it cannot make up for operations without effects.
-  const compared = {
-    ...program,
-    recorded: program.recording?.program,
-    check: undefined,
-    compare: true,
-    comparesRedelivery: program.atLeastOnce.length > 0,
-  };
-  const comparison: Comparison = new Comparison(compared, runner, {
-    ...options,
-    onFinding: (finding) => options.onFinding?.(withRun(finding), resultNow()),
-  });
-  try {
-    await runner.run(comparison.run(), () => options.onProgress?.(comparison.coverage) !== false);
-    await runner.linger();
-  } catch (error) {
-    if (options.signal?.aborted !== true) throw error;
-  }
-  return resultNow();
-}
-
-/** Rejects with a LightconeError if the program cannot be started. After `options.signal`, it resolves with what was found until then. */
-export async function searchProcesses(program: RealProgram, options: SearchOptions): Promise<RealResult> {
+async function searchServices(program: RealProgram, options: SearchOptions): Promise<RealResult> {
   const [session, startMs] = [new Session(program, options), Date.now()];
   try {
     await session.open();
     await session.watchContents();
     const recorded = program.recording?.program;
-    return await compare(session, new RealRunner(session, startMs, recorded && new ReplayedStates(session, recorded)), options);
+    return await compare(session, new RealRunner(session, startMs, recorded && new ReplayedStates(session, recorded)), recorded, options);
   } finally {
     await session.close();
   }
 }
+
+/** Operations that were written by hand need the data of `prepare`, so they get a search of their own after that of the tests. */
+async function searchTestsAndServices(program: RealProgram, options: SearchOptions): Promise<RealResult> {
+  const isWritten = (name: string): boolean => Object.hasOwn(program.operations, name);
+  const written = { ...program, recording: undefined, client: undefined, atLeastOnce: program.atLeastOnce.filter(isWritten) };
+  const named = operationsIn(options.only);
+  if (named.some(isWritten)) return searchServices(written, options);
+  const first = await searchTests(program, options);
+  if (named.length > 0 || Object.keys(program.operations).length === 0) return first;
+  const unfinished = { ...first, left: [...first.left, WRITTEN] };
+  if (first.left.length > 0) return unfinished;
+  try {
+    const onFinding: SearchOptions['onFinding'] = (finding, sofar) => options.onFinding?.(finding, joinResults(first, sofar));
+    return joinResults(first, await searchServices(written, { ...options, onFinding }));
+  } catch (error) {
+    if (options.signal?.aborted === true) return unfinished;
+    if (!(error instanceof LightconeError)) throw error;
+    return { ...first, gaps: [...first.gaps, `${WRITTEN} were not compared: ${error.message.split('\n', 1).join()}`] };
+  }
+}
+
+/** Rejects with a LightconeError if the program cannot be started. After `options.signal`, it resolves with what was found until then. */
+export const searchProcesses = (program: RealProgram, options: SearchOptions): Promise<RealResult> =>
+  (program.recording?.tests === undefined ? searchServices : searchTestsAndServices)(program, options);

@@ -16,6 +16,7 @@ import { redactedIo } from '../simulate/redacted-io.ts';
 import type { RecordJob } from './job.ts';
 import { type NewDefinition, writeDefinition } from './new-definition.ts';
 import { digestOfCommand, recordAtProxy } from './record-at-proxy.ts';
+import { recordTestsOrClient } from './record-tests.ts';
 
 function readEarlier(path: string, envFiles: readonly string[], args: Arguments): Recording | null {
   if (args.has('fresh') || !existsSync(path)) return null;
@@ -59,8 +60,7 @@ async function createJob(file: string, args: Arguments, io: Io): Promise<RecordJ
 
 async function record(job: RecordJob, written: NewDefinition | null): Promise<number> {
   for (const line of job.program.unreplaced) job.io.err(`No fence, and not replaced: ${oneLine(line)}`);
-  if (written?.failure) throw written.failure;
-  return (await recordAtProxy(job, written)) ?? 3;
+  return recordTestsOrClient(job, () => (written?.failure ? Promise.reject(written.failure) : recordAtProxy(job, written)));
 }
 
 export async function recordProgram(args: Arguments, io: Io): Promise<number> {

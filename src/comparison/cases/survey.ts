@@ -3,6 +3,7 @@
 import { groupBy } from '../../core/index.ts';
 import {
   type Experiment,
+  LostStart,
   MOST_CALLS,
   type OperationCall,
   type Outcome,
@@ -71,6 +72,15 @@ const MOST_STEPS_IN_SMALL_PROGRAM = 16;
 const actionsOf = (operations: readonly string[]): readonly Action[] => operations.map((operation) => ({ operation, variant: 0 }));
 const namesOf = (actions: readonly Action[]): readonly string[] => actions.map(({ operation }) => operation);
 const succeeded = ({ outcome }: Trial): boolean => outcome.answers.every(({ ok }) => ok);
+
+function* catchLostStart(work: Work<void>): Work<LostStart | undefined> {
+  try {
+    return void (yield* work);
+  } catch (error) {
+    if (error instanceof LostStart) return error;
+    throw error;
+  }
+}
 
 export class Survey {
   readonly profiles = new Map<string, Profile>();
@@ -174,12 +184,16 @@ export class Survey {
   *run(walk?: RecordedWalk): Work<void> {
     const { starts } = this;
     const { operations = [], end } = starts.recorded ?? {};
-    yield* this.#learnRoutine();
+    // If no state can be reached, each operation gives its own reason below.
+    yield* catchLostStart(this.#learnRoutine());
     yield* this.#surveyWritten(this.#operations.filter((operation) => !starts.isRecorded(operation)));
     for (const operation of operations) {
       if (walk?.wants(operation.name) === false) continue;
-      yield* this.#surveyRecorded(operation);
-      if (walk !== undefined) yield* walk.visit(operation.name);
+      const { name, request } = operation;
+      const lost = (yield* catchLostStart(this.#surveyRecorded(operation))) ?? (walk && (yield* catchLostStart(walk.visit(name))));
+      if (lost === undefined) continue;
+      this.profiles.delete(name);
+      this.knowledge.outcomes.replayFailures.set(name, `${name} (${request}) could not be compared: ${lost.message}`);
     }
     if (end !== undefined) {
       const waiting = [...this.failures.keys()];

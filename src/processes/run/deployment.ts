@@ -41,7 +41,6 @@ export interface DeploymentParts {
 
 export class Deployment {
   readonly tap = new Tap();
-  readonly instances: Instance[] = [];
   readonly servers = new Map<DatabaseKind, DatabaseServer>();
   /** The crashes that no outcome has yet. */
   readonly crashes: Crash[] = [];
@@ -49,10 +48,15 @@ export class Deployment {
   readonly usedDatabases = new Set<DatabaseKind>();
   /** Where the program's `client` runs. It is none of the `instances`, so `start` leaves it alone. */
   client: Instance | null = null;
+  /** While it is true, the `client` takes the place of all instances: requests go to the application in a test's process. */
+  isClientFront = false;
+  /** The services get these on top of their own. */
+  addedVariables: Variables = {};
   startCount = 0;
   /** While it is true, statements are no steps. */
   isSettingUp = false;
   readonly #parts: DeploymentParts;
+  readonly #instances: Instance[] = [];
   readonly #authority = new Authority();
   readonly #wirings = new Map<Instance, Wiring>();
   /** Where the code of the test reaches each database. */
@@ -67,19 +71,24 @@ export class Deployment {
     this.#parts = parts;
   }
 
+  get instances(): readonly Instance[] {
+    return this.isClientFront ? [this.client as Instance] : this.#instances;
+  }
+
   /** The instances that clients ask. */
   get fronts(): readonly Instance[] {
-    return this.instances.filter(({ options }) => options.definition === this.#frontService);
+    return this.instances.filter(({ service }) => service === this.#frontService?.name);
   }
 
   /** With the `client`. */
   get everyInstance(): readonly Instance[] {
-    return this.client === null ? this.instances : [...this.instances, this.client];
+    return this.client === null ? this.#instances : [...this.#instances, this.client];
   }
 
   /** Of all fences. Without them it is 0. */
   countOfTcp(name: Parameters<ProcessView['countOfTcp']>[0]): number {
-    return this.instances.reduce((sum, { machine }) => sum + (machine.view?.countOfTcp(name) ?? 0), 0);
+    const instances = this.#parts.program.runsTests ? this.everyInstance : this.instances;
+    return instances.reduce((sum, { machine }) => sum + (machine.view?.countOfTcp(name) ?? 0), 0);
   }
 
   get isDiskFull(): boolean {
@@ -124,14 +133,16 @@ export class Deployment {
       for (const name of definition.instances) {
         const [id, port] = [this.instances.length + 1, await choosePort(program, definition, isFenced)];
         const mustListen = definition === this.#frontService || typeof definition.port === 'number';
-        this.instances.push(new Instance({ id, name, definition, port, mustListen, isFenced, folder: join(folder, String(id)), onCrash }));
+        this.#instances.push(new Instance({ id, name, definition, port, mustListen, isFenced, folder: join(folder, String(id)), onCrash }));
       }
     if (program.client !== undefined) {
       const [id, { port }] = [this.instances.length + 1, (this.fronts[0] as Instance).options];
-      const definition = { ...program.client, name: 'client', instances: ['client'], port: null };
+      // The tests run the code of the service, so their steps get the same signatures.
+      const [name, service] = program.runsTests ? ['test', (this.fronts[0] as Instance).service] : ['client', 'client'];
+      const definition = { ...program.client, name: service, instances: [name], port: null };
       this.client = new Instance({
         id,
-        name: 'client',
+        name,
         definition,
         port,
         mustListen: false,
@@ -240,7 +251,9 @@ export class Deployment {
     this.startCount++;
     await this.coverSockets();
     this.#parts.signal.throwIfAborted();
-    const starts = down.map((instance) => instance.start(this.environmentOf(instance.options.definition, instance), this.#parts.signal));
+    const starts = down.map((instance) =>
+      instance.start({ ...this.environmentOf(instance.options.definition, instance), ...this.addedVariables }, this.#parts.signal),
+    );
     const failure = (await Promise.allSettled(starts)).find(({ status }) => status === 'rejected');
     if (failure?.status === 'rejected') throw failure.reason;
   }

@@ -56,6 +56,7 @@ export class Instance implements TappedInstance, HttpTarget {
   readonly sources: Sources;
   readonly serving = new Map<Owner, number>();
   readonly backgroundWrites = new Set<string>();
+  readonly databaseNames = new Set<string>();
   /** The ports at which Lightcone listens in its fence. */
   readonly takenPorts = new Set<number>();
   /** Null until it has listened. */
@@ -109,6 +110,18 @@ export class Instance implements TappedInstance, HttpTarget {
   async stop(): Promise<void> {
     this.kill();
     await this.#killed;
+  }
+
+  /** For a command that is meant to end. Resolves with its exit code, the name of a signal, or why it could not be started. */
+  async runToEnd(env: Variables): Promise<number | string> {
+    await this.#killed;
+    const life = {};
+    this.#life = life;
+    this.databaseNames.clear();
+    this.output.take();
+    const ending = await this.machine.run(this.options.definition.command, this.sources.withPreload(env), this.output.path);
+    if (this.#life === life) this.kill();
+    return ending;
   }
 
   /** Rejects with LC_USAGE. */

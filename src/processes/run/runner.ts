@@ -93,7 +93,7 @@ export class RealRunner implements Runner {
 
   async run(work: Work<void>, goesOn: () => boolean): Promise<void> {
     for (let next = work.next(); !next.done; ) {
-      next = work.next(await this.#reply(next.value));
+      next = work.next(await this.reply(next.value));
       if (!goesOn()) return;
     }
   }
@@ -105,7 +105,7 @@ export class RealRunner implements Runner {
     if (deployment.tap.resume()) await waiting.rest();
   }
 
-  async #reply({ experiment, processes }: ExperimentRequest): Promise<ExperimentReply> {
+  async reply({ experiment, processes }: ExperimentRequest): Promise<ExperimentReply> {
     try {
       let reply = await this.#attempt(experiment, processes);
       while (reply === null) reply = await this.#attempt(experiment, processes);

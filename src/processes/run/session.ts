@@ -89,7 +89,7 @@ export class Session {
   async open(): Promise<void> {
     this.#options.onStep?.('starting the databases');
     await this.deployment.open();
-    await this.#fronts.open(this.deployment.instances);
+    await this.#fronts.open(this.program.runsTests ? this.deployment.everyInstance : this.deployment.instances);
     try {
       await this.#launch();
     } catch (error) {
@@ -112,18 +112,23 @@ export class Session {
     this.outside.beginExperiment(test.state, 0);
     await runSetup(program, deployment, signal, this.#options.onStep);
     deployment.usedDatabases.clear();
-    this.#options.onStep?.('starting the services');
-    // A service may migrate its database as it starts. And the first is likely to call the others.
-    const [first, ...others] = program.services.map(({ name }) => this.#instancesOf(name)[0] as Instance);
-    await deployment.start(others.filter(({ options }) => options.mustListen));
-    await this.start([first as Instance]);
-    await this.start();
+    if (program.runsTests) return;
+    await this.startInOrder();
     if (program.prepare !== undefined) await this.#prepare();
     this.#rewindTest = test.remember();
     for (const instance of deployment.instances) {
       instance.rememberData();
       if (program.recording !== undefined) instance.rememberData('first');
     }
+  }
+
+  /** A service may migrate its database as it starts. And the first is likely to call the others. */
+  async startInOrder(): Promise<void> {
+    this.#options.onStep?.('starting the services');
+    const [first, ...others] = this.program.services.map(({ name }) => this.#instancesOf(name)[0] as Instance);
+    await this.deployment.start(others.filter(({ options }) => options.mustListen));
+    await this.start([first as Instance]);
+    await this.start();
   }
 
   /** Starts the instances that are down, and waits until they are at rest. */

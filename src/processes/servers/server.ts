@@ -19,6 +19,8 @@ export interface Admission {
   readonly server: Duplex;
   /** The bytes of the client's login that a decoder of `traffic` has to see first, without any request for TLS. May be empty. */
   readonly login: Buffer;
+  /** PostgreSQL only: the database that the login has led to. */
+  readonly database?: string;
 }
 
 export interface Arrival {
@@ -48,6 +50,8 @@ export interface DatabaseServer extends ServerQueries {
   countLockWaits(): Promise<number>;
   /** Starts to record changes. It is called when the services have started, and again only after `reset` or after the stores were closed. */
   openStores(): Promise<readonly Store[]>;
+  /** For tests that each create a database. From now on the first of these that has tables is the main one, and only a few are watched. */
+  focusOn?(latestFirst: readonly string[]): void;
   /** Closes all connections, and leaves the databases and users as they were at the start. What was learned about TLS and names stays. */
   reset(): Promise<void>;
   /** Closes all connections, and drops what Lightcone has made on the user's server. If that rejects, the `Keeper` tries again. */

@@ -13,6 +13,8 @@ const MOST_FILES = 2;
 const MOST_WRITES = 200;
 
 export class Sources {
+  /** Frames of the scripts in this folder are left out. */
+  readonly folder: string;
   readonly #script: string;
   readonly #marker: string;
   readonly #log: string;
@@ -25,6 +27,7 @@ export class Sources {
   constructor(parent: string) {
     mkdirSync(join(parent, 'sources', 'switch'), { recursive: true });
     const folder = realpathSync(join(parent, 'sources'));
+    this.folder = folder;
     this.#script = join(folder, 'preload.cjs');
     this.#marker = join(folder, 'switch', 'on');
     this.#log = join(folder, 'writes.jsonl');

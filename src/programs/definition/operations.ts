@@ -192,7 +192,9 @@ export function checkedOperations(
   for (const [field, ms, least] of [['settleMs', settleMs, 0] as const, ['timeoutMs', timeoutMs, 1] as const])
     if (typeof ms !== 'number' || !(ms >= least && ms <= LONGEST_MS))
       refuseDefinition(source, `\`${field}\` must be ${least} to ${LONGEST_MS}, not ${JSON.stringify(ms)}`);
-  const atLeastOnce = checkedAtLeastOnce(given.atLeastOnce, Object.keys(operations), source);
+  // The names of the tests' requests are checked when the tests have run.
+  const ofTests = recording?.tests === undefined ? [] : [given.atLeastOnce ?? []].flat().map(String);
+  const atLeastOnce = checkedAtLeastOnce(given.atLeastOnce, [...Object.keys(operations), ...ofTests], source);
   return {
     ...(given as unknown as CheckedOperations),
     ...service,

@@ -77,6 +77,7 @@ function reportJson(check: FinishedCheck): object {
   const findings = judged.findings.map((finding) => ({
     ...describedJson(finding, 'comparison', null),
     repeats: finding.repeats,
+    in_test_process: finding.isInTestProcess,
     timeline: finding.timeline.map(({ instance, operation, text, source, isHit }) => ({ instance, operation, text, source, hit: isHit })),
     rerun: rerunOf(check, finding),
   }));

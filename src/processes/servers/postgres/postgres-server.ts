@@ -19,6 +19,7 @@ import { openUsersCluster } from './users-cluster.ts';
 const BAD_ROLE = '28000';
 const CONNECTION_FAILURE = '08006';
 const HAS_TABLES = `SELECT FROM pg_class WHERE oid >= 16384 AND relkind IN ('r', 'p', 'S') AND relpersistence <> 't' LIMIT 1`;
+const MOST_IN_FOCUS = 4;
 
 interface Route {
   readonly credentials: Credentials;
@@ -40,6 +41,7 @@ class PostgresServer implements DatabaseServer {
   readonly #storeSessions = new Set<Client>();
   /** Since the reset. A later opening must not bring back a database that the project has dropped. */
   #hasOpenedStores = false;
+  #focus: readonly string[] = [];
   #routing: Promise<unknown> = Promise.resolve();
   /** Null unless the stores are open. While they are not, the project may create and drop databases and roles. */
   #databaseOfServices: string | null = null;
@@ -81,7 +83,7 @@ class PostgresServer implements DatabaseServer {
       }
       client.write(greeting);
       const adapted = this.#cluster.adapt?.(client, database, (name) => this.#names.withoutAlias(name)) ?? client;
-      return { client: adapted, server, login: opening.bytes };
+      return { client: adapted, server, login: opening.bytes, database };
     } catch (error) {
       client.end(fatal(CONNECTION_FAILURE, `Lightcone cannot log in to ${this.label}: ${(error as Error).message}`)).resume();
       return null;
@@ -113,8 +115,19 @@ class PostgresServer implements DatabaseServer {
     ];
   }
 
+  focusOn(latestFirst: readonly string[]): void {
+    this.#focus = latestFirst;
+  }
+
+  async #chooseDatabases(): Promise<{ readonly main: string; readonly watched: readonly string[] }> {
+    const all = await this.#cluster.listDatabases();
+    const focus = this.#focus.filter((name) => all.includes(name)).slice(0, MOST_IN_FOCUS);
+    for (const main of focus) if (await this.#hasTables(main)) return { main, watched: all.length > MOST_IN_FOCUS ? focus : all };
+    return { main: await this.#findDatabaseOfServices(), watched: all };
+  }
+
   async #openDatabases(): Promise<readonly MovableStore[]> {
-    const main = await this.#findDatabaseOfServices();
+    const { main, watched } = await this.#chooseDatabases();
     this.#databaseOfServices = main;
     const connect = async (name: string, onEnd: () => void): Promise<SqlSession> => {
       const client = await connectSession(this.#configOf(this.#cluster.administrator, this.#cluster.realName(name)), onEnd);
@@ -122,7 +135,7 @@ class PostgresServer implements DatabaseServer {
       return (text, values) => rowsOf(client, text, values);
     };
     const stores: MovableStore[] = [];
-    for (const name of await this.#cluster.listDatabases()) {
+    for (const name of watched) {
       // Each store costs time in every experiment.
       const isForAdministration = name === USUAL_DATABASE && name !== main && !(await this.#hasTables(name));
       if (!isForAdministration) stores.push(await openPostgresStore(connect, name, name === main));

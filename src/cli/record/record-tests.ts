@@ -1,0 +1,80 @@
+/** Records the requests that the project's own tests send within their processes, and saves the command for `check`. */
+import { dirname, relative } from 'node:path';
+import { LightconeError, parseJson } from '../../core/index.ts';
+import { readText } from '../../optional-files/index.ts';
+import { describeTest, observeTests } from '../../processes/index.ts';
+import { oneLine } from '../check/program/report.ts';
+import { usageError } from '../shell/arguments.ts';
+import { counted, wrapped } from '../shell/report.ts';
+import { describeNextCheck, type RecordJob, saveRecording } from './job.ts';
+
+const TEST_RUNNER = /\b(jest|vitest|mocha|ava)\b|\s--test(\s|$)/;
+const BROWSER = /\b(playwright|cypress)\b/;
+
+type Scripts = { readonly [name: string]: unknown };
+
+const readScripts = (): Scripts => Object(Object(parseJson(readText('package.json') ?? '')).scripts);
+
+/** Whether the command, or a script of package.json that it leads to, starts a test runner. It decides only what is tried first. */
+export function startsTestRunner(command: string, scripts = readScripts()): boolean {
+  const lines = new Set([command]);
+  for (const line of lines)
+    for (const word of /\b(p?npm|yarn|run)\b/.test(line) ? line.split(/\s+/) : [])
+      if (Object.hasOwn(scripts, word)) lines.add(String(scripts[word]));
+  const text = [...lines].join('\n');
+  return TEST_RUNNER.test(text) && !BROWSER.test(text);
+}
+
+/** Resolves with the exit code. Rejects with LC_USAGE if nothing was recorded. */
+export async function recordTests(job: RecordJob): Promise<number> {
+  const { program, path, takenNames, args, io, redact } = job;
+  const clean = (text: string): string => oneLine(redact(text));
+  const print = (text: string): void => io.out(wrapped(clean(text), '', io.reportWidth));
+  io.out('Running the command as tests, with one worker and temporary databases.');
+  const { selection, notTested, failure } = await observeTests(program, takenNames, {
+    isFenced: !args.has('no-fence'),
+    signal: io.interruption,
+    onStep: (text) => io.progress(oneLine(text)),
+    onOperation({ name, pattern, test, entry: { request, response, effects } }) {
+      const places = [...new Set(effects.map(({ place }) => place))].join(', ');
+      io.out(clean(`  ${name}  ${request.method} ${pattern}  ${response.status}, changed ${places}`));
+      io.out(clean(`      ${describeTest(test)}`));
+    },
+  });
+  const { operations, requestCount, writingCount } = selection;
+  const shown = relative('.', path);
+  if (job.earlier !== null)
+    throw usageError(
+      `${shown} has requests of a browser or client, to which tests cannot be added: replace it with --fresh, or record for a copy of the definition`,
+    );
+  saveRecording(job, {
+    entries: operations.map(({ name, entry }) => ({ ...entry, name })),
+    notTested,
+    tests: { command: args.text('run') as string, cwd: relative(dirname(path), '.') || '.' },
+  });
+  io.out('');
+  if (failure !== '') io.err(redact(`The test command has failed.${failure}`).split('\n').map(oneLine).join('\n'));
+  for (const line of notTested) print(`Not tested: ${line}.`);
+  print(`Of ${counted(requestCount, 'request')}, ${writingCount} succeeded and changed data.`);
+  print(`Saved ${counted(operations.length, 'operation')} in ${shown}: ${operations.map(({ name }) => name).join(', ')}.`);
+  io.out(describeNextCheck(job));
+  return 0;
+}
+
+/** Tests that serve no request themselves may be clients of BASE_URL. `recordAsClient` resolves with null if they are not. */
+export async function recordTestsOrClient(job: RecordJob, recordAsClient: () => Promise<number | null>): Promise<number> {
+  if (!startsTestRunner(job.args.text('run') ?? '')) return (await recordAsClient()) ?? recordTests(job);
+  try {
+    return await recordTests(job);
+  } catch (error) {
+    if (!(error instanceof LightconeError) || error.data.requests !== 0) throw error;
+    job.io.out('The tests served no request in their own process, so they are tried as a client of the started service.');
+    const exit = await recordAsClient().catch((other: unknown) => {
+      if (!(other instanceof LightconeError) || job.io.signal.aborted) throw other;
+      job.io.err(oneLine(job.redact(other.message.split('\n', 1).join())));
+      return null;
+    });
+    if (exit === null) throw error;
+    return exit;
+  }
+}

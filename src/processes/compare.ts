@@ -1,0 +1,73 @@
+/** Runs the serial comparison in a session, and adds what only real processes know to its result. */
+import { Comparison, type ComparisonFinding, intersects } from '../comparison/index.ts';
+import type { Experiment, Outcome, RecordedOperations } from '../experiments/index.ts';
+import { Limits, type ObservedRunner } from './limits.ts';
+import type { RealFinding, RealResult, SearchOptions, TimelineStep } from './results.ts';
+import type { Session } from './run/session.ts';
+
+export interface ComparedRunner extends ObservedRunner {
+  onOutcome(experiment: Experiment, outcome: Outcome): void;
+  linger(): Promise<void>;
+}
+
+function timelineOf(
+  { deployment: { tap, everyInstance } }: Session,
+  { outcome, damaged = '' }: ComparisonFinding['evidence'],
+): readonly TimelineStep[] {
+  const hit = outcome?.hit?.step;
+  return (outcome?.steps ?? [])
+    .filter((step) => !tap.routine.hasStep(step))
+    .map(({ node, operation, isBackground, text, source, signature, occurrence, reads, writes }) => ({
+      instance: everyInstance[node - 1]?.name ?? '',
+      operation: isBackground ? null : (operation ?? null),
+      text,
+      source: source ?? null,
+      isHit: signature === hit?.signature && occurrence === hit.occurrence,
+      relevance: Number(writes.length > 0) + Number(intersects([damaged], [...reads, ...writes])),
+    }));
+}
+
+export async function compare(
+  session: Session,
+  runner: ComparedRunner,
+  recorded: RecordedOperations | undefined,
+  options: SearchOptions,
+): Promise<RealResult> {
+  const { program, deployment } = session;
+  const limits = new Limits(session, runner);
+  runner.onOutcome = limits.observe.bind(limits);
+  const withRun = ({ evidence, ...finding }: ComparisonFinding): RealFinding => ({
+    ...finding,
+    repeats: evidence.repeats ?? { seen: 1, tried: 1 },
+    timeline: timelineOf(session, evidence),
+  });
+  const resultNow = (): RealResult => {
+    const { result } = comparison;
+    return {
+      ...result,
+      findings: result.findings.map(withRun),
+      gaps: [...result.gaps, ...limits.gaps],
+      notTested: [...result.notTested, ...limits.notTested],
+      servers: [...deployment.servers.values()].map(({ label }) => label),
+    };
+  };
+  // A `check` is not run here, so it cannot make up for operations without effects.
+  const compared = {
+    ...program,
+    recorded,
+    check: undefined,
+    compare: true,
+    comparesRedelivery: program.atLeastOnce.length > 0,
+  };
+  const comparison: Comparison = new Comparison(compared, runner, {
+    ...options,
+    onFinding: (finding) => options.onFinding?.(withRun(finding), resultNow()),
+  });
+  try {
+    await runner.run(comparison.run(), () => options.onProgress?.(comparison.coverage) !== false);
+    await runner.linger();
+  } catch (error) {
+    if (options.signal?.aborted !== true) throw error;
+  }
+  return resultNow();
+}

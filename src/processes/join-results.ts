@@ -1,0 +1,31 @@
+/** Makes one result of two searches of a program, which have compared different operations. */
+import type { RealResult } from './results.ts';
+
+type Progress = RealResult['coverage']['pairs'];
+
+const NONE: Progress = { done: 0, total: 0 };
+
+const add = (a = NONE, b = NONE): Progress => ({ done: a.done + b.done, total: a.total + b.total });
+
+export function joinResults(first: RealResult, second: RealResult): RealResult {
+  const [a, b] = [first.coverage, second.coverage];
+  const union = (field: 'left' | 'gaps' | 'notTested' | 'notes'): readonly string[] => [...new Set([...first[field], ...second[field]])];
+  return {
+    findings: [...first.findings, ...second.findings],
+    review: [...(first.review ?? []), ...(second.review ?? [])],
+    coverage: {
+      operations: add(a.operations, b.operations),
+      pairs: add(a.pairs, b.pairs),
+      skippedPairs: a.skippedPairs + b.skippedPairs,
+      triples: add(a.triples, b.triples),
+      retries: add(a.retries, b.retries),
+      ...((a.redeliveries ?? b.redeliveries) && { redeliveries: add(a.redeliveries, b.redeliveries) }),
+      experiments: a.experiments + b.experiments,
+    },
+    left: union('left'),
+    gaps: union('gaps'),
+    notTested: [...union('notTested'), "pairs of a test's request and an operation of the definition"],
+    notes: union('notes'),
+    servers: first.servers,
+  };
+}

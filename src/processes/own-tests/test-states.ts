@@ -1,0 +1,140 @@
+/**
+ * Moves the program to the state before a request of its tests.
+ *
+ * 1. The tests run up to the request, and are paused. The rows that they have prepared are then in the databases.
+ * 2. The services start with the tests' environment, the contents are opened, and the request is tried.
+ * 3. Unless it works as in the test, the services are suspended, and the test's process becomes the only front.
+ * 4. After the experiments the rows are put back, the contents are closed, and the test goes on.
+ */
+import { LightconeError } from '../../core/index.ts';
+import { type ExperimentReply, type ExperimentRequest, LostStart } from '../../experiments/index.ts';
+import { PausedTest } from './paused-test.ts';
+import type { TestOperation } from './selection.ts';
+import type { StartedService } from './started-service.ts';
+import type { TestCursor } from './test-cursor.ts';
+import type { TestSession } from './test-session.ts';
+
+/** Where an operation was raced. */
+export interface Placement {
+  readonly operation: TestOperation;
+  /** Why the test's process was used, as a clause. Null on the started service. */
+  readonly whyInProcess: string | null;
+  readonly hasEffect: boolean;
+}
+
+export class TestStates {
+  readonly placements = new Map<string, Placement>();
+  current: PausedTest | null = null;
+  readonly #session: TestSession;
+  readonly #cursor: TestCursor;
+  readonly #service: StartedService;
+  readonly #lost = new Map<TestOperation, LostStart>();
+
+  constructor(session: TestSession, cursor: TestCursor, service: StartedService) {
+    this.#session = session;
+    this.#cursor = cursor;
+    this.#service = service;
+  }
+
+  /** Throws a LostStart. */
+  async reply(operation: TestOperation, request: ExperimentRequest): Promise<ExperimentReply> {
+    if (this.#lost.has(operation)) throw this.#lost.get(operation);
+    try {
+      if (this.current?.operation !== operation) {
+        await this.#leave();
+        this.current = await this.#enter(operation);
+      }
+      this.#cursor.checkPaused();
+      const reply = await this.current.reply(request);
+      this.#cursor.checkPaused();
+      return reply;
+    } catch (error) {
+      this.#session.signal.throwIfAborted();
+      // Such as a transaction of the test that keeps a table locked. Other tests may still work.
+      const lost =
+        error instanceof LightconeError && error.code === 'LC_USAGE' ? new LostStart(error.message.split('\n', 1).join()) : error;
+      if (!(lost instanceof LostStart)) throw error;
+      this.#lost.set(operation, lost);
+      await this.#abandon();
+      throw lost;
+    }
+  }
+
+  async #openContents(): Promise<void> {
+    const { deployment, client, waiting } = this.#session;
+    for (const server of deployment.servers.values()) server.focusOn?.([...client.databaseNames].reverse());
+    await waiting.rest();
+    // A suspended service may have ended because its statements timed out.
+    deployment.crashes.length = 0;
+    await this.#session.watchContents();
+  }
+
+  /** Resolves with null, or with why the request has to be raced in the test's process. */
+  async #tryOnService(paused: PausedTest): Promise<string | null> {
+    let problem = await paused.tryAlone();
+    if (problem !== null && this.#service.isStale) {
+      this.#service.isStale = false;
+      problem = await paused.tryAlone('fresh');
+    }
+    if (problem !== null) return `on the started service ${problem}`;
+    this.#service.noteSuccess();
+    return null;
+  }
+
+  #place(paused: PausedTest, whyInProcess: string | null): PausedTest {
+    const { operation, hasEffect } = paused;
+    this.placements.set(operation.name, { operation, whyInProcess, hasEffect });
+    return paused;
+  }
+
+  /** With `knownReason`, the services are left out. */
+  async #enter(operation: TestOperation, knownReason?: string): Promise<PausedTest> {
+    const [session, service] = [this.#session, this.#service];
+    const { deployment } = session;
+    const { variables, isFirstPause } = await this.#cursor.pauseBefore(operation);
+    const { startCount } = deployment;
+    const isServiceUp = knownReason === undefined && (await service.wake(variables));
+    let reason = knownReason ?? service.whyUnused ?? '';
+    await this.#openContents();
+    if (isServiceUp) {
+      const paused = new PausedTest(session, operation);
+      const problem = await this.#tryOnService(paused);
+      if (problem === null) return this.#place(paused, null);
+      reason = problem;
+    }
+    await service.suspend();
+    const isIntact = await session.restore();
+    deployment.isClientFront = true;
+    const paused = new PausedTest(session, operation);
+    const problem = isIntact ? await paused.tryAlone() : 'its data could not be put back';
+    if (problem === null) return this.#place(paused, reason);
+    if (knownReason !== undefined || (isFirstPause && deployment.startCount === startCount))
+      throw new LostStart(`when its test ran again, ${problem}`);
+    // The start of the service may have emptied the tables, or earlier experiments may have used up a rate limit.
+    await this.#abandon();
+    return this.#enter(operation, reason);
+  }
+
+  async #leave(): Promise<void> {
+    const session = this.#session;
+    if (this.current === null) return;
+    this.current = null;
+    session.deployment.isClientFront = false;
+    await this.#service.suspend();
+    try {
+      if (!(await session.restore())) return await this.#abandon();
+      await session.contents?.close();
+    } catch (error) {
+      if (!(error instanceof LightconeError)) throw error;
+      await this.#abandon();
+    }
+  }
+
+  /** The next state gets a new pass of the tests. */
+  async #abandon(): Promise<void> {
+    this.current = null;
+    this.#session.deployment.isClientFront = false;
+    await this.#cursor.stop();
+    await this.#service.stop();
+  }
+}
