@@ -7,13 +7,15 @@
 import { getOrCreate, groupBy } from '../../core/index.ts';
 import { flatten } from '../../route-words/index.ts';
 import type { FoundValue } from '../values/answer-values.ts';
-import { isIdPlace, looksGenerated, nounOf, type Place } from '../values/place.ts';
+import { isAddress, isIdPlace, looksGenerated, nounOf, type Place } from '../values/place.ts';
 
 export interface Source {
   /** The index of the entry. */
   readonly index: number;
   /** The index of a mail of that entry. Absent: its answer. */
   readonly mail?: number;
+  /** A starting state may leave the request out. Its values then have to come from a later answer. */
+  readonly mayBeOmitted: boolean;
 }
 
 export interface Origin extends Source, FoundValue {
@@ -40,7 +42,7 @@ const nameKeyOf = ({ name }: Place, value: string): string =>
 const distinctValuesOf = (found: readonly FoundValue[]): readonly string[] => [...new Set(found.map(({ value }) => value))];
 
 function nounKeysOf({ value, place }: FoundValue, routeNouns: readonly string[], kinds: readonly string[]): readonly string[] {
-  if (looksGenerated(value) || !(/^[1-9]\d*$/.test(value) || (/\d/.test(value) && isIdPlace(place)))) return [];
+  if (looksGenerated(value) || !(/^[1-9]\d*$/.test(value) || (/(?<!^v)\d/.test(value) && isIdPlace(place)))) return [];
   const noun = nounOf(place);
   return (noun === '' ? routeNouns : [noun]).flatMap((each) => kinds.map((kind) => `${kind} ${each} ${value}`));
 }
@@ -48,12 +50,17 @@ function nounKeysOf({ value, place }: FoundValue, routeNouns: readonly string[],
 function keysOfAnswer(found: FoundValue, { mail }: Source, routeNouns: readonly string[]): readonly string[] {
   const { value, place } = found;
   const isId = isIdPlace(place);
+  const isInBody = place.kind === 'field' && place.path.startsWith('body');
   const isCode = mail !== undefined && value.length >= SHORTEST_CODE && /^[A-Z\d-]+$/.test(value);
-  const isSlug = isId && place.kind === 'field' && value.length >= SHORTEST_SLUG;
+  const isSlug = isId && isInBody && value.length >= SHORTEST_SLUG;
   return [
-    ...(looksGenerated(value) || isCode || isSlug ? [`text ${value}`] : []),
-    ...(place.kind === 'hidden' || VERSION_FIELD.test(flatten(place.name)) ? [nameKeyOf(place, value)] : []),
-    ...(isId || (place.kind !== 'word' && nounOf(place) !== '') ? nounKeysOf(found, routeNouns, [isId ? 'id' : 'number']) : []),
+    ...((looksGenerated(value) && !isAddress(value)) || isCode || isSlug ? [`text ${value}`] : []),
+    ...((place.kind === 'hidden' && (/\d/.test(value) || looksGenerated(value))) || VERSION_FIELD.test(flatten(place.name))
+      ? [nameKeyOf(place, value)]
+      : []),
+    ...(isId || (place.kind !== 'word' && nounOf(place) !== '')
+      ? nounKeysOf(found, isInBody ? routeNouns : [], [isId ? 'id' : 'number'])
+      : []),
   ];
 }
 
@@ -95,7 +102,9 @@ export class OriginIndex {
     const known = [`text ${value}`, ...byNoun].map((key) => this.#appearances.get(key)).find((each) => each);
     if (!known) this.#appearances.set(`text ${value}`, null);
     const byName = this.#appearances.get(nameKeyOf(place, value))?.latest ?? [];
-    const [first = [], latest = []] = [known?.first, known?.latest].map((origins) => origins?.toSorted((a, b) => a.count - b.count));
+    const [first = [], latest = []] = [known?.first, known?.first[0]?.mayBeOmitted ? known.latest : []].map((origins) =>
+      origins?.toSorted((a, b) => a.count - b.count),
+    );
     // A page may have a form for each item of a list, so an id is safer to take from the answer that made it.
     return [...new Set(byName[0]?.count === 1 ? [...byName, ...first, ...latest] : [...first, ...byName, ...latest])];
   }

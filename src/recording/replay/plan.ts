@@ -1,11 +1,11 @@
 /** Decides which requests of a recording a replay has to send, and where each takes its values and cookies from. */
 import { percentDecode } from '../../core/index.ts';
 import { namedSegments, singular, splitWords } from '../../route-words/index.ts';
-import type { Entry } from '../entry.ts';
+import { contentTypeOf, type Entry } from '../entry.ts';
 import { procedureOf, routeOf } from '../names.ts';
 import { type Role, Roles } from '../roles.ts';
 import { valuesOfMail, valuesOfResponse } from '../values/answer-values.ts';
-import { lastNounOf, type Place, topPlace, type Visit } from '../values/place.ts';
+import { isAddress, lastNounOf, type Place, topPlace, type Visit } from '../values/place.ts';
 import { rewriteRequest } from '../values/request-values.ts';
 import { rewriteValue } from '../values/rewrite.ts';
 import { cookiesOf, jarAfter } from './cookies.ts';
@@ -63,14 +63,14 @@ function findOrigins(all: readonly PlannedRequest[]): void {
   for (const request of all) visitRequest(request, (value) => void sentValues.add(value));
   const known = new OriginIndex(sentValues);
   for (const request of all) {
-    const [{ index, entry }, nouns] = [request, routeNounsOf(request)];
+    const [{ index, entry, isOperation: mayBeOmitted }, nouns] = [request, routeNounsOf(request)];
     visitRequest(request, (value, place) => {
       const origins = known.find({ value, place }, nouns.sent);
       if (origins.length > 0) request.origins.set(slotOf(value, place), origins);
-      return undefined;
+      return origins.length > 0 && !isAddress(value) ? value : undefined;
     });
-    known.addAnswer({ index }, valuesOfResponse(entry.response), nouns.answered);
-    for (const [mail, each] of entry.mail.entries()) known.addAnswer({ index, mail }, valuesOfMail(each), []);
+    known.addAnswer({ index, mayBeOmitted }, valuesOfResponse(entry.response), nouns.answered);
+    for (const [mail, each] of entry.mail.entries()) known.addAnswer({ index, mail, mayBeOmitted }, valuesOfMail(each), []);
   }
 }
 
@@ -88,7 +88,8 @@ function findChanging(all: readonly PlannedRequest[], roles: Roles): Set<Planned
     if (effects.some((effect) => !roles.isAmbient(effect) || effect.kind === 'insert' || effect.kind === 'delete')) return true;
     const isRepeated = polled.has(request.path + request.body);
     polled.add(request.path + request.body);
-    return !isRepeated && (effects.length > 0 || String(after) !== String([...sent]));
+    const isAsset = /^(image|font)\/|css/.test(contentTypeOf(response));
+    return !isRepeated && !isAsset && (effects.length > 0 || String(after) !== String([...sent]));
   };
   // Chrome's export has no cookies, so it does not show which request has started the session.
   const lacksCookies = all.every(({ entry }) => entry.effects === undefined && cookiesOf(entry.request).size === 0);

@@ -125,7 +125,10 @@ export class Replay {
   /** After a logout that is left out, the client goes on as a new visitor, and the login stays valid. */
   #omit(planned: PlannedRequest, sent: Jar): void {
     this.#omitted.add(planned.name);
-    this.#jars.set(planned, planned.isLogout ? new Map([...sent].filter(([name]) => isCsrfName(name))) : sent);
+    this.#jars.set(
+      planned,
+      planned.isLogout ? new Map([...sent].filter(([name, value]) => isCsrfName(name) || !looksGenerated(percentDecode(value)))) : sent,
+    );
   }
 
   async #replay(planned: PlannedRequest, sent: Jar, context: ReplayContext): Promise<void> {
@@ -136,7 +139,14 @@ export class Replay {
     }));
     this.#jars.set(planned, response === null ? sent : jarAfter(sent, response, Date.now()));
     const origins = [...planned.provides].filter(({ mail }) => mail === undefined);
-    if (response !== null && origins.length > 0) this.#take(origins, valuesOfResponse(response));
+    if (response !== null && origins.length > 0)
+      this.#take(
+        origins,
+        valuesOfResponse(
+          response,
+          origins.map(({ place }) => place),
+        ),
+      );
     if (isReading && !isOperation) return;
     if (refusal !== null && !isRefused && this.#omitted.size === 0)
       this.failures.set(name, `${name} (${describeRequest(entry.request)}) no longer replays: it got ${refusal.reason}`);

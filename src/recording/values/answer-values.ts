@@ -13,6 +13,7 @@ export interface FoundValue {
 const PLAIN_HEADER =
   /^(content-(?!location)|access-control|cross-origin|x-ratelimit)|^(date|server|vary|expires|cache-control|connection|keep-alive)$/;
 const PLAIN_ATTRIBUTE = /^(class|style|type|rel|role|d|points|viewbox|width|height|method|aria-.*)$/;
+const FIELD_ATTRIBUTE = /^(name|value|content)$/;
 const URL_ATTRIBUTE = /^(href|src|action|formaction)$/;
 const JSON_WEB_TOKEN = /^eyJ[\w-]+\.(eyJ[\w-]+)\.[\w-]*$/;
 /** How a script of Next.js refers to a server action: by an id, which each build changes, and by its name. */
@@ -25,15 +26,16 @@ export const serverActionsIn = (script: string): readonly (readonly [id: string,
 
 type Attributes = { readonly [name: string]: string };
 
-function visitPage(html: string, visit: Visit): void {
+function visitPage(html: string, visit: Visit, isWanted: (part: string) => boolean): void {
   let [form, select, tag, text] = [topPlace('form'), '', '', ''];
   let item: Place['item'];
   const flushText = (): void => {
     if (item !== undefined && item.label.length < LONGEST_LABEL) item.label += text.trim();
-    if (tag !== 'style') rewriteValue(text.trim(), { ...topPlace(`text ${tag}`), kind: 'word' }, visit);
+    if (tag !== 'style' && isWanted('text')) rewriteValue(text.trim(), { ...topPlace(`text ${tag}`), kind: 'word' }, visit);
     text = '';
   };
   const visitAttribute = (attribute: string, value: string, { name = '', id = '', type }: Attributes): unknown => {
+    if (!isWanted(FIELD_ATTRIBUTE.test(attribute) ? 'form' : tag)) return;
     const place: Place = { ...topPlace(`${tag} ${attribute}`), name: attribute.replace(/^data-/, ''), item };
     if (URL_ATTRIBUTE.test(attribute)) return rewriteUrl(value, place, visit);
     if (attribute === 'name') return rewriteName(value, form, visit);
@@ -77,7 +79,8 @@ function collect(walk: (visit: Visit) => void): readonly FoundValue[] {
   return found;
 }
 
-export const valuesOfResponse = (response: ResponseMessage): readonly FoundValue[] =>
+/** With `places`, the parts of a page that hold none of them are passed over. */
+export const valuesOfResponse = (response: ResponseMessage, places?: readonly Place[]): readonly FoundValue[] =>
   collect((visit) => {
     for (const [name, value] of response.headers) {
       const [, cookie, content = ''] = (name === 'set-cookie' && /^([^=]*)=([^;]*)/.exec(value)) || [];
@@ -88,7 +91,8 @@ export const valuesOfResponse = (response: ResponseMessage): readonly FoundValue
     const actions = type.includes('javascript') ? serverActionsIn(body) : [];
     for (const [id, name] of actions) visit(id, { ...topPlace(`action ${name}`), name });
     if (actions.length > 0 || (isBinary && !type.startsWith('text/'))) return;
-    if (/html|xml/.test(type) && !/^\s*[[{]/.test(body)) visitPage(body, visit);
+    const parts = places && new Set(places.map(({ path }) => path.split(/[ .]/, 1)[0]));
+    if (/html|xml/.test(type) && !/^\s*[[{]/.test(body)) visitPage(body, visit, (part) => parts?.has(part) ?? true);
     else rewriteValue(body.trim(), topPlace('body'), visit);
   });
 

@@ -35,6 +35,9 @@ export function looksGenerated(text: string): boolean {
   return isMixed || words.some(({ length }) => length > LONGEST_WORD);
 }
 
+/** An address is no value, but has values in it. */
+export const isAddress = (text: string): boolean => /^https?:\/\/|^\/[a-z][a-z_.-]+([/?]|$)/.test(text);
+
 export const isVariable = (segment: string): boolean => /^\d+($|[-.])/.test(segment) || looksGenerated(segment);
 
 export function fieldAt(parent: Place, key: string): Place {

@@ -13,6 +13,9 @@ const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*|[{}[\],:]/g;
 const JSON_NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?$/;
 /** What stands between quotes, brackets and spaces in a script or a sentence. PHP escapes its slashes. */
 const CHUNK = /[\w$/+%-][^\s"'`<>,;(){}[\]\\]*(?:\\\/[^\s"'`<>,;(){}[\]\\]*)*/g;
+/** A word, a number or a time. */
+const INDIVISIBLE = /^[\w.+-]*$|^\d{4}-\d\d-\d\d[T ][\d:.Z+-]+$/;
+const PLAIN_WORD = /^[A-Za-z][a-z_-]{0,14}$/;
 const PART = /[^:=|&#/?]+/g;
 
 const encode = (value: string): string => encodeURIComponent(Buffer.from(value).toString());
@@ -82,9 +85,13 @@ function rewriteJson(text: string, top: Place, visit: Visit): string {
 function rewriteWords(text: string, pattern: RegExp, parent: Place, rewrite: (word: string, place: Place) => string): string {
   let name = '';
   return text.replace(pattern, (raw) => {
+    if (PLAIN_WORD.test(raw)) {
+      name = raw;
+      return raw;
+    }
     const stem = raw.replace(/[.:!?]{1,3}$/, '');
     const word = stem.replaceAll('\\/', '/');
-    const place: Place = { ...parent, path: `${parent.path} ${name}`, name, owner: '', kind: 'word' };
+    const place: Place = { path: `${parent.path} ${name}`, name, owner: '', item: parent.item, kind: 'word' };
     if (!isVariable(word)) name = word.slice(-40);
     const replacement = rewrite(word, place);
     return replacement === word ? raw : replacement + raw.slice(stem.length);
@@ -93,7 +100,7 @@ function rewriteWords(text: string, pattern: RegExp, parent: Place, rewrite: (wo
 
 /** Visits the parts of a text, but not the whole. */
 export function rewriteText(text: string, place: Place, visit: Visit): string {
-  if (place.path.length > LONGEST_PATH || /^[\w.+-]*$/.test(text)) return text;
+  if (place.path.length > LONGEST_PATH || INDIVISIBLE.test(text)) return text;
   if (/^\s*[[{"]/.test(text) && parseJson(text) !== undefined) return rewriteJson(text, { ...place, path: `${place.path}:` }, visit);
   if (/^(https?:\/\/|\/|[\w./-]*\?)\S*$/.test(text)) return rewriteUrl(text, place, visit);
   if (/^[\w%.[\]-]+=[^\s="][^\s"]*$/.test(text)) return rewriteForm(text, place, visit);
