@@ -1,6 +1,7 @@
 /** Chooses the operations among the requests of the tests: the first that writes on each route, and a few that write something else. */
 import { getOrCreate } from '../../core/index.ts';
 import { type Effect, type Entry, isReading, nameOfRequest, Roles, refusalOf } from '../../recording/index.ts';
+import { camelCase, singular, splitWords } from '../../route-words/index.ts';
 import { listed } from '../limits.ts';
 import type { TestName } from './messages.ts';
 import { keyOfTest } from './request-queue.ts';
@@ -40,6 +41,16 @@ interface Route {
 }
 
 const writes = ({ entry }: SeenRequest, effect: Effect): boolean => entry.effects.map(keyOfEffect).includes(keyOfEffect(effect));
+
+/** A further operation of a route is named after its new table, since a number would shift the names of other routes. */
+function proposeName({ request, effects = [] }: Entry, firstName: string | undefined, table = ''): string | undefined {
+  if (firstName !== undefined) return camelCase([...splitWords(firstName), 'with', ...splitWords(table).map(singular)]);
+  const name = nameOfRequest(request);
+  // The parameter of such a route names the parent of the new row.
+  const creates =
+    request.method === 'POST' && effects.some(({ kind, place }) => kind === 'insert' && name === camelCase(['update', singular(place)]));
+  return creates ? name.replace('update', 'create') : undefined;
+}
 
 export class Selection {
   requestCount = 0;
@@ -84,9 +95,12 @@ export class Selection {
     );
     if (omission !== null) return void route.omissions.add(omission);
     const { operations } = route;
-    const writesMore = entry.effects.some((effect) => !operations.some((each) => writes(each, effect)));
+    // Mail and outside calls are often late work of an earlier request.
+    const further = entry.effects.find((effect) => effect.kind !== 'call' && !operations.some((each) => writes(each, effect)));
+    const writesMore = operations.length === 0 || further !== undefined;
     let added: TestOperation | undefined;
     if (writesMore && operations.length < MOST_FOR_ROUTE) {
+      general.name = proposeName(general, operations[0]?.name, further?.place);
       added = { ...seen, name: this.#roles.add(general).name, partners: this.#partnersIn(test) };
       operations.push(added);
       this.#candidates.set(added, general);

@@ -29,6 +29,8 @@ export class TestStates {
   readonly #cursor: TestCursor;
   readonly #service: StartedService;
   readonly #lost = new Map<TestOperation, LostStart>();
+  /** The experiment without operations. It has to see the polls of the services, even if the first request does not work on them. */
+  #idle: { readonly request: ExperimentRequest; reply?: ExperimentReply } | null = null;
 
   constructor(session: TestSession, cursor: TestCursor, service: StartedService) {
     this.#session = session;
@@ -42,7 +44,9 @@ export class TestStates {
     try {
       if (this.current?.operation !== operation) {
         await this.#leave();
+        this.#idle = request.experiment.start === undefined ? { request } : null;
         this.current = await this.#enter(operation);
+        if (this.#idle?.reply !== undefined) return this.#idle.reply;
       }
       this.#cursor.checkPaused();
       const reply = await this.current.reply(request);
@@ -71,6 +75,7 @@ export class TestStates {
 
   /** Resolves with null, or with why the request has to be raced in the test's process. */
   async #tryOnService(paused: PausedTest): Promise<string | null> {
+    if (this.#idle !== null) this.#idle.reply = await paused.reply(this.#idle.request);
     let problem = await paused.tryAlone();
     if (problem !== null && this.#service.isStale) {
       this.#service.isStale = false;
@@ -98,7 +103,9 @@ export class TestStates {
     await this.#openContents();
     if (isServiceUp) {
       const paused = new PausedTest(session, operation);
-      const problem = await this.#tryOnService(paused);
+      const problem = await this.#tryOnService(paused).catch((error) =>
+        error instanceof LostStart ? error.message : Promise.reject(error),
+      );
       if (problem === null) return this.#place(paused, null);
       reason = problem;
     }

@@ -126,6 +126,8 @@ export class Deployment {
   async #openInstances(folder: string): Promise<void> {
     const { program, isFenced } = this.#parts;
     const onCrash = ({ service }: Instance, error: string): void => {
+      // The services take no part in those experiments.
+      if (this.isClientFront) return;
       const { allowUncaught = false } = program;
       if (!(typeof allowUncaught === 'boolean' ? allowUncaught : error.search(allowUncaught) >= 0)) this.crashes.push({ service, error });
     };
