@@ -165,6 +165,11 @@ describe('the secrets of a foreign HAR', () => {
     ]);
   });
 
+  it('do not include the name of a field that a page announces, as Rails does', () => {
+    const page = entry('GET /', undefined, '<meta name="csrf-param" content="authenticity_token">');
+    expect(bodiesOf(copyOf([page, entry('POST /notes', 'authenticity_token=')])).at(-1)).toBe('authenticity_token=');
+  });
+
   it('cost the same number of look-ups, however many there are', () => {
     const countLookUps = (length: number): number => {
       const replacer = new Replacer(
@@ -212,6 +217,20 @@ describe('the answers of a foreign HAR', () => {
     const copy = copyOf([entry('POST /enter', {}, { badge: tokenOf(id) }), entry(`PUT /users/${id}`, {})]);
     expect(leftOf([id, tokenOf(id).slice(-25)], copy)).toEqual([]);
     expect(takenFrom(copy, JSON.stringify({ badge: tokenOf('fresh-1') }))).toEqual(['fresh-1']);
+  });
+
+  it('include an asset that renews the session', () => {
+    const copy = copyOf([
+      entry('GET /avatar.png', undefined, '', {}, { 'Set-Cookie': 'sid=k2j4h5g6' }),
+      entry('POST /notes', {}, {}, { Cookie: 'sid=k2j4h5g6' }),
+    ]);
+    expect(planReplay(copy.entries).requests.at(-1)?.cookieSources.get('sid')?.index).toBe(0);
+  });
+
+  it('have the stand-in of a short login name as the label of its link', () => {
+    const page = entry('GET /', undefined, '<a href="/users/5">bob</a>');
+    const copy = copyOf([entry('POST /register', 'login=bob&password=secret-1'), page, entry('DELETE /users/5')]);
+    expect(copy.entries[1]?.response.body).toBe('<a href="/users/5">standin1x</a>');
   });
 
   it('set the cookies that later requests send, also those from before the recording and from joined headers', () => {

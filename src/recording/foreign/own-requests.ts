@@ -28,8 +28,10 @@ const siteOf = (origin: string): string => (isLocal(origin) ? 'localhost' : new 
 
 function isCall({ request: { method, origin, path }, response }: Entry): boolean {
   if (!URL.canParse(origin) || /^(OPTIONS|HEAD|CONNECT)$/.test(method) || response.status < 200 || INFRASTRUCTURE.test(path)) return false;
-  const isAsset = ASSET.test(pathnameOf(path)) || /^(image|font|audio|video)\/|css|javascript|event-stream/.test(contentTypeOf(response));
-  return method !== 'GET' || !isAsset || serverActionsIn(response.body).length > 0;
+  const isAsset = ASSET.test(pathnameOf(path)) || /^(image|font|audio|video)\/|css/.test(contentTypeOf(response));
+  // A stream of events does not end.
+  if (method === 'GET' && contentTypeOf(response).includes('event-stream')) return false;
+  return method !== 'GET' || !isAsset || headerOf(response, 'set-cookie') !== undefined || serverActionsIn(response.body).length > 0;
 }
 
 /** The origin with most routes, on the site of the recorded page if that has any write. Writes and JSON answers count more. */

@@ -42,6 +42,7 @@ export const isLoginName = ({ value, place }: FoundValue): boolean =>
   place.kind === 'field' &&
   /^(body|basic)/.test(place.path) &&
   LOGIN_NAME.test(wordsOf(place.name)) &&
+  !/nonce|token/i.test(place.name) &&
   !/\s|^(log|sign)in$/i.test(value) &&
   !PLAIN.test(value);
 
@@ -51,7 +52,7 @@ export function isNamedSecret({ value, place: { name, owner, path, kind, item } 
   // In a pair such as { name: 'api_key', value }, the first field names the second.
   const fullName = name === 'value' ? `${owner} ${item?.label ?? ''}` : name;
   const words = wordsOf(fullName);
-  if (CONSTANT.test(words) || /expir/.test(words)) return false;
+  if (CONSTANT.test(words) || /expir|\b[cx]srf (token )?(param(eter)?|header|field|name)( name)?$/.test(words)) return false;
   if (CONFIDENTIAL.test(`${wordsOf(owner)} ${words}`) || isPasswordName(fullName)) return true;
   if (isSecretName(fullName) && SURELY_SECRET.test(words)) return !/tokens$/.test(words) || !/^\d+$/.test(value);
   if (value.length < SHORTEST_PART) return false;

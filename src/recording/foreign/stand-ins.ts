@@ -17,6 +17,8 @@ const PREFIX = /^\+[\d ()-]{4}(?=[\d ()-]+$)|^[a-z]{2,4}_(?=\w{16})|^c(?=[a-z\d]
 /** Public test values with valid checksums. */
 const [CARD, IBAN] = ['4242424242424242', 'DE89370400440532013000'];
 const MOST_DRAWS = 20;
+/** In a page as `answers.ts` writes it. Text with entities is left to the `Replacer`. */
+const TEXT_OF_PAGE = /(?<=>)[^<&]+(?=<)|(?<= (?:value|content|href|action)=")[^"&]+(?=")/g;
 
 /** A route, a field or a role may have such a name too. */
 const isCommonWord = (text: string): boolean =>
@@ -119,7 +121,7 @@ export class StandIns {
     const visited = rewriteSent({ ...request, headers: request.headers.filter(([name]) => name !== 'cookie') }, this.#visit);
     const headers = [...visited.headers, ...request.headers.filter(([name]) => name === 'cookie')];
     const replaceAll = (texts: readonly string[]): string[] => texts.map((text) => this.#visit(text, topPlace('body')) ?? text);
-    const [body = ''] = /^[[{]/.test(response.body) ? replaceAll([response.body]) : [response.body];
+    const body = response.body.replace(response.body.startsWith('<') ? TEXT_OF_PAGE : /^.+/s, (text) => replaceAll([text]).join());
     const answered = response.headers.map(
       ([name, value]): Header => [name, /^(set-cookie|content-type)$/.test(name) ? value : replaceAll([value]).join()],
     );
