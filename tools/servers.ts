@@ -10,9 +10,9 @@ import { doctor, findBinary, type Requirement, systems } from '../src/systems/in
 import { condaBinary, installFromConda } from './conda.ts';
 import { isContinuous } from './continuous.ts';
 
-const browser: Requirement = { binary: 'chromium', package: 'chromium' };
+export const browser: Requirement = { binary: 'chromium', package: 'chromium' };
 /** For clocks that jump. */
-const clocks: Requirement = { binary: 'libfaketimeMT.so.1', paths: ['/usr/lib/*/faketime'], package: 'libfaketime' };
+export const clocks: Requirement = { binary: 'libfaketimeMT.so.1', paths: ['/usr/lib/*/faketime'], package: 'libfaketime' };
 /** Checks rules for Prometheus. */
 const promtool: Requirement = { binary: 'promtool', package: 'prometheus' };
 export const mariadbd: Requirement = { binary: 'mariadbd', paths: ['/usr/sbin'], package: 'mariadb-server-core' };

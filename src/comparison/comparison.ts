@@ -98,6 +98,8 @@ export class Comparison {
   readonly #pairLimits = new Map<string, Set<string>>();
   /** The kinds and labels of the units that were compared during the survey. */
   readonly #comparedEarly = new Set<string>();
+  /** The recorded operations that `only` does not need, and those that came after the finding which has ended the comparison. */
+  readonly #unsurveyed = { needless: 0, left: 0 };
   /** Null during the survey. */
   #units: readonly Unit[] | null = null;
   #skippedPairs = 0;
@@ -128,9 +130,9 @@ export class Comparison {
       done: this.#done[kind],
       total: this.#units?.filter((unit) => unit.kind === kind).length ?? this.#done[kind],
     });
-    const total = Object.keys(this.#program.operations).length;
+    const total = Object.keys(this.#program.operations).length - this.#unsurveyed.needless;
     return {
-      operations: { done: this.#units === null ? this.#survey.profiles.size : total, total },
+      operations: { done: this.#units === null ? this.#survey.profiles.size : total - this.#unsurveyed.left, total },
       pairs: progressOf('pairs'),
       skippedPairs: this.#skippedPairs,
       triples: progressOf('triples'),
@@ -229,12 +231,14 @@ export class Comparison {
         ?.split(':')[1]
         ?.split('+')
         .filter((name) => Object.hasOwn(this.#program.operations, name)) ?? [];
-    // A replay waits for the jobs of a request only as long as its survey has shown them to take.
-    const isNeeded = (operation: string): boolean => named.length === 0 || named.includes(operation) || this.#survey.hasPeriodicWork;
-    yield* this.survey({
-      wants: (operation) => !this.hasToStop && isNeeded(operation),
-      visit: (operation) => this.#compareEarly(operation, named),
-    });
+    const wants = (operation: string): boolean => {
+      // A replay waits for the jobs of a request only as long as its survey has shown them to take.
+      const isNeeded = named.length === 0 || named.includes(operation) || this.#survey.hasPeriodicWork;
+      if (!isNeeded) this.#unsurveyed.needless++;
+      else if (this.hasToStop) this.#unsurveyed.left++;
+      return isNeeded && !this.hasToStop;
+    };
+    yield* this.survey({ wants, visit: (operation) => this.#compareEarly(operation, named) });
     yield* this.#tryUnits();
   }
 
@@ -356,7 +360,11 @@ export class Comparison {
       hasSeveralInstances: this.#runner.hasSeveralInstances,
       addGap: (reason) => this.#gaps.add(reason),
       addLimit: (limit) => this.#limits.add(limit),
-      addPairLimit: (limit) => getOrCreate(this.#pairLimits, PAIR_LIMITS[limit], () => new Set()).add(state.label),
+      addPairLimit: (limit) => {
+        const isAskedFor = limit === 'no-state' && this.#request.only?.split(':')[1] === state.label;
+        if (isAskedFor) this.#gaps.add(`nothing was compared for ${state.label}${PAIR_LIMITS[limit]}`);
+        else getOrCreate(this.#pairLimits, PAIR_LIMITS[limit], () => new Set()).add(state.label);
+      },
       mayStall: this.#request.interruptions.includes('stall'),
       hasFinding: (...operations) => {
         const hasFinding = this.#racing.has(labelOf(operations));

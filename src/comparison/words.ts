@@ -25,7 +25,10 @@ function prefixInWords({ prefix, start }: Experiment): readonly string[] {
     length > 1 ? `${name} (${length} times)` : name,
   );
   const without = start === undefined || start.without.length === 0 ? '' : ` (without ${start.without.join(', ')})`;
-  const parts = [...(start === undefined ? [] : [`the recording up to ${start.before ?? 'its end'}${without}`]), ...counts];
+  const parts = [
+    ...(start === undefined ? [] : [`the recorded requests${start.before === null ? '' : ` before ${start.before}`}${without}`]),
+    ...counts,
+  ];
   return parts.length === 0 ? [] : [`First: ${parts.join(', ')}.`];
 }
 

@@ -140,6 +140,7 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
   'check ./examples/accounts/system.ts --time 5s --scenario careless': { ...breaks('accounts'), ci: false },
   'check ./examples/django/program.mjs': { code: 1, prints: /^FINDING 2 of 2 +race:settle\+settle:payments.example$/m, ci: false },
   'check ./examples/django/fixed.mjs': { code: 0, prints: line('PASS +no violation in the serial comparison'), ci: false },
+  'check ./examples/polls/program.mjs': { code: 1, prints: /^FINDING 1 of 1 +race:createVote\+createVote2:polls$/m, ci: false },
   'check ./examples/php/program.mjs': { code: 1, prints: /^FINDING 1 of 1 +race:enrol\+enrol:enrolments$/m, ci: false },
   'check ./examples/php/fixed.mjs': { code: 0, prints: line('PASS +no violation in the serial comparison'), ci: false },
   'check ./lightcone/program.mjs': { ...breaks('settings.mjs'), cwd: 'new-program', after: 'init program', ci: false },

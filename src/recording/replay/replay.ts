@@ -55,7 +55,7 @@ const wordsOfSubject = ({ subject }: RecordedMail): string =>
   subject.replace(/\S+/g, (word) => (/\d/.test(word) || looksGenerated(word) ? '' : word));
 
 export class Replay {
-  /** Why each request has not replayed, by its name. After a request that was left out, refusals are expected and not listed. */
+  /** Why each request has not replayed, by its name. After a request that was left out for a pair, refusals are expected and not listed. */
   failures = new Map<string, string>();
   readonly #plan: Plan;
   #values = new Map<Origin, string>();
@@ -103,7 +103,7 @@ export class Replay {
       this.#prepared.set(planned, prepared);
       if (planned.name === before) return;
       if (without.includes(planned.name)) this.#omit(planned, cookiesOf(prepared.request));
-      else await this.#replay(planned, cookiesOf(prepared.request), context);
+      else await this.#replay(planned, cookiesOf(prepared.request), context, before === null || this.#omitted.size === 0);
       this.#next++;
     }
   }
@@ -131,7 +131,7 @@ export class Replay {
     );
   }
 
-  async #replay(planned: PlannedRequest, sent: Jar, context: ReplayContext): Promise<void> {
+  async #replay(planned: PlannedRequest, sent: Jar, context: ReplayContext, mustSucceed: boolean): Promise<void> {
     const { name, entry, isReading, isOperation, isRefused } = planned;
     const { response, refusal } = await this.send(planned, context.url, TIMEOUT_MS).catch((error: Error) => ({
       response: null,
@@ -148,7 +148,7 @@ export class Replay {
         ),
       );
     if (isReading && !isOperation) return;
-    if (refusal !== null && !isRefused && this.#omitted.size === 0)
+    if (refusal !== null && !isRefused && mustSucceed)
       this.failures.set(name, `${name} (${describeRequest(entry.request)}) no longer replays: it got ${refusal.reason}`);
     await context.settle(name);
   }

@@ -273,7 +273,7 @@ export class Caller implements ClientView, GatedClient {
     this.answer = {
       id,
       ok: error === null,
-      status: error === null ? (seen.at(-1) ?? 200) : statusOfCode(error),
+      status: error === null ? (seen.at(-1) ?? (program.recording !== undefined && status > 0 ? status : 200)) : statusOfCode(error),
       body: this.#bodyOf(value),
       error,
       requests: this.#requests.map((each) => (typeof each === 'string' ? each : each.map(textOfCall).join().slice(0, LONGEST_REQUEST))),

@@ -370,6 +370,8 @@ export class Clients extends Invariants {
 
   override finished(): void {
     this.#judgeDeadlocks();
+    const [notReplayed] = Object.values(this.preparation.replayFailures ?? {});
+    if (notReplayed !== undefined) this.#unchecked = { reason: notReplayed };
     this.#run.mayHideViolation = this.#unchecked?.mayHideViolation === true;
     if (this.#violation !== null) throw this.#violation;
   }

@@ -1,0 +1,70 @@
+import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { afterAll, expect, it } from 'vitest';
+import { bodyOf } from './entry.ts';
+import { formatHar, MOST_BYTES, MOST_ENTRIES, readHar, writeHar } from './har.ts';
+import { fillEnvValues, hideEnvValues, unsetVariablesOf } from './placeholders.ts';
+import { answerOf, entryOf, requestOf } from './testing.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'lc-har-'));
+const path = join(folder, 'a.har');
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function read(content: string | Buffer) {
+  writeFileSync(path, content);
+  return readHar(path);
+}
+
+it('a recording with any bytes is read as it was written', () => {
+  const bodies = fc.oneof(fc.uint8Array(), fc.string({ unit: 'grapheme' })).map((content) => bodyOf(Buffer.from(content)));
+  const property = fc.property(bodies, bodies, fc.string(), (sent, answered, text) => {
+    const mail = [{ to: [text], subject: text, text, links: [text] }];
+    const entry = entryOf(
+      { ...requestOf('PUT /a?b=%20'), ...sent },
+      { ...answerOf('', 201, { 'set-cookie': ['a=1', 'b=2'] }), ...answered },
+      { mail, name: 'put' },
+    );
+    const recording = { entries: [entry], notTested: [text], client: 'abc' };
+    expect(read(formatHar(recording))).toEqual(recording);
+  });
+  fc.assert(property, { seed: 86, numRuns: 100 });
+});
+
+it('a file that Windows has saved is read', () => {
+  const recording = { entries: [entryOf(requestOf('POST /a', 'b=é'))], notTested: [] };
+  const text = `\ufeff${formatHar(recording).replaceAll('\n', '\r\n')}`;
+  expect([read(text), read(Buffer.from(text, 'utf16le'))]).toEqual([recording, recording]);
+});
+
+it.each([
+  ['{"log":{"entries":[{"password":"hunter2', /is not JSON, or is cut off: export or record it again$/],
+  ['[]', /has no `log.entries`/],
+  ['{"log":{"_lightcone":{"format":2},"entries":[]}}', /has format 2, and this release reads 1/],
+  ['{"log":{"_lightcone":{},"entries":[null]}}', /has no method or URL in entry 1/],
+])('%s is refused', (text, message) => {
+  expect(() => read(text)).toThrow(message);
+});
+
+it('a recording above a limit is refused, and does not replace the file', () => {
+  const entries = Array(MOST_ENTRIES + 1).fill(entryOf(requestOf('GET /')));
+  const text = JSON.stringify({ log: { entries: entries.map(() => 0) } });
+  expect(() => read(text)).toThrow('has 20001 requests, and the limit is 20000');
+  expect(() => writeHar(path, { entries, notTested: [] })).toThrow('would exceed the limit');
+  expect(readFileSync(path, 'utf8')).toBe(text);
+  truncateSync(path, MOST_BYTES + 1);
+  expect(() => readHar(path)).toThrow('has 201 MB, and the limit is 200 MB');
+});
+
+it('a value of an env file is saved in no encoding, and is replayed with its current value', () => {
+  const recordingWith = (key: string) => {
+    const headers = { 'x-key': key, authorization: `Basic ${btoa(`admin:${key}`)}` };
+    const request = requestOf(`POST /a?key=${encodeURIComponent(key)}`, String(new URLSearchParams({ key })), headers);
+    return { entries: [entryOf(request, answerOf({ key }))], notTested: [] };
+  };
+  const hidden = hideEnvValues(recordingWith('Zq7 "k/W9&x'), new Map([['KEY', 'Zq7 "k/W9&x']]), (text) => text);
+  expect(formatHar(hidden)).not.toMatch(new RegExp(`Zq7|${btoa('admin:Zq7')}`));
+  expect(fillEnvValues(hidden, () => 'a+b "c')).toEqual(recordingWith('a+b "c'));
+  expect(fillEnvValues(hidden, () => undefined).entries.flatMap(unsetVariablesOf)).toEqual(['KEY']);
+});

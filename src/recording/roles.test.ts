@@ -1,0 +1,96 @@
+import { describe, expect, it } from 'vitest';
+import type { Effect, Entry } from './entry.ts';
+import { nameOfRequest } from './names.ts';
+import { RecordedProgram } from './recorded-program.ts';
+import { refusalOf } from './refusals.ts';
+import { answerOf, entryOf, requestOf } from './testing.ts';
+
+const programOf = (entries: readonly Entry[], takenNames: readonly string[] = []) =>
+  new RecordedProgram({ entries, notTested: [] }, { takenNames, isSkipped: (name) => name === 'createLike' });
+const namesOf = (...given: Parameters<typeof programOf>) => programOf(...given).operations.map(({ name }) => name);
+
+describe('the name of a request', () => {
+  it.each([
+    ['createComment', 'POST /api/v1/posts/12/comments', {}],
+    ['cancelOrder', 'POST /orders/3f2b8c1e-1111-4222-8333-abcdefabcdef/cancel', {}],
+    ['updateProject', 'PATCH /projects/garden', {}],
+    ['deleteIssue', 'POST /issues/4', '_method=delete'],
+    ['addTag', 'POST /admin-ajax.php', 'action=add-tag'],
+    ['archive', 'POST /notes?/archive', ''],
+    ['addToCart', 'POST /graphql', { query: 'mutation AddToCart($id: ID!) { add(id: $id) { id } }' }],
+    ['likePost', 'POST /graphql', { query: 'mutation { liked: likePost(id: 1) }' }],
+    ['postCreate', 'POST /api/trpc/post.create?batch=1', { 0: { json: {} } }],
+    ['walletWithdraw', 'POST /rpc', { jsonrpc: '2.0', method: 'wallet.withdraw', id: 1 }],
+  ])('is %s for %s', (name, line, body) => {
+    expect(nameOfRequest(requestOf(line, body))).toBe(name);
+  });
+
+  it('is that of the server action in a script', () => {
+    const id = '40ab'.repeat(10);
+    const script = answerOf(`(0,r.createServerReference)("${id}",r.callServer,void 0,r.findSourceMapURL,"addTodo")`, 200, {
+      'content-type': 'application/javascript',
+    });
+    expect(namesOf([entryOf(requestOf('GET /page.js'), script), entryOf(requestOf('POST /', [], { 'next-action': id }))])).toEqual([
+      'addTodo',
+    ]);
+  });
+
+  it('gets a number if an earlier request or a written operation has it', () => {
+    expect(
+      namesOf(
+        [1, 2].map(() => entryOf(requestOf('POST /posts'))),
+        ['createPost'],
+      ),
+    ).toEqual(['createPost2', 'createPost3']);
+  });
+});
+
+describe('an answer with a status below 400', () => {
+  const post = requestOf('POST /orders');
+  const flight = (row: string) => answerOf(`0:{"a":"$@1","f":""}\n1:${row}\n`, 200, { 'content-type': 'text/x-component' });
+
+  it.each([
+    ['errors of GraphQL', answerOf({ data: null, errors: [{ message: 'no' }] }), 422],
+    ['errors in the payload of a mutation', answerOf({ data: { pay: { userErrors: [{ message: 'no' }] } } }), 422],
+    ['an error in a batch of tRPC', answerOf([{ result: { data: 1 } }, { error: { message: 'no' } }], 207), 422],
+    ['an error of JSON-RPC', answerOf({ jsonrpc: '2.0', id: 1, error: { code: 1 } }), 422],
+    ['success: false', answerOf({ success: false }), 422],
+    ['an error that a server action returns', flight('{"error":"no"}'), 422],
+    ['an error that a server action throws', flight('E{"digest":"1"}'), 422],
+    ['a redirect to the login', answerOf('', 302, { location: 'http://localhost/users/sign_in?next=/' }), 401],
+  ])('is a refusal with %s', (_, answer, status) => {
+    expect(refusalOf(post, answer)?.status).toBe(status);
+  });
+
+  it.each([
+    ['empty errors', answerOf({ error: null, errors: [], data: { ok: true } })],
+    ['a stored record that has failed', answerOf({ data: { id: 3, status: 'failed', error: 'declined' } })],
+    ['a redirect elsewhere', answerOf('', 303, { location: '/plugin' })],
+    ['the result of a server action', flight('{"error":"$undefined"}')],
+  ])('is a success with %s', (_, answer) => {
+    expect(refusalOf(post, answer)).toBeNull();
+  });
+
+  it('is a refusal if a form comes back that was recorded with a redirect', () => {
+    expect(refusalOf(post, answerOf('<title>New order</title>'), answerOf('', 302, { location: '/orders/1' }))?.reason).toBe(
+      'a page (New order) in the place of a redirect',
+    );
+  });
+});
+
+it('a request is an operation if it changed data that not every page changes, and all others are listed', () => {
+  const session: Effect = { kind: 'update', place: 'sessions' };
+  const program = programOf([
+    entryOf(requestOf('GET /posts'), undefined, { effects: [session] }),
+    entryOf(requestOf('POST /graphql', { query: '{ me { id } }' }), undefined, { effects: [session] }),
+    entryOf(requestOf('GET /confirm'), undefined, { effects: [session, { kind: 'update', place: 'users' }] }),
+    entryOf(requestOf('POST /search'), undefined, { effects: [] }),
+    entryOf(requestOf('POST /orders'), answerOf({ error: 'sold out' }), { effects: [session] }),
+    entryOf(requestOf('POST /login'), answerOf('', 401)),
+    entryOf(requestOf('POST /likes')),
+  ]);
+  expect(program.operations).toMatchObject([{ name: 'getConfirm' }, { name: 'login', isRefusal: true }]);
+  expect(program.notTested.join('\n')).toMatch(
+    /createLike, which `recording.skip`.*\n.*createOrder, which failed.*\n.*search, which changed no data.*\n.*sessions/,
+  );
+});

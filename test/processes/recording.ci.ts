@@ -1,0 +1,163 @@
+/** `lightcone record`, and the searches of its recordings. */
+import { once } from 'node:events';
+import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { WebSocket } from 'ws';
+import { commandIn } from '../../src/cli/testing.ts';
+import { whyNoFence } from '../../src/processes/index.ts';
+import { findBinary } from '../../src/systems/index.ts';
+import { root } from '../../tools/modules.ts';
+import { browser, clocks } from '../../tools/servers.ts';
+import { LOST_UPDATE, programIn, requireOf, STOCK, search, service, shop, writeProject } from './projects.ts';
+
+const CHROMIUM = findBinary(browser);
+const DEFINITION = `export default ${JSON.stringify({ ...shop, operations: undefined })};`;
+const FAKETIME = findBinary(clocks);
+const A_YEAR_AHEAD = { LD_PRELOAD: String(FAKETIME), FAKETIME: '+365d', FAKETIME_DONT_FAKE_MONOTONIC: '1' };
+
+const example = (name: string): string => readFileSync(join(root, 'examples/polls', name), 'utf8');
+const recordedShop = (folder: string, fields = {}) => programIn(folder, { ...shop, operations: {}, ...fields });
+
+/** The client is a module with `post(path, headers)`. */
+async function recordClient(folder: string, client: string) {
+  const post = "const post = (path, headers) => fetch(process.env.BASE_URL + path, { method: 'POST', headers });";
+  writeFileSync(join(folder, 'client.mjs'), `#!${process.execPath}\n${post}\n${client}`, { mode: 0o755 });
+  return commandIn(folder).lightcone('record ./program.mjs --run ./client.mjs');
+}
+
+async function startRecorder(folder: string) {
+  const recorder = commandIn(folder).started('record ./program.mjs');
+  onTestFinished(() => void recorder.child.kill());
+  await vi.waitUntil(() => recorder.out().includes('Ctrl-C saves') || recorder.child.exitCode !== null, { timeout: 120_000 });
+  return { ...recorder, url: /Open (\S+)/.exec(recorder.out())?.[1] ?? (await recorder.ended).err };
+}
+
+describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () => {
+  it.skipIf(CHROMIUM === null || FAKETIME === null)(
+    'of clicks in Chromium shows the race of two logins, a year later and in the simulator',
+    async () => {
+      const folder = writeProject({
+        'package.json': JSON.stringify({ scripts: { start: 'node server.mjs' }, dependencies: { pg: '*' } }),
+        'server.mjs': example('server.mjs'),
+        'schema.sql': example('schema.sql'),
+      });
+      symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
+      writeFileSync(join(folder, 'clicks.mjs'), `#!${process.execPath}\n${example('clicks.mjs')}`, { mode: 0o755 });
+      const { started, lightcone } = commandIn(folder);
+      const { out } = await started('record --run ./clicks.mjs', { CHROMIUM: String(CHROMIUM) }).ended;
+      expect(out).toMatch(/wrote lightcone\/program.mjs.*mail to alice@polls.example: Your login.*http:\/\/localhost:3000\/enter\//s);
+      expect(out).toContain(
+        'Saved 6 operations in lightcone/program.recording.har: login, createPoll, createVote, logout, login2, createVote2.',
+      );
+      const [next, name] = [/^Next: npx lightcone (.*)/m.exec(out)?.[1], 'race:createVote+createVote2:polls'];
+      const later = await started(`${next} --only ${name}`, A_YEAR_AHEAD).ended;
+      expect(Date.parse(/"closes":"(.*?)"/.exec(later.out)?.[1] ?? later.out)).toBeGreaterThan(Date.now() + 365 * 86_400_000);
+      for (const { code, out } of [later, await lightcone(`simulate ./lightcone/program.mjs --only ${name}`)]) {
+        expect(out).toContain('First: the recorded requests before createVote2 (without createVote, logout).');
+        expect(out).toContain('Answers, overlapping: createVote2 303, createVote 303');
+        expect(code).toBe(1);
+      }
+    },
+  );
+
+  it('passes sockets and events through, survives kill -9, is added to, and holds no secret', async () => {
+    const handler = `if (request.url === '/events') return response.writeHead(200, { 'content-type': 'text/event-stream' }).write('data: 1\\n\\n');
+      if (request.url === '/poll') return;
+      if (request.headers['x-key'] !== 'Zq7kW9xLm2RtVb4H') throw new Error('wrong key');
+      response.write(JSON.stringify(await sql('UPDATE stock SET amount = amount - 1 RETURNING amount')));`;
+    const echo = `.on('listening', function () { new (${requireOf('ws')}.Server)({ server: this }).on('connection', (socket) => socket.send('hello')); });`;
+    const server = service(handler).replace(/;$/, echo);
+    const folder = writeProject({
+      'server.cjs': server,
+      'schema.sql': STOCK,
+      'program.mjs': DEFINITION,
+      '.env': 'API_KEY=Zq7kW9xLm2RtVb4H\n',
+    });
+    const buy = async (url: string) => (await fetch(`${url}/buy`, { method: 'POST', headers: { 'x-key': 'Zq7kW9xLm2RtVb4H' } })).json();
+    const first = await startRecorder(folder);
+    expect(
+      String(
+        await once(
+          new WebSocket(first.url).on('error', () => {}),
+          'message',
+        ),
+      ),
+    ).toContain('hello');
+    const events = await (await fetch(`${first.url}/events`)).body?.getReader().read();
+    expect(Buffer.from(events?.value).toString()).toBe('data: 1\n\n');
+    fetch(`${first.url}/poll`).catch(() => {});
+    expect(await buy(first.url)).toEqual([{ amount: 99 }]);
+    await vi.waitUntil(() => existsSync(join(folder, 'program.recording.har')), { timeout: 60_000 });
+    first.child.kill('SIGKILL');
+    const second = await startRecorder(folder);
+    expect(await buy(second.url)).toEqual([{ amount: 98 }]);
+    await vi.waitUntil(() => second.out().includes('buy2  POST /buy  200, changed stock'), { timeout: 60_000 });
+    second.child.kill('SIGINT');
+    expect(await second.ended).toMatchObject({ code: 0, out: expect.stringContaining('Saved 2 operations') });
+    expect(readFileSync(join(folder, 'program.recording.har'), 'utf8')).not.toContain('Zq7k');
+    expect(recordedShop(folder).recording?.program?.notTested).toEqual(['messages over WebSockets, which are not recorded']);
+  });
+
+  it('is no pass when a request is refused in its body, led to the login, or changes nothing any more', async () => {
+    const folder = writeProject({ 'server.cjs': service(LOST_UPDATE), 'schema.sql': STOCK, 'program.mjs': DEFINITION });
+    expect((await recordClient(folder, "for (const path of ['/buy', '/sell', '/count', '/lend']) await post(path);")).code).toBe(0);
+    expect(await recordClient(folder, "await post('/buy'); process.exit(1);")).toMatchObject({
+      code: 3,
+      out: expect.stringContaining('stays as it was'),
+    });
+    const changed = `if (request.url === '/buy') response.write('{"error":"closed"}');
+      else if (request.url !== '/count') response.writeHead(302, { location: '/login' });`;
+    writeFileSync(join(folder, 'server.cjs'), service(changed));
+    expect((await search(recordedShop(folder, { recording: { skip: ['lend'] } }))).gaps).toEqual([
+      'buy (POST /buy) no longer replays: it got status 200 with an error ("closed")',
+      'sell (POST /sell) no longer replays: it got a redirect to the login (/login)',
+      'count (POST /count) no longer replays: it got a success, but changed no data',
+      'nothing was compared: no recorded request replays',
+    ]);
+    expect(await commandIn(folder).lightcone('simulate ./program.mjs --seed 1 --faults none')).toMatchObject({
+      code: 3,
+      out: expect.stringContaining('buy (POST /buy)'),
+    });
+    expect(() => recordedShop(folder, { recording: { skip: ['lent'] } })).toThrow('`recording.skip` has "lent", which is no request');
+  });
+
+  it('shows a race behind a login that lives in the memory of one instance, and that the request uses up', async () => {
+    const handler = `globalThis.tickets ??= new Set();
+      if (request.url === '/login') return response.end(JSON.stringify({ ticket: [...tickets.add(crypto.randomUUID())].at(-1) }));
+      if (!tickets.has(request.headers.ticket)) return response.writeHead(401).end();
+      await sql('UPDATE stock SET amount = amount - 1');
+      tickets.delete(request.headers.ticket);`;
+    const folder = writeProject({ 'server.cjs': service(handler), 'schema.sql': STOCK, 'program.mjs': DEFINITION });
+    await recordClient(folder, "await post('/buy', await (await post('/login')).json());");
+    const { findings, gaps, notTested } = await search(recordedShop(folder), { keepGoing: false });
+    expect({ names: findings.map(({ name }) => name), gaps }).toEqual({ names: ['race:buy+buy:stock'], gaps: [] });
+    expect(notTested).toContain('buy+buy on two instances, because only the first has the logins or files of the replay');
+  });
+
+  it('gives its data to an operation that was written by hand, and races with it', async () => {
+    const handler = `if (request.url === '/fill') await sql('INSERT INTO stock VALUES (1, 5) ON CONFLICT (id) DO UPDATE SET amount = stock.amount + 5');
+      else { ${LOST_UPDATE} }`;
+    const folder = writeProject({ 'server.cjs': service(handler), 'schema.sql': `${STOCK} DELETE FROM stock;`, 'program.mjs': DEFINITION });
+    await recordClient(folder, "await post('/fill');");
+    const only = 'race:buy+fill:stock';
+    expect(await search(programIn(folder, shop), { only })).toMatchObject({ findings: [{ name: only }], gaps: [] });
+  });
+
+  it("is refused while the developer's own server has the usual port", async () => {
+    const own = createServer().listen(0, '127.0.0.1');
+    await once(own, 'listening');
+    onTestFinished(() => void own.close());
+    const { port } = own.address() as AddressInfo;
+    const folder = writeProject({
+      'server.cjs': service(''),
+      'program.mjs': "export default { entry: './server.cjs' };",
+      '.env': `PORT=${port}\n`,
+    });
+    expect(await commandIn(folder).lightcone('record ./program.mjs')).toMatchObject({
+      code: 5,
+      err: expect.stringContaining(`port ${port} is in use: stop the server`),
+    });
+  });
+});
