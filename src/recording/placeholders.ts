@@ -14,6 +14,8 @@ const ENCODINGS = new Map<string, (value: string) => string>([
   [':json', escapeJson],
   [':bytes', (value) => Buffer.from(value).toString('latin1')],
   [':base64', (value) => Buffer.from(value).toString('base64')],
+  // A password for development may be the project's name, which is also part of the names of its variables.
+  [':upper', (value) => value.toUpperCase()],
 ]);
 const PLACEHOLDER = /\{\{env:([\w.-]+)(:\w+)?\}\}/g;
 const AROUND_PLACEHOLDERS = /(\{\{env:[\w.:-]+\}\})/;

@@ -4,9 +4,9 @@ import { mkdirSync } from 'node:fs';
 import { dirname, relative } from 'node:path';
 import { privateEnvValues, type Redactor } from '../../programs/index.ts';
 import type { TranslatedProgram } from '../../project/index.ts';
-import { hideEnvValues, type Recording, writeHar } from '../../recording/index.ts';
+import { fillEnvValues, hideEnvValues, type Recording, writeHar } from '../../recording/index.ts';
 import { secretVariablesOf } from '../check/program/secrets.ts';
-import type { Arguments } from '../shell/arguments.ts';
+import { type Arguments, usageError } from '../shell/arguments.ts';
 import { rerunCommand } from '../shell/rerun.ts';
 import type { Io } from '../shell/verb.ts';
 
@@ -28,10 +28,15 @@ export interface RecordJob {
   readonly redact: Redactor;
 }
 
-/** Throws LC_FILE. */
+/** Throws LC_FILE or LC_USAGE. */
 export function saveRecording({ path, envFiles, redact, io }: RecordJob, recording: Recording): void {
+  const values = privateEnvValues(envFiles, secretVariablesOf(io));
+  const hidden = hideEnvValues(recording, values, redact);
+  // `check` runs the saved command.
+  if (fillEnvValues({ ...hidden, entries: [] }, (name) => values.get(name)).tests?.command !== recording.tests?.command)
+    throw usageError('the command of --run holds a secret, so it cannot be saved: put it into a script of package.json, and name that');
   mkdirSync(dirname(path), { recursive: true });
-  writeHar(relative('.', path), hideEnvValues(recording, privateEnvValues(envFiles, secretVariablesOf(io)), redact));
+  writeHar(relative('.', path), hidden);
 }
 
 /** Races come first. Crashes and retries take several times as long. */

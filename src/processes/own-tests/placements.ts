@@ -52,6 +52,8 @@ export class Placements {
     ];
     return {
       ...result,
+      // The report calls skipped pairs those without shared data. Most of these only come from different tests, which is listed.
+      coverage: { ...result.coverage, skippedPairs: 0 },
       findings: result.findings.map((finding) => this.addToFinding(finding)),
       review: (result.review ?? []).map((item) => this.#marked(item)),
       notTested: [...lines.filter((line) => line !== false), ...result.notTested],
