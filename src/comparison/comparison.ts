@@ -178,8 +178,7 @@ export class Comparison {
       ],
       notTested: [
         ...this.#limits,
-        ...this.#limitsOfPairs,
-        ...(this.#program.recorded?.notTested ?? []),
+        ...this.#limitsOfRecording,
         ...[...this.#unarranged].map(
           ([needed, labels]) => `${listLabels(labels)} ${ABILITY_WORDS[needed]}, which this runner cannot arrange`,
         ),
@@ -209,6 +208,13 @@ export class Comparison {
 
   get #limitsOfPairs(): readonly string[] {
     return [...this.#pairLimits].map(([why, labels]) => listLabels(labels) + why);
+  }
+
+  get #limitsOfRecording(): readonly string[] {
+    const { ineffective } = this.#survey;
+    const unused =
+      ineffective.size === 0 ? [] : [`the requests ${listLabels(ineffective)}, which failed or changed no data when they were recorded`];
+    return [...this.#limitsOfPairs, ...unused, ...(this.#program.recorded?.notTested ?? [])];
   }
 
   /** Without a `check`, only effects can be compared. */

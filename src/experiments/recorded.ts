@@ -13,15 +13,17 @@ export interface RecordedOperation {
   readonly request: string;
   /** It was refused when it was recorded, and changed data all the same, as a failed login may. */
   readonly isRefusal: boolean;
-  /** It no longer replays unless it changes something outside `ambientPlaces`. */
+  /** It no longer replays unless it has an effect other than the `ambientEffects`. */
   readonly mustChangeData: boolean;
+  /** Present if it had no effect when it was recorded. It races only with the first of these operations without which it works. */
+  readonly winners?: readonly string[];
 }
 
 export interface RecordedOperations {
   /** In the order of the recording. */
   readonly operations: readonly RecordedOperation[];
-  /** The tables and patterns of keys that reading requests change too, such as the sessions. */
-  readonly ambientPlaces: readonly string[];
+  /** What reading requests do too, such as an `update` of the sessions. The other kinds are `insert`, `delete` and `cache`. */
+  readonly ambientEffects: readonly { readonly kind: string; readonly place: string }[];
   /** Returning to an earlier state is so slow that all experiments of a state run before the next state. */
   readonly isForwardOnly: boolean;
   readonly notTested: readonly string[];

@@ -63,8 +63,22 @@ it('a value of an env file is saved in no encoding, and is replayed with its cur
     const request = requestOf(`POST /a?key=${encodeURIComponent(key)}`, String(new URLSearchParams({ key })), headers);
     return { entries: [entryOf(request, answerOf({ key }))], notTested: [] };
   };
-  const hidden = hideEnvValues(recordingWith('Zq7 "k/W9&x'), new Map([['KEY', 'Zq7 "k/W9&x']]), (text) => text);
+  const hidden = hideEnvValues(recordingWith('Zq7 "k/W9&x'), new Map([['KEY', 'Zq7 "k/W9&x']]));
   expect(formatHar(hidden)).not.toMatch(new RegExp(`Zq7|${btoa('admin:Zq7')}`));
   expect(fillEnvValues(hidden, () => 'a+b "c')).toEqual(recordingWith('a+b "c'));
   expect(fillEnvValues(hidden, () => undefined).entries.flatMap(unsetVariablesOf)).toEqual(['KEY']);
+});
+
+it('a secret is removed in escapes that cannot be put back, and a text that only shares words with it stays', () => {
+  const values = new Map([
+    ['KEY', 'Zq7k/ä&W9x'],
+    ['TYPES', 'image/png,application/pdf'],
+    ['HOOK', 'correct-horse-battery'],
+  ]);
+  const inBase64 = Buffer.from('{"key":"Zq7k/ä&W9x"}').toString('base64url');
+  const page = `Zq7k\\/\\u00e4&W9x Zq7k&#x2F;&auml;&amp;W9x Zq7k%252F%25C3%25A4%2526W9x Zq7k/%c3%a4%26W9x zq7k/ä&w9x ${inBase64}`;
+  const entry = entryOf(requestOf('POST /hooks/correct-horse-battery', {}), answerOf(page), { name: 'correctHorseBattery' });
+  const text = formatHar(hideEnvValues({ entries: [entry], notTested: [] }, values));
+  expect(text).not.toMatch(new RegExp(`Zq7k|horse|${inBase64.slice(12, 20)}`, 'i'));
+  expect(text).toContain('application/json');
 });

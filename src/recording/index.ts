@@ -20,6 +20,6 @@ export { type EnvValues, fillEnvValues, hideEnvValues } from './placeholders.ts'
 export { RecordedProgram } from './recorded-program.ts';
 export { operationResultOf, refusalOf } from './refusals.ts';
 export { entriesToKeep } from './replay/plan.ts';
-export { responseOf, sendRequest } from './replay/send.ts';
+export { requestBodyOf, responseOf, sendRequest } from './replay/send.ts';
 export { type Role, Roles } from './roles.ts';
 export { serverActionsIn } from './values/answer-values.ts';

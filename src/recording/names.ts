@@ -6,23 +6,35 @@ import { headerOf, pathnameOf, type RequestMessage } from './entry.ts';
 import { isVariable } from './values/place.ts';
 import { fieldsOf } from './values/request-values.ts';
 
-const GRAPHQL = /(?:^\s*|\b(?:mutation|query)\b\s*(\w*)[^{]{0,2000})\{\s*(?:\w+\s*:\s*)?(\w+)/;
+const GRAPHQL = /(?:^\s*|\b(?:mutation|query)\b\s*(\w*)[^{]{0,2000})\{\s*(?:\w+\s*:\s*)?(\w+)\s*(?:[({}@,]|\s\w)/;
 const ACTION_FIELDS = ['action', '_action', 'intent', 'cmd', 'do', 'op'];
 const MOST_WORDS = 6;
 
 type Fields = ReadonlyMap<string, string>;
 
-function graphqlOf(fields: Fields): { readonly name: string; readonly isQuery: boolean } | null {
+function graphqlNameOf(fields: Fields): string | undefined {
   // An upload has the request in a field of its form.
   const query = fields.get('query') ?? String(Object(parseJson(fields.get('operations') ?? '')).query ?? '');
   const [, operation, field] = GRAPHQL.exec(query.slice(0, 20_000)) ?? [];
-  const name = fields.get('operationName') || operation || field;
-  return name === undefined ? null : { name, isQuery: field !== undefined && !/\bmutation\b/.test(query) };
+  return fields.get('operationName') || operation || field;
 }
 
-/** Whether the request means to change nothing: by its method, or as a query of GraphQL. */
-export const isReading = (request: RequestMessage): boolean =>
-  isSafeMethod(request.method) || graphqlOf(fieldsOf(request))?.isQuery === true;
+function isGraphqlQuery(call: unknown): boolean {
+  const {
+    query,
+    variables: _,
+    operationName: _name,
+    extensions: _extensions,
+    ...others
+  } = Object(call) as { readonly [field: string]: unknown };
+  return (
+    typeof query === 'string' && Object.keys(others).length === 0 && GRAPHQL.test(query.slice(0, 20_000)) && !/\bmutation\b/.test(query)
+  );
+}
+
+/** Whether the request means to change nothing: by its method, or as queries of GraphQL. */
+export const isReading = ({ method, body }: RequestMessage): boolean =>
+  isSafeMethod(method) || (body.includes('"query"') && [parseJson(body)].flat().every(isGraphqlQuery));
 
 /** Undefined for a request whose route says what it does. `actions` has the names of server actions by their ids. */
 export function procedureOf(request: RequestMessage, actions: Fields = new Map()): string | undefined {
@@ -32,9 +44,11 @@ export function procedureOf(request: RequestMessage, actions: Fields = new Map()
   if (actionId !== undefined) return actions.get(actionId) ?? `${isVariable(last) ? 'page' : last || 'page'} action`;
   const isDotted = /^[a-z]\w*(\.[a-z]\w*)+(,|$)/i.test(last) && !/\.(php|json|html?|xml|js|cgi|pl|aspx?|jsp|do|data)$/.test(last);
   return (
-    graphqlOf(fields)?.name ??
+    graphqlNameOf(fields) ??
+    (request.path.includes('livewire') ? /"method":"\W?(\w+)"/.exec(request.body)?.[1] : undefined) ??
     (fields.has('jsonrpc') ? fields.get('method') : undefined) ??
-    (isDotted || /\/t?rpc\//.test(request.path) ? last : undefined) ??
+    /\/t?rpc\/([A-Za-z][A-Za-z_./-]*)/.exec(request.path)?.[1] ??
+    (isDotted && /GET|POST/.test(request.method) ? last : undefined) ??
     /\?\/(\w+)/.exec(request.path)?.[1]
   );
 }

@@ -18,6 +18,9 @@ export interface RecordingOptions {
   isSkipped(name: string): boolean;
 }
 
+const isUntestedWrite = ({ isOperation, isReading, winners }: PlannedRequest): boolean =>
+  !isOperation && !isReading && winners.length === 0;
+
 function listNames(names: readonly string[]): string {
   const all = [...new Set(names)];
   return all.slice(0, MOST_NAMED).join(', ') + (all.length > MOST_NAMED ? ` and ${all.length - MOST_NAMED} more` : '');
@@ -29,7 +32,7 @@ export class RecordedProgram implements RecordedOperations {
   readonly functions: { readonly [name: string]: Operation };
   /** Of all requests that are replayed. */
   readonly names: readonly string[];
-  readonly ambientPlaces: readonly string[];
+  readonly ambientEffects: RecordedOperations['ambientEffects'];
   readonly notTested: readonly string[];
   readonly end: StartingState;
   readonly #plan: Plan;
@@ -38,28 +41,36 @@ export class RecordedProgram implements RecordedOperations {
   constructor({ entries, notTested }: Recording, { takenNames, isSkipped }: RecordingOptions) {
     this.#plan = planReplay(entries, takenNames);
     this.#isSkipped = isSkipped;
-    const { requests, ambientPlaces } = this.#plan;
+    const { requests, ambientEffects } = this.#plan;
+    const ambientPlaces = ambientEffects.map(({ place }) => place);
     const namesOf = (matches: (request: PlannedRequest) => boolean): readonly string[] => requests.filter(matches).map(({ name }) => name);
-    const chosen = requests.filter(({ isOperation, name }) => isOperation && !isSkipped(name));
-    this.operations = chosen.map(({ name, entry: { request, effects = [] }, isRefused, isReading }) => ({
+    const chosen = requests.filter(({ isOperation, name, winners }) => (isOperation || winners.length > 0) && !isSkipped(name));
+    this.operations = chosen.map(({ name, entry: { request }, isRefused, isAction, hasOwnEffects, winners }) => ({
       name,
       request: describeRequest(request),
       isRefusal: isRefused,
-      mustChangeData: !isReading && effects.some(({ kind, place }) => kind !== 'cache' && !ambientPlaces.includes(place)),
+      mustChangeData: isAction && hasOwnEffects,
+      ...(winners.length > 0 && { isRefusal: false, mustChangeData: true, winners: winners.map((winner) => winner.name) }),
     }));
     this.functions = Object.fromEntries(chosen.map((request) => [request.name, this.#operationOf(request)]));
     this.names = namesOf(() => true);
-    this.ambientPlaces = ambientPlaces;
+    this.ambientEffects = ambientEffects;
     this.end = { before: null, without: namesOf(({ isLogout }) => isLogout) };
     const lists = [
-      [namesOf(({ name, isOperation }) => isOperation && isSkipped(name)), 'which `recording.skip` leaves out'],
-      [namesOf((each) => !each.isOperation && !each.isReading && each.isRefused), 'which failed when they were recorded'],
-      [namesOf((each) => !each.isOperation && !each.isReading && !each.isRefused), 'which changed no data when they were recorded'],
+      [
+        namesOf(({ name, isOperation, winners }) => (isOperation || winners.length > 0) && isSkipped(name)),
+        'which `recording.skip` leaves out',
+      ],
+      [namesOf((each) => isUntestedWrite(each) && each.isRefused), 'which failed when they were recorded'],
+      [namesOf((each) => isUntestedWrite(each) && !each.isRefused), 'which changed no data when they were recorded'],
+      [namesOf((each) => !each.isOperation && each.isReading && each.hasOwnEffects), 'which repeat a reading request that is tested'],
     ] as const;
     this.notTested = [
       ...notTested,
       ...lists.flatMap(([names, why]) => (names.length === 0 ? [] : `the requests ${listNames(names)}, ${why}`)),
-      ...(ambientPlaces.length === 0 ? [] : [`races of reading requests in ${listNames(ambientPlaces)}, which several of them change`]),
+      ...(ambientPlaces.length === 0
+        ? []
+        : [`races between different reading requests in ${listNames(ambientPlaces)}, which several of them change`]),
     ];
   }
 

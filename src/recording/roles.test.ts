@@ -19,6 +19,8 @@ describe('the name of a request', () => {
     ['archive', 'POST /notes?/archive', ''],
     ['addToCart', 'POST /graphql', { query: 'mutation AddToCart($id: ID!) { add(id: $id) { id } }' }],
     ['likePost', 'POST /graphql', { query: 'mutation { liked: likePost(id: 1) }' }],
+    ['commentCreate', 'POST /rpc/comment/create', {}],
+    ['vote', 'POST /livewire/update', { components: [{ calls: [{ method: 'vote' }] }] }],
     ['postCreate', 'POST /api/trpc/post.create?batch=1', { 0: { json: {} } }],
     ['walletWithdraw', 'POST /rpc', { jsonrpc: '2.0', method: 'wallet.withdraw', id: 1 }],
   ])('is %s for %s', (name, line, body) => {
@@ -54,6 +56,11 @@ describe('an answer with a status below 400', () => {
     ['errors in the payload of a mutation', answerOf({ data: { pay: { userErrors: [{ message: 'no' }] } } }), 422],
     ['an error in a batch of tRPC', answerOf([{ result: { data: 1 } }, { error: { message: 'no' } }], 207), 422],
     ['an error of JSON-RPC', answerOf({ jsonrpc: '2.0', id: 1, error: { code: 1 } }), 422],
+    ['errors beside __typename', answerOf({ data: { __typename: 'Mutation', buy: { errors: ['no'] } } }), 422],
+    ['a redirect that names an error', answerOf('', 302, { location: '/?error=INVALID_TOKEN' }), 422],
+    ['a redirect of SvelteKit to the login', answerOf({ type: 'redirect', status: 303, location: '/login' }), 401],
+    ['a redirect of Remix to the login', answerOf([{ _1: 2 }, 'redirect', '/login'], 202), 401],
+    ['errors of next-safe-action', flight('{"serverError":"no"}'), 422],
     ['success: false', answerOf({ success: false }), 422],
     ['an error that a server action returns', flight('{"error":"no"}'), 422],
     ['an error that a server action throws', flight('E{"digest":"1"}'), 422],
@@ -63,6 +70,7 @@ describe('an answer with a status below 400', () => {
   });
 
   it.each([
+    ['errors without content', answerOf({ errors: { email: [] }, error: { code: 0, message: '' } })],
     ['empty errors', answerOf({ error: null, errors: [], data: { ok: true } })],
     ['a stored record that has failed', answerOf({ data: { id: 3, status: 'failed', error: 'declined' } })],
     ['a redirect elsewhere', answerOf('', 303, { location: '/plugin' })],
@@ -93,4 +101,32 @@ it('a request is an operation if it changed data that not every page changes, an
   expect(program.notTested.join('\n')).toMatch(
     /createLike, which `recording.skip`.*\n.*createOrder, which failed.*\n.*search, which changed no data.*\n.*sessions/,
   );
+});
+
+it('links that write are operations and have to write again, and one page stands for all that spend a quota', () => {
+  const get = (path: string, place: string) => entryOf(requestOf(`GET ${path}`), undefined, { effects: [{ kind: 'update', place }] });
+  const entries = [
+    get('/verify?token=abc123x', 'users'),
+    get('/unsubscribe?token=def456x', 'users'),
+    get('/download', 'credits'),
+    get('/export', 'credits'),
+  ];
+  expect(programOf(entries).operations.map(({ name, mustChangeData }) => [name, mustChangeData])).toEqual([
+    ['getVerify', true],
+    ['getUnsubscribe', true],
+    ['getDownload', false],
+  ]);
+});
+
+it('a write that came too late races with the operation that may have got there first', () => {
+  const late = entryOf(requestOf('POST /bookings', { user: 'bob' }), answerOf('Sold out'), { effects: [] });
+  expect(programOf([entryOf(requestOf('POST /bookings')), late]).operations[1]).toMatchObject({
+    winners: ['createBooking'],
+    mustChangeData: true,
+  });
+});
+
+it('only a real logout is left out of the end of a recording', () => {
+  const lines = ['DELETE /sessions/3', 'POST /sheets/3/sign-off', 'POST /catalog-offers', 'DELETE /session', 'POST /users/sign_out'];
+  expect(programOf(lines.map((line) => entryOf(requestOf(line)))).end.without).toEqual(['deleteSession2', 'signOut']);
 });

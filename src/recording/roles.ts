@@ -1,9 +1,11 @@
 /** Names the requests of a recording, and tells which of them are operations. */
 import { getOrCreate } from '../core/index.ts';
-import { contentTypeOf, type Effect, type Entry } from './entry.ts';
+import { splitPath, splitWords } from '../route-words/index.ts';
+import { contentTypeOf, type Effect, type Entry, pathnameOf } from './entry.ts';
 import { isReading, nameOfRequest } from './names.ts';
 import { refusalOf } from './refusals.ts';
 import { serverActionsIn } from './values/answer-values.ts';
+import { isVariable } from './values/place.ts';
 
 export interface Role {
   /** Unique within the recording. */
@@ -11,11 +13,17 @@ export interface Role {
   /** The same for requests to one route or procedure. */
   readonly kind: string;
   readonly isReading: boolean;
+  /** It means to change data: by its method, or as a link that has a token or that redirects. */
+  readonly isAction: boolean;
   readonly isRefused: boolean;
   readonly isLogout: boolean;
 }
 
-const LOGOUT = /(log|sign)(out|off)|^(delete|destroy)(Auth|User)?Session$/i;
+const LOGOUT = /\b((log|sign) ?out|log ?off)\b|^(delete|destroy) (auth |user )?session$/;
+const ACCOUNTS = /(user|account|member|customer)s?$/i;
+const TOKEN_PARAMETER = /[?&]\w*(token|code|signature)=[^&]{6}/i;
+/** Of the reading requests of one kind that change data, so many become operations. */
+const MOST_PATHS = 3;
 
 const keyOf = ({ kind, place }: Effect): string => `${kind} ${place}`;
 
@@ -25,8 +33,11 @@ export class Roles {
   readonly #actions = new Map<string, string>();
   readonly #taken: Set<string>;
   readonly #counts = new Map<string, number>();
-  /** For each effect of a reading request: the first request of each kind that had it. */
-  readonly #readers = new Map<string, Map<string, Entry>>();
+  /** For each effect of a reading request: the first requests that had it, by their kinds and paths. */
+  readonly #readers = new Map<string, Map<string, Map<string, Entry>>>();
+  readonly #firstReaders = new Map<string, Entry>();
+  /** The paths of the links in mail that have a token. */
+  readonly #links = new Set<string>();
 
   /** `takenNames` are those of the operations that were written by hand. */
   constructor(takenNames: readonly string[] = []) {
@@ -48,16 +59,25 @@ export class Roles {
     const [kind, reads] = [nameOfRequest(request, this.#actions), isReading(request)];
     // The page of a form often has the route of its action, which is to get the plain name.
     const wanted = reads && !/^(get|list)/.test(kind) ? `get${kind.charAt(0).toUpperCase()}${kind.slice(1)}` : kind;
-    const isLogout = LOGOUT.test(kind);
-    const refusal = refusalOf(request, response, isLogout ? response : undefined);
-    const role = { name: this.#claim(entry.name ?? wanted), kind, isReading: reads, isRefused: refusal !== null, isLogout };
+    const isLogout = LOGOUT.test(splitWords(kind).join(' ')) && !splitPath(pathnameOf(request.path)).some(isVariable);
+    // A new account is often led to the login.
+    const hasWorked =
+      isLogout || effects.some((effect) => effect.kind === 'mail' || (effect.kind === 'insert' && ACCOUNTS.test(effect.place)));
+    const isRefused = refusalOf(request, response, hasWorked ? response : undefined) !== null;
+    const isRedirect = response.status >= 300 && !isRefused && /[\d?]/.test(request.path);
+    const isAction = !reads || isLogout || isRedirect || TOKEN_PARAMETER.test(request.path) || this.#links.has(request.path);
+    const role = { name: this.#claim(entry.name ?? wanted), kind, isReading: reads, isAction, isRefused, isLogout };
     this.#roles.set(entry, role);
-    for (const effect of reads ? effects : [])
-      getOrCreate(
+    for (const link of entry.mail.flatMap(({ links }) => links)) if (/[\w-]{16}/.test(pathnameOf(link))) this.#links.add(pathnameOf(link));
+    for (const effect of isAction ? [] : effects) {
+      const paths = getOrCreate(
         getOrCreate(this.#readers, keyOf(effect), () => new Map()),
         kind,
-        () => entry,
+        () => new Map(),
       );
+      if (!isRefused) getOrCreate(this.#firstReaders, keyOf(effect), () => entry);
+      if (paths.size < MOST_PATHS) getOrCreate(paths, request.path, () => entry);
+    }
     return role;
   }
 
@@ -68,11 +88,17 @@ export class Roles {
 
   /** Later entries may show that the effects of a reading request are ambient. */
   isOperation(entry: Entry): boolean {
-    const { kind, isReading, isRefused } = this.#roles.get(entry) as Role;
+    const { kind, isReading, isAction, isRefused } = this.#roles.get(entry) as Role;
     const { effects } = entry;
     if (effects === undefined) return !isReading && !isRefused;
     const own = effects.filter((effect) => !this.isAmbient(effect));
     if (isRefused && (own.length === 0 || entry.response.status >= 500)) return false;
-    return isReading ? own.some((effect) => this.#readers.get(keyOf(effect))?.get(kind) === entry) : effects.length > 0;
+    // One reading request stands for all that have an ambient effect, which may be a quota.
+    const isFirstWith = (effect: Effect): boolean =>
+      this.#firstReaders.get(keyOf(effect)) === entry && effect.kind !== 'cache' && !/sess/i.test(effect.place);
+    if (effects.some(isFirstWith)) return true;
+    return isReading
+      ? own.some((effect) => isAction || this.#readers.get(keyOf(effect))?.get(kind)?.get(entry.request.path) === entry)
+      : effects.length > 0;
   }
 }

@@ -136,6 +136,30 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
     expect(notTested).toContain('buy+buy on two instances, because only the first has the logins or files of the replay');
   });
 
+  it('shows the double booking of a user who was refused while it was recorded', async () => {
+    const handler = `if ((await sql('SELECT FROM seats')).length > 0) response.statusCode = 409;
+      else await sql('INSERT INTO seats VALUES ($1) ON CONFLICT DO NOTHING', [request.headers.user]);`;
+    const folder = writeProject({
+      'server.cjs': service(handler),
+      'schema.sql': 'CREATE TABLE seats (name text PRIMARY KEY)',
+      'program.mjs': DEFINITION,
+    });
+    await recordClient(folder, "for (const user of ['alice', 'bob']) await post('/book', { user });");
+    const only = 'race:book+book2:seats';
+    expect(await search(recordedShop(folder), { only })).toMatchObject({ findings: [{ name: only }], gaps: [] });
+  });
+
+  it('records a slow link that writes, a compressed body, and a request that offers HTTP/2', async () => {
+    const handler = `await sql('UPDATE stock SET amount = amount - 1');
+      if (request.method === 'GET') await new Promise((resolve) => setTimeout(resolve, 1200));`;
+    const folder = writeProject({ 'server.cjs': service(handler), 'schema.sql': STOCK, 'program.mjs': DEFINITION });
+    const client = `await fetch(process.env.BASE_URL + '/download');
+      const headers = { connection: 'Upgrade', upgrade: 'h2c', 'content-encoding': 'gzip' };
+      (await import('node:http')).request(process.env.BASE_URL + '/buy', { method: 'POST', headers }, () => process.exit()).end((await import('node:zlib')).gzipSync('two lamps'));`;
+    expect((await recordClient(folder, client)).out).toContain('program.recording.har: getDownload, buy.');
+    expect(readFileSync(join(folder, 'program.recording.har'), 'utf8')).toContain('two lamps');
+  });
+
   it('gives its data to an operation that was written by hand, and races with it', async () => {
     const handler = `if (request.url === '/fill') await sql('INSERT INTO stock VALUES (1, 5) ON CONFLICT (id) DO UPDATE SET amount = stock.amount + 5');
       else { ${LOST_UPDATE} }`;

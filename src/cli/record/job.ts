@@ -29,9 +29,9 @@ export interface RecordJob {
 }
 
 /** Throws LC_FILE or LC_USAGE. */
-export function saveRecording({ path, envFiles, redact, io }: RecordJob, recording: Recording): void {
+export function saveRecording({ path, envFiles, io }: RecordJob, recording: Recording): void {
   const values = privateEnvValues(envFiles, secretVariablesOf(io));
-  const hidden = hideEnvValues(recording, values, redact);
+  const hidden = hideEnvValues(recording, values);
   // `check` runs the saved command.
   if (fillEnvValues({ ...hidden, entries: [] }, (name) => values.get(name)).tests?.command !== recording.tests?.command)
     throw usageError('the command of --run holds a secret, so it cannot be saved: put it into a script of package.json, and name that');

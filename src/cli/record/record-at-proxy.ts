@@ -54,8 +54,8 @@ function describeHosts(origins: readonly string[], written: NewDefinition | null
     : `The service called ${hosts}, which \`hosts\` lacks. If a request failed for that reason, add a stub and record again.`;
 }
 
-/** Returns the exit code. `knownCount` is the number of the earlier operations. */
-function finish(job: RecordJob, recorded: RecordedSession, knownCount: number, written: NewDefinition | null): number {
+/** Returns the exit code. `known` are the names of the earlier operations. */
+function finish(job: RecordJob, recorded: RecordedSession, known: readonly string[], written: NewDefinition | null): number {
   const { io, args, path } = job;
   const { problem, origins, notTested } = recorded;
   const print = (text: string): void => io.out(wrapped(text, '', io.reportWidth));
@@ -64,12 +64,13 @@ function finish(job: RecordJob, recorded: RecordedSession, knownCount: number, w
   if (origins.length > 0) print(describeHosts(origins, written));
   for (const line of notTested) print(`Not recorded: ${oneLine(line)}.`);
   const recording = recordingOf(job, recorded);
-  const names = programOf(job, recording).operations.map(({ name }) => name);
+  const { operations } = programOf(job, recording);
+  const names = operations.flatMap(({ name, winners }) => (winners === undefined ? name : []));
+  const hasNews = operations.some(({ name }) => !known.includes(name));
   const keepsEarlier = problem !== null && args.has('run') && !args.has('fresh') && existsSync(path);
   if (keepsEarlier) print(`${relative('.', path)} stays as it was. With --fresh, it is replaced even if the command fails.`);
-  else if (names.length <= knownCount)
-    print(`Nothing was saved: of ${counted(recorded.entries.length, 'request')}, none succeeded and changed data.`);
-  if (keepsEarlier || names.length <= knownCount) return exitCodes.unknown;
+  else if (!hasNews) print(`Nothing was saved: of ${counted(recorded.entries.length, 'request')}, none succeeded and changed data.`);
+  if (keepsEarlier || !hasNews) return exitCodes.unknown;
   saveRecording(job, recording);
   print(`Saved ${counted(names.length, 'operation')} in ${relative('.', path)}: ${names.join(', ')}.`);
   io.out(describeNextCheck(job));
@@ -81,7 +82,7 @@ export async function recordAtProxy(job: RecordJob, written: NewDefinition | nul
   const { program, args, io } = job;
   const log = new LiveLog(job);
   const earlier = job.earlier && { entries: job.earlier.entries, program: programOf(job, job.earlier) };
-  const knownCount = earlier?.program.operations.length ?? 0;
+  const known = earlier?.program.operations.map(({ name }) => name) ?? [];
   let exit: number | null = null;
   await recordRequests(
     { ...program, anyHost: written === null ? undefined : answerEmptily },
@@ -94,7 +95,9 @@ export async function recordAtProxy(job: RecordJob, written: NewDefinition | nul
       onReady(url, failures) {
         log.url = url;
         if (earlier !== null)
-          io.out(`This adds to the ${counted(knownCount, 'operation')} recorded earlier, whose data is there again. --fresh starts anew.`);
+          io.out(
+            `This adds to the ${counted(known.length, 'operation')} recorded earlier, whose data is there again. --fresh starts anew.`,
+          );
         for (const failure of failures) io.out(`  ${oneLine(failure)}`);
         io.out(
           args.has('run')
@@ -107,7 +110,7 @@ export async function recordAtProxy(job: RecordJob, written: NewDefinition | nul
       onClientOutput: (line) => io.err(oneLine(line)),
       onTick: createAutosave(job, log),
       onDone(recorded) {
-        if (recorded.entries.length > 0 || !args.has('run') || io.signal.aborted) exit = finish(job, recorded, knownCount, written);
+        if (recorded.entries.length > 0 || !args.has('run') || io.signal.aborted) exit = finish(job, recorded, known, written);
       },
     },
   );

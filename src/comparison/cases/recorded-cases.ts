@@ -9,7 +9,7 @@ import {
   type Work,
 } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
-import { factsOfChanges } from '../effects/facts.ts';
+import { type Fact, factsOfChanges } from '../effects/facts.ts';
 import { Excuses } from '../excuses/table.ts';
 import { labelOf } from '../finding.ts';
 import { soloRun } from '../serial-orders.ts';
@@ -48,6 +48,9 @@ export class Starts {
 
   /** For two operations of which at least one is recorded. */
   candidatesOf(first: string, second: string): readonly StartingState[] {
+    const loser = this.recorded?.operations.find(({ name, winners }) => winners !== undefined && (name === first || name === second));
+    const own = loser && this.of([], [loser.name]);
+    if (own !== undefined) return own.without[0] === first || own.without[0] === second ? [own] : [];
     const [earlier = '', later] = this.#names.filter((name) => name === first || name === second);
     if (later !== undefined) return this.recorded?.startsOf(earlier, later) ?? [];
     return [stateBefore(earlier), ...(first === second || this.recorded?.end === undefined ? [] : [this.recorded.end])];
@@ -55,13 +58,14 @@ export class Starts {
 
   /** Null if the operation has done what it did when it was recorded. Otherwise a clause that begins with "it". */
   whyNotReplayed({ experiment, outcome }: Trial): string | null {
-    const { operations = [], ambientPlaces = [] } = this.recorded ?? {};
+    const { operations = [], ambientEffects = [] } = this.recorded ?? {};
     const operation: Partial<RecordedOperation> = operations.find(({ name }) => name === experiment.calls[0]?.operation) ?? {};
     const { ok = false, status = null, error = null, body = null } = outcome.answers[0] ?? {};
     const answer = isObject(body) && typeof body.refusal === 'string' ? body.refusal : ok ? 'a success' : `no answer (${error})`;
     if (!ok && !(operation.isRefusal === true && (status ?? 500) < 500)) return `it got ${answer}`;
-    const places = factsOfChanges(outcome.changes, 0, new Excuses(() => false)).map(({ place }) => place);
-    const hasEffect = outcome.outsideCalls.length > 0 || places.some((place) => !ambientPlaces.includes(place));
+    const isAmbient = ({ kind, place, expires }: Fact): boolean =>
+      ambientEffects.some((effect) => effect.place === place && (expires && kind !== 'deleted' ? 'cache' : kind).startsWith(effect.kind));
+    const hasEffect = outcome.outsideCalls.length > 0 || !factsOfChanges(outcome.changes, 0, new Excuses(() => false)).every(isAmbient);
     return hasEffect || operation.mustChangeData !== true ? null : `it got ${answer}, but changed no data`;
   }
 }

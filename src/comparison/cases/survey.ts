@@ -86,6 +86,8 @@ export class Survey {
   readonly profiles = new Map<string, Profile>();
   /** For each operation that never succeeded, its first error. */
   readonly failures = new Map<string, string>();
+  /** The recorded requests that had no effect, and have none without an earlier operation either. */
+  readonly ineffective = new Set<string>();
   /** In real time: an operation sends so many statements that the program counts as large. */
   isCostly = false;
   /** The longest pause between two polls of a worker. */
@@ -181,6 +183,18 @@ export class Survey {
     else this.knowledge.outcomes.replayFailures.set(operation, `${operation} (${request}) no longer replays: ${reason}`);
   }
 
+  /** Looks for the operation that has kept a recorded request from working. */
+  *#surveyLoser({ name: operation, winners = [] }: RecordedOperation): Work<void> {
+    const { starts } = this;
+    for (const start of winners.flatMap((winner) => (this.profiles.has(winner) && starts.recorded?.startsOf(winner, operation)[0]) || [])) {
+      starts.choose([operation], start);
+      const found = yield* this.tryOut(this.experimentOf([], [this.callOf({ operation, variant: 0 }, 1)]));
+      if (starts.whyNotReplayed(found) === null)
+        return void this.profiles.set(operation, { ...(yield* this.#profile(operation, found)), isCached: false });
+    }
+    this.ineffective.add(operation);
+  }
+
   *run(walk?: RecordedWalk): Work<void> {
     const { starts } = this;
     const { operations = [], end } = starts.recorded ?? {};
@@ -190,7 +204,8 @@ export class Survey {
     for (const operation of operations) {
       if (walk?.wants(operation.name) === false) continue;
       const { name, request } = operation;
-      const lost = (yield* catchLostStart(this.#surveyRecorded(operation))) ?? (walk && (yield* catchLostStart(walk.visit(name))));
+      const survey = operation.winners === undefined ? this.#surveyRecorded(operation) : this.#surveyLoser(operation);
+      const lost = (yield* catchLostStart(survey)) ?? (walk && (yield* catchLostStart(walk.visit(name))));
       if (lost === undefined) continue;
       this.profiles.delete(name);
       this.knowledge.outcomes.replayFailures.set(name, `${name} (${request}) could not be compared: ${lost.message}`);

@@ -33,13 +33,14 @@ export interface Terms {
 }
 
 export function circumstancesOf({
-  experiment: { calls, schedule },
+  experiment: { calls, schedule, start },
   outcome,
 }: Trial): Omit<Circumstances, 'successes' | 'caches' | 'excuses'> {
   return {
     isDisturbed: schedule.kind === 'retry' || (calls.length > 1 && outcome.heldMs > SHORTEST_STALL_MS) || outcome.crashes.length > 0,
     isRetried: outcome.answers.length > calls.length,
     isRedelivered: schedule.kind === 'redelivery',
+    isRecorded: start !== undefined,
     hasRefusal: outcome.answers.some(({ ok }) => !ok),
   };
 }

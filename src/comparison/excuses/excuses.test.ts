@@ -30,6 +30,7 @@ interface Run {
 
 interface Case {
   readonly schedule?: keyof typeof SCHEDULES;
+  readonly start?: Experiment['start'];
   readonly ignore?: readonly string[];
   readonly requests?: readonly string[];
   /** One call alone. */
@@ -125,7 +126,14 @@ function judge(given: Case, without?: ExcuseId): readonly string[] {
   const { schedule = 'overlap' } = given;
   const ids = { overlap: [1, 2], retry: [1, 1], redelivery: [1] }[schedule];
   const calls = [...new Set(ids)].map((id) => ({ operation: 'spend', id, variant: 0, instance: 0, settleMs: 0 }));
-  const experiment: Experiment = { prefix: [], calls, schedule: SCHEDULES[schedule], settleMs: 0, probes: [] };
+  const experiment: Experiment = {
+    prefix: [],
+    calls,
+    schedule: SCHEDULES[schedule],
+    settleMs: 0,
+    probes: [],
+    ...(given.start && { start: given.start }),
+  };
   const actual = schedule === 'retry' ? { statuses: [502, 200], ...given.actual } : given.actual;
   const trial = { experiment, outcome: outcomeOf(given, actual, ids) };
   const effects = new Effects(given.ignore ?? [], ['api-1', 'api-2'], NOW_MS - 1000);
@@ -270,6 +278,16 @@ const CASES: Record<ExcuseId, readonly [example: Case, counterexample: Case]> = 
   'expiring-leftover': [
     differing(does(sale), refusing(sale, key('lock', '1', 60_000)), { twice: does(sale, sale) }),
     differing(does(key('quota', '1', 60_000)), refusing(key('quota', '2', 60_000)), { twice: refusing(key('quota', '1', 60_000)) }),
+  ],
+  'session-store': [
+    {
+      ...differing(does(insert('sessions', { payload: 'a' })), does(insert('sessions', { payload: 'b' }))),
+      start: { before: 'a', without: [] },
+    },
+    {
+      ...differing(does(insert('sessions', { trainer: 'a' })), does(insert('sessions', { trainer: 'b' }))),
+      start: { before: 'a', without: [] },
+    },
   ],
   'missing-expiring-key': [
     differing(does(sale, key('session', 'a', 60_000)), does(sale)),

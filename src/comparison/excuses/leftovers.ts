@@ -13,6 +13,8 @@ export interface Circumstances {
   readonly isRetried: boolean;
   /** A request was delivered again. Counters of attempts then have rules of their own. */
   readonly isRedelivered: boolean;
+  /** The requests come from a recording, so nobody has chosen to send them twice from one browser. */
+  readonly isRecorded: boolean;
   /** A call was not acknowledged. */
   readonly hasRefusal: boolean;
   /** What the calls store when each runs alone and succeeds. */
@@ -34,11 +36,16 @@ export function withoutNames(facts: readonly Fact[], names: ReadonlySet<string>,
   return facts.map((fact) => mapFact(fact, (value) => (typeof value === 'string' ? replace(value) : value)));
 }
 
+function isSession({ place, expires, value }: Fact): boolean {
+  const { words } = EXCUSES['session-store'];
+  return words.place.test(place) && (expires || Object.keys(value).some((name) => words.field.test(name)));
+}
+
 /** Removes what records how the work was done, and not what was done. */
 export function withoutBookkeeping(
   actual: readonly Fact[],
   expected: readonly Fact[],
-  { isDisturbed, isRedelivered, hasRefusal, excuses }: Circumstances,
+  { isDisturbed, isRedelivered, isRecorded, hasRefusal, excuses }: Circumstances,
 ): readonly [readonly Fact[], readonly Fact[]] {
   const excuseOf = (fact: Fact, path: string, value: unknown): ExcuseId | null => {
     const field = fieldOf(path);
@@ -57,7 +64,7 @@ export function withoutBookkeeping(
     expires && kind !== 'deleted' && !permanent.has(title) && (isDisturbed || hasRefusal) && excuses.allows('expiring-leftover');
   const clean = (facts: readonly Fact[]): readonly Fact[] =>
     facts
-      .filter((fact) => !isLeftover(fact))
+      .filter((fact) => !(isRecorded && isSession(fact) && excuses.allows('session-store')) && !isLeftover(fact))
       .map((fact) =>
         mapFact(fact, (value, path) => {
           const excuse = excuseOf(fact, path, value);

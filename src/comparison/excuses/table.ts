@@ -102,6 +102,14 @@ export const EXCUSES = {
     words: { field: /(^|_)id$|Id$/ },
   },
   'expiring-leftover': { basis: 'guess', reason: 'a call that fails may leave a lock or use up a rate limit, and the key expires' },
+  'session-store': {
+    basis: 'guess',
+    reason: "the recorded requests seem to differ only in a framework's session, which the last request of a browser overwrites",
+    words: {
+      place: /(^|[^a-z])sess(ions?)?($|[^a-z])/i,
+      field: /^(sess|session|(sess(ion)?_?)?data|payload|attribute_bytes|max_inactive_interval)$/i,
+    },
+  },
   'missing-expiring-key': { basis: 'guess', reason: 'a key with a time to live may be a cache' },
   'given-up-row': {
     basis: 'guess',

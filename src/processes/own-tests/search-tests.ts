@@ -47,7 +47,7 @@ const recordedOf = (chosen: readonly TestOperation[], skipped: readonly string[]
     isRefusal: false,
     mustChangeData: false,
   })),
-  ambientPlaces: [],
+  ambientEffects: [],
   isForwardOnly: true,
   notTested: [
     ...notTested,

@@ -6,6 +6,11 @@ import type { Effect, RecordedMail } from '../../recording/index.ts';
 import { isSafeMethod, withoutValues } from '../../traffic/index.ts';
 import type { Session } from '../run/session.ts';
 
+export interface Observed {
+  readonly effects: readonly Effect[];
+  readonly mail: readonly RecordedMail[];
+}
+
 function effectOf({ store, table, before, after }: Change): Effect {
   const kind = after === null ? 'delete' : before === null ? 'insert' : 'update';
   if (store !== 'redis') return { kind, place: table };
@@ -38,7 +43,8 @@ export class EffectReader {
     }
   }
 
-  async take(): Promise<{ readonly effects: readonly Effect[]; readonly mail: readonly RecordedMail[] }> {
+  /** Adds to `earlier`. */
+  async take(earlier: Observed = { effects: [], mail: [] }): Promise<Observed> {
     const { deployment, outside, test } = this.#session;
     const [{ steps }, { calls }] = [deployment.tap, outside];
     deployment.tap.beginPhase();
@@ -52,10 +58,11 @@ export class EffectReader {
     const mail = test.mail.mailbox.slice(this.#mailCount).map(({ to, subject, text, links }) => ({ to, subject, text, links }));
     this.#mailCount += mail.length;
     const all = [
+      ...earlier.effects,
       ...(steps.length === 0 ? [] : await this.#readChanges(steps)),
       ...hosts.map((place): Effect => ({ kind: 'call', place })),
       ...mail.map((): Effect => ({ kind: 'mail', place: 'mail' })),
     ];
-    return { effects: [...new Map(all.map((effect) => [JSON.stringify(effect), effect])).values()], mail };
+    return { effects: [...new Map(all.map((effect) => [JSON.stringify(effect), effect])).values()], mail: [...earlier.mail, ...mail] };
   }
 }

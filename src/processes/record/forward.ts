@@ -1,8 +1,8 @@
 /** Passes the requests of a browser to an instance as streams, so that events, downloads and WebSockets work. */
-import { type IncomingMessage, request, type ServerResponse } from 'node:http';
+import { type IncomingMessage, request, type Server, type ServerResponse } from 'node:http';
 import { type Duplex, pipeline, type Readable } from 'node:stream';
 import { MEGABYTE } from '../../input-file/index.ts';
-import { type ResponseMessage, responseOf } from '../../recording/index.ts';
+import { listHeaders, type ResponseMessage, responseOf } from '../../recording/index.ts';
 import { type HttpTarget, withoutHopHeaders } from '../network/http-messages.ts';
 
 /** The body of a larger answer passes, but is not kept. */
@@ -56,6 +56,15 @@ export async function forward(
     refuse(outgoing, 502, `the service has not answered (${(error as Error).message})`);
   }
   return null;
+}
+
+/** Java and curl offer to go on in HTTP/2. The server reads the request again, without that offer. */
+export function declineUpgrade(server: Server, { method, url, headers }: IncomingMessage, client: Duplex, head: Buffer): void {
+  const lines = listHeaders(headers).flatMap(([name, value]) =>
+    /^(upgrade|connection|http2-settings)$/.test(name) ? [] : `${name}: ${value}\r\n`,
+  );
+  client.unshift(Buffer.concat([Buffer.from(`${method} ${url} HTTP/1.1\r\n${lines.join('')}\r\n`, 'latin1'), head]));
+  server.emit('connection', client);
 }
 
 /** For a request that asks for another protocol. */

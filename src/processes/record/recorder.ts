@@ -8,8 +8,8 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { MEGABYTE } from '../../input-file/index.ts';
 import {
-  bodyOf,
   describeRequest,
+  type Effect,
   type Entry,
   isReading,
   listHeaders,
@@ -18,13 +18,14 @@ import {
   type RecordedMail,
   type RequestMessage,
   type ResponseMessage,
+  requestBodyOf,
   serverActionsIn,
 } from '../../recording/index.ts';
 import type { Instance } from '../run/instance.ts';
 import { errorIn } from '../run/output.ts';
 import type { Session } from '../run/session.ts';
-import { EffectReader } from './effect-reader.ts';
-import { forward, recordedHeadersOf, refuse, tunnel } from './forward.ts';
+import { EffectReader, type Observed } from './effect-reader.ts';
+import { declineUpgrade, forward, recordedHeadersOf, refuse, tunnel } from './forward.ts';
 
 export interface RecorderListener {
   /** Called again for an entry whose effects came late. `error` is what the service has printed about a server error. */
@@ -54,7 +55,10 @@ type OpenEntry = { -readonly [Field in keyof Entry]: Entry[Field] };
 
 function isAsset({ method, url = '', headers }: IncomingMessage): boolean {
   const destination = String(headers['sec-fetch-dest']);
-  return method === 'GET' && (ASSET_DESTINATION.test(destination) || (destination !== 'empty' && ASSET.test(url.split('?', 1).join())));
+  return (
+    method === 'GET' &&
+    (ASSET_DESTINATION.test(destination) || (!/empty|document/.test(destination) && ASSET.test(url.split('?', 1).join())))
+  );
 }
 
 /** Null above the limit. Rejects if the client goes away. */
@@ -81,6 +85,8 @@ export class Recorder {
   readonly #front: Instance;
   readonly #listener: RecorderListener;
   readonly #room: { entries: number; bytes: number };
+  /** For each request whose turn has ended before its answer: the effects since its start. */
+  readonly #waiting = new Set<Effect[]>();
   #turn = Promise.resolve();
   #latestWrite: OpenEntry | null = null;
 
@@ -94,6 +100,7 @@ export class Recorder {
     this.server = createServer({ requestTimeout: 0, keepAliveTimeout: 0, maxHeaderSize: 1 << 20 });
     this.server.on('request', (incoming, outgoing) => void this.#serve(incoming, outgoing).catch(() => outgoing.destroy()));
     this.server.on('upgrade', (incoming, socket, head) => {
+      if (incoming.headers.upgrade === 'h2c') return declineUpgrade(this.server, incoming, socket, head);
       this.#noteSocket(incoming);
       void tunnel(this.#front, incoming, socket, head);
     });
@@ -116,8 +123,9 @@ export class Recorder {
 
   async #takeLateWork(): Promise<void> {
     const { effects, mail } = await this.reader.take();
+    for (const seen of this.#waiting) seen.push(...effects);
     const write = this.#latestWrite;
-    if (write?.effects?.length === 0 && effects.length > 0 && Date.now() - write.startedMs < LATE_MS.longest) {
+    if (write?.effects?.length === 0 && effects.length > 0 && this.#waiting.size === 0 && Date.now() - write.startedMs < LATE_MS.longest) {
       write.effects = effects;
       this.#listener.onEntry(write, undefined);
     }
@@ -136,7 +144,7 @@ export class Recorder {
       path,
       origin: `http://${headers.host ?? 'localhost'}`,
       headers: listHeaders(recordedHeadersOf(incoming)),
-      ...bodyOf(body ?? Buffer.alloc(0)),
+      ...requestBodyOf(headers, body ?? Buffer.alloc(0)),
     };
     if (body === null) {
       this.notTested.add(`${describeRequest(request)}, whose body had more than ${LARGEST_REQUEST / MEGABYTE} MB`);
@@ -163,18 +171,27 @@ export class Recorder {
     });
     if (await waiting.until(() => isAnswered, TURN_MS[reads ? 'reading' : 'writing']))
       return this.#finish(startedMs, request, await passing);
+    const own = await this.reader.take();
+    const seen = [...own.effects];
+    this.#waiting.add(seen);
+    for (const mail of own.mail) this.#listener.onMail(mail);
     void passing.then((response) => {
-      if (!reads || Date.now() - startedMs < LONG_POLL_MS) void this.#inTurn(() => this.#finish(startedMs, request, response));
+      const isLongPoll = reads && Date.now() - startedMs > LONG_POLL_MS;
+      if (isLongPoll && own.effects.length > 0) this.notTested.add(`${describeRequest(request)}, which was taken for a long poll`);
+      return this.#inTurn(async () => {
+        this.#waiting.delete(seen);
+        if (!isLongPoll) await this.#finish(startedMs, request, response, { ...own, effects: seen });
+      });
     });
   }
 
-  async #finish(startedMs: number, request: RequestMessage, response: ResponseMessage | null): Promise<void> {
+  async #finish(startedMs: number, request: RequestMessage, response: ResponseMessage | null, earlier?: Observed): Promise<void> {
     const { waiting, program } = this.#session;
     const writes = !isReading(request);
     if (response === null)
       return void (writes && this.notTested.add(`${describeRequest(request)}, which got no answer when it was recorded`));
     await waiting.rest();
-    let seen = await this.reader.take();
+    let seen = await this.reader.take(earlier);
     if (writes && seen.effects.length === 0 && response.status < 400) {
       await waiting.sleep(LATE_MS[response.status === 202 ? 'accepted' : 'usual']);
       seen = await this.reader.take();
@@ -189,7 +206,7 @@ export class Recorder {
     };
     if (writes) this.#latestWrite = entry;
     this.#add(entry);
-    for (const mail of seen.mail) this.#listener.onMail(mail);
+    for (const mail of seen.mail.slice(earlier?.mail.length)) this.#listener.onMail(mail);
   }
 
   #add(entry: OpenEntry): void {

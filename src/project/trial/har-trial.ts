@@ -1,5 +1,5 @@
 /** Replays the HAR file of `--har` on the services of a definition, and chooses the logins with which most of its requests succeed. */
-import { createRedactor, envFilesAround, envValueOf, type PrepareContext, privateEnvValues } from '../../programs/index.ts';
+import { envFilesAround, envValueOf, type PrepareContext, privateEnvValues } from '../../programs/index.ts';
 import {
   type ForeignHar,
   fillEnvValues,
@@ -86,7 +86,7 @@ export class HarTrial {
 
   /** What can be written without a trial. */
   untried(fields: Fields, settings = this.#firstSettings(fields)): HarReplay {
-    const hidden = hideEnvValues(this.#har.recordingFor(settings), privateEnvValues(this.#envFiles), createRedactor(this.#envFiles));
+    const hidden = hideEnvValues(this.#har.recordingFor(settings), privateEnvValues(this.#envFiles));
     const roles = new Roles();
     const recording = { ...hidden, entries: hidden.entries.map((entry) => ({ ...entry, name: roles.add(entry).name })) };
     const requests = this.#programOf(recording).operations.map(({ name, request }) => ({ name, request, failure: 'not run' }));

@@ -34,8 +34,8 @@ class Reducer {
   constructor({ request, response }: Entry, origins: readonly Origin[], sent: ReadonlySet<string>) {
     const paths = new Set(origins.map(({ place }) => place.path));
     const found = origins.length === 0 ? [] : valuesOfResponse(response).filter(({ place }) => paths.has(place.path));
-    const labels = origins.flatMap(({ count, place: { path, item: { label } = { label: '' } } }) =>
-      sent.has(label) || (count > 1 && PLAIN_LABEL.test(label) && !PERSON.test(request.path + path)) ? label : [],
+    const labels = origins.flatMap(({ siblings, place: { path, item: { label } = { label: '' } } }) =>
+      sent.has(label) || (siblings.length > 1 && PLAIN_LABEL.test(label) && !PERSON.test(request.path + path)) ? label : [],
     );
     this.#used = new Set(origins.map(({ value }) => value));
     this.#labels = new Set(labels);
@@ -44,13 +44,13 @@ class Reducer {
     this.#names = new Set(origins.map(({ place }) => place.name));
   }
 
-  /** A filler is an id or a word as its value is, since the paths of places depend on that. */
+  /** A filler has the form and the length of its value, since the paths and positions of values depend on those. */
   #mask(value: string): string {
     if (this.#used.has(value) || this.#names.has(value)) return value;
     const number = String(this.#fillers.size);
-    return getOrCreate(this.#fillers, value, () =>
-      isVariable(value) ? `0${number}` : `other${number.replace(/\d/g, (digit) => 'abcdefghij'.charAt(Number(digit)))}`,
-    );
+    const word = `x${number.replace(/\d/g, (digit) => 'abcdefghij'.charAt(Number(digit)))}`.padStart(Math.min(value.length, 15), 'x');
+    const id = `0${number}`.padEnd(/^\d+$/.test(value) ? 0 : value.length, '-x');
+    return getOrCreate(this.#fillers, value, () => (isVariable(value) ? id : word));
   }
 
   /** The stand-in of such a token keeps only its ids. */

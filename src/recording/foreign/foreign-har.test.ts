@@ -7,7 +7,7 @@ import { bytesOf, contentTypeOf, type Entry, headerOf, type Recording } from '..
 import { formatHar } from '../har.ts';
 import { fillEnvValues } from '../placeholders.ts';
 import { findAssumedValue } from '../replay/assumed-mail.ts';
-import { locateValues } from '../replay/origins.ts';
+import { locateValues } from '../replay/locate.ts';
 import { planReplay } from '../replay/plan.ts';
 import { valuesOfResponse } from '../values/answer-values.ts';
 import { type LocalSettings, readForeignHar } from './foreign-har.ts';
@@ -279,4 +279,14 @@ describe('the accounts of a foreign HAR', () => {
       '775511',
     ]);
   });
+});
+
+it.each([
+  ['POST /join', 'password1=correcthorse&new_password2=correcthorse'],
+  ['POST /login', ['jo@corp.test', 'correcthorse']],
+  ['POST /rpc', { jsonrpc: '2.0', method: 'login', params: ['jsmith', 'correcthorse'] }],
+  ['POST /sign-up', `__superform_json=${encodeURIComponent('[{"password":1},"correcthorse"]')}`],
+  ['POST /graphql', { query: 'mutation ($p: String) { enter(password: $p) }', variables: { p: 'correcthorse' } }],
+])('a password without the usual name is removed from %s', (line, body) => {
+  expect(leftOf(['correcthorse'], copyOf([entry(line, body, {})]))).toEqual([]);
 });

@@ -2,6 +2,7 @@
 import { parseJson, percentDecode } from '../../core/index.ts';
 import { isPasswordName, isSecretName, splitWords } from '../../route-words/index.ts';
 import { type Entry, pathnameOf, type RequestMessage } from '../entry.ts';
+import { procedureOf } from '../names.ts';
 import { type FoundValue, valuesOfResponse } from '../values/answer-values.ts';
 import { looksGenerated, type Place } from '../values/place.ts';
 import { SHORTEST_PART } from './replacer.ts';
@@ -94,14 +95,26 @@ function* namedSecretsAmong(values: readonly FoundValue[]): Iterable<Found> {
   }
 }
 
+/** An argument of a login in a list, or a variable of GraphQL that the query gives as a password. */
+function mayBeUnnamedPassword({ body }: RequestMessage, { value, place }: FoundValue, lacksPassword: boolean): boolean {
+  if (place.kind !== 'field' || value.length < SHORTEST_PART || PLAIN.test(value) || isStructured(value) || value.startsWith('$'))
+    return false;
+  if (place.path.includes('.variables.'))
+    return [...body.slice(0, 20_000).matchAll(/\b(\w+): ?\$(\w+)/g)].some(
+      ([, name = '', variable]) => variable === place.name && isPasswordName(name),
+    );
+  return lacksPassword && /^body.*(:|\.params|\.args)$/.test(place.path);
+}
+
 function* secretsOfRequest(request: RequestMessage): Iterable<Found> {
   const values = sentValuesOf(request);
   const route = pathnameOf(request.path);
   const [hasPassword, takesToken] = [values.some(isPassword), TOKEN_ROUTE.test(route)];
+  const takesPassword = /log.?in|sign.?(in|up|on)|regist|passw|authent/i.test(`${route} ${procedureOf(request)}`);
   const takesCode = takesToken || /auth|log-?in|2fa|mfa|otp/i.test(route);
   for (const found of route.startsWith('/_next/static/') ? [] : values) {
     const { value, place } = found;
-    if (isPassword(found)) yield [value, 'password'];
+    if (isPassword(found) || mayBeUnnamedPassword(request, found, takesPassword && !hasPassword)) yield [value, 'password'];
     else if (hasPassword && isLoginName(found)) yield [value, 'username'];
     const isCode =
       place.kind === 'segment'

@@ -2,7 +2,8 @@
 import type { RecordedMail } from '../entry.ts';
 import { valuesOfMail } from '../values/answer-values.ts';
 import { looksGenerated } from '../values/place.ts';
-import { locateValues, type Origin } from './origins.ts';
+import { locateValues } from './locate.ts';
+import type { Origin } from './origins.ts';
 
 export const isAssumed = ({ subject, text }: RecordedMail): boolean => subject === '' && text === '';
 

@@ -19,7 +19,7 @@ const dayOf = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
 function shiftDate(value: string, recordedMs: number, nowMs: number): { readonly text: string; readonly hasPassed: boolean } | undefined {
   const [, day, time = ''] = ISO_DATE.exec(value) ?? [];
   const unitMs = /^\d{10}$/.test(value) ? 1000 : /^\d{13}$/.test(value) ? 1 : Number.NaN;
-  const ms = day === undefined ? Number(value) * unitMs : Date.parse(time.endsWith('Z') ? value : day);
+  const ms = day === undefined ? Number(value) * unitMs : Date.parse(/[Z+-]/.test(time) ? value : day);
   if (!(ms > recordedMs - DAY_MS && ms < recordedMs + FURTHEST_MS)) return undefined;
   const isNow = Math.abs(ms - recordedMs) < MINUTE_MS || value === dayOf(recordedMs);
   const shiftMs = Math.ceil((nowMs - recordedMs - MINUTE_MS) / WEEK_MS) * WEEK_MS;
@@ -29,12 +29,30 @@ function shiftDate(value: string, recordedMs: number, nowMs: number): { readonly
   return { text: isNow ? now : dayOf(Date.parse(day) + shiftMs) + time, hasPassed };
 }
 
+/** The same for the dates of React's server actions, and for `31.12.2026`, `12/31/2026` and `31/12/2026`. */
+function shiftAnyDate(value: string, recordedMs: number, nowMs: number): ReturnType<typeof shiftDate> {
+  const [, first, separator = '', second, year] = /^(\d\d)([./])(\d\d)\2(\d{4})$/.exec(value) ?? [];
+  const forms =
+    year === undefined
+      ? [{ iso: value.replace(/^\$D/, ''), layout: value.startsWith('$D') ? '$$D$&' : '$&' }]
+      : [
+          ...(separator === '/' ? [{ iso: `${year}-${first}-${second}`, layout: '$2/$3/$1' }] : []),
+          { iso: `${year}-${second}-${first}`, layout: ['$3', '$2', '$1'].join(separator) },
+        ];
+  // Of two readings, the nearer date is likelier.
+  for (const { iso, layout } of forms.sort((a, b) => a.iso.localeCompare(b.iso))) {
+    const date = shiftDate(iso, recordedMs, nowMs);
+    if (date !== undefined) return { ...date, text: date.text.replace(/^(\d{4})-(\d\d)-(\d\d)/, layout) };
+  }
+  return undefined;
+}
+
 /** Null if no date of the request has passed. A date that `renew` takes from an answer is not moved. */
 export function shiftDates(request: RequestMessage, renew: Visit, recordedMs: number, nowMs: number): RequestMessage | null {
   let isOutdated = false;
   const shifted = rewriteRequest(request, (value, place) => {
     const renewed = renew(value, place);
-    const date = renewed === undefined ? shiftDate(value, recordedMs, nowMs) : undefined;
+    const date = renewed === undefined ? shiftAnyDate(value, recordedMs, nowMs) : undefined;
     isOutdated ||= date?.hasPassed === true && date.text !== value;
     return renewed ?? date?.text;
   });

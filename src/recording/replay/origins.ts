@@ -1,5 +1,5 @@
 /**
- * Finds the answer or mail from which a request has taken a value, and the same value in the answer of a replay.
+ * Finds the answer or mail from which a request has taken a value.
  *
  * A token or a long id is recognized by its text. A small number is the id of many things, so the nouns around it have to agree too.
  * A value that the client has sent before any answer had it is the client's own, and is never replaced.
@@ -19,9 +19,16 @@ export interface Source {
 }
 
 export interface Origin extends Source, FoundValue {
-  /** Among the different values at its path. */
-  readonly position: number;
-  readonly count: number;
+  /** The different values at its path, in their order. */
+  readonly siblings: readonly string[];
+}
+
+/** What the route of a request says about its values. */
+export interface Route {
+  /** What a bare `id` may be the id of. */
+  readonly nouns: readonly string[];
+  /** The parameters of its path. */
+  readonly item: string;
 }
 
 /** The places of a value in the first and in the latest message that had it. */
@@ -32,14 +39,20 @@ interface Appearances {
 
 const MOST_PLACES = 4;
 const SHORTEST_CODE = 4;
-const SHORTEST_SLUG = 6;
 /** A client sends such a field back as it has read it last. */
 const VERSION_FIELD = /(version|revision|^rev|etag|updated(at|on)|modified(at)?)$/;
 
-const nameKeyOf = ({ name }: Place, value: string): string =>
-  `field ${flatten(name.replace('if-match', 'etag').replace(/^expected/, ''))} ${value}`;
+const PLAIN_DATE = /^\d{4}-\d\d-\d\d$/;
+/** Amounts and dates, which a person may well type again. */
+const COMMON_VALUE = /^-?\d{1,9}[.,]\d{1,4}$|^\d{1,6}000$|^\d{4}-\d\d-\d\d$/;
 
-const distinctValuesOf = (found: readonly FoundValue[]): readonly string[] => [...new Set(found.map(({ value }) => value))];
+const isInBody = ({ kind, path }: Place): boolean => kind === 'field' && path.startsWith('body');
+
+/** Two documents may have the same version, so an answer about the same item comes first. */
+function nameKeysOf({ place: { name }, value }: FoundValue, { item }: Route): readonly string[] {
+  const key = `field ${flatten(name.replace('if-match', 'etag').replace(/^expected/, ''))} ${value}`;
+  return item === '' || looksGenerated(value) ? [key] : [`${item} ${key}`, key];
+}
 
 function nounKeysOf({ value, place }: FoundValue, routeNouns: readonly string[], kinds: readonly string[]): readonly string[] {
   if (looksGenerated(value) || !(/^[1-9]\d*$/.test(value) || (/(?<!^v)\d/.test(value) && isIdPlace(place)))) return [];
@@ -47,20 +60,26 @@ function nounKeysOf({ value, place }: FoundValue, routeNouns: readonly string[],
   return (noun === '' ? routeNouns : [noun]).flatMap((each) => kinds.map((kind) => `${kind} ${each} ${value}`));
 }
 
-function keysOfAnswer(found: FoundValue, { mail }: Source, routeNouns: readonly string[]): readonly string[] {
+/** Whether a later request that has the same text has taken it from here. */
+function isDistinctive({ value, place }: FoundValue, { mail, mayBeOmitted }: Source): boolean {
+  if (mail !== undefined && value.length >= SHORTEST_CODE && /^[A-Z\d-]+$/.test(value)) return true;
+  if (isAddress(value) || (COMMON_VALUE.test(value) && !isIdPlace(place))) return false;
+  const isNewId = isInBody(place) || (mayBeOmitted && place.path.startsWith('header location'));
+  // A component's state may be signed as a whole.
+  const isDocument = /^\{"/.test(value);
+  return looksGenerated(value) || isDocument || (isNewId && isIdPlace(place) && value.length >= SHORTEST_CODE && !/^\d+$/.test(value));
+}
+
+function keysOfAnswer(found: FoundValue, source: Source, route: Route): readonly string[] {
   const { value, place } = found;
   const isId = isIdPlace(place);
-  const isInBody = place.kind === 'field' && place.path.startsWith('body');
-  const isCode = mail !== undefined && value.length >= SHORTEST_CODE && /^[A-Z\d-]+$/.test(value);
-  const isSlug = isId && isInBody && value.length >= SHORTEST_SLUG;
+  const isHidden = place.kind === 'hidden' && (/\d/.test(value) || looksGenerated(value));
+  const isSentBack = isHidden || VERSION_FIELD.test(flatten(place.name)) || (place.kind === 'field' && PLAIN_DATE.test(value));
+  const hasNoun = isId || (place.kind !== 'word' && nounOf(place) !== '');
   return [
-    ...((looksGenerated(value) && !isAddress(value)) || isCode || isSlug ? [`text ${value}`] : []),
-    ...((place.kind === 'hidden' && (/\d/.test(value) || looksGenerated(value))) || VERSION_FIELD.test(flatten(place.name))
-      ? [nameKeyOf(place, value)]
-      : []),
-    ...(isId || (place.kind !== 'word' && nounOf(place) !== '')
-      ? nounKeysOf(found, isInBody ? routeNouns : [], [isId ? 'id' : 'number'])
-      : []),
+    ...(isDistinctive(found, source) ? [`text ${value}`] : []),
+    ...(isSentBack ? nameKeysOf(found, route) : []),
+    ...(hasNoun ? nounKeysOf(found, isInBody(place) ? route.nouns : [], [isId ? 'id' : 'number']) : []),
   ];
 }
 
@@ -75,15 +94,15 @@ export class OriginIndex {
     this.#sentValues = sentValues;
   }
 
-  /** `routeNouns` say what a bare `id` of the message may be the id of. */
-  addAnswer(source: Source, values: readonly FoundValue[], routeNouns: readonly string[]): void {
+  addAnswer(source: Source, values: readonly FoundValue[], route: Route): void {
     const isOfSource = ([origin]: readonly Origin[]): boolean => origin?.index === source.index && origin.mail === source.mail;
     for (const atPath of groupBy(values, ({ place }) => place.path).values()) {
       const distinct = [...groupBy(atPath, ({ value }) => value).values()].map(([found]) => found as FoundValue);
-      for (const [position, found] of distinct.entries()) {
+      const siblings = distinct.map(({ value }) => value);
+      for (const found of distinct) {
         if (!this.#sentValues.has(found.value)) continue;
-        const origin = { ...source, ...found, position, count: distinct.length };
-        for (const key of keysOfAnswer(found, source, routeNouns)) {
+        const origin = { ...source, ...found, siblings };
+        for (const key of keysOfAnswer(found, source, route)) {
           if (this.#appearances.get(key) === null) continue;
           const known = getOrCreate(this.#appearances, key, () => ({ first: [], latest: [] })) as Appearances;
           if (!isOfSource(known.latest)) known.latest = known.first.length === 0 ? known.first : [];
@@ -94,47 +113,22 @@ export class OriginIndex {
   }
 
   /** Where a value of the next request may come from, the likeliest first. Empty if it is the client's own. */
-  find(sent: FoundValue, routeNouns: readonly string[]): readonly Origin[] {
+  find(sent: FoundValue, route: Route): readonly Origin[] {
     const { value, place } = sent;
     const isId = isIdPlace(place);
-    const isBare = nounOf(place) === '' && !isId;
-    const byNoun = isBare || (place.kind === 'word' && !isId) ? [] : nounKeysOf(sent, routeNouns, isId ? ['id', 'number'] : ['id']);
+    // The arguments of a server action have no names.
+    const isBare = nounOf(place) === '' && !isId && place.path !== 'body:';
+    const byNoun = isBare || (place.kind === 'word' && !isId) ? [] : nounKeysOf(sent, route.nouns, isId ? ['id', 'number'] : ['id']);
     const known = [`text ${value}`, ...byNoun].map((key) => this.#appearances.get(key)).find((each) => each);
     if (!known) this.#appearances.set(`text ${value}`, null);
-    const byName = this.#appearances.get(nameKeyOf(place, value))?.latest ?? [];
+    const byName =
+      nameKeysOf(sent, route)
+        .map((key) => this.#appearances.get(key))
+        .find((each) => each)?.latest ?? [];
     const [first = [], latest = []] = [known?.first, known?.first[0]?.mayBeOmitted ? known.latest : []].map((origins) =>
-      origins?.toSorted((a, b) => a.count - b.count),
+      origins?.toSorted((a, b) => a.siblings.length - b.siblings.length),
     );
     // A page may have a form for each item of a list, so an id is safer to take from the answer that made it.
-    return [...new Set(byName[0]?.count === 1 ? [...byName, ...first, ...latest] : [...first, ...byName, ...latest])];
+    return [...new Set(byName[0]?.siblings.length === 1 ? [...byName, ...first, ...latest] : [...first, ...byName, ...latest])];
   }
-}
-
-function locateAmong(candidates: readonly FoundValue[], { value, place, position, count }: Origin): string | undefined {
-  const label = place.item?.label ?? '';
-  const labelled = label === '' ? [] : distinctValuesOf(candidates.filter((each) => each.place.item?.label === label));
-  if (labelled.length === 1) return labelled[0];
-  const values = distinctValuesOf(candidates);
-  const isNumber = /^\d+$/.test(value);
-  // A list may come in another order, and a counter may have started elsewhere.
-  if (values.includes(value) && (!isNumber || values.length !== count)) return value;
-  if (values.length === count) return values[position];
-  const isOfItem = isNumber || place.kind === 'segment' || /ids?$/i.test(place.name);
-  return isOfItem ? undefined : values[Math.min(position, values.length - 1)];
-}
-
-/** The values that stand for the recorded ones in the answer of a replay. A field that has moved is found by its name. */
-export function locateValues(origins: Iterable<Origin>, values: readonly FoundValue[]): readonly (readonly [Origin, string])[] {
-  const nameOf = (place: Place): string => `${place.kind} ${place.name} ${nounOf(place)}`;
-  const byPath = groupBy(values, ({ place }) => place.path);
-  let byName: ReadonlyMap<string, readonly FoundValue[]> | undefined;
-  return [...origins].flatMap((origin) => {
-    if (!byPath.has(origin.place.path)) byName ??= groupBy(values, ({ place }) => nameOf(place));
-    const moved =
-      origin.place.kind === 'word'
-        ? []
-        : byName?.get(nameOf(origin.place))?.filter(({ value }) => /\d/.test(value) || looksGenerated(value));
-    const value = locateAmong(byPath.get(origin.place.path) ?? moved ?? [], origin);
-    return value === undefined ? [] : [[origin, value] as const];
-  });
 }

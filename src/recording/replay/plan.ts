@@ -1,11 +1,11 @@
 /** Decides which requests of a recording a replay has to send, and where each takes its values and cookies from. */
 import { percentDecode } from '../../core/index.ts';
-import { namedSegments, singular, splitWords } from '../../route-words/index.ts';
-import { contentTypeOf, type Entry } from '../entry.ts';
+import { namedSegments, singular, splitPath, splitWords } from '../../route-words/index.ts';
+import { contentTypeOf, type Effect, type Entry, pathnameOf } from '../entry.ts';
 import { procedureOf, routeOf } from '../names.ts';
 import { type Role, Roles } from '../roles.ts';
 import { valuesOfMail, valuesOfResponse } from '../values/answer-values.ts';
-import { isAddress, lastNounOf, type Place, topPlace, type Visit } from '../values/place.ts';
+import { isAddress, isVariable, lastNounOf, type Place, topPlace, type Visit } from '../values/place.ts';
 import { rewriteRequest } from '../values/request-values.ts';
 import { rewriteValue } from '../values/rewrite.ts';
 import { cookiesOf, jarAfter } from './cookies.ts';
@@ -16,6 +16,10 @@ export interface PlannedRequest extends Role {
   readonly index: number;
   readonly entry: Entry;
   readonly isOperation: boolean;
+  /** It has changed data in a way in which reading requests do not. */
+  readonly hasOwnEffects: boolean;
+  /** For a write that had no effect: the earlier operations that may have got there first, the likeliest first. */
+  readonly winners: PlannedRequest[];
   /** By `slotOf`. */
   readonly origins: Map<string, readonly Origin[]>;
   /** For each cookie that an answer has set: the request after which the client had it. */
@@ -27,10 +31,13 @@ export interface PlannedRequest extends Role {
 export interface Plan {
   /** Without the reading requests on which nothing depends. */
   readonly requests: readonly PlannedRequest[];
-  readonly ambientPlaces: readonly string[];
+  readonly ambientEffects: readonly Effect[];
   /** Of all cookies that the recording has. */
   readonly cookieNames: ReadonlySet<string>;
 }
+
+/** Each costs a replay. */
+const MOST_WINNERS = 3;
 
 export const slotOf = (value: string, { path }: Place): string => `${path}=${value}`;
 
@@ -53,6 +60,27 @@ function routeNounsOf({ entry: { request, effects = [] }, kind }: PlannedRequest
   return { sent, answered: both.length > 0 ? both : [...named, ...inserted] };
 }
 
+/** The second user who asks for the last seat is refused, or gets a page that says so. The same request is considered once for each winner. */
+function findWinners(all: readonly PlannedRequest[]): void {
+  const [byPath, byKind] = [new Map<string, PlannedRequest>(), new Map<string, PlannedRequest>()];
+  const [operations, seen] = [[] as PlannedRequest[], new Set<string>()];
+  for (const request of all.filter(({ isAction }) => isAction)) {
+    const { entry, kind, isOperation, isRefused } = request;
+    const path = `${kind} ${entry.request.path}`;
+    if (isOperation) {
+      operations.push(request);
+      byPath.set(path, request);
+      byKind.set(kind, request);
+      continue;
+    }
+    const others = isRefused && !request.isReading ? operations.slice(-MOST_WINNERS).toReversed() : [];
+    const winners = [...new Set([byPath.get(path) ?? [], byKind.get(kind) ?? [], others].flat())].slice(0, MOST_WINNERS);
+    const key = JSON.stringify([winners[0]?.index, entry.request]);
+    if (!seen.has(key) && entry.effects !== undefined) request.winners.push(...winners);
+    seen.add(key);
+  }
+}
+
 function findOrigins(all: readonly PlannedRequest[]): void {
   const setByAnswers = new Set(all.flatMap(({ entry }) => [...jarAfter(new Map(), entry.response, entry.startedMs)].map(String)));
   const visitRequest = ({ entry: { request } }: PlannedRequest, visit: Visit): void => {
@@ -64,27 +92,30 @@ function findOrigins(all: readonly PlannedRequest[]): void {
   const known = new OriginIndex(sentValues);
   for (const request of all) {
     const [{ index, entry, isOperation: mayBeOmitted }, nouns] = [request, routeNounsOf(request)];
+    const item = splitPath(pathnameOf(entry.request.path)).filter(isVariable).join('/');
     visitRequest(request, (value, place) => {
-      const origins = known.find({ value, place }, nouns.sent);
+      const origins = known.find({ value, place }, { nouns: nouns.sent, item });
       if (origins.length > 0) request.origins.set(slotOf(value, place), origins);
       return origins.length > 0 && !isAddress(value) ? value : undefined;
     });
-    known.addAnswer({ index, mayBeOmitted }, valuesOfResponse(entry.response), nouns.answered);
-    for (const [mail, each] of entry.mail.entries()) known.addAnswer({ index, mail, mayBeOmitted }, valuesOfMail(each), []);
+    known.addAnswer({ index, mayBeOmitted }, valuesOfResponse(entry.response), { nouns: nouns.answered, item });
+    for (const [mail, each] of entry.mail.entries())
+      known.addAnswer({ index, mail, mayBeOmitted }, valuesOfMail(each), { nouns: [], item });
   }
 }
 
 /** The requests that may change the service or the client. A poll that only extends a session counts once between two writes. */
 function findChanging(all: readonly PlannedRequest[], roles: Roles): Set<PlannedRequest> {
   const polled = new Set<string>();
-  const isChanging = ({ entry, isReading, isLogout, origins }: PlannedRequest): boolean => {
+  const isChanging = ({ entry, isReading, isLogout, isOperation, origins }: PlannedRequest): boolean => {
     const { request, response, effects = [], mail, startedMs } = entry;
     if (!isReading) polled.clear();
     const sent = cookiesOf(request);
     const after = [...jarAfter(sent, response, startedMs)];
     const usesMail = [...origins.values()].some(([origin]) => origin?.mail !== undefined);
     const isRedirect = response.status >= 300 && response.status < 400 && response.status !== 304;
-    if (!isReading || isLogout || usesMail || isRedirect || mail.length > 0 || after.some(([name]) => !sent.has(name))) return true;
+    if (!isReading || isOperation || isLogout || usesMail || isRedirect || mail.length > 0 || after.some(([name]) => !sent.has(name)))
+      return true;
     if (effects.some((effect) => !roles.isAmbient(effect) || effect.kind === 'insert' || effect.kind === 'delete')) return true;
     const isRepeated = polled.has(request.path + request.body);
     polled.add(request.path + request.body);
@@ -127,11 +158,14 @@ export function planReplay(entries: readonly Entry[], takenNames: readonly strin
       (request): PlannedRequest => ({
         ...request,
         isOperation: roles.isOperation(request.entry),
+        hasOwnEffects: request.entry.effects?.some((effect) => effect.kind !== 'cache' && !roles.isAmbient(effect)) === true,
+        winners: [],
         origins: new Map(),
         cookieSources: new Map(),
         provides: new Set(),
       }),
     );
+  findWinners(all);
   findOrigins(all);
   const needed = findChanging(all, roles);
   for (const request of all.toReversed())
@@ -143,7 +177,7 @@ export function planReplay(entries: readonly Entry[], takenNames: readonly strin
   const ambient = entries.flatMap(({ effects = [] }) => effects.filter((effect) => roles.isAmbient(effect)));
   return {
     requests: all.filter((request) => needed.has(request)),
-    ambientPlaces: [...new Set(ambient.map(({ place }) => place))],
+    ambientEffects: [...new Map(ambient.map((effect) => [`${effect.kind} ${effect.place}`, effect])).values()],
     cookieNames: findCookieSources(all, needed),
   };
 }

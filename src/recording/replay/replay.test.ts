@@ -140,6 +140,39 @@ const CASES: { readonly [title: string]: (values: typeof OLD) => readonly Entry[
     ),
     entryOf(requestOf('POST /', [], { 'next-action': code.repeat(10) })),
   ],
+  'a short id that looks like a word in one of the runs': ({ isNew }) =>
+    [
+      ['rooms', isNew ? 'qwerty' : 'a8k2zp'],
+      ['games', isNew ? 'K2HG7D' : 'KJHGFD'],
+    ].flatMap(([things, id]) => [
+      entryOf(requestOf(`POST /${things}`), answerOf('', 303, { location: `/${things}/${id}` })),
+      entryOf(requestOf(`POST /${things}/${id}/join`)),
+    ]),
+  'an id within a longer word, and a key within a Basic login': ({ uuid, other }) => [
+    entryOf(requestOf('GET /'), answerOf(`<p id="card_${uuid}"><script>key = '${other.replaceAll('-', '\\u002D')}'</script>`)),
+    entryOf(
+      requestOf(`POST /items/hello-${uuid}:cancel?id=eq.${uuid}`, `qty%5B${uuid}%5D=2`, { authorization: `Basic ${btoa(`api:${other}`)}` }),
+    ),
+  ],
+  'a signed snapshot as a whole': ({ id, uuid }) => {
+    const snapshot = JSON.stringify({ title: 'A poll', votes: id, checksum: uuid });
+    return [
+      entryOf(requestOf('GET /'), answerOf(`<div wire:snapshot='${snapshot}'>`)),
+      entryOf(requestOf('POST /livewire/update', { snapshot })),
+    ];
+  },
+  'no typed amount, and no other seat of a list in another order': ({ isNew }) => [
+    entryOf(
+      requestOf('GET /hall'),
+      answerOf({ balance: isNew ? '250.00' : '100.00', seats: (isNew ? [2, 1] : [1, 2]).map((id) => ({ id })) }),
+    ),
+    entryOf(requestOf('POST /seats/1/book', { amount: '100.00' })),
+  ],
+  'the version of its own document': ({ id }) => [
+    entryOf(requestOf('POST /docs/4/open'), answerOf({ version: id })),
+    entryOf(requestOf('POST /docs/5/open'), answerOf({ version: 1 })),
+    entryOf(requestOf('PUT /docs/4', { version: id })),
+  ],
   'no key that the client has made up': ({ uuid }) => [
     entryOf(requestOf('POST /a', { key: OLD.uuid }), answerOf({ last: uuid })),
     entryOf(requestOf('POST /b', { key: OLD.uuid })),
@@ -165,6 +198,11 @@ it('after a logout that is left out, the next user does not get the session of t
   expect(await expectReplay(recorded, live, { before: null, without: ['logout'] })).toEqual({});
 });
 
+it('after an update that is left out, the next update sends the version that is still current', async () => {
+  const update = (version: number) => entryOf(requestOf('PUT /doc', { version }), answerOf({ version: version + 1 }));
+  expect(await expectReplay([update(1), update(2)], [update(1)], { before: null, without: ['updateDoc'] })).toEqual({});
+});
+
 it('a request that no longer replays is named with the value that was not found', async () => {
   const post = requestOf('POST /posts', `csrf=${OLD.uuid}`);
   const recorded = [entryOf(requestOf('GET /new'), answerOf(`<input name=csrf value=${OLD.uuid}>`)), entryOf(post)];
@@ -180,7 +218,7 @@ it('a year later, dates are sent as they were recorded, and moved by whole weeks
   const clock = vi.spyOn(Date, 'now').mockReturnValue(RECORDED_MS + 365 * 86_400_000);
   onTestFinished(() => clock.mockRestore());
   const book = (from: string, to: string) => requestOf('POST /bookings', { born: '1990-05-01', from, to });
-  const recorded = entryOf(book('2026-03-06', '2026-03-08T11:00:00Z'));
-  const live = [recorded, { ...recorded, response: answerOf('', 422) }, entryOf(book('2027-03-12', '2027-03-14T11:00:00Z'))];
+  const recorded = entryOf(book('06.03.2026', '$D2026-03-08T11:00:00Z'));
+  const live = [recorded, { ...recorded, response: answerOf('', 422) }, entryOf(book('12.03.2027', '$D2027-03-14T11:00:00Z'))];
   expect(await expectReplay([recorded, { ...recorded }], live)).toEqual({});
 });

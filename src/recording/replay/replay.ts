@@ -7,17 +7,18 @@
  */
 import { percentDecode } from '../../core/index.ts';
 import type { StartingState } from '../../experiments/index.ts';
-import { isCsrfName } from '../../route-words/index.ts';
+import { isCsrfName, isSecretName } from '../../route-words/index.ts';
 import { describeRequest, type RecordedMail, type RequestMessage, type ResponseMessage } from '../entry.ts';
 import { unsetVariablesOf } from '../placeholders.ts';
 import { type Refusal, refusalOf } from '../refusals.ts';
 import { type FoundValue, valuesOfMail, valuesOfResponse } from '../values/answer-values.ts';
-import { looksGenerated, type Visit } from '../values/place.ts';
+import { isIdPlace, looksGenerated, nounOf, type Visit } from '../values/place.ts';
 import { rewriteRequest } from '../values/request-values.ts';
 import { findAssumedValue, isAssumed } from './assumed-mail.ts';
 import { cookiesOf, type Jar, jarAfter, withCookies } from './cookies.ts';
 import { shiftDates } from './dates.ts';
-import { locateValues, type Origin } from './origins.ts';
+import { locateValues } from './locate.ts';
+import type { Origin } from './origins.ts';
 import { type Plan, type PlannedRequest, rewriteCookie, slotOf } from './plan.ts';
 import { sendRequest } from './send.ts';
 
@@ -36,6 +37,8 @@ interface PreparedRequest {
   readonly shifted: RequestMessage | null;
   /** What could not be taken anew, and may be why the request is refused. */
   readonly doubts: readonly string[];
+  /** The values that it sends, other than ids, by the names of their fields. */
+  readonly fields: ReadonlyMap<string, string>;
 }
 
 interface ReplayedAnswer {
@@ -111,14 +114,15 @@ export class Replay {
   /** Sends a prepared request. If its first try is refused, it is sent with its dates moved forward. Rejects if no answer comes. */
   async send(planned: PlannedRequest, url: string, timeoutMs?: number): Promise<ReplayedAnswer> {
     const { request, shifted, doubts } = this.#prepared.get(planned) ?? this.#prepare(planned);
+    const success = planned.winners.find(({ kind }) => kind === planned.kind) ?? (planned.isRefused ? undefined : planned);
     const attempt = async (message: RequestMessage): Promise<ReplayedAnswer> => {
       const response = await sendRequest(url, message, timeoutMs);
-      const refusal = refusalOf(message, response, planned.isRefused ? undefined : planned.entry.response);
+      const refusal = refusalOf(message, response, success?.entry.response);
       if (refusal === null) this.#needsShift.set(planned, message === shifted);
       return { response, refusal: refusal && { ...refusal, reason: [refusal.reason, ...doubts.slice(0, 1)].join(', and ') } };
     };
     const answer = await attempt((this.#needsShift.get(planned) && shifted) || request);
-    const mayBeOutdated = !this.#needsShift.has(planned) && !planned.isRefused && answer.refusal?.status !== CONFLICT;
+    const mayBeOutdated = !this.#needsShift.has(planned) && success !== undefined && answer.refusal?.status !== CONFLICT;
     return shifted !== null && mayBeOutdated ? attempt(shifted) : answer;
   }
 
@@ -148,7 +152,7 @@ export class Replay {
         ),
       );
     if (isReading && !isOperation) return;
-    if (refusal !== null && !isRefused && mustSucceed)
+    if (refusal !== null && !isRefused && planned.winners.length === 0 && mustSucceed)
       this.failures.set(name, `${name} (${describeRequest(entry.request)}) no longer replays: it got ${refusal.reason}`);
     await context.settle(name);
   }
@@ -209,13 +213,23 @@ export class Replay {
     return jar;
   }
 
+  /** A request that was left out has handed out no new version or token, so the one that it would have sent still holds. */
+  #unusedValueOf(origin: Origin, field: string): string | undefined {
+    const source = this.#sourceOf(origin);
+    return this.#omitted.has(source.name) ? this.#prepared.get(source)?.fields.get(field) : undefined;
+  }
+
   #prepare(planned: PlannedRequest): PreparedRequest {
     const { entry } = planned;
     const doubts = unsetVariablesOf(entry).map((name) => `the variable ${name} is not set`);
+    const fields = new Map<string, string>();
     const takeAnew: Visit = (value, place) => {
       const origins = planned.origins.get(slotOf(value, place)) ?? [];
-      const current = origins.map((origin) => this.#values.get(origin)).find((each) => each !== undefined);
-      const [first] = origins;
+      const [[first], field] = [origins, `${place.name} ${nounOf(place)}`];
+      const current =
+        origins.map((origin) => this.#values.get(origin)).find((each) => each !== undefined) ??
+        (first && this.#unusedValueOf(first, field));
+      if (!isIdPlace(place) || isSecretName(place.name)) fields.set(field, current ?? value);
       if (current === undefined && first !== undefined) {
         const source = `${first.mail === undefined ? 'the answer to' : 'a mail after'} ${describeRequest(this.#sourceOf(first).entry.request)}`;
         doubts.push(`its ${place.name || 'value'} was not found in ${source}`);
@@ -237,6 +251,7 @@ export class Replay {
       request: rewriteRequest(recordedRequest, renew),
       shifted: shiftDates(recordedRequest, renew, entry.startedMs, Date.now()),
       doubts,
+      fields,
     };
   }
 }

@@ -99,6 +99,7 @@ export const valuesOfResponse = (response: ResponseMessage, places?: readonly Pl
 export const valuesOfMail = ({ subject, text, links }: RecordedMail): readonly FoundValue[] =>
   collect((visit) => {
     for (const link of links) rewriteUrl(link, topPlace('link'), visit);
-    rewriteValue(text.trim(), topPlace('text'), visit);
+    // A code may be written in two groups.
+    rewriteValue(text.trim().replace(/\b(\d{3,4}) (\d{3,4})\b/g, '$1$2'), topPlace('mail'), visit);
     rewriteValue(subject, topPlace('subject'), visit);
   });

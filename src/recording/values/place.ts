@@ -41,7 +41,8 @@ export const isAddress = (text: string): boolean => /^https?:\/\/|^\/[a-z][a-z_.
 export const isVariable = (segment: string): boolean => /^\d+($|[-.])/.test(segment) || looksGenerated(segment);
 
 export function fieldAt(parent: Place, key: string): Place {
-  const name = isVariable(key) && !key.includes('[') ? '*' : key;
+  const isName = !isVariable(key) || /^[A-Za-z_.-]+\d{1,2}([_.-][A-Za-z_.-]+)?$/.test(key);
+  const name = isName ? key : key.includes('[') ? key.replace(/[\w-]{16,}/g, (part) => (looksGenerated(part) ? '*' : part)) : '*';
   const owner = WRAPPER.test(parent.name) ? parent.owner : parent.name;
   return { path: `${parent.path}.${name}`, name, owner, item: parent.item, kind: 'field' };
 }

@@ -12,7 +12,8 @@ function rewriteMultipart(body: string, boundary: string, parent: Place, visit: 
     const start = part.indexOf('\r\n\r\n') + 4;
     const head = part.slice(0, start);
     const name = /[; ]name="?([^";\r]*)/i.exec(head)?.[1];
-    if (name === undefined || /filename\*?=/i.test(head) || !part.endsWith('\r\n') || start > part.length - 2) return part;
+    const isFile = /filename\*?=/i.test(head) && !/filename="blob".*json/is.test(head);
+    if (name === undefined || isFile || !part.endsWith('\r\n') || start > part.length - 2) return part;
     const newName = rewriteName(name, parent, visit);
     return `${head.replace(`"${name}"`, () => `"${newName}"`)}${rewriteValue(part.slice(start, -2), fieldAt(parent, name), visit)}\r\n`;
   };
@@ -28,9 +29,16 @@ function rewriteBody(request: RequestMessage, visit: Visit): string {
   return (type.includes('urlencoded') && !/^\s*[[{]/.test(body) ? rewriteForm : rewriteText)(body, place, visit);
 }
 
+function rewriteBasicLogin(header: string, place: Place, visit: Visit): string {
+  const login = Buffer.from(header.slice('Basic '.length), 'base64').toString();
+  const renewed = login.replace(/[^:]+/g, (part) => visit(part, { ...place, kind: 'word' }) ?? part);
+  return renewed === login ? rewriteValue(header, place, visit) : `Basic ${Buffer.from(renewed).toString('base64')}`;
+}
+
 export function rewriteRequest(request: RequestMessage, visit: Visit): RequestMessage {
   const rewriteHeader = ([name, value]: Header): Header => {
     const place: Place = { ...topPlace(`header ${name}`), name };
+    if (name === 'authorization' && /^Basic /.test(value)) return [name, rewriteBasicLogin(value, place, visit)];
     return [name, PLAIN_HEADER.test(name) ? value : (name === 'referer' ? rewriteUrl : rewriteValue)(value, place, visit)];
   };
   return {

@@ -61,3 +61,8 @@ it.each(['[', '{"a":', '/a#', 'a=', '"', '\\/', '<a href="/'])('deep nesting of 
   const body = piece.repeat(50_000) + (piece === '[' ? ']'.repeat(50_000) : '');
   expect(rewriteRequest(requestOf('POST /', body, { 'content-type': 'text/plain' }), () => undefined).body).toBe(body);
 });
+
+it('a string with millions of escapes does not overflow the stack', () => {
+  const request = requestOf('POST /', { text: 'a\n'.repeat(5_000_000), id: OLD });
+  expect(rewriteRequest(request, (value) => (value === OLD ? 'new' : value)).body.slice(-11)).toBe('"id":"new"}');
+});

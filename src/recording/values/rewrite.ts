@@ -9,10 +9,12 @@ import { fieldAt, isVariable, type Place, type Visit } from './place.ts';
 /** Bounds the nesting. */
 const LONGEST_PATH = 600;
 const LABEL_FIELD = /^(name|title|label|subject|e-?mail|user_?name|login|display_?name|sku|text|body|content)$/i;
-const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*|[{}[\],:]/g;
+/** A group for each escape would overflow the stack in a long string. */
+const JSON_TOKEN = /".*?(?<!\\)(?:\\\\)*"|-?\d[\d.eE+-]*|[{}[\],:]/gs;
 const JSON_NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?$/;
-/** What stands between quotes, brackets and spaces in a script or a sentence. PHP escapes its slashes. */
-const CHUNK = /[\w$/+%-][^\s"'`<>,;(){}[\]\\]*(?:\\\/[^\s"'`<>,;(){}[\]\\]*)*/g;
+/** What stands between quotes, brackets and spaces in a script or a sentence. PHP escapes its slashes, and Django its hyphens. */
+const CHUNK = /[\w$/+%-][^\s"'`<>,;(){}[\]\\*]*(?:\\(?:\/|u00(?:2[bBdDfF6]|3[dD]))[^\s"'`<>,;(){}[\]\\*]*){0,1000}/g;
+const EMBEDDED_ID = /(?<![\da-z])([\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}|[\da-f]{24,64})(?![\da-z])/gi;
 /** A word, a number or a time. */
 const INDIVISIBLE = /^[\w.+-]*$|^\d{4}-\d\d-\d\d[T ][\d:.Z+-]+$/;
 const PLAIN_WORD = /^[A-Za-z][a-z_-]{0,14}$/;
@@ -20,9 +22,14 @@ const PART = /[^:=|&#/?]+/g;
 
 const encode = (value: string): string => encodeURIComponent(Buffer.from(value).toString());
 
+const rewriteEmbeddedIds = (text: string, place: Place, visit: Visit): string =>
+  text.replace(EMBEDDED_ID, (id) => (id === text ? id : (visit(id, { ...place, path: `${place.path} part`, kind: 'word' }) ?? id)));
+
+const rewriteAtom = (text: string, place: Place, visit: Visit): string => visit(text, place) ?? rewriteEmbeddedIds(text, place, visit);
+
 /** For the name of a field, which may be an id or a token. */
 export const rewriteName = (name: string, parent: Place, visit: Visit): string =>
-  isVariable(name) ? (visit(name, { ...parent, path: `${parent.path} name`, kind: 'word' }) ?? name) : name;
+  isVariable(name) ? rewriteAtom(name, { ...parent, path: `${parent.path} name`, kind: 'word' }, visit) : name;
 
 export function rewriteForm(text: string, parent: Place, visit: Visit): string {
   return text.replace(/([^&=]+)(?:=([^&]*))?/g, (_, rawName: string, rawValue?: string) => {
@@ -46,9 +53,9 @@ export function rewriteUrl(text: string, parent: Place, visit: Visit): string {
     const extension = /\.[a-z]{2,5}$/.exec(segment)?.[0] ?? '';
     const value = percentDecode(segment.slice(0, segment.length - extension.length));
     const replacement =
-      value === '' ? value : (visit(value, { path: `${route} ${i}`, name: 'id', owner, item: parent.item, kind: 'segment' }) ?? value);
+      value === '' ? value : rewriteAtom(value, { path: `${route} ${i}`, name: 'id', owner, item: parent.item, kind: 'segment' }, visit);
     if (value !== '' && !isVariable(value) && !isActionWord(value)) owner = value;
-    return replacement === value ? segment : encode(replacement).replaceAll('%3A', ':') + extension;
+    return replacement === value ? segment : encode(replacement).replace(/%3A|%2C/g, decodeURIComponent) + extension;
   };
   const path = segments.map(rewriteSegment).join('/');
   const place: Place = { ...parent, path: route, name: '', owner };
@@ -84,13 +91,15 @@ function rewriteJson(text: string, top: Place, visit: Visit): string {
 /** Each word is named after the word before it, as in `csrfToken: "..."`. */
 function rewriteWords(text: string, pattern: RegExp, parent: Place, rewrite: (word: string, place: Place) => string): string {
   let name = '';
+  // A page has very many words.
+  const isInPage = parent.path.startsWith('text ');
   return text.replace(pattern, (raw) => {
-    if (PLAIN_WORD.test(raw)) {
+    if (isInPage && PLAIN_WORD.test(raw)) {
       name = raw;
       return raw;
     }
     const stem = raw.replace(/[.:!?]{1,3}$/, '');
-    const word = stem.replaceAll('\\/', '/');
+    const word = stem.replace(/\\(\/|u00[\da-f]{2})/gi, (escaped) => String(parseJson(`"${escaped}"`, escaped)));
     const place: Place = { path: `${parent.path} ${name}`, name, owner: '', item: parent.item, kind: 'word' };
     if (!isVariable(word)) name = word.slice(-40);
     const replacement = rewrite(word, place);
@@ -100,13 +109,14 @@ function rewriteWords(text: string, pattern: RegExp, parent: Place, rewrite: (wo
 
 /** Visits the parts of a text, but not the whole. */
 export function rewriteText(text: string, place: Place, visit: Visit): string {
-  if (place.path.length > LONGEST_PATH || INDIVISIBLE.test(text)) return text;
+  if (place.path.length > LONGEST_PATH) return text;
+  if (INDIVISIBLE.test(text)) return rewriteEmbeddedIds(text, place, visit);
   if (/^\s*[[{"]/.test(text) && parseJson(text) !== undefined) return rewriteJson(text, { ...place, path: `${place.path}:` }, visit);
   if (/^(https?:\/\/|\/|[\w./-]*\?)\S*$/.test(text)) return rewriteUrl(text, place, visit);
   if (/^[\w%.[\]-]+=[^\s="][^\s"]*$/.test(text)) return rewriteForm(text, place, visit);
   return rewriteWords(text, CHUNK, place, (chunk, at) => {
     if (chunk !== text) return rewriteValue(chunk, at, visit);
-    return rewriteWords(chunk, PART, at, (part, partPlace) => (part === text ? part : (visit(part, partPlace) ?? part)));
+    return rewriteWords(chunk, PART, at, (part, partPlace) => (part === text ? rewriteEmbeddedIds : rewriteAtom)(part, partPlace, visit));
   });
 }
 

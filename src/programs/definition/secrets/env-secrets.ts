@@ -12,7 +12,7 @@ import type { CheckedService } from '../definition.ts';
 import { readDotenv, readEnvFile, type Variables } from '../env-file.ts';
 import { nodeOptionsOf, PLAIN_START, startFolderOf } from '../start-fields.ts';
 import { type Redactor, redactorOfSecrets } from './redactor.ts';
-import { secretsOfVariable } from './secret-values.ts';
+import { isSecretVariable, secretsOfVariable } from './secret-values.ts';
 
 /** `.env`, `.env.local`, `.envrc`, `app.env`. */
 export const ENV_FILE = /^\.env(rc|[._-].*)?$|\.env$/;
@@ -66,6 +66,13 @@ export function privateEnvValues(
 ): ReadonlyMap<string, string> {
   const files = [...new Set(envFiles)].filter((path) => !isExample(path));
   const secrets = new Set([...files.flatMap(secretsIn), ...inherited.flatMap((variable) => secretsOfVariable(...variable))]);
+  // A development password is often the name of the project, which its routes and pages have too.
+  const names = files
+    .flatMap(variablesIn)
+    .flatMap(([name, value]) =>
+      /(USER|NAME|DATABASE|DB)$/.test(name) && !isSecretVariable(name, value) ? value : (value.match(/(?<=\/)[a-z_-]+(?=[:?]|$)/g) ?? []),
+    );
+  for (const name of names) secrets.delete(name);
   const isPrivate = ([, value]: readonly [string, string]): boolean =>
     value.length >= SHORTEST_VALUE && (secrets.has(value) || EMAIL_ADDRESS.test(value));
   return new Map([...inherited.flatMap(namedPartsOf), ...valuesByName(files)].filter(isPrivate));

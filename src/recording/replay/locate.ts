@@ -1,0 +1,59 @@
+/** Finds the value in the answer of a replay that stands for a recorded one: by its label, its text or its position. */
+import { getOrCreate, groupBy } from '../../core/index.ts';
+import type { FoundValue } from '../values/answer-values.ts';
+import { looksGenerated, nounOf, type Place } from '../values/place.ts';
+import type { Origin } from './origins.ts';
+
+const isNumber = (value: string): boolean => /^\d+$/.test(value);
+const distinctValuesOf = (found: readonly FoundValue[]): readonly string[] => [...new Set(found.map(({ value }) => value))];
+const nameOf = (place: Place): string => `${place.kind} ${place.name} ${nounOf(place)}`;
+
+function hasSameForm(a: string, b: string): boolean {
+  if (isNumber(a) || isNumber(b)) return isNumber(a) === isNumber(b) || (a.length === b.length && looksGenerated(a));
+  return 2 * Math.abs(a.length - b.length) <= a.length;
+}
+
+/** For all values of one form at one path, of which `sample` is one. */
+function createLocator(sample: Origin, candidates: readonly FoundValue[]): (origin: Origin) => string | undefined {
+  const byLabel = new Map([...groupBy(candidates, ({ place }) => place.item?.label)].map(([label, all]) => [label, distinctValuesOf(all)]));
+  const all = distinctValuesOf(candidates);
+  const isAlike = (value: string): boolean => hasSameForm(sample.value, value) || all.length + sample.siblings.length === 2;
+  const [recorded, values] = [sample.siblings.filter(isAlike), all.filter(isAlike)];
+  const [positions, present] = [new Map(recorded.map((value, position) => [value, position])), new Set(values)];
+  const hasSameCount = values.length === recorded.length;
+  // As against a list that comes in another order.
+  const hasCounterMoved = isNumber(sample.value) && hasSameCount && recorded.some((value) => !present.has(value));
+  return ({ value, place }) => {
+    const labelled = place.item?.label ? byLabel.get(place.item.label) : undefined;
+    if (labelled?.length === 1) return labelled[0];
+    if (present.has(value) && !hasCounterMoved) return value;
+    const isOfItem = isNumber(value) || place.kind === 'segment' || /ids?$/i.test(place.name);
+    return isOfItem && !hasSameCount ? undefined : values[Math.min(positions.get(value) ?? 0, values.length - 1)];
+  };
+}
+
+/** A short random id may look like a word in one run, and like an id in the next. */
+const routeAround = ({ value, place }: FoundValue): string => place.path.replace(`/${value}`, '/*');
+
+/** A field that has moved is found by its name. */
+export function locateValues(origins: Iterable<Origin>, values: readonly FoundValue[]): readonly (readonly [Origin, string])[] {
+  const pathOf = (found: FoundValue): string => (found.place.kind === 'segment' ? routeAround(found) : found.place.path);
+  const byPath = groupBy(values, pathOf);
+  let byName: ReadonlyMap<string, readonly FoundValue[]> | undefined;
+  const candidatesOf = (origin: Origin): readonly FoundValue[] => {
+    const { place, value } = origin;
+    const hasSameLength = (found: FoundValue): boolean => found.value.length === value.length && !isNumber(value);
+    const inPlace = byPath.get(pathOf(origin))?.filter((found) => found.place.path === place.path || hasSameLength(found)) ?? [];
+    if (inPlace.length > 0 || place.kind === 'word') return inPlace;
+    byName ??= groupBy(values, (found) => nameOf(found.place));
+    const mayBeValue = (found: FoundValue): boolean =>
+      /\d/.test(found.value) || looksGenerated(found.value) || (place.kind !== 'segment' && hasSameLength(found));
+    return byName.get(nameOf(place))?.filter(mayBeValue) ?? [];
+  };
+  const locators = new Map<string, ReturnType<typeof createLocator>>();
+  return [...origins].flatMap((origin) => {
+    const key = `${origin.place.path} ${isNumber(origin.value)} ${origin.value.length}`;
+    const value = getOrCreate(locators, key, () => createLocator(origin, candidatesOf(origin)))(origin);
+    return value === undefined ? [] : [[origin, value] as const];
+  });
+}
