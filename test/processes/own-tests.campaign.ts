@@ -81,6 +81,27 @@ describe.skipIf(whyNoFence() !== null)('in the fence', { timeout: 900_000 }, () 
     );
   });
 
+  it('a request that stops working or does not come again is a gap, and a further pass reaches the requests after it', async () => {
+    const tests = `test('buys', async () => {
+  let calls = 0;
+  app.isLoggedIn = () => ++calls;
+  for (const table of ['stocks', 'seats', 'drafts']) await prepare(table);
+  await post('stocks');
+  assert.equal(calls, 1);
+  app.isLoggedIn = () => ++calls <= 3;
+  await post('seats');
+  require('node:fs').mkdirSync('only-once');
+  await post('drafts');
+});`;
+    const { findings, gaps, notes } = await search(projectWith(tests, { entry: undefined, command: 'exit 7' }));
+    expect(notes).toEqual(["requests of the tests: 0 raced on the started service, 1 in the test's own process"]);
+    expect(findings.map(({ details }) => details.at(-1))).toEqual([expect.stringMatching(/n1 does not start.*exit code 7/)]);
+    expect(gaps).toEqual([
+      expect.stringMatching(/^updateSeat .* it worked at first, but later it got status 401/),
+      'updateDraft (POST /drafts/{}) could not be compared: the tests did not send it when they ran again',
+    ]);
+  });
+
   it('findings name the plain table when each test creates a database of its own', async () => {
     const tests = `for (const table of ['stocks', 'stocks', 'stocks', 'stocks', 'seats']) test('buys', async () => {
   const database = 'shop_' + process.hrtime.bigint();

@@ -36,26 +36,6 @@ ${ROLLED_BACK}`);
     ]);
   });
 
-  it('a request that stops working or does not come again is a gap, and a further pass reaches the requests after it', async () => {
-    const tests = `test('buys', async () => {
-  let calls = 0;
-  app.isLoggedIn = () => ++calls;
-  for (const table of ['stocks', 'seats', 'drafts']) await prepare(table);
-  await post('stocks');
-  assert.equal(calls, 1);
-  app.isLoggedIn = () => ++calls <= 3;
-  await post('seats');
-  require('node:fs').mkdirSync('only-once');
-  await post('drafts');
-});`;
-    const { findings, gaps } = await search(projectWith(tests, { entry: undefined, command: 'exit 7' }));
-    expect(findings.map(({ details }) => details.at(-1))).toEqual([expect.stringMatching(/n1 does not start.*exit code 7/)]);
-    expect(gaps).toEqual([
-      expect.stringMatching(/^updateSeat .* it worked at first, but later it got status 401/),
-      'updateDraft (POST /drafts/{}) could not be compared: the tests did not send it when they ran again',
-    ]);
-  });
-
   it('tests with a mocked database are refused with that reason', async () => {
     const tests = "app.db = { query: () => ({ rows: [{}] }) }; test('buys', () => post('stocks', 'of-the-tests'));";
     await expect(observeTests(projectWith(tests), [], { isFenced: true })).rejects.toThrow(

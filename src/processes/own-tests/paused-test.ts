@@ -79,6 +79,8 @@ export class PausedTest {
     if (onUsedProcesses === null) return reply;
     const problem = this.isInProcess ? onUsedProcesses : await this.tryAlone('fresh');
     if (problem === null) return reply.isFresh ? reply : this.#carryOut({ ...request, processes: 'fresh' });
-    throw new LostStart(`it worked at first, but later ${problem}, as with a rate limit, an expired login or a mock that answers once`);
+    throw new LostStart(
+      `it worked at first, but later ${problem}, as with a rate limit, a removed file or a mock that answers once (\`recording.skip\` leaves it out)`,
+    );
   }
 }

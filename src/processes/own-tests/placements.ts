@@ -40,7 +40,7 @@ export class Placements {
   }
 
   addToResult(result: RealResult): RealResult {
-    const all = [...this.#placements.values()];
+    const all = [...this.#placements.values()].filter(({ isLost }) => isLost !== true);
     const inProcess = all.filter(({ whyInProcess }) => whyInProcess !== null);
     const withoutEffect = all.filter(({ hasEffect }) => !hasEffect);
     const namesOf = (some: readonly Placement[]): string => listed(some.map(({ operation }) => operation.name));

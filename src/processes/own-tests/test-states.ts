@@ -20,6 +20,8 @@ export interface Placement {
   /** Why the test's process was used, as a clause. Null on the started service. */
   readonly whyInProcess: string | null;
   readonly hasEffect: boolean;
+  /** Its experiments had to end early. */
+  isLost?: boolean;
 }
 
 export class TestStates {
@@ -59,6 +61,8 @@ export class TestStates {
         error instanceof LightconeError && error.code === 'LC_USAGE' ? new LostStart(error.message.split('\n', 1).join()) : error;
       if (!(lost instanceof LostStart)) throw error;
       this.#lost.set(operation, lost);
+      const placement = this.placements.get(operation.name);
+      if (placement !== undefined) placement.isLost = true;
       await this.#abandon();
       throw lost;
     }

@@ -24,7 +24,9 @@ export function watchHono(gate: Gate, reader: StreamReader, runner: TestRunner):
     app.router
       .match(method, new URL(url).pathname)[0]
       .map((match) => match[0]?.[1])
-      .find((route) => route?.method === method)?.path;
+      .filter((route) => route?.method === method)
+      // A wildcard is usually a middleware.
+      .sort((a, b) => Number(a?.path.endsWith('*')) - Number(b?.path.endsWith('*')))[0]?.path;
 
   const intercept = async (app: Hono, request: Request, send: Hono['fetch']): Promise<Response> => {
     const { origin, host, pathname, search } = new URL(request.url);

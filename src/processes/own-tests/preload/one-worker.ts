@@ -14,7 +14,7 @@ export function forceOneWorker(load: NodeJS.Require, host: Pick<NodeJS.Process, 
   };
 
   if (/\/\.?bin\/jest(\.js)?$/.test(script)) {
-    const workers = args.some((word) => /^(-i|--run-?in-?band)/i.test(word)) ? [] : ['--maxWorkers=1'];
+    const workers = args.some((word) => /^(-i|--run-?in-?band)(=true)?$/i.test(word)) ? [] : ['--maxWorkers=1'];
     const added = [...workers, '--maxConcurrency=1', '--bail=0', '--coverage=false', '--forceExit', '--ci'];
     const names = 'w|max-?workers|max-?concurrency|b|bail|coverage|randomize|force-?exit|ci|u|update-?snapshot|watch|watch-?all';
     host.argv.splice(2, args.length, ...replace(args, names, added));
@@ -24,7 +24,8 @@ export function forceOneWorker(load: NodeJS.Require, host: Pick<NodeJS.Process, 
     fs.existsSync = (path) => !String(path).includes('/perf-cache-') && existsSync(path);
   } else if (/\/(\.bin\/vitest|vitest\/vitest\.mjs)$/.test(script)) {
     const added = ['--run', '--no-file-parallelism', '--maxConcurrency=1', '--bail=0', '--no-cache', '--coverage.enabled=false'];
-    const names = 'run|w|watch|file-?parallelism|m(ax|in)-?workers|max-?concurrency|bail|cache|coverage(\\.enabled)?|u|update';
+    const names =
+      'run|w|watch|file-?parallelism|m(ax|in)-?workers|max-?concurrency|bail|cache|coverage(\\.enabled)?|u|update|sequence\\.shuffle(\\.\\w+)?';
     host.argv.splice(2, args.length, ...replace(args, names, added));
   } else if (host.execArgv.includes('--test') && !host.execArgv.includes('--test-concurrency=1')) {
     if (!(load('worker_threads') as typeof import('node:worker_threads')).isMainThread) return;
