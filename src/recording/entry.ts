@@ -45,6 +45,8 @@ export interface Entry {
   readonly mail: readonly RecordedMail[];
   /** Kept in the file, so that the names of findings last. */
   readonly name?: string | undefined;
+  /** The digest of the command of `--run` that has sent it. */
+  readonly client?: string | undefined;
 }
 
 export interface TestCommand {
@@ -59,8 +61,6 @@ export interface Recording {
   readonly notTested: readonly string[];
   /** Present if the requests are those of the project's own tests, which are then run again for each search. */
   readonly tests?: TestCommand | undefined;
-  /** The digest of the command of `--run`, if that alone has made the recording. */
-  readonly client?: string | undefined;
 }
 
 export const headerOf = ({ headers }: Message, name: string): string | undefined => headers.find(([each]) => each === name)?.[1];

@@ -24,9 +24,9 @@ it('a recording with any bytes is read as it was written', () => {
     const entry = entryOf(
       { ...requestOf('PUT /a?b=%20'), ...sent },
       { ...answerOf('', 201, { 'set-cookie': ['a=1', 'b=2'] }), ...answered },
-      { mail, name: 'put' },
+      { mail, name: 'put', client: 'abc' },
     );
-    const recording = { entries: [entry], notTested: [text], client: 'abc' };
+    const recording = { entries: [entry], notTested: [text] };
     expect(read(formatHar(recording))).toEqual(recording);
   });
   fc.assert(property, { seed: 86, numRuns: 100 });

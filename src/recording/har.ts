@@ -78,6 +78,7 @@ function readEntry(value: unknown): Entry | null {
     request: { method, origin, path: path?.startsWith('/') ? path : `/${path}`, ...readMessage(request, asObject(request.postData)) },
     response: { status: Number(response.status) || 0, ...readMessage(response, asObject(response.content)) },
     effects: Array.isArray(own.effects) ? own.effects.map(readEffect) : undefined,
+    client: asText(own.client) || undefined,
     mail: asList(own.mail).map(readMail),
     name: /^[A-Za-z]\w*$/.test(asText(own.name)) ? asText(own.name) : undefined,
   };
@@ -91,7 +92,7 @@ export function readHar(path: string): Recording {
   const { entries: given, _lightcone: own } = asObject(asObject(har).log);
   if (!Array.isArray(given)) throw fileError(path, 'is no HAR file: it has no `log.entries`');
   if (given.length > MOST_ENTRIES) throw fileError(path, `has ${given.length} requests, and the limit is ${MOST_ENTRIES}: ${SHORTER}`);
-  const { format = FORMAT, notTested, tests, client } = asObject(own);
+  const { format = FORMAT, notTested, tests } = asObject(own);
   if (format !== FORMAT) throw fileError(path, `has format ${JSON.stringify(format)}, and this release reads ${FORMAT}: update Lightcone`);
   const read = given.map(readEntry);
   if (own !== undefined && read.includes(null))
@@ -103,11 +104,10 @@ export function readHar(path: string): Recording {
     entries,
     notTested: asList(notTested).map(asText),
     tests: isObject(tests) ? { command: asText(tests.command), cwd: asText(tests.cwd) } : undefined,
-    client: asText(client) || undefined,
   };
 }
 
-function harEntryOf({ startedMs, request, response, effects, mail, name }: Entry): Fields {
+function harEntryOf({ startedMs, request, response, effects, mail, name, client }: Entry): Fields {
   const commonOf = (message: Message): Fields => ({
     httpVersion: 'HTTP/1.1',
     cookies: [],
@@ -120,7 +120,7 @@ function harEntryOf({ startedMs, request, response, effects, mail, name }: Entry
     ...(message.isBinary ? { text: bytesOf(message).toString('base64'), [encodingField]: 'base64' } : { text: message.body }),
   });
   return {
-    _lightcone: { name, effects, mail: mail.length === 0 ? undefined : mail },
+    _lightcone: { name, client, effects, mail: mail.length === 0 ? undefined : mail },
     startedDateTime: new Date(startedMs).toISOString(),
     time: 0,
     request: {

@@ -75,11 +75,10 @@ function changeEntry({ request, response, mail, effects, ...entry }: Entry, chan
 }
 
 /** Applies `change` to every text of a recording that may hold a value. */
-export const changeTexts = ({ entries, notTested, tests, client }: Recording, change: Change): Recording => ({
+export const changeTexts = ({ entries, notTested, tests }: Recording, change: Change): Recording => ({
   entries: entries.map((entry) => changeEntry(entry, change)),
   notTested: notTested.map(change),
   tests: tests && { ...tests, command: change(tests.command) },
-  client,
 });
 
 const escapePattern = (text: string): string => text.replace(/\W/g, escapeUnicode);

@@ -1,15 +1,16 @@
 /** A recording as operations of a program. The progress of its replay is a hidden part of `state`, so it is put back with that. */
-import { LightconeError } from '../core/index.ts';
+import { LightconeError, type Random } from '../core/index.ts';
 import { type RecordedOperation, type RecordedOperations, type StartingState, stateBefore } from '../experiments/index.ts';
 import { describeRequest, type Recording } from './entry.ts';
 import { operationResultOf } from './refusals.ts';
+import { VARIANT_COUNT } from './replay/own-keys.ts';
 import { type Plan, type PlannedRequest, planReplay } from './replay/plan.ts';
 import { Replay, type ReplayContext } from './replay/replay.ts';
 
 const FIELD = 'lightcone.replay';
 const MOST_NAMED = 5;
 
-type Operation = (context: { readonly url: string; readonly state: unknown }) => Promise<Response>;
+type Operation = (context: { readonly url: string; readonly state: unknown; readonly random: Random }) => Promise<Response>;
 
 export interface RecordingOptions {
   /** Those of the operations that were written by hand. */
@@ -79,8 +80,9 @@ export class RecordedProgram implements RecordedOperations {
   }
 
   #operationOf(request: PlannedRequest): Operation {
-    return async ({ url, state }) => {
-      const { response, refusal } = await this.#replayIn(state).send(request, url);
+    return async ({ url, state, random }) => {
+      const variant = request.ownKeys.size === 0 ? 0 : random.below(VARIANT_COUNT);
+      const { response, refusal } = await this.#replayIn(state).send(request, url, variant);
       return operationResultOf(response, refusal);
     };
   }

@@ -160,6 +160,37 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
     expect(readFileSync(join(folder, 'program.recording.har'), 'utf8')).toContain('two lamps');
   });
 
+  it('shows the race of two clicks with their own idempotency keys, on a cart in a file that the first empties', async () => {
+    const handler = `const fs = require('node:fs');
+      if (request.url === '/cart') return fs.writeFileSync('cart', 'lamp'), response.end();
+      if (!fs.existsSync('cart')) return response.end();
+      if ((await sql('INSERT INTO keys VALUES ($1) ON CONFLICT DO NOTHING RETURNING 1', [request.headers['idempotency-key']])).length > 0) {
+        await sql('UPDATE stock SET amount = amount - 1');
+        fs.rmSync('cart', { force: true });
+      }`;
+    const folder = writeProject({
+      'server.cjs': service(handler),
+      'schema.sql': `${STOCK} CREATE TABLE keys (key uuid PRIMARY KEY)`,
+      'program.mjs': DEFINITION,
+    });
+    await recordClient(folder, "await post('/cart'); await post('/buy', { 'idempotency-key': crypto.randomUUID() });");
+    expect(await search(recordedShop(folder), { keepGoing: false })).toMatchObject({
+      findings: [{ name: expect.stringMatching(/^race:buy\+buy:/) }],
+      gaps: [],
+    });
+  });
+
+  it('shows the race of a request with the request that it makes possible', async () => {
+    const handler = `const isCancel = request.url === '/cancel';
+      if ((await sql('UPDATE seat SET taken = NOT taken WHERE taken = $1 RETURNING 1', [isCancel])).length === 0) response.statusCode = 409;
+      else await sql('UPDATE seat SET guest = $1', [isCancel ? null : 'bob']);`;
+    const schema = "CREATE TABLE seat (id int PRIMARY KEY, taken boolean, guest text); INSERT INTO seat VALUES (1, true, 'alice')";
+    const folder = writeProject({ 'server.cjs': service(handler), 'schema.sql': schema, 'program.mjs': DEFINITION });
+    await recordClient(folder, "await post('/cancel'); await post('/book');");
+    const only = 'race:book+cancel:seat';
+    expect(await search(recordedShop(folder), { only })).toMatchObject({ findings: [{ name: only }], gaps: [] });
+  });
+
   it('gives its data to an operation that was written by hand, and races with it', async () => {
     const handler = `if (request.url === '/fill') await sql('INSERT INTO stock VALUES (1, 5) ON CONFLICT (id) DO UPDATE SET amount = stock.amount + 5');
       else { ${LOST_UPDATE} }`;

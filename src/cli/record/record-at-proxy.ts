@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
 import { exitCodes } from '../../core/index.ts';
 import { type RecordedSession, recordRequests, type Stub } from '../../processes/index.ts';
-import { stubAnswerOf } from '../../programs/index.ts';
+import { MOST_RECORDED_OPERATIONS, stubAnswerOf } from '../../programs/index.ts';
 import { entriesToKeep, RecordedProgram, type Recording } from '../../recording/index.ts';
 import { oneLine } from '../check/program/report.ts';
 import { counted, wrapped } from '../shell/report.ts';
@@ -24,10 +24,10 @@ const programOf = ({ takenNames }: RecordJob, recording: Recording): RecordedPro
 
 function recordingOf({ earlier, takenNames, args }: RecordJob, { entries, notTested }: RecordedSession): Recording {
   const command = args.text('run');
+  const client = command && digestOfCommand(command);
   return {
-    entries: entriesToKeep([...(earlier?.entries ?? []), ...entries], takenNames),
+    entries: entriesToKeep([...(earlier?.entries ?? []), ...entries.map((entry) => ({ ...entry, client }))], takenNames),
     notTested: [...new Set([...(earlier?.notTested ?? []), ...notTested])],
-    client: earlier === null && command !== undefined ? digestOfCommand(command) : undefined,
   };
 }
 
@@ -73,6 +73,8 @@ function finish(job: RecordJob, recorded: RecordedSession, known: readonly strin
   if (keepsEarlier || !hasNews) return exitCodes.unknown;
   saveRecording(job, recording);
   print(`Saved ${counted(names.length, 'operation')} in ${relative('.', path)}: ${names.join(', ')}.`);
+  if (operations.length > MOST_RECORDED_OPERATIONS)
+    print(`A search takes at most ${MOST_RECORDED_OPERATIONS}: leave some out with \`recording: { skip: ['name*'] }\`.`);
   io.out(describeNextCheck(job));
   return 0;
 }
@@ -107,6 +109,7 @@ export async function recordAtProxy(job: RecordJob, written: NewDefinition | nul
       },
       onEntry: (entry, error) => log.printEntry(entry, error),
       onMail: (mail) => log.printMail(mail),
+      onCrash: (error) => io.out(`  the service has ended, and starts again with the next request: ${oneLine(error)}`),
       onClientOutput: (line) => io.err(oneLine(line)),
       onTick: createAutosave(job, log),
       onDone(recorded) {

@@ -25,7 +25,10 @@ function readEarlier(path: string, envFiles: readonly string[], args: Arguments)
     throw usageError(
       `${relative('.', path)} comes from the project's tests, so clicks cannot be added: replace it with --fresh, or record for a copy of the definition`,
     );
-  return earlier.tests !== undefined || (command !== undefined && earlier.client === digestOfCommand(command)) ? null : earlier;
+  // A command that is run again replaces its own requests, unless later requests may depend on them.
+  const digest = command === undefined ? null : digestOfCommand(command);
+  const entries = earlier.entries.slice(0, earlier.entries.findLastIndex(({ client }) => client !== digest) + 1);
+  return earlier.tests !== undefined || entries.length === 0 ? null : { ...earlier, entries };
 }
 
 async function createJob(file: string, args: Arguments, io: Io): Promise<RecordJob> {

@@ -3,10 +3,13 @@ import { type Experiment, type OperationCall, type Outcome, type ServiceStep, SQ
 import type { Trial } from '../effects/effects.ts';
 import { type CaseContext, isEarlyOccurrence, mergeActions, needsOf, overlapAt, probesFor, solosOf } from './context.ts';
 import { equivalentHolds, holdPoints } from './hold-points.ts';
-import { chooseStart } from './recorded-cases.ts';
+import { findFit } from './recorded-cases.ts';
 import { situationsOf } from './situations.ts';
 import type { Profile } from './survey.ts';
 import { togetherCases } from './together-cases.ts';
+
+const NEVER_OVERLAPPED =
+  'some requests never overlapped, because only the first instance accepts them, and that serves one at a time: give it more workers';
 
 const isOk = ({ outcome }: Trial): boolean => outcome.answers[0]?.ok === true;
 
@@ -81,19 +84,27 @@ export function* sharedVariableCases(context: CaseContext, first: Profile, secon
   yield* overlapCases(context, group, yield* solosOf(context, group));
 }
 
-/** A pair with a recorded operation first needs a state in which both work. */
+/** A pair with a recorded operation is tried in its possible states, up to the first in which each request works alone. */
 export function* recordedPairCases(context: CaseContext, first: Profile, second: Profile): Work<void> {
-  const instance = yield* chooseStart(context, first, second);
-  if (instance === null && first === second)
-    return context.addGap(`${first.operation} replayed once, but not a second time from the same data`);
-  if (instance === null) return context.addPairLimit('no-state');
-  if (instance > 0 || context.instances === 1) return yield* pairCases(context, first, second);
-  context.addPairLimit('one-instance');
-  yield* pairCases({ ...context, instances: 1 }, first, second);
-  if (context.servesInTurn())
+  const { starts } = context.survey;
+  const candidates = starts.candidatesOf(first.operation, second.operation);
+  let isCompared = false;
+  for (const start of candidates) {
+    starts.choose([first.operation, second.operation], start);
+    const fit = yield* findFit(context, first, second, start === candidates.at(-1) && first !== second);
+    if (fit === null) continue;
+    const isConfined = fit.instance === 0 && context.instances > 1;
+    if (isConfined) context.addPairLimit('one-instance');
+    yield* pairCases(isConfined ? { ...context, instances: 1 } : context, first, second);
+    if (isConfined && context.servesInTurn()) context.addGap(NEVER_OVERLAPPED);
+    if (fit.worksAlone || context.isOver()) return;
+    isCompared = true;
+  }
+  if (first === second)
     context.addGap(
-      'some requests never overlapped, because only the first instance accepts them, and that serves one at a time: give it more workers',
+      `${first.operation} replayed once, but not a second time from the same data: keep the files that it writes in $DATA_DIR, or skip it`,
     );
+  else if (!isCompared) context.addPairLimit('no-state');
 }
 
 export function* pairCases(context: CaseContext, first: Profile, second: Profile): Work<void> {

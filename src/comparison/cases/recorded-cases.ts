@@ -1,18 +1,11 @@
 /** The starting states of experiments with recorded operations, and whether those operations still replay. */
 import { isObject } from '../../core/index.ts';
-import {
-  type OperationCall,
-  type RecordedOperation,
-  type RecordedOperations,
-  type StartingState,
-  stateBefore,
-  type Work,
-} from '../../experiments/index.ts';
+import { type RecordedOperation, type RecordedOperations, type StartingState, stateBefore, type Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { type Fact, factsOfChanges } from '../effects/facts.ts';
 import { Excuses } from '../excuses/table.ts';
 import { labelOf } from '../finding.ts';
-import { soloRun } from '../serial-orders.ts';
+import { serialRun } from '../serial-orders.ts';
 import { type CaseContext, mergeActions, needsOf } from './context.ts';
 import type { Profile } from './survey.ts';
 
@@ -70,28 +63,36 @@ export class Starts {
   }
 }
 
-/**
- * Chooses the first state in which each of the two operations works alone. Returns the instance for the second call, which is the
- * first if only that has the logins or files of the replay. Null: there is no such state.
- */
-export function* chooseStart({ survey, outcomes, instances }: CaseContext, first: Profile, second: Profile): Work<number | null> {
-  const { starts } = survey;
-  function* works(id: number, instance: number, mustChangeData: boolean): Work<boolean> {
+export interface Fit {
+  /** For the second call. It is the first instance if only that has the logins or files of the replay. */
+  readonly instance: number;
+  /** False: one request works only after the other, as a booking after a cancellation. */
+  readonly worksAlone: boolean;
+}
+
+/** How two operations work in the state that is chosen for them. Null: in no order. With `isRepeated`, the first has been sent before. */
+export function* findFit(
+  { survey, outcomes, instances }: CaseContext,
+  first: Profile,
+  second: Profile,
+  isRepeated: boolean,
+): Work<Fit | null> {
+  function* works(ids: readonly number[], instance: number, mustChangeData: boolean): Work<boolean> {
     const calls = [first, second].map(({ operation }, i) => survey.callOf({ operation, variant: 0 }, i + 1, i * instance));
-    const experiment = soloRun(
-      survey.experimentOf(mergeActions(survey, needsOf(first), needsOf(second)), calls),
-      calls[id - 1] as OperationCall,
+    const group = survey.experimentOf(mergeActions(survey, needsOf(first), needsOf(second)), calls);
+    const experiment = serialRun(
+      group,
+      ids.map((id) => ({ id })),
     );
     const outcome = yield* outcomes.of(experiment);
-    return starts.whyNotReplayed({ experiment, outcome }) === null || (!mustChangeData && outcome.answers.every(({ ok }) => ok));
+    const isReplayed = ids.length === 1 && survey.starts.whyNotReplayed({ experiment, outcome }) === null;
+    return isReplayed || (!mustChangeData && outcome.answers.every(({ ok }) => ok));
   }
-  const candidates = starts.candidatesOf(first.operation, second.operation);
-  for (const start of candidates) {
-    starts.choose([first.operation, second.operation], start);
-    // A request that is sent a second time may change nothing, and still undo what the other request does meanwhile.
-    const isRepeated = start === candidates.at(-1) && first !== second;
-    for (const instance of instances > 1 ? [1, 0] : [0])
-      if ((yield* works(2, instance, true)) && (yield* works(1, instance, !isRepeated))) return instance;
-  }
+  const choices = instances > 1 ? [1, 0] : [0];
+  // A request that is sent a second time may change nothing, and still undo what the other request does meanwhile.
+  const isFirstWorking = yield* works([1], 0, !isRepeated);
+  for (const instance of isFirstWorking ? choices : []) if (yield* works([2], instance, true)) return { instance, worksAlone: true };
+  for (const instance of first === second ? [] : choices)
+    if (yield* works(isFirstWorking ? [1, 2] : [2, 1], instance, false)) return { instance, worksAlone: false };
   return null;
 }

@@ -31,12 +31,14 @@ export function situationsOf(survey: Survey, first: Profile, second: Profile): r
   const ofBothVariants = mergeActions(survey, base, needsOf(second, 1), needsOf(first, 1));
   const writers = [...survey.profiles.values()].filter(({ isReader, isCached }) => !isReader || isCached);
   const isRecorded = ({ operation }: Profile): boolean => survey.starts.isRecorded(operation);
+  // Two recorded requests have different keys anyway.
+  const hasChoices = (each: Profile): boolean => each.hasChoices && (first === second || !isRecorded(each));
   const predecessors = writers.filter(
     (each) => (each === first && each === second) || (survey.isSmall && ![each, first, second].some(isRecorded)),
   );
   return [
     essential(base, [0, 0]),
-    ...(first.hasChoices || second.hasChoices ? [essential(ofBothVariants, second.hasChoices ? [0, 1] : [1, 0])] : []),
+    ...([first, second].some(hasChoices) ? [essential(ofBothVariants, second.hasChoices ? [0, 1] : [1, 0])] : []),
     ...[...new Set([first, second])].flatMap(({ nearLimit }) =>
       nearLimit === null ? [] : essential([...base, ...nearLimit.repetitions], nearLimit.nextVariants),
     ),

@@ -36,7 +36,7 @@ export function withoutNames(facts: readonly Fact[], names: ReadonlySet<string>,
   return facts.map((fact) => mapFact(fact, (value) => (typeof value === 'string' ? replace(value) : value)));
 }
 
-function isSession({ place, expires, value }: Fact): boolean {
+export function isSession({ place, expires, value }: Fact): boolean {
   const { words } = EXCUSES['session-store'];
   return words.place.test(place) && (expires || Object.keys(value).some((name) => words.field.test(name)));
 }

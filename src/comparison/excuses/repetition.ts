@@ -10,6 +10,7 @@ import { changedFields, type Fact } from '../effects/facts.ts';
 import type { Piece } from '../effects/noise.ts';
 import { expand, fieldOf, isNumber, leavesOf } from '../effects/values.ts';
 import { type Amount, amountsIn } from './amounts.ts';
+import { isSession } from './leftovers.ts';
 import { EXCUSES, type Excuses } from './table.ts';
 
 const WORDS = EXCUSES['same-end-state'].words;
@@ -81,7 +82,9 @@ export function isExcusedRepetition(effects: Effects, trial: Trial, order: Trial
     kind === 'inserted' &&
     store !== 'redis' &&
     (store === 'sqlite' || !answers.every((answer) => askedNumbersOf(answer).includes(Number(to))));
-  const amounts = amountsIn(effects.noise, facts).filter((amount) => !isStartingValue(amount));
+  const isOfSession = ({ fact }: Amount): boolean =>
+    trial.experiment.start !== undefined && isSession(fact) && excuses.allows('session-store');
+  const amounts = amountsIn(effects.noise, facts).filter((amount) => !isStartingValue(amount) && !isOfSession(amount));
   // An amount may be part of a row or follow from a state that only one of the calls has written, as a count of likes does.
   const followsOtherChange = (amount: Amount): boolean =>
     facts.some((fact) => fact.kind === 'deleted' || (fact.kind === 'inserted' && (fact.store !== 'redis' || fact !== amount.fact))) ||

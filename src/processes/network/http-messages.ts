@@ -63,7 +63,8 @@ export async function sendTo(target: HttpTarget, message: HttpRequest, owner: Ow
     const incoming = await new Promise<IncomingMessage>((resolve, reject) => {
       const onResponse = (response: IncomingMessage): void => {
         // A statement that arrives right behind a short response is background work already.
-        if (response.headers['content-length'] !== undefined) target.serving.delete(owner);
+        // But express-session keeps the last byte back until it has saved.
+        process.nextTick(() => response.complete && target.serving.delete(owner));
         resolve(response);
       };
       request({ method, path, headers, createConnection: () => socket, insecureHTTPParser: true }, onResponse)

@@ -25,6 +25,7 @@ export interface RecordOptions extends RunOptions, Omit<RecorderListener, 'onEnd
   readonly earlier: { readonly entries: readonly Entry[]; readonly program: RecordedProgram } | null;
   /** `failures` are those of the earlier requests. */
   onReady(url: string, failures: readonly string[]): void;
+  onCrash(error: string): void;
   onClientOutput(line: string): void;
   /** Called twice a second. */
   onTick(sofar: RecordedSession): void;
@@ -60,6 +61,7 @@ async function record(session: Session, options: RecordOptions, failures: readon
   const { entries, reader } = recorder;
   const entrances = new Entrances((socket) => recorder.server.emit('connection', socket));
   const resultNow = (problem: string | null): RecordedSession => {
+    for (const { error } of deployment.crashes.splice(0)) options.onCrash(error);
     for (const line of client?.output.take() ?? []) options.onClientOutput(line);
     const origins = [...outside.unknownOrigins].filter((origin) => reader.isCalledByServices(origin));
     return { entries, notTested: [...recorder.notTested, ...(reader.hasClientWritten ? [CLIENT_WRITES] : [])], origins, problem };

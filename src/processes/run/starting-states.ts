@@ -24,18 +24,27 @@ function firstCallOf({ prefix, calls, schedule }: Experiment, { prefixAnswers, a
     : { call, answer, isAlone };
 }
 
+/** What a call may leave out if it finds its session changed, as a checkout with an empty cart does. */
+function mainChangesOf({ prefixChanges, changes }: Outcome): readonly string[] {
+  const all = [...prefixChanges, ...changes];
+  return [...(all.some(({ before, store }) => before === null && store !== 'redis') ? ['insert'] : []), ...(all.length > 0 ? ['any'] : [])];
+}
+
+const greatestOf = (efforts: readonly (Effort | undefined)[]): Effort =>
+  (['restart', 'rebuild'] as const).find((each) => efforts.includes(each)) ?? 'continue';
+
 export class CurrentStart {
   failures: Outcome['replayFailures'];
-  /** What each experiment of this state needs first, because a single experiment uses the state up. */
-  usualEffort: Effort = 'continue';
   readonly #states: StartingStates;
   #start: StartingState | undefined;
-  /** How the state was built, and how many experiments it has served since. */
-  #built = { effort: 'continue' as Effort, served: 0 };
-  /** The latest failure came right after the first experiment. */
-  #wasUsedUpAtOnce = false;
-  /** For each call: whether it succeeds on this state. */
-  readonly #succeeds = new Map<string, boolean>();
+  /** How the state was built, and the operations of each experiment that it has served since. */
+  #built = { effort: 'continue' as Effort, served: [] as (readonly string[])[] };
+  /** The operations that use a state up, each with what has to follow its experiments. */
+  readonly #effortsAfter = new Map<string, Effort>();
+  /** The operations of the only experiment that came before the latest failure. */
+  #suspects: readonly string[] = [];
+  /** For each call: its main changes on this state, or null if it fails there. */
+  readonly #usual = new Map<string, readonly string[] | null>();
 
   constructor(states: StartingStates) {
     this.#states = states;
@@ -44,39 +53,42 @@ export class CurrentStart {
   /** Resolves with the effort with which the state was built, or with null. `least` is the effort that a change of the state needs. */
   async enter(experiment: Experiment, least: Effort): Promise<Effort | null> {
     this.#states.observe?.(experiment);
-    const isOther = keyOfStart(experiment.start) !== keyOfStart(this.#start);
-    const effort = least === 'restart' || this.usualEffort === 'continue' ? least : this.usualEffort;
-    if (!isOther && (this.usualEffort === 'continue' || this.#built.served === 0)) return null;
-    if (isOther) {
-      [this.#start, this.usualEffort, this.#wasUsedUpAtOnce] = [experiment.start, 'continue', false];
-      this.#succeeds.clear();
-    }
-    await this.build(effort);
-    return effort;
+    const needed = greatestOf(this.#built.served.at(-1)?.map((operation) => this.#effortsAfter.get(operation)) ?? []);
+    if (keyOfStart(experiment.start) !== keyOfStart(this.#start)) {
+      [this.#start, this.#suspects] = [experiment.start, []];
+      this.#usual.clear();
+    } else if (needed === 'continue') return null;
+    await this.build(greatestOf([least, needed]));
+    return this.#built.effort;
   }
 
   async build(effort: Effort): Promise<void> {
     this.failures = await this.#states.moveTo(this.#start, effort);
-    this.#built = { effort, served: 0 };
+    this.#built = { effort, served: [] };
   }
 
   /** Null if the outcome holds. Otherwise the experiment is to be repeated after the state has been built with this effort. */
   judge(experiment: Experiment, outcome: Outcome): Effort | null {
     const { effort, served } = this.#built;
-    this.#built.served++;
+    const operations = [...experiment.prefix, ...experiment.calls].map(({ operation }) => operation);
+    const isFirst = served.push(operations) === 1;
     const first = firstCallOf(experiment, outcome);
     if (first === null) return null;
     const { call, answer, isAlone } = first;
-    const key = JSON.stringify([call.operation, call.instance, isAlone]);
-    const isAsRecorded = call.instance === 0 && this.#start?.before === call.operation && this.#start.without.length === 0;
-    const shouldSucceed = this.#succeeds.get(key) ?? (!isAlone || (isAsRecorded && Object.keys(this.failures ?? {}).length === 0));
-    if (answer.ok && served === 0 && this.#wasUsedUpAtOnce) this.usualEffort = effort;
-    if (answer.ok || !shouldSucceed || (served === 0 && effort === 'restart')) {
-      this.#succeeds.set(key, answer.ok);
-      this.#wasUsedUpAtOnce = false;
+    const key = JSON.stringify([call.operation, call.instance, call.variant, isAlone]);
+    const [usual, changes] = [this.#usual.get(key), mainChangesOf(outcome)];
+    // Another call may undo the changes, and those of background work may come after the wait.
+    const showsChanges = operations.length === 1 && experiment.settleMs === call.settleMs;
+    const works = answer.ok && (!showsChanges || (usual ?? []).every((kind) => changes.includes(kind)));
+    const isAsRecorded = call.instance + call.variant === 0 && this.#start?.before === call.operation && this.#start.without.length === 0;
+    const shouldWork = usual === undefined ? !isAlone || (isAsRecorded && Object.keys(this.failures ?? {}).length === 0) : usual !== null;
+    for (const operation of works && isFirst ? this.#suspects : []) this.#effortsAfter.set(operation, effort);
+    if (works || !shouldWork || (isFirst && effort === 'restart')) {
+      if (usual === undefined || usual === null || !works) this.#usual.set(key, answer.ok ? (showsChanges ? changes : []) : null);
+      this.#suspects = [];
       return null;
     }
-    this.#wasUsedUpAtOnce ||= served === 1;
-    return served === 0 && effort === 'rebuild' ? 'restart' : 'rebuild';
+    if (served.length === 2) this.#suspects = served[0] ?? [];
+    return isFirst && effort === 'rebuild' ? 'restart' : 'rebuild';
   }
 }

@@ -1,5 +1,5 @@
 /** Moves the dates of an old request forward, for a service that refuses a booking in the past or a stale timestamp. */
-import type { RequestMessage } from '../entry.ts';
+import type { Entry, RequestMessage } from '../entry.ts';
 import type { Visit } from '../values/place.ts';
 import { rewriteRequest } from '../values/request-values.ts';
 
@@ -57,4 +57,10 @@ export function shiftDates(request: RequestMessage, renew: Visit, recordedMs: nu
     return renewed ?? date?.text;
   });
   return isOutdated ? shifted : null;
+}
+
+/** For dates in other forms, such as separate fields for the year and the month. */
+export function mayHavePassedDate({ startedMs, request: { path, body } }: Entry, nowMs: number): boolean {
+  const year = new Date(startedMs).getUTCFullYear();
+  return nowMs - startedMs > DAY_MS && new RegExp(`\\b(${year}|${year + 1})\\b`).test(`${path} ${body}`);
 }

@@ -8,6 +8,12 @@ const isNumber = (value: string): boolean => /^\d+$/.test(value);
 const distinctValuesOf = (found: readonly FoundValue[]): readonly string[] => [...new Set(found.map(({ value }) => value))];
 const nameOf = (place: Place): string => `${place.kind} ${place.name} ${nounOf(place)}`;
 
+/** The most exact first. The numbers in a row, such as a count or a date, may have changed. */
+function labelsOf({ item }: Place): readonly string[] {
+  const texts = [item?.label ?? '', item?.row?.label ?? ''];
+  return [...texts, ...texts.map((text) => text.replace(/\d+/g, ''))].flatMap((text, i) => (text === '' ? [] : `${i} ${text}`));
+}
+
 function hasSameForm(a: string, b: string): boolean {
   if (isNumber(a) || isNumber(b)) return isNumber(a) === isNumber(b) || (a.length === b.length && looksGenerated(a));
   return 2 * Math.abs(a.length - b.length) <= a.length;
@@ -15,7 +21,8 @@ function hasSameForm(a: string, b: string): boolean {
 
 /** For all values of one form at one path, of which `sample` is one. */
 function createLocator(sample: Origin, candidates: readonly FoundValue[]): (origin: Origin) => string | undefined {
-  const byLabel = new Map([...groupBy(candidates, ({ place }) => place.item?.label)].map(([label, all]) => [label, distinctValuesOf(all)]));
+  const labelled = candidates.flatMap((found) => labelsOf(found.place).map((label) => ({ ...found, label })));
+  const byLabel = new Map([...groupBy(labelled, ({ label }) => label)].map(([label, alike]) => [label, distinctValuesOf(alike)]));
   const all = distinctValuesOf(candidates);
   const isAlike = (value: string): boolean => hasSameForm(sample.value, value) || all.length + sample.siblings.length === 2;
   const [recorded, values] = [sample.siblings.filter(isAlike), all.filter(isAlike)];
@@ -24,8 +31,10 @@ function createLocator(sample: Origin, candidates: readonly FoundValue[]): (orig
   // As against a list that comes in another order.
   const hasCounterMoved = isNumber(sample.value) && hasSameCount && recorded.some((value) => !present.has(value));
   return ({ value, place }) => {
-    const labelled = place.item?.label ? byLabel.get(place.item.label) : undefined;
-    if (labelled?.length === 1) return labelled[0];
+    const unique = labelsOf(place)
+      .map((label) => byLabel.get(label))
+      .find((alike) => alike?.length === 1);
+    if (unique !== undefined) return unique[0];
     if (present.has(value) && !hasCounterMoved) return value;
     const isOfItem = isNumber(value) || place.kind === 'segment' || /ids?$/i.test(place.name);
     return isOfItem && !hasSameCount ? undefined : values[Math.min(positions.get(value) ?? 0, values.length - 1)];

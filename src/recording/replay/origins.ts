@@ -7,7 +7,7 @@
 import { getOrCreate, groupBy } from '../../core/index.ts';
 import { flatten } from '../../route-words/index.ts';
 import type { FoundValue } from '../values/answer-values.ts';
-import { isAddress, isIdPlace, looksGenerated, nounOf, type Place } from '../values/place.ts';
+import { isAddress, isIdPlace, lastNounOf, looksGenerated, nounOf, type Place } from '../values/place.ts';
 
 export interface Source {
   /** The index of the entry. */
@@ -74,12 +74,16 @@ function keysOfAnswer(found: FoundValue, source: Source, route: Route): readonly
   const { value, place } = found;
   const isId = isIdPlace(place);
   const isHidden = place.kind === 'hidden' && (/\d/.test(value) || looksGenerated(value));
-  const isSentBack = isHidden || VERSION_FIELD.test(flatten(place.name)) || (place.kind === 'field' && PLAIN_DATE.test(value));
+  const isChoice = place.path.startsWith('form') && place.item?.name === 'option' && /^\d+$/.test(value);
+  const isSentBack = isHidden || isChoice || VERSION_FIELD.test(flatten(place.name)) || (place.kind === 'field' && PLAIN_DATE.test(value));
+  const bareNouns = isInBody(place) || place.path.endsWith(' data-id') ? route.nouns : [];
+  const isCreated = source.mayBeOmitted && isId && isInBody(place) && lastNounOf(place.name) === '';
   const hasNoun = isId || (place.kind !== 'word' && nounOf(place) !== '');
   return [
     ...(isDistinctive(found, source) ? [`text ${value}`] : []),
+    ...(isCreated ? [`created ${value}`] : []),
     ...(isSentBack ? nameKeysOf(found, route) : []),
-    ...(hasNoun ? nounKeysOf(found, isInBody(place) ? route.nouns : [], [isId ? 'id' : 'number']) : []),
+    ...(hasNoun ? nounKeysOf(found, bareNouns, [isId ? 'id' : 'number']) : []),
   ];
 }
 
@@ -112,6 +116,11 @@ export class OriginIndex {
     }
   }
 
+  /** Whether a request or an answer has had this token or long id. */
+  has(value: string): boolean {
+    return this.#appearances.has(`text ${value}`);
+  }
+
   /** Where a value of the next request may come from, the likeliest first. Empty if it is the client's own. */
   find(sent: FoundValue, route: Route): readonly Origin[] {
     const { value, place } = sent;
@@ -119,7 +128,8 @@ export class OriginIndex {
     // The arguments of a server action have no names.
     const isBare = nounOf(place) === '' && !isId && place.path !== 'body:';
     const byNoun = isBare || (place.kind === 'word' && !isId) ? [] : nounKeysOf(sent, route.nouns, isId ? ['id', 'number'] : ['id']);
-    const known = [`text ${value}`, ...byNoun].map((key) => this.#appearances.get(key)).find((each) => each);
+    const byCreation = isId && nounOf(place) === '' && place.kind !== 'segment' ? [`created ${value}`] : [];
+    const known = [`text ${value}`, ...byNoun, ...byCreation].map((key) => this.#appearances.get(key)).find((each) => each);
     if (!known) this.#appearances.set(`text ${value}`, null);
     const byName =
       nameKeysOf(sent, route)

@@ -10,6 +10,7 @@ import { rewriteRequest } from '../values/request-values.ts';
 import { rewriteValue } from '../values/rewrite.ts';
 import { cookiesOf, jarAfter } from './cookies.ts';
 import { type Origin, OriginIndex } from './origins.ts';
+import { isOwnKey } from './own-keys.ts';
 
 export interface PlannedRequest extends Role {
   /** Among the entries. */
@@ -20,6 +21,7 @@ export interface PlannedRequest extends Role {
   readonly hasOwnEffects: boolean;
   /** For a write that had no effect: the earlier operations that may have got there first, the likeliest first. */
   readonly winners: PlannedRequest[];
+  readonly ownKeys: Set<string>;
   /** By `slotOf`. */
   readonly origins: Map<string, readonly Origin[]>;
   /** For each cookie that an answer has set: the request after which the client had it. */
@@ -94,6 +96,7 @@ function findOrigins(all: readonly PlannedRequest[]): void {
     const [{ index, entry, isOperation: mayBeOmitted }, nouns] = [request, routeNounsOf(request)];
     const item = splitPath(pathnameOf(entry.request.path)).filter(isVariable).join('/');
     visitRequest(request, (value, place) => {
+      if (!known.has(value) && isOwnKey({ value, place })) request.ownKeys.add(value);
       const origins = known.find({ value, place }, { nouns: nouns.sent, item });
       if (origins.length > 0) request.origins.set(slotOf(value, place), origins);
       return origins.length > 0 && !isAddress(value) ? value : undefined;
@@ -160,6 +163,7 @@ export function planReplay(entries: readonly Entry[], takenNames: readonly strin
         isOperation: roles.isOperation(request.entry),
         hasOwnEffects: request.entry.effects?.some((effect) => effect.kind !== 'cache' && !roles.isAmbient(effect)) === true,
         winners: [],
+        ownKeys: new Set(),
         origins: new Map(),
         cookieSources: new Map(),
         provides: new Set(),

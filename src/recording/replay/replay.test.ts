@@ -173,6 +173,20 @@ const CASES: { readonly [title: string]: (values: typeof OLD) => readonly Entry[
     entryOf(requestOf('POST /docs/5/open'), answerOf({ version: 1 })),
     entryOf(requestOf('PUT /docs/4', { version: id })),
   ],
+  'the form of a row that has got another id': ({ id, isNew }) => {
+    const row = (name: string, n: number) =>
+      `<tr><td>${name} (${n} left)<td><form action="/products/${n}/buy"><button>Buy</button></form></tr>`;
+    return [
+      entryOf(requestOf('GET /'), answerOf(`<table>${isNew ? row('Cup', 1) : ''}${row('Lamp', id)}</table>`)),
+      entryOf(requestOf(`POST /products/${id}/buy`)),
+    ];
+  },
+  'the id of an option, of a `data-id`, and of a mutation without a noun': ({ id }) => [
+    entryOf(requestOf('POST /graphql', { query: 'mutation { add { id } }' }), answerOf({ data: { add: { id } } })),
+    entryOf(requestOf('POST /graphql', { query: `mutation { done(id: ${id}) }` })),
+    entryOf(requestOf('GET /cards'), answerOf(`<li data-id="${id + 1}"></li><select name=parent><option value=${id + 2}>Top</select>`)),
+    entryOf(requestOf(`POST /cards/${id + 1}/move`, `parent=${id + 2}`)),
+  ],
   'no key that the client has made up': ({ uuid }) => [
     entryOf(requestOf('POST /a', { key: OLD.uuid }), answerOf({ last: uuid })),
     entryOf(requestOf('POST /b', { key: OLD.uuid })),

@@ -16,9 +16,10 @@ import { isIdPlace, looksGenerated, nounOf, type Visit } from '../values/place.t
 import { rewriteRequest } from '../values/request-values.ts';
 import { findAssumedValue, isAssumed } from './assumed-mail.ts';
 import { cookiesOf, type Jar, jarAfter, withCookies } from './cookies.ts';
-import { shiftDates } from './dates.ts';
+import { mayHavePassedDate, shiftDates } from './dates.ts';
 import { locateValues } from './locate.ts';
 import type { Origin } from './origins.ts';
+import { withOtherKeys } from './own-keys.ts';
 import { type Plan, type PlannedRequest, rewriteCookie, slotOf } from './plan.ts';
 import { sendRequest } from './send.ts';
 
@@ -112,11 +113,11 @@ export class Replay {
   }
 
   /** Sends a prepared request. If its first try is refused, it is sent with its dates moved forward. Rejects if no answer comes. */
-  async send(planned: PlannedRequest, url: string, timeoutMs?: number): Promise<ReplayedAnswer> {
+  async send(planned: PlannedRequest, url: string, variant: number, timeoutMs?: number): Promise<ReplayedAnswer> {
     const { request, shifted, doubts } = this.#prepared.get(planned) ?? this.#prepare(planned);
     const success = planned.winners.find(({ kind }) => kind === planned.kind) ?? (planned.isRefused ? undefined : planned);
     const attempt = async (message: RequestMessage): Promise<ReplayedAnswer> => {
-      const response = await sendRequest(url, message, timeoutMs);
+      const response = await sendRequest(url, withOtherKeys(message, planned.ownKeys, variant), timeoutMs);
       const refusal = refusalOf(message, response, success?.entry.response);
       if (refusal === null) this.#needsShift.set(planned, message === shifted);
       return { response, refusal: refusal && { ...refusal, reason: [refusal.reason, ...doubts.slice(0, 1)].join(', and ') } };
@@ -137,7 +138,7 @@ export class Replay {
 
   async #replay(planned: PlannedRequest, sent: Jar, context: ReplayContext, mustSucceed: boolean): Promise<void> {
     const { name, entry, isReading, isOperation, isRefused } = planned;
-    const { response, refusal } = await this.send(planned, context.url, TIMEOUT_MS).catch((error: Error) => ({
+    const { response, refusal } = await this.send(planned, context.url, 0, TIMEOUT_MS).catch((error: Error) => ({
       response: null,
       refusal: { reason: `no answer (${error.message})` },
     }));
@@ -250,7 +251,7 @@ export class Replay {
     return {
       request: rewriteRequest(recordedRequest, renew),
       shifted: shiftDates(recordedRequest, renew, entry.startedMs, Date.now()),
-      doubts,
+      doubts: mayHavePassedDate(entry, Date.now()) ? [...doubts, 'a date in it may have passed'] : doubts,
       fields,
     };
   }

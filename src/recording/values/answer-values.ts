@@ -2,7 +2,7 @@
 import { percentDecode } from '../../core/index.ts';
 import { htmlParser } from '../../lazy-packages/index.ts';
 import { contentTypeOf, pathnameOf, type RecordedMail, type ResponseMessage } from '../entry.ts';
-import { fieldAt, isVariable, type Place, topPlace, type Visit } from './place.ts';
+import { fieldAt, type Item, isVariable, type Place, topPlace, type Visit } from './place.ts';
 import { rewriteName, rewriteText, rewriteUrl, rewriteValue } from './rewrite.ts';
 
 export interface FoundValue {
@@ -26,11 +26,22 @@ export const serverActionsIn = (script: string): readonly (readonly [id: string,
 
 type Attributes = { readonly [name: string]: string };
 
+const ITEM = /^(a|option|form|button)$/;
+const ROW = /^(tr|li|article)$/;
+/** A text is part of the labels of so many elements around it. */
+const MOST_LABELLED = 8;
+
+interface Element extends Item {
+  readonly name: string;
+  readonly outerItem: Item | undefined;
+}
+
 function visitPage(html: string, visit: Visit, isWanted: (part: string) => boolean): void {
   let [form, select, tag, text] = [topPlace('form'), '', '', ''];
   let item: Place['item'];
+  const open: Element[] = [];
   const flushText = (): void => {
-    if (item !== undefined && item.label.length < LONGEST_LABEL) item.label += text.trim();
+    for (const element of open.slice(-MOST_LABELLED)) if (element.label.length < LONGEST_LABEL) element.label += text.trim();
     if (tag !== 'style' && isWanted('text')) rewriteValue(text.trim(), { ...topPlace(`text ${tag}`), kind: 'word' }, visit);
     text = '';
   };
@@ -47,7 +58,9 @@ function visitPage(html: string, visit: Visit, isWanted: (part: string) => boole
     onopentag(name, attributes) {
       flushText();
       tag = name;
-      if (name === 'a' || name === 'option') item = { label: '' };
+      const row = open.slice(-MOST_LABELLED).findLast((element) => ROW.test(element.name)) ?? open.at(-1);
+      open.push({ name, label: '', row, outerItem: item });
+      if (ITEM.test(name)) item = open.at(-1);
       if (name === 'select') select = attributes.name ?? '';
       if (name === 'form')
         form = topPlace(`form ${pathnameOf(attributes.action ?? '').replace(/[^/]+/g, (each) => (isVariable(each) ? '*' : each))}`);
@@ -59,7 +72,7 @@ function visitPage(html: string, visit: Visit, isWanted: (part: string) => boole
     onclosetag(name) {
       flushText();
       tag = '';
-      if (name === 'a' || name === 'option') item = undefined;
+      item = open.pop()?.outerItem;
       if (name === 'form') form = topPlace('form');
     },
     onend: flushText,

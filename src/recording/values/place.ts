@@ -1,6 +1,15 @@
 /** Where a value stands in a message, and what its name and form say about it. */
 import { singular, splitWords } from '../../route-words/index.ts';
 
+/** An object, a link, an option or a form. Its label, such as a title, is known when the whole message has been read. */
+export interface Item {
+  label: string;
+  /** Of its element in a page. */
+  readonly name?: string;
+  /** The part of a page around it, which tells one "Buy" from another. */
+  readonly row?: Item | undefined;
+}
+
 export interface Place {
   /** The same in each run, and for all items of a list. */
   readonly path: string;
@@ -8,8 +17,7 @@ export interface Place {
   readonly name: string;
   /** The field or segment that a bare `id` belongs to. Empty at the top of a body. */
   readonly owner: string;
-  /** The object, link or option that holds it. Its label, such as a title, is known when the whole message has been read. */
-  readonly item?: { label: string } | undefined;
+  readonly item?: Item | undefined;
   /** `hidden` is a hidden field of a form, and `word` a part of a longer text or the name of a field. */
   readonly kind: 'field' | 'hidden' | 'segment' | 'word';
 }
