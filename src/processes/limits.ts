@@ -28,6 +28,7 @@ export class Limits {
   readonly #refusedAtStart: number;
   /** For each operation that has got a server error, what the service printed. Null once the operation has succeeded. */
   readonly #errors = new Map<string, string | null>();
+  #isRateLimited = false;
   /** For each pair whose calls were to overlap: whether one of them has ever been held. */
   readonly #holds = new Map<string, { wasHit: boolean }>();
 
@@ -51,6 +52,7 @@ export class Limits {
   observe(experiment: Experiment, outcome: Outcome): void {
     const [{ calls, schedule }, { hit }] = [experiment, outcome];
     this.#observeErrors(experiment, outcome);
+    this.#isRateLimited ||= outcome.answers.some(({ status }) => status === 429);
     if (schedule.kind !== 'overlap' || calls.length !== 2) return;
     const label = calls.map(({ operation }) => operation).sort();
     getOrCreate(this.#holds, label.join('+'), () => ({ wasHit: false })).wasHit ||= hit !== null;
@@ -84,6 +86,7 @@ export class Limits {
       ),
       refused > 0 &&
         `what follows ${plural(refused, 'connection')} that nothing in the fence took; add a server to \`hosts\` with its port, or the port of a database to the \`addresses\` of \`servers\``,
+      this.#isRateLimited && 'what a rate limit has refused with status 429; a higher limit in `env` also makes the search faster',
       routine.doubtful.size > 0 && `holds at ${listed(routine.doubtful)}, which the service polls too often to tell a request from a poll`,
       lateSteps.size > 0 &&
         `work that came after the wait or from a timer (${listed(lateSteps.values())}); \`settleMs\` makes the wait longer`,

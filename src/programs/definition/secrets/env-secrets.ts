@@ -72,7 +72,7 @@ export function privateEnvValues(
     .flatMap(([name, value]) =>
       /(USER|NAME|DATABASE|DB)$/.test(name) && !isSecretVariable(name, value) ? value : (value.match(/(?<=\/)[a-z_-]+(?=[:?]|$)/g) ?? []),
     );
-  for (const name of names) secrets.delete(name);
+  for (const name of [...names, ...files.map((path) => basename(dirname(path)))]) secrets.delete(name);
   const isPrivate = ([, value]: readonly [string, string]): boolean =>
     value.length >= SHORTEST_VALUE && (secrets.has(value) || EMAIL_ADDRESS.test(value));
   return new Map([...inherited.flatMap(namedPartsOf), ...valuesByName(files)].filter(isPrivate));
