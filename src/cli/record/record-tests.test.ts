@@ -12,7 +12,7 @@ it('a test command that contains a password is saved so that it can be restored,
   const job = { path, envFiles, redact: createRedactor(envFiles), io: { environment: {} } } as unknown as RecordJob;
   const save = (command: string): void => saveRecording(job, { entries: [], notTested: [], tests: { command, cwd: '.' } });
   save('NOTEBOOKS_DB=postgres jest');
-  expect(() => save(`KEY=${Buffer.from('notebooks').toString('hex')} jest`)).toThrow('holds a secret, so it cannot be saved');
+  expect(() => save(`KEY=${btoa('a:notebooks')} jest`)).toThrow('holds a secret, so it cannot be saved');
   expect(readHar(path).tests?.command).toBe('{{env:DB_PASSWORD:upper}}_DB=postgres jest');
   expect(readRecording(path, envFiles).tests?.command).toBe('NOTEBOOKS_DB=postgres jest');
 });
