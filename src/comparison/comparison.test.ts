@@ -47,9 +47,14 @@ interface Wallet {
   readonly lossesInRealTime?: readonly boolean[];
   /** What a top-up stores beside the balance, in the run with this number. */
   noteIn?(run: number, experiment: Experiment): string;
+  backgroundOf?(experiment: Experiment): readonly ServiceStep[];
 }
 
-function outcomeOf({ losesUpdates, renewsForMs = HOUR_MS, noteIn }: Wallet, experiment: Experiment, startMs: number): Outcome {
+function outcomeOf(
+  { losesUpdates, renewsForMs = HOUR_MS, noteIn, backgroundOf }: Wallet,
+  experiment: Experiment,
+  startMs: number,
+): Outcome {
   const { prefix, calls, schedule } = experiment;
   const note = noteIn?.((startMs - SETUP_DATE_MS) / 5000, experiment) ?? '';
   const hit = schedule.kind === 'overlap' || schedule.kind === 'retry' ? { step: stepOf('read', 0), request: 1 } : null;
@@ -65,7 +70,7 @@ function outcomeOf({ losesUpdates, renewsForMs = HOUR_MS, noteIn }: Wallet, expe
     changes: calls.length === 0 ? [] : [{ store: 'postgres', table: 'wallets', keyColumns: ['id'], before, after }],
     outsideCalls: [],
     stubState: {},
-    steps: calls.flatMap((_, i) => [stepOf('read', i), stepOf('write', i)]),
+    steps: [...calls.flatMap((_, i) => [stepOf('read', i), stepOf('write', i)]), ...(backgroundOf?.(experiment) ?? [])],
     hit,
     heldMs: 0,
     wasBlocked: false,
@@ -112,6 +117,47 @@ async function compare(wallet: Wallet, abilities: readonly Ability[], more: Part
 
 const ALL: readonly Ability[] = ['kill', 'reset', 'stall', 'lag', 'together', 'redelivery', 'skip-time'];
 const kindsOf = (experiments: readonly Experiment[]): string[] => [...new Set(experiments.map(({ schedule }) => schedule.kind))].sort();
+
+describe('recorded operations', () => {
+  const recordingOf = (...names: readonly string[]): Partial<ComparedProgram> => ({
+    operations: Object.fromEntries(names.map((name) => [name, null])),
+    recorded: {
+      operations: names.map((name) => ({ name, request: '', isRefusal: false, mustChangeData: true, isMinor: name === 'login' })),
+      ambientEffects: [],
+      isForwardOnly: false,
+      notTested: [],
+      startsOf: (_, before) => [{ before, without: [] }],
+    },
+  });
+
+  it('race with a login last', async () => {
+    const { experiments } = await compare({ losesUpdates: false }, [], recordingOf('login', 'pay', 'topUp'));
+    const overlaps = experiments.filter(({ schedule, calls }) => schedule.kind === 'overlap' && calls.length === 2);
+    const labels = new Set(
+      overlaps.map(({ calls }) =>
+        calls
+          .map(({ operation }) => operation)
+          .sort()
+          .join('+'),
+      ),
+    );
+    expect([...labels]).toEqual(['pay+pay', 'topUp+topUp', 'pay+topUp', 'login+login', 'login+pay', 'login+topUp']);
+  });
+
+  it.each([
+    ['settings', 48],
+    ['wallets', 548],
+  ])('wait for their own background work, and for no rare timer: with a poll of %s for %i ms', async (polled, settleMs) => {
+    const read = (table: string, atMs: number): ServiceStep => {
+      const names = { signature: table, idleSignature: table, reads: [`postgres ${table}`] };
+      return { ...stepOf('read', 0), ...names, isBackground: true, atUs: 1000 * atMs };
+    };
+    const backgroundOf = ({ calls, isTwin }: Experiment) =>
+      calls.length === 0 ? [read(polled, 500), read(polled, 1000)] : [read('log', 10), ...(isTwin ? [] : [read('reports', 1400)])];
+    const { experiments } = await compare({ losesUpdates: false, lossesInRealTime: [false], backgroundOf }, [], recordingOf('topUp'));
+    expect(experiments.find(({ schedule }) => schedule.kind === 'overlap')?.settleMs).toBe(settleMs);
+  });
+});
 
 describe('the comparison on another runner', () => {
   it('finds a lost update, with evidence that is plain data', async () => {

@@ -213,7 +213,9 @@ export class Comparison {
   get #limitsOfRecording(): readonly string[] {
     const { ineffective } = this.#survey;
     const unused =
-      ineffective.size === 0 ? [] : [`the requests ${listLabels(ineffective)}, which failed or changed no data when they were recorded`];
+      ineffective.size === 0
+        ? []
+        : [`the requests ${listLabels(ineffective)}, which fail or change no data without the request before them`];
     return [...this.#limitsOfPairs, ...unused, ...(this.#program.recorded?.notTested ?? [])];
   }
 
@@ -250,7 +252,7 @@ export class Comparison {
 
   /** Compares the units that start from the state before this recorded operation. `named` are the operations of `only`. */
   *#compareEarly(operation: string, named: readonly string[]): Work<void> {
-    if (!named.every((name) => this.#survey.profiles.has(name))) return;
+    if (this.#survey.starts.isMinor(operation) || !named.every((name) => this.#survey.profiles.has(name))) return;
     const isDue = ({ label }: Unit): boolean =>
       this.#program.recorded?.isForwardOnly ? label.split('+').includes(operation) : label === labelOf([operation, operation]);
     for (const unit of listUnits(this.#survey, this.#program, this.#request).units.filter(isDue)) {

@@ -15,7 +15,9 @@ export interface RecordedOperation {
   readonly isRefusal: boolean;
   /** It no longer replays unless it has an effect other than the `ambientEffects`. */
   readonly mustChangeData: boolean;
-  /** Present if it had no effect when it was recorded. It races only with the first of these operations without which it works. */
+  /** A page view, a login or the like. Its races seldom matter, so they are tried last. */
+  readonly isMinor?: boolean;
+  /** Present if it came too late, as for the last seat. It races only with the first of these operations without which it works. */
   readonly winners?: readonly string[];
 }
 

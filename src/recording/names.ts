@@ -8,6 +8,7 @@ import { fieldsOf } from './values/request-values.ts';
 
 const GRAPHQL = /(?:^\s*|\b(?:mutation|query)\b\s*(\w*)[^{]{0,2000})\{\s*(?:\w+\s*:\s*)?(\w+)\s*(?:[({}@,]|\s\w)/;
 const ACTION_FIELDS = ['action', '_action', 'intent', 'cmd', 'do', 'op'];
+const NEEDS_NO_PARENT = /\/((api|admin|auth|v\d+)\/\w+|(log|sign)(in|out|up)|register)$/;
 const MOST_WORDS = 6;
 
 type Fields = ReadonlyMap<string, string>;
@@ -64,6 +65,14 @@ export function routeOf(request: RequestMessage, method = request.method): strin
   return `/${segments.map((segment, i) => (isParameter(segment, i) ? '{}' : segment.replace(/\.[a-z]{2,4}$/, ''))).join('/')}`;
 }
 
+/** A single word says too little, as `email` does for `/sign-in/email`. */
+function nameOfRoute(method: string, path: string): string {
+  const route =
+    method === 'POST' ? { method: path.endsWith('{}') ? 'PUT' : method, path: path.replace(/(?<=s)\/new$/, '') } : { method, path };
+  const name = nameFromPath(route, 0, false);
+  return splitWords(name).length > 1 || NEEDS_NO_PARENT.test(path) ? name : nameFromPath(route, 1, false);
+}
+
 /** Requests of the same kind get the same name. */
 export function nameOfRequest(request: RequestMessage, actions?: Fields): string {
   const fields = fieldsOf(request);
@@ -75,6 +84,6 @@ export function nameOfRequest(request: RequestMessage, actions?: Fields): string
   const name =
     procedureOf(request, actions) ??
     (action && (splitWords(action).length > 1 || action.includes(subject) ? action : `${action} ${subject}`)) ??
-    nameFromPath({ method: method === 'POST' && path.endsWith('{}') ? 'PUT' : method, path }, 0, false);
+    nameOfRoute(method, path);
   return camelCase(splitWords(name).slice(0, MOST_WORDS));
 }

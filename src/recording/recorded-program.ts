@@ -46,13 +46,16 @@ export class RecordedProgram implements RecordedOperations {
     const ambientPlaces = ambientEffects.map(({ place }) => place);
     const namesOf = (matches: (request: PlannedRequest) => boolean): readonly string[] => requests.filter(matches).map(({ name }) => name);
     const chosen = requests.filter(({ isOperation, name, winners }) => (isOperation || winners.length > 0) && !isSkipped(name));
-    this.operations = chosen.map(({ name, entry: { request }, isRefused, isAction, hasOwnEffects, winners }) => ({
-      name,
-      request: describeRequest(request),
-      isRefusal: isRefused,
-      mustChangeData: isAction && hasOwnEffects,
-      ...(winners.length > 0 && { isRefusal: false, mustChangeData: true, winners: winners.map((winner) => winner.name) }),
-    }));
+    this.operations = chosen.map(
+      ({ name, entry: { request, effects }, isRefused, isAction, isLogin, isLogout, hasOwnEffects, winners }) => ({
+        name,
+        request: describeRequest(request),
+        isMinor: !isAction || isLogin || isLogout || (effects !== undefined && !hasOwnEffects && winners.length === 0),
+        isRefusal: isRefused,
+        mustChangeData: isAction && hasOwnEffects,
+        ...(winners.length > 0 && { isRefusal: false, mustChangeData: true, winners: winners.map((winner) => winner.name) }),
+      }),
+    );
     this.functions = Object.fromEntries(chosen.map((request) => [request.name, this.#operationOf(request)]));
     this.names = namesOf(() => true);
     this.ambientEffects = ambientEffects;

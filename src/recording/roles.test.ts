@@ -13,6 +13,10 @@ describe('the name of a request', () => {
   it.each([
     ['createComment', 'POST /api/v1/posts/12/comments', {}],
     ['cancelOrder', 'POST /orders/3f2b8c1e-1111-4222-8333-abcdefabcdef/cancel', {}],
+    ['signInEmail', 'POST /api/auth/sign-in/email', {}],
+    ['login', 'POST /auth/simple/login', {}],
+    ['createUser', 'POST /admin/users/new/', ''],
+    ['createAlias', 'POST /aliases', {}],
     ['updateProject', 'PATCH /projects/garden', {}],
     ['deleteIssue', 'POST /issues/4', '_method=delete'],
     ['addTag', 'POST /admin-ajax.php', 'action=add-tag'],

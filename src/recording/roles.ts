@@ -16,9 +16,11 @@ export interface Role {
   /** It means to change data: by its method, or as a link that has a token or that redirects. */
   readonly isAction: boolean;
   readonly isRefused: boolean;
+  readonly isLogin: boolean;
   readonly isLogout: boolean;
 }
 
+const LOGIN = /\b(log|sign) ?in\b/;
 const LOGOUT = /\b((log|sign) ?out|log ?off)\b|^(delete|destroy) (auth |user )?session$/;
 const ACCOUNTS = /(user|account|member|customer)s?$/i;
 const TOKEN_PARAMETER = /[?&]\w*(token|code|signature)=[^&]{6}/i;
@@ -66,7 +68,8 @@ export class Roles {
     const isRefused = refusalOf(request, response, hasWorked ? response : undefined) !== null;
     const isRedirect = response.status >= 300 && !isRefused && /[\d?]/.test(request.path);
     const isAction = !reads || isLogout || isRedirect || TOKEN_PARAMETER.test(request.path) || this.#links.has(request.path);
-    const role = { name: this.#claim(entry.name ?? wanted), kind, isReading: reads, isAction, isRefused, isLogout };
+    const isLogin = LOGIN.test(splitWords(kind).join(' '));
+    const role = { name: this.#claim(entry.name ?? wanted), kind, isReading: reads, isAction, isRefused, isLogin, isLogout };
     this.#roles.set(entry, role);
     for (const link of entry.mail.flatMap(({ links }) => links)) if (/[\w-]{16}/.test(pathnameOf(link))) this.#links.add(pathnameOf(link));
     for (const effect of isAction ? [] : effects) {

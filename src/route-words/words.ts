@@ -12,11 +12,11 @@ export const splitWords = (name: string): string[] =>
 export const flatten = (name: string): string => splitWords(name).join('');
 
 export function singular(word: string): string {
-  if (/(ss|us|is|news|series)$/.test(word)) return word;
+  if (/(ss|us|is|news|series|alias|canvas)$/.test(word)) return word;
   if (/(movie|cookie)s$/.test(word)) return word.slice(0, -1);
   return word
     .replace(/ies$/, 'y')
-    .replace(/(ss|x|ch|sh|tus)es$/, '$1_')
+    .replace(/(ss|x|ch|sh|tus|alias|canvas)es$/, '$1_')
     .replace(/[s_]$/, '');
 }
 

@@ -15,16 +15,22 @@ const keyOf = (operations: readonly string[]): string => labelOf([...new Set(ope
 export class Starts {
   readonly recorded: RecordedOperations | undefined;
   readonly #names: readonly string[];
+  readonly #minor: ReadonlySet<string>;
   readonly #chosen = new Map<string, StartingState>();
 
   constructor(recorded?: RecordedOperations) {
     this.recorded = recorded;
     this.#names = recorded?.operations.map(({ name }) => name) ?? [];
+    this.#minor = new Set(recorded?.operations.flatMap(({ name, isMinor }) => (isMinor === true ? name : [])));
     for (const name of this.#names) this.choose([name], stateBefore(name));
   }
 
   isRecorded(operation: string): boolean {
     return this.#names.includes(operation);
+  }
+
+  isMinor(operation: string): boolean {
+    return this.#minor.has(operation);
   }
 
   choose(operations: readonly string[], start: StartingState): void {

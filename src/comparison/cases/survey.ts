@@ -1,6 +1,5 @@
 /** Finds out for each operation what has to come before it, which data it uses, how long its background work takes, and where its limit is. */
 
-import { groupBy } from '../../core/index.ts';
 import {
   type Experiment,
   LostStart,
@@ -19,6 +18,7 @@ import type { Knowledge } from '../judge.ts';
 import { type ChoiceGroup, groupChoices, limitIn, shapeOfCall } from './choices.ts';
 import { type DataUse, hiddenWrites, intersects, joinUses, MEMORY } from './data-use.ts';
 import { answersDiffer, examineMemory, findWritersOfMemory } from './memory.ts';
+import { PeriodicWork } from './periodic-work.ts';
 import { Starts } from './recorded-cases.ts';
 
 /** An operation with the choices of its `random`. */
@@ -62,7 +62,7 @@ export interface RecordedWalk {
 
 /** In real time, an operation whose background work takes longer is repeated as seldom as in a large program. */
 const SLOW_SETTLE_MS = 500;
-const LONGEST_POLL_MS = 10_000;
+const MOST_IDLE_WATCHES = 5;
 const MOST_REPEATED_BYTES = 4_000_000;
 const REPETITIONS = { small: 26, large: 12 };
 /** A program with more operations gets fewer experiments for each pair. */
@@ -86,19 +86,18 @@ export class Survey {
   readonly profiles = new Map<string, Profile>();
   /** For each operation that never succeeded, its first error. */
   readonly failures = new Map<string, string>();
-  /** The recorded requests that had no effect, and have none without an earlier operation either. */
+  /** The recorded requests that have no effect without their `winners`. */
   readonly ineffective = new Set<string>();
   /** In real time: an operation sends so many statements that the program counts as large. */
   isCostly = false;
-  /** The longest pause between two polls of a worker. */
-  pollMs = 0;
   readonly knowledge: Knowledge;
   readonly timing: Timing;
   readonly starts: Starts;
   readonly #operations: readonly string[];
   readonly #leastSettleMs: number;
-  /** The signatures of the steps that the services take without any operation. */
-  readonly #routine = new Set<string>();
+  readonly #routine = new PeriodicWork();
+  /** A recorded product has timers of many periods, and each needless wait costs real time. */
+  readonly #tellsTimersApart: boolean;
   /** What each cached reader no longer reads when it is repeated, if no Redis holds that for it. */
   readonly #cachedInMemory = new Map<string, readonly string[]>();
   #hasShortIds: true | undefined;
@@ -110,6 +109,7 @@ export class Survey {
     this.timing = knowledge.timing;
     this.#operations = operations;
     this.#leastSettleMs = settleMs;
+    this.#tellsTimersApart = knowledge.isRealTime === true && recorded !== undefined;
   }
 
   get isSmall(): boolean {
@@ -117,7 +117,12 @@ export class Survey {
   }
 
   get hasPeriodicWork(): boolean {
-    return this.#routine.size > 0;
+    return this.#routine.exists;
+  }
+
+  /** The longest pause between two polls of a worker. */
+  get pollMs(): number {
+    return this.#routine.pollMs();
   }
 
   /** Whether a worker also takes this step when there is no job, and then finds nothing. */
@@ -207,8 +212,8 @@ export class Survey {
       const survey = operation.winners === undefined ? this.#surveyRecorded(operation) : this.#surveyLoser(operation);
       const lost = (yield* catchLostStart(survey)) ?? (walk && (yield* catchLostStart(walk.visit(name))));
       if (lost === undefined) continue;
-      this.profiles.delete(name);
-      this.knowledge.outcomes.replayFailures.set(name, `${name} (${request}) could not be compared: ${lost.message}`);
+      if (!this.profiles.delete(name) && operation.winners !== undefined) this.ineffective.add(name);
+      else this.knowledge.outcomes.replayFailures.set(name, `${name} (${request}) could not be compared: ${lost.message}`);
     }
     if (end !== undefined) {
       const waiting = [...this.failures.keys()];
@@ -232,13 +237,31 @@ export class Survey {
 
   *#learnRoutine(): Work<void> {
     const { effects } = this.knowledge;
-    const idle = yield* this.tryOut({ ...this.experimentOf([], []), settleMs: this.timing.longWaitMs });
-    effects.exclusions.learnIdle(effects.factsOf(idle));
-    for (const { signature } of idle.outcome.steps) this.#routine.add(signature);
-    for (const steps of groupBy(idle.outcome.steps, ({ node, signature }) => `${node} ${signature}`).values()) {
-      const periodMs = Math.max(...steps.map(({ atUs }, i) => (atUs - (steps[i - 1]?.atUs ?? 0)) / 1000));
-      if (steps.length > 1 && periodMs <= LONGEST_POLL_MS * 1.1) this.pollMs = Math.max(this.pollMs, Math.ceil(periodMs));
+    for (let left = this.#tellsTimersApart ? MOST_IDLE_WATCHES : 1; left > 0; left--) {
+      const idle = yield* this.tryOut({ ...this.experimentOf([], []), settleMs: this.timing.longWaitMs });
+      effects.exclusions.learnIdle(effects.factsOf(idle));
+      if (!this.#routine.learn(idle.outcome.steps)) return;
     }
+  }
+
+  /** Null if none of the steps is background work. */
+  #settleMsOf(steps: readonly ServiceStep[], pollMs: number): number | null {
+    const lastUs = Math.max(0, ...steps.flatMap(({ isBackground, atUs }) => (isBackground ? atUs : [])));
+    const backgroundMs = Math.max(this.#leastSettleMs, Math.ceil((2 * lastUs) / 1000) + pollMs + 4 * this.timing.quietMs);
+    return lastUs === 0 ? null : Math.min(backgroundMs, Math.max(this.timing.longWaitMs, this.#leastSettleMs));
+  }
+
+  /** Runs the twin, and returns how long the operation's background work takes. What the twin lacks was the work of a rare timer. */
+  *#learnNoiseAndWait(found: Trial, long: Trial): Work<number> {
+    const [steps, { quietMs }] = [this.stepsOf(long.outcome), this.timing];
+    const pollMs = this.#routine.pollMs(this.#tellsTimersApart ? this.useOf(long.outcome).writes : undefined);
+    const settleMs = this.#settleMsOf(steps, pollMs);
+    const twin = yield* this.tryOut({ ...found.experiment, settleMs: settleMs ?? quietMs, isTwin: true });
+    this.knowledge.effects.learnNoise(settleMs === null ? found : long, twin);
+    if (!this.#tellsTimersApart || !this.hasPeriodicWork) return settleMs ?? quietMs;
+    const [{ writes }, again] = [this.useOf(twin.outcome), new Set(twin.outcome.steps.map(({ signature }) => signature))];
+    const isOwn = (step: ServiceStep): boolean => this.isPoll(step) || again.has(step.signature) || intersects(step.writes, writes);
+    return this.#settleMsOf(steps.filter(isOwn), pollMs) ?? quietMs;
   }
 
   /** The lists of operations that may prepare another one: each known writer with its own needs, and then all of them. */
@@ -301,10 +324,7 @@ export class Survey {
     this.isCostly ||= this.knowledge.isRealTime === true && this.stepsOf(found.outcome).length > MOST_STEPS_IN_SMALL_PROGRAM;
     yield* examineMemory(this, operation, found);
     const long = yield* this.tryOut({ ...found.experiment, settleMs: this.timing.longWaitMs });
-    const lastUs = Math.max(0, ...this.stepsOf(long.outcome).flatMap(({ isBackground, atUs }) => (isBackground ? atUs : [])));
-    const backgroundMs = Math.max(this.#leastSettleMs, Math.ceil((2 * lastUs) / 1000) + this.pollMs + 4 * this.timing.quietMs);
-    const settleMs = lastUs === 0 ? this.timing.quietMs : Math.min(backgroundMs, Math.max(this.timing.longWaitMs, this.#leastSettleMs));
-    effects.learnNoise(lastUs === 0 ? found : long, yield* this.tryOut({ ...found.experiment, settleMs, isTwin: true }));
+    const settleMs = yield* this.#learnNoiseAndWait(found, long);
     const needs = found.experiment.prefix.map((call) => call.operation);
     const hasChoices = found.outcome.answers.some((answer) => answer.hasChoices);
     const isOnlyReading = isReader(effects, long);
