@@ -1,6 +1,6 @@
 /** What the runner of real processes needs to know of a program. The module `project` makes it from a user's definition. */
 import type { Random } from '../core/index.ts';
-import type { RecordedProgram, TestCommand } from '../recording/index.ts';
+import type { Entry, RecordedProgram, TestCommand } from '../recording/index.ts';
 
 export type Variables = { readonly [name: string]: string };
 export type DatabaseKind = 'postgres' | 'mysql' | 'redis' | 'mongodb';
@@ -104,7 +104,13 @@ export interface RealProgram {
   readonly operations: { readonly [name: string]: (context: object) => unknown };
   /** `program` has the operations of a recording of clicks, which are among the `operations`. With `tests` they are not known yet. */
   readonly recording?:
-    | { readonly path: string; readonly skip: readonly string[]; readonly tests?: TestCommand; readonly program?: RecordedProgram }
+    | {
+        readonly path: string;
+        readonly skip: readonly string[];
+        readonly tests?: TestCommand;
+        readonly saved?: readonly Entry[];
+        readonly program?: RecordedProgram;
+      }
     | undefined;
   /** A command that uses the services, or the project's tests. It gets a fence of its own. */
   readonly client?: Launch | undefined;

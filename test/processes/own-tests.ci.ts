@@ -1,6 +1,7 @@
 /** The project's own tests as the source of operations, with `node:test` and a plain HTTP server. */
 import { describe, expect, it } from 'vitest';
 import { observeTests, whyNoFence } from '../../src/processes/index.ts';
+import { entryOf, requestOf } from '../../src/recording/testing.ts';
 import { search } from './projects.ts';
 import { projectWith, ROLLED_BACK } from './tested-shop.ts';
 
@@ -34,6 +35,22 @@ ${ROLLED_BACK}`);
     expect(notTested.filter((line) => line.startsWith('the requests'))).toEqual([
       'the requests POST /drafts/{}, whose writes stayed in a transaction that the test rolls back',
     ]);
+  });
+
+  it('a user who was refused races with the user before, and a recorded request that no test sends is no pass', async () => {
+    const tests = `app.server.removeAllListeners('request').on('request', async ({ headers }, response) => {
+  if ((await app.db.query('SELECT FROM seats')).rowCount > 0) response.statusCode = 409;
+  else await app.db.query('INSERT INTO seats VALUES ($1) ON CONFLICT DO NOTHING', [headers.token]);
+  response.end();
+});
+test('books', async () => {
+  await app.db.query('CREATE TABLE seats (guest text PRIMARY KEY)');
+  for (const guest of ['alice', 'bob']) await post('seats', guest);
+});`;
+    const saved = [entryOf(requestOf('POST /seats/1')), entryOf(requestOf('POST /refunds'), undefined, { name: 'createRefund' })];
+    const { findings, gaps } = await search(projectWith(tests, {}, saved));
+    expect(findings.map(({ name }) => name)).toContain('race:createSeat+createSeatRival:seats');
+    expect(gaps).toEqual([expect.stringContaining('createRefund (POST /refunds) no longer replays: no test sends it')]);
   });
 
   it('tests with a mocked database are refused with that reason', async () => {

@@ -1,7 +1,7 @@
 /** A shop with a lost update, and tests for it under `node:test`. */
 import { join } from 'node:path';
 import type { RealProgram } from '../../src/processes/index.ts';
-import { writeHar } from '../../src/recording/index.ts';
+import { type Entry, writeHar } from '../../src/recording/index.ts';
 import { programIn, requireOf, writeProject } from './projects.ts';
 
 const APP = `const pool = new (${requireOf('pg')}.Pool)({ allowExitOnIdle: true, database: process.env.SHOP_DATABASE });
@@ -35,9 +35,9 @@ export const ROLLED_BACK = `test('rolls back', async () => {
   app.db.release();
 });`;
 
-export function projectWith(tests: string, more: object = {}): RealProgram {
+export function projectWith(tests: string, more: object = {}, entries: readonly Entry[] = []): RealProgram {
   const folder = writeProject({ 'app.cjs': APP, 'shop.test.cjs': HELPERS + tests });
   const command = `${JSON.stringify(process.execPath)} --test`;
-  writeHar(join(folder, 'program.recording.har'), { entries: [], notTested: [], tests: { command, cwd: '.' } });
+  writeHar(join(folder, 'program.recording.har'), { entries, notTested: [], tests: { command, cwd: '.' } });
   return programIn(folder, { entry: './app.cjs', databases: ['postgres'], ...more });
 }

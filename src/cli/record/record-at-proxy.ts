@@ -62,7 +62,7 @@ function finish(job: RecordJob, recorded: RecordedSession, known: readonly strin
   io.out('');
   if (problem !== null) print(`The recording ends here: ${oneLine(problem)}.`);
   if (origins.length > 0) print(describeHosts(origins, written));
-  for (const line of notTested) print(`Not recorded: ${oneLine(line)}.`);
+  for (const line of notTested) print(`Not tested: ${oneLine(line)}.`);
   const recording = recordingOf(job, recorded);
   const { operations } = programOf(job, recording);
   const names = operations.flatMap(({ name, winners }) => (winners === undefined ? name : []));

@@ -35,9 +35,10 @@ export async function recordTests(job: RecordJob): Promise<number> {
     isFenced: !args.has('no-fence'),
     signal: io.interruption,
     onStep: (text) => io.progress(oneLine(text)),
-    onOperation({ name, pattern, test, entry: { request, response, effects } }) {
+    onOperation({ name, pattern, test, winner, entry: { request, response, effects } }) {
       const places = [...new Set(effects.map(({ place }) => place))].join(', ');
-      io.out(clean(`  ${name}  ${request.method} ${pattern}  ${response.status}, changed ${places}`));
+      const what = winner === undefined ? `${response.status}, changed ${places}` : `races with ${winner.name}`;
+      io.out(clean(`  ${name}  ${request.method} ${pattern}  ${what}`));
       io.out(clean(`      ${describeTest(test)}`));
     },
   });

@@ -11,7 +11,7 @@ import { type SeenRequest, Selection, type TestOperation } from './selection.ts'
 import { LONGEST_SILENCE_MS, TestRun } from './test-run.ts';
 import { TestSession } from './test-session.ts';
 import { whyNothingWasRecorded } from './why-nothing.ts';
-import { writesOf } from './writes.ts';
+import { statementOf, writesOf } from './writes.ts';
 
 /** The timeout of the test runs meanwhile, so the work of earlier requests is not waited for any longer. */
 const MOST_SETTLING_TICKS = 100;
@@ -45,11 +45,15 @@ async function watchRequest({ deployment: { tap }, outside }: TestSession, run: 
   await run.proceed(arrival);
   const { status = 0, headers = {}, body = Buffer.alloc(0), route } = arrival.response ?? {};
   const [request, { effects, hasUncommitted }] = [messageOf(arrival.request), writesOf(tap.steps)];
+  const own = tap.steps.filter(({ kind }) => kind !== 'call');
   return {
     key: arrival.key,
     test: arrival.test,
     pattern: patternOf(request, route),
     entry: { startedMs, request, response: responseOf({ statusCode: status, headers }, body), effects, mail: [] },
+    statements: own.map(statementOf),
+    rowWrites: own.filter(({ kind, peer }) => kind === 'write' && peer !== 'redis').map(statementOf),
+    readTables: own.flatMap(({ peer, reads }) => reads.map((name) => name.slice(peer.length + 1))),
     isRolledBack: hasUncommitted && [...tap.links].some(({ transaction }) => transaction !== undefined),
   };
 }

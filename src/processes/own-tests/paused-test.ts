@@ -4,7 +4,7 @@ import { type Experiment, type ExperimentReply, type ExperimentRequest, LostStar
 import { RealRunner } from '../run/runner.ts';
 import type { TestOperation } from './selection.ts';
 import type { TestSession } from './test-session.ts';
-import { writesOf } from './writes.ts';
+import { statementOf, writesOf } from './writes.ts';
 
 export class PausedTest {
   readonly operation: TestOperation;
@@ -32,7 +32,9 @@ export class PausedTest {
     const reply = await this.runner.reply({ experiment, processes: 'any' }).finally(() => session.client.sources.stopTracing());
     const { answers = [], prefixAnswers = [] } = reply.outcome ?? {};
     if ([...answers, ...prefixAnswers].some(({ error }) => error === 'LC_TIMEOUT'))
-      throw new LostStart("a request got no answer in the test's process, which cannot be restarted");
+      throw new LostStart(
+        "a request got no answer in the test's process, as when it waits for a fake timer: let that test use real timers",
+      );
     return { ...reply, isFresh: processes !== 'any' };
   }
 
@@ -42,7 +44,7 @@ export class PausedTest {
 
   /** Sends the request alone. Resolves with null if it works as in the test, or else with a clause that begins with "it". */
   async tryAlone(processes: ExperimentRequest['processes'] = 'any'): Promise<string | null> {
-    const { name, entry } = this.operation;
+    const { name, entry, rowWrites } = this.operation;
     const { quietMs: settleMs } = this.runner.timing;
     const calls = [{ operation: name, id: 1, variant: 0, instance: 0, settleMs }];
     const experiment: Experiment = {
@@ -61,8 +63,10 @@ export class PausedTest {
     const places = writesOf(outcome.steps).effects.map(({ place }) => place);
     const isWritten = ({ place }: { readonly place: string }): boolean => places.includes(place);
     const tables = entry.effects.filter(({ kind }) => kind !== 'cache');
+    // Without the test's mocks, the service may take another branch.
+    const hasSameBranch = rowWrites.every((statement) => outcome.steps.some((step) => statementOf(step) === statement));
     // The first pass may have taken a write of background work for one of the request.
-    const writesAlike = this.isInProcess ? places.length > 0 : this.hasEffect && tables.every(isWritten);
+    const writesAlike = this.isInProcess ? places.length > 0 : this.hasEffect && tables.every(isWritten) && hasSameBranch;
     return writesAlike ? null : 'it did not write what it wrote in the test';
   }
 

@@ -1,7 +1,8 @@
 /** The serial comparison of the requests that the project's own tests send. They are recorded afresh for each search. */
 import { matchesPattern } from '../../comparison/index.ts';
 import { LightconeError } from '../../core/index.ts';
-import { type RecordedOperations, stateBefore } from '../../experiments/index.ts';
+import type { RecordedOperations } from '../../experiments/index.ts';
+import { describeRequest, isReading } from '../../recording/index.ts';
 import { compare } from '../compare.ts';
 import { listed } from '../limits.ts';
 import type { RealProgram } from '../program.ts';
@@ -15,7 +16,8 @@ import { TestSession } from './test-session.ts';
 import { TestStates } from './test-states.ts';
 import { TestsRunner } from './tests-runner.ts';
 
-const OTHER_PAIRS = 'pairs of requests that come from different tests, and requests that are refused although they write';
+const OTHER_PAIRS =
+  'pairs of requests that come from different tests, further requests that send the same statements, and requests that are refused although they write';
 
 /** The operations in the name of a finding. A crash names none. */
 export const operationsIn = (only: string | undefined): readonly string[] =>
@@ -23,10 +25,11 @@ export const operationsIn = (only: string | undefined): readonly string[] =>
 
 /** Throws LC_USAGE. */
 function chooseOperations({ recording, atLeastOnce }: RealProgram, all: readonly TestOperation[], only: string | undefined) {
-  const { skip = [] } = recording ?? {};
+  const { skip = [], saved = [] } = recording ?? {};
   const [names, named] = [all.map(({ name }) => name), operationsIn(only)];
   for (const [place, patterns] of Object.entries({ '`recording.skip`': skip, '`atLeastOnce`': atLeastOnce, '--only': named })) {
-    const unknown = patterns.find((pattern) => !names.some((name) => matchesPattern(pattern, name)));
+    const known = patterns === skip ? [...names, ...saved.flatMap(({ name }) => name ?? [])] : names;
+    const unknown = patterns.find((pattern) => !known.some((name) => matchesPattern(pattern, name)));
     if (unknown !== undefined)
       throw new LightconeError(
         'LC_USAGE',
@@ -39,13 +42,25 @@ function chooseOperations({ recording, atLeastOnce }: RealProgram, all: readonly
   return { chosen, skipped };
 }
 
+/** The recorded requests that the tests no longer send with success. A read may have been recorded for the late write of another request. */
+function describeMissing({ recording }: RealProgram, { selection, failure }: Observation): readonly string[] {
+  const { skip = [], saved = [] } = recording ?? {};
+  const why = failure === '' ? 'no test sends it with success and a write' : 'the test command has failed without sending it';
+  return saved.flatMap(({ name = '', request }) => {
+    const isPresent = selection.covers(request) && (failure === '' || selection.operations.some((each) => each.name === name));
+    if (isPresent || (isReading(request) && failure === '') || skip.some((pattern) => matchesPattern(pattern, name))) return [];
+    return `${name} (${describeRequest(request)}) no longer replays: ${why}. Mend its test, or record again`;
+  });
+}
+
 const recordedOf = (chosen: readonly TestOperation[], skipped: readonly string[], { notTested }: Observation): RecordedOperations => ({
   // `PausedTest` has tried each request before the survey sees it.
-  operations: chosen.map(({ name, entry, pattern }) => ({
+  operations: chosen.map(({ name, entry, pattern, winner }) => ({
     name,
     request: `${entry.request.method} ${pattern}`,
     isRefusal: false,
     mustChangeData: false,
+    ...(winner && { winners: [winner.name] }),
   })),
   ambientEffects: [],
   isForwardOnly: true,
@@ -55,7 +70,9 @@ const recordedOf = (chosen: readonly TestOperation[], skipped: readonly string[]
     OTHER_PAIRS,
   ],
   startsOf: (earlier, later) =>
-    chosen.some(({ name, partners }) => name === later && partners.includes(earlier)) ? [stateBefore(later)] : [],
+    chosen.flatMap(({ name, partners, winner }) =>
+      name === later && partners.includes(earlier) ? { before: later, without: winner ? [earlier] : [] } : [],
+    ),
 });
 
 /** The `client` of the program is its test command. Its own `operations` are left out. */
@@ -76,7 +93,8 @@ export async function searchTests(given: RealProgram, options: SearchOptions): P
       ...options,
       onFinding: (finding, sofar) => options.onFinding?.(placements.addToFinding(finding), placements.addToResult(sofar)),
     });
-    return placements.addToResult(result);
+    const missing = options.only === undefined ? describeMissing(program, observation) : [];
+    return placements.addToResult({ ...result, gaps: [...missing, ...result.gaps] });
   } finally {
     await cursor?.stop();
     await session.close();

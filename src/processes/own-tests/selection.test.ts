@@ -5,15 +5,22 @@ import { type WritingStep, writesOf } from './writes.ts';
 
 const requestOf = (method: string, path: string) => messageOf({ method, path, headers: {}, body: Buffer.alloc(0) });
 
-function seen(line: string, tables: readonly string[], { file = 'a', body = '' } = {}): Omit<SeenRequest, 'key'> {
+function seen(
+  line: string,
+  tables: readonly string[],
+  { file = 'a', body = '', statement = '', user = '' } = {},
+): Omit<SeenRequest, 'key'> {
   const [method = '', pattern = ''] = line.split(' ');
   const effects = tables.map((place) => ({ kind: 'insert' as const, place }));
   const response = { status: 200, headers: [], body, isBinary: false };
   return {
     test: { file, title: '' },
     pattern,
+    statements: [...tables, statement],
+    rowWrites: [],
+    readTables: ['seats'],
     isRolledBack: false,
-    entry: { startedMs: 0, request: requestOf(method, pattern), response, effects, mail: [] },
+    entry: { startedMs: 0, request: { ...requestOf(method, pattern), body: user }, response, effects, mail: [] },
   };
 }
 
@@ -28,7 +35,22 @@ it('a route gets a further operation for each new table, up to three, and the re
     ...['orders', 'orders', 'coupons', 'gifts', 'notes'].map((table) => seen('POST /orders', [table])),
   );
   expect(operations.map(({ name }) => name)).toEqual(['createOrder', 'createOrderWithCoupon', 'createOrderWithGift']);
-  expect([writingCount, notTested]).toEqual([5, [expect.stringContaining('POST /orders, where they write other tables')]]);
+  expect([writingCount, notTested]).toEqual([5, [expect.stringContaining('POST /orders, where they send other statements')]]);
+});
+
+it('a request that takes another branch to the same table is a further operation', () => {
+  const branches = ['deposit', 'withdraw', 'deposit'].map((statement) => seen('POST /payments', ['wallets'], { statement }));
+  expect(select(...branches).operations.map(({ name }) => name)).toEqual(['createPayment', 'createPaymentVariant']);
+});
+
+it('the first success and the first refusal of another user race with the request before them', () => {
+  const book = (user: string) => seen('POST /book', ['seats'], { user });
+  const requests = [...['alice', 'alice', 'bob', 'carol'].map(book), seen('POST /book', [], { user: 'dave', body: '{"error":"full"}' })];
+  expect(select(...requests).operations.map(({ name, key, winner }) => [name, key, winner?.key])).toEqual([
+    ['book', '0', undefined],
+    ['bookRival', '2', '1'],
+    ['bookRival2', '4', '3'],
+  ]);
 });
 
 it('the partners of an operation are those that its own test has used, although another test has made them operations', () => {

@@ -1,13 +1,17 @@
-/** Chooses the operations among the requests of the tests: the first that writes on each route, and a few that write something else. */
+/** Chooses the operations among the requests of the tests: the first that writes on each route, a few that do something else, and their rivals. */
 import { getOrCreate } from '../../core/index.ts';
 import { type Effect, type Entry, isReading, nameOfRequest, Roles, refusalOf } from '../../recording/index.ts';
 import { camelCase, singular, splitWords } from '../../route-words/index.ts';
 import { listed } from '../limits.ts';
 import type { TestName } from './messages.ts';
 import { keyOfTest } from './request-queue.ts';
+import { matchesRoute } from './routes.ts';
 import { keyOfEffect } from './writes.ts';
 
-const MOST_FOR_ROUTE = 3;
+/** Further operations of a route: with other tables, and only with other statements. */
+const MOST_FURTHER = 2;
+/** A request that is refused in such a way would be refused without its predecessor too. */
+const UNRELATED_STATUS = /^(0|40[134]|5..)$/;
 /** Tests of one file may build on each other, so its latest operations are partners too. */
 const PARTNERS_FROM_FILE = 2;
 
@@ -24,6 +28,11 @@ export interface SeenRequest {
   readonly test: TestName;
   readonly pattern: string;
   readonly entry: Entry & { readonly effects: readonly Effect[] };
+  /** Without their values. */
+  readonly statements: readonly string[];
+  /** Those of the statements that write rows. */
+  readonly rowWrites: readonly string[];
+  readonly readTables: readonly string[];
   readonly isRolledBack: boolean;
 }
 
@@ -31,20 +40,34 @@ export interface TestOperation extends SeenRequest {
   readonly name: string;
   /** The operations whose routes its test has used before it. */
   readonly partners: readonly string[];
+  /** Present for a rival: the request just before it on its route, which is undone for their race. The `entry` has that request's result. */
+  readonly winner?: TestOperation;
 }
 
 interface Route {
   readonly label: string;
   readonly operations: TestOperation[];
   readonly omissions: Set<keyof typeof OMISSIONS>;
+  /** Why operations were added after the first. */
+  readonly additions: ('table' | 'statement' | 'rival' | 'refused rival')[];
   hasFurtherWrites?: boolean;
 }
 
 const writes = ({ entry }: SeenRequest, effect: Effect): boolean => entry.effects.map(keyOfEffect).includes(keyOfEffect(effect));
 
+/** Supertest listens on another port for each request. */
+const contentOf = ({ path, headers, body }: Entry['request']): string =>
+  JSON.stringify([path, headers.filter(([name]) => name !== 'host'), body]);
+
+const withPattern = (request: Entry['request'], pattern: string): Entry['request'] => ({
+  ...request,
+  path: request.path.replace(/^[^?]*/, () => pattern),
+});
+
 /** A further operation of a route is named after its new table, since a number would shift the names of other routes. */
-function proposeName({ request, effects = [] }: Entry, firstName: string | undefined, table = ''): string | undefined {
-  if (firstName !== undefined) return camelCase([...splitWords(firstName), 'with', ...splitWords(table).map(singular)]);
+function proposeName({ request, effects = [] }: Entry, firstName: string | undefined, table?: string): string | undefined {
+  if (firstName !== undefined)
+    return camelCase([...splitWords(firstName), ...(table === undefined ? ['variant'] : ['with', ...splitWords(table).map(singular)])]);
   const name = nameOfRequest(request);
   // The parameter of such a route names the parent of the new row.
   const creates =
@@ -62,6 +85,8 @@ export class Selection {
   readonly #candidates = new Map<TestOperation, Entry>();
   /** The test that has last used each operation, the latest last. */
   readonly #uses = new Map<string, TestName>();
+  /** The latest request that has written, under the name of its operation. */
+  #latest: { readonly route: Route; readonly request: TestOperation } | undefined;
 
   constructor(takenNames: readonly string[]) {
     this.#roles = new Roles(takenNames);
@@ -80,36 +105,65 @@ export class Selection {
     return isRolledBack ? 'rolled-back' : effects.length === 0 ? 'unchanged' : null;
   }
 
+  /** Such as the vote of a second user, or the request for a seat that has just been taken. */
+  #addRival(seen: SeenRequest, route: Route, kind: 'rival' | 'refused rival'): TestOperation | undefined {
+    const [winner, { request, response }] = [this.#latest?.route === route ? this.#latest.request : undefined, seen.entry];
+    if (winner === undefined || keyOfTest(winner.test) !== keyOfTest(seen.test) || route.additions.includes(kind)) return undefined;
+    const dependsOnWinner = winner.entry.effects.some(({ place }) => seen.readTables.includes(place));
+    const isOther = contentOf(request) !== contentOf(winner.entry.request);
+    if (!dependsOnWinner || !isOther || isReading(request) || UNRELATED_STATUS.test(String(response.status))) return undefined;
+    const entry = { ...winner.entry, request, name: `${winner.name}Rival` };
+    const rival = { ...seen, entry, rowWrites: winner.rowWrites, name: this.#roles.add(entry).name, partners: [winner.name], winner };
+    route.additions.push(kind);
+    this.#candidates.set(rival, entry);
+    return rival;
+  }
+
   /** Returns the request as an operation, if it is a new one. */
   add(seen: SeenRequest): TestOperation | undefined {
     this.requestCount++;
     const { entry, pattern, test } = seen;
     const omission = this.#omissionOf(seen);
     if (omission !== null && omission !== 'rolled-back' && isReading(entry.request)) return undefined;
-    const general = { ...entry, request: { ...entry.request, path: entry.request.path.replace(/^[^?]*/, () => pattern) } };
+    const general = { ...entry, request: withPattern(entry.request, pattern) };
     const label = `${entry.request.method} ${pattern}`;
     const route = getOrCreate(
       this.#routes,
       `${label} ${nameOfRequest(general.request)}`,
-      (): Route => ({ label, operations: [], omissions: new Set() }),
+      (): Route => ({ label, operations: [], omissions: new Set(), additions: [] }),
     );
-    if (omission !== null) return void route.omissions.add(omission);
-    const { operations } = route;
+    if (omission !== null) {
+      route.omissions.add(omission);
+      return omission === 'rolled-back' ? undefined : this.#addRival(seen, route, 'refused rival');
+    }
+    const { operations, additions } = route;
     // Mail and outside calls are often late work of an earlier request.
     const further = entry.effects.find((effect) => effect.kind !== 'call' && !operations.some((each) => writes(each, effect)));
-    const writesMore = operations.length === 0 || further !== undefined;
+    const alike = operations.find(({ statements }) => seen.statements.every((statement) => statements.includes(statement)));
+    const [writesMore, kind] = [alike === undefined || further !== undefined, further === undefined ? 'statement' : 'table'] as const;
     let added: TestOperation | undefined;
-    if (writesMore && operations.length < MOST_FOR_ROUTE) {
+    if (writesMore && additions.filter((each) => each === kind).length < MOST_FURTHER) {
+      if (operations.length > 0) additions.push(kind);
       general.name = proposeName(general, operations[0]?.name, further?.place);
       added = { ...seen, name: this.#roles.add(general).name, partners: this.#partnersIn(test) };
       operations.push(added);
       this.#candidates.set(added, general);
     } else route.hasFurtherWrites ||= writesMore;
-    const operation = operations.find((each) => entry.effects.every((effect) => writes(each, effect))) ?? (operations[0] as TestOperation);
+    const operation = added ?? alike ?? (operations[0] as TestOperation);
+    const rival = this.#addRival(seen, route, 'rival');
+    this.#latest = { route, request: { ...operation, ...seen } };
     this.operationOfKey.set(seen.key, operation);
     this.#uses.delete(operation.name);
     this.#uses.set(operation.name, test);
-    return added !== undefined && this.#roles.isOperation(general) ? added : undefined;
+    return added !== undefined && this.#roles.isOperation(general) ? added : rival;
+  }
+
+  /** Whether an operation stands for this request of an earlier run. */
+  covers(request: Entry['request']): boolean {
+    const kindOf = (each: Entry['request'], pattern: string): string => `${each.method} ${nameOfRequest(withPattern(each, pattern))}`;
+    return this.operations.some(
+      ({ pattern, entry }) => matchesRoute(pattern, request.path) && kindOf(entry.request, pattern) === kindOf(request, pattern),
+    );
   }
 
   /** In the order of the tests. */
@@ -128,7 +182,7 @@ export class Selection {
     const reasonOf = ({ operations, omissions, hasFurtherWrites }: Route): string | undefined => {
       if (operations.length === 0) return Object.entries(OMISSIONS).find(([kind]) => omissions.has(kind as keyof typeof OMISSIONS))?.[1];
       if (!operations.some((operation) => chosen.has(operation))) return 'which read, and write only caches or what other reads write too';
-      return hasFurtherWrites ? `where they write other tables than in the ${MOST_FOR_ROUTE} requests that were chosen` : undefined;
+      return hasFurtherWrites ? 'where they send other statements than the requests that were chosen' : undefined;
     };
     const labels = new Map<string | undefined, Set<string>>();
     for (const route of this.#routes.values()) getOrCreate(labels, reasonOf(route), () => new Set()).add(route.label);

@@ -37,19 +37,18 @@ export class TestCursor {
     if (this.#paused === undefined || this.#run?.waitsFor(this.#paused) !== true) throw new LostStart(TEST_HAS_ENDED);
   }
 
-  async #beginPass(): Promise<TestRun> {
+  async #beginPass(): Promise<void> {
     await this.stop();
     await this.#session.clear();
     this.#run = new TestRun(this.#session);
     await this.#run.start();
-    return this.#run;
   }
 
   async #advance(run: TestRun, target: TestOperation): Promise<Arrival | undefined> {
     if (this.#paused !== undefined) await run.proceed(this.#paused);
     for (let arrival = await run.next(); arrival !== undefined; arrival = await run.next()) {
       const { key, request } = arrival;
-      const operation = this.#selection.operationOfKey.get(key);
+      const operation = key === target.key ? target : this.#selection.operationOfKey.get(key);
       const isExpected = operation !== undefined && matchesRoute(operation.pattern, request.path);
       if (isExpected) this.#requests.set(operation.name, messageOf(request));
       this.#passed.add(key);
@@ -60,16 +59,22 @@ export class TestCursor {
     return undefined;
   }
 
+  /** Within the current pass. Resolves with the variables that the tests have set, or with undefined if the request has not come. */
+  async goOnTo(target: TestOperation): Promise<Variables | undefined> {
+    const run = this.#run as TestRun;
+    if (this.#paused?.key !== target.key) this.#paused = await this.#advance(run, target);
+    const paused = this.#paused && (this.#paused.paused ?? (await run.pause(this.#paused)));
+    if (paused === undefined) return undefined;
+    this.#session.client.endpoint = { host: LOOPBACK, port: paused.port };
+    return variablesSetByTests(run.env, paused.env);
+  }
+
   /** Resolves with the variables that the tests have set, and with whether an earlier pause may have disturbed them. Throws a LostStart. */
   async pauseBefore(target: TestOperation): Promise<{ readonly variables: Variables; readonly isFirstPause: boolean }> {
-    const running = this.#passed.has(target.key) ? null : this.#run;
-    const run = running ?? (await this.#beginPass());
-    this.#paused = await this.#advance(run, target);
-    const paused = this.#paused && (await run.pause(this.#paused));
-    if (paused !== undefined) {
-      this.#session.client.endpoint = { host: LOOPBACK, port: paused.port };
-      return { variables: variablesSetByTests(run.env, paused.env), isFirstPause: running === null };
-    }
+    const running = this.#passed.has(target.key) && this.#paused?.key !== target.key ? null : this.#run;
+    if (running === null) await this.#beginPass();
+    const variables = await this.goOnTo(target);
+    if (variables !== undefined) return { variables, isFirstPause: running === null };
     await this.stop();
     // Experiments can make a test fail before its later requests, as when it counts the calls of a mock.
     if (running !== null) return this.pauseBefore(target);

@@ -3,12 +3,14 @@
  *
  * 1. The tests run up to the request, and are paused. The rows that they have prepared are then in the databases.
  * 2. The services start with the tests' environment, the contents are opened, and the request is tried.
+ *    For a rival the tests are paused before its winner. They now go on to the rival, and the rows are put back.
  * 3. Unless it works as in the test, the services are suspended, and the test's process becomes the only front.
  * 4. After the experiments the rows are put back, the contents are closed, and the test goes on.
  */
 import { LightconeError } from '../../core/index.ts';
 import { type ExperimentReply, type ExperimentRequest, LostStart } from '../../experiments/index.ts';
 import { PausedTest } from './paused-test.ts';
+import { keyOfTest } from './request-queue.ts';
 import type { TestOperation } from './selection.ts';
 import type { StartedService } from './started-service.ts';
 import type { TestCursor } from './test-cursor.ts';
@@ -45,7 +47,7 @@ export class TestStates {
     if (this.#lost.has(operation)) throw this.#lost.get(operation);
     try {
       if (this.current?.operation !== operation) {
-        await this.#leave();
+        await this.#leave(operation);
         this.#idle = request.experiment.start === undefined ? { request } : null;
         this.current = await this.#enter(operation);
         if (this.#idle?.reply !== undefined) return this.#idle.reply;
@@ -100,11 +102,13 @@ export class TestStates {
   async #enter(operation: TestOperation, knownReason?: string): Promise<PausedTest> {
     const [session, service] = [this.#session, this.#service];
     const { deployment } = session;
-    const { variables, isFirstPause } = await this.#cursor.pauseBefore(operation);
+    const { variables, isFirstPause } = await this.#cursor.pauseBefore(operation.winner ?? operation);
     const { startCount } = deployment;
     const isServiceUp = knownReason === undefined && (await service.wake(variables));
     let reason = knownReason ?? service.whyUnused ?? '';
     await this.#openContents();
+    if (operation.winner !== undefined && !((await this.#cursor.goOnTo(operation)) && (await session.restore())))
+      throw new LostStart('the request before it could not be undone');
     if (isServiceUp) {
       const paused = new PausedTest(session, operation);
       const problem = await this.#tryOnService(paused).catch((error) =>
@@ -119,16 +123,19 @@ export class TestStates {
     const paused = new PausedTest(session, operation);
     const problem = isIntact ? await paused.tryAlone() : 'its data could not be put back';
     if (problem === null) return this.#place(paused, reason);
-    if (knownReason !== undefined || (isFirstPause && deployment.startCount === startCount))
+    if (knownReason !== undefined || operation.winner !== undefined || (isFirstPause && deployment.startCount === startCount))
       throw new LostStart(`when its test ran again, ${problem}`);
     // The start of the service may have emptied the tables, or earlier experiments may have used up a rate limit.
     await this.#abandon();
     return this.#enter(operation, reason);
   }
 
-  async #leave(): Promise<void> {
+  async #leave(next: TestOperation): Promise<void> {
     const session = this.#session;
     if (this.current === null) return;
+    const { winner, test } = this.current.operation;
+    // The rows of the winner are gone, and the rest of its test builds on them.
+    if (winner !== undefined && keyOfTest(test) === keyOfTest(next.test)) return this.#abandon();
     this.current = null;
     session.deployment.isClientFront = false;
     await this.#service.suspend();

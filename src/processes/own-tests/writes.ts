@@ -6,6 +6,9 @@ export type WritingStep = Pick<ServiceStep, 'kind' | 'peer' | 'text' | 'writes' 
 
 export const keyOfEffect = ({ kind, place }: Effect): string => `${kind} ${place}`;
 
+/** Without its values, and the same in every process. */
+export const statementOf = ({ signature }: ServiceStep): string => signature.replace(/^.*?: /, '');
+
 function effectsOf({ kind, peer, text, writes }: WritingStep): readonly Effect[] {
   if (kind === 'call') return writes.length === 0 ? [] : [{ kind: 'call', place: peer }];
   const verb = /\b(insert|update|delete)/i.exec(text)?.[1]?.toLowerCase() as Effect['kind'] | undefined;

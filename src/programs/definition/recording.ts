@@ -18,6 +18,8 @@ export interface CheckedRecording {
   readonly skip: readonly string[];
   /** Present if the requests come from the project's own tests. */
   readonly tests?: TestCommand;
+  /** With `tests`: their requests as they were recorded. */
+  readonly saved?: Recording['entries'];
   /** Present otherwise. */
   readonly program?: RecordedProgram;
 }
@@ -59,7 +61,7 @@ export function checkedRecording(
       source,
       `${shown} comes from the project's tests, which run only on real processes: use \`lightcone check\`, or set \`recording: false\``,
     );
-  if (tests !== undefined) return { ...file, tests };
+  if (tests !== undefined) return { ...file, tests, saved: recording.entries };
   const program = new RecordedProgram(recording, {
     takenNames,
     isSkipped: (name) => file.skip.some((pattern) => matchesPattern(pattern, name)),
