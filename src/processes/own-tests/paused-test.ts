@@ -32,9 +32,7 @@ export class PausedTest {
     const reply = await this.runner.reply({ experiment, processes: 'any' }).finally(() => session.client.sources.stopTracing());
     const { answers = [], prefixAnswers = [] } = reply.outcome ?? {};
     if ([...answers, ...prefixAnswers].some(({ error }) => error === 'LC_TIMEOUT'))
-      throw new LostStart(
-        "a request got no answer in the test's process, as when it waits for a fake timer: let that test use real timers",
-      );
+      throw new LostStart("a request got no answer in the test's process, which cannot be restarted");
     return { ...reply, isFresh: processes !== 'any' };
   }
 

@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { RequestMessage, ResponseMessage } from '../messages.ts';
 import type { Channel } from './channel.ts';
-import type { TestRunner } from './test-runner.ts';
+import type { Realm, TestRunner } from './test-runner.ts';
 
 export interface GatedRequest extends Pick<RequestMessage, 'method' | 'path' | 'headers' | 'isOverHttp'> {
   /** The same object for all requests to one application. */
@@ -22,7 +22,13 @@ export interface Gate {
   pass<T>(request: GatedRequest, dispatch: (report: ReportResponse) => T): Promise<T>;
 }
 
-export function createGate(load: NodeJS.Require, channel: Channel, runner: TestRunner, stopClock: () => () => void): Gate {
+/** The result of each undoes it. */
+interface Clocks {
+  stopClock(): () => void;
+  startTime(realm: Realm): Promise<() => void>;
+}
+
+export function createGate(load: NodeJS.Require, channel: Channel, runner: TestRunner, { stopClock, startTime }: Clocks): Gate {
   const { AsyncLocalStorage } = load('async_hooks') as typeof import('node:async_hooks');
   const { Server } = load('http') as typeof import('node:http');
   const { emit } = Server.prototype;
@@ -32,6 +38,7 @@ export function createGate(load: NodeJS.Require, channel: Channel, runner: TestR
 
   const pause = async (id: number, request: GatedRequest): Promise<void> => {
     const startClock = stopClock();
+    const putFakesBack = await startTime(runner.realmOfTest());
     const front = new Server({ maxHeaderSize: 1 << 20 }, (incoming, outgoing) => {
       const context = { isOpen: true };
       outgoing.once('close', () => Object.assign(context, { isOpen: false }));
@@ -43,6 +50,7 @@ export function createGate(load: NodeJS.Require, channel: Channel, runner: TestR
     await channel.ask({ kind: 'paused', id, port: (front.address() as AddressInfo).port, env: runner.environment() });
     front.close();
     front.closeAllConnections();
+    putFakesBack();
     startClock();
   };
 

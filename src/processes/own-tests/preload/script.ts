@@ -3,6 +3,7 @@
  * folder. So these import only types, use nothing else of their modules, and nothing that Node.js 20 lacks.
  */
 import { openChannel } from './channel.ts';
+import { bypassFakeTime } from './fake-time.ts';
 import { watchFastify } from './fastify.ts';
 import { createGate } from './gate.ts';
 import { watchHono } from './hono.ts';
@@ -16,8 +17,9 @@ export const testPreloadScript = (socketPath: string, pauseFile: string): string
 (${forceOneWorker})(require, process);
 const runner = (${watchTestRunner})(require);
 const stopClock = (${holdTimeouts})(require, ${JSON.stringify(pauseFile)});
+const startTime = (${bypassFakeTime})(globalThis);
 const channel = (${openChannel})(require, ${JSON.stringify(socketPath)});
-const gate = (${createGate})(require, channel, runner, stopClock);
+const gate = (${createGate})(require, channel, runner, { stopClock, startTime });
 const reader = (${createStreamReader})();
 (${watchHttpServers})(require, gate, reader);
 (${watchFastify})(require, gate, reader);

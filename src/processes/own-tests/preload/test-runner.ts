@@ -1,8 +1,9 @@
 /** Asks Jest, Vitest or `node:test` which test is running, and with which environment. Jest gives each file globals of its own. */
 import type { Variables } from '../../program.ts';
 import type { TestName } from '../messages.ts';
+import type { TimeGlobals } from './fake-time.ts';
 
-export interface Realm {
+export interface Realm extends TimeGlobals {
   readonly Object: ObjectConstructor;
   readonly process?: { readonly env: object };
   readonly __vitest_worker__?: { readonly filepath?: string; readonly current?: { readonly name: string } };
@@ -11,6 +12,7 @@ export interface Realm {
 
 export interface TestRunner {
   currentTest(): TestName;
+  realmOfTest(): Realm;
   environment(): Variables;
   /** Calls `prepare` with the global object, and with that of each later context of `node:vm`. */
   forEachRealm(prepare: (realm: Realm) => void): void;
@@ -49,6 +51,7 @@ export function watchTestRunner(load: NodeJS.Require): TestRunner {
   const realmOfTest = (): Realm => realms.map((each) => each.deref()).find((realm) => testIn(realm) !== undefined) ?? main;
   return {
     currentTest: () => testIn(realmOfTest()) ?? { file: process.env.NODE_TEST_CONTEXT === undefined ? '' : (process.argv[1] ?? ''), title },
+    realmOfTest,
     environment: () => ({ ...(realmOfTest().process ?? process).env }) as Variables,
     forEachRealm(prepare) {
       preparations.push(prepare);
