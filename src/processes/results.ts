@@ -49,6 +49,8 @@ export interface SearchOptions extends RunOptions, Omit<ComparisonOptions, 'onFi
 export type RealTrial<T> = ({ readonly value: T } | { readonly error: unknown }) & {
   /** The outside hosts without a stub that the services called. */
   readonly origins: readonly string[];
+  /** The `wantedName` of PostgreSQL. */
+  readonly postgresName?: string | undefined;
 };
 
 export interface TrialListener {

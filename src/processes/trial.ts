@@ -9,7 +9,10 @@ import { Session } from './run/session.ts';
 const SETTLE_MS = 50;
 
 async function runTrial<T>(session: Session, finish: () => T | Promise<T>): Promise<RealTrial<T>> {
-  const observed = () => ({ origins: [...session.outside.unknownOrigins].toSorted() });
+  const observed = () => ({
+    origins: [...session.outside.unknownOrigins].toSorted(),
+    postgresName: session.deployment.servers.get('postgres')?.wantedName,
+  });
   try {
     await session.open();
     return { value: await finish(), ...observed() };

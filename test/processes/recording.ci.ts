@@ -200,6 +200,17 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
     expect(await search(programIn(folder, shop), { only })).toMatchObject({ findings: [{ name: only }], gaps: [] });
   });
 
+  it('gets a definition with the database name that only the code of the service has', async () => {
+    const handler = "if ((await sql('SELECT current_catalog'))[0].current_catalog === 'shop') await sql('DELETE FROM stock');";
+    const server = `process.env.PGDATABASE = 'shop'; ${service(handler)} sql(${JSON.stringify(STOCK)}).catch(() => {});`;
+    const folder = writeProject({
+      'package.json': JSON.stringify({ scripts: { start: 'node server.cjs' }, dependencies: { pg: '*' } }),
+      'server.cjs': server,
+    });
+    writeFileSync(join(folder, 'client.mjs'), `#!${process.execPath}\nfetch(process.env.BASE_URL, { method: 'POST' });`, { mode: 0o755 });
+    expect((await commandIn(folder).lightcone('record --run ./client.mjs')).out).toContain('Saved 1 operation');
+  });
+
   it("is refused while the developer's own server has the usual port", async () => {
     const own = createServer().listen(0, '127.0.0.1');
     await once(own, 'listening');

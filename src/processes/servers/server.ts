@@ -46,6 +46,8 @@ export interface DatabaseServer extends ServerQueries {
   admit(client: Duplex, arrival: Arrival): Promise<Admission | null>;
   /** A client has given up because it was offered no TLS. From now on clients are offered it, so another start may succeed. */
   readonly hasLearnedTls: boolean;
+  /** The name under which clients have reached the default database, whose catalog shows another name. */
+  readonly wantedName?: string | undefined;
   /** How many statements wait for a lock right now. It is asked every few milliseconds while a statement is unanswered. Redis has no locks. */
   countLockWaits(): Promise<number>;
   /** Starts to record changes. It is called when the services have started, and again only after `reset` or after the stores were closed. */

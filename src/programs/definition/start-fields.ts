@@ -56,7 +56,7 @@ export function checkedCommand(given: { readonly [field: string]: unknown }, pat
       throw invalid(field, `must be the path of a ${kind}, not ${JSON.stringify(value)}`);
     const place = String(value).startsWith('file:') ? fileURLToPath(value) : resolve(fileURLToPath(new URL('.', base)), String(value));
     if (!existsSync(place) || statSync(place).isDirectory() !== (kind === 'folder'))
-      throw invalid(field, `${String(value)} is not a ${kind}`, 'LC_FILE');
+      throw invalid(field, `${String(value)} is not a ${kind}: create it, or name another`, 'LC_FILE');
     return realpathSync(place);
   });
   return { execArgv, args, cwd, ...(envFile !== undefined && { envFile }) };

@@ -139,6 +139,12 @@ it.each([
   expect(readNodeBackend(readProject())).toMatchObject({ starts: [{ command: 'next start --port $PORT' }], missingBuild });
 });
 
+it('a Node.js project gets the worker that only its Procfile names', () => {
+  const manifest = '{ "scripts": { "start": "node server.js" } }';
+  enterProject(null, Object.entries({ 'package.json': manifest, 'server.js': '', 'jobs.js': '', Procfile: 'worker: node jobs.js' }));
+  expect(readNodeBackend(readProject())?.workers).toEqual(['node jobs.js']);
+});
+
 it('--command and --migrate make a project without any usual file work', () => {
   const given = { command: 'php -S localhost:8000', migrate: 'php migrate.php' };
   expect(read({ 'index.php': "<?php new PDO('mysql:host=db');" }, given)).toMatchObject({ ...given, port: 8000, databases: ['mysql'] });

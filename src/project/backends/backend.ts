@@ -182,8 +182,10 @@ export function readBackend(given: GivenCommands = {}): Backend | null {
 /** A Node.js project as a backend on real processes. Returns null if nothing says how it starts. */
 export function readNodeBackend(project: Project, given: GivenCommands = {}): Backend | null {
   const folder = project.service?.folder ?? '.';
-  const place = { ...readPlace(folder), folders: project.folders, envFiles: project.envFiles, declared: [] };
-  const stack = readNode(folder, project);
+  const [found, stack] = [readPlace(folder), readNode(folder, project)];
+  // The scripts of package.json say best how the rest starts.
+  const declared = found.declared.filter(({ role }) => role === 'worker' && stack.worker === undefined);
+  const place = { ...found, folders: project.folders, envFiles: project.envFiles, declared };
   // Without a package.json, only the sources name the clients.
   const { databases } = has(folder, 'package.json') ? stack : readOther(folder, place.variables);
   return combine(place, { ...stack, databases }, given, findSourceVariables(folder));

@@ -60,6 +60,8 @@ export interface Exploration {
   readonly workflow: Workflow | null;
   /** Present with a HAR file, also if nothing of it could be sent. */
   readonly replay?: HarReplay;
+  /** The name under which the services have reached the default database of PostgreSQL, if that is not its own. */
+  readonly postgresName?: string | undefined;
   /** Why the simulator has ended that replay. */
   readonly notSimulated?: string;
   /** For a workflow whose `prepare` fails on fresh data. Resolves with null if there is no other. */

@@ -25,6 +25,7 @@ async function tryStart(fields: Fields, runner: TrialRunner): Promise<Exploratio
     failure: 'error' in trial ? failureOf(trial.error) : null,
     hasTables: !('value' in trial) || trial.value === true,
     origins: trial.origins,
+    postgresName: trial.postgresName,
     setupLines: [],
     source: null,
     workflow: null,
@@ -45,6 +46,10 @@ function withEntries(draft: BackendDraft, { service, worker }: Project): Fields 
   return { ...backendFieldsOf(draft), services: { web, ...others } };
 }
 
+/** A service may look for its tables in the catalog, under the name that only its own settings have. */
+const withDatabaseName = (fields: Fields, { postgresName }: Exploration): Fields =>
+  postgresName === undefined ? fields : { ...fields, servers: { postgres: { databases: [postgresName] }, ...Object(fields.servers) } };
+
 /** `project` is given for a Node.js service whose command the user has not named. */
 export async function findRecordableStart(backend: Backend, project: Project | null, runner: TrialRunner): Promise<FoundStart> {
   const { draft, exploration } = await findBackendStart(firstBackendDraft(backend), backend, (each) =>
@@ -53,5 +58,7 @@ export async function findRecordableStart(backend: Backend, project: Project | n
   const fields = project && withEntries(draft, project);
   const other = fields === null || exploration.failure?.step !== undefined ? null : await tryStart(fields, runner);
   const isAsGood = fields !== null && other?.failure === null && (other.hasTables || !exploration.hasTables);
-  return isAsGood ? { draft, fields, exploration: other } : { draft, fields: backendFieldsOf(draft), exploration };
+  return isAsGood
+    ? { draft, fields: withDatabaseName(fields, other), exploration: other }
+    : { draft, fields: withDatabaseName(backendFieldsOf(draft), exploration), exploration };
 }

@@ -24,6 +24,11 @@ export class DatabaseNames {
     this.defaultName = listed[0] ?? USUAL_DATABASE;
   }
 
+  /** The name under which all clients have reached the default database, if that is not its own. */
+  get wantedName(): string | undefined {
+    return this.#used.size === 0 ? (this.#alias ?? undefined) : undefined;
+  }
+
   /** For a name that no database has. */
   withoutAlias(name: string): string {
     return name === this.#alias ? this.defaultName : name;

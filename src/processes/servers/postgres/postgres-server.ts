@@ -53,6 +53,10 @@ class PostgresServer implements DatabaseServer {
     this.#names = new DatabaseNames(cluster, database.names);
   }
 
+  get wantedName(): string | undefined {
+    return this.#names.wantedName;
+  }
+
   async createListed(): Promise<void> {
     for (const user of this.#database.users) await this.#cluster.credentialsFor(user, true);
     await this.#names.createListed();
