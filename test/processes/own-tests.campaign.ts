@@ -119,6 +119,27 @@ describe.skipIf(whyNoFence() !== null)('in the fence', { timeout: 900_000 }, () 
     ]);
   });
 
+  it.each([
+    [1, [expect.stringContaining('the transactions of updateStock never overlapped')]],
+    [5, []],
+  ])('a transaction with a row lock passes only if the pool has several connections: %i', async (max, gaps) => {
+    const tests = `app.pool.options.max = ${max};
+app.server.removeAllListeners('request').on('request', async (_, response) => {
+  const client = await app.pool.connect();
+  for (const text of ['BEGIN', 'SELECT amount FROM stocks FOR UPDATE', 'UPDATE stocks SET amount = amount - 1', 'COMMIT']) await client.query(text);
+  client.release();
+  response.end();
+});
+test('buys', () => prepare('stocks').then(() => post('stocks')));`;
+    expect(await search(projectWith(tests))).toMatchObject({ findings: [], gaps });
+  });
+
+  it("a request that writes otherwise without the test's mocks is raced in the test's process", async () => {
+    const tests = `app.db = { query: (text, values) => app.pool.query(text.replace('SET amount = $1', 'SET amount = abs($1::int)'), values) };
+test('buys', () => prepare('stocks').then(() => post('stocks', 'of-the-tests')));`;
+    expect(await search(projectWith(tests))).toMatchObject({ findings: [{ isInTestProcess: true }] });
+  });
+
   it.each(RUNNERS)('each kind of request shows its lost update under $run', ({ run, packages, head }) => {
     const isCommonJs = run.endsWith('.cjs');
     const imports = Object.entries(IMPORTS).map(([name, from]) =>

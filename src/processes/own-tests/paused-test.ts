@@ -12,6 +12,8 @@ export class PausedTest {
   readonly runner: RealRunner;
   /** Whether the request has changed a row or called a host in its latest trial. */
   hasEffect = false;
+  /** In the test's process, a request has waited for the only connection, which another request's transaction had. */
+  lacksConnections = false;
   readonly #session: TestSession;
 
   /** The contents have to be open, and as the test has left them. */
@@ -30,7 +32,11 @@ export class PausedTest {
       await session.waiting.rest();
     }
     const reply = await this.runner.reply({ experiment, processes: 'any' }).finally(() => session.client.sources.stopTracing());
-    const { answers = [], prefixAnswers = [] } = reply.outcome ?? {};
+    const { answers = [], prefixAnswers = [], wasBlocked = false, hit } = reply.outcome ?? {};
+    const links = [...session.deployment.tap.links].filter(
+      ({ instance, peer, isForRequest }) => instance === session.client && peer === hit?.step.peer && isForRequest,
+    );
+    this.lacksConnections ||= wasBlocked && hit?.step.isInTransaction === true && links.length === 1;
     if ([...answers, ...prefixAnswers].some(({ error }) => error === 'LC_TIMEOUT'))
       throw new LostStart("a request got no answer in the test's process, which cannot be restarted");
     return { ...reply, isFresh: processes !== 'any' };

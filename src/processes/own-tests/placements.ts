@@ -45,6 +45,8 @@ export class Placements {
     const withoutEffect = all.filter(({ hasEffect }) => !hasEffect);
     const namesOf = (some: readonly Placement[]): string => listed(some.map(({ operation }) => operation.name));
     const [first] = inProcess;
+    const confined = all.filter(({ lacksConnections }) => lacksConnections);
+    const gap = `the transactions of ${namesOf(confined)} never overlapped, because the test's process used a single connection: give the tests a larger pool`;
     const lines = [
       first !== undefined &&
         `several instances, workers, kills, lost answers and fresh processes for ${namesOf(inProcess)}, which ran in the test's own process (${first.operation.name}: ${first.whyInProcess})`,
@@ -54,6 +56,7 @@ export class Placements {
       ...result,
       // The report calls skipped pairs those without shared data. Most of these only come from different tests, which is listed.
       coverage: { ...result.coverage, skippedPairs: 0 },
+      gaps: [...result.gaps, ...(confined.length === 0 ? [] : [gap])],
       findings: result.findings.map((finding) => this.addToFinding(finding)),
       review: (result.review ?? []).map((item) => this.#marked(item)),
       notTested: [...lines.filter((line) => line !== false), ...result.notTested],

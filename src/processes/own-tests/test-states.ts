@@ -24,6 +24,7 @@ export interface Placement {
   readonly hasEffect: boolean;
   /** Its experiments had to end early. */
   isLost?: boolean;
+  lacksConnections?: boolean;
 }
 
 export class TestStates {
@@ -55,6 +56,7 @@ export class TestStates {
       this.#cursor.checkPaused();
       const reply = await this.current.reply(request);
       this.#cursor.checkPaused();
+      (this.placements.get(operation.name) as Placement).lacksConnections = this.current.lacksConnections;
       return reply;
     } catch (error) {
       this.#session.signal.throwIfAborted();
