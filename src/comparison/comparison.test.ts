@@ -47,11 +47,13 @@ interface Wallet {
   readonly lossesInRealTime?: readonly boolean[];
   /** What a top-up stores beside the balance, in the run with this number. */
   noteIn?(run: number, experiment: Experiment): string;
+  /** What each call does in the place of its one read and write. */
+  readonly steps?: readonly ServiceStep[];
   backgroundOf?(experiment: Experiment): readonly ServiceStep[];
 }
 
 function outcomeOf(
-  { losesUpdates, renewsForMs = HOUR_MS, noteIn, backgroundOf }: Wallet,
+  { losesUpdates, renewsForMs = HOUR_MS, noteIn, steps, backgroundOf }: Wallet,
   experiment: Experiment,
   startMs: number,
 ): Outcome {
@@ -70,7 +72,7 @@ function outcomeOf(
     changes: calls.length === 0 ? [] : [{ store: 'postgres', table: 'wallets', keyColumns: ['id'], before, after }],
     outsideCalls: [],
     stubState: {},
-    steps: [...calls.flatMap((_, i) => [stepOf('read', i), stepOf('write', i)]), ...(backgroundOf?.(experiment) ?? [])],
+    steps: [...calls.flatMap((_, i) => steps ?? [stepOf('read', i), stepOf('write', i)]), ...(backgroundOf?.(experiment) ?? [])],
     hit,
     heldMs: 0,
     wasBlocked: false,
@@ -142,6 +144,13 @@ describe('recorded operations', () => {
       ),
     );
     expect([...labels]).toEqual(['pay+pay', 'topUp+topUp', 'pay+topUp', 'login+login', 'login+pay', 'login+topUp']);
+  });
+
+  it('are held at a check that many other reads and writes surround', async () => {
+    const others = Array.from({ length: 20 }, (_, i) => ({ ...stepOf(i % 2 === 0 ? 'read' : 'write', 0), signature: `other ${i}` }));
+    const steps = others.toSpliced(10, 0, { ...stepOf('read', 0), isEmpty: true });
+    const { findings } = await compare({ losesUpdates: true, lossesInRealTime: [true], steps }, [], recordingOf('topUp'));
+    expect(findings.map(({ name }) => name)).toEqual(['race:topUp+topUp:wallets']);
   });
 
   it.each([

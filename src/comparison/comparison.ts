@@ -22,7 +22,8 @@ import { comparesRaces, listUnits, type Unit } from './units.ts';
 const NO_EFFECT = 'no operation had an effect in a database, at a host or in later answers (files are not compared), so no race could show';
 const ADD_WRITES = ': add operations that change data, or a `check`';
 
-const FEWER_CASES = 'races within the memory of one instance, and further starting states, because the operations send many statements';
+const FEWER_CASES =
+  'races within the memory of one instance, further starting states, and holds at the less likely statements, because the operations send many statements';
 const MOST_LABELS = 4;
 
 const ABILITY_WORDS = {

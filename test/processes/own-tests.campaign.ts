@@ -124,7 +124,8 @@ describe.skipIf(whyNoFence() !== null)('in the fence', { timeout: 900_000 }, () 
     [5, []],
   ])('a transaction with a row lock passes only if the pool has several connections: %i', async (max, gaps) => {
     const tests = `app.pool.options.max = ${max};
-app.server.removeAllListeners('request').on('request', async (_, response) => {
+app.server.removeAllListeners('request').on('request', async ({ method }, response) => {
+  if (method === 'GET') return response.end();
   const client = await app.pool.connect();
   for (const text of ['BEGIN', 'SELECT amount FROM stocks FOR UPDATE', 'UPDATE stocks SET amount = amount - 1', 'COMMIT']) await client.query(text);
   client.release();

@@ -86,6 +86,17 @@ function mostPromising(points: readonly ServiceStep[], steps: readonly ServiceSt
   return [...chosen].slice(0, most).flatMap((step) => step ?? []);
 }
 
+/**
+ * The reads on which a later write may rest: those that find nothing, and the last before each write or lock. In a real product, sessions
+ * and logs would take all the places among the most promising steps. The latest come first.
+ */
+function checksAmong(points: readonly ServiceStep[], steps: readonly ServiceStep[]): readonly ServiceStep[] {
+  const lastWrite = steps.findLastIndex(({ writes }) => writes.length > 0);
+  const isCheck = (step: ServiceStep, i: number): boolean =>
+    i < lastWrite && step.kind === 'read' && (step.isEmpty || steps[i + 1]?.kind !== 'read') && points.includes(step);
+  return steps.filter(isCheck).reverse().slice(0, MOST_POINTS.small);
+}
+
 const locksIn = (steps: readonly ServiceStep[]): readonly ServiceStep[] =>
   steps.filter(({ kind, writes, isInTransaction, peer }) => isInTransaction && peer !== SQLITE && (kind === 'lock' || writes.length > 0));
 
@@ -114,8 +125,9 @@ export function holdPoints(
     (step) => step.peer !== SQLITE && isEarlyOccurrence(step),
   );
   const chosen = mostPromising(points, steps, survey.isSmall ? MOST_POINTS.small : MOST_POINTS.large);
+  const checks = survey.knowledge.isRealTime === true || survey.starts.recorded !== undefined ? checksAmong(points, steps) : [];
   // A lock may change no row, so it is also looked for among the steps that seem to share none.
-  return [...new Set([...chosen, ...[steps, survey.stepsOf(held)].flatMap((each) => firstOfSharedLocks(each, other))])];
+  return [...new Set([...chosen, ...checks, ...[steps, survey.stepsOf(held)].flatMap((each) => firstOfSharedLocks(each, other))])];
 }
 
 /**
