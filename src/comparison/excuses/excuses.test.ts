@@ -443,6 +443,17 @@ it('a numeric id that looks like a time has to be stored too', () => {
   expect([3_011_111_111, 7_000_000_000, NOW_MS / 1000].map(tokensOf)).toEqual([['3011111111'], ['7000000000'], []]);
 });
 
+it('a session in a cache table goes to review, unlike other entries and the rows of other tables', () => {
+  const storing = (table: string, id: string): Case => ({
+    ...differing(does(insert(table, { id, value: 'a' })), does(insert(table, { id, value: 'b' }))),
+    start: { before: 'a', without: [] },
+  });
+  expect(judge(storing('cache', 'wiki:UserSession:k'))).toEqual(['session-store']);
+  expect(judge(storing('cache', `\\x${Buffer.from('session:k').toString('hex')}`))).toEqual(['session-store']);
+  expect(judge(storing('cache', 'wiki:possession:k'))).toEqual(['wrong effects']);
+  expect(judge(storing('bookings', 'session:k'))).toEqual(['wrong effects']);
+});
+
 it('a rate limit may count the request that it refuses', () => {
   const counting = (count: string): Run => ({ effects: [key('rate', count, 60_000)], statuses: [200, 429] });
   expect(judge({ once: does(key('rate', '1', 60_000)), twice: counting('1'), actual: counting('2') })).toEqual(['expiring-leftover']);

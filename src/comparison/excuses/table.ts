@@ -108,6 +108,8 @@ export const EXCUSES = {
     words: {
       place: /(^|[^a-z])sess(ions?)?($|[^a-z])/i,
       field: /^(sess|session|(sess(ion)?_?)?data|payload|attribute_bytes|max_inactive_interval)$/i,
+      cache: /cache/i,
+      cacheKey: /((^|[^a-zA-Z])s|S)essions?($|[^a-z])/,
     },
   },
   'missing-expiring-key': { basis: 'guess', reason: 'a key with a time to live may be a cache' },
