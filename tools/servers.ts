@@ -25,6 +25,7 @@ export const django: Requirement = { binary: 'django-admin', package: 'python3-d
 const psycopg2: Requirement = { binary: 'psycopg2', paths: ['/usr/lib/python3/dist-packages'], package: 'python3-psycopg2' };
 export const gunicorn: Requirement = { binary: 'gunicorn', package: 'gunicorn' };
 export const php: Requirement = { binary: 'php', package: 'php-cli' };
+const phpPostgres: Requirement = { binary: 'pdo_pgsql.so', paths: ['/usr/lib/php/*'], package: 'php-pgsql' };
 const phpMysql: Requirement = { binary: 'pdo_mysql.so', paths: ['/usr/lib/php/*'], package: 'php-mysql' };
 
 /** dpkg asks it whether a service may be started; 101: no. */
@@ -42,7 +43,7 @@ function missingFromDebian(): Missing[] {
     .filter(({ missing }) => missing.length > 0)
     .map(({ system, missing }) => ({ name: system, packages: [...new Set(missing.map((requirement) => requirement.package))] }));
   const others = { browser, clocks, promtool, patroni, pgbouncer, etcdctl, mariadbd, 'clang-format': clangFormat };
-  for (const [name, requirement] of Object.entries({ ...others, django, psycopg2, gunicorn, php, phpMysql }))
+  for (const [name, requirement] of Object.entries({ ...others, django, psycopg2, gunicorn, php, phpMysql, phpPostgres }))
     if (findBinary(requirement) === null) lacking.push({ name, packages: [requirement.package] });
   return lacking;
 }

@@ -174,8 +174,10 @@ export function testServer(current: () => Proxied): void {
     const subject = await sqlSubject(query);
     await query('CREATE TRIGGER doubled BEFORE INSERT ON items FOR EACH ROW SET NEW.n = 2 * NEW.n');
     await checkCheckpoints(current().server, subject);
-    expect(await query('SHOW TRIGGERS')).toMatchObject([{ Statement: 'SET NEW.n = 2 * NEW.n' }]);
+    expect(await query('SHOW TRIGGERS')).toMatchObject([{ Statement: expect.stringMatching(/^SET NEW.n = 2 \* NEW.n;?$/) }]);
   });
+
+  it('its URL has a password', () => expect(new URL(current().server.urlAt({ host: 'localhost', port: 1 })).password).not.toBe(''));
 
   it('a reset ends a statement that holds a lock, and empties the databases', async () => {
     const { server, logIn } = current();

@@ -119,7 +119,9 @@ async function rewriteTriggers(
     const [, mode, sql = ''] = definitions[i]?.[0] ?? [];
     const replacing = sql
       .replace(/^CREATE( OR REPLACE)?/i, isMariadb ? 'CREATE OR REPLACE' : 'CREATE')
-      .replace(/\bTRIGGER\s+IF\s+NOT\s+EXISTS\b/i, 'TRIGGER');
+      .replace(/\bTRIGGER\s+IF\s+NOT\s+EXISTS\b/i, 'TRIGGER')
+      // MySQL keeps the semicolon if the trigger was created in a batch of statements.
+      .replace(/;\s*$/, '');
     const drop = isMariadb ? [] : [`DROP TRIGGER IF EXISTS ${idOf(database, name)}`];
     await runWhenFree(session, [`USE ${quoteName(database)}`, ...drop, `SET sql_mode = '${mode}'`, rewrite(replacing), `SET ${SQL_MODE}`]);
   }

@@ -39,8 +39,9 @@ class MysqlServer implements DatabaseServer {
     this.#names = this.#createNames();
   }
 
+  /** Any password is accepted, but some services refuse a URL without a password. */
   urlAt({ host, port }: Endpoint, database = this.#names.defaultName): string {
-    return `mysql://root@${host.includes(':') ? `[${host}]` : host}:${port}/${encodeURIComponent(database)}`;
+    return `mysql://root:root@${host.includes(':') ? `[${host}]` : host}:${port}/${encodeURIComponent(database)}`;
   }
 
   async admit(stream: Duplex, arrival: Arrival): Promise<Admission | null> {
