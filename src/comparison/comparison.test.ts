@@ -92,6 +92,7 @@ async function compare(wallet: Wallet, abilities: readonly Ability[], more: Part
     instanceNames: ['n1', 'n2'],
     frontCount: 2,
     hasSeveralInstances: true,
+    usesUpStart: (operation) => operation === 'upload',
     async run(work) {
       for (let step = work.next(); step.done !== true; ) {
         const startMs = SETUP_DATE_MS + 5000 * requests.push(step.value);
@@ -144,6 +145,11 @@ describe('recorded operations', () => {
       ),
     );
     expect([...labels]).toEqual(['pay+pay', 'topUp+topUp', 'pay+topUp', 'login+login', 'login+pay', 'login+topUp']);
+  });
+
+  it('that use up their starting state race after the others', async () => {
+    const { findings } = await compare({ losesUpdates: true }, [], { ...recordingOf('upload', 'topUp'), keepGoing: false });
+    expect(findings.map(({ name }) => name)).toEqual(['race:topUp+topUp:wallets']);
   });
 
   it('are held at a check that many other reads and writes surround', async () => {

@@ -253,7 +253,8 @@ export class Comparison {
 
   /** Compares the units that start from the state before this recorded operation. `named` are the operations of `only`. */
   *#compareEarly(operation: string, named: readonly string[]): Work<void> {
-    if (this.#survey.starts.isMinor(operation) || !named.every((name) => this.#survey.profiles.has(name))) return;
+    const canWait = this.#survey.starts.isMinor(operation) || this.#runner.usesUpStart?.(operation) === true;
+    if (canWait || !named.every((name) => this.#survey.profiles.has(name))) return;
     const isDue = ({ label }: Unit): boolean =>
       this.#program.recorded?.isForwardOnly ? label.split('+').includes(operation) : label === labelOf([operation, operation]);
     for (const unit of listUnits(this.#survey, this.#program, this.#request).units.filter(isDue)) {

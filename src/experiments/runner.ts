@@ -66,6 +66,8 @@ export interface Runner {
   readonly isRealTime?: boolean;
   /** It has found that an instance serves one request at a time, so only calls on different instances can overlap. */
   readonly servesInTurn?: boolean;
+  /** Whether the starting state has to be built again after each experiment with this recorded operation, which is slow. */
+  usesUpStart?(operation: string): boolean;
   readonly timing: Timing;
   /** Of the instances of all services. Stored rows may hold these names. */
   readonly instanceNames: readonly string[];

@@ -7,7 +7,7 @@ import { isVariable } from './values/place.ts';
 import { fieldsOf } from './values/request-values.ts';
 
 const GRAPHQL = /(?:^\s*|\b(?:mutation|query)\b\s*(\w*)[^{]{0,2000})\{\s*(?:\w+\s*:\s*)?(\w+)\s*(?:[({}@,]|\s\w)/;
-const ACTION_FIELDS = ['action', '_action', 'intent', 'cmd', 'do', 'op'];
+const ACTION_FIELDS = ['action', '_action', '@action', 'intent', 'cmd', 'do', 'op'];
 const NEEDS_NO_PARENT = /\/((api|admin|auth|v\d+)\/\w+|(log|sign)(in|out|up)|register)$/;
 const MOST_WORDS = 6;
 
@@ -80,7 +80,8 @@ export function nameOfRequest(request: RequestMessage, actions?: Fields): string
   const method = override !== undefined && /^(PUT|PATCH|DELETE)$/.test(override) ? override : request.method;
   const path = routeOf(request, method);
   const action = ACTION_FIELDS.map((name) => fields.get(name) ?? '').find((value) => /^[a-z][a-z_.-]{1,40}$/i.test(value));
-  const subject = singular(splitPath(path).findLast((segment) => !/^(\{\}|index|api|.*ajax)$/.test(segment)) ?? '');
+  const controller = /^([a-z]{1,40}?)(Controller)?$/i.exec(fields.get('controller') ?? '')?.[1];
+  const subject = controller ?? singular(splitPath(path).findLast((segment) => !/^(\{\}|index|api|.*ajax)$/.test(segment)) ?? '');
   const name =
     procedureOf(request, actions) ??
     (action && (splitWords(action).length > 1 || action.includes(subject) ? action : `${action} ${subject}`)) ??

@@ -16,6 +16,8 @@ describe('the name of a request', () => {
     ['signInEmail', 'POST /api/auth/sign-in/email', {}],
     ['login', 'POST /auth/simple/login', {}],
     ['createUser', 'POST /admin/users/new/', ''],
+    ['saveTask', 'POST /?controller=TaskController&action=save', ''],
+    ['login', 'POST /', '%40action=Login'],
     ['createAlias', 'POST /aliases', {}],
     ['updateProject', 'PATCH /projects/garden', {}],
     ['deleteIssue', 'POST /issues/4', '_method=delete'],

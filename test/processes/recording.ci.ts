@@ -180,6 +180,38 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
     });
   });
 
+  it.each([
+    ['process.env.DATA_DIR', []],
+    ['__dirname', [expect.stringContaining('$DATA_DIR')]],
+  ])('takes no file that an earlier experiment has left in %s for a race', async (place, gaps) => {
+    const handler = `const [fs, file] = [require('node:fs'), ${place} + '/garden'];
+      if (request.url === '/login') return fs.writeFileSync(file + '.session', ''), response.end();
+      if (!fs.existsSync(file + '.session')) return response.writeHead(401).end();
+      const isNew = (await sql('SELECT FROM folders')).length === 0 && (await sql('INSERT INTO folders VALUES (1) ON CONFLICT DO NOTHING RETURNING 1')).length > 0;
+      if (isNew && !fs.existsSync(file)) return fs.writeFileSync(file, ''), response.end();
+      if (isNew) fs.rmSync(file), await sql('DELETE FROM folders; INSERT INTO notices VALUES (1)');
+      response.statusCode = 409;`;
+    const schema = 'CREATE TABLE folders (id int PRIMARY KEY); CREATE TABLE notices (id int)';
+    const folder = writeProject({ 'server.cjs': service(handler), 'schema.sql': schema, 'program.mjs': DEFINITION });
+    await recordClient(folder, "await post('/login'); await post('/create');");
+    expect(await search(recordedShop(folder))).toMatchObject({ findings: [], gaps });
+  });
+
+  it("demands no change from a request after which another request's job has written", async () => {
+    const handler = `if (request.url === '/buy') await sql('UPDATE stock SET amount = amount - 1');
+      if (request.url === '/job.png') await sql('UPDATE stock SET amount = 0');`;
+    const folder = writeProject({ 'server.cjs': service(handler), 'schema.sql': STOCK, 'program.mjs': DEFINITION });
+    // An asset takes no turn, so its write looks like that of a job.
+    await recordClient(
+      folder,
+      "await post('/buy'); await post('/leave'); for (const path of ['/', '/job.png']) await fetch(process.env.BASE_URL + path), await new Promise((go) => setTimeout(go, 500));",
+    );
+    const demanding = recordedShop(folder).recording?.program?.operations.filter(
+      ({ mustChangeData, winners }) => mustChangeData && !winners,
+    );
+    expect(demanding?.map(({ name }) => name)).toEqual(['buy']);
+  });
+
   it('shows the race of a request with the request that it makes possible', async () => {
     const handler = `const isCancel = request.url === '/cancel';
       if ((await sql('UPDATE seat SET taken = NOT taken WHERE taken = $1 RETURNING 1', [isCancel])).length === 0) response.statusCode = 409;
@@ -200,15 +232,18 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
     expect(await search(programIn(folder, shop), { only })).toMatchObject({ findings: [{ name: only }], gaps: [] });
   });
 
-  it('gets a definition with the database name that only the code of the service has', async () => {
+  it('gets a definition with the database name that only the code of the service has, and with one instance if a second does not start', async () => {
     const handler = "if ((await sql('SELECT current_catalog'))[0].current_catalog === 'shop') await sql('DELETE FROM stock');";
-    const server = `process.env.PGDATABASE = 'shop'; ${service(handler)} sql(${JSON.stringify(STOCK)}).catch(() => {});`;
+    const lock = "require('node:child_process').execSync('flock -n 0', { stdio: [require('node:fs').openSync('lock', 'w')] });";
+    const server = `${lock} process.env.PGDATABASE = 'shop'; ${service(handler)} sql(${JSON.stringify(STOCK)}).catch(() => {});`;
     const folder = writeProject({
       'package.json': JSON.stringify({ scripts: { start: 'node server.cjs' }, dependencies: { pg: '*' } }),
       'server.cjs': server,
     });
     writeFileSync(join(folder, 'client.mjs'), `#!${process.execPath}\nfetch(process.env.BASE_URL, { method: 'POST' });`, { mode: 0o755 });
-    expect((await commandIn(folder).lightcone('record --run ./client.mjs')).out).toContain('Saved 1 operation');
+    expect((await commandIn(folder).lightcone('record --run ./client.mjs')).out).toMatch(
+      /One instance runs, because a second does not start.*Saved 1 operation/s,
+    );
   });
 
   it("is refused while the developer's own server has the usual port", async () => {

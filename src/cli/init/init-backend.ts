@@ -41,7 +41,7 @@ export function onRealProcesses(job: Job, isFenced: boolean): Job {
 
 export function obstacleOf({ embedded, missingBuild }: Backend, fields: Fields, isFenced: boolean): string | null {
   if (embedded !== undefined)
-    return `the project may use ${embedded.name}, and a trial would then write to your own file. ${embedded.advice}. If a variable chooses the database, set it in \`env\``;
+    return `the project may use ${embedded.name}, and a trial would then write to your own file. ${embedded.advice}. If a variable chooses the database, set it in \`env\`. If your settings name a server already, change nothing`;
   if (missingBuild !== undefined) return `the project is not built. Run \`${missingBuild}\` first`;
   // The migrations and seeds would run against that server, and the user has not seen them yet.
   const unreplaced = isFenced ? [] : unreplacedSettingsOf(fields);

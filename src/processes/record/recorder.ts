@@ -121,12 +121,18 @@ export class Recorder {
     return this.#inTurn(() => this.#takeLateWork());
   }
 
+  /** Whether work that comes after `write` may as well be the job of a write before it. The effects of `write` are then unknown. */
+  #mayBeOfEarlierWrite(write: Entry): boolean {
+    const earlier = this.entries.findLast((each) => each !== write && !isReading(each.request) && each.effects?.length !== 0);
+    return write.response.status !== 202 && earlier !== undefined && write.startedMs - earlier.startedMs < LATE_MS.longest;
+  }
+
   async #takeLateWork(): Promise<void> {
     const { effects, mail } = await this.reader.take();
     for (const seen of this.#waiting) seen.push(...effects);
     const write = this.#latestWrite;
     if (write?.effects?.length === 0 && effects.length > 0 && this.#waiting.size === 0 && Date.now() - write.startedMs < LATE_MS.longest) {
-      write.effects = effects;
+      write.effects = this.#mayBeOfEarlierWrite(write) ? undefined : effects;
       this.#listener.onEntry(write, undefined);
     }
     const sender = write ?? this.entries.at(-1);

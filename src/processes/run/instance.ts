@@ -1,5 +1,5 @@
 /** One instance of a service: starts its command, finds out where it listens, and notices when it ends by itself. */
-import { cpSync, lstatSync, mkdirSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, lstatSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -84,6 +84,10 @@ export class Instance implements TappedInstance, HttpTarget {
   /** `restoreData` returns to this moment. */
   rememberData(copy: DataCopy = 'copy'): void {
     replaceFolder(`${this.dataFolder}-${copy}`, this.dataFolder);
+  }
+
+  get hasFiles(): boolean {
+    return [this.dataFolder, `${this.dataFolder}-copy`].some((folder) => existsSync(folder) && readdirSync(folder).length > 0);
   }
 
   /** Call it while the instance is down. */

@@ -91,6 +91,15 @@ export class RealRunner implements Runner {
     return this.observations.servesInTurn === true;
   }
 
+  /** Only a restart puts them back. */
+  get #hasFiles(): boolean {
+    return this.#session.deployment.instances.some(({ hasFiles }) => hasFiles);
+  }
+
+  usesUpStart(operation: string): boolean {
+    return this.#start?.isUsedUpBy(operation) === true;
+  }
+
   async run(work: Work<void>, goesOn: () => boolean): Promise<void> {
     for (let next = work.next(); !next.done; ) {
       next = work.next(await this.reply(next.value));
@@ -165,7 +174,7 @@ export class RealRunner implements Runner {
     const effort = start.judge(experiment, outcome);
     if (effort === null) return true;
     this.#keepsLoginsInMemory ||= wasRestarted && refusalsIn(experiment, outcome).length > 0;
-    const needed = wasRestarted || this.#needsRestart ? 'restart' : effort;
+    const needed = wasRestarted || this.#needsRestart || this.#hasFiles ? 'restart' : effort;
     await start.build(needed);
     this.#noteBuilt(needed);
     return false;
@@ -178,7 +187,8 @@ export class RealRunner implements Runner {
     const restarts = mustBeFresh || this.#needsRestart || session.deployment.instances.some(({ isUp }) => !isUp);
     const hasLostLogins = this.#keepsLoginsInMemory && (restarts || this.#hasRestarted);
     const needsPrepare = hasLostLogins || session.test.logins?.hasExpired(Date.now() + LOGIN_MARGIN_MS) === true;
-    if (needsPrepare || !(await (restarts ? this.#restart() : session.restore()))) await this.#renew();
+    const needsFirstFiles = restarts && this.#start?.mayHaveStrayFiles === true && this.#hasFiles;
+    if (needsPrepare || needsFirstFiles || !(await (restarts ? this.#restart() : session.restore()))) await this.#renew();
   }
 
   /** Null: the experiment has to be carried out again. */

@@ -50,6 +50,15 @@ export class CurrentStart {
     this.#states = states;
   }
 
+  /** Only a restart puts files back, so a state that was built otherwise has those of the experiments before it. */
+  get mayHaveStrayFiles(): boolean {
+    return this.#built.effort !== 'restart';
+  }
+
+  isUsedUpBy(operation: string): boolean {
+    return this.#effortsAfter.has(operation);
+  }
+
   /** Resolves with the effort with which the state was built, or with null. `least` is the effort that a change of the state needs. */
   async enter(experiment: Experiment, least: Effort): Promise<Effort | null> {
     this.#states.observe?.(experiment);

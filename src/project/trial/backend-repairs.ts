@@ -53,11 +53,18 @@ function leaveOutWorker({ draft, failure }: BackendCase): readonly Repair<Backen
   ];
 }
 
+/** The first instance has started, and may keep a file locked. */
+function useOneInstance({ draft, failure }: BackendCase): readonly Repair<BackendDraft>[] {
+  if (failure.node !== 'web-2') return [];
+  const note = `One instance runs, because a second does not start: ${firstLine(failure)}`;
+  return [{ draft: withNote({ ...draft, nodes: 1 }, note), keptAfter: 'another-error' }];
+}
+
 /** Those that answer the error come before the guesses. No variable installs a dependency. */
 function repairsOf(failed: BackendCase): readonly Repair<BackendDraft>[] {
   const repairs = lacksDependencies(failed.failure)
     ? [changeSetup, useAnotherStart, leaveOutWorker, leaveOutStep]
-    : [addDatabase, setNamedVariables, changeSetup, leaveOutWorker, fillBlankVariables, useAnotherStart, leaveOutStep];
+    : [useOneInstance, addDatabase, setNamedVariables, changeSetup, leaveOutWorker, fillBlankVariables, useAnotherStart, leaveOutStep];
   return repairs.flatMap((repair) => repair(failed));
 }
 
