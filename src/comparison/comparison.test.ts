@@ -125,7 +125,14 @@ describe('recorded operations', () => {
   const recordingOf = (...names: readonly string[]): Partial<ComparedProgram> => ({
     operations: Object.fromEntries(names.map((name) => [name, null])),
     recorded: {
-      operations: names.map((name) => ({ name, request: '', isRefusal: false, mustChangeData: true, isMinor: name === 'login' })),
+      operations: names.map((name) => ({
+        name,
+        request: '',
+        isRefusal: false,
+        mustChangeData: true,
+        isMinor: ['login', 'view'].includes(name),
+        isPageView: name === 'view',
+      })),
       ambientEffects: [],
       isForwardOnly: false,
       notTested: [],
@@ -145,6 +152,11 @@ describe('recorded operations', () => {
       ),
     );
     expect([...labels]).toEqual(['pay+pay', 'topUp+topUp', 'pay+topUp', 'login+login', 'login+pay', 'login+topUp']);
+  });
+
+  it('begin with the actions, and leave page views for later', async () => {
+    const { experiments } = await compare({ losesUpdates: false }, [], recordingOf('view', 'topUp'));
+    expect([...new Set(experiments.flatMap(({ calls }) => calls.map(({ operation }) => operation)))]).toEqual(['topUp', 'view']);
   });
 
   it('that use up their starting state race after the others', async () => {

@@ -253,8 +253,10 @@ export class Comparison {
 
   /** Compares the units that start from the state before this recorded operation. `named` are the operations of `only`. */
   *#compareEarly(operation: string, named: readonly string[]): Work<void> {
-    const canWait = this.#survey.starts.isMinor(operation) || this.#runner.usesUpStart?.(operation) === true;
-    if (canWait || !named.every((name) => this.#survey.profiles.has(name))) return;
+    const { starts } = this.#survey;
+    const needsRestarts = this.#runner.isRealTime === true && this.#knowledge.outcomes.statefulOperations.has(operation);
+    if (!starts.recorded?.isForwardOnly && (needsRestarts || this.#runner.usesUpStart?.(operation))) starts.postpone(operation);
+    if (starts.comesLast(operation) || !named.every((name) => this.#survey.profiles.has(name))) return;
     const isDue = ({ label }: Unit): boolean =>
       this.#program.recorded?.isForwardOnly ? label.split('+').includes(operation) : label === labelOf([operation, operation]);
     for (const unit of listUnits(this.#survey, this.#program, this.#request).units.filter(isDue)) {

@@ -37,8 +37,8 @@ function listRaceUnits(survey: Survey, { interruptions }: ComparisonOptions): Un
     ...profiles.map((each) => [each, each] as const),
     ...profiles.flatMap((a, i) => profiles.slice(i + 1).map((b) => [a, b] as const)),
   ];
-  const hasMinor = (pair: readonly Profile[]): number => Number(pair.some(({ operation }) => survey.starts.isMinor(operation)));
-  pairs.sort((a, b) => hasMinor(a) - hasMinor(b));
+  const rankOf = (pair: readonly Profile[]): number => Number(pair.some(({ operation }) => survey.starts.comesLast(operation)));
+  pairs.sort((a, b) => rankOf(a) - rankOf(b));
   const sharesData = (a: Profile, b: Profile): boolean => conflicts(a.data, b.data) || (a === b && survey.isSmall);
   // A request that waits for nothing is never interrupted.
   const waits = ({ data }: Profile): boolean => survey.isSmall && data.reads.length + data.writes.length > 0;

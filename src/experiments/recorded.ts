@@ -17,6 +17,8 @@ export interface RecordedOperation {
   readonly mustChangeData: boolean;
   /** A page view, a login or the like. Its races seldom matter, so they are tried last. */
   readonly isMinor?: boolean;
+  /** A first view often fills a cache, so that its survey costs restarts. It is surveyed after the other operations. */
+  readonly isPageView?: boolean;
   /** Present if it came too late, as for the last seat. It races only with the first of these operations without which it works. */
   readonly winners?: readonly string[];
 }

@@ -6,6 +6,7 @@ import { operationResultOf } from './refusals.ts';
 import { VARIANT_COUNT } from './replay/own-keys.ts';
 import { type Plan, type PlannedRequest, planReplay } from './replay/plan.ts';
 import { Replay, type ReplayContext } from './replay/replay.ts';
+import { isOfSessionOrCache } from './roles.ts';
 
 const FIELD = 'lightcone.replay';
 const MOST_NAMED = 5;
@@ -50,7 +51,9 @@ export class RecordedProgram implements RecordedOperations {
       ({ name, entry: { request, effects }, isRefused, isAction, isLogin, isLogout, hasOwnEffects, winners }) => ({
         name,
         request: describeRequest(request),
-        isMinor: !isAction || isLogin || isLogout || (effects !== undefined && !hasOwnEffects && winners.length === 0),
+        isMinor:
+          !isAction || isLogin || isLogout || (effects?.every(isOfSessionOrCache) === true && !hasOwnEffects && winners.length === 0),
+        isPageView: !isAction,
         isRefusal: isRefused,
         mustChangeData: isAction && hasOwnEffects,
         ...(winners.length > 0 && { isRefusal: false, mustChangeData: true, winners: winners.map((winner) => winner.name) }),

@@ -29,6 +29,8 @@ const MOST_PATHS = 3;
 
 const keyOf = ({ kind, place }: Effect): string => `${kind} ${place}`;
 
+export const isOfSessionOrCache = ({ kind, place }: Effect): boolean => kind === 'cache' || /sess/i.test(place);
+
 /** Takes the entries in their order. */
 export class Roles {
   readonly #roles = new Map<Entry, Role>();
@@ -97,8 +99,7 @@ export class Roles {
     const own = effects.filter((effect) => !this.isAmbient(effect));
     if (isRefused && (own.length === 0 || entry.response.status >= 500)) return false;
     // One reading request stands for all that have an ambient effect, which may be a quota.
-    const isFirstWith = (effect: Effect): boolean =>
-      this.#firstReaders.get(keyOf(effect)) === entry && effect.kind !== 'cache' && !/sess/i.test(effect.place);
+    const isFirstWith = (effect: Effect): boolean => this.#firstReaders.get(keyOf(effect)) === entry && !isOfSessionOrCache(effect);
     if (effects.some(isFirstWith)) return true;
     return isReading
       ? own.some((effect) => isAction || this.#readers.get(keyOf(effect))?.get(kind)?.get(entry.request.path) === entry)

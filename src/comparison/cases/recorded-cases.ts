@@ -15,13 +15,13 @@ const keyOf = (operations: readonly string[]): string => labelOf([...new Set(ope
 export class Starts {
   readonly recorded: RecordedOperations | undefined;
   readonly #names: readonly string[];
-  readonly #minor: ReadonlySet<string>;
+  readonly #last: Set<string>;
   readonly #chosen = new Map<string, StartingState>();
 
   constructor(recorded?: RecordedOperations) {
     this.recorded = recorded;
     this.#names = recorded?.operations.map(({ name }) => name) ?? [];
-    this.#minor = new Set(recorded?.operations.flatMap(({ name, isMinor }) => (isMinor === true ? name : [])));
+    this.#last = new Set(recorded?.operations.flatMap(({ name, isMinor }) => (isMinor === true ? name : [])));
     for (const name of this.#names) this.choose([name], stateBefore(name));
   }
 
@@ -29,8 +29,13 @@ export class Starts {
     return this.#names.includes(operation);
   }
 
-  isMinor(operation: string): boolean {
-    return this.#minor.has(operation);
+  /** Whether the operation is minor, or its experiments are slow. */
+  comesLast(operation: string): boolean {
+    return this.#last.has(operation);
+  }
+
+  postpone(operation: string): void {
+    this.#last.add(operation);
   }
 
   choose(operations: readonly string[], start: StartingState): void {

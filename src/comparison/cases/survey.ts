@@ -200,13 +200,8 @@ export class Survey {
     this.ineffective.add(operation);
   }
 
-  *run(walk?: RecordedWalk): Work<void> {
-    const { starts } = this;
-    const { operations = [], end } = starts.recorded ?? {};
-    // If no state can be reached, each operation gives its own reason below.
-    yield* catchLostStart(this.#learnRoutine());
-    yield* this.#surveyWritten(this.#operations.filter((operation) => !starts.isRecorded(operation)));
-    for (const operation of operations) {
+  *#walkRecording(operations: readonly RecordedOperation[], walk?: RecordedWalk): Work<void> {
+    for (const operation of operations.toSorted((a, b) => Number(a.isPageView === true) - Number(b.isPageView === true))) {
       if (walk?.wants(operation.name) === false) continue;
       const { name, request } = operation;
       const survey = operation.winners === undefined ? this.#surveyRecorded(operation) : this.#surveyLoser(operation);
@@ -215,6 +210,21 @@ export class Survey {
       if (!this.profiles.delete(name) && operation.winners !== undefined) this.ineffective.add(name);
       else this.knowledge.outcomes.replayFailures.set(name, `${name} (${request}) could not be compared: ${lost.message}`);
     }
+    // The first operation of a pair has to be the earlier request.
+    for (const profile of operations.flatMap(({ name }) => this.profiles.get(name) ?? [])) {
+      this.profiles.delete(profile.operation);
+      this.profiles.set(profile.operation, profile);
+    }
+  }
+
+  *run(walk?: RecordedWalk): Work<void> {
+    const { starts } = this;
+    const { operations = [], ambientEffects = [], end } = starts.recorded ?? {};
+    for (const { kind, place } of ambientEffects) if (kind === 'insert') this.knowledge.effects.pageTables.add(place);
+    // If no state can be reached, each operation gives its own reason below.
+    yield* catchLostStart(this.#learnRoutine());
+    yield* this.#surveyWritten(this.#operations.filter((operation) => !starts.isRecorded(operation)));
+    yield* this.#walkRecording(operations, walk);
     if (end !== undefined) {
       const waiting = [...this.failures.keys()];
       for (const operation of waiting) starts.choose([operation], end);

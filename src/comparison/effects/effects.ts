@@ -35,7 +35,7 @@ export interface Terms {
 export function circumstancesOf({
   experiment: { calls, schedule, start },
   outcome,
-}: Trial): Omit<Circumstances, 'successes' | 'caches' | 'excuses'> {
+}: Trial): Omit<Circumstances, 'successes' | 'caches' | 'pageTables' | 'excuses'> {
   return {
     isDisturbed: schedule.kind === 'retry' || (calls.length > 1 && outcome.heldMs > SHORTEST_STALL_MS) || outcome.crashes.length > 0,
     isRetried: outcome.answers.length > calls.length,
@@ -50,6 +50,8 @@ export class Effects {
   readonly exclusions: Exclusions;
   /** The keys that reading operations fill, by their patterns. */
   readonly caches = new Set<string>();
+  /** The tables to which several kinds of recorded page view add rows. */
+  readonly pageTables = new Set<string>();
   readonly #instanceNames: readonly string[];
 
   /** `ignore` is that of the definition. */
@@ -120,7 +122,7 @@ export class Effects {
 
   /** What `actual` has done otherwise than `expected`, without noise and what is excused. */
   differenceOf(actual: Trial, expected: Trial, { owners, successes = [], excuses = new Excuses() }: Terms = {}): Difference {
-    const circumstances = { ...circumstancesOf(actual), successes, caches: this.caches, excuses };
+    const circumstances = { ...circumstancesOf(actual), successes, caches: this.caches, pageTables: this.pageTables, excuses };
     const hasSameCalls = actual.outcome.outsideCalls.length === expected.outcome.outsideCalls.length;
     // Calls that arrive together look like one write to `state`.
     const isComparable = ({ title }: Fact): boolean =>

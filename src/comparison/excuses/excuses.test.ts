@@ -140,6 +140,7 @@ function judge(given: Case, without?: ExcuseId): readonly string[] {
   const [first, twin] = [false, true].map((isTwin) => ({ experiment, outcome: outcomeOf(given, given.once, [1], isTwin) }));
   effects.learnNoise(first as typeof trial, twin as typeof trial);
   effects.caches.add('page:#');
+  effects.pageTables.add('forms');
   const knowledge = { outcomes: new Outcomes(), effects, timing: {} as Timing, abilities: [], isAccepted: () => false };
   const drive = <T>(work: Work<T>): T => {
     for (let next = work.next(); ; next = work.next({ outcome: serialOutcome(given, next.value.experiment), isFresh: true }))
@@ -288,6 +289,10 @@ const CASES: Record<ExcuseId, readonly [example: Case, counterexample: Case]> = 
       ...differing(does(insert('sessions', { trainer: 'a' })), does(insert('sessions', { trainer: 'b' }))),
       start: { before: 'a', without: [] },
     },
+  ],
+  'page-row': [
+    differing(does(sale), refusing(sale, insert('forms', { page: 'a' })), { twice: refusing(sale) }),
+    differing(does(sale), does(sale, insert('forms', { page: 'a' }))),
   ],
   'missing-expiring-key': [
     differing(does(sale, key('session', 'a', 60_000)), does(sale)),

@@ -21,6 +21,7 @@ export interface Circumstances {
   readonly successes: readonly Fact[];
   /** The keys that reading operations fill, by their patterns. */
   readonly caches: ReadonlySet<string>;
+  readonly pageTables: ReadonlySet<string>;
   readonly excuses: Excuses;
 }
 
@@ -108,7 +109,7 @@ function compensatedCalls(extra: readonly Line[], { successes, excuses }: Circum
 
 /** The lines of a difference that are excused. */
 export function excusedLines({ extra, missing, expected }: Difference, circumstances: Circumstances): ReadonlySet<Line> {
-  const { isDisturbed, isRetried, hasRefusal, successes, caches, excuses } = circumstances;
+  const { isDisturbed, isRetried, hasRefusal, successes, caches, pageTables, excuses } = circumstances;
   const isCached = ({ fact }: Line): boolean => fact.expires && fact.kind !== 'deleted';
   const mayBeMissing = ({ fact }: Line): boolean => excuses.allows(caches.has(fact.place) ? 'cache-miss' : 'missing-expiring-key');
   const isEvicted = ({ fact }: Line): boolean =>
@@ -120,6 +121,9 @@ export function excusedLines({ extra, missing, expected }: Difference, circumsta
     expected.some((line) => line.text === text) &&
     ((EXCUSES['repeated-notification'].words.call.test(title) && excuses.allows('repeated-notification')) ||
       (EXCUSES['repeated-query'].words.afterFault.test(title) && excuses.allows('repeated-query')));
+  const lines = [...extra, ...missing];
+  const isOfPage = ({ fact }: Line): boolean => fact.kind === 'inserted' && pageTables.has(fact.place);
+  if (hasRefusal && lines.length > 0 && lines.every(isOfPage) && excuses.allows('page-row')) return new Set(lines);
   return new Set([
     ...missing.filter((line) => isCached(line) && !isReplaced(line) && mayBeMissing(line)),
     ...extra.filter(

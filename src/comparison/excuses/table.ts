@@ -112,6 +112,7 @@ export const EXCUSES = {
       cacheKey: /((^|[^a-zA-Z])s|S)essions?($|[^a-z])/,
     },
   },
+  'page-row': { basis: 'guess', reason: 'page views add such rows too, so the page of the refusal may have added them, as for its forms' },
   'missing-expiring-key': { basis: 'guess', reason: 'a key with a time to live may be a cache' },
   'given-up-row': {
     basis: 'guess',

@@ -198,18 +198,20 @@ export class Recorder {
       return void (writes && this.notTested.add(`${describeRequest(request)}, which got no answer when it was recorded`));
     await waiting.rest();
     let seen = await this.reader.take(earlier);
-    if (writes && seen.effects.length === 0 && response.status < 400) {
+    const mayWriteLate = writes && seen.effects.length === 0 && response.status < 400;
+    if (mayWriteLate) {
       await waiting.sleep(LATE_MS[response.status === 202 ? 'accepted' : 'usual']);
       seen = await this.reader.take();
     }
     // What a service without a database keeps in its memory or in files cannot be seen.
-    const entry = {
+    const entry: OpenEntry = {
       startedMs,
       request,
       response,
       ...seen,
       ...(program.databases.length === 0 && seen.effects.length === 0 && { effects: undefined }),
     };
+    if (mayWriteLate && seen.effects.length > 0 && this.#mayBeOfEarlierWrite(entry)) entry.effects = undefined;
     if (writes) this.#latestWrite = entry;
     this.#add(entry);
     for (const mail of seen.mail.slice(earlier?.mail.length)) this.#listener.onMail(mail);

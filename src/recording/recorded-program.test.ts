@@ -1,0 +1,16 @@
+import { expect, it } from 'vitest';
+import { RecordedProgram } from './recorded-program.ts';
+import { answerOf, entryOf, requestOf } from './testing.ts';
+
+it('an action in a table that page views change too is minor only if the table has the sessions', () => {
+  const changing = (line: string, ...places: string[]) =>
+    entryOf(requestOf(line), answerOf({}), { effects: places.map((place) => ({ kind: 'update', place })) });
+  const views = ['GET /home', 'GET /help'].map((line) => changing(line, 'objects', 'sessions'));
+  const entries = [...views, changing('POST /vote', 'objects', 'sessions'), changing('POST /ping', 'sessions')];
+  const { operations } = new RecordedProgram({ entries, notTested: [] }, { takenNames: [], isSkipped: () => false });
+  expect(operations).toMatchObject([
+    { name: 'getHome', isMinor: true, isPageView: true },
+    { name: 'vote', isMinor: false, isPageView: false },
+    { name: 'ping', isMinor: true, isPageView: false },
+  ]);
+});
