@@ -49,11 +49,12 @@ interface Wallet {
   noteIn?(run: number, experiment: Experiment): string;
   /** What each call does in the place of its one read and write. */
   readonly steps?: readonly ServiceStep[];
+  readonly idleChanges?: Outcome['changes'];
   backgroundOf?(experiment: Experiment): readonly ServiceStep[];
 }
 
 function outcomeOf(
-  { losesUpdates, renewsForMs = HOUR_MS, noteIn, steps, backgroundOf }: Wallet,
+  { losesUpdates, renewsForMs = HOUR_MS, noteIn, steps, idleChanges = [], backgroundOf }: Wallet,
   experiment: Experiment,
   startMs: number,
 ): Outcome {
@@ -69,7 +70,7 @@ function outcomeOf(
     prefixAnswers: prefix.map((call) => ({ ...answerOf(call), signatures: [] })),
     probeAnswers: [],
     prefixChanges: [],
-    changes: calls.length === 0 ? [] : [{ store: 'postgres', table: 'wallets', keyColumns: ['id'], before, after }],
+    changes: calls.length === 0 ? idleChanges : [{ store: 'postgres', table: 'wallets', keyColumns: ['id'], before, after }],
     outsideCalls: [],
     stubState: {},
     steps: [...calls.flatMap((_, i) => steps ?? [stepOf('read', i), stepOf('write', i)]), ...(backgroundOf?.(experiment) ?? [])],
@@ -157,6 +158,14 @@ describe('recorded operations', () => {
   it('begin with the actions, and leave page views for later', async () => {
     const { experiments } = await compare({ losesUpdates: false }, [], recordingOf('view', 'topUp'));
     expect([...new Set(experiments.flatMap(({ calls }) => calls.map(({ operation }) => operation)))]).toEqual(['topUp', 'view']);
+  });
+
+  it.each([
+    ['wallets', [expect.stringContaining('could not be compared: it changes only wallets, which the services also write')]],
+    ['statistics', []],
+  ])('pass only if periodic work leaves some of their data to compare: with inserts into %s', async (table, gaps) => {
+    const idleChanges = [{ store: 'postgres', table, keyColumns: ['id'], before: null, after: { id: 2 } }];
+    expect(await compare({ losesUpdates: false, idleChanges }, [], recordingOf('topUp'))).toMatchObject({ gaps });
   });
 
   it('that use up their starting state race after the others', async () => {

@@ -1,8 +1,9 @@
 /** The starting states of experiments with recorded operations, and whether those operations still replay. */
 import { isObject } from '../../core/index.ts';
 import { type RecordedOperation, type RecordedOperations, type StartingState, stateBefore, type Work } from '../../experiments/index.ts';
-import type { Trial } from '../effects/effects.ts';
+import type { Effects, Trial } from '../effects/effects.ts';
 import { type Fact, factsOfChanges } from '../effects/facts.ts';
+import { isSession } from '../excuses/leftovers.ts';
 import { Excuses } from '../excuses/table.ts';
 import { labelOf } from '../finding.ts';
 import { serialRun } from '../serial-orders.ts';
@@ -72,6 +73,15 @@ export class Starts {
     const hasEffect = outcome.outsideCalls.length > 0 || !factsOfChanges(outcome.changes, 0, new Excuses(() => false)).every(isAmbient);
     return hasEffect || operation.mustChangeData !== true ? null : `it got ${answer}, but changed no data`;
   }
+}
+
+/** Null unless periodic work hides all that the request has changed, apart from its session. Otherwise a clause that begins with "it". */
+export function whyHidden(effects: Effects, trial: Trial): string | null {
+  const places = factsOfChanges(trial.outcome.changes, 0, new Excuses()).flatMap((fact) => (isSession(fact) ? [] : fact.place));
+  const hidden = effects.exclusions.idlePlaces.filter((place) => places.includes(place));
+  return hidden.length > 0 && effects.factsOf(trial).every(isSession)
+    ? `it changes only ${hidden.join(', ')}, which the services also write without any operation. Switch that periodic work off, or add the request to \`recording.skip\``
+    : null;
 }
 
 export interface Fit {

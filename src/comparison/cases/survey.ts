@@ -19,7 +19,7 @@ import { type ChoiceGroup, groupChoices, limitIn, shapeOfCall } from './choices.
 import { type DataUse, hiddenWrites, intersects, joinUses, MEMORY } from './data-use.ts';
 import { answersDiffer, examineMemory, findWritersOfMemory } from './memory.ts';
 import { PeriodicWork } from './periodic-work.ts';
-import { Starts } from './recorded-cases.ts';
+import { Starts, whyHidden } from './recorded-cases.ts';
 
 /** An operation with the choices of its `random`. */
 export interface Action {
@@ -334,6 +334,8 @@ export class Survey {
     this.isCostly ||= this.knowledge.isRealTime === true && this.stepsOf(found.outcome).length > MOST_STEPS_IN_SMALL_PROGRAM;
     yield* examineMemory(this, operation, found);
     const long = yield* this.tryOut({ ...found.experiment, settleMs: this.timing.longWaitMs });
+    const hidden = this.starts.isRecorded(operation) && !this.starts.comesLast(operation) ? whyHidden(effects, long) : null;
+    if (hidden !== null) outcomes.replayFailures.set(operation, `${operation} could not be compared: ${hidden}`);
     const settleMs = yield* this.#learnNoiseAndWait(found, long);
     const needs = found.experiment.prefix.map((call) => call.operation);
     const hasChoices = found.outcome.answers.some((answer) => answer.hasChoices);
