@@ -27,6 +27,7 @@ const CERTIFICATE_BUNDLES = [
 ];
 /** Resolvers give no addresses to a machine that has only loopback. */
 const NETWORK = `link set lo up\naddress add ${ADDRESS_OF_ALL_NAMES}/32 dev lo\nroute add local 0.0.0.0/0 dev lo\n`;
+const MOST_MOUNTS = 4;
 
 /** Returns undefined if `work` throws. */
 function attempt<T>(work: () => T): T | undefined {
@@ -38,6 +39,19 @@ function attempt<T>(work: () => T): T | undefined {
 }
 
 const realPathOf = (path: string): string | undefined => attempt(() => realpathSync(path));
+const isSocket = (path: string): boolean => attempt(() => statSync(path).isSocket()) === true;
+
+/** The socket's server may end or restart during `mount`. Throws if the socket is there and stays uncovered. */
+export function coverSocket(path: string, mount: () => void): void {
+  for (let tries = 1; isSocket(path); tries++) {
+    try {
+      mount();
+      return;
+    } catch (error) {
+      if (tries >= MOST_MOUNTS && isSocket(path)) throw error;
+    }
+  }
+}
 
 export class Fence {
   readonly #layout: FenceLayout;
@@ -81,18 +95,11 @@ export class Fence {
   }
 
   routeSockets(routes: readonly SocketRoute[]): void {
-    const isSocket = (path: string): boolean => attempt(() => statSync(path).isSocket()) === true;
     for (const { path: given, target } of routes) {
       const path = given.replace(/^\/var\/run\//, '/run/');
       if (realPathOf(path)?.startsWith(`${this.#layout.folder}/`) === true) continue;
-      if (isSocket(path)) {
-        try {
-          this.#mount('--bind', target ?? '/dev/null', path);
-        } catch (error) {
-          // Its server may have ended meanwhile.
-          if (isSocket(path)) throw error;
-        }
-      } else if (target !== null && path.startsWith('/run/')) {
+      if (isSocket(path)) coverSocket(path, () => this.#mount('--bind', target ?? '/dev/null', path));
+      else if (target !== null && path.startsWith('/run/')) {
         mkdirSync(dirname(path), { recursive: true });
         rmSync(path, { force: true });
         symlinkSync(target, path);
