@@ -85,7 +85,7 @@ describe('an answer with a status below 400', () => {
     expect(refusalOf(post, answer)).toBeNull();
   });
 
-  it('is a refusal if a form comes back that was recorded with a redirect', () => {
+  it('is a refusal if the replay gets a page where the recording had a redirect', () => {
     expect(refusalOf(post, answerOf('<title>New order</title>'), answerOf('', 302, { location: '/orders/1' }))?.reason).toBe(
       'a page (New order) in the place of a redirect',
     );

@@ -1,4 +1,4 @@
-/** `lightcone record`, and the searches of its recordings. */
+/** Records small services with `lightcone record`, and searches the recordings for races. */
 import { once } from 'node:events';
 import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
@@ -100,7 +100,7 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
     expect(recordedShop(folder).recording?.program?.notTested).toEqual(['messages over WebSockets, which are not recorded']);
   });
 
-  it('is no pass when a request is refused in its body, led to the login, or changes nothing any more', async () => {
+  it('gives UNKNOWN if a replayed request gets an error body or a redirect to the login, or changes no data', async () => {
     const folder = writeProject({ 'server.cjs': service(LOST_UPDATE), 'schema.sql': STOCK, 'program.mjs': DEFINITION });
     expect((await recordClient(folder, "for (const path of ['/buy', '/sell', '/count', '/lend']) await post(path);")).code).toBe(0);
     expect(await recordClient(folder, "await post('/buy'); process.exit(1);")).toMatchObject({
@@ -136,7 +136,7 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
     expect(notTested).toContain('buy+buy on two instances, because only the first has the logins or files of the replay');
   });
 
-  it('shows the double booking of a user who was refused while it was recorded', async () => {
+  it('shows a double booking even if the second user was refused during the recording', async () => {
     const handler = `if ((await sql('SELECT FROM seats')).length > 0) response.statusCode = 409;
       else await sql('INSERT INTO seats VALUES ($1) ON CONFLICT DO NOTHING', [request.headers.user]);`;
     const folder = writeProject({
@@ -183,7 +183,7 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
   it.each([
     ['process.env.DATA_DIR', []],
     ['__dirname', [expect.stringContaining('$DATA_DIR')]],
-  ])('takes no file that an earlier experiment has left in %s for a race', async (place, gaps) => {
+  ])('gives no false alarm for a file that an earlier experiment has left in %s', async (place, gaps) => {
     const handler = `const [fs, file] = [require('node:fs'), ${place} + '/garden'];
       if (request.url === '/login') return fs.writeFileSync(file + '.session', ''), response.end();
       if (!fs.existsSync(file + '.session')) return response.writeHead(401).end();
@@ -197,7 +197,7 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
     expect(await search(recordedShop(folder))).toMatchObject({ findings: [], gaps });
   });
 
-  it("demands no change from a request after which another request's job has written", async () => {
+  it("does not require a request to repeat the write of another request's job", async () => {
     const handler = `if (request.url === '/buy') await sql('UPDATE stock SET amount = amount - 1');
       if (request.url === '/job.png') await sql('UPDATE stock SET amount = 0');`;
     const folder = writeProject({ 'server.cjs': service(handler), 'schema.sql': STOCK, 'program.mjs': DEFINITION });

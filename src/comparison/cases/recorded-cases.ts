@@ -30,7 +30,7 @@ export class Starts {
     return this.#names.includes(operation);
   }
 
-  /** Whether the operation is minor, or its experiments are slow. */
+  /** Whether the operation is raced after the others: a login, a page view, or an operation whose experiments are slow. */
   comesLast(operation: string): boolean {
     return this.#last.has(operation);
   }

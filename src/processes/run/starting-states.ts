@@ -37,7 +37,7 @@ export class CurrentStart {
   failures: Outcome['replayFailures'];
   readonly #states: StartingStates;
   #start: StartingState | undefined;
-  /** How the state was built, and the operations of each experiment that it has served since. */
+  /** `effort` built the current state. `served` lists the operations of each experiment that has run on that state. */
   #built = { effort: 'continue' as Effort, served: [] as (readonly string[])[] };
   /** The operations that use a state up, each with what has to follow its experiments. */
   readonly #effortsAfter = new Map<string, Effort>();

@@ -18,9 +18,9 @@ export interface CheckedRecording {
   readonly skip: readonly string[];
   /** Present if the requests come from the project's own tests. */
   readonly tests?: TestCommand;
-  /** With `tests`: their requests as they were recorded. */
+  /** The requests in the file. Present only for a recording of the project's tests. */
   readonly saved?: Recording['entries'];
-  /** Present otherwise. */
+  /** Present for any other recording. */
   readonly program?: RecordedProgram;
 }
 

@@ -19,7 +19,7 @@ function hasSameForm(a: string, b: string): boolean {
   return 2 * Math.abs(a.length - b.length) <= a.length;
 }
 
-/** For all values of one form at one path, of which `sample` is one. */
+/** Returns a function that finds the new value of a recorded value. It serves all values with the path and the format of `sample`. */
 function createLocator(sample: Origin, candidates: readonly FoundValue[]): (origin: Origin) => string | undefined {
   const labelled = candidates.flatMap((found) => labelsOf(found.place).map((label) => ({ ...found, label })));
   const byLabel = new Map([...groupBy(labelled, ({ label }) => label)].map(([label, alike]) => [label, distinctValuesOf(alike)]));

@@ -19,7 +19,7 @@ export interface Source {
 }
 
 export interface Origin extends Source, FoundValue {
-  /** The different values at its path, in their order. */
+  /** All distinct values at the same path of the answer, such as the ids of a list, in their order. */
   readonly siblings: readonly string[];
 }
 

@@ -13,7 +13,7 @@ const NO_KEY = /^(cookie|header (?!.*(idempot|request|dedup)))/;
 
 export const VARIANT_COUNT = 10;
 
-/** For a value that no answer and no earlier request has had. */
+/** Whether the client generated the value as a key. The value must not have appeared in an earlier request or answer. */
 export const isOwnKey = ({ value, place }: FoundValue): boolean =>
   !NO_KEY.test(place.path) && (UUID.test(value) || (place.kind === 'field' && KEY_FIELD.test(place.name) && looksGenerated(value)));
 
