@@ -39,7 +39,10 @@ it('a file that Windows has saved is read', () => {
 });
 
 it.each([
-  ['{"log":{"entries":[{"password":"hunter2', /is not JSON, or is cut off: export or record it again$/],
+  [
+    '{"log":{"entries":[{"password":"hunter2',
+    /is not JSON, or is cut off: export it again, or replace it with `lightcone record --fresh`$/,
+  ],
   ['[]', /has no `log.entries`/],
   ['{"log":{"_lightcone":{"format":2},"entries":[]}}', /has format 2, and this release reads 1/],
   ['{"log":{"_lightcone":{},"entries":[null]}}', /has no method or URL in entry 1/],

@@ -88,7 +88,8 @@ function readEntry(value: unknown): Entry | null {
 export function readHar(path: string): Recording {
   // The parser's own message would quote the file, and so perhaps a secret.
   const har = parseJson(readInputFile(path, MOST_BYTES, SHORTER));
-  if (har === undefined) throw fileError(path, 'is not JSON, or is cut off: export or record it again');
+  if (har === undefined)
+    throw fileError(path, 'is not JSON, or is cut off: export it again, or replace it with `lightcone record --fresh`');
   const { entries: given, _lightcone: own } = asObject(asObject(har).log);
   if (!Array.isArray(given)) throw fileError(path, 'is no HAR file: it has no `log.entries`');
   if (given.length > MOST_ENTRIES) throw fileError(path, `has ${given.length} requests, and the limit is ${MOST_ENTRIES}: ${SHORTER}`);
