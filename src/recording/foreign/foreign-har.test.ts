@@ -112,7 +112,9 @@ describe('the requests of a foreign HAR', () => {
     });
     fc.assert(property, { seed: 1, numRuns: 150 });
     writeFileSync(path, '{"password": hunter2');
-    expect(() => readForeignHar(path)).toThrow(/^\S+a\.har is not JSON, or is cut off: [a-z ]+$/);
+    expect(() => readForeignHar(path)).toThrow(
+      /^\S+a\.har is not JSON, or is cut off: export it again, or replace it with `lightcone record --fresh`$/,
+    );
   });
 });
 
