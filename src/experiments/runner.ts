@@ -79,6 +79,12 @@ export interface Runner {
   run(work: Work<void>, goesOn: () => boolean): Promise<void>;
 }
 
+/** Has its own processes and databases, so that it can carry out an experiment while other workers carry out theirs. */
+export interface ExperimentWorker {
+  /** Is not called again before it has settled. */
+  carryOut(request: ExperimentRequest): Promise<ExperimentReply>;
+}
+
 /** Null if every runner can carry the experiment out. */
 export function abilityNeededBy({ schedule, calls }: Experiment): Exclude<Ability, 'skip-time'> | null {
   if (schedule.kind === 'overlap') return schedule.leadMs > 0 && calls.length > 1 ? 'stall' : null;
