@@ -143,6 +143,15 @@ export class Comparison {
     };
   }
 
+  /** The estimated part of the work that is done, from 0 to 1. */
+  get share(): number {
+    const { operations, pairs, triples, retries, redeliveries = { done: 0, total: 0 } } = this.coverage;
+    const sum = (count: 'done' | 'total'): number => pairs[count] + triples[count] + retries[count] + redeliveries[count];
+    // Until the units are listed, each operation is expected to have two.
+    const units = this.#units === null ? Math.max(sum('total'), 2 * operations.total) : sum('total');
+    return Math.min(1, (operations.done + sum('done')) / Math.max(1, operations.total + units));
+  }
+
   get result(): ComparisonResult {
     const { coverage } = this;
     const { failures, profiles } = this.#survey;
