@@ -64,7 +64,7 @@ export async function compare(
     onFinding: (finding) => options.onFinding?.(withRun(finding), resultNow()),
   });
   try {
-    await runner.run(comparison.run(), () => options.onProgress?.(comparison.coverage) !== false);
+    await runner.run(comparison.run(), () => options.onProgress?.(comparison.coverage, comparison.share) !== false);
     await runner.linger();
   } catch (error) {
     if (options.signal?.aborted !== true) throw error;

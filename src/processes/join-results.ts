@@ -10,8 +10,10 @@ const add = (a = NONE, b = NONE): Progress => ({ done: a.done + b.done, total: a
 export function joinResults(first: RealResult, second: RealResult): RealResult {
   const [a, b] = [first.coverage, second.coverage];
   const union = (field: 'left' | 'gaps' | 'notTested' | 'notes'): readonly string[] => [...new Set([...first[field], ...second[field]])];
+  // Each search numbers its causes from 0.
+  const later = second.findings.map((each) => (each.causeId === undefined ? each : { ...each, causeId: `second ${each.causeId}` }));
   return {
-    findings: [...first.findings, ...second.findings],
+    findings: [...first.findings, ...later],
     review: [...(first.review ?? []), ...(second.review ?? [])],
     coverage: {
       operations: add(a.operations, b.operations),

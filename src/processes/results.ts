@@ -39,8 +39,8 @@ export interface RealResult extends ComparisonResult<RealFinding> {
 }
 
 export interface SearchOptions extends RunOptions, Omit<ComparisonOptions, 'onFinding'> {
-  /** Called after each experiment. False ends the search. */
-  onProgress?(coverage: ComparisonCoverage): boolean;
+  /** Called after each experiment, with the estimated share of the work that is done. False ends the search. */
+  onProgress?(coverage: ComparisonCoverage, share: number): boolean;
   /** Called when a finding, also an accepted one, is confirmed or renamed. `sofar` is the result if the search ended now. */
   onFinding?(finding: RealFinding, sofar: RealResult): void;
 }

@@ -73,7 +73,7 @@ it('the recipe of the guide fails a pull request that renames a column, and pass
     return [status, /^(FINDING.*|PASS)/m.exec(stdout)?.[0] ?? stderr];
   });
   expect(results).toEqual([
-    [1, 'FINDING 1 of 1  upgrade:users:42703'],
+    [1, 'FINDING 1  upgrade:users:42703'],
     [0, 'PASS'],
   ]);
 });

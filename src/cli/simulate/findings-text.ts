@@ -5,6 +5,7 @@ import { explanationLines } from '../../report/index.ts';
 import type { Subject } from '../../simulation/index.ts';
 import { counted, wrapped } from '../shell/report.ts';
 import type { Io } from '../shell/verb.ts';
+import type { PrintedFindings } from './printed-findings.ts';
 import { showEngines, showNotTested, showReview, shrunkInWords, tellSmall } from './simulate-report.ts';
 
 const INDENT = '  ';
@@ -16,7 +17,7 @@ export const showNotice = (io: Io, finding: Finding): void => io.out(`found ${fi
 
 export const showAcceptLine = (io: Io, { name }: DescribedFinding): void => io.out(`If this is intended: ${acceptLine(name)}`);
 
-/** The name, the summary and the details. `position` is for example `1 of 3`. */
+/** The name, the summary and the details. `position` is for example `1`, or in a file `1 of 3`. */
 export function showHeading(io: Io, finding: DescribedFinding, position: string): void {
   io.out(`FINDING ${position}  ${finding.name}`);
   io.out(wrapped(finding.summary, INDENT, io.width));
@@ -41,22 +42,29 @@ export function showOutcome(io: Io, outcome: SearchOutcome<unknown>, indent: str
   for (const line of outcomeLines(outcome)) io.out(wrapped(line, indent, io.width));
 }
 
-export interface Summary {
-  readonly outcome: SearchOutcome<DescribedFinding>;
+export interface Summary<Found> {
+  readonly outcome: SearchOutcome<Found>;
+  readonly printed: PrintedFindings;
+  rerunOf(finding: Found): string;
   /** What was searched, such as `50 seeds`. */
   readonly searched: string;
   readonly notTested: readonly string[];
   readonly engines: Subject['engines'];
 }
 
-/** The short list that ends the output. */
-export function showSummary(io: Io, { outcome, searched, notTested, engines }: Summary): void {
+/** The short list that ends the output, with what has changed since each finding was printed. */
+export function showSummary<Found extends DescribedFinding>(io: Io, summary: Summary<Found>): void {
+  const { outcome, printed, rerunOf, searched, notTested, engines } = summary;
+  const numberOf = (finding: Found): number => printed.numberOf(finding, outcome.findings);
   io.out(`VIOLATION  ${counted(outcome.findings.length, 'finding')} in ${searched}${reviewCount(outcome.review)}`);
-  for (const [index, { name, summary }] of outcome.findings.entries()) {
-    const number = `${index + 1}. `;
-    io.out(`${INDENT}${number}${name}`);
-    io.out(wrapped(summary, INDENT + ' '.repeat(number.length), io.width));
+  for (const finding of outcome.findings.toSorted((a, b) => numberOf(a) - numberOf(b))) {
+    const number = `${INDENT}${numberOf(finding)}. `;
+    const indent = ' '.repeat(number.length);
+    io.out(number + finding.name);
+    io.out(wrapped(finding.summary, indent, io.width));
+    for (const line of printed.changesOf(finding, rerunOf(finding))) io.out(indent + line);
   }
+  for (const line of printed.withdrawnFrom(outcome)) io.out(wrapped(line, INDENT, io.width));
   showOutcome(io, outcome, INDENT);
   showEngines(io, engines, INDENT);
   showNotTested(io, notTested, INDENT);

@@ -3,14 +3,16 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { gunzipSync } from 'node:zlib';
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
-import { commandIn, type Started } from '../testing.ts';
+import { run } from '../shell/main.ts';
+import { commandIn, recordingIo, type Started } from '../testing.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-handover-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
 
-const NAME = 'race:add+add';
+const NAME = 'race:add+add:total';
 const SUMMARY = 'one after the other: a later total gets 2; overlapping: 1';
 const LOOP = 'for (;;);';
 
@@ -50,7 +52,7 @@ it.each([
 ] as const)('%s in a run that loops gives the report, and exit code 1', async (_, signals) => {
   const command = start('signal', `printAtOnce('looping'); ${LOOP}`, '');
   await new Promise((resolve) => command.child.stderr?.on('data', (text) => String(text).includes('looping') && resolve(null)));
-  await vi.waitUntil(() => command.out().includes(`found ${NAME}`), { timeout: 100_000 });
+  await vi.waitUntil(() => command.out().includes(`--only ${NAME}`), { timeout: 100_000 });
   for (const [index, signal] of signals.entries()) {
     if (index > 0) await sleep(1500);
     command.child.kill(signal);
@@ -58,6 +60,7 @@ it.each([
   const { code, out, err } = await command.ended;
   expect([code, out.match(/^FINDING/gm)?.length, err]).toEqual([1, 1, expect.not.stringContaining('LC_STUCK')]);
   expect(out).toContain(SUMMARY);
+  expect(out).toContain('The requests, in the order in which they ran.');
   expect(out).toContain(`Again: npx lightcone simulate ./signal.mjs --only ${NAME}`);
 });
 
@@ -67,9 +70,35 @@ it('a run that is stuck leaves the finding in JSON and in each file, and the sav
   expect([code, err]).toEqual([1, expect.stringContaining('LC_STUCK: seed 1 made no progress')]);
   expect(JSON.parse(out)).toMatchObject({ verdict: 'violation', findings: [{ summary: SUMMARY }], left: [expect.any(String)] });
   expect(read('a.xml')).toContain('failures="1" errors="1"');
-  expect(read('a.html')).toContain(SUMMARY);
+  const [, pageData = ''] = /id="report-data">([^<]*)/.exec(read('a.html')) ?? [];
+  expect(gunzipSync(Buffer.from(pageData, 'base64')).toString()).toContain(SUMMARY);
   const repeated = await commandIn(folder).lightcone('simulate ./stuck.mjs --scenario a.json');
   expect([repeated.code, repeated.out]).toEqual([1, expect.stringContaining(SUMMARY)]);
+});
+
+it('findings of the comparison and of a seed are explained once, while their part of the search goes on', async () => {
+  writeFileSync(
+    join(folder, 'early.mjs'),
+    `export default { entry: './service.mjs', nodes: 1, faults: [], compare: true, hosts: { 'https://rates.example': () => new Response() },
+      operations: { add: ({ url }) => fetch(url, { method: 'POST' }), total: ({ url }) => fetch(url) },
+      check() { throw new Error('always wrong'); } };`,
+  );
+  const io = recordingIo();
+  const code = await run(['simulate', join(folder, 'early.mjs'), '--keep-going', '--seeds', '1'], { ...io, progress: io.out });
+  const events = io.outText().match(/^(FINDING.*|Again|Seed 1; again|comparing|1 seed|VIOLATION| {2}\d\. \S+$)/gm) ?? [];
+  expect([code, ...events.filter((event, i) => event !== events[i - 1])]).toEqual([
+    1,
+    'FINDING 1  check:always-wrong',
+    'Seed 1; again',
+    'comparing',
+    `FINDING 2  ${NAME}`,
+    'Again',
+    'comparing',
+    '1 seed',
+    'VIOLATION',
+    '  1. check:always-wrong',
+    `  2. ${NAME}`,
+  ]);
 });
 
 it('memory that runs out loses no finding', async () => {

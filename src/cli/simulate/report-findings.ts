@@ -1,11 +1,12 @@
 /**
- * Reports the findings of a program. A whole report is handed over from the first finding on, and again after each finding is
- * shrunk and explained, so the user gets the latest one however the command ends.
+ * Reports the findings of a program. Each is explained and printed once, as soon as it is confirmed. The rest of the report is
+ * handed over from the first finding on, and again after each change, so the user gets the latest one however the command ends.
  */
 import { exitCodes } from '../../core/index.ts';
 import {
+  causeKeyOf,
   type ExplainedFinding,
-  explainFindings,
+  explainFinding,
   type Finding,
   type JudgedProgram,
   ownOperationsOf,
@@ -21,6 +22,7 @@ import type { Io, PendingReport } from '../shell/verb.ts';
 import { findingPage, findingsHtml, findingsJunit } from './findings-files.ts';
 import { findingJson, outcomeJson, type ReportedFinding, setupJson } from './findings-json.ts';
 import { showAcceptLine, showHeading, showOutcome, showRerun, showRun, showSummary } from './findings-text.ts';
+import { PrintedFindings } from './printed-findings.ts';
 import { failureJson, howToStepThrough, savedRunText, showReview, showViolation } from './simulate-report.ts';
 import { releaseJson } from './upgrade-from.ts';
 
@@ -42,29 +44,22 @@ export const textIo = (io: Io, args: Arguments): Io => (args.has('json') ? { ...
 const isSingle = ({ keepGoing, searched: { findings } }: FinishedSearch): boolean =>
   !keepGoing && findings.length === 1 && findings[0]?.origin === 'seed';
 
-function describe(search: FinishedSearch, explained: ExplainedFinding): ReportedFinding {
-  const { simulated, searched, args, io } = search;
+function textOf(search: FinishedSearch, explained: ExplainedFinding, position: string): string {
+  const { simulated, io } = search;
   const { finding } = explained;
-  const rerun = search.rerunOf(finding);
   const output = recordOutput(io, (text) => {
-    if (!isSingle(search)) showHeading(text, finding, `${searched.findings.indexOf(finding) + 1} of ${searched.findings.length}`);
+    if (!isSingle(search)) showHeading(text, finding, position);
     showRun(text, simulated.subject, explained);
     if (ownOperationsOf(simulated) !== null) showAcceptLine(text, finding);
-    showRerun(text, finding, rerun);
+    showRerun(text, finding, search.rerunOf(finding));
   });
-  const described = { ...explained, rerun, text: output.map(({ text }) => text).join('\n') };
-  const isNamed = searched.findings.length > 1;
-  return {
-    ...described,
-    page: args.has('html') ? findingPage(simulated.subject, described, isNamed, redactorOf(simulated.program)) : null,
-  };
+  return output.map(({ text }) => text).join('\n');
 }
 
-const describeUnexplained = (search: FinishedSearch): ReportedFinding[] =>
-  search.searched.findings.map((finding) => describe(search, unexplainedFinding(search.simulated, finding)));
-
-function showFinding(search: FinishedSearch, io: Io, { text }: ReportedFinding): void {
-  if (!search.args.has('json')) io.out(isSingle(search) ? text : `\n${text}`);
+function showFinding(search: FinishedSearch, io: Io, explained: ExplainedFinding, printed: PrintedFindings): void {
+  if (search.args.has('json')) return;
+  const text = textOf(search, explained, String(printed.numberOf(explained.finding, search.searched.findings)));
+  io.out(isSingle(search) ? text : `\n${text}`);
 }
 
 /** A job may be stopped while it shrinks, so the verdict comes first. */
@@ -103,14 +98,21 @@ function describeSearch({ searched: { comparison, result }, seconds }: FinishedS
   return `${parts.join(' and ') || 'the first runs'}, in ${seconds.toFixed(1)} s`;
 }
 
-function showEnd(search: FinishedSearch, io: Io, reported: readonly ReportedFinding[]): void {
-  const { file, simulated, searched, args } = search;
+function showEnd(search: FinishedSearch, io: Io, reported: readonly ReportedFinding[], printed: PrintedFindings): void {
+  const { file, simulated, searched, args, rerunOf } = search;
   if (args.has('json')) io.out(JSON.stringify(violationJson(search, reported[0] as ReportedFinding, reported), null, 2));
   else if (isSingle(search)) showReview(io, searched.review);
   else {
     io.out('');
     const { notTested } = searched.result;
-    showSummary(io, { outcome: searched, searched: describeSearch(search), notTested, engines: simulated.subject.engines });
+    showSummary(io, {
+      outcome: searched,
+      printed,
+      rerunOf,
+      searched: describeSearch(search),
+      notTested,
+      engines: simulated.subject.engines,
+    });
   }
   const saved = args.text('save');
   if (saved !== undefined) textIo(io, args).out(howToStepThrough(saved, file));
@@ -133,43 +135,75 @@ function filesOf(
   });
 }
 
-/** All that follows the announcement and the first `shown` findings. */
-function restOfReport(search: FinishedSearch, reported: readonly ReportedFinding[], shown: number): PendingReport {
-  const output = recordOutput(search.io, (io) => {
-    for (const finding of reported.slice(shown)) showFinding(search, io, finding);
-    showEnd(search, io, reported);
-  });
-  return { output, files: filesOf(search, reported), exit: exitCodes.violation };
-}
+export class FindingsReport {
+  readonly printed = new PrintedFindings();
+  readonly #explainedByCause = new Map<string, ExplainedFinding>();
+  /** A page is costly, and most hand-overs change only one finding. */
+  readonly #pages = new WeakMap<Finding, { readonly isNamed: boolean; readonly page: string }>();
+  #shrinkMsLeft = shrinkLimitMs();
+  #isAnnounced = false;
 
-/** Hands over the report of a search as it is now, without any further run. Withdraws the report if no finding is left. */
-export function handOverFindings(search: FinishedSearch): void {
-  const { searched, io } = search;
-  if (io.handOver === undefined) return;
-  if (searched.findings.length === 0) return io.handOver(null);
-  const rest = restOfReport(search, describeUnexplained(search), 0);
-  io.handOver({ ...rest, output: [...recordOutput(io, (early) => announce(search, early)), ...rest.output] });
-}
-
-/** Shrinks and explains the findings, and prints each as soon as it is done. Returns the exit code. */
-export async function reportFindings(search: FinishedSearch): Promise<number> {
-  const { simulated, searched, io } = search;
-  const reported = describeUnexplained(search);
-  let report = restOfReport(search, reported, 0);
-  announce(search, io);
-  io.handOver?.(report);
-  const onProgress = (step: string, { name, failure }: Finding): void => {
-    const what = isSingle(search) ? `the failure of seed ${failure.seed}` : name;
-    io.progress(`${step} ${what}${step === 'shrinking' ? '; Ctrl-C shows it as it is' : ''}`);
-  };
-  const limits = { limitMs: shrinkLimitMs(), nowMs: () => io.nowMs(), signal: io.signal, onProgress };
-  let shown = 0;
-  for await (const explained of explainFindings(simulated, searched.findings, limits)) {
-    const finding = describe(search, explained);
-    reported[shown++] = finding;
-    report = restOfReport(search, reported, shown);
-    showFinding(search, io, finding);
-    io.handOver?.(report);
+  /** Hands over the report of the search as it is now, without any further run. Withdraws the report if no finding is left. */
+  handOver(search: FinishedSearch): void {
+    search.io.handOver?.(search.searched.findings.length === 0 ? null : this.#rest(search));
   }
-  return io.handOver === undefined ? deliverReport(report, io) : report.exit;
+
+  /** Shrinks, explains and prints the finding. `sharers` findings share the time for shrinking: by default, half is kept for later ones. */
+  async print(search: FinishedSearch, finding: Finding, sharers = 2): Promise<void> {
+    const { simulated, io } = search;
+    const what = isSingle(search) ? `the failure of seed ${finding.failure.seed}` : finding.name;
+    const explained = await explainFinding(simulated, finding, {
+      limitMs: shrinkLimitMs(),
+      shareMs: this.#shrinkMsLeft / sharers,
+      nowMs: () => io.nowMs(),
+      signal: io.signal,
+      onProgress: (step) => io.progress(`${step} ${what}${step === 'shrinking' ? '; Ctrl-C shows it as it is' : ''}`),
+    });
+    this.#shrinkMsLeft -= explained.seconds * 1000;
+    this.#explainedByCause.set(causeKeyOf(finding), explained);
+    this.printed.add(finding);
+    // Nothing slow may come between printing and handing over, or an interruption would print the finding again.
+    const rest = this.#rest(search);
+    showFinding(search, io, explained, this.printed);
+    io.handOver?.(rest);
+  }
+
+  /** Prints the remaining findings and the summary. Returns the exit code. */
+  async finish(search: FinishedSearch): Promise<number> {
+    const { searched, io } = search;
+    this.#isAnnounced = true;
+    const rest = this.#rest(search);
+    announce(search, io);
+    io.handOver?.(rest);
+    const remaining = searched.findings.filter((finding) => !this.printed.has(finding));
+    for (const [index, finding] of remaining.entries())
+      await this.print(search, finding, Math.max(1, remaining.slice(index).filter(({ origin }) => origin === 'seed').length));
+    return io.handOver === undefined ? deliverReport(this.#rest(search), io) : rest.exit;
+  }
+
+  /** All that has not been printed, and the files. */
+  #rest(search: FinishedSearch): PendingReport {
+    const reported = search.searched.findings.map((finding) => this.#describe(search, finding));
+    const output = recordOutput(search.io, (io) => {
+      if (!this.#isAnnounced) announce(search, io);
+      for (const each of reported) if (!this.printed.has(each.finding)) showFinding(search, io, each, this.printed);
+      showEnd(search, io, reported, this.printed);
+    });
+    return { output, files: filesOf(search, reported), exit: exitCodes.violation };
+  }
+
+  /** The finding with its latest name and details, for JSON and the files. */
+  #describe(search: FinishedSearch, finding: Finding): ReportedFinding {
+    const { simulated, searched, args } = search;
+    const explained = { ...(this.#explainedByCause.get(causeKeyOf(finding)) ?? unexplainedFinding(simulated, finding)), finding };
+    const text = textOf(search, explained, `${searched.findings.indexOf(finding) + 1} of ${searched.findings.length}`);
+    const described = { ...explained, rerun: search.rerunOf(finding), text };
+    if (!args.has('html')) return { ...described, page: null };
+    const isNamed = searched.findings.length > 1;
+    const known = this.#pages.get(finding);
+    const page =
+      known?.isNamed === isNamed ? known.page : findingPage(simulated.subject, described, isNamed, redactorOf(simulated.program));
+    if (page !== null) this.#pages.set(finding, { isNamed, page });
+    return { ...described, page };
+  }
 }

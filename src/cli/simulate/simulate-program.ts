@@ -18,7 +18,7 @@ import {
   redactorOf,
   type SearchedProgram,
   searchedProgram,
-  searchProgram,
+  searchWith,
   setupLinesOf,
   shrinkLimitMs,
 } from '../../programs/index.ts';
@@ -34,9 +34,10 @@ import { type SearchAsked, searchAsked } from './program-options.ts';
 import { refuseRollouts, searchAtQueue } from './program-queue.ts';
 import { seedsInThreads } from './program-threads.ts';
 import { redactedIo } from './redacted-io.ts';
-import { type FinishedSearch, handOverFindings, reportFindings, textIo } from './report-findings.ts';
+import { FindingsReport, type FinishedSearch, textIo } from './report-findings.ts';
 import type { SeedsAsked } from './seeds-asked.ts';
 import { announceSearch, reportSearched } from './simulate-report.ts';
+import { TimeEstimate } from './time-estimate.ts';
 import { releaseAsked, releaseForThreads, releaseJson, releaseToRepeat, showRelease } from './upgrade-from.ts';
 
 export interface ProgramSeeds extends SeedsAsked {
@@ -103,7 +104,7 @@ async function search(file: string, simulated: SearchedProgram, given: ProgramSe
   // A database takes seconds to start, which are not taken from the search.
   await inTurn(() => undefined);
   if (!args.has('json')) for (const line of setupLinesOf(simulated.program)) io.out(wrapped(`setup: ${line}`, '  ', io.width));
-  const startMs = io.nowMs();
+  let startMs = io.nowMs();
   const nodes = args.integer('nodes');
   const faults = args.text('faults') === 'all' ? applicableFaults(simulated, nodes) : given.faults;
   const options = { faults, nodes, jitter: args.has('jitter'), keepGoing, strict: args.has('strict') };
@@ -113,18 +114,26 @@ async function search(file: string, simulated: SearchedProgram, given: ProgramSe
     const seconds = (io.nowMs() - startMs) / 1000;
     return { file, simulated, searched, keepGoing, seconds, args, io, rerunOf };
   };
-  const request: Parameters<typeof searchProgram>[1] = {
+  const report = new FindingsReport();
+  const estimate = new TimeEstimate(asked.limitMs);
+  const request: Parameters<typeof searchWith>[1] = {
     ...options,
     firstSeed,
     seeds,
     skipComparison,
     only,
     untilCovered,
-    onProgress(progress) {
-      io.progress(progress);
+    onProgress(progress, share) {
+      io.progress(estimate.addTo(progress, share, io.nowMs() - startMs));
       return !io.signal.aborted && io.nowMs() - startMs < asked.limitMs;
     },
-    onPartialResult: (sofar) => handOverFindings(finishedWith(sofar)),
+    onPartialResult: (sofar) => report.handOver(finishedWith(sofar)),
+    async onConfirmed(finding, sofar) {
+      const pausedMs = io.nowMs();
+      await report.print(finishedWith(sofar), finding);
+      // Shrinking and explaining are not taken from the time of the search.
+      startMs += io.nowMs() - pausedMs;
+    },
     onFinding(finding) {
       if (keepGoing) showNotice(textIo(io, args), finding);
     },
@@ -132,14 +141,18 @@ async function search(file: string, simulated: SearchedProgram, given: ProgramSe
   const inThreads = () => seedsInThreads(file, simulated, options, asked.threads, releaseForThreads(simulated, args));
   const searched = await (args.has('queue')
     ? searchAtQueue(file, simulated, request, args, io)
-    : searchProgram(simulated, { ...request, runSeeds: inThreads() }));
-  if (searched.verdict === 'violation') return reportFindings(finishedWith(searched));
+    : searchWith(simulated, { ...request, runSeeds: inThreads() }));
+  if (searched.verdict === 'violation') return report.finish(finishedWith(searched));
   // A finding that was handed over may not have been confirmed.
   io.handOver?.(null);
-  return reportNoFinding(finishedWith(searched), asked);
+  return reportNoFinding(finishedWith(searched), asked, report.printed.withdrawnFrom(searched));
 }
 
-function reportNoFinding({ file, simulated, searched, seconds, args, io }: FinishedSearch, asked: SearchAsked): number {
+function reportNoFinding(
+  { file, simulated, searched, seconds, args, io }: FinishedSearch,
+  asked: SearchAsked,
+  withdrawn: readonly string[],
+): number {
   const { result, left, unconfirmed, review = [] } = searched;
   const { firstSeed, only, skipComparison, untilCovered } = asked;
   const hasOperations = ownOperationsOf(simulated) !== null;
@@ -153,7 +166,7 @@ function reportNoFinding({ file, simulated, searched, seconds, args, io }: Finis
     engines: simulated.subject.engines,
     faults: searched.faultCoverage,
     program: {
-      lines: outcomeLines(searched),
+      lines: [...withdrawn, ...outcomeLines(searched)],
       review,
       fields: {
         ...setupJson(simulated),

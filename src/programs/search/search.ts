@@ -12,11 +12,12 @@ import { compareWithSerialRuns, type SimulatedComparisonResult } from './compari
 import { runPlan } from './controls/control-runs.ts';
 import { endingsOf } from './endings.ts';
 import type { Finding } from './finding.ts';
-import { FindingList } from './findings/finding-list.ts';
+import { Confirmations, type FirstRun } from './findings/confirmations.ts';
+import { causeKeyOf, FindingList } from './findings/finding-list.ts';
 import type { JudgedProgram } from './findings/outcome.ts';
 import { describeComparison } from './findings/outcome-lines.ts';
 import { findingOfSeed } from './findings/seed-findings.ts';
-import { type FirstRun, judgeSearch, verdictOf } from './findings/verdict.ts';
+import { judgeSearch, verdictOf } from './findings/verdict.ts';
 import { whyNothing } from './nothing-acknowledged.ts';
 import { compareReleases } from './rollouts/mixed-comparison.ts';
 import { type RolloutCoverage, rolloutCoverageOf } from './rollouts/rollout-coverage.ts';
@@ -50,12 +51,20 @@ export interface ProgramSearch extends Omit<SeedRange, 'isCovered' | 'reportedDe
   readonly only?: string | undefined;
   /** The seeds of a program with `operations` end when they have covered each request and family of faults. Less is no pass. */
   readonly untilCovered?: boolean;
-  /** Called after each experiment and each seed, with a line that shows the progress. False stops the search. */
-  readonly onProgress?: (progress: string) => boolean;
+  /**
+   * Called after each experiment and each seed, with a line that shows the progress. False stops the search.
+   * `share` estimates how much of the comparison, or of the seeds, is done: from 0 to 1.
+   */
+  readonly onProgress?: (progress: string, share?: number) => boolean;
   /** Called for each finding that is not accepted, as soon as it is seen. */
   readonly onFinding?: (finding: Finding) => void;
   /** Called with the result so far whenever its findings change, and before `onFinding`. Those of seeds have not been repeated yet. */
   readonly onPartialResult?: (sofar: JudgedProgram) => void;
+}
+
+export interface PausingSearch extends ProgramSearch {
+  /** Called once for each finding that is confirmed while the search goes on. The search waits for it, so it may run the program. */
+  readonly onConfirmed?: (finding: Finding, sofar: JudgedProgram) => Promise<void>;
 }
 
 const SEARCH_FIELDS: OptionFields<ProgramSearch> = {
@@ -83,7 +92,11 @@ export interface Elsewhere {
 
 class Search {
   readonly #simulated: SearchedProgram;
-  readonly #asked: ProgramSearch;
+  readonly #asked: PausingSearch;
+  readonly #first: FirstRun;
+  readonly #confirmations: Confirmations;
+  /** The causes that are new since the last pause. */
+  readonly #newCauses = new Set<string>();
   readonly #elsewhere: Elsewhere | undefined;
   readonly #keepGoing: boolean;
   readonly #findings: FindingList;
@@ -95,7 +108,9 @@ class Search {
   /** What the latest partial result had, as JSON. Empty until there is a finding. */
   #published = '';
 
-  constructor(simulated: SearchedProgram, asked: ProgramSearch, elsewhere?: Elsewhere) {
+  constructor(simulated: SearchedProgram, asked: PausingSearch, first: FirstRun, elsewhere?: Elsewhere) {
+    this.#first = first;
+    this.#confirmations = new Confirmations(simulated.subject, first);
     this.#simulated = simulated;
     this.#elsewhere = elsewhere;
     this.#asked = asked;
@@ -103,13 +118,15 @@ class Search {
     this.#findings = new FindingList(simulated, (finding) => {
       this.#publish();
       asked.onFinding?.(finding);
+      this.#newCauses.add(causeKeyOf(finding));
     });
     this.#goal = ownOperationsOf(simulated) === null ? null : new CoverageGoal(simulated, asked);
     this.#seeds = noResults(simulated.subject);
   }
 
   /** `early` are the findings of the first run. */
-  async run(first: FirstRun, early: readonly Finding[]): Promise<JudgedProgram> {
+  async run(early: readonly Finding[]): Promise<JudgedProgram> {
+    const first = this.#first;
     const findings = this.#findings;
     const needsSeeds = this.#asked.only === undefined;
     let error: string | undefined;
@@ -117,6 +134,7 @@ class Search {
     // A deadlock waits for the comparison, which may report the same cause.
     if (this.#keepGoing && needsSeeds) for (const finding of early) if (finding.deadlockTables === undefined) findings.add(finding);
     try {
+      await this.#passOnConfirmed();
       const compares = hasComparison(ownOperationsOf(this.#simulated)) && this.#asked.skipComparison !== true;
       const isRollout = this.#simulated.rollouts !== undefined;
       if (compares && !isRollout) await this.#compare();
@@ -136,6 +154,7 @@ class Search {
     return judgeSearch(this.#simulated, {
       options: this.#asked,
       first,
+      confirmations: this.#confirmations,
       seeds: this.#seeds,
       needsSeeds,
       gapsElsewhere: this.#elsewhere?.gaps ?? [],
@@ -174,21 +193,36 @@ class Search {
 
   /** Passes on the result so far if it has changed. The comparison may add to a finding after it has confirmed it. */
   #publish(): void {
-    const { onPartialResult, firstSeed: seed } = this.#asked;
+    const { onPartialResult } = this.#asked;
     if (onPartialResult === undefined || (this.#findings.isEmpty && this.#published === '')) return;
     const { sorted: findings, review, accepted } = this.#findings;
     const state = JSON.stringify([findings.map(({ failure: _, ...described }) => described), review, accepted, this.#comparison?.coverage]);
     if (state === this.#published) return;
     this.#published = state;
-    const left = ['the rest of the search, which was cut off'];
-    const outcome = { findings, review, accepted, left, comparison: this.#comparison, unconfirmed: [], acceptedNotSeen: [] };
-    onPartialResult(verdictOf(this.#seeds, outcome, { seed, gaps: left, needsFaults: false, needsSeeds: false }));
+    onPartialResult(this.#resultSoFar);
   }
 
-  #goesOn(progress: string): boolean {
+  get #resultSoFar(): JudgedProgram {
+    const { sorted: findings, review, accepted } = this.#findings;
+    const left = ['the rest of the search, which was cut off'];
+    const outcome = { findings, review, accepted, left, comparison: this.#comparison, unconfirmed: [], acceptedNotSeen: [] };
+    return verdictOf(this.#seeds, outcome, { seed: this.#asked.firstSeed, gaps: left, needsFaults: false, needsSeeds: false });
+  }
+
+  /** A search that is about to end leaves its new findings to the verdict. */
+  async #passOnConfirmed(): Promise<void> {
+    const { onConfirmed } = this.#asked;
+    const fresh = this.#findings.sorted.filter((finding) => this.#newCauses.has(causeKeyOf(finding)));
+    this.#newCauses.clear();
+    if (onConfirmed === undefined || !this.#keepGoing || this.#isStopped) return;
+    const unconfirmed = await this.#confirmations.unconfirmedAmong(fresh);
+    for (const each of fresh) if (!unconfirmed.some(({ finding }) => finding === each)) await onConfirmed(each, this.#resultSoFar);
+  }
+
+  #goesOn(progress: string, share?: number): boolean {
     this.#publish();
     const found = this.#findings.isEmpty ? '' : `; ${plural(this.#findings.sorted.length, 'finding')}`;
-    this.#isStopped ||= this.#asked.onProgress?.(progress + found) === false;
+    this.#isStopped ||= this.#asked.onProgress?.(progress + found, share) === false;
     return !this.#isStopped;
   }
 
@@ -202,17 +236,21 @@ class Search {
       keepGoing: this.#keepGoing,
       only,
       strict,
-      onProgress: (coverage) => this.#goesOn(`comparing with serial runs: ${describeComparison(coverage)}`),
+      onProgress: (coverage, share) => this.#goesOn(`comparing with serial runs: ${describeComparison(coverage)}`, share),
       onFinding: (finding) => this.#findings.add(finding),
+      // It pauses without `onConfirmed` too, so that a test and the command have the same runs.
+      pause: { isDue: () => this.#newCauses.size > 0, take: () => this.#passOnConfirmed() },
     });
     for (const finding of this.#comparison.findings) this.#findings.add(finding);
     for (const item of this.#comparison.review ?? []) this.#findings.addToReview(item);
     this.#publish();
+    await this.#passOnConfirmed();
   }
 
   async #runSeeds(): Promise<void> {
     const { firstSeed, seeds, onSeed, untilCovered = false } = this.#asked;
     const { runSeeds = seedsInThisThread(this.#simulated, pickFields(this.#asked, RUN_FIELDS)) } = this.#asked;
+    const expectedSeeds = Math.min(seeds, (untilCovered ? this.#goal?.usualSeeds : undefined) ?? seeds);
     const result = await runSeeds({
       firstSeed,
       seeds,
@@ -222,7 +260,8 @@ class Search {
         this.#noteSeeds(sofar);
         this.#goal?.update(sofar);
         const covered = this.#goal?.describeProgress() || `${plural(sofar.acknowledged, 'operation')} acknowledged`;
-        const goesOn = this.#goesOn(`${plural(sofar.runs, 'seed')}, ${covered}`);
+        const goesOn = this.#goesOn(`${plural(sofar.runs, 'seed')}, ${covered}`, Math.min(1, sofar.runs / expectedSeeds));
+        await this.#passOnConfirmed();
         return (await onSeed?.(sofar)) !== false && goesOn;
       },
     });
@@ -270,11 +309,11 @@ export async function searchProgram(simulated: SimulatedProgram | SearchedProgra
   return await searchWith(simulated, asked);
 }
 
-export async function searchWith(simulated: SearchedProgram, asked: ProgramSearch, elsewhere?: Elsewhere): Promise<JudgedProgram> {
+export async function searchWith(simulated: SearchedProgram, asked: PausingSearch, elsewhere?: Elsewhere): Promise<JudgedProgram> {
   const { plan, run, results, reason } = await runWithoutFaults(simulated, asked);
   const early = results.failures.map(findingOfSeed);
   if (reason === null || mayHaveRefusedEachOther(simulated, asked, run))
-    return new Search(simulated, asked, elsewhere).run({ plan, run }, early);
+    return new Search(simulated, asked, { plan, run }, elsewhere).run(early);
   const outcome = { findings: [], unconfirmed: early.map((finding) => ({ finding, reason })), accepted: [], acceptedNotSeen: [], left: [] };
   // The run had no faults on purpose, and its evidence lists the simulator's kinds instead of the program's.
   const calm = withoutEmptyRuns({ ...results, evidence: { ...evidenceIn(results), faults: new Map() } });

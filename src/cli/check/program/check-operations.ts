@@ -10,11 +10,12 @@ import { refuseUnwritable } from '../../shell/output-file.ts';
 import { counted, wrapped } from '../../shell/report.ts';
 import { deliverReport } from '../../shell/supervision/handover.ts';
 import type { Io, PendingReport, Verb } from '../../shell/verb.ts';
+import { PrintedFindings } from '../../simulate/printed-findings.ts';
 import { redactedIo } from '../../simulate/redacted-io.ts';
-import { textIo } from '../../simulate/report-findings.ts';
+import { TimeEstimate } from '../../simulate/time-estimate.ts';
 import { refuseOtherOptions, searchAsked } from './options.ts';
 import { judgeResult } from './outcome.ts';
-import { oneLine, renderReport } from './report.ts';
+import { type FinishedCheck, oneLine, renderReport, reportSoFar } from './report.ts';
 import { redactorFor } from './secrets.ts';
 
 /** Nothing that it prints, writes or throws holds a secret of the project's env files or of `--database`. */
@@ -78,29 +79,34 @@ async function search(file: string, program: TranslatedProgram, args: Arguments,
   };
   const judge = (result: RealResult | undefined, error?: string) =>
     judgeResult(program, result, { ...circumstances, isInterrupted: io.signal.aborted, error });
-  const reportOf = (result: RealResult | undefined, error?: string): PendingReport => {
+  const printed = new PrintedFindings();
+  const checkOf = (result: RealResult | undefined, error?: string): FinishedCheck => {
     const labels = (result?.servers ?? []).map((label, i) => [program.databases[i]?.kind, label]);
     const { name, unreplaced } = program;
     const engines = labels.length === 0 ? undefined : Object.fromEntries(labels);
     const seconds = (io.nowMs() - startMs) / 1000;
-    return renderReport(
-      { file, name, judged: judge(result, error), engines, unreplaced, isInterrupted: io.signal.aborted, seconds, args, redact },
-      io,
-    );
+    return {
+      file,
+      name,
+      judged: judge(result, error),
+      printed,
+      engines,
+      unreplaced,
+      isInterrupted: io.signal.aborted,
+      seconds,
+      args,
+      redact,
+    };
   };
+  const reportOf = (result: RealResult | undefined, error?: string): PendingReport => renderReport(checkOf(result, error), io);
 
   let sofar: RealResult | undefined;
   let listed: readonly RealFinding[] = [];
-  const announced = new Set<string>();
+  const estimate = new TimeEstimate(limitMs);
   const onFinding = (_: RealFinding, result: RealResult): void => {
     sofar = { ...result, left: ['the rest of the search, which was cut off'] };
     listed = judge(sofar).findings;
-    io.handOver?.(listed.length === 0 ? null : reportOf(sofar));
-    for (const { name, causeId = name, isInTestProcess } of listed) {
-      const where = isInTestProcess ? ", in the test's own process" : '';
-      if (keepGoing && !announced.has(causeId)) textIo(io, args).out(`found ${oneLine(name)} (serial comparison${where})`);
-      announced.add(causeId);
-    }
+    reportSoFar(checkOf(sofar), io);
   };
   const report = await searchProcesses(program, {
     isFenced,
@@ -110,9 +116,9 @@ async function search(file: string, program: TranslatedProgram, args: Arguments,
     strict: args.has('strict'),
     signal: io.interruption,
     onStep: (text) => io.progress(oneLine(text)),
-    onProgress(coverage) {
+    onProgress(coverage, share) {
       const found = listed.length === 0 ? '' : `; ${counted(listed.length, 'finding')}`;
-      io.progress(`comparing with serial runs: ${describeComparison(coverage)}${found}`);
+      io.progress(estimate.addTo(`comparing with serial runs: ${describeComparison(coverage)}${found}`, share, io.nowMs() - startMs));
       return !io.signal.aborted && io.nowMs() - startMs < limitMs;
     },
     onFinding,

@@ -1,11 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import type { RealFinding, RealResult } from '../../../processes/index.ts';
 import { parseArguments } from '../../shell/arguments.ts';
+import { PrintedFindings } from '../../simulate/printed-findings.ts';
 import { recordingIo } from '../../testing.ts';
 import { check } from '../check.ts';
 import { refuseOtherOptions, refuseProgramOptions, searchAsked } from './options.ts';
 import { judgeResult } from './outcome.ts';
-import { renderReport } from './report.ts';
+import { renderReport, reportSoFar } from './report.ts';
 
 const argumentsOf = (options: string) => parseArguments(check, `program.mjs ${options}`.trim().split(' '));
 
@@ -36,24 +37,55 @@ const COMPLETE: RealResult = {
   servers: ['PostgreSQL 15.8'],
 };
 
-function report(result: Partial<RealResult>, options = '', { accept = {}, isInterrupted = false, environment = {} } = {}) {
+/** `early` were confirmed, and printed, before the search had this result. */
+function report(
+  result: Partial<RealResult>,
+  options = '',
+  { accept = {}, isInterrupted = false, environment = {}, early = [] as RealFinding[] } = {},
+) {
   const circumstances = { keepGoing: true, notTested: ['`replicas`'], isNarrowed: false, isInterrupted };
-  const judged = judgeResult({ name: 'shop', accept }, { ...COMPLETE, ...result }, circumstances);
+  const judge = (found: Partial<RealResult>) => judgeResult({ name: 'shop', accept }, { ...COMPLETE, ...found }, circumstances);
   const redact = (text: string): string => text.replaceAll('hunter2', '[redacted]');
   const finished = { file: 'program.mjs', name: 'shop', engines: { postgres: 'PostgreSQL 15.8' }, unreplaced: [], seconds: 2 };
-  const { output, files, exit } = renderReport(
-    { ...finished, judged, isInterrupted, args: argumentsOf(options), redact },
-    recordingIo(environment),
-  );
+  const common = { ...finished, printed: new PrintedFindings(), isInterrupted, args: argumentsOf(options), redact };
+  const io = recordingIo(environment);
+  for (const finding of early) reportSoFar({ ...common, judged: judge({ findings: [finding] }) }, io);
+  const { output, files, exit } = renderReport({ ...common, judged: judge(result) }, io);
   const textOf = (wanted: string): string => output.flatMap(({ stream, text }) => (stream === wanted ? text : [])).join('\n');
-  return { out: textOf('out'), err: textOf('err'), files, exit };
+  return { out: textOf('out'), err: textOf('err'), files, exit, earlyOut: io.outText() };
 }
+
+describe('a finding that was printed when it was confirmed', () => {
+  const first = { ...RACE, causeId: 'cause 0' };
+
+  it('is whole and redacted, and the end only says what has changed', () => {
+    const renamed = { ...first, name: `${RACE.name}:status`, details: [...RACE.details, 'The same cause gives race:a+b.'] };
+    const { earlyOut, out, files } = report({ findings: [renamed] }, '--junit a.xml', { early: [first, renamed] });
+    expect(earlyOut).toMatch(/FINDING 1 {2}race:pay\+pay:orders\n.*by \[redacted\].*shop\.py:31.*Again: /s);
+    expect((earlyOut + out).match(/FINDING|paid twice/g)).toHaveLength(2);
+    expect(out).toMatch(/Shown above as race:pay\+pay:orders\.\n +The same cause gives race:a\+b\.\n.*\n +Again: .*orders:status/);
+    expect(files[0]?.content).toContain('shop.py:31');
+  });
+
+  it('is withdrawn if a later name of it is accepted', () => {
+    const { out, exit } = report({ findings: [{ ...first, aliases: ['race:a+b'] }] }, '', {
+      early: [first],
+      accept: { 'race:a+b': 'known' },
+    });
+    expect([exit, out]).toEqual([0, expect.stringContaining(`finding 1 (${RACE.name}) is accepted after all`)]);
+  });
+
+  it('leaves the standard output to --json', () => {
+    const { earlyOut, out } = report({ findings: [first] }, '--json', { early: [first] });
+    expect(JSON.parse(earlyOut + out).findings).toHaveLength(1);
+  });
+});
 
 describe('the report of a search on real processes', () => {
   it('shows a finding with its repeats, the relevant steps and those around the hit, and the command that repeats it', () => {
     const { out, exit } = report({ findings: [RACE] }, '--nodes 3 --database postgres://me:s3cret@localhost/x');
     expect(exit).toBe(1);
-    expect(out).toContain('FINDING 1 of 1  race:pay+pay:orders\n');
+    expect(out).toContain('FINDING 1  race:pay+pay:orders\n');
     expect(out).toMatch(/\n {2}> n1 {2}pay +SELECT 20 <b> {2}\(shop\.py:31\)\n {4}n2 {2}\(background\) {2}SELECT 21/);
     expect(out.match(/SELECT/g)).toHaveLength(14);
     expect(out).toMatch(/SELECT 26 <b>\n {4}\.{3}\n.*SELECT 38 <b>\n {4}\(26 more/);

@@ -9,6 +9,7 @@ import type { Io, PendingReport } from '../../shell/verb.ts';
 import { findingsHtml, findingsJunit, type JudgedSearch } from '../../simulate/findings-files.ts';
 import { describedJson, outcomeJson } from '../../simulate/findings-json.ts';
 import { showAcceptLine, showHeading, showSummary } from '../../simulate/findings-text.ts';
+import type { PrintedFindings } from '../../simulate/printed-findings.ts';
 import { showEngines, showNotTested, showReview } from '../../simulate/simulate-report.ts';
 import { commandWith } from './options.ts';
 import { timelineLines } from './timeline.ts';
@@ -17,6 +18,7 @@ export interface FinishedCheck {
   readonly file: string;
   readonly name: string;
   readonly judged: JudgedSearch<RealFinding>;
+  readonly printed: PrintedFindings;
   /** The label of each database server, by its kind. */
   readonly engines: { readonly [kind: string]: string } | undefined;
   /** The settings that may have led to a real server. */
@@ -35,9 +37,8 @@ export const oneLine = (text: string): string => text.replace(/[\p{Cc}\u2028\u20
 const rerunOf = ({ file, args }: FinishedCheck, { name }: RealFinding): string => commandWith(file, args, { only: name });
 
 /** `width` is that of the timeline. */
-function showFinding(check: FinishedCheck, io: Io, finding: RealFinding, width: number): void {
-  const { findings } = check.judged;
-  showHeading(io, finding, `${findings.indexOf(finding) + 1} of ${findings.length}`);
+function showFinding(check: FinishedCheck, io: Io, finding: RealFinding, position: string, width: number): void {
+  showHeading(io, finding, position);
   const timeline = timelineLines(finding.timeline, width);
   io.out(['', ...timeline, ...(timeline.length === 0 ? [] : [''])].join('\n'));
   io.out(`Seen in ${finding.repeats.seen} of ${counted(finding.repeats.tried, 'run')}.`);
@@ -51,20 +52,32 @@ function rerunOfSearch({ file, args, judged }: FinishedCheck): string {
 
 const describeSearch = ({ seconds }: FinishedCheck): string => `the serial comparison on real processes, in ${seconds.toFixed(1)} s`;
 
+function showUnprinted(check: FinishedCheck, io: Io): void {
+  const { judged, printed } = check;
+  for (const finding of judged.findings.filter((each) => !printed.has(each))) {
+    io.out('');
+    showFinding(check, io, finding, String(printed.numberOf(finding, judged.findings)), io.width);
+  }
+}
+
 function showText(check: FinishedCheck, io: Io): void {
-  const { judged, engines } = check;
+  const { judged, printed, engines } = check;
   const { verdict, reason = '', notTested = [] } = judged.result;
   if (verdict === 'violation') {
-    for (const finding of judged.findings) {
-      io.out('');
-      showFinding(check, io, finding, io.width);
-    }
+    showUnprinted(check, io);
     io.out('');
-    return showSummary(io, { outcome: judged, searched: describeSearch(check), notTested, engines });
+    return showSummary(io, {
+      outcome: judged,
+      printed,
+      rerunOf: (finding) => rerunOf(check, finding),
+      searched: describeSearch(check),
+      notTested,
+      engines,
+    });
   }
   const found = `no violation in ${describeSearch(check)}${reviewCount(judged.review)}`;
   io.out(verdict === 'pass' ? `PASS    ${found}` : `UNKNOWN ${wrapped(reason, INDENT, io.width).trimStart()}\n${INDENT}${found}`);
-  for (const line of outcomeLines(judged)) io.out(wrapped(line, INDENT, io.width));
+  for (const line of [...printed.withdrawnFrom(judged), ...outcomeLines(judged)]) io.out(wrapped(line, INDENT, io.width));
   showEngines(io, engines, INDENT);
   showNotTested(io, notTested, INDENT);
   showReview(io, judged.review);
@@ -97,8 +110,9 @@ function reportJson(check: FinishedCheck): object {
 
 function filesOf(check: FinishedCheck, io: Io): PendingReport['files'] {
   const { file, name, judged, seconds, args, redact } = check;
-  const written = judged.findings.map((finding) => {
-    const output = recordOutput(io, (page) => showFinding(check, page, finding, Number.POSITIVE_INFINITY));
+  const written = judged.findings.map((finding, index) => {
+    const position = `${index + 1} of ${judged.findings.length}`;
+    const output = recordOutput(io, (page) => showFinding(check, page, finding, position, Number.POSITIVE_INFINITY));
     return { finding, text: output.map(({ text }) => text).join('\n'), page: null };
   });
   const renderers = {
@@ -111,9 +125,31 @@ function filesOf(check: FinishedCheck, io: Io): PendingReport['files'] {
   });
 }
 
+/** Secrets go first, because a secret that is cut or changed may no longer be recognised. */
+const sanitize = (check: FinishedCheck): FinishedCheck => ({
+  ...check,
+  judged: redactValue(check.judged, (text) => oneLine(check.redact(text))),
+});
+
+/** Prints the findings that are new, and hands over the rest of the report. With `--json`, a finding gets one line on standard error. */
+export function reportSoFar(given: FinishedCheck, io: Io): void {
+  const check = sanitize(given);
+  const { judged, printed, args } = check;
+  const fresh = judged.findings.filter((finding) => !printed.has(finding));
+  const output = recordOutput(io, (early) => {
+    for (const { name, isInTestProcess } of fresh)
+      early.out(`found ${name} (serial comparison${isInTestProcess ? ", in the test's own process" : ''})`);
+    if (!args.has('json')) showUnprinted(check, early);
+  });
+  for (const finding of fresh) printed.add(finding);
+  const rest = judged.findings.length === 0 ? null : renderReport(given, io);
+  if (fresh.length > 0) io[args.has('json') ? 'err' : 'out'](output.map(({ text }) => text).join('\n'));
+  io.handOver?.(rest);
+}
+
+/** All that has not been printed, and the files. */
 export function renderReport(given: FinishedCheck, io: Io): PendingReport {
-  // Secrets go first, because a secret that is cut or changed may no longer be recognised.
-  const check = { ...given, judged: redactValue(given.judged, (text) => oneLine(given.redact(text))) };
+  const check = sanitize(given);
   const { file, judged, args, isInterrupted } = check;
   const output = recordOutput(io, (report) => {
     for (const { name, summary } of judged.findings) annotate(report, `lightcone check ${file}`, `${name}: ${summary}`);

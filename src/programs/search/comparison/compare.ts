@@ -9,15 +9,16 @@ import { experimentIn } from '../../run/experiments/subject.ts';
 import { inTurn } from '../../run/simulation.ts';
 import type { Finding } from '../finding.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
-import { SimulatedRunner } from './simulated-runner.ts';
+import { type Pause, SimulatedRunner } from './simulated-runner.ts';
 
 export interface ComparisonRequest extends Pick<ComparisonOptions, 'keepGoing' | 'only' | 'strict'> {
   readonly nodes: number;
   readonly faults: readonly ProgramFault[];
   /** Called after each experiment, outside the simulation but within a turn. False ends the comparison. */
-  onProgress?(coverage: ComparisonCoverage): boolean;
+  onProgress?(coverage: ComparisonCoverage, share?: number): boolean;
   /** Called for each finding, also for an accepted one, as soon as it is confirmed, and again when it gets another name. */
   onFinding?(finding: Finding): void;
+  readonly pause?: Pause;
 }
 
 export type SimulatedComparisonResult = ComparisonResult<Finding>;
@@ -34,7 +35,7 @@ export const interruptionsOf = (faults: readonly ProgramFault[]): readonly Inter
   (Object.keys(FAULTS) as Interruption[]).filter((each) => FAULTS[each].some((kind) => faults.includes(kind)));
 
 /** The number of pairs grows with the square of this. A recording has a limit of its own. */
-const MOST_OPERATIONS = 60;
+const MOST_OPERATIONS = 300;
 
 /** Throws LC_USAGE. */
 function partsOf(
@@ -94,7 +95,7 @@ export async function startComparison(simulated: SearchedProgram, request: Compa
   const { program, plan, experiments } = partsOf(simulated);
   const { nodes, faults, keepGoing, only, strict } = request;
   checkOnly(only, program);
-  const runner = new SimulatedRunner(program, nodes, base ?? (await inTurn(() => plan(1, nodes, []))), experiments);
+  const runner = new SimulatedRunner(program, nodes, base ?? (await inTurn(() => plan(1, nodes, []))), experiments, request.pause);
   const options: ComparisonOptions = {
     interruptions: interruptionsOf(faults),
     keepGoing,
@@ -117,7 +118,7 @@ export async function compareWithSerialRuns(
 ): Promise<SimulatedComparisonResult> {
   const { runner, newComparison, resultOf } = await startComparison(simulated, request, base);
   const comparison = newComparison();
-  await runner.run(comparison.run(), () => request.onProgress?.(comparison.coverage) !== false);
+  await runner.run(comparison.run(), () => request.onProgress?.(comparison.coverage, comparison.share) !== false);
   return resultOf(comparison);
 }
 

@@ -96,8 +96,8 @@ it('a comparison that is stopped says what is left', async () => {
 });
 
 it('too many operations and an unknown name are refused before any run', async () => {
-  const operations = Object.fromEntries(Array.from({ length: 61 }, (_, i) => [`buy${i}`, buy]));
-  await expect(compare('throw 1', { operations })).rejects.toThrow('has 61 `operations`, and at most 60 can be compared');
+  const operations = Object.fromEntries(Array.from({ length: 301 }, (_, i) => [`buy${i}`, buy]));
+  await expect(compare('throw 1', { operations })).rejects.toThrow('has 301 `operations`, and at most 300 can be compared');
   await expect(compare('throw 1', {}, { only: 'nonsense' })).rejects.toThrow('"nonsense" is no finding of the comparison');
 });
 

@@ -28,6 +28,14 @@ function breakdownOf({ violation }: RunResult): Breakdown | null {
   throw refusal() ?? new LightconeError('LC_BUG', `the serial comparison failed: ${violation.message}; \`compare: false\` turns it off`);
 }
 
+/** Work that needs runs of its own in the middle of a comparison, such as the replay that explains a finding. */
+export interface Pause {
+  /** Asked after each experiment. While it is true, no further experiment begins in this thread. */
+  isDue(): boolean;
+  /** Called and awaited outside any run and any turn. */
+  take(): Promise<void>;
+}
+
 export class SimulatedRunner implements Runner {
   readonly abilities: readonly Ability[];
   readonly timing = SIMULATED_TIMING;
@@ -40,9 +48,11 @@ export class SimulatedRunner implements Runner {
   readonly #base: Plan;
   readonly #hasRealPostgres: boolean;
   readonly #subjectOf: (source: ExperimentSource) => Subject;
+  readonly #pause: Pause | undefined;
 
   /** `base` is a plan of the program without faults. */
-  constructor(program: CheckedOperations, nodes: number, base: Plan, subjectOf: (source: ExperimentSource) => Subject) {
+  constructor(program: CheckedOperations, nodes: number, base: Plan, subjectOf: (source: ExperimentSource) => Subject, pause?: Pause) {
+    this.#pause = pause;
     this.#program = program;
     this.#base = base;
     this.#subjectOf = subjectOf;
@@ -76,6 +86,7 @@ export class SimulatedRunner implements Runner {
     while (request !== null) {
       const first: ExperimentRequest = request;
       if (!(await inTurn(() => this.#runOnce(first, resume)))) await inTurn(() => this.#runOnce({ ...first, processes: 'own' }, resume));
+      if (this.#pause?.isDue()) await this.#pause.take();
     }
     if (errors.length > 0) throw errors[0];
   }
@@ -92,6 +103,7 @@ export class SimulatedRunner implements Runner {
       }
       const request = resume({ outcome, isFresh: count++ === 0 });
       if (request === null || request.processes === 'fresh' || request.processes === 'own' || count >= EXPERIMENTS_PER_RUN) return null;
+      if (this.#pause?.isDue()) return null;
       return { experiment: request.experiment, needsRest: request.processes === 'rested' };
     };
     const run = simulate(

@@ -14,7 +14,7 @@ export async function compareOnWorkers(
   const comparison = newComparison();
   let [isSurveyed, isStopped] = [false, false];
   const goesOn = (): boolean => {
-    isStopped ||= request.onProgress?.(comparison.coverage) === false;
+    isStopped ||= request.onProgress?.(comparison.coverage, comparison.share) === false;
     return !isStopped;
   };
   const isNeeded = (index: number): boolean => !isSurveyed || portionOf(comparison.units, index).some((unit) => !comparison.skips(unit));

@@ -2,7 +2,7 @@
 import { pickFields } from '../../../core/index.ts';
 import { plural } from '../../../report/index.ts';
 import type { JudgedProgram } from '../findings/outcome.ts';
-import { type Elsewhere, type ProgramSearch, searchWith } from '../search.ts';
+import { type Elsewhere, type PausingSearch, searchWith } from '../search.ts';
 import type { SearchedProgram } from '../searched-program.ts';
 import { keepsGoing, RUN_FIELDS } from '../seeds/seeds.ts';
 import { compareOnWorkers } from './comparison-on-workers.ts';
@@ -23,7 +23,7 @@ export interface WorkersOfSearch {
 }
 
 /** The program must have no previous release. */
-export function searchOnWorkers(simulated: SearchedProgram, asked: ProgramSearch, setting: WorkersOfSearch): Promise<JudgedProgram> {
+export function searchOnWorkers(simulated: SearchedProgram, asked: PausingSearch, setting: WorkersOfSearch): Promise<JudgedProgram> {
   const { workers, file, onNotice } = setting;
   const outputs = setting.outputs.map((path) => labelOf(file, path));
   const { facts, key } = fingerprintOf(simulated, listProject(file, simulated.program, outputs), workers.id);
@@ -33,15 +33,18 @@ export function searchOnWorkers(simulated: SearchedProgram, asked: ProgramSearch
     onNotice(reason);
   };
   let latest = 'no seed yet';
-  const onProgress = (progress: string): boolean => {
+  let latestShare: number | undefined;
+  const onProgress = (progress: string, share?: number): boolean => {
+    latestShare = share;
     latest = progress;
     const { obstacle, joined } = workers;
-    const goesOn = asked.onProgress?.(obstacle === null ? `${progress}; ${plural(joined, 'worker')}` : `waiting: ${obstacle}`) !== false;
+    const line = obstacle === null ? `${progress}; ${plural(joined, 'worker')}` : `waiting: ${obstacle}`;
+    const goesOn = asked.onProgress?.(line, obstacle === null ? share : undefined) !== false;
     // The time has then not been used for tests.
     if (!goesOn && obstacle !== null && gaps.length === 0) gaps.push(obstacle);
     return goesOn;
   };
-  const dispatch: Dispatch = { workers, key, addGap, onNotice, goesOn: () => onProgress(latest) };
+  const dispatch: Dispatch = { workers, key, addGap, onNotice, goesOn: () => onProgress(latest, latestShare) };
   const { firstSeed, nodes, faults, jitter = false, strict, only } = asked;
   const settings = { firstSeed, nodes, faults, jitter, keepGoing: keepsGoing(simulated, asked), strict, only };
   const elsewhere: Elsewhere = {

@@ -37,7 +37,7 @@ export function unexplainedFinding(simulated: SearchedProgram, finding: Finding)
   return redacted(simulated, { ...unshrunk(finding.failure), finding, run: null, cutShort });
 }
 
-async function explainFinding(simulated: SearchedProgram, finding: Finding, limits: ExplainLimits): Promise<ExplainedFinding> {
+async function shrinkAndExplain(simulated: SearchedProgram, finding: Finding, limits: ExplainLimits): Promise<ExplainedFinding> {
   let shrunk = unshrunk(finding.failure);
   try {
     if (finding.origin === 'seed') {
@@ -60,6 +60,11 @@ async function explainFinding(simulated: SearchedProgram, finding: Finding, limi
   }
 }
 
+/** Must not be called within `inTurn`. */
+export async function explainFinding(simulated: SearchedProgram, finding: Finding, limits: ExplainLimits): Promise<ExplainedFinding> {
+  return redacted(simulated, await shrinkAndExplain(simulated, finding, limits));
+}
+
 /** Each finding of a seed gets an equal part of the time that is left. */
 export async function* explainFindings(
   simulated: SearchedProgram,
@@ -71,6 +76,6 @@ export async function* explainFindings(
     const sharers = findings.slice(index).filter(({ origin }) => origin === 'seed').length;
     const explained = await explainFinding(simulated, finding, { ...limits, shareMs: leftMs / Math.max(1, sharers) });
     leftMs -= explained.seconds * 1000;
-    yield redacted(simulated, explained);
+    yield explained;
   }
 }

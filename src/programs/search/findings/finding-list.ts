@@ -10,6 +10,9 @@ const shareTable = (some: Tables, others: Tables): boolean => some?.some((table)
 const areCovered = (some: Tables, others: Tables): boolean =>
   some !== undefined && some.length > 0 && some.every((table) => others?.includes(table));
 
+/** Stays the same when the finding gets another name. */
+export const causeKeyOf = ({ causeId, name }: DescribedFinding): string => causeId ?? name;
+
 /** A key-value program has no `accept`. */
 type Accepting = { readonly name: string; readonly accept?: { readonly [name: string]: string } };
 
@@ -35,7 +38,7 @@ export class FindingList<Listed extends DescribedFinding & Partial<Pick<Finding,
   add(finding: Listed): void {
     if (this.#repeatsDeadlock(finding)) return;
     this.#noteDeadlock(finding);
-    const key = finding.causeId ?? finding.name;
+    const key = causeKeyOf(finding);
     const isKnown = this.#findings.has(key);
     if (this.noteIfAccepted(finding.name, finding.aliases)) return void this.#findings.delete(key);
     if (!isKnown || finding.causeId !== undefined) this.#findings.set(key, finding);

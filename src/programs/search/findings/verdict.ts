@@ -1,23 +1,18 @@
 /** The verdict of a search. Nothing that happens only sometimes is one: runs are repeated at the end, and have to give the same bytes. */
-import { type CampaignResult, concludeCampaign, evidenceIn, type Plan, type RunResult } from '../../../simulation/index.ts';
+import { type CampaignResult, concludeCampaign, evidenceIn, type Plan } from '../../../simulation/index.ts';
 import { atUsualDate } from '../controls/calendar.ts';
-import type { Finding } from '../finding.ts';
 import { redeliveryGaps } from '../redelivery/redelivery-coverage.ts';
-import { whyNotRepeated, whyPassNotRepeated, whyStateLeaks, whyUnsteady } from '../repetition.ts';
+import { whyPassNotRepeated, whyUnsteady } from '../repetition.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 import { withFaultEvidence, withoutEmptyRuns, withUnreached } from '../seeds/seed-evidence.ts';
 import { drawSeedPlan, type RunOptions, type SeedsResult } from '../seeds/seeds.ts';
-import type { JudgedProgram, SearchOutcome, UnconfirmedFinding } from './outcome.ts';
-
-/** The very first run of a search, which has no faults. */
-export interface FirstRun {
-  readonly plan: Plan;
-  readonly run: RunResult;
-}
+import type { Confirmations, FirstRun } from './confirmations.ts';
+import type { JudgedProgram, SearchOutcome } from './outcome.ts';
 
 export interface EndedSearch extends Omit<SearchOutcome, 'unconfirmed'> {
   readonly options: RunOptions;
   readonly first: FirstRun;
+  readonly confirmations: Confirmations;
   readonly seeds: SeedsResult;
   /** False if only the serial comparison was asked for. */
   readonly needsSeeds: boolean;
@@ -31,29 +26,6 @@ interface Doubt {
   readonly reason: string;
   /** It explains why runs tested nothing. */
   readonly replacesEmptyRuns?: boolean;
-}
-
-const cannotRepeat = (error: Error): string => `its run could not be repeated: ${error.message}`;
-
-/** Each finding of a seed has to repeat. After them the first run has to repeat, once for all. The comparison confirms its own findings. */
-async function confirm({ subject }: SearchedProgram, { findings, first }: EndedSearch, unsteady: Doubt | null) {
-  const ofSeeds = findings.filter(({ origin }) => origin === 'seed');
-  const reasons = new Map<Finding, string>();
-  for (const finding of ofSeeds) {
-    const { seed, plan, result } = finding.failure;
-    const reason = seed === unsteady?.seed ? unsteady.reason : await whyNotRepeated(subject, seed, () => plan, result).catch(cannotRepeat);
-    if (reason !== null) reasons.set(finding, reason);
-  }
-  const repeated = ofSeeds.filter((finding) => !reasons.has(finding));
-  if (repeated.length > 0 && subject.model === null) {
-    const leak = await whyStateLeaks(subject, first.plan.seed, () => first.plan, first.run).catch(cannotRepeat);
-    if (leak !== null) for (const finding of repeated) reasons.set(finding, leak);
-  }
-  const unconfirmed = findings.flatMap((finding): UnconfirmedFinding[] => {
-    const reason = reasons.get(finding);
-    return reason === undefined ? [] : [{ finding, reason }];
-  });
-  return { unconfirmed, findings: findings.filter((finding) => !reasons.has(finding)) };
 }
 
 async function unsteadyDoubt(simulated: SearchedProgram, { seeds: { unsteady: seed }, options }: EndedSearch): Promise<Doubt | null> {
@@ -98,11 +70,13 @@ export function verdictOf(results: CampaignResult, outcome: SearchOutcome, circu
 }
 
 export async function judgeSearch(simulated: SearchedProgram, ended: EndedSearch): Promise<JudgedProgram> {
-  const { options, first, seeds, needsSeeds, gapsElsewhere, ...found } = ended;
+  const { options, first, confirmations, seeds, needsSeeds, gapsElsewhere, ...found } = ended;
   const { faultCoverage, ...counted } = withFaultEvidence(simulated, options, seeds);
   const result = withUnreached(simulated.subject, counted);
   const unsteady = await unsteadyDoubt(simulated, ended);
-  const outcome = { ...found, ...(await confirm(simulated, ended, unsteady)) };
+  const unconfirmed = await confirmations.unconfirmedAmong(found.findings, unsteady);
+  const findings = found.findings.filter((each) => !unconfirmed.some(({ finding }) => finding === each));
+  const outcome = { ...found, findings, unconfirmed };
   const [dropped] = outcome.unconfirmed.map(({ finding, reason }): Doubt => ({ seed: finding.failure.seed, reason }));
   const doubt = unsteady ?? dropped ?? (found.findings.length === 0 ? await doubtOfPass(simulated, ended) : null);
   const gaps = [

@@ -85,6 +85,11 @@ export class CoverageGoal {
     return left;
   }
 
+  /** The goal is reached after this many seeds at the earliest. */
+  get usualSeeds(): number {
+    return this.#usualSeeds;
+  }
+
   get isReached(): boolean {
     return this.#runs >= this.#usualSeeds && this.left.length === 0;
   }
