@@ -7,6 +7,7 @@
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import { current, isSimulating, type Life, outside, refuse } from '../process/life.ts';
 import { withCopyOf } from './load-addon.ts';
+import { hashKindOf, memoizeHash } from './password-hashes.ts';
 
 export interface AddonFunction {
   readonly file: string;
@@ -113,6 +114,16 @@ function runJob(job: Job): Outcome {
   return outcome.needsCopy === true ? withCopyOf(job.file, (copy) => runInHelper({ ...job, copy })) : outcome;
 }
 
+/** An error is not reused: it may come from a lack of memory, and its receiver may change it. */
+const hasSucceeded = ({ problem, thrown, settled, calls = [] }: Outcome): boolean =>
+  problem === undefined && thrown === undefined && settled?.ok !== false && calls.every(({ args: [error] }) => !error);
+
+function outcomeOf(job: Job): Outcome {
+  if (hashKindOf(job.file, job.names) === undefined) return runJob(job);
+  // Each caller gets its own copy of the buffers.
+  return withBuffers(memoizeHash(job, () => runJob(job), hasSucceeded)) as Outcome;
+}
+
 const refuseWork = (life: Life, name: string, problem: string): Error =>
   refuse(life.name, `asynchronous work of a native addon (${name})`, `${problem}; use the addon's synchronous functions`);
 
@@ -122,7 +133,7 @@ function simulateCall(life: Life, called: AddonFunction, args: readonly unknown[
   const data = args.map((arg, at) => (callbacks.includes(at) ? null : arg));
   if (called.names.includes('prototype')) throw refuseWork(life, name, 'it is a method of a native object');
   if (!isPlain(data)) throw refuseWork(life, name, 'its arguments are not plain data');
-  const { problem, returned, thrown, settled, calls = [] } = outside(() => runJob({ ...called, args: data, callbacks }));
+  const { problem, returned, thrown, settled, calls = [] } = outside(() => outcomeOf({ ...called, args: data, callbacks }));
   if (thrown !== undefined) throw thrown;
   if (problem !== undefined || (settled === undefined && calls.length === 0)) throw refuseWork(life, name, problem ?? 'it gave no result');
   const delayUs = life.random.between(FASTEST_US, SLOWEST_US);
@@ -145,6 +156,9 @@ export function addonBeganWork(life: Life, type: string): void {
 export function callAddon(called: AddonFunction, args: readonly unknown[], call: () => unknown): unknown {
   const life = current();
   if (life === null || !isSimulating()) return call();
+  const hashKind = hashKindOf(called.file, called.names);
+  if (hashKind === 'async') return simulateCall(life, called, args);
+  if (hashKind === 'sync' && isPlain(args)) return memoizeHash([called, args], call);
   // Some functions are asynchronous only if they get a callback.
   const signature = [called.file, ...called.names, ...args.map((arg) => typeof arg)].join(' ');
   if (!asynchronous.has(signature)) {

@@ -19,6 +19,7 @@ import { watchGrpcChannels } from './grpc-channels.ts';
 import { forgetRequires, reuseRequires } from './known-requires.ts';
 import { isThreadStream, THREAD_STREAM } from './log-transports.ts';
 import { forgetResolutions, separateModuleCaches } from './module-caches.ts';
+import { exposeKeyExpansion, isBcryptJs, memoizeBcryptJs } from './password-hashes.ts';
 import { compileTypeScript, forgetProjects, isProjectFile, resolveInProject } from './typescript-project.ts';
 
 interface Loaded {
@@ -79,6 +80,7 @@ function textOf(life: Life, url: string, isRequired: boolean, read: () => Loaded
     const source = String(loaded.source);
     loaded = { ...loaded, source: isProjectFile(path) ? source.replace(IMPORT_ASSERTION, '$1with  ') : source };
   }
+  if (isBcryptJs(path) && loaded.source) loaded = { ...loaded, source: memoizeBcryptJs(String(loaded.source)) };
   if (shared) texts.set(key, loaded);
   return loaded;
 }
@@ -118,6 +120,7 @@ function beforeLoad(url: string): void {
 
 export function simulateModules(): void {
   separateModuleCaches();
+  exposeKeyExpansion();
   nodeModule.registerHooks({
     resolve(specifier, context, next) {
       const found = resolveAsProject(specifier, context.parentURL, () => next(specifier, context));
