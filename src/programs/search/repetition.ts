@@ -4,7 +4,7 @@ import { inTurn } from '../run/simulation.ts';
 import { describeFirstDifference, RunLog } from './first-difference.ts';
 import { disturbed } from './seeds/disturbance.ts';
 
-const KEEP_STATE = 'if the definition keeps data in variables of its module, move it into `state`';
+export const KEEP_STATE = 'if the definition keeps data in variables of its module, move it into `state`';
 
 interface LoggedRun {
   readonly result: RunResult;

@@ -1,4 +1,7 @@
-/** The search for the bugs of a program, for the command and for tests: one run without faults, the serial comparison, then the seeds. */
+/**
+ * The search for the bugs of a program, for the command and for tests: one run without faults, the serial comparison, then the seeds.
+ * With many operations, the comparison comes before that first run.
+ */
 
 import { checkFields, LightconeError, type OptionFields, pickFields } from '../../core/index.ts';
 import { plural } from '../../report/index.ts';
@@ -14,6 +17,7 @@ import { endingsOf } from './endings.ts';
 import type { Finding } from './finding.ts';
 import { Confirmations, type FirstRun } from './findings/confirmations.ts';
 import { causeKeyOf, FindingList } from './findings/finding-list.ts';
+import { FirstCalls } from './findings/first-calls.ts';
 import type { JudgedProgram } from './findings/outcome.ts';
 import { describeComparison } from './findings/outcome-lines.ts';
 import { findingOfSeed } from './findings/seed-findings.ts';
@@ -90,10 +94,28 @@ export interface Elsewhere {
   readonly gaps: readonly string[];
 }
 
+interface JudgedFirstRun extends FirstRun {
+  readonly findings: readonly Finding[];
+  /** The verdict of the search, if no operation has succeeded. */
+  readonly nothingWorks?: JudgedProgram;
+}
+
+/** The first run has a round for each operation. With more than these, it would take longer than the likeliest experiments. */
+const FEW_OPERATIONS = 8;
+
+/** A `check` may fail in the first run, and a rollout begins with its seeds. */
+function comparesFirst(simulated: SearchedProgram, { skipComparison }: ProgramSearch): boolean {
+  const program = ownOperationsOf(simulated);
+  if (program === null || !hasComparison(program) || skipComparison === true) return false;
+  return !program.check && simulated.rollouts === undefined && Object.keys(program.operations).length > FEW_OPERATIONS;
+}
+
 class Search {
   readonly #simulated: SearchedProgram;
   readonly #asked: PausingSearch;
-  readonly #first: FirstRun;
+  #first: JudgedFirstRun | undefined;
+  /** Present if the comparison comes before the first run. */
+  readonly #firstCalls: FirstCalls | undefined;
   readonly #confirmations: Confirmations;
   /** The causes that are new since the last pause. */
   readonly #newCauses = new Set<string>();
@@ -108,9 +130,12 @@ class Search {
   /** What the latest partial result had, as JSON. Empty until there is a finding. */
   #published = '';
 
-  constructor(simulated: SearchedProgram, asked: PausingSearch, first: FirstRun, elsewhere?: Elsewhere) {
-    this.#first = first;
-    this.#confirmations = new Confirmations(simulated.subject, first);
+  constructor(simulated: SearchedProgram, asked: PausingSearch, elsewhere?: Elsewhere) {
+    const { experiments } = simulated;
+    // Other machines need the hash of the first run.
+    if (experiments !== undefined && elsewhere === undefined && comparesFirst(simulated, asked))
+      this.#firstCalls = new FirstCalls(experiments);
+    this.#confirmations = new Confirmations(simulated.subject, () => this.#runFirst(), this.#firstCalls);
     this.#simulated = simulated;
     this.#elsewhere = elsewhere;
     this.#asked = asked;
@@ -124,36 +149,53 @@ class Search {
     this.#seeds = noResults(simulated.subject);
   }
 
-  /** `early` are the findings of the first run. */
-  async run(early: readonly Finding[]): Promise<JudgedProgram> {
-    const first = this.#first;
+  /** Runs only once. */
+  async #runFirst(): Promise<JudgedFirstRun> {
+    if (this.#first !== undefined) return this.#first;
+    const first = await judgeFirstRun(this.#simulated, this.#asked);
+    this.#first = first;
+    if (this.#nothingWorks !== undefined) return first;
+    this.#elsewhere?.begin({ plan: first.plan, run: first.run });
+    // A deadlock waits for the comparison, which may report the same cause.
+    if (this.#keepGoing && this.#asked.only === undefined)
+      for (const finding of first.findings) if (finding.deadlockTables === undefined) this.#findings.add(finding);
+    return first;
+  }
+
+  get #nothingWorks(): JudgedProgram | undefined {
+    return this.#findings.isEmpty ? this.#first?.nothingWorks : undefined;
+  }
+
+  async run(): Promise<JudgedProgram> {
     const findings = this.#findings;
     const needsSeeds = this.#asked.only === undefined;
     let error: string | undefined;
-    this.#elsewhere?.begin(first);
-    // A deadlock waits for the comparison, which may report the same cause.
-    if (this.#keepGoing && needsSeeds) for (const finding of early) if (finding.deadlockTables === undefined) findings.add(finding);
+    if (this.#firstCalls === undefined) await this.#runFirst();
+    if (this.#nothingWorks !== undefined) return this.#nothingWorks;
     try {
       await this.#passOnConfirmed();
       const compares = hasComparison(ownOperationsOf(this.#simulated)) && this.#asked.skipComparison !== true;
       const isRollout = this.#simulated.rollouts !== undefined;
       if (compares && !isRollout) await this.#compare();
+      if (!this.#isStopped && (findings.isEmpty || (needsSeeds && this.#keepGoing))) await this.#runFirst();
+      if (this.#nothingWorks !== undefined) return this.#nothingWorks;
+      await this.#passOnConfirmed();
       if (needsSeeds && isRollout) this.#goesOn('running each release alone');
       if (needsSeeds && !this.#isStopped && !this.#endsAtFinding) await this.#runSeeds();
       // Releases that cannot run side by side have no serial runs to compare with.
       if (compares && isRollout && !this.#endsAtFinding && !findings.sorted.some(({ kind }) => kind === 'upgrade')) await this.#compare();
-      if (this.#keepGoing && needsSeeds) for (const finding of early) findings.add(finding);
-      if (needsSeeds && !this.#endsAtFinding)
-        await addSeedDeadlocks(this.#simulated, this.#asked, { seeds: this.#seeds, firstRun: first.run }, findings);
+      if (this.#keepGoing && needsSeeds) for (const finding of this.#first?.findings ?? []) findings.add(finding);
+      if (needsSeeds && !this.#endsAtFinding && this.#first !== undefined)
+        await addSeedDeadlocks(this.#simulated, this.#asked, { seeds: this.#seeds, firstRun: this.#first.run }, findings);
     } catch (thrown) {
       if (findings.isEmpty) throw thrown;
       error = thrown instanceof LightconeError ? `${thrown.code}: ${thrown.message}` : String((thrown as Error).stack ?? thrown);
     }
-    if (findings.isEmpty && needsSeeds) for (const finding of early) findings.add(finding);
+    if (findings.isEmpty && needsSeeds) for (const finding of this.#first?.findings ?? []) findings.add(finding);
     this.#publish();
     return judgeSearch(this.#simulated, {
       options: this.#asked,
-      first,
+      firstSeed: this.#asked.firstSeed,
       confirmations: this.#confirmations,
       seeds: this.#seeds,
       needsSeeds,
@@ -230,7 +272,8 @@ class Search {
     const { program, rollouts } = this.#simulated;
     const { nodes = program.nodes, faults = faultsOf(program), only, strict } = this.#asked;
     const compare = this.#elsewhere?.compare ?? (rollouts === undefined ? compareWithSerialRuns : compareReleases);
-    this.#comparison = await compare(this.#simulated, {
+    const experiments = this.#firstCalls?.record.bind(this.#firstCalls);
+    this.#comparison = await compare(experiments === undefined ? this.#simulated : { ...this.#simulated, experiments }, {
       nodes,
       faults,
       keepGoing: this.#keepGoing,
@@ -310,12 +353,16 @@ export async function searchProgram(simulated: SimulatedProgram | SearchedProgra
 }
 
 export async function searchWith(simulated: SearchedProgram, asked: PausingSearch, elsewhere?: Elsewhere): Promise<JudgedProgram> {
+  return await new Search(simulated, asked, elsewhere).run();
+}
+
+async function judgeFirstRun(simulated: SearchedProgram, asked: ProgramSearch): Promise<JudgedFirstRun> {
   const { plan, run, results, reason } = await runWithoutFaults(simulated, asked);
   const early = results.failures.map(findingOfSeed);
-  if (reason === null || mayHaveRefusedEachOther(simulated, asked, run))
-    return new Search(simulated, asked, { plan, run }, elsewhere).run(early);
+  if (reason === null || mayHaveRefusedEachOther(simulated, asked, run)) return { plan, run, findings: early };
   const outcome = { findings: [], unconfirmed: early.map((finding) => ({ finding, reason })), accepted: [], acceptedNotSeen: [], left: [] };
   // The run had no faults on purpose, and its evidence lists the simulator's kinds instead of the program's.
   const calm = withoutEmptyRuns({ ...results, evidence: { ...evidenceIn(results), faults: new Map() } });
-  return verdictOf(calm, outcome, { seed: asked.firstSeed, gaps: [reason], needsFaults: false, needsSeeds: true });
+  const nothingWorks = verdictOf(calm, outcome, { seed: asked.firstSeed, gaps: [reason], needsFaults: false, needsSeeds: true });
+  return { plan, run, findings: early, nothingWorks };
 }

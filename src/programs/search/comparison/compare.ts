@@ -40,13 +40,13 @@ const MOST_OPERATIONS = 300;
 /** Throws LC_USAGE. */
 function partsOf(
   simulated: SearchedProgram,
-): Required<Pick<SearchedProgram, 'plan' | 'experiments'>> & { readonly program: CheckedOperations } {
-  const { plan, experiments } = simulated;
+): Required<Pick<SearchedProgram, 'basePlan' | 'experiments'>> & { readonly program: CheckedOperations } {
+  const { basePlan, experiments } = simulated;
   const program = ownOperationsOf(simulated);
-  if (program === null || plan === undefined || experiments === undefined)
+  if (program === null || basePlan === undefined || experiments === undefined)
     throw new LightconeError('LC_USAGE', `${simulated.program.name} has no \`operations\` to compare with serial runs`);
   checkOperationCount(program);
-  return { program, plan, experiments };
+  return { program, basePlan, experiments };
 }
 
 type NamedOperations = { readonly name: string; readonly operations: object } & Pick<CheckedOperations, 'recording'>;
@@ -92,10 +92,10 @@ export interface ComparisonStart {
 
 /** `base` is a plan without faults. Must not be called within `inTurn`. Rejects with LC_USAGE if the program is beyond a limit. */
 export async function startComparison(simulated: SearchedProgram, request: ComparisonRequest, base?: Plan): Promise<ComparisonStart> {
-  const { program, plan, experiments } = partsOf(simulated);
+  const { program, basePlan, experiments } = partsOf(simulated);
   const { nodes, faults, keepGoing, only, strict } = request;
   checkOnly(only, program);
-  const runner = new SimulatedRunner(program, nodes, base ?? (await inTurn(() => plan(1, nodes, []))), experiments, request.pause);
+  const runner = new SimulatedRunner(program, nodes, base ?? (await inTurn(() => basePlan(nodes))), experiments, request.pause);
   const options: ComparisonOptions = {
     interruptions: interruptionsOf(faults),
     keepGoing,

@@ -2,9 +2,10 @@
 import type { Plan, RunResult, Subject } from '../../../simulation/index.ts';
 import type { Finding } from '../finding.ts';
 import { whyNotRepeated, whyStateLeaks } from '../repetition.ts';
+import type { FirstCalls } from './first-calls.ts';
 import type { UnconfirmedFinding } from './outcome.ts';
 
-/** The very first run of a search, which has no faults. */
+/** The first seed of a search, run without faults. */
 export interface FirstRun {
   readonly plan: Plan;
   readonly run: RunResult;
@@ -14,11 +15,14 @@ const cannotRepeat = (error: Error): string => `its run could not be repeated: $
 
 export class Confirmations {
   readonly #subject: Subject;
-  readonly #first: FirstRun;
+  readonly #first: () => Promise<FirstRun>;
+  readonly #firstCalls: FirstCalls | undefined;
   /** Why each finding is no proof, or null if it has repeated. No finding gets a second try. */
   readonly #reasons = new Map<Finding, string | null>();
 
-  constructor(subject: Subject, first: FirstRun) {
+  /** `firstCalls` is given if the comparison comes before the first run. */
+  constructor(subject: Subject, first: () => Promise<FirstRun>, firstCalls?: FirstCalls) {
+    this.#firstCalls = firstCalls;
     this.#subject = subject;
     this.#first = first;
   }
@@ -37,8 +41,11 @@ export class Confirmations {
     }
     const repeated = findings.filter((finding) => reasons.get(finding) === null);
     if (repeated.length > 0 && subject.model === null) {
-      const { plan, run } = this.#first;
-      const leak = await whyStateLeaks(subject, plan.seed, () => plan, run).catch(cannotRepeat);
+      const { plan, run } = await this.#first();
+      const leak =
+        (await whyStateLeaks(subject, plan.seed, () => plan, run).catch(cannotRepeat)) ??
+        (await this.#firstCalls?.whyStateLeaks().catch(cannotRepeat)) ??
+        null;
       for (const finding of repeated) reasons.set(finding, leak);
     }
     return findings.flatMap((finding) => {

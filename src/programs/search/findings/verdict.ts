@@ -6,12 +6,12 @@ import { whyPassNotRepeated, whyUnsteady } from '../repetition.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 import { withFaultEvidence, withoutEmptyRuns, withUnreached } from '../seeds/seed-evidence.ts';
 import { drawSeedPlan, type RunOptions, type SeedsResult } from '../seeds/seeds.ts';
-import type { Confirmations, FirstRun } from './confirmations.ts';
+import type { Confirmations } from './confirmations.ts';
 import type { JudgedProgram, SearchOutcome } from './outcome.ts';
 
 export interface EndedSearch extends Omit<SearchOutcome, 'unconfirmed'> {
   readonly options: RunOptions;
-  readonly first: FirstRun;
+  readonly firstSeed: number;
   readonly confirmations: Confirmations;
   readonly seeds: SeedsResult;
   /** False if only the serial comparison was asked for. */
@@ -34,12 +34,11 @@ async function unsteadyDoubt(simulated: SearchedProgram, { seeds: { unsteady: se
 }
 
 /** For seeds without any finding. */
-async function doubtOfPass(simulated: SearchedProgram, { seeds, options, first }: EndedSearch): Promise<Doubt | null> {
+async function doubtOfPass(simulated: SearchedProgram, { seeds, options, firstSeed: seed }: EndedSearch): Promise<Doubt | null> {
   if (seeds.runs === 0) return null;
   // A service that keeps `check` from ending may be broken, so other seeds do not make up for such a run.
   const { unchecked } = evidenceIn(seeds);
   if (unchecked !== undefined) return { ...unchecked, replacesEmptyRuns: true };
-  const { seed } = first.plan;
   // A run at an edge may not have counted, because it was refused.
   const plan = (): Plan => atUsualDate(drawSeedPlan(simulated, options, seed));
   const reason = await whyPassNotRepeated(simulated.subject, seed, plan, simulated.firstSeed?.run);
@@ -70,7 +69,7 @@ export function verdictOf(results: CampaignResult, outcome: SearchOutcome, circu
 }
 
 export async function judgeSearch(simulated: SearchedProgram, ended: EndedSearch): Promise<JudgedProgram> {
-  const { options, first, confirmations, seeds, needsSeeds, gapsElsewhere, ...found } = ended;
+  const { options, firstSeed, confirmations, seeds, needsSeeds, gapsElsewhere, ...found } = ended;
   const { faultCoverage, ...counted } = withFaultEvidence(simulated, options, seeds);
   const result = withUnreached(simulated.subject, counted);
   const unsteady = await unsteadyDoubt(simulated, ended);
@@ -88,7 +87,7 @@ export async function judgeSearch(simulated: SearchedProgram, ended: EndedSearch
     ...(found.left.length === 0 ? [] : [`the search was stopped before it had covered ${found.left.join(', ')}`]),
   ];
   const judged = verdictOf(doubt?.replacesEmptyRuns === true ? withoutEmptyRuns(result) : result, outcome, {
-    seed: doubt?.seed ?? first.plan.seed,
+    seed: doubt?.seed ?? firstSeed,
     gaps,
     needsFaults: (options.faults?.length ?? 0) > 0,
     // Whatever kept the seeds from running is a finding or a gap already.

@@ -63,7 +63,7 @@ export class Measurements {
 
   /** Call it inside `inTurn`. `run` draws and runs the plan of `seed` without faults. `given` holds another thread's measurements. */
   runFirst<Ran extends { readonly run: RunResult }>(seed: number, nodes: number, run: () => Ran, given?: SharedMeasurements): Ran {
-    if (this.#starts.size > 0) return run();
+    if (this.#first !== undefined) return run();
     const ran = (given && this.#tryKnown(given, run)) ?? run();
     if (refusal() === null) this.#first = { seed, nodes, hash: ran.run.hash };
     return ran;

@@ -32,6 +32,8 @@ export interface Planner {
   readonly measurements: Measurements;
   /** Draws the plan of a seed, within a turn. */
   plan(seed: number, nodes: number, faults: readonly ProgramFault[]): Plan;
+  /** The plan from which experiments take their settings. They wait for `prepare` themselves, so it is not measured. */
+  basePlan(nodes: number): Plan;
   /** The plan that replaces it if the seed is aimed at periodic work. Otherwise null. */
   periodicPlan(seed: number, nodes: number, faults: readonly ProgramFault[]): Plan | null;
   /** Lets `eventually` wait for periodic work in a plan that was drawn without faults. `faults` are those of the search. */
@@ -57,13 +59,16 @@ export function createPlanner(program: CheckedOperations, { subject, services, c
   };
   const measurements = new Measurements();
   const { starts, surveys } = measurements;
-  const startOf = (nodes: number): Start => {
+  const servicesStartOf = (nodes: number): Start => {
     if (program.instances !== undefined && nodes !== program.nodes)
       throw new LightconeError('LC_USAGE', `${program.name} has \`services\`: set the \`nodes\` of each there`, { nodes });
     const measure = (serviceOrder?: readonly string[]): MeasuredStart =>
       measureStart(services, drawOperationsPlan(calm(0, nodes, { startMs: 0, serviceOrder })), currentRun);
     const find = (): Start => findStart([...new Set(instances.map(({ service }) => service as string))], measure, currentRun);
-    let start = starts.get(nodes) ?? cachedStart({ program, nodes, subject, measure: find, currentRun });
+    return starts.get(nodes) ?? measurements.addStart(nodes, cachedStart({ program, nodes, subject, measure: find, currentRun }));
+  };
+  const startOf = (nodes: number): Start => {
+    let start = servicesStartOf(nodes);
     if (needsPreparation(program) && start.preparedMs === undefined)
       start = { ...start, preparedMs: measurePrepare(subject, drawOperationsPlan(calm(0, nodes, start))) };
     return measurements.addStart(nodes, start);
@@ -83,6 +88,7 @@ export function createPlanner(program: CheckedOperations, { subject, services, c
         surveyOf(nodes),
       );
     },
+    basePlan: (nodes) => drawOperationsPlan(calm(1, nodes, servicesStartOf(nodes))),
     periodicPlan: (seed, nodes, faults) => drawPeriodicPlan({ ...calm(seed, nodes, startOf(nodes)), faults }, workOf(nodes, faults)),
     awaitingJobs: (plan, nodes, faults) => awaitingJobs(plan, workOf(nodes, faults)),
     places(nodes, faults) {
