@@ -6,7 +6,6 @@ import { abilityNeededBy, type Experiment, hasMissedAim, type Outcome, type Runn
 import { plural } from '../report/index.ts';
 import { acceptedReason } from './acceptance.ts';
 import type { CaseContext } from './cases/context.ts';
-import { type RecordedWalk, Survey } from './cases/survey.ts';
 import { Findings } from './causes/findings.ts';
 import { crashName } from './crash-name.ts';
 import { deadlockTablesIn } from './deadlocks.ts';
@@ -16,6 +15,7 @@ import { labelOf, labelOfExperiment, nameOf } from './finding.ts';
 import type { Knowledge, Objection } from './judge.ts';
 import { BrokenRun, Outcomes } from './outcomes.ts';
 import type { ComparedProgram, ComparisonCoverage, ComparisonOptions, ComparisonResult } from './result.ts';
+import { type RecordedWalk, Survey } from './survey/survey.ts';
 import type { UnitReport } from './unit-report.ts';
 import { comparesRaces, listUnits, type Unit } from './units.ts';
 

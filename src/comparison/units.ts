@@ -4,11 +4,11 @@ import type { CaseContext } from './cases/context.ts';
 import { conflicts } from './cases/data-use.ts';
 import { pairCases, recordedPairCases, sharedVariableCases } from './cases/pair-cases.ts';
 import { retryCases } from './cases/retry-cases.ts';
-import type { Profile, Survey } from './cases/survey.ts';
 import { tripleCases, triplesOf } from './cases/triple-cases.ts';
 import { labelOf } from './finding.ts';
 import { redeliveryCases } from './redelivery/redelivery-cases.ts';
 import type { ComparedProgram, ComparisonOptions } from './result.ts';
+import type { Profile, Survey } from './survey/survey.ts';
 
 /** The experiments of one pair or triple, or the retries or the redeliveries of one operation. */
 export interface Unit {

@@ -37,6 +37,7 @@ export {
   type Breakdown,
   type ExperimentReply,
   type ExperimentRequest,
+  type ExperimentWorker,
   type Runner,
   type Timing,
   type Work,

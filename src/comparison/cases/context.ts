@@ -3,8 +3,8 @@ import type { Aim, Experiment, OperationCall, Outcome, ServiceStep, Work } from 
 import type { Trial } from '../effects/effects.ts';
 import type { Outcomes } from '../outcomes.ts';
 import { soloRun } from '../serial-orders.ts';
+import type { Action, Profile, Survey } from '../survey/survey.ts';
 import { intersects, joinUses } from './data-use.ts';
-import type { Action, Profile, Survey } from './survey.ts';
 
 export interface CaseContext {
   readonly survey: Survey;

@@ -1,11 +1,11 @@
 /** The experiments for one pair of operations: in several states, each is held at its steps while the other runs. */
 import { type Experiment, type OperationCall, type Outcome, type ServiceStep, SQLITE, type Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
+import { equivalentHolds, holdPoints } from '../reduction/hold-points.ts';
+import type { Profile } from '../survey/survey.ts';
 import { type CaseContext, isEarlyOccurrence, mergeActions, needsOf, overlapAt, probesFor, solosOf } from './context.ts';
-import { equivalentHolds, holdPoints } from './hold-points.ts';
 import { findFit } from './recorded-cases.ts';
 import { situationsOf } from './situations.ts';
-import type { Profile } from './survey.ts';
 import { togetherCases } from './together-cases.ts';
 
 const NEVER_OVERLAPPED =

@@ -7,8 +7,8 @@ import { isSession } from '../excuses/leftovers.ts';
 import { Excuses } from '../excuses/table.ts';
 import { labelOf } from '../finding.ts';
 import { serialRun } from '../serial-orders.ts';
+import type { Profile } from '../survey/survey.ts';
 import { type CaseContext, mergeActions, needsOf } from './context.ts';
-import type { Profile } from './survey.ts';
 
 const keyOf = (operations: readonly string[]): string => labelOf([...new Set(operations)]);
 

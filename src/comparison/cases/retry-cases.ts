@@ -1,7 +1,7 @@
 /** The experiments that interrupt one operation after each of its writes. */
 import { type Interruption, type ServiceStep, SQLITE, type Work } from '../../experiments/index.ts';
+import type { Profile } from '../survey/survey.ts';
 import { type CaseContext, isEarlyOccurrence, needsOf, probesFor } from './context.ts';
-import type { Profile } from './survey.ts';
 
 const isWriting = ({ writes, kind, isEmpty }: ServiceStep): boolean =>
   writes.length > 0 || (['script', 'lock', 'job', 'commit'].includes(kind) && !isEmpty);

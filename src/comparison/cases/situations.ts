@@ -1,6 +1,7 @@
 /** The states from which a pair of operations is tried. */
+
+import type { Action, Profile, Survey } from '../survey/survey.ts';
 import { mergeActions, needsOf } from './context.ts';
-import type { Action, Profile, Survey } from './survey.ts';
 
 /** What comes before the pair, and the variants of its two calls. */
 export interface Situation {

@@ -1,10 +1,10 @@
 /** The experiments in which one operation is held while two others run, as when a value is changed and changed back. */
 import type { ServiceStep, Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
+import { equivalentHolds, holdPoints } from '../reduction/hold-points.ts';
+import type { Profile } from '../survey/survey.ts';
 import { type CaseContext, mergeActions, needsOf, overlapAt, probesFor, solosOf } from './context.ts';
 import { conflicts } from './data-use.ts';
-import { equivalentHolds, holdPoints } from './hold-points.ts';
-import type { Profile } from './survey.ts';
 
 export type Triple = readonly [held: Profile, second: Profile, third: Profile];
 

@@ -5,7 +5,6 @@
 import { groupBy } from '../../core/index.ts';
 import type { OperationCall, ServiceStep, Work } from '../../experiments/index.ts';
 import { intersects, joinUses, nameOfFact } from '../cases/data-use.ts';
-import type { Survey } from '../cases/survey.ts';
 import { deadlockTablesIn } from '../deadlocks.ts';
 import { type Difference, differingPaths, keeping, type Line, leadingFact } from '../effects/difference.ts';
 import type { Trial } from '../effects/effects.ts';
@@ -13,6 +12,7 @@ import { changedFields } from '../effects/facts.ts';
 import { fieldOf } from '../effects/values.ts';
 import type { Objection } from '../judge.ts';
 import { soloRun } from '../serial-orders.ts';
+import type { Survey } from '../survey/survey.ts';
 
 export interface Window {
   /** As in the `reads` of a step. */

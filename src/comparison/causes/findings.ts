@@ -1,12 +1,12 @@
 /** Takes the objections of the judge to their end: a known cause, a new finding, an item to review, or nothing. */
 
 import type { Experiment, Work } from '../../experiments/index.ts';
-import type { Survey } from '../cases/survey.ts';
 import type { Examiner } from '../examiner.ts';
 import type { ExcuseId } from '../excuses/table.ts';
 import { type ComparisonFinding, nameOf, type ReviewItem } from '../finding.ts';
 import type { Objection } from '../judge.ts';
 import type { ComparisonOptions } from '../result.ts';
+import type { Survey } from '../survey/survey.ts';
 import { Causes } from './causes.ts';
 import { type Conflict, conflictsOf } from './conflicts.ts';
 import { Review } from './review.ts';

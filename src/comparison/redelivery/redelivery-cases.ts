@@ -2,7 +2,7 @@
 import { type Experiment, type Outcome, type RedeliverySchedule, type Repetition, SQLITE, type Work } from '../../experiments/index.ts';
 import { type CaseContext, isEarlyOccurrence, mergeActions, needsOf, probesFor } from '../cases/context.ts';
 import { conflicts } from '../cases/data-use.ts';
-import type { Action, Profile } from '../cases/survey.ts';
+import type { Action, Profile } from '../survey/survey.ts';
 
 /** The number of experiments grows with the square of this. */
 const MOST_REQUESTS = 8;

@@ -1,8 +1,8 @@
 /** Which operations depend on the memory of a process. Experiments share processes, and only the databases are put back between them. */
 import type { Answer, Work } from '../../experiments/index.ts';
+import { joinUses, MEMORY } from '../cases/data-use.ts';
 import type { Trial } from '../effects/effects.ts';
 import { expand, isNumber, leavesOf } from '../effects/values.ts';
-import { joinUses, MEMORY } from './data-use.ts';
 import type { Profile, Survey } from './survey.ts';
 
 /** A larger number in an answer is probably a time. */

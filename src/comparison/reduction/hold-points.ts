@@ -1,10 +1,10 @@
 /** The steps of an operation after which it is worth letting another one run. */
 import type { Change } from '../../contents/index.ts';
 import { type Outcome, type RowFilter, type ServiceStep, SQLITE } from '../../experiments/index.ts';
+import { isEarlyOccurrence } from '../cases/context.ts';
+import { conflicts, type DataUse, hiddenWrites, intersects, joinUses, nameOfChange } from '../cases/data-use.ts';
 import { leavesOf } from '../effects/values.ts';
-import { isEarlyOccurrence } from './context.ts';
-import { conflicts, type DataUse, hiddenWrites, intersects, joinUses, nameOfChange } from './data-use.ts';
-import type { Survey } from './survey.ts';
+import type { Survey } from '../survey/survey.ts';
 
 /** An ORM may send a hundred statements for one request. */
 const MOST_POINTS = { small: 16, large: 4 };

@@ -2,12 +2,12 @@
 
 import { groupBy } from '../../core/index.ts';
 import { LONGEST_LIST, type Outcome, type Work } from '../../experiments/index.ts';
+import { needsOf } from '../cases/context.ts';
+import { joinUses } from '../cases/data-use.ts';
 import type { Trial } from '../effects/effects.ts';
 import { isReader } from '../effects/effects.ts';
 import { changedFields, factsOfChanges } from '../effects/facts.ts';
 import { Excuses } from '../excuses/table.ts';
-import { needsOf } from './context.ts';
-import { joinUses } from './data-use.ts';
 import type { NearLimit, Profile, Survey } from './survey.ts';
 
 export interface ChoiceGroup {

@@ -12,14 +12,14 @@ import {
   type Timing,
   type Work,
 } from '../../experiments/index.ts';
+import { type DataUse, hiddenWrites, intersects, joinUses, MEMORY } from '../cases/data-use.ts';
+import { Starts, whyHidden } from '../cases/recorded-cases.ts';
 import type { Trial } from '../effects/effects.ts';
 import { isReader } from '../effects/effects.ts';
 import type { Knowledge } from '../judge.ts';
 import { type ChoiceGroup, groupChoices, limitIn, shapeOfCall } from './choices.ts';
-import { type DataUse, hiddenWrites, intersects, joinUses, MEMORY } from './data-use.ts';
 import { answersDiffer, examineMemory, findWritersOfMemory } from './memory.ts';
 import { PeriodicWork } from './periodic-work.ts';
-import { Starts, whyHidden } from './recorded-cases.ts';
 
 /** An operation with the choices of its `random`. */
 export interface Action {
