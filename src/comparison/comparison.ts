@@ -1,82 +1,28 @@
-/** One comparison from the survey to its result: goes through the pairs and the retries, and collects the findings. */
+/** One comparison from the survey to its result. */
 
 import { hash } from 'node:crypto';
-import { getOrCreate } from '../core/index.ts';
-import { abilityNeededBy, type Experiment, hasMissedAim, type Outcome, type Runner, type Work } from '../experiments/index.ts';
+import type { Experiment, ExperimentWorker, Runner, Work } from '../experiments/index.ts';
 import { plural } from '../report/index.ts';
 import { acceptedReason } from './acceptance.ts';
-import type { CaseContext } from './cases/context.ts';
-import { Findings } from './causes/findings.ts';
-import { crashName } from './crash-name.ts';
-import { deadlockTablesIn } from './deadlocks.ts';
 import { Effects } from './effects/effects.ts';
-import { Examiner, findingOfBreakdown, isOfData } from './examiner.ts';
-import { labelOf, labelOfExperiment, nameOf } from './finding.ts';
-import type { Knowledge, Objection } from './judge.ts';
-import { BrokenRun, Outcomes } from './outcomes.ts';
+import { labelOfExperiment } from './finding.ts';
+import type { Knowledge } from './judge.ts';
+import { runTasksInParallel } from './order/parallel.ts';
+import { type Extent, SearchOrder } from './order/search-order.ts';
+import { Outcomes } from './outcomes.ts';
 import type { ComparedProgram, ComparisonCoverage, ComparisonOptions, ComparisonResult } from './result.ts';
-import { type RecordedWalk, Survey } from './survey/survey.ts';
+import { Survey } from './survey/survey.ts';
 import type { UnitReport } from './unit-report.ts';
+import { listLabels, UnitRunner } from './unit-runner.ts';
 import { comparesRaces, listUnits, type Unit } from './units.ts';
 
 const NO_EFFECT = 'no operation had an effect in a database, at a host or in later answers (files are not compared), so no race could show';
 const ADD_WRITES = ': add operations that change data, or a `check`';
 
-const FEWER_CASES =
-  'races within the memory of one instance, further starting states, and holds at the less likely statements, because the operations send many statements';
-const MOST_LABELS = 4;
+const NO_BLIND_SEARCH = 'all orders in which requests may meet in a variable of one process: `--only race:A+B` tries them for one pair';
 
-const ABILITY_WORDS = {
-  together: 'with requests that begin together',
-  'slow-rows': 'with single statements that overlap and may deadlock',
-  kill: 'with a process that is killed',
-  reset: 'with an answer that is lost',
-  stall: 'with a step that stalls',
-  lag: 'with replication lag',
-  redelivery: 'with a repeated request',
-} as const;
-
-const PAIR_LIMITS = {
-  'no-state': ', whose requests succeed together in no state of the recording',
-  'one-instance': ' on two instances, because only the first has the logins or files of the replay',
-} as const;
-
-/** What is known of the unit that is being tried. */
-interface UnitState {
-  readonly label: string;
-  /** It has a finding that the definition does not accept. */
-  hasFinding: boolean;
-  /** Wrong answers and errors. They are examined last, because wrong data would probably be their cause. */
-  readonly lesser: Objection[];
-  /** Some of its cases were left out, because another unit has a finding. */
-  hasLeftOutCases?: boolean;
-}
-
-const newState = (label: string): UnitState => ({ label, hasFinding: false, lesser: [] });
-
-/** After a finding, a pair goes on in search of another cause. Further calls, interruptions and repetitions would only show the same. */
-const mayShowAnotherCause = ({ calls, schedule }: Experiment): boolean =>
-  (schedule.kind === 'overlap' || schedule.kind === 'together') && calls.length <= 2;
-
-const overlapsOnOneInstance = ({ calls, schedule }: Experiment): boolean =>
-  schedule.kind !== 'redelivery' && calls.length > 1 && calls.every(({ instance }) => instance === calls[0]?.instance);
-
-function listLabels(labels: ReadonlySet<string>): string {
-  const named = [...labels].slice(0, MOST_LABELS).join(', ');
-  return labels.size > MOST_LABELS ? `${named} and ${labels.size - MOST_LABELS} more` : named;
-}
-
-function isAlike(a: Objection, b: Objection): boolean {
-  const keyOf = (objection: Objection): string =>
-    JSON.stringify([
-      nameOf(objection),
-      objection.excuse,
-      deadlockTablesIn(objection.trial.outcome),
-      objection.trial.outcome.steps.find(({ collision }) => collision !== null)?.writes,
-      'failure' in objection ? objection.failure : 'wrong' in objection && objection.wrong.id,
-    ]);
-  return keyOf(a) === keyOf(b);
-}
+/** The experiments that the parts of a comparison usually take. */
+const USUAL_COST = { profile: 4, limits: 6, states: 3, unit: 4, unitsPerOperation: 4 };
 
 export class Comparison {
   readonly #program: ComparedProgram;
@@ -84,31 +30,10 @@ export class Comparison {
   readonly #runner: Runner;
   readonly #knowledge: Knowledge;
   readonly #survey: Survey;
-  readonly #examiner: Examiner;
-  #findings: Findings;
-  /** The labels of the units that have a finding, also an accepted one. */
-  readonly #racing = new Set<string>();
-  readonly #examinedCrashes = new Set<string>();
-  readonly #gaps = new Set<string>();
-  /** For each gap that is due to an unconfirmed crash, the name of that crash. */
-  readonly #crashOfGap = new Map<string, string>();
-  readonly #done = { pairs: 0, triples: 0, retries: 0, redeliveries: 0 };
-  readonly #limits = new Set<string>();
-  /** In real time: for each ability that the runner lacks, the labels of the units that need it. */
-  readonly #unarranged = new Map<keyof typeof ABILITY_WORDS, Set<string>>();
-  readonly #pairLimits = new Map<string, Set<string>>();
-  /** The kinds and labels of the units that were compared during the survey. */
-  readonly #comparedEarly = new Set<string>();
-  /** The recorded operations that `only` does not need, and those that came after the finding which has ended the comparison. */
-  readonly #unsurveyed = { needless: 0, left: 0 };
-  /** Null during the survey. */
-  #units: readonly Unit[] | null = null;
-  #skippedPairs = 0;
-  #missedSteps = 0;
-  /** The labels of the units with an experiment that lost its login. */
-  readonly #withoutLogin = new Set<string>();
+  readonly #units: UnitRunner;
+  readonly #order: SearchOrder;
 
-  constructor(program: ComparedProgram, runner: Runner, request: ComparisonOptions) {
+  constructor(program: ComparedProgram, runner: Runner, request: ComparisonOptions, extent: Extent = 'all') {
     this.#program = program;
     this.#request = request;
     this.#runner = runner;
@@ -121,21 +46,28 @@ export class Comparison {
       isRealTime,
       isAccepted: (name) => acceptedReason(program.accept, name) !== undefined,
     };
-    this.#survey = new Survey(this.#knowledge, Object.keys(program.operations), program.settleMs, program.recorded);
-    this.#examiner = new Examiner(this.#knowledge);
-    this.#findings = new Findings(this.#survey, this.#examiner, request);
+    this.#survey = new Survey(this.#knowledge, runner, program, request);
+    this.#units = new UnitRunner(this.#survey, request);
+    this.#order = new SearchOrder(this.#survey, this.#units, program, request, extent);
+  }
+
+  /** The finding of `only` has come, so nothing else is needed. */
+  get #hasAnswer(): boolean {
+    return this.#request.only !== undefined && this.hasToStop;
   }
 
   get coverage(): ComparisonCoverage {
-    const progressOf = (kind: Unit['kind']) => ({
-      done: this.#done[kind],
-      total: this.#units?.filter((unit) => unit.kind === kind).length ?? this.#done[kind],
-    });
-    const total = Object.keys(this.#program.operations).length - this.#unsurveyed.needless;
+    const { listed, isSurveyed, needless } = this.#order;
+    const progressOf = (kind: Unit['kind']) => {
+      const total = listed.units.filter((unit) => unit.kind === kind).length;
+      return { done: this.#hasAnswer && !isSurveyed && kind !== 'triples' ? total : this.#units.done[kind], total };
+    };
+    const known = this.#survey.profiles.size;
+    const total = this.#hasAnswer && !isSurveyed ? known : Object.keys(this.#program.operations).length - needless;
     return {
-      operations: { done: this.#units === null ? this.#survey.profiles.size : total - this.#unsurveyed.left, total },
+      operations: { done: isSurveyed ? total : known, total },
       pairs: progressOf('pairs'),
-      skippedPairs: this.#skippedPairs,
+      skippedPairs: listed.skippedPairs,
       triples: progressOf('triples'),
       retries: progressOf('retries'),
       ...(this.#program.comparesRedelivery && { redeliveries: progressOf('redeliveries') }),
@@ -145,11 +77,17 @@ export class Comparison {
 
   /** The estimated part of the work that is done, from 0 to 1. */
   get share(): number {
-    const { operations, pairs, triples, retries, redeliveries = { done: 0, total: 0 } } = this.coverage;
-    const sum = (count: 'done' | 'total'): number => pairs[count] + triples[count] + retries[count] + redeliveries[count];
-    // Until the units are listed, each operation is expected to have two.
-    const units = this.#units === null ? Math.max(sum('total'), 2 * operations.total) : sum('total');
-    return Math.min(1, (operations.done + sum('done')) / Math.max(1, operations.total + units));
+    const { listed, isSurveyed, needless } = this.#order;
+    const count = Object.keys(this.#program.operations).length - needless;
+    const { profile, limits, states, unit, unitsPerOperation } = USUAL_COST;
+    const ofSurvey = count * (profile + limits + states);
+    const surveyed = [...this.#survey.profiles.values()].reduce(
+      (sum, { nearLimit, predecessors }) => sum + profile + (nearLimit === undefined ? 0 : limits) + (predecessors ? states : 0),
+      0,
+    );
+    const units = isSurveyed ? listed.units.length : Math.max(listed.units.length, unitsPerOperation * count);
+    const compared = Object.values(this.#units.done).reduce((a, b) => a + b);
+    return Math.min(1, ((isSurveyed ? ofSurvey : surveyed) + unit * compared) / Math.max(1, ofSurvey + unit * units));
   }
 
   get result(): ComparisonResult {
@@ -171,31 +109,25 @@ export class Comparison {
     const neverRepeated = [...failures].filter(([operation]) => this.#program.atLeastOnce.includes(operation)).map(describeFailure);
     const hasRaces = comparesRaces(this.#program);
     const { refusedElsewhere } = this.#knowledge.outcomes.preparedRuns;
-    const reported = new Set(this.#findings.all.flatMap(({ name, aliases = [] }) => [name, ...aliases]));
-    const isComplete = left.length === 0 && this.#request.only === undefined;
+    const isComplete = this.#order.isSurveyed && left.length === 0 && this.#request.only === undefined;
     return {
-      findings: this.#findings.all,
-      review: this.#findings.review,
+      findings: this.#units.findings.all,
+      review: this.#units.findings.review,
       coverage,
-      left: this.#units === null && left.length === 0 ? ['all pairs'] : left,
+      left: this.#hasAnswer ? [] : !this.#order.isSurveyed && left.length === 0 ? ['all pairs'] : left,
       gaps: [
         ...this.#knowledge.outcomes.replayFailures.values(),
-        ...this.#gaps,
-        ...(this.#units !== null && profiles.size === 0
+        ...this.#units.gaps,
+        ...(this.#order.isSurveyed && profiles.size === 0
           ? [`nothing was compared: ${never.join('; ') || 'no recorded request replays'}`]
           : neverRepeated.map((operation) => `\`atLeastOnce\` was not compared for ${operation}`)),
         ...(this.#lacksEffects ? [NO_EFFECT + (never.length === 0 ? ADD_WRITES : `: mend ${never.join('; ')}`)] : []),
       ],
       notTested: [
-        ...this.#limits,
+        ...this.#units.notTested,
         ...this.#limitsOfRecording,
-        ...[...this.#unarranged].map(
-          ([needed, labels]) => `${listLabels(labels)} ${ABILITY_WORDS[needed]}, which this runner cannot arrange`,
-        ),
-        ...this.#examiner.limits,
-        ...[...this.#examiner.unconfirmed].flatMap(([name, why]) => (reported.has(name) ? [] : `${name}, ${why}`)),
         ...(unstableTexts.size > 0 ? [`races in ${[...unstableTexts].join(', ')}, where serial runs also differ from each other`] : []),
-        ...(this.#survey.isCostly ? [FEWER_CASES] : []),
+        ...(hasRaces && !this.#survey.searchesBlindly && this.#request.only === undefined ? [NO_BLIND_SEARCH] : []),
         ...[...profiles.values()].flatMap(({ untriedChoices }) => untriedChoices ?? []),
         ...(abilities.includes('skip-time') ? [] : [`work that begins more than ${timing.longWaitMs / 1000} s after an answer`]),
         ...never.map((operation) => `${hasRaces ? 'the races of' : 'repetitions after'} ${operation}`),
@@ -207,17 +139,9 @@ export class Comparison {
         ...(refusedElsewhere.length > 0
           ? [`races of ${refusedElsewhere.join(', ')} between instances, because only the first accepts the login of \`prepare\``]
           : []),
-        ...(this.#withoutLogin.size > 0
-          ? [`some cases of ${[...this.#withoutLogin].join(', ')}, in which a login of \`prepare\` expired or was lost with a process`]
-          : []),
-        ...(this.#missedSteps > 0 ? [`${plural(this.#missedSteps, 'step')} that did not come again when an operation was repeated`] : []),
       ],
       notes: isComplete ? unusedPatterns.map((pattern) => `\`ignore\` has ${JSON.stringify(pattern)}, which matched nothing`) : [],
     };
-  }
-
-  get #limitsOfPairs(): readonly string[] {
-    return [...this.#pairLimits].map(([why, labels]) => listLabels(labels) + why);
   }
 
   get #limitsOfRecording(): readonly string[] {
@@ -226,233 +150,83 @@ export class Comparison {
       ineffective.size === 0
         ? []
         : [`the requests ${listLabels(ineffective)}, which fail or change no data without the request before them`];
-    return [...this.#limitsOfPairs, ...unused, ...(this.#program.recorded?.notTested ?? [])];
+    return [...unused, ...(this.#program.recorded?.notTested ?? [])];
   }
 
   /** Without a `check`, only effects can be compared. */
   get #lacksEffects(): boolean {
     const profiles = [...this.#survey.profiles.values()];
-    const isSurveyed = this.#units !== null && profiles.length > 0;
+    const isSurveyed = this.#order.isSurveyed && profiles.length > 0;
     return (
-      isSurveyed && this.#program.check === undefined && this.#findings.all.length === 0 && !profiles.some(({ hasEffect }) => hasEffect)
+      isSurveyed &&
+      this.#program.check === undefined &&
+      this.#units.findings.all.length === 0 &&
+      !profiles.some(({ hasEffect }) => hasEffect)
     );
   }
 
   get hasToStop(): boolean {
-    return this.#findings.hasToStop;
+    return this.#units.findings.hasToStop;
   }
 
-  *run(): Work<void> {
-    const { only } = this.#request;
-    const named =
-      only
-        ?.split(':')[1]
-        ?.split('+')
-        .filter((name) => Object.hasOwn(this.#program.operations, name)) ?? [];
-    const wants = (operation: string): boolean => {
-      // A replay waits for the jobs of a request only as long as its survey has shown them to take.
-      const isNeeded = named.length === 0 || named.includes(operation) || this.#survey.hasPeriodicWork;
-      if (!isNeeded) this.#unsurveyed.needless++;
-      else if (this.hasToStop) this.#unsurveyed.left++;
-      return isNeeded && !this.hasToStop;
-    };
-    yield* this.survey({ wants, visit: (operation) => this.#compareEarly(operation, named) });
-    yield* this.#tryUnits();
+  get isFinished(): boolean {
+    return this.#order.isFinished;
   }
 
-  /** Compares the units that start from the state before this recorded operation. `named` are the operations of `only`. */
-  *#compareEarly(operation: string, named: readonly string[]): Work<void> {
-    const { starts } = this.#survey;
-    const needsRestarts = this.#runner.isRealTime === true && this.#knowledge.outcomes.statefulOperations.has(operation);
-    if (!starts.recorded?.isForwardOnly && (needsRestarts || this.#runner.usesUpStart?.(operation))) starts.postpone(operation);
-    if (starts.comesLast(operation) || !named.every((name) => this.#survey.profiles.has(name))) return;
-    const isDue = ({ label }: Unit): boolean =>
-      this.#program.recorded?.isForwardOnly ? label.split('+').includes(operation) : label === labelOf([operation, operation]);
-    for (const unit of listUnits(this.#survey, this.#program, this.#request).units.filter(isDue)) {
-      if (this.hasToStop) return;
-      yield* this.#compare(unit);
-      this.#comparedEarly.add(`${unit.kind} ${unit.label}`);
+  /** Runs one task after the other. Once `pauses` is true, it returns between two tasks, and can be called again. */
+  *run(pauses = () => false): Work<void> {
+    this.#knowledge.outcomes.switchTo(0);
+    while (!pauses()) {
+      const task = this.#order.take();
+      if (task === null) return;
+      yield* task;
     }
   }
 
-  /** Learns what the operations do, and lists the `units`. */
-  *survey(walk?: RecordedWalk): Work<void> {
-    if (yield* this.#guarded(this.#survey.run(walk))) this.#listUnits(this.#request);
-    else this.#gaps.add('nothing was compared, because a service failed without any overlap or fault');
+  /**
+   * Runs the remaining tasks on workers, each of which joins when it has started. In real time, the first worker has the processes
+   * that `run` has used. `goesOn` is called after each experiment, and false ends the comparison.
+   */
+  runInParallel(workers: readonly Promise<ExperimentWorker | null>[], goesOn: () => boolean | Promise<boolean>): Promise<void> {
+    const tasks = {
+      isFinished: () => this.isFinished,
+      take: () => this.#order.take(),
+      switchTo: (worker: number) => this.#knowledge.outcomes.switchTo(worker),
+    };
+    return runTasksInParallel(tasks, workers, goesOn);
   }
 
+  /** Empty until the survey has ended. */
   get units(): readonly Unit[] {
-    return this.#units ?? [];
+    return this.#order.isSurveyed ? this.#order.listed.units : [];
   }
 
   /** Equal on two machines if their units are the same. */
   get surveyDigest(): string {
-    return hash('sha256', JSON.stringify([[...this.#survey.profiles.values()], this.units.map(({ kind, label }) => [kind, label])]));
+    const profiles = [...this.#survey.profiles.values()].map(({ operation, needs, nearLimit }) => [operation, needs, nearLimit]);
+    return hash('sha256', JSON.stringify([profiles, this.units.map(({ kind, label }) => [kind, label])]));
   }
 
-  #listUnits(request: ComparisonOptions): void {
-    const { units, skippedPairs } = listUnits(this.#survey, this.#program, request);
-    [this.#units, this.#skippedPairs] = [units, skippedPairs];
+  skips(unit: Unit): boolean {
+    return this.#units.skips(unit);
   }
 
-  *#tryUnits(): Work<void> {
-    for (const unit of this.units)
-      if (!this.hasToStop && !this.#comparedEarly.has(`${unit.kind} ${unit.label}`)) yield* this.#compare(unit);
+  /** On a worker of a queue: compares a unit as if no other unit had found anything. */
+  report(unit: Unit): Work<UnitReport> {
+    return new UnitRunner(this.#survey, this.#request).report(unit);
   }
 
-  /** Whether the unit would only show the finding of another unit again. */
-  skips({ parts }: Unit): boolean {
-    return parts.some((part) => this.#racing.has(part));
+  merge(unit: Unit, report: UnitReport | null): Work<void> {
+    return this.#units.merge(unit, report);
   }
 
-  *#compare(unit: Unit): Work<UnitState> {
-    const state = newState(unit.label);
-    if (!this.skips(unit)) yield* this.#guarded(this.#tryUnit(state, unit.cases(this.#contextOf(state))));
-    this.#done[unit.kind]++;
-    return state;
-  }
-
-  /** On a worker: compares a unit as if no other unit had found anything. The comparison has no `result` after that. */
-  *report(unit: Unit): Work<UnitReport> {
-    const { outcomes, effects } = this.#knowledge;
-    this.#findings = new Findings(this.#survey, this.#examiner, this.#request);
-    for (const said of [this.#racing, this.#examinedCrashes, this.#gaps, this.#limits, this.#pairLimits, this.#withoutLogin]) said.clear();
-    this.#missedSteps = 0;
-    outcomes.count = 0;
-    yield* this.#compare(unit);
-    return {
-      findings: this.#findings.all.map(({ name }) => name),
-      hasReview: this.#findings.review.length > 0,
-      experiments: outcomes.count,
-      missedSteps: this.#missedSteps,
-      hasLostLogin: this.#withoutLogin.size > 0,
-      gaps: [...this.#gaps].map((text) => ({ text, crash: this.#crashOfGap.get(text) ?? null })),
-      limits: [...this.#limits, ...this.#limitsOfPairs],
-      unusedPatterns: effects.exclusions.unusedPatterns,
-      refusals: outcomes.preparedRuns.usualRefusals,
-    };
-  }
-
-  /**
-   * On the asking machine: takes the report of the next unit. If the worker found anything new, the unit is compared here,
-   * so that findings and their duplicates follow the same rules as without workers. So is a unit without a report.
-   */
-  *merge(unit: Unit, report: UnitReport | null): Work<void> {
-    if (report === null || this.skips(unit)) return void (yield* this.#compare(unit));
-    for (const { text, crash } of report.gaps) if (crash === null || !this.#findings.has(crash)) this.#gaps.add(text);
-    const isKnownCrash = (name: string): boolean => this.#findings.has(name) && /^(crash|stays-down):/.test(name);
-    if (!report.hasReview && report.findings.every(isKnownCrash)) return this.#adopt(unit, report);
-    const { hasLeftOutCases } = yield* this.#compare(unit);
-    if (hasLeftOutCases === true || this.hasToStop || this.#racing.has(unit.label)) return;
-    for (const name of report.findings)
-      if (!this.#findings.all.some(({ name: own, aliases = [] }) => [own, ...aliases].includes(name)) && !this.#knowledge.isAccepted(name))
-        this.#gaps.add(`a worker found ${name}, which did not come again here`);
-  }
-
-  #adopt({ kind, label }: Unit, report: UnitReport): void {
-    const { outcomes, effects } = this.#knowledge;
-    outcomes.count += report.experiments;
-    outcomes.preparedRuns.adoptRefusals(report.refusals);
-    effects.exclusions.adoptUse(report.unusedPatterns);
-    this.#missedSteps += report.missedSteps;
-    if (report.hasLostLogin) this.#withoutLogin.add(label);
-    for (const limit of report.limits) this.#limits.add(limit);
-    this.#done[kind]++;
-  }
-
-  /** Judges a single experiment. If the service no longer takes its step, its operations are compared anew. */
+  /** Judges a single experiment after the survey. If the service no longer takes its step, its operations are compared anew. */
   *repeat(experiment: Experiment): Work<void> {
-    if (!(yield* this.#guarded(this.#survey.run()))) return;
-    const state = newState('');
-    const work = experiment.schedule.kind === 'serial' ? this.#knowledge.outcomes.of(experiment, true) : this.#attempt(state, experiment);
-    yield* this.#guarded(this.#tryUnit(state, work));
-    const kind = experiment.schedule.kind === 'redelivery' ? 'redelivery' : 'race';
-    if (this.#missedSteps === 0) return;
-    this.#listUnits({ ...this.#request, only: `${kind}:${labelOfExperiment(experiment)}` });
-    yield* this.#tryUnits();
-  }
-
-  #contextOf(state: UnitState): CaseContext {
-    return {
-      survey: this.#survey,
-      outcomes: this.#knowledge.outcomes,
-      instances: this.#runner.frontCount,
-      servesInTurn: () => this.#runner.servesInTurn === true,
-      hasSeveralInstances: this.#runner.hasSeveralInstances,
-      addGap: (reason) => this.#gaps.add(reason),
-      addLimit: (limit) => this.#limits.add(limit),
-      addPairLimit: (limit) => {
-        const isAskedFor = limit === 'no-state' && this.#request.only?.split(':')[1] === state.label;
-        if (isAskedFor) this.#gaps.add(`nothing was compared for ${state.label}${PAIR_LIMITS[limit]}`);
-        else getOrCreate(this.#pairLimits, PAIR_LIMITS[limit], () => new Set()).add(state.label);
-      },
-      mayStall: this.#request.interruptions.includes('stall'),
-      hasFinding: (...operations) => {
-        const hasFinding = this.#racing.has(labelOf(operations));
-        state.hasLeftOutCases ||= hasFinding;
-        return hasFinding;
-      },
-      isOver: () => this.hasToStop,
-      attempt: (experiment) => this.#attempt(state, experiment),
-    };
-  }
-
-  /** Returns false if a service has ended a run, which is then a finding. */
-  *#guarded(work: Work<void>): Work<boolean> {
-    try {
-      yield* work;
-      yield* this.#examineCrashes();
-      return true;
-    } catch (error) {
-      if (!(error instanceof BrokenRun)) throw error;
-      this.#findings.addBreakdown(findingOfBreakdown(error.breakdown, error.evidence));
-      return false;
-    }
-  }
-
-  *#tryUnit(state: UnitState, cases: Work<unknown>): Work<void> {
-    yield* cases;
-    for (const objection of state.lesser) if (!this.hasToStop) yield* this.#examine(state, objection);
-  }
-
-  *#attempt(state: UnitState, experiment: Experiment): Work<Outcome | null> {
-    if (this.hasToStop || (state.hasFinding && !mayShowAnotherCause(experiment))) return null;
-    const needed = abilityNeededBy(experiment);
-    if (needed !== null && !this.#runner.abilities.includes(needed)) {
-      const limit = `${state.label} ${ABILITY_WORDS[needed]}, which this runner cannot arrange`;
-      if (this.#runner.isRealTime) getOrCreate(this.#unarranged, needed, () => new Set()).add(state.label);
-      else this.#limits.add(limit);
-      return null;
-    }
-    if (this.#runner.servesInTurn && overlapsOnOneInstance(experiment)) return null;
-    const { outcome, verdict } = yield* this.#examiner.judge(experiment, this.#findings.listedGuessesFor(experiment));
-    if (hasMissedAim(experiment, outcome)) this.#missedSteps++;
-    if (this.#knowledge.outcomes.hasLostLogin(outcome)) this.#withoutLogin.add(state.label);
-    for (const objection of verdict) {
-      if (isOfData(objection)) yield* this.#examine(state, objection);
-      else if (!state.lesser.some((other) => isAlike(other, objection))) state.lesser.push(objection);
-    }
-    yield* this.#examineCrashes();
-    return this.hasToStop ? null : outcome;
-  }
-
-  *#examine(state: UnitState, objection: Objection): Work<void> {
-    const names = yield* this.#findings.examine(objection);
-    if (names.length > 0) this.#racing.add(state.label);
-    state.hasFinding ||= names.some((name) => this.#findings.isOpen(name));
-  }
-
-  *#examineCrashes(): Work<void> {
-    for (const { service, error, experiment } of this.#knowledge.outcomes.crashes.splice(0)) {
-      const name = crashName(service, error);
-      if (this.#findings.has(name) || this.#examinedCrashes.has(name + JSON.stringify(experiment))) continue;
-      this.#examinedCrashes.add(name + JSON.stringify(experiment));
-      const finding = yield* this.#examiner.confirmCrash(experiment);
-      const gap = `a process that had served earlier experiments crashed (${error}), but a fresh one did not`;
-      this.#crashOfGap.set(gap, name);
-      if (finding !== null) this.#findings.addBreakdown(finding);
-      if (this.#findings.has(name)) this.#gaps.delete(gap);
-      else if (!this.#knowledge.isAccepted(name)) this.#gaps.add(gap);
-    }
+    yield* this.run();
+    this.#order.listed = { units: [], skippedPairs: 0 };
+    if (!this.#order.isSurveyed || (yield* this.#units.repeat(experiment))) return;
+    const only = `${experiment.schedule.kind === 'redelivery' ? 'redelivery' : 'race'}:${labelOfExperiment(experiment)}`;
+    this.#order.listed = listUnits(this.#survey, this.#program, { ...this.#request, only });
+    for (const unit of this.units) yield* this.#units.compare(unit);
   }
 }

@@ -8,6 +8,7 @@ export { crashName } from './crash-name.ts';
 export { EXCUSES } from './excuses/table.ts';
 export { type ComparisonFinding, type DescribedFinding, findingKinds, type ReviewItem } from './finding.ts';
 export { joinName, nameWords } from './name-words.ts';
+export type { Extent } from './order/search-order.ts';
 export { PreparedRuns } from './prepared-runs.ts';
 export { noRequestToRepeat } from './redelivery/redelivery-cases.ts';
 export type { ComparisonCoverage, ComparisonOptions, ComparisonResult } from './result.ts';

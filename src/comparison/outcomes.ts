@@ -1,4 +1,5 @@
-/** Gets the outcomes of experiments, and remembers those of serial runs. */
+/** Gets the outcomes of experiments, and remembers them, so that no experiment runs twice. */
+import { getOrCreate } from '../core/index.ts';
 import {
   type Breakdown,
   type Crash,
@@ -26,7 +27,18 @@ export class BrokenRun extends Error {
 
 type FinishedRun = Pick<Evidence, 'runId'> & { readonly outcome: Outcome; readonly isFresh: boolean };
 
-const MOST_REMEMBERED = 2000;
+/** Bounds the memory. The size of an outcome is the number of its steps, changes and calls. */
+const MOST_REMEMBERED_SIZE = 150_000;
+
+const sizeOf = ({ steps, changes, prefixChanges, prefixAnswers }: Outcome): number =>
+  5 + steps.length + changes.length + prefixChanges.length + prefixAnswers.length;
+
+/** Outcomes can be compared with each other only if they start from the same data, with the same ids and times. */
+interface Origin {
+  readonly id: number;
+  readonly start: string;
+  readonly preparedRuns: PreparedRuns;
+}
 
 /** What used processes do when earlier experiments have exhausted a rate limit or a pool, or filled a cache. */
 function isDoubtful(experiment: Experiment, outcome: Outcome): boolean {
@@ -55,16 +67,29 @@ export class Outcomes {
   /** Why each recorded request has not replayed, by its name. */
   readonly replayFailures = new Map<string, string>();
   count = 0;
-  #start = keyOfStart(undefined);
-  #hasFilledCaches = false;
+  /** Has the usual refusals of all origins. */
   readonly preparedRuns = new PreparedRuns();
+  readonly #isRealTime: boolean;
+  /** The worker that carries out the experiments of the current task. */
+  #worker = 0;
+  readonly #hasFilledCaches: boolean[] = [];
+  /** In the simulator by their starting state. In real time by their worker, and only the latest. */
+  readonly #origins = new Map<string | number, Origin>();
+  #originCount = 0;
   readonly #withoutLogin = new WeakSet<Outcome>();
-  readonly #known = new Map<string, { readonly outcome: Outcome; readonly isFresh: boolean }>();
+  /** The least recently used come first. */
+  readonly #known = new Map<string, FinishedRun>();
+  #knownSize = 0;
   /** In real time: the aims that fresh processes have missed too, so that no further start is spent on them. */
   readonly #unreachableAims: Set<string> | null;
 
   constructor(isRealTime = false) {
+    this.#isRealTime = isRealTime;
     this.#unreachableAims = isRealTime ? new Set() : null;
+  }
+
+  switchTo(worker: number): void {
+    this.#worker = worker;
   }
 
   needsFreshProcesses({ prefix, calls, probes }: Experiment): boolean {
@@ -76,20 +101,45 @@ export class Outcomes {
     return this.#withoutLogin.has(outcome);
   }
 
-  /** A state that is reached again has other ids and times, so its earlier outcomes cannot be compared with later ones. */
-  #enter({ start }: Experiment): void {
-    if (keyOfStart(start) === this.#start) return;
-    this.#start = keyOfStart(start);
-    this.#known.clear();
-    this.preparedRuns.beginState();
+  /** In real time, a state that is reached again, or on another worker, has other ids and times. */
+  #enter(experiment: Experiment): Origin {
+    const start = keyOfStart(experiment.start);
+    const key = this.#isRealTime ? this.#worker : start;
+    if (this.#origins.get(key)?.start !== start) this.#origins.delete(key);
+    return getOrCreate(this.#origins, key, () => ({ id: this.#originCount++, start, preparedRuns: this.preparedRuns.inOtherState() }));
+  }
+
+  /** An operation's first run does not know its tables yet, which makes no difference without MySQL. */
+  #keyOf(experiment: Experiment): string {
+    const calls = experiment.calls.map((call) => ({ ...call, tables: call.tables ?? [] }));
+    return `${this.#enter(experiment).id} ${JSON.stringify({ ...experiment, calls })}`;
+  }
+
+  #drop(key: string): void {
+    const known = this.#known.get(key);
+    if (known !== undefined) this.#knownSize -= sizeOf(known.outcome);
+    this.#known.delete(key);
+  }
+
+  #remember(key: string, run: FinishedRun): void {
+    this.#drop(key);
+    while (this.#knownSize > MOST_REMEMBERED_SIZE) this.#drop(this.#known.keys().next().value as string);
+    this.#known.set(key, run);
+    this.#knownSize += sizeOf(run.outcome);
+  }
+
+  forget(experiment: Experiment): void {
+    this.#drop(this.#keyOf(experiment));
   }
 
   /** A remembered outcome if there is one. With `mustBeFresh`, it comes from processes that had served no other experiment. */
   *of(experiment: Experiment, mustBeFresh = false): Work<Outcome> {
     const needsFresh = mustBeFresh || this.needsFreshProcesses(experiment);
-    const known = this.#known.get(JSON.stringify(experiment));
-    if (known !== undefined && (known.isFresh || !needsFresh)) return known.outcome;
-    const { outcome, isFresh } = yield* this.run(experiment, needsFresh ? 'fresh' : 'any');
+    const key = this.#keyOf(experiment);
+    const known = this.#known.get(key);
+    const isUsable = known !== undefined && (known.isFresh || !needsFresh);
+    if (isUsable) this.#remember(key, known);
+    const { outcome, isFresh } = isUsable ? known : yield* this.run(experiment, needsFresh ? 'fresh' : 'any');
     if (isFresh || !isDoubtful(experiment, outcome)) return outcome;
     if (hasMissedAim(experiment, outcome) && this.#unreachableAims?.has(aimOf(experiment)) === true) return outcome;
     const fresh = (yield* this.run(experiment, 'fresh')).outcome;
@@ -100,26 +150,23 @@ export class Outcomes {
   /** Throws a BrokenRun. */
   *run(experiment: Experiment, processes: ExperimentRequest['processes']): Work<FinishedRun> {
     this.count++;
-    this.#enter(experiment);
+    const origin = this.#enter(experiment);
     const { prefix, calls, probes } = experiment;
     const fillsCaches = [...prefix, ...calls, ...probes].some(({ operation }) => this.cachingOperations.has(operation));
-    const needsRest = processes === 'any' && (fillsCaches || this.#hasFilledCaches);
-    this.#hasFilledCaches = fillsCaches || processes === 'rested';
+    const needsRest = processes === 'any' && (fillsCaches || this.#hasFilledCaches[this.#worker] === true);
+    this.#hasFilledCaches[this.#worker] = fillsCaches || processes === 'rested';
     const reply = yield { experiment, processes: needsRest ? 'rested' : processes };
     const { isFresh, runId } = reply;
     if (reply.outcome === null) throw new BrokenRun(reply.breakdown, { experiment, outcome: null, runId });
-    const outcome = this.preparedRuns.align(reply.outcome);
-    if (this.preparedRuns.hasLostLogin(experiment, outcome, isFresh)) {
+    const outcome = origin.preparedRuns.align(reply.outcome);
+    if (origin.preparedRuns.hasLostLogin(experiment, outcome, isFresh)) {
       if (!isFresh) return yield* this.run(experiment, 'fresh');
       this.#withoutLogin.add(outcome);
     }
     for (const [name, reason] of Object.entries(outcome.replayFailures ?? {}))
       if (!this.replayFailures.has(name)) this.replayFailures.set(name, reason);
     this.crashes.push(...outcome.crashes.map((crash) => ({ ...crash, experiment })));
-    if (this.#known.size >= MOST_REMEMBERED) this.#known.delete(this.#known.keys().next().value as string);
-    const { schedule } = experiment;
-    const isSerial = schedule.kind === 'serial' || (schedule.kind === 'redelivery' && schedule.repetition === undefined);
-    if (isSerial || isFresh) this.#known.set(JSON.stringify(experiment), { outcome, isFresh });
+    this.#remember(this.#keyOf(experiment), { outcome, isFresh, runId });
     return { outcome, isFresh, runId };
   }
 }

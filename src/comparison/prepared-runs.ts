@@ -13,14 +13,17 @@ export class PreparedRuns {
   /** What `prepare` made in the first run. */
   #texts: readonly string[] | null = null;
   /** The refusals that operations also get with a new login, as for a wrong password. */
-  readonly #usualRefusals = new Map<string, Refusal>();
-  /** The same in the current starting state of a recording, which may lack a login on purpose. */
+  readonly #usualRefusals: Map<string, Refusal>;
+  /** The same in this starting state of a recording, which may lack a login on purpose. */
   readonly #refusalsOfState = new Set<string>();
 
-  /** The following experiments have another starting state. */
-  beginState(): void {
-    this.#texts = null;
-    this.#refusalsOfState.clear();
+  constructor(usualRefusals = new Map<string, Refusal>()) {
+    this.#usualRefusals = usualRefusals;
+  }
+
+  /** For the experiments of another starting state or worker. It shares the usual refusals. */
+  inOtherState(): PreparedRuns {
+    return new PreparedRuns(this.#usualRefusals);
   }
 
   get usualRefusals(): readonly Refusal[] {

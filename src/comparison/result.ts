@@ -9,13 +9,13 @@ export interface Progress {
 }
 
 export interface ComparisonCoverage {
-  /** Operations of which it is known what they need, read and write. The other totals are 0 until all are. */
+  /** Operations of which it is known what they need, read and write. The other totals grow until all are. */
   readonly operations: Progress;
   /** Pairs of operations that share data. */
   readonly pairs: Progress;
   /** Pairs that share none. */
   readonly skippedPairs: number;
-  /** Orders of three operations, in a program with few operations. */
+  /** Orders of three operations. */
   readonly triples: Progress;
   /** Operations that were interrupted at each of their writes, and then retried. */
   readonly retries: Progress;
@@ -48,6 +48,8 @@ export interface ComparisonOptions {
   readonly only?: string | undefined;
   /** What would be listed under "To review" is a finding. */
   readonly strict?: boolean | undefined;
+  /** For tests of the reduction. `none` also runs what commutes, and `strongest` leaves the blind search out however few the pairs are. */
+  readonly reduction?: 'none' | 'strongest' | undefined;
   /** Called for each finding, also for an accepted one, as soon as it is confirmed, and again when it gets another name. */
   onFinding?(finding: ComparisonFinding): void;
 }

@@ -6,7 +6,9 @@ import { pairCases, recordedPairCases, sharedVariableCases } from './cases/pair-
 import { retryCases } from './cases/retry-cases.ts';
 import { tripleCases, triplesOf } from './cases/triple-cases.ts';
 import { labelOf } from './finding.ts';
+import { likelihoodOfPair } from './order/likely-races.ts';
 import { redeliveryCases } from './redelivery/redelivery-cases.ts';
+import { shareData } from './reduction/commuting-pairs.ts';
 import type { ComparedProgram, ComparisonOptions } from './result.ts';
 import type { Profile, Survey } from './survey/survey.ts';
 
@@ -17,6 +19,8 @@ export interface Unit {
   readonly label: string;
   /** It is left out if one of these units has a finding, which it would only show again. */
   readonly parts: readonly string[];
+  /** The user has asked for one of its findings. */
+  readonly isNamed?: boolean;
   cases(context: CaseContext): Work<void>;
 }
 
@@ -25,47 +29,57 @@ export const comparesRaces = ({ compare, comparesRedelivery }: ComparedProgram):
 
 const labelOfProfiles = (...profiles: readonly Profile[]): string => labelOf(profiles.map(({ operation }) => operation));
 
-interface Units {
+export interface Units {
   readonly units: readonly Unit[];
   readonly skippedPairs: number;
 }
 
-function listRaceUnits(survey: Survey, { interruptions }: ComparisonOptions): Units {
+/** The operations in the name of a finding. Empty if it has none, as for a crash. */
+export function operationsNamedBy(only: string | undefined, { operations }: ComparedProgram): readonly string[] {
+  const names = [...new Set(only?.split(':')[1]?.split('+'))];
+  return /^(crash|stays-down):/.test(only ?? '') || names.some((name) => !Object.hasOwn(operations, name)) ? [] : names;
+}
+
+function casesOfPair(survey: Survey, a: Profile, b: Profile, isBlind: boolean): typeof pairCases | null {
+  const { starts } = survey;
+  const sharesData = isBlind ? a === b || conflicts(a.data, b.data) : shareData(a, b);
+  if (starts.isRecorded(a.operation) || starts.isRecorded(b.operation))
+    return sharesData && starts.candidatesOf(a.operation, b.operation).length > 0 ? recordedPairCases : null;
+  if (sharesData) return pairCases;
+  // A request that waits for nothing is never interrupted.
+  const waits = ({ data }: Profile): boolean => data.reads.length + data.writes.length > 0;
+  return waits(a) && waits(b) && (isBlind || survey.areNeighbours(a, b)) ? sharedVariableCases : null;
+}
+
+/** Null if the pair is skipped. `a` comes before `b` in the survey. */
+export function pairUnit(survey: Survey, a: Profile, b: Profile, isBlind = survey.searchesBlindly): Unit | null {
+  const cases = casesOfPair(survey, a, b, isBlind);
+  return cases && { kind: 'pairs', label: labelOfProfiles(a, b), parts: [], cases: (context) => cases(context, a, b) };
+}
+
+function listRaceUnits(survey: Survey, { interruptions }: ComparisonOptions, named: readonly string[]): Units {
+  const { starts, searchesBlindly } = survey;
   const profiles = [...survey.profiles.values()];
   // An operation with itself is the likeliest to race.
   const pairs = [
     ...profiles.map((each) => [each, each] as const),
     ...profiles.flatMap((a, i) => profiles.slice(i + 1).map((b) => [a, b] as const)),
   ];
-  const rankOf = (pair: readonly Profile[]): number => Number(pair.some(({ operation }) => survey.starts.comesLast(operation)));
-  pairs.sort((a, b) => rankOf(a) - rankOf(b));
-  const sharesData = (a: Profile, b: Profile): boolean => conflicts(a.data, b.data) || (a === b && survey.isSmall);
-  // A request that waits for nothing is never interrupted.
-  const waits = ({ data }: Profile): boolean => survey.isSmall && data.reads.length + data.writes.length > 0;
-  const isRecorded = ({ operation }: Profile): boolean => survey.starts.isRecorded(operation);
-  const casesOf = (a: Profile, b: Profile): typeof pairCases | null => {
-    if (isRecorded(a) || isRecorded(b))
-      return sharesData(a, b) && survey.starts.candidatesOf(a.operation, b.operation).length > 0 ? recordedPairCases : null;
-    return sharesData(a, b) ? pairCases : waits(a) && waits(b) ? sharedVariableCases : null;
-  };
   const sharing = pairs.flatMap(([a, b]) => {
-    const cases = casesOf(a, b);
-    return cases === null ? [] : { a, b, cases };
+    const unit = pairUnit(survey, a, b, searchesBlindly || (named.includes(a.operation) && named.includes(b.operation)));
+    if (unit === null) return [];
+    // Each recorded pair has its own starting state, so its likely race is not tried ahead of its other experiments.
+    const likelihood = a === b || starts.recorded === undefined ? Number.MAX_SAFE_INTEGER : likelihoodOfPair(a, b);
+    return { unit, likelihood, comesLast: starts.comesLast(a.operation) || starts.comesLast(b.operation) };
   });
+  sharing.sort((a, b) => Number(a.comesLast) - Number(b.comesLast) || b.likelihood - a.likelihood);
   const interrupted = interruptions.length === 0 ? [] : profiles.filter(({ isReader }) => !isReader);
   const units = [
-    ...sharing.map(
-      ({ a, b, cases }): Unit => ({
-        kind: 'pairs',
-        label: labelOfProfiles(a, b),
-        parts: [],
-        cases: (context) => cases(context, a, b),
-      }),
-    ),
+    ...sharing.map(({ unit }) => unit),
     ...interrupted.map(
       (each): Unit => ({ kind: 'retries', label: each.operation, parts: [], cases: (context) => retryCases(context, each, interruptions) }),
     ),
-    ...triplesOf(profiles.filter((each) => !isRecorded(each))).map((triple): Unit => {
+    ...triplesOf(survey).map((triple): Unit => {
       const [a, b, c] = triple;
       const parts = [labelOfProfiles(a, b), labelOfProfiles(a, c), labelOfProfiles(b, c), labelOfProfiles(...triple)];
       return { kind: 'triples', label: labelOfProfiles(...triple), parts, cases: (context) => tripleCases(context, triple) };
@@ -80,12 +94,12 @@ export function listUnits(survey: Survey, program: ComparedProgram, request: Com
   const redeliveries = redelivered.map(
     (each): Unit => ({ kind: 'redeliveries', label: each.operation, parts: [], cases: (context) => redeliveryCases(context, each) }),
   );
-  const races = comparesRaces(program) ? listRaceUnits(survey, request) : { units: [], skippedPairs: 0 };
+  const races = comparesRaces(program) ? listRaceUnits(survey, request, operationsNamedBy(only, program)) : { units: [], skippedPairs: 0 };
   const units = [...redeliveries, ...races.units];
   const isNamed = ({ kind, label }: Unit): boolean =>
     only !== undefined &&
     only.startsWith('redelivery:') === (kind === 'redeliveries') &&
     `${only.slice(only.indexOf(':') + 1)}:`.startsWith(`${label}:`);
-  const named = units.filter(isNamed);
+  const named = units.filter(isNamed).map((unit) => ({ ...unit, isNamed: true }));
   return { units: named.length > 0 ? named : units, skippedPairs: races.skippedPairs };
 }

@@ -17,6 +17,8 @@ export interface CaseContext {
   readonly hasSeveralInstances: boolean;
   /** The program's faults include long delays. */
   readonly mayStall: boolean;
+  /** As in `Survey`, and always for the pair that the user asks for. */
+  readonly searchesBlindly: boolean;
   /** Whether the pair of these operations has a finding. */
   hasFinding(first: string, second: string): boolean;
   /** No more experiments are needed, because the comparison ends at a finding. */
@@ -26,7 +28,7 @@ export interface CaseContext {
   /** Names something that was not tested. */
   addLimit(limit: string): void;
   /** Lists the current pair among those of which this was not tested. */
-  addPairLimit(limit: 'no-state' | 'one-instance'): void;
+  addPairLimit(limit: 'no-state' | 'one-instance' | 'many-steps'): void;
   /** Runs and judges an experiment. Null if `isOver`, if it would only show a finding again, or if the runner cannot carry it out. */
   attempt(experiment: Experiment): Work<Outcome | null>;
 }

@@ -1,6 +1,7 @@
 /** Which tables, keys and hosts an operation reads and writes. Operations that share none of them cannot race. */
 
 import type { Change } from '../../contents/index.ts';
+import { getOrCreate } from '../../core/index.ts';
 import type { Outcome, ServiceStep } from '../../experiments/index.ts';
 import { withoutValues } from '../../traffic/index.ts';
 import type { Fact } from '../effects/facts.ts';
@@ -10,11 +11,18 @@ export type DataUse = Pick<ServiceStep, 'reads' | 'writes'>;
 
 export const MEMORY = 'process memory';
 
+const parsedNames = new Map<string, readonly [peer: string, name: string]>();
+
 /** A statement may name a table with its schema, and a change with its database or instance. */
+function parseName(text: string): readonly [peer: string, name: string] {
+  const [peer = '', name = ''] = text.split(/ (.*)/);
+  return [peer, peer === 'redis' ? name : (name.split(/[./]/).at(-1) as string)];
+}
+
 function meet(a: string, b: string): boolean {
-  const [[peer, name = ''], [otherPeer, otherName = '']] = [a, b].map((each) => each.split(/ (.*)/)) as [string[], string[]];
-  const unqualified = (text: string): string | undefined => (peer === 'redis' ? text : text.split(/[./]/).at(-1));
-  return peer === otherPeer && (name === '*' || otherName === '*' || unqualified(name) === unqualified(otherName));
+  const [peer, name] = getOrCreate(parsedNames, a, () => parseName(a));
+  const [otherPeer, otherName] = getOrCreate(parsedNames, b, () => parseName(b));
+  return peer === otherPeer && (name === '*' || otherName === '*' || name === otherName);
 }
 
 export const intersects = (names: readonly string[], others: readonly string[]): boolean =>
@@ -38,3 +46,9 @@ export function hiddenWrites(steps: readonly ServiceStep[], { changes }: Outcome
   const named = joinUses(steps).writes;
   return [...new Set(changes.map(nameOfChange))].filter((name) => !intersects([name], named));
 }
+
+export const isInsert = ({ signature }: ServiceStep): boolean => /: insert\b/i.test(signature);
+
+/** An insert whose rows do not depend on those that exist. */
+export const isPlainInsert = (step: ServiceStep): boolean =>
+  isInsert(step) && step.reads.length === 1 && !/\b(ignore|replace|select|on conflict|on duplicate)\b/i.test(step.signature);

@@ -1,12 +1,16 @@
 /** The experiments for one pair of operations: in several states, each is held at its steps while the other runs. */
-import { type Experiment, type OperationCall, type Outcome, type ServiceStep, SQLITE, type Work } from '../../experiments/index.ts';
+import { type Experiment, type OperationCall, type Outcome, SQLITE, type Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
-import { equivalentHolds, holdPoints } from '../reduction/hold-points.ts';
+import { meetOnlyOnce } from '../reduction/commuting-pairs.ts';
+import { HoldPoints } from '../reduction/hold-points.ts';
 import type { Profile } from '../survey/survey.ts';
-import { type CaseContext, isEarlyOccurrence, mergeActions, needsOf, overlapAt, probesFor, solosOf } from './context.ts';
+import { type CaseContext, isEarlyOccurrence, overlapAt, probesFor, solosOf } from './context.ts';
+import { MEMORY } from './data-use.ts';
 import { findFit } from './recorded-cases.ts';
-import { situationsOf } from './situations.ts';
-import { togetherCases } from './together-cases.ts';
+import { rowOrderCases } from './row-order-cases.ts';
+import { groupIn, type Situation, situationsOf } from './situations.ts';
+import { canBeHeld, togetherCases } from './together-cases.ts';
+import { endsAsApart } from './variable-cases.ts';
 
 const NEVER_OVERLAPPED =
   'some requests never overlapped, because only the first instance accepts them, and that serves one at a time: give it more workers';
@@ -19,17 +23,20 @@ function stallsOf({ steps }: Outcome, stallMs: number): readonly number[] {
   return lockMs <= stallMs ? [lockMs + 1] : [stallMs / 2, stallMs];
 }
 
-/** Holds the call of `held`, and runs that of `other`. Where they get in each other's way, a lock may expire, or a third call may get through. */
-function* holdCases(context: CaseContext, group: Experiment, held: Trial, other: Trial): Work<void> {
+/**
+ * Holds the call of `held`, and runs that of `other`. Where they get in each other's way, a lock may expire, or a third call may get
+ * through. Returns the number of holds during which the other call could end.
+ */
+function* holdCases(context: CaseContext, group: Experiment, held: Trial, other: Trial, mayShareMemory: boolean): Work<number> {
   const { survey, mayStall } = context;
   const [a, b] = [held, other].map(({ experiment }) => experiment.calls[0]) as [OperationCall, OperationCall];
-  const { data } = survey.profiles.get(b.operation) as Profile;
-  const covered: ServiceStep[] = [];
-  for (const step of holdPoints(survey, held.outcome, other.outcome, data, a.instance === b.instance)) {
-    if (covered.includes(step)) continue;
+  const points = new HoldPoints(survey, held, other, mayShareMemory);
+  let overtaken = 0;
+  for (const step of points) {
     const outcome = yield* context.attempt(overlapAt(context, group, step, [a, b], [other]));
-    if (outcome === null) return;
-    covered.push(...equivalentHolds(survey, held.outcome, step, outcome));
+    if (outcome === null) return overtaken;
+    points.learn(step, outcome);
+    if (!outcome.wasBlocked) overtaken++;
     const meetsLock = outcome.wasBlocked || (isOk(other) && outcome.answers.some(({ id, ok }) => id === b.id && !ok));
     const countIn = ({ steps }: Outcome): number => steps.filter(({ signature }) => signature === step.signature).length;
     const isRepeated = countIn(outcome) > countIn(held.outcome) + countIn(other.outcome);
@@ -37,11 +44,13 @@ function* holdCases(context: CaseContext, group: Experiment, held: Trial, other:
     if (meetsLock && mayStall && !step.isInTransaction)
       for (const leadMs of stallsOf(held.outcome, survey.timing.stallMs))
         yield* context.attempt(overlapAt(context, group, step, [a, b], [other], { leadMs }));
-    if (a.operation !== b.operation && (!survey.isSmall || context.hasFinding(b.operation, b.operation))) continue;
+    if (a.operation !== b.operation && context.hasFinding(b.operation, b.operation)) continue;
     if (meetsLock && !step.isInTransaction) yield* context.attempt(overlapAt(context, group, step, three, [other]));
     if (isRepeated || (outcome.wasBlocked && !step.isInTransaction))
       yield* context.attempt(overlapAt(context, group, step, three, [other], { holdsAgain: true }));
   }
+  if (points.isCutOff) context.addPairLimit('many-steps');
+  return overtaken;
 }
 
 /**
@@ -65,23 +74,32 @@ function* ownJobCases(context: CaseContext, { experiment, outcome }: Trial): Wor
     yield* context.attempt(overlapAt(context, experiment, aim, experiment.calls, [], { leadMs }));
 }
 
-function* overlapCases(context: CaseContext, group: Experiment, solos: readonly Trial[]): Work<void> {
+function* overlapCases(context: CaseContext, group: Experiment, mayShareMemory: boolean): Work<void> {
+  const solos = yield* solosOf(context, group);
   const [a, b] = group.calls as readonly [OperationCall, OperationCall];
   const [ofA, ofB] = solos as readonly [Trial, Trial];
-  yield* holdCases(context, group, ofA, ofB);
+  const inA = yield* holdCases(context, group, ofA, ofB, mayShareMemory);
   // The same operation may still behave otherwise under another `id`.
   const isSymmetric = a.operation === b.operation && a.variant === b.variant && isOk(ofA) === isOk(ofB);
-  if (!isSymmetric) yield* holdCases(context, group, ofB, ofA);
-  yield* togetherCases(context, group, solos);
+  const inB = isSymmetric ? inA : yield* holdCases(context, group, ofB, ofA, mayShareMemory);
+  // The locks of a database are the same for calls on one instance and on two.
+  if (a.instance !== b.instance || context.instances === 1) yield* rowOrderCases(context, group, solos);
+  // One hold gives every order, unless each call can overtake the other, and in more than one place.
+  const hasFurtherOrders = inA * inB > 1 || mayShareMemory || context.survey.isExhaustive;
+  if (hasFurtherOrders || !solos.every(canBeHeld)) yield* togetherCases(context, group, solos, true);
 }
+
+/** Whether the survey has seen that the operation keeps something in the memory of its process. */
+const usesMemory = ({ outcomes }: CaseContext, { operation, data }: Profile): boolean =>
+  data.reads.includes(MEMORY) || outcomes.statefulOperations.has(operation);
 
 /** Operations that share no table, key or host can still share a variable, but only on one instance. */
 export function* sharedVariableCases(context: CaseContext, first: Profile, second: Profile): Work<void> {
   const { survey } = context;
   if (context.servesInTurn()) return;
-  const calls = [first, second].map(({ operation }, i) => survey.callOf({ operation, variant: 0 }, i + 1));
-  const group = survey.experimentOf(mergeActions(survey, needsOf(first), needsOf(second)), calls);
-  yield* overlapCases(context, group, yield* solosOf(context, group));
+  const situation = situationsOf(survey, first, second)[0] as Situation;
+  const beside = groupIn(survey, situation, [first, second], 0);
+  if (context.searchesBlindly || !(yield* endsAsApart(context, beside, beside))) yield* overlapCases(context, beside, true);
 }
 
 /** A pair with a recorded operation is tried in its possible states, up to the first in which each request works alone. */
@@ -109,24 +127,39 @@ export function* recordedPairCases(context: CaseContext, first: Profile, second:
 
 export function* pairCases(context: CaseContext, first: Profile, second: Profile): Work<void> {
   const { survey, instances } = context;
-  const probes = probesFor(context, [first, second]);
+  const pair = [first, second] as const;
+  const probes = probesFor(context, pair);
+  const hasMemory = pair.some((each) => usesMemory(context, each));
+  const mayShareMemory = hasMemory || context.searchesBlindly;
   const shapes = new Set<string>();
-  for (const { before, variants, isEssential } of situationsOf(survey, first, second)) {
+  for (const situation of !mayShareMemory && meetOnlyOnce(first, second) ? [] : situationsOf(survey, first, second)) {
     if (context.isOver()) return;
-    const withSecondOn = (instance: number): Experiment => {
-      const calls = [first, second].map(({ operation }, i) => survey.callOf({ operation, variant: variants[i] ?? 0 }, i + 1, i * instance));
-      return survey.experimentOf(before, calls, probes);
-    };
-    const [apart, beside] = [withSecondOn(Math.min(1, instances - 1)), withSecondOn(0)];
+    const apart = groupIn(survey, situation, pair, Math.min(1, instances - 1), probes);
     const solos = yield* solosOf(context, apart);
-    const shape = solos.map((solo) => [isOk(solo), ...survey.stepsOf(solo.outcome).map((step) => step.signature + step.isEmpty)]).join('|');
+    const shape = solos.map((solo) => survey.shapeOf(solo)).join('|');
     const doesNothing = solos.every((solo) => !isOk(solo) && solo.outcome.changes.length === 0);
-    if (doesNothing || (shapes.has(shape) && !isEssential)) continue;
+    if (doesNothing || (shapes.has(shape) && !situation.isEssential)) continue;
     shapes.add(shape);
     if (shapes.size === 1 && first === second) yield* ownJobCases(context, solos[0] as Trial);
-    yield* overlapCases(context, apart, solos);
-    if (instances === 1 || context.isOver() || context.servesInTurn()) continue;
-    if (survey.isSmall && isEssential) yield* overlapCases(context, beside, yield* solosOf(context, beside));
-    else if (shapes.size === 1 && first === second) yield* togetherCases(context, beside, solos);
+    // Simulated instances may also tell each other what to drop from their memory.
+    yield* overlapCases(context, apart, instances === 1 ? mayShareMemory : hasMemory && survey.knowledge.isRealTime !== true);
+    if (instances > 1 && mayShareMemory && situation.isEssential && !context.isOver() && !context.servesInTurn())
+      yield* overlapCases(context, groupIn(survey, situation, pair, 0, probes), true);
+  }
+  if (!mayShareMemory && survey.areNeighbours(first, second)) yield* besideCases(context, pair, probes);
+}
+
+/** Looks for a shared variable of two operations that also share data. */
+function* besideCases(context: CaseContext, pair: readonly [Profile, Profile], probes: readonly OperationCall[]): Work<void> {
+  const { survey, instances } = context;
+  const situations = situationsOf(survey, ...pair).filter(({ isEssential }) => isEssential);
+  // The second situation has different choices, and only different values can be mixed up.
+  for (const situation of situations.slice(0, pair.some(({ hasChoices }) => hasChoices) ? 2 : 1)) {
+    if (context.isOver() || context.servesInTurn()) return;
+    const beside = groupIn(survey, situation, pair, 0, probes);
+    const apart = groupIn(survey, situation, pair, Math.min(1, instances - 1), probes);
+    const solos = pair[0] === pair[1] ? yield* solosOf(context, apart) : [];
+    if (yield* endsAsApart(context, beside, apart, solos)) continue;
+    yield* togetherCases(context, beside, yield* solosOf(context, beside), false);
   }
 }

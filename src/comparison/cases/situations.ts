@@ -1,5 +1,6 @@
 /** The states from which a pair of operations is tried. */
 
+import type { Experiment, OperationCall } from '../../experiments/index.ts';
 import type { Action, Profile, Survey } from '../survey/survey.ts';
 import { mergeActions, needsOf } from './context.ts';
 
@@ -26,25 +27,45 @@ function situationsOfChoices(survey: Survey, first: Profile, second: Profile): r
   return [...new Map(situations.map((situation) => [JSON.stringify(situation), situation])).values()];
 }
 
+/** The operations after which either of the two behaves in another way. */
+function predecessorsOf(survey: Survey, first: Profile, second: Profile): readonly Profile[] {
+  const isWriter = ({ isReader, isCached }: Profile): boolean => !isReader || isCached;
+  if ([first, second].some(({ operation }) => survey.starts.isRecorded(operation)))
+    return first === second && isWriter(first) ? [first] : [];
+  if (survey.isExhaustive) return survey.profilesOf(survey.written).filter(isWriter);
+  const known = [first, second].flatMap(({ predecessors = [] }) => predecessors);
+  return survey.profilesOf(known.flatMap(({ operation, disablesIt }) => (disablesIt && first === second ? [] : operation)));
+}
+
+/** The serial run of a pair in a situation. The second call goes to `instance`. */
+export function groupIn(
+  survey: Survey,
+  { before, variants }: Situation,
+  pair: readonly [Profile, Profile],
+  instance: number,
+  probes: readonly OperationCall[] = [],
+): Experiment {
+  const calls = pair.map(({ operation }, i) => survey.callOf({ operation, variant: variants[i] ?? 0 }, i + 1, i * instance));
+  return survey.experimentOf(before, calls, probes);
+}
+
 /** The first has only what the two operations need. */
 export function situationsOf(survey: Survey, first: Profile, second: Profile): readonly Situation[] {
   const base = mergeActions(survey, needsOf(first), needsOf(second));
   const ofBothVariants = mergeActions(survey, base, needsOf(second, 1), needsOf(first, 1));
-  const writers = [...survey.profiles.values()].filter(({ isReader, isCached }) => !isReader || isCached);
   const isRecorded = ({ operation }: Profile): boolean => survey.starts.isRecorded(operation);
   // Two recorded requests have different keys anyway.
   const hasChoices = (each: Profile): boolean => each.hasChoices && (first === second || !isRecorded(each));
-  const predecessors = writers.filter(
-    (each) => (each === first && each === second) || (survey.isSmall && ![each, first, second].some(isRecorded)),
-  );
   return [
     essential(base, [0, 0]),
     ...([first, second].some(hasChoices) ? [essential(ofBothVariants, second.hasChoices ? [0, 1] : [1, 0])] : []),
     ...[...new Set([first, second])].flatMap(({ nearLimit }) =>
-      nearLimit === null ? [] : essential([...base, ...nearLimit.repetitions], nearLimit.nextVariants),
+      nearLimit ? essential([...base, ...nearLimit.repetitions], nearLimit.nextVariants) : [],
     ),
     ...[first, second].map((each) => further(needsOf(each))),
-    ...predecessors.map((each) => further([...mergeActions(survey, base, needsOf(each)), { operation: each.operation, variant: 0 }])),
+    ...predecessorsOf(survey, first, second).map((each) =>
+      further([...mergeActions(survey, base, needsOf(each)), { operation: each.operation, variant: 0 }]),
+    ),
     ...situationsOfChoices(survey, first, second),
   ];
 }

@@ -2,7 +2,6 @@
 import { type Experiment, type OperationCall, SQLITE, type Timing, type Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { type CaseContext, MOST_OCCURRENCES } from './context.ts';
-import { rowOrderCases } from './row-order-cases.ts';
 
 /** How much later the second call begins: at once, and in each further pause between the statements of the first. */
 function offsetsUs({ outcome }: Trial, { roundTripMs }: Timing): readonly number[] {
@@ -13,26 +12,26 @@ function offsetsUs({ outcome }: Trial, { roundTripMs }: Timing): readonly number
   return [0, ...afterStatements, ...(steps.length === 0 && waitedUs > 0 ? [Math.floor(waitedUs / 2)] : [])];
 }
 
-export function* togetherCases(context: CaseContext, group: Experiment, solos: readonly Trial[]): Work<void> {
+export const canBeHeld = ({ outcome: { steps } }: Trial): boolean => steps.length > 0 && steps.every(({ peer }) => peer !== SQLITE);
+
+/** With `addsThird`, an operation that meets itself is also sent three times. */
+export function* togetherCases(context: CaseContext, group: Experiment, solos: readonly Trial[], addsThird: boolean): Work<void> {
   const { survey } = context;
   const [a, b] = group.calls as readonly [OperationCall, OperationCall];
   const [ofA, ofB] = solos as readonly [Trial, Trial];
-  // The locks of a database are the same for calls on one instance and on two.
-  if (a.instance !== b.instance || context.instances === 1) yield* rowOrderCases(context, group, solos);
   const isSame = a.operation === b.operation;
-  const canBeHeld = solos.every(({ outcome }) => outcome.steps.length > 0 && outcome.steps.every(({ peer }) => peer !== SQLITE));
-  if (canBeHeld && !isSame && !survey.isSmall) return;
+  const hasHolds = solos.every(canBeHeld);
   // In real time, chance would decide on the order of their steps. Holds try these orders one by one.
   const hasSingleRequests = solos.every(({ outcome }) => outcome.answers[0]?.requests.length === 1);
-  if (canBeHeld && hasSingleRequests && a.instance !== b.instance && survey.knowledge.isRealTime === true) return;
+  if (hasHolds && hasSingleRequests && a.instance !== b.instance && survey.knowledge.isRealTime === true) return;
   const counts = solos.map(({ outcome }) => Math.max(1, outcome.answers[0]?.requests.length ?? 1));
   const attempt = (calls: readonly OperationCall[], leading: readonly number[], offsetUs: number): Work<unknown> =>
     context.attempt({ ...group, calls, schedule: { kind: 'together', offsetUs, leading } });
   for (let request = 0; request < Math.max(...counts); request++) {
     const [beforeA = 0, beforeB = 0] = counts.map((count) => Math.min(request, count - 1));
     for (const offsetUs of offsetsUs(ofA, survey.timing)) yield* attempt([a, b], [beforeA, beforeB], offsetUs);
-    if (!isSame && !canBeHeld) for (const offsetUs of offsetsUs(ofB, survey.timing)) yield* attempt([b, a], [beforeB, beforeA], offsetUs);
-    if (isSame && survey.isSmall && survey.profiles.get(a.operation)?.isReader === false)
+    if (!isSame && !hasHolds) for (const offsetUs of offsetsUs(ofB, survey.timing)) yield* attempt([b, a], [beforeB, beforeA], offsetUs);
+    if (isSame && addsThird && survey.profiles.get(a.operation)?.isReader === false)
       yield* attempt([a, b, { ...a, id: 3 }], [beforeA, beforeB, beforeA], 0);
   }
 }

@@ -1,24 +1,46 @@
 /** The experiments in which one operation is held while two others run, as when a value is changed and changed back. */
-import type { ServiceStep, Work } from '../../experiments/index.ts';
+import type { Outcome, ServiceStep, Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
-import { equivalentHolds, holdPoints } from '../reduction/hold-points.ts';
-import type { Profile } from '../survey/survey.ts';
+import { unlockedReadsIn } from '../order/likely-races.ts';
+import { HoldPoints } from '../reduction/hold-points.ts';
+import type { Profile, Survey } from '../survey/survey.ts';
 import { type CaseContext, mergeActions, needsOf, overlapAt, probesFor, solosOf } from './context.ts';
-import { conflicts } from './data-use.ts';
+import { conflicts, intersects, isInsert } from './data-use.ts';
 
 export type Triple = readonly [held: Profile, second: Profile, third: Profile];
 
-/** The number of triples grows with the cube of this. Larger programs get a third call only where two calls contend. */
-const MOST_OPERATIONS = 4;
+/** With more operations, a blind search of all triples would take too long. */
+const MOST_BLIND_OPERATIONS = 4;
+const MOST_TRIPLES_PER_OPERATION = 6;
 
-export function triplesOf(profiles: readonly Profile[]): readonly Triple[] {
-  if (profiles.length > MOST_OPERATIONS) return [];
-  return profiles
-    .filter(({ isReader }) => !isReader)
-    .flatMap((held, _, writers) => {
-      const rivals = writers.filter(({ data }) => conflicts(data, held.data));
+/** Two calls can hide from `held` what one cannot: they change the rows that it has read without a lock, and may change them back. */
+function likelyTriples(held: Profile, rivals: readonly Profile[]): readonly Triple[] {
+  const changedBy = ({ paths }: Profile): readonly string[] =>
+    paths.flat().flatMap((step) => (isInsert(step) || step.kind === 'commit' ? [] : step.writes));
+  const isLikely = ([, second, third]: Triple): boolean => {
+    const follows = third.needs.includes(second.operation) || second.needs.includes(third.operation);
+    const [ofSecond, ofThird] = follows ? [second.data.writes, third.data.writes] : [changedBy(second), changedBy(third)];
+    const shared = ofSecond.filter((table) => intersects([table], ofThird));
+    return second !== third && unlockedReadsIn(held.paths[0] ?? [], shared).length > 0;
+  };
+  const triples: Triple[] = [];
+  for (const second of rivals)
+    for (const third of rivals)
+      if (triples.length < MOST_TRIPLES_PER_OPERATION && isLikely([held, second, third])) triples.push([held, second, third]);
+  return triples;
+}
+
+export function triplesOf(survey: Survey): readonly Triple[] {
+  const profiles = survey.profilesOf(survey.written);
+  const writers = profiles.filter(({ isReader }) => !isReader);
+  return writers.flatMap((held, place) => {
+    const rivals = writers.filter(({ data }) => conflicts(data, held.data));
+    if (survey.isExhaustive || (survey.searchesBlindly && profiles.length <= MOST_BLIND_OPERATIONS))
       return rivals.flatMap((second) => rivals.map((third): Triple => [held, second, third]));
-    });
+    const distanceOf = (rival: Profile): number => (rival === held ? writers.length : Math.abs(writers.indexOf(rival) - place));
+    const contending = rivals.filter(({ data }) => unlockedReadsIn(held.paths[0] ?? [], data.writes).length > 0);
+    return likelyTriples(held, contending.sort((a, b) => distanceOf(a) - distanceOf(b)).slice(0, MOST_TRIPLES_PER_OPERATION));
+  });
 }
 
 export function* tripleCases(context: CaseContext, triple: Triple): Work<void> {
@@ -26,9 +48,13 @@ export function* tripleCases(context: CaseContext, triple: Triple): Work<void> {
   const calls = triple.map(({ operation }, i) => survey.callOf({ operation, variant: 0 }, i + 1, Math.min(i, 1, instances - 1)));
   const group = survey.experimentOf(mergeActions(survey, ...triple.map((each) => needsOf(each))), calls, probesFor(context, triple));
   const [held, second, third] = (yield* solosOf(context, group)) as readonly [Trial, Trial, Trial];
-  const covered: ServiceStep[] = [];
-  for (const step of holdPoints(survey, held.outcome, second.outcome, triple[1].data, false)) {
-    const outcome = covered.includes(step) ? null : yield* context.attempt(overlapAt(context, group, step, calls, [second, third]));
-    if (outcome !== null) covered.push(...equivalentHolds(survey, held.outcome, step, outcome));
+  const tried = new Map<ServiceStep, Outcome | null>();
+  for (const other of [second, third]) {
+    const points = new HoldPoints(survey, held, other, instances === 1 && context.searchesBlindly);
+    for (const step of points) {
+      if (!tried.has(step)) tried.set(step, yield* context.attempt(overlapAt(context, group, step, calls, [second, third])));
+      const outcome = tried.get(step);
+      if (outcome) points.learn(step, outcome);
+    }
   }
 }

@@ -128,7 +128,7 @@ class RedeliveryCases {
 
   *#afterOperation(other: Profile, variants: readonly number[]): Work<void> {
     const { outcomes, isOver, survey } = this.#context;
-    const otherVariants = other.hasChoices ? VARIANTS.slice(0, survey.isSmall ? undefined : 2) : [0];
+    const otherVariants = other.hasChoices ? VARIANTS : [0];
     for (const variant of new Set([...variants, ...(this.#profile.hasChoices ? [1] : [])]))
       for (const otherVariant of otherVariants) {
         if (isOver()) return;

@@ -3,7 +3,6 @@
 import { groupBy } from '../../core/index.ts';
 import { LONGEST_LIST, type Outcome, type Work } from '../../experiments/index.ts';
 import { needsOf } from '../cases/context.ts';
-import { joinUses } from '../cases/data-use.ts';
 import type { Trial } from '../effects/effects.ts';
 import { isReader } from '../effects/effects.ts';
 import { changedFields, factsOfChanges } from '../effects/facts.ts';
@@ -38,14 +37,13 @@ function describeUntried(operation: string, lengths: readonly number[], groups: 
     : undefined;
 }
 
-/** Repeats each choice alone. `found` is a run of the first choice. */
-export function* groupChoices(survey: Survey, profile: Profile, found: Trial): Work<Partial<Profile>> {
+/** Repeats each choice `count` times. `found` is a run of the first choice. */
+export function* groupChoices(survey: Survey, profile: Profile, found: Trial, count: number): Work<Partial<Profile>> {
   const { operation } = profile;
   const { effects } = survey.knowledge;
   const lengths = found.outcome.answers[0]?.listLengths ?? [];
   const variantCount = Math.min(LONGEST_LIST, Math.max(0, ...lengths));
   if (variantCount < 2) return {};
-  const count = survey.repetitionsOf(profile, found);
   const behaviours = [];
   for (let variant = 0; variant < variantCount; variant++) {
     const [needs, actions] = [needsOf(profile, variant), Array.from({ length: count }, () => ({ operation, variant }))];
@@ -62,11 +60,11 @@ export function* groupChoices(survey: Survey, profile: Profile, found: Trial): W
   const solos: Trial[] = [];
   for (const variant of choices.slice(1).map(({ variants }) => variants[0] as number))
     solos.push(yield* survey.tryOut(survey.experimentOf(needsOf(profile, variant), [survey.callOf({ operation, variant }, 1)])));
+  for (const { outcome } of solos) survey.addPath(operation, outcome);
   const writing = solos.filter((solo) => effects.factsOf(solo).length > 0);
   return {
     choices,
     untriedChoices: describeUntried(operation, lengths, choices),
-    data: joinUses([profile.data, ...solos.map(({ outcome }) => survey.useOf(outcome))]),
     isReader: profile.isReader && writing.every((solo) => isReader(effects, solo)),
     hasEffect: profile.hasEffect || writing.length > 0,
   };

@@ -1,6 +1,6 @@
 /** Which operations depend on the memory of a process. Experiments share processes, and only the databases are put back between them. */
 import type { Answer, Work } from '../../experiments/index.ts';
-import { joinUses, MEMORY } from '../cases/data-use.ts';
+import { intersects, joinUses, MEMORY } from '../cases/data-use.ts';
 import type { Trial } from '../effects/effects.ts';
 import { expand, isNumber, leavesOf } from '../effects/values.ts';
 import type { Profile, Survey } from './survey.ts';
@@ -33,7 +33,8 @@ function* isDueToMemory(survey: Survey, trials: readonly [Trial, Trial]): Work<b
 export function* examineMemory(survey: Survey, operation: string, first: Trial): Work<void> {
   const { effects, outcomes, abilities } = survey.knowledge;
   const { experiment } = first;
-  if (survey.stepsOf(first.outcome).length === 0) return void outcomes.statefulOperations.add(operation);
+  // The long wait before this may have emptied a cache.
+  if (abilities.includes('skip-time')) yield* survey.tryOut(experiment);
   const second = yield* survey.tryOut(experiment);
   if (!effects.differBeyondChance(first, second)) return;
   // The first run may only have been slower, because it opened connections.
@@ -41,7 +42,7 @@ export function* examineMemory(survey: Survey, operation: string, first: Trial):
   if (survey.knowledge.isRealTime === true && !(yield* isDueToMemory(survey, [first, second]))) return;
   // A large program is slow to start, so it is worth waiting for its caches to expire instead.
   const rested =
-    survey.isSmall || !abilities.includes('skip-time')
+    survey.searchesBlindly || !abilities.includes('skip-time')
       ? null
       : { experiment, outcome: (yield* outcomes.run(experiment, 'rested')).outcome };
   const expires = rested !== null && !effects.differBeyondChance(first, rested);
@@ -69,7 +70,7 @@ export function answersDiffer(answers: readonly Answer[]): boolean {
 }
 
 /** Only the answers of `reader` show which operations change the memory that it reads. If none does, it is a health check or the like. */
-export function* findWritersOfMemory(survey: Survey, reader: Profile): Work<void> {
+function* findWritersOfMemory(survey: Survey, reader: Profile): Work<void> {
   const { outcomes } = survey.knowledge;
   const others = [...survey.profiles.values()].filter((each) => each !== reader);
   const names = [
@@ -104,4 +105,17 @@ export function* findWritersOfMemory(survey: Survey, reader: Profile): Work<void
   if (writers.length > 0 || alwaysChanging.length > 0 || reader.data.reads.length > 1) return;
   outcomes.statefulOperations.delete(reader.operation);
   survey.profiles.set(reader.operation, { ...reader, isCached: false, data: { reads: [], writes: [] } });
+}
+
+/** Links the readers of memory with its writers, and gives fresh processes to the readers whose cache in memory can become stale. */
+export function* findUsesOfMemory(survey: Survey): Work<void> {
+  for (const profile of survey.profilesOf(survey.written))
+    if (profile.isReader && profile.data.reads.includes(MEMORY)) yield* findWritersOfMemory(survey, profile);
+  const profiles = [...survey.profiles.values()];
+  const { writes } = joinUses(profiles.map(({ data }) => data));
+  for (const { operation, savedSteps, data, isCached } of profiles) {
+    if (savedSteps === undefined) continue;
+    const cached = survey.searchesBlindly ? data.reads : isCached ? joinUses(savedSteps).reads.filter((name) => !name.endsWith(' *')) : [];
+    if (intersects(cached, writes)) survey.knowledge.outcomes.statefulOperations.add(operation);
+  }
 }

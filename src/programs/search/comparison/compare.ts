@@ -1,5 +1,11 @@
 /** The serial comparison of a simulated program. */
-import { Comparison, type ComparisonCoverage, type ComparisonOptions, type ComparisonResult } from '../../../comparison/index.ts';
+import {
+  Comparison,
+  type ComparisonCoverage,
+  type ComparisonOptions,
+  type ComparisonResult,
+  type Extent,
+} from '../../../comparison/index.ts';
 import { LightconeError } from '../../../core/index.ts';
 import type { Experiment, Interruption } from '../../../experiments/index.ts';
 import type { Plan } from '../../../simulation/index.ts';
@@ -11,7 +17,7 @@ import type { Finding } from '../finding.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 import { type Pause, SimulatedRunner } from './simulated-runner.ts';
 
-export interface ComparisonRequest extends Pick<ComparisonOptions, 'keepGoing' | 'only' | 'strict'> {
+export interface ComparisonRequest extends Pick<ComparisonOptions, 'keepGoing' | 'only' | 'strict' | 'reduction'> {
   readonly nodes: number;
   readonly faults: readonly ProgramFault[];
   /** Called after each experiment, outside the simulation but within a turn. False ends the comparison. */
@@ -86,7 +92,7 @@ export function checkOnly(only: string | undefined, { operations }: NamedOperati
 
 export interface ComparisonStart {
   readonly runner: SimulatedRunner;
-  newComparison(): Comparison;
+  newComparison(extent?: Extent): Comparison;
   resultOf(comparison: Comparison): SimulatedComparisonResult;
 }
 
@@ -101,11 +107,12 @@ export async function startComparison(simulated: SearchedProgram, request: Compa
     keepGoing,
     only,
     strict,
+    reduction: request.reduction,
     onFinding: (finding) => request.onFinding?.(runner.withReplay(finding)),
   };
   return {
     runner,
-    newComparison: () => new Comparison({ ...program, recorded: program.recording?.program }, runner, options),
+    newComparison: (extent) => new Comparison({ ...program, recorded: program.recording?.program }, runner, options, extent),
     resultOf: ({ result }) => ({ ...result, findings: result.findings.map((finding) => runner.withReplay(finding)) }),
   };
 }
@@ -136,7 +143,7 @@ export async function compareAgain(simulated: SearchedProgram, saved: Plan, stri
     throw new LightconeError('LC_USAGE', `the run has the operation ${unknown.operation}, which \`operations\` lacks`);
   const request = { nodes: saved.names?.length ?? program.nodes, faults: program.faults, keepGoing: true, strict };
   const { runner, newComparison, resultOf } = await startComparison(simulated, request, saved);
-  const comparison = newComparison();
+  const comparison = newComparison('survey');
   await runner.run(comparison.repeat(experiment), () => true);
   return resultOf(comparison);
 }

@@ -11,7 +11,7 @@ export async function compareOnWorkers(
   dispatch: Dispatch,
 ): Promise<SimulatedComparisonResult> {
   const { runner, newComparison, resultOf } = await startComparison(simulated, request);
-  const comparison = newComparison();
+  const comparison = newComparison('likely');
   let [isSurveyed, isStopped] = [false, false];
   const goesOn = (): boolean => {
     isStopped ||= request.onProgress?.(comparison.coverage, comparison.share) === false;
@@ -20,9 +20,9 @@ export async function compareOnWorkers(
   const isNeeded = (index: number): boolean => !isSurveyed || portionOf(comparison.units, index).some((unit) => !comparison.skips(unit));
   const range = { kind: 'portion', shape: isPortionResult, first: 0, end: MOST_PORTIONS, isNeeded } as const;
   const results = new OrderedResults<PortionResult>({ ...dispatch, goesOn }, range);
-  // The workers then make their surveys while this machine makes its own.
+  // The workers then make their surveys while this machine makes its own, and tries the likely races.
   await results.exchange(0);
-  await runner.run(comparison.survey(), goesOn);
+  await runner.run(comparison.run(), goesOn);
   isSurveyed = true;
   const digest = comparison.surveyDigest;
   for (let index = 0; index < MOST_PORTIONS && !isStopped && !comparison.hasToStop; index++) {

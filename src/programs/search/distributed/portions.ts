@@ -39,13 +39,13 @@ export class Portions {
   static async survey(simulated: SearchedProgram, request: ComparisonRequest): Promise<Portions> {
     const start = await startComparison(simulated, request);
     const replies: ExperimentReply[] = [];
-    await start.runner.run(recording(start.newComparison().survey(), replies), () => true);
+    await start.runner.run(recording(start.newComparison('survey').run(), replies), () => true);
     return new Portions(start, replies);
   }
 
   async compare(index: number): Promise<PortionResult> {
-    const comparison = this.#start.newComparison();
-    const survey = comparison.survey();
+    const comparison = this.#start.newComparison('survey');
+    const survey = comparison.run();
     survey.next();
     for (const reply of this.#replies) survey.next(reply);
     const reports: UnitReport[] = [];

@@ -1,0 +1,30 @@
+/**
+ * The cheapest test for a variable that requests share: two calls begin together on one instance, and so take their steps in turns.
+ * It finds a variable that both calls set in the same phase of a request, as middleware does with the current user.
+ */
+import type { Experiment, Work } from '../../experiments/index.ts';
+import { isEmpty } from '../effects/difference.ts';
+import { answerOf, type Trial } from '../effects/effects.ts';
+import { Excuses } from '../excuses/table.ts';
+import { serialRun } from '../serial-orders.ts';
+import type { CaseContext } from './context.ts';
+
+/**
+ * Whether the two calls end exactly as in one serial run of `apart`, which has them on two instances. The judge is not asked, because
+ * it would need several serial runs on the one instance. `solos` tell which call has generated a stored token.
+ */
+export function* endsAsApart({ survey }: CaseContext, beside: Experiment, apart: Experiment, solos: readonly Trial[] = []): Work<boolean> {
+  const { effects, abilities } = survey.knowledge;
+  if (!abilities.includes('together')) return false;
+  const serial = yield* survey.trialOf(serialRun(apart, [{ id: 2 }, { id: 1 }]));
+  if (serial.outcome.answers.some(({ requests }) => requests.length > 1)) return false;
+  const schedule = { kind: 'together', offsetUs: 0, leading: [0, 0] } as const;
+  const trial = yield* survey.trialOf({ ...beside, calls: beside.calls.toReversed(), schedule });
+  const hasSameAnswer = (id: number): boolean =>
+    answerOf(trial, id)?.status === answerOf(serial, id)?.status &&
+    answerOf(trial, id)?.ok === answerOf(serial, id)?.ok &&
+    isEmpty(effects.differenceOfAnswers(trial, serial, id));
+  const terms = { owners: effects.ownersOf(solos), excuses: new Excuses(() => false) };
+  const hasDeadlock = trial.outcome.steps.some(({ collision }) => collision === 'a deadlock');
+  return !hasDeadlock && [1, 2].every(hasSameAnswer) && isEmpty(effects.differenceOf(trial, serial, terms));
+}

@@ -1,0 +1,57 @@
+/** The survey of recorded requests. Each starts from the state in which it was recorded, and so has no needs. */
+import { LostStart, type RecordedOperation, type Work } from '../../experiments/index.ts';
+import type { Trial } from '../effects/effects.ts';
+import { addProfile } from './profiling.ts';
+import { type Profile, type Survey, succeeded } from './survey.ts';
+
+function* replay(survey: Survey, { name, request }: RecordedOperation): Work<Trial | null> {
+  const { starts, timing, knowledge } = survey;
+  const found = yield* survey.withFittingIds(yield* survey.tryOut(survey.soloAfter([], name)));
+  const mayWriteLater = succeeded(found) && starts.whyNotReplayed(found) !== null;
+  const reason = starts.whyNotReplayed(mayWriteLater ? yield* survey.tryOut({ ...found.experiment, settleMs: timing.longWaitMs }) : found);
+  if (reason === null) return found;
+  knowledge.outcomes.replayFailures.set(name, `${name} (${request}) no longer replays: ${reason}`);
+  return null;
+}
+
+/** Looks for the operation that has kept a recorded request from working. */
+function* replayLoser(survey: Survey, { name, winners = [] }: RecordedOperation): Work<Trial | null> {
+  const { starts, profiles } = survey;
+  for (const start of winners.flatMap((winner) => (profiles.has(winner) && starts.recorded?.startsOf(winner, name)[0]) || [])) {
+    starts.choose([name], start);
+    const found = yield* survey.tryOut(survey.soloAfter([], name));
+    if (starts.whyNotReplayed(found) === null) return found;
+  }
+  survey.ineffective.add(name);
+  return null;
+}
+
+/** Null if the request does not replay. */
+export function* surveyRecorded(survey: Survey, operation: RecordedOperation): Work<Profile | null> {
+  const { starts, runner, knowledge } = survey;
+  const { name, winners } = operation;
+  const found = yield* (winners === undefined ? replay : replayLoser)(survey, operation);
+  const profile = found && (yield* addProfile(survey, found));
+  const needsRestarts = runner.isRealTime === true && knowledge.outcomes.statefulOperations.has(name);
+  if (!starts.recorded?.isForwardOnly && (needsRestarts || runner.usesUpStart?.(name))) starts.postpone(name);
+  return profile;
+}
+
+/** Gives the operation up if the work cannot reach or keep its starting state. */
+export function* unlessStartIsLost(survey: Survey, { name, request, winners }: RecordedOperation, work: Work<void>): Work<void> {
+  try {
+    yield* work;
+  } catch (error) {
+    if (!(error instanceof LostStart)) throw error;
+    if (!survey.profiles.delete(name) && winners !== undefined) survey.ineffective.add(name);
+    else survey.knowledge.outcomes.replayFailures.set(name, `${name} (${request}) could not be compared: ${error.message}`);
+  }
+}
+
+/** The first operation of a pair has to be the earlier request. */
+export function keepRecordedOrder({ starts, profiles }: Survey): void {
+  for (const profile of starts.recorded?.operations.flatMap(({ name }) => profiles.get(name) ?? []) ?? []) {
+    profiles.delete(profile.operation);
+    profiles.set(profile.operation, profile);
+  }
+}
