@@ -178,16 +178,19 @@ export class UnitRunner {
   }
 
   /** Compares a unit with what the survey knows so far. It is not done after that. */
-  *compareEarly(unit: Unit, mayExamine?: () => boolean): Work<UnitState> {
-    const state = newState(unit, mayExamine);
-    if (!this.hasToStop && !this.skips(unit)) yield* this.guarded(this.#tryUnit(state, unit.cases(this.#contextOf(state))));
-    return state;
+  *compareEarly(unit: Unit): Work<void> {
+    yield* this.#run(unit, newState(unit), unit.isNamed !== true);
+  }
+
+  *#run(unit: Unit, state: UnitState, isEarly: boolean): Work<void> {
+    if (!this.hasToStop && !this.skips(unit)) yield* this.guarded(this.#tryUnit(state, unit.cases({ ...this.#contextOf(state), isEarly })));
   }
 
   /** The unit is done unless it has `postponed` objections. */
   *compare(unit: Unit, mayExamine?: () => boolean): Work<UnitState> {
-    if (this.hasToStop || this.#isDone(unit)) return newState(unit);
-    const state = yield* this.compareEarly(unit, mayExamine);
+    const state = newState(unit, mayExamine);
+    if (this.hasToStop || this.#isDone(unit)) return state;
+    yield* this.#run(unit, state, false);
     if (state.postponed.length > 0) return state;
     this.#compared.add(keyOfUnit(unit));
     this.done[unit.kind]++;
@@ -262,6 +265,7 @@ export class UnitRunner {
         else getOrCreate(this.#pairLimits, PAIR_LIMITS[limit], () => new Set()).add(state.label);
       },
       searchesBlindly: this.#survey.searchesBlindly || state.isNamed === true,
+      isEarly: false,
       mayStall: this.#request.interruptions.includes('stall'),
       hasFinding: (...operations) => {
         const hasFinding = this.#racing.has(labelOf(operations));

@@ -5,6 +5,7 @@ import { conflicts } from './cases/data-use.ts';
 import { pairCases, recordedPairCases, sharedVariableCases } from './cases/pair-cases.ts';
 import { retryCases } from './cases/retry-cases.ts';
 import { tripleCases, triplesOf } from './cases/triple-cases.ts';
+import { mayMixValues } from './cases/variable-cases.ts';
 import { labelOf } from './finding.ts';
 import { likelihoodOfPair } from './order/likely-races.ts';
 import { redeliveryCases } from './redelivery/redelivery-cases.ts';
@@ -42,13 +43,13 @@ export function operationsNamedBy(only: string | undefined, { operations }: Comp
 
 function casesOfPair(survey: Survey, a: Profile, b: Profile, isBlind: boolean): typeof pairCases | null {
   const { starts } = survey;
-  const sharesData = isBlind ? a === b || conflicts(a.data, b.data) : shareData(a, b);
+  const sharesData = (a === b && (isBlind || !a.isReader)) || (isBlind ? conflicts(a.data, b.data) : shareData(a, b));
   if (starts.isRecorded(a.operation) || starts.isRecorded(b.operation))
     return sharesData && starts.candidatesOf(a.operation, b.operation).length > 0 ? recordedPairCases : null;
   if (sharesData) return pairCases;
   // A request that waits for nothing is never interrupted.
   const waits = ({ data }: Profile): boolean => data.reads.length + data.writes.length > 0;
-  return waits(a) && waits(b) && (isBlind || survey.areNeighbours(a, b)) ? sharedVariableCases : null;
+  return waits(a) && waits(b) && (isBlind || mayMixValues(survey, a, b)) ? sharedVariableCases : null;
 }
 
 /** Null if the pair is skipped. `a` comes before `b` in the survey. */

@@ -76,6 +76,17 @@ function tableAt(items: Items, from: number): Table | null {
   };
 }
 
+/** The tables of `a, b AS c`, up to the first function or subquery. */
+function tableListAt(items: Items, from: number): readonly Table[] {
+  const tables: Table[] = [];
+  for (let at = from; ; ) {
+    const table = isGroup(items[pathAt(items, at).next]) || (at > from && wordOf(items[at]) === 'lateral') ? null : tableAt(items, at);
+    if (table !== null) tables.push(table);
+    if (table === null || wordOf(items[table.next]) !== ',') return tables;
+    at = table.next + 1;
+  }
+}
+
 /** The value of `1`, `'a'::text` or `true`, and null for any other expression. */
 function literalOf([first, ...rest]: Items): string | null {
   if (
@@ -136,8 +147,7 @@ function ownAccesses(items: Items): readonly Access[] {
   const target = verb === 'select' ? null : tableAt(items, verbAt + (verb === 'update' ? 1 : 2));
   const sources = items.flatMap((item, i) => {
     const isSource = ['from', 'join', 'using'].includes(wordOf(item)) && !['delete', 'distinct'].includes(wordOf(items[i - 1]));
-    const table = isSource && !isGroup(items[pathAt(items, i + 1).next]) ? tableAt(items, i + 1) : null;
-    return table ?? [];
+    return isSource ? tableListAt(items, i + 1) : [];
   });
   const tables = target === null || verb === 'insert' ? sources : [target, ...sources];
   const whereAt = indexOf(items, 'where');

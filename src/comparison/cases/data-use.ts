@@ -47,6 +47,8 @@ export function hiddenWrites(steps: readonly ServiceStep[], { changes }: Outcome
   return [...new Set(changes.map(nameOfChange))].filter((name) => !intersects([name], named));
 }
 
+export const isDeletion = ({ signature }: ServiceStep): boolean => /: (delete|truncate)\b/i.test(signature);
+
 export const isInsert = ({ signature }: ServiceStep): boolean => /: insert\b/i.test(signature);
 
 /** An insert whose rows do not depend on those that exist. */

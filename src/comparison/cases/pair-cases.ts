@@ -10,7 +10,7 @@ import { findFit } from './recorded-cases.ts';
 import { rowOrderCases } from './row-order-cases.ts';
 import { groupIn, type Situation, situationsOf } from './situations.ts';
 import { canBeHeld, togetherCases } from './together-cases.ts';
-import { endsAsApart } from './variable-cases.ts';
+import { endsAsApart, mayMixValues } from './variable-cases.ts';
 
 const NEVER_OVERLAPPED =
   'some requests never overlapped, because only the first instance accepts them, and that serves one at a time: give it more workers';
@@ -86,7 +86,7 @@ function* overlapCases(context: CaseContext, group: Experiment, mayShareMemory: 
   if (a.instance !== b.instance || context.instances === 1) yield* rowOrderCases(context, group, solos);
   // One hold gives every order, unless each call can overtake the other, and in more than one place.
   const hasFurtherOrders = inA * inB > 1 || mayShareMemory || context.survey.isExhaustive;
-  if (hasFurtherOrders || !solos.every(canBeHeld)) yield* togetherCases(context, group, solos, true);
+  if ((hasFurtherOrders && !context.isEarly) || !solos.every(canBeHeld)) yield* togetherCases(context, group, solos, true);
 }
 
 /** Whether the survey has seen that the operation keeps something in the memory of its process. */
@@ -132,7 +132,7 @@ export function* pairCases(context: CaseContext, first: Profile, second: Profile
   const hasMemory = pair.some((each) => usesMemory(context, each));
   const mayShareMemory = hasMemory || context.searchesBlindly;
   const shapes = new Set<string>();
-  for (const situation of !mayShareMemory && meetOnlyOnce(first, second) ? [] : situationsOf(survey, first, second)) {
+  for (const situation of !mayShareMemory && first !== second && meetOnlyOnce(first, second) ? [] : situationsOf(survey, first, second)) {
     if (context.isOver()) return;
     const apart = groupIn(survey, situation, pair, Math.min(1, instances - 1), probes);
     const solos = yield* solosOf(context, apart);
@@ -146,7 +146,7 @@ export function* pairCases(context: CaseContext, first: Profile, second: Profile
     if (instances > 1 && mayShareMemory && situation.isEssential && !context.isOver() && !context.servesInTurn())
       yield* overlapCases(context, groupIn(survey, situation, pair, 0, probes), true);
   }
-  if (!mayShareMemory && survey.areNeighbours(first, second)) yield* besideCases(context, pair, probes);
+  if (!mayShareMemory && !context.isEarly && mayMixValues(survey, first, second)) yield* besideCases(context, pair, probes);
 }
 
 /** Looks for a shared variable of two operations that also share data. */

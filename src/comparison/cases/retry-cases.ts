@@ -29,7 +29,7 @@ export function* retryCases(context: CaseContext, profile: Profile, interruption
   const { survey, outcomes } = context;
   const call = survey.callOf({ operation: profile.operation, variant: 0 }, 1);
   const solo = survey.experimentOf(needsOf(profile), [call], probesFor(context, [profile]));
-  const steps = survey.stepsOf(yield* outcomes.of(solo)).filter(isEarlyOccurrence);
+  const steps = survey.pathOf(profile.operation, yield* outcomes.of(solo)).filter(isEarlyOccurrence);
   for (const fault of interruptions)
     for (const { signature, occurrence } of stepsToInterrupt(steps, fault)) {
       const schedule = {

@@ -5,7 +5,7 @@ import { unlockedReadsIn } from '../order/likely-races.ts';
 import { HoldPoints } from '../reduction/hold-points.ts';
 import type { Profile, Survey } from '../survey/survey.ts';
 import { type CaseContext, mergeActions, needsOf, overlapAt, probesFor, solosOf } from './context.ts';
-import { conflicts, intersects, isInsert } from './data-use.ts';
+import { conflicts, intersects, isDeletion, isInsert } from './data-use.ts';
 
 export type Triple = readonly [held: Profile, second: Profile, third: Profile];
 
@@ -18,10 +18,11 @@ function likelyTriples(held: Profile, rivals: readonly Profile[]): readonly Trip
   const changedBy = ({ paths }: Profile): readonly string[] =>
     paths.flat().flatMap((step) => (isInsert(step) || step.kind === 'commit' ? [] : step.writes));
   const isLikely = ([, second, third]: Triple): boolean => {
-    const follows = third.needs.includes(second.operation) || second.needs.includes(third.operation);
-    const [ofSecond, ofThird] = follows ? [second.data.writes, third.data.writes] : [changedBy(second), changedBy(third)];
+    const isDisabled = third.predecessors?.some(({ operation, disablesIt }) => disablesIt && operation === second.operation) === true;
+    const createsAgain = second.needs.includes(third.operation) && second.paths.flat().some(isDeletion);
+    const [ofSecond, ofThird] = [changedBy(second), createsAgain ? third.data.writes : changedBy(third)];
     const shared = ofSecond.filter((table) => intersects([table], ofThird));
-    return second !== third && unlockedReadsIn(held.paths[0] ?? [], shared).length > 0;
+    return second !== third && !isDisabled && unlockedReadsIn(held.paths[0] ?? [], shared).length > 0;
   };
   const triples: Triple[] = [];
   for (const second of rivals)

@@ -7,7 +7,15 @@ import { isEmpty } from '../effects/difference.ts';
 import { answerOf, type Trial } from '../effects/effects.ts';
 import { Excuses } from '../excuses/table.ts';
 import { serialRun } from '../serial-orders.ts';
+import type { Profile, Survey } from '../survey/survey.ts';
 import type { CaseContext } from './context.ts';
+
+/** The pairs that get this test: an operation with itself, and with the next in the definition unless one user reads and writes. */
+export function mayMixValues({ written }: Survey, a: Profile, b: Profile): boolean {
+  if (a.operation === b.operation) return a.isConstant !== true;
+  const [i, j] = [written.indexOf(a.operation), written.indexOf(b.operation)];
+  return Math.min(i, j) >= 0 && Math.abs(i - j) === 1 && (a.identity !== b.identity || a.isReader === b.isReader);
+}
 
 /**
  * Whether the two calls end exactly as in one serial run of `apart`, which has them on two instances. The judge is not asked, because

@@ -81,6 +81,10 @@ export class Noise {
     return text.match(this.#patternOf(text)) ?? [];
   }
 
+  withoutTimes(text: string): string {
+    return text.replace(this.#patternOf(text), (piece, time: string | undefined) => (time === undefined ? piece : 'time'));
+  }
+
   /** Takes the facts of a run and of its twin. */
   learn(first: readonly Fact[], twin: readonly Fact[]): void {
     const [counts, twinCounts] = [countsOf(first), countsOf(twin)];

@@ -3,7 +3,7 @@ import type { ServiceStep } from '../../experiments/index.ts';
 import { intersects, isInsert } from '../cases/data-use.ts';
 import type { Profile } from '../survey/survey.ts';
 
-export const LIKELIHOOD = { otherData: 1, deletion: 2, sameData: 3, duplicate: 4 } as const;
+export const LIKELIHOOD = { otherData: 1, removal: 2, sameData: 3, duplicate: 4 } as const;
 
 /** A read after which another call may make the write of the same request wrong. */
 export interface UnlockedRead {
@@ -24,6 +24,7 @@ const MOST_READS = 4;
 /** The same read and write in more pairs are middleware, such as a session. */
 const MOST_PAIRS_PER_READ = 4;
 
+const isRead = ({ reads, writes }: ServiceStep): boolean => writes.length === 0 && reads.length > 0;
 const isWrite = ({ kind, writes }: ServiceStep): boolean => kind !== 'commit' && writes.length > 0;
 
 /** The findAndModify of MongoDB counts as a lock, but is mostly a plain update. */
@@ -33,7 +34,7 @@ function likelihoodOf(read: ServiceStep, write: ServiceStep): number {
   if (write.kind === 'call') return LIKELIHOOD.duplicate;
   if (!intersects(read.reads, write.writes)) return LIKELIHOOD.otherData;
   if (read.isEmpty) return LIKELIHOOD.duplicate;
-  return /: del/i.test(write.signature) ? LIKELIHOOD.deletion : LIKELIHOOD.sameData;
+  return /: (del|p?expire)/i.test(write.signature) ? LIKELIHOOD.removal : LIKELIHOOD.sameData;
 }
 
 /** The likeliest come first. `contested` is what the other call writes. */
@@ -42,8 +43,12 @@ export function unlockedReadsIn(steps: readonly ServiceStep[], contested: readon
   const reads: ServiceStep[] = [];
   const found = new Map<ServiceStep, UnlockedRead>();
   for (const [i, step] of steps.entries()) {
-    if (step.writes.length === 0 && (firstLock < 0 || i < firstLock) && intersects(step.reads, contested)) reads.push(step);
-    const read = isWrite(step) ? (reads.findLast((each) => intersects(each.reads, step.writes)) ?? reads.at(-1)) : undefined;
+    const ofSameData = reads.filter((each) => intersects(each.reads, step.writes));
+    // An insert may also rest on a write that has cleared the earlier rows.
+    const opening = ofSameData.findLast(isRead) ?? (isInsert(step) ? ofSameData.at(-1) : undefined) ?? reads.findLast(isRead);
+    const read = isWrite(step) ? opening : undefined;
+    const isLocked = firstLock >= 0 && i >= firstLock;
+    if (!isLocked && !isInsert(step) && intersects(step.reads, contested)) reads.push(step);
     if (read === undefined) continue;
     const likelihood = likelihoodOf(read, step);
     if (likelihood > (found.get(read)?.likelihood ?? 0)) found.set(read, { read, write: step, likelihood });

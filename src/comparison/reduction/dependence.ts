@@ -4,7 +4,7 @@
  */
 import type { Change } from '../../contents/index.ts';
 import type { Outcome, RowFilter, ServiceStep } from '../../experiments/index.ts';
-import { type DataUse, hiddenWrites, intersects, joinUses, nameOfChange } from '../cases/data-use.ts';
+import { type DataUse, hiddenWrites, intersects, isDeletion, joinUses, nameOfChange } from '../cases/data-use.ts';
 import { leavesOf } from '../effects/values.ts';
 
 const PLAIN_VALUE = /^[\w@.-]+$/;
@@ -74,11 +74,10 @@ function mayTouch(step: ServiceStep, reader: Footprint, writer: Footprint, table
   return filters.some((filter) => changes.some((change) => maySelect(filter, rows, change)));
 }
 
-const deletes = ({ signature }: ServiceStep): boolean => /: (delete from|truncate)\b/i.test(signature);
-
 /** A foreign key links a deletion with the writes of other tables. */
 const mayMeetAtForeignKey = (step: ServiceStep, { steps }: Footprint): boolean =>
-  step.writes.length > 0 && steps.some((each) => each.peer === step.peer && (deletes(each) || (deletes(step) && each.writes.length > 0)));
+  step.writes.length > 0 &&
+  steps.some((each) => each.peer === step.peer && (isDeletion(each) || (isDeletion(step) && each.writes.length > 0)));
 
 /** Under repeatable read, the first read of a transaction decides what its later reads see. */
 function snapshotsOf(dependent: readonly ServiceStep[], steps: readonly ServiceStep[]): readonly ServiceStep[] {

@@ -56,6 +56,8 @@ function equivalentHolds(held: readonly ServiceStep[], step: ServiceStep, { hit,
   return later.slice(0, Math.max(0, end));
 }
 
+const operationIn = ({ experiment }: Trial): string => experiment.calls[0]?.operation as string;
+
 /** The holds of one call against another, the most promising first. The outcome of each hold can add later holds, or make them needless. */
 export class HoldPoints {
   /** There were more points than are tried. */
@@ -71,12 +73,17 @@ export class HoldPoints {
   /** `held` and `other` are the runs that the two calls have alone. With `mayShareMemory`, no step is known to commute. */
   constructor(survey: Survey, held: Trial, other: Trial, mayShareMemory = false) {
     this.#survey = survey;
-    this.#own = footprintOf(survey.stepsOf(held.outcome), held.outcome);
+    const isSame = operationIn(held) === operationIn(other);
+    const footprintIn = (trial: Trial): Footprint => {
+      const footprint = footprintOf(survey.stepsOf(trial.outcome), trial.outcome);
+      return isSame ? footprint : { ...footprint, steps: survey.pathOf(operationIn(trial), trial.outcome) };
+    };
+    this.#own = footprintIn(held);
     this.#otherAlone = other.outcome;
     this.#triesAll = mayShareMemory || survey.isExhaustive;
-    this.#other = footprintOf(survey.stepsOf(other.outcome), other.outcome);
+    this.#other = footprintIn(other);
     // A call that is refused when it runs alone may take its usual steps in the middle of the held one.
-    if (!succeeded(other)) this.#widen(survey.profileOf(other.experiment.calls[0]?.operation as string).paths.flat());
+    if (!succeeded(other)) this.#widen(survey.profileOf(operationIn(other)).paths.flat());
     this.#points = this.#choose();
   }
 

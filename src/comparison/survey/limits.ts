@@ -48,6 +48,7 @@ function* repeat(survey: Survey, profile: Profile, count: number, hasOwnVariants
     // As a probe, a recorded request would run in states in which it was never sent.
     isCached: isCached && !survey.starts.isRecorded(operation),
     ...(isCached && !intersects(data.reads, ['redis *']) && { savedSteps }),
+    ...(isReader && !profile.hasChoices && String(answers[0]?.requests) === String(answers[1]?.requests) && { isConstant: true }),
     hasEffect: profile.hasEffect || (hasMemory && answersDiffer(answers)),
   };
 }

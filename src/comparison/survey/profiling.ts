@@ -6,6 +6,7 @@ import { whyHidden } from '../cases/recorded-cases.ts';
 import { isEmpty } from '../effects/difference.ts';
 import { isReader, type Trial } from '../effects/effects.ts';
 import { Excuses } from '../excuses/table.ts';
+import { identityIn } from '../prepared-runs.ts';
 import { serialRun } from '../serial-orders.ts';
 import { examineMemory } from './memory.ts';
 import { type Profile, type Survey, succeeded } from './survey.ts';
@@ -57,11 +58,15 @@ export function* addProfile(survey: Survey, found: Trial): Work<Profile> {
   const inMemory = outcomes.statefulOperations.has(operation) ? [MEMORY] : [];
   const facts = [found, long].flatMap((trial) => effects.factsOf(trial));
   if (isOnlyReading) for (const { place } of facts) effects.caches.add(place);
+  survey.touches.learn(operation, long.outcome);
+  const paths = [long, found].map(({ outcome }) => survey.pathOf(operation, outcome));
+  const uses = [long, found].map(({ outcome }, i) => survey.useOf(outcome, paths[i]));
   const profile: Profile = {
     operation,
     needs: found.experiment.prefix.map((call) => call.operation),
-    data: joinUses([survey.useOf(found.outcome), survey.useOf(long.outcome), { reads: inMemory, writes: isOnlyReading ? [] : inMemory }]),
-    paths: [survey.stepsOf(long.outcome), survey.stepsOf(found.outcome)],
+    data: joinUses([...uses, { reads: inMemory, writes: isOnlyReading ? [] : inMemory }]),
+    paths,
+    identity: identityIn(found.outcome.answers[0]?.requests[0] ?? ''),
     settleMs: yield* measureBackground(survey, long),
     hasChoices: found.outcome.answers.some((answer) => answer.hasChoices),
     isReader: isOnlyReading,
@@ -97,6 +102,6 @@ export function* prepareForOverlaps(survey: Survey, operation: string): Work<voi
   if (profile.accumulates !== undefined) return;
   const solo = yield* survey.trialOf(survey.soloAfter(profile.needs, operation));
   survey.knowledge.effects.learnNoise(solo, yield* survey.tryOut({ ...solo.experiment, isTwin: true }));
-  const isPure = profile.isReader && !profile.hasEffect;
+  const isPure = profile.isReader && profile.data.writes.length === 0;
   survey.update(operation, { accumulates: !isPure && (yield* runTwice(survey, profile, solo)) });
 }

@@ -15,6 +15,7 @@ import { type DataUse, hiddenWrites, joinUses } from '../cases/data-use.ts';
 import { Starts } from '../cases/recorded-cases.ts';
 import type { Trial } from '../effects/effects.ts';
 import type { Knowledge } from '../judge.ts';
+import { Touches } from '../reduction/touches.ts';
 import type { ComparedProgram, ComparisonOptions } from '../result.ts';
 import type { ChoiceGroup } from './choices.ts';
 import { PeriodicWork } from './periodic-work.ts';
@@ -34,6 +35,10 @@ export interface Profile {
   readonly paths: readonly (readonly ServiceStep[])[];
   readonly settleMs: number;
   readonly hasChoices: boolean;
+  /** The headers of its first request that may say who is asking. */
+  readonly identity: string;
+  /** Present for a reader whose calls all send the same request. */
+  readonly isConstant?: true;
   readonly isReader: boolean;
   /** A reader whose answer may come from a cache, so that the databases do not show it. */
   readonly isCached: boolean;
@@ -77,6 +82,7 @@ export class Survey {
   readonly runner: Runner;
   readonly timing: Timing;
   readonly starts: Starts;
+  readonly touches: Touches;
   readonly routine = new PeriodicWork();
   /** The operations that do not come from a recording, in the order of the definition. */
   readonly written: readonly string[];
@@ -94,6 +100,7 @@ export class Survey {
     this.starts = new Starts(program.recorded);
     this.knowledge = knowledge;
     this.runner = runner;
+    this.touches = new Touches(knowledge.effects.noise);
     this.timing = knowledge.timing;
     this.written = operations.filter((operation) => !this.starts.isRecorded(operation));
     this.leastSettleMs = program.settleMs ?? 0;
@@ -129,12 +136,6 @@ export class Survey {
     return [...this.profiles.values()].filter(({ operation }) => operations.includes(operation));
   }
 
-  /** Whether the operations are the same, or follow each other in the definition. */
-  areNeighbours(a: Profile, b: Profile): boolean {
-    const [i, j] = [this.written.indexOf(a.operation), this.written.indexOf(b.operation)];
-    return a.operation === b.operation || (Math.min(i, j) >= 0 && Math.abs(i - j) === 1);
-  }
-
   update(operation: string, learnt: Partial<Profile>): void {
     this.profiles.set(operation, { ...this.profileOf(operation), ...learnt });
   }
@@ -142,7 +143,8 @@ export class Survey {
   /** Takes a further run that the operation has had alone. */
   addPath(operation: string, outcome: Outcome): void {
     const { data, paths } = this.profileOf(operation);
-    this.update(operation, { data: joinUses([data, this.useOf(outcome)]), paths: [...paths, this.stepsOf(outcome)] });
+    const path = this.pathOf(operation, outcome);
+    this.update(operation, { data: joinUses([data, this.useOf(outcome, path)]), paths: [...paths, path] });
   }
 
   forgetProfiles(): void {
@@ -164,9 +166,13 @@ export class Survey {
     return [succeeded(trial), ...this.stepsOf(trial.outcome).map((step) => step.signature + step.isEmpty)].join();
   }
 
-  useOf(outcome: Outcome): DataUse {
-    const steps = this.stepsOf(outcome);
-    return joinUses([...steps, { reads: [], writes: hiddenWrites(steps, outcome) }]);
+  /** The steps of a run that the operation has had alone, with its touches as reads. */
+  pathOf(operation: string, outcome: Outcome): readonly ServiceStep[] {
+    return this.searchesBlindly ? this.stepsOf(outcome) : this.touches.asReads(operation, this.stepsOf(outcome), outcome);
+  }
+
+  useOf(outcome: Outcome, steps = this.stepsOf(outcome)): DataUse {
+    return joinUses([...steps, { reads: [], writes: hiddenWrites(this.stepsOf(outcome), outcome) }]);
   }
 
   callOf({ operation, variant }: Action, id: number, instance = 0): OperationCall {

@@ -1,0 +1,40 @@
+/**
+ * Middleware renews a session or a time of last use in every request. Such a touch would make all operations conflict with each other.
+ * It changes nothing but times, so between different operations it counts as a read: it still conflicts with each real write.
+ */
+import type { Outcome, ServiceStep } from '../../experiments/index.ts';
+import { intersects, nameOfChange } from '../cases/data-use.ts';
+import type { Noise } from '../effects/noise.ts';
+
+const RENEWS_KEY = /: P?EXPIRE(AT)? [^ ;]+$/;
+
+export class Touches {
+  readonly #noise: Noise;
+  /** For each statement, the first operation in which it has only moved times. There it stays a write, so that its own races are tried. */
+  readonly #firstUsers = new Map<string, string>();
+
+  constructor(noise: Noise) {
+    this.#noise = noise;
+  }
+
+  /** Whether the step is the only write of its table in this run, and has left all but the times of existing rows as they were. */
+  #onlyMovesTimes(step: ServiceStep, { steps, changes }: Outcome): boolean {
+    if (step.kind !== 'write' || step.writes.length !== 1 || step.isInTransaction || step.hasChangedNothing) return false;
+    if (steps.some((other) => other !== step && intersects(other.writes, step.writes))) return false;
+    const textOf = (row: unknown): string => this.#noise.withoutTimes(JSON.stringify(row));
+    const own = changes.filter((change) => intersects([nameOfChange(change)], step.writes));
+    return RENEWS_KEY.test(step.signature) || own.every(({ before, after }) => textOf(before) === textOf(after));
+  }
+
+  /** Takes the first run of an operation. */
+  learn(operation: string, outcome: Outcome): void {
+    for (const step of outcome.steps)
+      if (!this.#firstUsers.has(step.signature) && this.#onlyMovesTimes(step, outcome)) this.#firstUsers.set(step.signature, operation);
+  }
+
+  /** `steps` are of a run that the operation has had alone. */
+  asReads(operation: string, steps: readonly ServiceStep[], outcome: Outcome): readonly ServiceStep[] {
+    const isShared = ({ signature }: ServiceStep): boolean => (this.#firstUsers.get(signature) ?? operation) !== operation;
+    return steps.map((step) => (isShared(step) && this.#onlyMovesTimes(step, outcome) ? { ...step, kind: 'read', writes: [] } : step));
+  }
+}
