@@ -185,12 +185,16 @@ export class Comparison {
 
   /**
    * Runs the remaining tasks on workers, each of which joins when it has started. In real time, the first worker has the processes
-   * that `run` has used. `goesOn` is called after each experiment, and false ends the comparison.
+   * that `run` has used. `goesOn` is called after each experiment, and false ends the comparison. `pauses` is as in `run`.
    */
-  runInParallel(workers: readonly Promise<ExperimentWorker | null>[], goesOn: () => boolean | Promise<boolean>): Promise<void> {
+  runInParallel(
+    workers: readonly Promise<ExperimentWorker | null>[],
+    goesOn: () => boolean | Promise<boolean>,
+    pauses = () => false,
+  ): Promise<void> {
     const tasks = {
       isFinished: () => this.isFinished,
-      take: () => this.#order.take(),
+      take: () => (pauses() ? null : this.#order.take()),
       switchTo: (worker: number) => this.#knowledge.outcomes.switchTo(worker),
     };
     return runTasksInParallel(tasks, workers, goesOn);

@@ -64,7 +64,7 @@ export async function runTasksInParallel(
       const work = isStopped ? null : tasks.take();
       if (work !== null) void occupy(work, index, worker);
     }
-    if (busy === 0 && (isStopped || starting === 0 || tasks.isFinished())) break;
+    if (busy === 0 && (isStopped || free.size > 0 || starting === 0 || tasks.isFinished())) break;
     await new Promise<void>((resolve) => {
       wakeUp = resolve;
     });

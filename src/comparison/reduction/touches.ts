@@ -6,8 +6,6 @@ import type { Outcome, ServiceStep } from '../../experiments/index.ts';
 import { intersects, nameOfChange } from '../cases/data-use.ts';
 import type { Noise } from '../effects/noise.ts';
 
-const RENEWS_KEY = /: P?EXPIRE(AT)? [^ ;]+$/;
-
 export class Touches {
   readonly #noise: Noise;
   /** For each statement, the first operation in which it has only moved times. There it stays a write, so that its own races are tried. */
@@ -21,9 +19,9 @@ export class Touches {
   #onlyMovesTimes(step: ServiceStep, { steps, changes }: Outcome): boolean {
     if (step.kind !== 'write' || step.writes.length !== 1 || step.isInTransaction || step.hasChangedNothing) return false;
     if (steps.some((other) => other !== step && intersects(other.writes, step.writes))) return false;
-    const textOf = (row: unknown): string => this.#noise.withoutTimes(JSON.stringify(row));
+    const textOf = (row: unknown): string => this.#noise.withoutTimes(JSON.stringify(row)).replace(/"ttlMs":\d+/, '');
     const own = changes.filter((change) => intersects([nameOfChange(change)], step.writes));
-    return RENEWS_KEY.test(step.signature) || own.every(({ before, after }) => textOf(before) === textOf(after));
+    return own.every(({ before, after }) => textOf(before) === textOf(after));
   }
 
   /** Takes the first run of an operation. */
