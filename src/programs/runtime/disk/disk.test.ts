@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
@@ -142,4 +142,15 @@ it('a power cut takes back exactly what came after the last fsync', () => {
     disk.losePower();
     expect([seed, contents(disk.folder)]).toEqual([seed, synced]);
   }
+});
+
+it('a disk that has only listed a folder of the host does not look for own files there', () => {
+  const disk = new Disk(join(place, 'listing'));
+  const path = join(place, 'module.js');
+  disk.list(place, () => [[], []]);
+  // A lookup would find this file, which is written behind the disk's back.
+  mkdirSync(disk.folder + place, { recursive: true });
+  writeFileSync(disk.folder + path, '');
+  expect(disk.find(path)).toBe(path);
+  expect([disk.change(path), disk.find(path)]).toEqual([disk.folder + path, disk.folder + path]);
 });

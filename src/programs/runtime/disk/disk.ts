@@ -180,7 +180,7 @@ export class Disk {
   /** The names in a folder, with their types as libuv counts them, in a fixed order. */
   list(path: string, read: (folder: string) => readonly [names: readonly string[], types: readonly number[]]): [string, number][] {
     const found = new Map<string, number>();
-    const own = this.own(path);
+    const own = this.folder + path;
     if (this.#onHost(path)) {
       const [names, types] = read(path);
       for (const [i, name] of names.entries()) if (!this.#hidden.has(join(path, name))) found.set(name, types[i] as number);
