@@ -62,8 +62,17 @@ function keepingAll(_: string, value: unknown): unknown {
 /** Native addons that read no files, or only simulated files. Any other addon may read the host's files unnoticed. */
 const KNOWN_ADDON = /[\\/](bcrypt|argon2|better-sqlite3|sqlite3|@libsql|bufferutil|utf-8-validate|@?msgpackr-extract|@node-rs)[\\/]/;
 
+/** sharp reads files only when it gets an image. As it loads, it calls these functions, which configure and describe libvips. */
+const SHARP = /[\\/]node_modules[\\/](sharp|@img[\\/]sharp-[\w-]+)[\\/](?!.*node_modules)/;
+const SHARP_SETTINGS = /^(_isUsingJemalloc|_isUsingX64V2|block|cache|concurrency|format|libvipsVersion|simd)$/;
+
+/** `names` is the path to the called function within the addon's exports. */
+export function noteAddonCall(file: string, names: readonly string[]): void {
+  if (log !== null && SHARP.test(file) && !SHARP_SETTINGS.test(names.join('.'))) log.noteUnknownReads('sharp');
+}
+
 const isUnknownAddon = ({ path, aspect, state }: Input): boolean =>
-  path.endsWith('.node') && aspect === 'content' && !state.endsWith('missing') && !KNOWN_ADDON.test(path);
+  path.endsWith('.node') && aspect === 'content' && !state.endsWith('missing') && !KNOWN_ADDON.test(path) && !SHARP.test(path);
 
 const changedIn = (inputs: readonly Input[]): string | undefined => unlogged(() => inputs.find((input) => !isCurrent(input))?.path);
 

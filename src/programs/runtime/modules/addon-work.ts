@@ -5,6 +5,7 @@
  * Only plain data can cross threads: methods of native objects are refused.
  */
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads';
+import { noteAddonCall } from '../cache/results.ts';
 import { current, isSimulating, type Life, outside, refuse } from '../process/life.ts';
 import { withCopyOf } from './load-addon.ts';
 import { hashKindOf, memoizeHash } from './password-hashes.ts';
@@ -154,6 +155,7 @@ export function addonBeganWork(life: Life, type: string): void {
 
 /** Calls a function of an addon. `call` does so in this thread. */
 export function callAddon(called: AddonFunction, args: readonly unknown[], call: () => unknown): unknown {
+  noteAddonCall(called.file, called.names);
   const life = current();
   if (life === null || !isSimulating()) return call();
   const hashKind = hashKindOf(called.file, called.names);
