@@ -33,6 +33,7 @@ describe('the text of a statement', () => {
 
 describe('the tables of a statement', () => {
   it.each([
+    ['SELECT * FROM a, s.b AS x, c y, unnest(a.ids) WHERE x.id = a.b ORDER BY d, e', 'read a, read s.b, read c'],
     ['SELECT * FROM a JOIN s.b AS x ON x.id = a.b FOR UPDATE', 'read a, read s.b'],
     ['WITH job AS (INSERT INTO jobs (id) VALUES (1) RETURNING id) SELECT * FROM job', 'write jobs'],
     ['INSERT INTO t VALUES (1) ON CONFLICT (id) DO UPDATE SET n = 1', 'write t'],

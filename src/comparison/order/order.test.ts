@@ -1,0 +1,133 @@
+/** The order of the search in a program with many operations, on a model of a database. */
+import { describe, expect, it } from 'vitest';
+import { Random } from '../../core/index.ts';
+import type { ExperimentWorker } from '../../experiments/index.ts';
+import { type Handler, ModelRunner } from '../testing.ts';
+
+/** Correct operations, each on its own table. */
+function correct(count: number, prefix = 'add'): Record<string, Handler> {
+  const handlerOf = (table: string): Handler =>
+    function* () {
+      yield ['ADD', table, 1, 1];
+    };
+  return Object.fromEntries(Array.from({ length: count }, (_, i) => [`${prefix}${i}`, handlerOf(`${prefix}${i}`)]));
+}
+
+const deposit: Handler = function* () {
+  yield ['SET', 'accounts', 1, (yield ['SELECT', 'accounts', 1]) + 10];
+};
+const book: Handler = function* () {
+  return (yield ['SELECT', 'seats', 1]) >= 20 ? 'refused' : void (yield ['ADD', 'seats', 1, 1]);
+};
+const unless = (own: string, other: string): Handler =>
+  function* () {
+    return (yield ['SELECT', other, 1]) === 1 ? 'refused' : void (yield ['SET', own, 1, 1]);
+  };
+const [ship, cancel] = [unless('parcels', 'refunds'), unless('refunds', 'parcels')];
+const open: Handler = function* () {
+  yield ['SET', 'doors', 1, 1];
+};
+const enter: Handler = function* (id) {
+  return (yield ['SELECT', 'doors', 1]) === 0 ? 'refused' : yield* deposit(id);
+};
+
+const calledIn = ({ requests }: ModelRunner): string[] => [
+  ...new Set(requests.flatMap(({ experiment }) => [...experiment.prefix, ...experiment.calls].map(({ operation }) => operation))),
+];
+
+describe('the first finding', () => {
+  it('comes before any later operation has run, and before any operation is repeated', async () => {
+    const runner = new ModelRunner({ ...correct(2), deposit, ...correct(100, 'later') });
+    expect((await runner.compare({ keepGoing: false })).names).toEqual(['race:deposit+deposit:accounts']);
+    expect(calledIn(runner)).toEqual(['add0', 'add1', 'deposit']);
+    expect(runner.requests.flatMap(({ experiment }) => experiment.prefix)).toEqual([]);
+  });
+
+  it('is a likely race with itself, then one between two operations, and then one at a limit', async () => {
+    const { names } = await new ModelRunner({ book, ship, ...correct(10), cancel, deposit }).compare();
+    expect([...new Set(names.map((name) => name.split(':')[1]))]).toEqual(['deposit+deposit', 'cancel+ship', 'book+book']);
+  });
+});
+
+describe('among many operations', () => {
+  it('a race is found in a state that a distant operation leaves', async () => {
+    const visit: Handler = function* (id) {
+      yield ['ADD', 'visits', 1, 1];
+      if ((yield ['SELECT', 'doors', 1]) === 1) yield* deposit(id);
+    };
+    expect((await new ModelRunner({ visit, ...correct(20), open }).compare()).names).toEqual(['race:visit+visit:accounts']);
+  });
+
+  it('an operation finds the distant operation that it needs', async () => {
+    expect((await new ModelRunner({ enter, ...correct(20), open }).compare()).names).toEqual(['race:enter+enter:accounts']);
+  });
+
+  it('no overlap runs twice, except to confirm a finding', async () => {
+    const runner = new ModelRunner({ book, ship, ...correct(10), cancel, deposit });
+    await runner.compare();
+    const overlaps = runner.requests.filter(({ experiment, processes }) => experiment.calls.length > 1 && processes === 'any');
+    expect(overlaps.length).toBeGreaterThan(20);
+    expect(new Set(overlaps.map((each) => JSON.stringify(each))).size).toBe(overlaps.length);
+  });
+
+  it('the experiments grow with the number of operations, and the blind search is listed as not tested', async () => {
+    const [few, many] = [await new ModelRunner(correct(30)).compare(), await new ModelRunner(correct(300)).compare()];
+    expect(many).toMatchObject({ findings: [], left: [], gaps: [], notTested: [expect.stringContaining('a variable of one process')] });
+    expect(many.coverage.experiments).toBeLessThan(10.5 * few.coverage.experiments);
+  });
+});
+
+describe('`only`', () => {
+  it('runs no other operation than that of its finding', async () => {
+    const runner = new ModelRunner({ ...correct(20), book, ...correct(20, 'later') });
+    expect(await runner.compare({ only: 'race:book+book:seats' })).toMatchObject({ names: ['race:book+book:seats'], left: [] });
+    expect(calledIn(runner)).toEqual(['book']);
+  });
+
+  it('looks for a need among the operations just before', async () => {
+    const runner = new ModelRunner({ ...correct(20), open, enter, ...correct(20, 'later') });
+    expect((await runner.compare({ only: 'race:enter+enter:accounts' })).names).toEqual(['race:enter+enter:accounts']);
+    expect(calledIn(runner).sort()).toEqual(['add18', 'add19', 'enter', 'open']);
+  });
+
+  it('goes on to all operations if its finding needs a distant one', async () => {
+    const { names } = await new ModelRunner({ enter, ...correct(20), open }).compare({ only: 'race:enter+enter:accounts' });
+    expect(names).toEqual(['race:enter+enter:accounts']);
+  });
+});
+
+describe('several workers', () => {
+  const handlers = { book, enter, ship, ...correct(10), cancel, deposit, open, topUp: deposit };
+
+  /** Each experiment takes a drawn number of turns of the event loop. `counts` gets the experiments of each worker. */
+  const workersOf = (runner: ModelRunner, random: Random, counts: number[]): Promise<ExperimentWorker>[] =>
+    counts.map(async (_, index) => ({
+      async carryOut(request) {
+        for (let turns = random.below(10 ** index * 3); turns > 0; turns--) await null;
+        counts[index] = (counts[index] ?? 0) + 1;
+        return runner.carryOut(request);
+      },
+    }));
+
+  it.each([1, 2, 3, 4])('give the findings of one worker, with the same names and in the same order (seed %i)', async (seed) => {
+    const alone = await new ModelRunner(handlers).compare();
+    const [runner, counts] = [new ModelRunner(handlers), [0, 0, 0]];
+    const comparison = runner.newComparison();
+    await comparison.runInParallel(workersOf(runner, new Random(seed, 'speeds'), counts), () => true);
+    expect(comparison.result.findings).toEqual(alone.findings);
+    expect(comparison.coverage.pairs).toEqual(alone.coverage.pairs);
+    expect([comparison.share, counts.includes(0)]).toEqual([1, false]);
+  });
+
+  it('do not wait for a worker that never starts', async () => {
+    const runner = new ModelRunner({ deposit });
+    const comparison = runner.newComparison();
+    await comparison.runInParallel([new Promise(() => {}), ...workersOf(runner, new Random(1), [0])], () => true);
+    expect(comparison.result.left).toEqual([]);
+  });
+
+  it('end with the error of a worker', async () => {
+    const broken = Promise.resolve({ carryOut: () => Promise.reject(new Error('the disk is full')) });
+    await expect(new ModelRunner({ deposit }).newComparison().runInParallel([broken], () => true)).rejects.toThrow('the disk is full');
+  });
+});
