@@ -20,6 +20,8 @@ export interface Change {
 export interface ContentsOptions {
   /** `restore` also gives the rows of small tables of PostgreSQL their physical order back. The opening then has to read those tables. */
   readonly keepsRowOrder?: boolean;
+  /** PostgreSQL's catalogs are read again only after DDL. It needs a real server and a superuser. */
+  readonly watchesDdl?: boolean;
 }
 
 /** The databases of one run, as a client of the test sees them. The services do not notice these methods, except `slowDownRows`. */

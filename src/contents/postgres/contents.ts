@@ -13,6 +13,7 @@ import {
 } from '../store.ts';
 import { installation, SESSION_SETTINGS } from './change-log.ts';
 import { CHECKPOINT, FORGET_CHECKPOINT, HAS_SAME_SCHEMA, REMOVAL } from './checkpoint.ts';
+import { DDL_WATCH } from './ddl-watch.ts';
 import { RESET_STATISTICS, ROW_ORDER } from './row-order.ts';
 import { addSlowRowTriggers, DROP_SLOW_ROW_TRIGGERS } from './slow-rows.ts';
 
@@ -75,8 +76,9 @@ async function queryWhenFree<Row>(query: Query, sql: string): Promise<Row[]> {
 const RENEW_FINGERPRINTS = 'UPDATE lightcone.lc_fingerprints SET at_opening = f, latest = f FROM lightcone.fingerprint() f';
 
 /** `database` is null for the default database. */
-async function openDatabase(query: Query, database: string | null, { keepsRowOrder }: ContentsOptions): Promise<Store> {
-  const [installed] = await queryWhenFree<{ readonly count: number }>(query, installation(keepsRowOrder ? ROW_ORDER : ''));
+async function openDatabase(query: Query, database: string | null, { keepsRowOrder, watchesDdl }: ContentsOptions): Promise<Store> {
+  const additions = (keepsRowOrder ? ROW_ORDER : '') + (watchesDdl ? DDL_WATCH : '');
+  const [installed] = await queryWhenFree<{ readonly count: number }>(query, installation(additions));
   const nameOf = ({ schema_name: schema, table_name: table }: LoggedRow): string =>
     database !== null ? `${database}.${schema}.${table}` : schema === 'public' ? table : `${schema}.${table}`;
   const tryWhenFree = async (sql: string): Promise<boolean> => (await retryWhileBusy(() => query(sql))) !== 'busy';

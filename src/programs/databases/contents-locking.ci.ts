@@ -63,7 +63,20 @@ describe.skipIf(threadedServers[0].lacks !== null)('a restore of MySQL', () => {
 
 describe('a restore of PostgreSQL that keeps the order of rows', () => {
   const { options } = postgresDriver('real');
-  const open: Client['open'] = () => openContents(options, [], { keepsRowOrder: true });
+  const open: Client['open'] = () => openContents(options, [], { keepsRowOrder: true, watchesDdl: true });
+
+  it.each(['ALTER TABLE t ADD m int', 'SET session_replication_role = replica; DROP TABLE t', 'CREATE ROLE tenant', 'SELECT lo_create(0)'])(
+    'gives up after %s, although it reads the catalogs only after DDL',
+    (statement) =>
+      withClient(options, async ({ sql }) => {
+        await sql('CREATE TABLE t (n int)');
+        const contents = await open();
+        await sql('INSERT INTO t VALUES (1)');
+        expect(await contents.restore()).toBe(true);
+        await sql(statement);
+        expect(await contents.restore()).toBe(false);
+      }),
+  );
 
   it('gives a scan the rows in their first order, and the planner the first size of the table', () =>
     withClient(options, async ({ sql }) => {

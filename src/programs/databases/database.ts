@@ -52,6 +52,8 @@ export interface Database {
   readonly settingsForContents?: { readonly [name: string]: string | boolean };
   /** What keeps an idle server from waking up for housekeeping. Runs that earlier releases saved go without, and so do replicas. */
   readonly quietSettings?: { readonly [name: string]: string | boolean };
+  /** For runs in which the server is never killed: its background processes write to the disk as seldom as they can. */
+  readonly lazySettings?: { readonly [name: string]: string };
   /** The real server in simulated time. */
   readonly server: ServerKind;
   readonly settings: ServerSettings;

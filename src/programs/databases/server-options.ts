@@ -30,11 +30,17 @@ export interface ServerMode {
   readonly opensContents?: boolean;
   /** The server does less housekeeping while it is idle, unless the user's settings say otherwise. */
   readonly isQuiet?: boolean;
+  readonly isLazy?: boolean;
 }
 
 /** The settings as arguments of the server. A later setting overrides an earlier setting of the same name. */
 export function settingArguments(database: DatabaseName, servers: ServersDefinition | undefined, mode: ServerMode = {}): readonly string[] {
-  const { settings, settingsForContents, quietSettings } = databases[database];
-  const groups = [mode.isQuiet ? quietSettings : {}, servers?.[database]?.settings, mode.opensContents ? settingsForContents : {}];
+  const { settings, settingsForContents, quietSettings, lazySettings } = databases[database];
+  const groups = [
+    mode.isQuiet ? quietSettings : {},
+    mode.isLazy ? lazySettings : {},
+    servers?.[database]?.settings,
+    mode.opensContents ? settingsForContents : {},
+  ];
   return groups.flatMap((group) => Object.entries(group ?? {})).flatMap(([name, value]) => settings.args(name, textOf(value)));
 }

@@ -18,6 +18,7 @@ const AS_IN_EARLIER_RELEASES = {
   afterSetup: false,
   masksRandomValues: false,
   quietServers: false,
+  lazyServers: false,
   rollingStart: false,
   /** A first start lasts until the instance listens, or has no more statements to send. */
   awaitsStartUp: false,

@@ -96,7 +96,7 @@ interface Deployment {
 }
 
 function createNode({ program, run, backends }: Deployment, id: NodeId, servers: number): Node<Segment, null, Printed> {
-  const { tcpResets, afterSetup, experiment, periodic, containerVariables, quietServers } = run.settings;
+  const { tcpResets, afterSetup, experiment, periodic, containerVariables, quietServers, lazyServers } = run.settings;
   const services = run.resize(servers).length;
   const migrating = run.rollout?.beforeStart(id) ?? null;
   if (migrating !== null) return migrating;
@@ -105,7 +105,11 @@ function createNode({ program, run, backends }: Deployment, id: NodeId, servers:
   const start = (life: Life): void => {
     if (id <= services) run.startInstance(life, id);
     else if (isDatabase(name) && program.databases.includes(name))
-      backends.start(name, life, run.startsAgain(id), { opensContents: experiment !== undefined, isQuiet: quietServers });
+      backends.start(name, life, run.startsAgain(id), {
+        opensContents: experiment !== undefined,
+        isQuiet: quietServers,
+        isLazy: lazyServers,
+      });
     else if (set !== undefined) set.start(name, life, run.startsAgain(id));
     else run.hostAt(id)?.start(life);
     if (run.production !== null && set === undefined) serverNodeOf(life)?.skipIdleWakeUps();

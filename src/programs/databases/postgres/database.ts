@@ -30,6 +30,7 @@ export const postgres: Database = {
   settings: { args: (name, value) => ['-c', `${name}=${value}`], reserved: new RegExp(`^(${RESERVED_SETTINGS.join('|')})$`, 'i') },
   // The background writer hibernates only after it has scanned all buffers, which takes two minutes at five wake-ups a second.
   quietSettings: { bgwriter_lru_maxpages: '0' },
+  lazySettings: { wal_writer_delay: '10s', bgwriter_delay: '10s' },
   replication: postgresReplication,
   standIn: postgresStandIn,
   realTime: {

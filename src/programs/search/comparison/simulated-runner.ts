@@ -8,7 +8,7 @@ import { chooseEngine } from '../../databases/databases.ts';
 import type { CheckedOperations } from '../../definition/operations.ts';
 import { type ExperimentSource, type NextExperiment, SIMULATED_TIMING } from '../../run/experiments/session.ts';
 import { digestOf, planOfExperiment } from '../../run/experiments/subject.ts';
-import { settingsOf } from '../../run/settings.ts';
+import { settingsOf, withSettings } from '../../run/settings.ts';
 import { inTurn } from '../../run/simulation.ts';
 import { instancesOf } from '../../run/start-command.ts';
 import { factsOf } from '../../run/violations.ts';
@@ -107,8 +107,8 @@ export class SimulatedRunner implements Runner {
       return { experiment: request.experiment, needsRest: request.processes === 'rested' };
     };
     const run = simulate(
-      this.#subjectOf({ first: experiment, next, contentsOptions: { keepsRowOrder } }),
-      planOfExperiment(this.#base, experiment),
+      this.#subjectOf({ first: experiment, next, contentsOptions: { keepsRowOrder, watchesDdl: keepsRowOrder } }),
+      withSettings(planOfExperiment(this.#base, experiment), keepsRowOrder ? { lazyServers: true } : {}),
     );
     const breakdown = breakdownOf(run);
     // An experiment that failed on used processes is tried again in the next run.
