@@ -27,7 +27,7 @@ export {
 } from './definition/operations.ts';
 export {
   type CheckedRecording,
-  MOST_OPERATIONS as MOST_RECORDED_OPERATIONS,
+  MOST_OPERATIONS,
   readRecording,
   recordingFileOf,
 } from './definition/recording.ts';
@@ -55,7 +55,7 @@ export { describeRelease, type PreviousRelease } from './run/releases/release.ts
 export { inTurn, type SimulatedProgram, simulatedProgram } from './run/simulation.ts';
 export { drawProgramPlan } from './run/subject.ts';
 export type { ServerSetting } from './runtime/advice.ts';
-export { startReadLog } from './runtime/cache/results.ts';
+export { CachedResult, isCacheOn, startReadLog } from './runtime/cache/results.ts';
 export { DATA_FOLDER } from './runtime/disk/disk.ts';
 export { FRAME_FILES } from './runtime/frame-files.ts';
 export { isTypeScriptLoader } from './runtime/modules/module-hooks.ts';
@@ -83,4 +83,4 @@ export { adoptPreparation, type SharedPreparation, sharePreparation } from './se
 export { parseShard, seedsOfShard } from './search/shards.ts';
 export { shrinkLimitMs, smallFailure } from './search/shrinking.ts';
 export { type SimulateProgramOptions, type Simulation, simulateProgram } from './search/simulate-program.ts';
-export { stubAnswerOf, tryOperations, tryProgram } from './search/trial/try-program.ts';
+export { type Preparation as TrialPreparation, stubAnswerOf, tryOperations, tryProgram } from './search/trial/try-program.ts';

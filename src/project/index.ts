@@ -12,6 +12,7 @@ export {
   type BaseDraft,
   DEFINITION,
   type Draft,
+  definitionUrl,
   describeStep,
   type Fields,
   fieldsOf,
@@ -23,5 +24,5 @@ export { type ApiKnowledge, type Exploration, explore, type Failure, sharesData 
 export { findStart } from './trial/find-start.ts';
 export { countReplayed, type HarReplay } from './trial/har-trial.ts';
 export { type GeneratedCode, type Rehearsal, rehearse } from './trial/rehearsal.ts';
-export { createRealRunner, simulatedRunner, type TrialRunner, unreplacedSettingsOf } from './trial/runners.ts';
+export { createRealRunner, createSimulatedRunner, type TrialRunner, unreplacedSettingsOf } from './trial/runners.ts';
 export { findRecordableStart } from './trial/start-trial.ts';

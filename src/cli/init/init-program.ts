@@ -5,6 +5,7 @@ import { createRedactor, envFilesAround } from '../../programs/index.ts';
 import {
   type Backend,
   countReplayed,
+  createSimulatedRunner,
   DEFINITION,
   type Fields,
   type Project,
@@ -12,18 +13,19 @@ import {
   readBackend,
   readNodeBackend,
   readProject,
-  simulatedRunner,
   unreplacedSettingsOf,
 } from '../../project/index.ts';
 import { importGuarded } from '../check/import-guard.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';
+import { counted } from '../shell/report.ts';
 import { registerUserHooks } from '../shell/user-module.ts';
 import type { Io } from '../shell/verb.ts';
+import { Checkpoint, removeCheckpoint } from './checkpoint.ts';
 import { OPERATIONS, operationsSource } from './definition-template.ts';
 import { fenceOptionOf, initBackend, onRealProcesses, whyNotRun } from './init-backend.ts';
 import { refusalOf, trySimulator, writeSimulated } from './init-simulated.ts';
-import { recordingField, recordingFiles } from './recording-files.ts';
+import { recordingField, recordingFiles, recordingPathOf } from './recording-files.ts';
 import { describeRepairs } from './repair-advice.ts';
 import { programFiles } from './templates.ts';
 import { testFileFor } from './test-template.ts';
@@ -52,12 +54,22 @@ function checkEntry(given: string): void {
     throw usageError(`${given} is no Node.js module: leave it out, or give the command that starts your service with --command`, { given });
 }
 
-async function createJob(args: Arguments, io: Io, folders: readonly string[]): Promise<Job> {
+/** `target` is the definition that the command is to write. */
+function openCheckpoint(args: Arguments, { environment }: Io, folders: readonly string[], target: string): Checkpoint {
+  const named = [args.positionals[1], args.text('openapi'), args.text('har')].filter((path) => path !== undefined);
+  const tests = (['node', 'jest', 'vitest'] as const).map((runner) => testFileFor(runner).path);
+  const flags = [target, args.positionals, args.has('no-fence'), ['openapi', 'har', 'command', 'migrate'].map((name) => args.text(name))];
+  return new Checkpoint({ folders: ['.', ...folders], named, outputs: [target, recordingPathOf(target), ...tests], environment }, flags);
+}
+
+async function createJob(args: Arguments, io: Io, folders: readonly string[], target = DEFINITION): Promise<Job> {
+  const checkpoint = openCheckpoint(args, io, folders, target);
+  if (checkpoint.size > 0) io.err(`Going on after an interruption, with ${counted(checkpoint.size, 'finished trial run')}.`);
   await registerUserHooks();
   const redact = createRedactor(folders.flatMap(envFilesAround));
   const api = await readApiKnowledge(folders, { openapi: args.text('openapi'), har: args.text('har') });
   for (const problem of api.problems) io.out(redact(problem));
-  return { runner: simulatedRunner, api, io, redact };
+  return { runner: createSimulatedRunner(), api, checkpoint, io, redact };
 }
 
 /** Projects in other languages have a package.json too, for their front end. */
@@ -65,6 +77,17 @@ export const isNodeService = ({ service, databases, startCommand }: Project): bo
   service !== null && (databases.length > 0 || (startCommand !== null && service.note === undefined));
 
 export async function initProgram(args: Arguments, io: Io): Promise<number> {
+  try {
+    await writeProgram(args, io);
+  } catch (error) {
+    if (!io.signal.aborted) removeCheckpoint();
+    throw error;
+  }
+  removeCheckpoint();
+  return 0;
+}
+
+async function writeProgram(args: Arguments, io: Io): Promise<void> {
   const [, given] = args.positionals;
   if (given !== undefined) checkEntry(given);
   const commands = { command: commandOption(args, 'command'), migrate: commandOption(args, 'migrate') };
@@ -80,8 +103,8 @@ export async function initProgram(args: Arguments, io: Io): Promise<number> {
     return backend?.name === null && (service ?? startCommand) !== null ? null : backend;
   };
   if (args.has('operations') || (hasSource && !hasCommands && existsSync(DEFINITION))) {
-    await addOperations(await createJob(args, io, [...project.folders, ...(readOther()?.folders ?? [])]), isFenced);
-    return 0;
+    await addOperations(await createJob(args, io, [...project.folders, ...(readOther()?.folders ?? [])], OPERATIONS), isFenced);
+    return;
   }
   const other = readOther();
   const real = other ?? ((service ?? startCommand) === null ? null : readNodeBackend(project, commands));
@@ -96,7 +119,6 @@ export async function initProgram(args: Arguments, io: Io): Promise<number> {
     if (refusal === null || real === null || real.embedded !== undefined) await writeSimulated(job, project, trial);
     else await initBackend(job, real, { isFenced, refusal });
   }
-  return 0;
 }
 
 /** The example is only for a project that shows no sign of a service of its own. */

@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, expect, it } from 'vitest';
 import { enterProject, leaveProject } from '../../project/testing.ts';
 import { Arguments } from '../shell/arguments.ts';
+import { recordingIo } from '../testing.ts';
 import { initVerb } from './init.ts';
 
 afterEach(leaveProject);
@@ -11,8 +12,8 @@ afterEach(leaveProject);
 /** What `init program` prints, and the definition that it writes. */
 async function init(options: { readonly [name: string]: string } = {}): Promise<readonly [string, string]> {
   const lines: string[] = [];
-  const io = { out: (line: string) => lines.push(line), progress: () => undefined, breathe: () => undefined };
-  await initVerb.run(new Arguments(['program'], new Map(Object.entries(options).map(([name, value]) => [name, [value]]))), io as never);
+  const io = { ...recordingIo(), out: (line: string) => lines.push(line) };
+  await initVerb.run(new Arguments(['program'], new Map(Object.entries(options).map(([name, value]) => [name, [value]]))), io);
   return [lines.join('\n'), readFileSync('lightcone/program.mjs', 'utf8')];
 }
 
@@ -241,4 +242,15 @@ it('init replays a sanitized HAR with the seeded account that works, names what 
   );
   expect(readFileSync('lightcone/operations.recording.har', 'utf8')).not.toContain('seeded-2');
   expect(readFileSync('lightcone/program.recording.har', 'utf8')).toBe(copy);
+});
+
+it('init writes 300 operations of a description that has more', { timeout: 120_000 }, async () => {
+  const server = "require('node:http').createServer((request, response) => response.end('{}')).listen(process.env.PORT);";
+  const paths = Object.fromEntries(Array.from({ length: 301 }, (_, i) => [`/orders${i}`, { post: {} }]));
+  enterProject({ scripts: { start: 'node server.js' } }, [
+    ['server.js', server],
+    ['openapi.json', { ...DESCRIPTION, paths }],
+  ]);
+  const [, definition] = await init();
+  expect(definition.match(/the comparison takes at most \d+/g)).toEqual(['the comparison takes at most 300']);
 });

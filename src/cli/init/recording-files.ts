@@ -1,6 +1,6 @@
 /** What `init program --har` writes besides the start of the services: the recording, and the field that names it. */
 import { basename } from 'node:path';
-import { MOST_RECORDED_OPERATIONS } from '../../programs/index.ts';
+import { MOST_OPERATIONS } from '../../programs/index.ts';
 import type { HarReplay, RenderedWorkflow } from '../../project/index.ts';
 import { formatHar } from '../../recording/index.ts';
 import { sourceOf } from './source-text.ts';
@@ -14,7 +14,7 @@ export const recordingFiles = (definition: string, replay: HarReplay | undefined
 /** Null without a recording. In one with too many operations, the repeats of each request are skipped. Their names end in a number. */
 export function recordingField(definition: string, replay: HarReplay | undefined): RenderedWorkflow | null {
   if (replay === undefined) return null;
-  const repeats = replay.requests.length > MOST_RECORDED_OPERATIONS ? replay.requests.filter(({ name }) => /\d$/.test(name)) : [];
+  const repeats = replay.requests.length > MOST_OPERATIONS ? replay.requests.filter(({ name }) => /\d$/.test(name)) : [];
   const skip = [...new Set(repeats.map(({ name }) => name.replace(/(\d)\d*$/, '$1*')))];
   const field = sourceOf({ file: `./${basename(recordingPathOf(definition))}`, skip }, '  ');
   return {

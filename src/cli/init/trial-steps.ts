@@ -15,14 +15,19 @@ import {
   withoutSecrets,
 } from '../../project/index.ts';
 import type { Io } from '../shell/verb.ts';
+import type { Checkpoint } from './checkpoint.ts';
 import { type RunVerb, workflowModuleUrl } from './definition-template.ts';
 
 const ONE_INSTANCE = 'One instance runs, because requests fail on a second: the service keeps data in its memory or on its disk.';
+
+/** The failures of a start that follow from the project alone. */
+const CODES_OF_PROJECT: readonly string[] = ['LC_FILE', 'LC_USAGE', 'LC_NOT_SIMULATED'];
 
 /** What all steps of the command share. */
 export interface Job {
   readonly runner: TrialRunner;
   readonly api: ApiKnowledge;
+  readonly checkpoint: Checkpoint;
   readonly io: Io;
   /** Removes the secrets of the developer's own env files. */
   redact(text: string): string;
@@ -34,16 +39,67 @@ export const harOptionOf = ({ api: { har } }: Job): string =>
 
 export const verbOf = ({ runner }: Job): RunVerb => (runner.usesRealTime ? 'check' : 'simulate');
 
-export function exploreWithProgress({ api, io, runner }: Job, fields: Fields, attempt: number): Promise<Exploration> {
-  io.breathe(() => 'nothing was written');
-  io.progress(`trial run: start ${attempt}`);
-  return explore(fields, api, runner);
+interface Step<Result> {
+  /** For the progress line. */
+  readonly label: string;
+  /** What the result depends on, apart from the project and the command line. */
+  readonly inputs: readonly unknown[];
+  run(): Promise<Result>;
+  /** False for a result that may be due to this machine. */
+  isWorthKeeping(result: Result): boolean;
 }
 
-async function rehearseCode({ io, runner }: Job, fields: Fields, code: RenderedWorkflow): Promise<Rehearsal> {
-  io.breathe(() => 'nothing was written');
-  io.progress('trial run: the generated operations');
-  return rehearse(fields, ((await import(workflowModuleUrl(code))) as { readonly default: GeneratedCode }).default, runner);
+/** Makes a trial run, unless an interrupted command has made it. */
+async function runStep<Result>(job: Job, step: Step<Result>): Promise<Result> {
+  const { io, checkpoint, runner } = job;
+  const describeState = (): string =>
+    `nothing was written${checkpoint.size === 0 ? '' : '; the same command goes on after the last finished trial run'}`;
+  io.breathe(describeState);
+  const trial = [verbOf(job), ...step.inputs];
+  const known = checkpoint.load<Result>(trial);
+  if (known !== undefined) return known;
+  io.progress(`trial run: ${step.label}`);
+  const result = await step.run();
+  // Ctrl-C ends real processes in the middle of their requests, whereas a simulated run goes on to its end.
+  if (runner.usesRealTime) io.breathe(describeState);
+  if (step.isWorthKeeping(result)) checkpoint.save(trial, result);
+  else io.breathe(describeState);
+  return result;
+}
+
+export async function exploreWithProgress(job: Job, fields: Fields, attempt: number): Promise<Exploration> {
+  const { api, runner } = job;
+  let live: Exploration | undefined;
+  const exploration = await runStep(job, {
+    label: `start ${attempt}`,
+    inputs: ['explore', fields],
+    async run() {
+      live = await explore(fields, api, runner);
+      const { assembleAgain: _, ...data } = live;
+      return data;
+    },
+    // A real process may lack a tool that the user installs next.
+    isWorthKeeping: ({ failure, interruption }) =>
+      failure === null ? interruption === null : !runner.usesRealTime && CODES_OF_PROJECT.includes(failure.code),
+  });
+  const assembleAgain = (): Promise<Exploration['workflow']> =>
+    runStep(job, {
+      label: '`prepare` on fresh data',
+      inputs: ['assemble', fields],
+      // The state of the learner is not kept, so after an interruption it has to learn again.
+      run: async () => (await (live ?? (await explore(fields, api, runner))).assembleAgain?.()) ?? null,
+      isWorthKeeping: (workflow) => workflow !== null,
+    });
+  return { ...exploration, assembleAgain };
+}
+
+function rehearseCode(job: Job, fields: Fields, code: RenderedWorkflow): Promise<Rehearsal> {
+  return runStep(job, {
+    label: 'the generated operations',
+    inputs: ['rehearse', fields, code],
+    run: async () => rehearse(fields, ((await import(workflowModuleUrl(code))) as { readonly default: GeneratedCode }).default, job.runner),
+    isWorthKeeping: ({ failure }) => failure === null,
+  });
 }
 
 export interface Generated {

@@ -18,9 +18,10 @@ export function writeFiles(folder: string, texts: Files, io: Io): void {
     .filter(({ full, text }) => !existsSync(full) || readFileSync(full, 'utf8') !== text);
   const path = files.find(({ full }) => existsSync(full))?.full;
   if (path !== undefined) throw fileExistsError(path);
-  for (const { full, text, path } of files) {
+  // The definition is listed first and written last, so that it never exists without its other files.
+  for (const { full, text } of files.toReversed()) {
     mkdirSync(dirname(full), { recursive: true });
     writeOutput(full, text);
-    io.out(`wrote ${path}`);
   }
+  for (const file of files) io.out(`wrote ${file.path}`);
 }

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
 import { exitCodes } from '../../core/index.ts';
 import { type RecordedSession, recordRequests, type Stub } from '../../processes/index.ts';
-import { MOST_RECORDED_OPERATIONS, stubAnswerOf } from '../../programs/index.ts';
+import { MOST_OPERATIONS, stubAnswerOf } from '../../programs/index.ts';
 import { entriesToKeep, RecordedProgram, type Recording } from '../../recording/index.ts';
 import { oneLine } from '../check/program/report.ts';
 import { counted, wrapped } from '../shell/report.ts';
@@ -73,8 +73,8 @@ function finish(job: RecordJob, recorded: RecordedSession, known: readonly strin
   if (keepsEarlier || !hasNews) return exitCodes.unknown;
   saveRecording(job, recording);
   print(`Saved ${counted(names.length, 'operation')} in ${relative('.', path)}: ${names.join(', ')}.`);
-  if (operations.length > MOST_RECORDED_OPERATIONS)
-    print(`A search takes at most ${MOST_RECORDED_OPERATIONS}: leave some out with \`recording: { skip: ['name*'] }\`.`);
+  if (operations.length > MOST_OPERATIONS)
+    print(`A search takes at most ${MOST_OPERATIONS}: leave some out with \`recording: { skip: ['name*'] }\`.`);
   io.out(describeNextCheck(job));
   return 0;
 }

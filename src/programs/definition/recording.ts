@@ -24,7 +24,7 @@ export interface CheckedRecording {
   readonly program?: RecordedProgram;
 }
 
-/** The number of pairs grows with the square of this. */
+/** The limit of a recording, and that of the definition's own `operations`. The number of pairs grows with the square of this. */
 export const MOST_OPERATIONS = 300;
 
 const isFileName = (value: unknown): value is string | URL => (typeof value === 'string' && value !== '') || value instanceof URL;

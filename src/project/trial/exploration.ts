@@ -9,7 +9,7 @@ import type { LiveService } from '../api/workflow/interpreter.ts';
 import type { Workflow } from '../api/workflow/workflow.ts';
 import type { Fields } from './draft.ts';
 import { countReplayed, type HarReplay, type HarTrial, type RunWork } from './har-trial.ts';
-import { simulatedRunner, type TrialRunner } from './runners.ts';
+import { createSimulatedRunner, type TrialRunner } from './runners.ts';
 
 /** What the files of a project say about its API. */
 export interface ApiKnowledge {
@@ -167,7 +167,7 @@ export async function sharesData(fields: Fields, har: HarTrial, replay: HarRepla
   return count === 0 || countReplayed((await har.replay(replay, run, runner.usesRealTime, true)) ?? undefined) >= count;
 }
 
-export const explore = (fields: Fields, api: ApiKnowledge, runner = simulatedRunner): Promise<Exploration> =>
+export const explore = (fields: Fields, api: ApiKnowledge, runner = createSimulatedRunner()): Promise<Exploration> =>
   api.har === undefined ? exploreDescription(fields, api, runner) : exploreHar(fields, api.har, runner);
 
 /** A request that is refused ends the run, so the exploration begins again without its endpoint. */

@@ -2,7 +2,7 @@
 import type { OperationsDefinition } from '../../programs/index.ts';
 import type { Fields } from './draft.ts';
 import { failureOf } from './exploration.ts';
-import { simulatedRunner } from './runners.ts';
+import { createSimulatedRunner } from './runners.ts';
 
 export type GeneratedCode = Pick<OperationsDefinition<unknown>, 'state' | 'prepare' | 'operations'>;
 
@@ -14,7 +14,7 @@ export interface Rehearsal {
   readonly origins: readonly string[];
 }
 
-export async function rehearse(fields: Fields, code: GeneratedCode, runner = simulatedRunner): Promise<Rehearsal> {
+export async function rehearse(fields: Fields, code: GeneratedCode, runner = createSimulatedRunner()): Promise<Rehearsal> {
   const trial = await runner.tryOperations({ ...fields, ...code });
   const { origins } = trial;
   return 'value' in trial

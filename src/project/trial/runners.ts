@@ -1,6 +1,7 @@
 /** The two runners behind the trial of `init program`: the simulator, and real processes. */
+import { isDeepStrictEqual } from 'node:util';
 import { type RealProgram, type RealTrial, type RunOptions, tryOperationsOnProcesses, tryProcesses } from '../../processes/index.ts';
-import { type PrepareContext, stubAnswerOf, tryOperations, tryProgram } from '../../programs/index.ts';
+import { type PrepareContext, stubAnswerOf, type TrialPreparation, tryOperations, tryProgram } from '../../programs/index.ts';
 import { realProgramOf } from '../real/real-program.ts';
 import { DEFINITION, definitionUrl, type Fields } from './draft.ts';
 
@@ -28,11 +29,19 @@ const withoutRecording = (fields: Fields): Fields => ({ ...fields, recording: fa
 
 const NO_OPERATIONS = { operations: { none: () => undefined } };
 
-export const simulatedRunner: TrialRunner = {
-  usesRealTime: false,
-  tryWork: (fields, work, listener) => tryProgram(withoutRecording(fields), definitionUrl(), work, listener),
-  tryOperations: (fields) => tryOperations(withoutRecording(fields), definitionUrl()),
-};
+/** For the trials of one command. Successive trials of the same services share the setup and the measured start. */
+export function createSimulatedRunner(): TrialRunner {
+  let latest: { readonly services: Fields; readonly preparation: TrialPreparation } | undefined;
+  const preparationOf = ({ state: _state, prepare: _prepare, operations: _operations, ...services }: Fields): TrialPreparation => {
+    if (latest === undefined || !isDeepStrictEqual(latest.services, services)) latest = { services, preparation: {} };
+    return latest.preparation;
+  };
+  return {
+    usesRealTime: false,
+    tryWork: (fields, work, listener) => tryProgram(withoutRecording(fields), definitionUrl(), work, listener, preparationOf(fields)),
+    tryOperations: (fields) => tryOperations(withoutRecording(fields), definitionUrl(), preparationOf(fields)),
+  };
+}
 
 /** The settings of the project that would lead to a real server without the fence. Throws LC_USAGE or LC_FILE. */
 export const unreplacedSettingsOf = (fields: Fields): readonly string[] =>

@@ -28,6 +28,14 @@ export function readEntry(name: string): unknown {
   }
 }
 
+export function removeEntry(name: string): void {
+  try {
+    fs.rmSync(join(cacheFolder('results'), name), { force: true });
+  } catch {
+    // A folder that cannot be used has no entry.
+  }
+}
+
 /** Removes the files that were used longest ago, until the rest take at most `mostBytes`. */
 export function trimEntries(folder: string, mostBytes: number): void {
   const files = fs.readdirSync(folder).flatMap((name) => {

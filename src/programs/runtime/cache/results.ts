@@ -6,7 +6,7 @@ import { writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { debuglog } from 'node:util';
 import { LightconeError } from '../../../core/index.ts';
-import { readEntry, writeEntry } from './entries.ts';
+import { readEntry, removeEntry, writeEntry } from './entries.ts';
 import { type Input, isCurrent, observe, sha256 } from './inputs.ts';
 import { ownCodeFiles, ownRoot } from './own-code.ts';
 import { logReads, ReadLog } from './read-log.ts';
@@ -105,6 +105,10 @@ export class CachedResult<Value> {
     if (result === undefined || changed !== undefined) return undefined;
     log?.adopt(result.inputs);
     return result;
+  }
+
+  remove(): void {
+    if (this.#name !== null) removeEntry(this.#name);
   }
 
   /** For the result of simulated runs. Its inputs are all that the runs of this thread have read so far. */

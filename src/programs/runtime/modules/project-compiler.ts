@@ -4,8 +4,10 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join, parse } from 'node:path';
+import { LightconeError } from '../../../core/index.ts';
 import type { Input } from '../cache/inputs.ts';
 import { CachedResult, isCacheOn, readLog } from '../cache/results.ts';
+import { stopRun } from '../process/life.ts';
 
 const COMPILER_LIMIT_MS = 300_000;
 const READ_LOG = `../cache/log-child${import.meta.url?.endsWith('.ts') ? '.ts' : '.js'}`;
@@ -55,12 +57,15 @@ function runCompiler(config: string, compiler: Compiler): { readonly value: Outp
   const logFile = join(folder, 'read.log');
   const preload = isCacheOn() ? ['--no-warnings', '--import', new URL(READ_LOG, import.meta.url).href] : [];
   try {
-    const { status, stdout } = spawnSync(process.execPath, [...preload, ...argumentsOf(config, compiler, folder)], {
+    const { status, signal, error, stdout } = spawnSync(process.execPath, [...preload, ...argumentsOf(config, compiler, folder)], {
       stdio: ['ignore', 'pipe', 'ignore'],
       env: { ...process.env, LIGHTCONE_READ_LOG: logFile },
       timeout: COMPILER_LIMIT_MS,
       maxBuffer: 2 ** 30,
     });
+    // A signal to the command's process group reaches the compiler too. Its missing output must not pass for a mistake of the project.
+    if (error === undefined && ['SIGINT', 'SIGTERM', 'SIGHUP'].includes(signal ?? ''))
+      throw stopRun(new LightconeError('LC_INTERRUPTED', 'interrupted while TypeScript was being compiled'));
     // It exits with 2 after a diagnostic, and has written its output all the same, unless the diagnostic is that it could not.
     const isWhole = (status === 0 || status === 2) && !stdout.includes('TS5033');
     return { value: readOutputs(config, folder), inputs: isWhole ? inputsIn(logFile) : null };

@@ -10,6 +10,7 @@ import { LightconeError } from '../../../core/index.ts';
 import type { Experiment, Interruption } from '../../../experiments/index.ts';
 import type { Plan } from '../../../simulation/index.ts';
 import type { CheckedOperations } from '../../definition/operations.ts';
+import { MOST_OPERATIONS } from '../../definition/recording.ts';
 import type { ProgramFault } from '../../faults/kinds.ts';
 import { experimentIn } from '../../run/experiments/subject.ts';
 import { inTurn } from '../../run/simulation.ts';
@@ -39,9 +40,6 @@ const FAULTS: { readonly [interruption in Interruption]: readonly ProgramFault[]
 
 export const interruptionsOf = (faults: readonly ProgramFault[]): readonly Interruption[] =>
   (Object.keys(FAULTS) as Interruption[]).filter((each) => FAULTS[each].some((kind) => faults.includes(kind)));
-
-/** The number of pairs grows with the square of this. A recording has a limit of its own. */
-const MOST_OPERATIONS = 300;
 
 /** Throws LC_USAGE. */
 function partsOf(

@@ -6,11 +6,13 @@ import { type CheckedOperations, checkedOperations, type PrepareContext } from '
 import { setupLinesOf } from '../../run/backends.ts';
 import { withRequests } from '../../run/operation.ts';
 import { operationsSubjects, type Subjects } from '../../run/operations/subject.ts';
+import { adoptSetup, type SharedSetup, shareSetup } from '../../run/setup/shared-setup.ts';
 import { inTurn, prepared } from '../../run/simulation.ts';
 import { beginningWith } from '../../run/subject.ts';
 import { isTelemetryHost } from '../../runtime/container/denials.ts';
 import type { Life } from '../../runtime/process/life.ts';
 import { SimulatedRunner } from '../comparison/simulated-runner.ts';
+import type { Start } from '../plans/measurements.ts';
 import { createPlanner } from '../plans/planner.ts';
 
 type Definition = { readonly [field: string]: unknown };
@@ -22,6 +24,12 @@ export type Trial<T> = ({ readonly value: T } | { readonly error: unknown }) & {
   /** The outside hosts without a stub that the services called. Each request got `stubAnswerOf` its origin. */
   readonly origins: readonly string[];
 };
+
+/** Trials whose definitions differ only in `state`, `prepare` and `operations` may share one. The first fills it in, and saves the others that work. */
+export interface Preparation {
+  setup?: SharedSetup | undefined;
+  start?: Start;
+}
 
 interface Started {
   readonly program: CheckedOperations;
@@ -83,6 +91,7 @@ function survivingCrashes(subjects: Subjects, { onCrash, onPrinted }: Omit<Trial
 async function runTrial<T>(
   definition: Definition,
   base: URL,
+  preparation: Preparation,
   finish: (started: Started) => T | Promise<T>,
   listener: Omit<TrialListener, 'onRequest'> = { onCrash: () => undefined, onPrinted: () => undefined },
 ): Promise<Trial<T>> {
@@ -94,8 +103,16 @@ async function runTrial<T>(
     const program = prepared(() => checkedOperations(fields, 'the definition', base));
     checked = program;
     const subjects = survivingCrashes(withRoutesToStubs(operationsSubjects(program)), listener);
+    const planner = createPlanner(program, subjects);
+    if (preparation.setup !== undefined) adoptSetup(program, preparation.setup);
+    // `finish` needs an earlier run, and without `prepare` the measurement is the only one.
+    if (preparation.start !== undefined && program.prepare !== undefined) planner.measurements.addStart(program.nodes, preparation.start);
     // The planner starts the services, and runs `prepare` to measure it.
-    const plan = await inTurn(() => createPlanner(program, subjects).plan(1, program.nodes, []));
+    const plan = await inTurn(() => planner.plan(1, program.nodes, [])).finally(() => {
+      preparation.setup ??= shareSetup(program);
+    });
+    const { preparedMs: _, ...start } = planner.measurements.starts.get(program.nodes) as Start;
+    preparation.start = start;
     return { value: await finish({ program, subjects, plan }), ...observed() };
   } catch (error) {
     return { error, ...observed() };
@@ -117,17 +134,22 @@ export function tryProgram<T>(
   base: URL,
   work: (context: PrepareContext<unknown>) => Promise<T>,
   { onRequest, ...listener }: TrialListener,
+  preparation: Preparation = {},
 ): Promise<Trial<T>> {
   let value: T;
   const prepare = async (context: PrepareContext<unknown>): Promise<void> => {
     value = await withRequests({ seen: [], signal: null, onRequest }, () => work(context));
   };
-  return runTrial({ ...definition, prepare, operations: { none: () => undefined } }, base, () => value, listener);
+  return runTrial({ ...definition, prepare, operations: { none: () => undefined } }, base, preparation, () => value, listener);
 }
 
 /** The value says why an operation was not acknowledged, by its name. */
-export function tryOperations(definition: Definition, base: URL): Promise<Trial<ReadonlyMap<string, string>>> {
-  return runTrial(definition, base, async ({ program, subjects, plan }) => {
+export function tryOperations(
+  definition: Definition,
+  base: URL,
+  preparation: Preparation = {},
+): Promise<Trial<ReadonlyMap<string, string>>> {
+  return runTrial(definition, base, preparation, async ({ program, subjects, plan }) => {
     const errors = new Map<string, string>();
     const runner = new SimulatedRunner(program, program.nodes, plan, subjects.experiments);
     const instance = subjects.currentRun().frontUrls.length - 1;

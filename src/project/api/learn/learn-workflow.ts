@@ -1,5 +1,6 @@
 /** Learns against the live service which requests work, and assembles them into a workflow. */
 
+import { MOST_OPERATIONS } from '../../../programs/index.ts';
 import { isParameter, splitPath } from '../../../route-words/index.ts';
 import type { ApiSource, Endpoint } from '../source/source.ts';
 import { listExpressions, listRoots } from '../workflow/expressions.ts';
@@ -14,8 +15,7 @@ import { Rehearsal } from './rehearsal.ts';
 import { concernsAccount, destroys, isLogin, isRegistration, pathWords, routeOf, showsOwnAccount, writes } from './roles.ts';
 import { Trial } from './trial.ts';
 
-/** The limit of the serial comparison, and the number up to which it is thorough. */
-const MAX_OPERATIONS = 60;
+/** A program with fewer writes gets reads only up to this number of operations, which keeps its comparison short. */
 const THOROUGH_OPERATIONS = 8;
 const MAX_READS = 4;
 const LONGEST_WINDOW_MS = 901_000;
@@ -57,7 +57,7 @@ async function learnEndpoints(learner: Learner, source: ApiSource): Promise<void
 
 /** The reads that show the effects of most writes. */
 function chooseReads(reads: readonly Endpoint[], written: readonly Endpoint[]): Endpoint[] {
-  const count = written.length < THOROUGH_OPERATIONS ? THOROUGH_OPERATIONS - written.length : MAX_OPERATIONS - written.length;
+  const count = written.length < THOROUGH_OPERATIONS ? THOROUGH_OPERATIONS - written.length : MOST_OPERATIONS - written.length;
   const rate = (read: Endpoint): number => {
     const route = routeOf(read.path);
     const below = written.filter(({ path }) => `${routeOf(path)}/`.startsWith(`${route}/`)).length;
@@ -88,7 +88,7 @@ function chooseEndpoints(trial: Trial, outcomes: ReadonlyMap<Endpoint, Outcome>)
   const written = [...resources.values()]
     .sort((a, b) => rank(b) - rank(a))
     .flat()
-    .slice(0, MAX_OPERATIONS);
+    .slice(0, MOST_OPERATIONS);
   const reads = succeeded.filter((endpoint) => !changesData(endpoint) && (outcomes.get(endpoint)?.exchange?.answer.status ?? 0) < 300);
   const chosen = new Set([...written, ...chooseReads(reads, written)]);
   return succeeded.filter((endpoint) => chosen.has(endpoint));
@@ -104,7 +104,7 @@ function alignCopies(operation: Operation, fixtures: readonly Fixture[]): Operat
 function reportOn(endpoint: Endpoint, { exchange, remark }: Outcome, isIncluded: boolean, lack: string | undefined): OperationReport {
   const answer = exchange?.answer;
   const succeeded = answer?.ok === true && lack === undefined;
-  const leftOut = changesData(endpoint) ? `the comparison takes at most ${MAX_OPERATIONS} operations` : 'a read that is not needed';
+  const leftOut = changesData(endpoint) ? `the comparison takes at most ${MOST_OPERATIONS} operations` : 'a read that is not needed';
   const failure = lack ?? [answer === undefined ? '' : describeAnswer(answer), remark].filter(Boolean).join('; ');
   return {
     name: endpoint.name,
