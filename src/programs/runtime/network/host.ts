@@ -138,7 +138,7 @@ export class Host {
   /** The server with a route that a connection to this name or IP address reaches, or null. `name` is what resolved to `host`. */
   destinationOf(host: string, port: number, name = this.router.nameOf(host) ?? host): Destination | null {
     const { router, names } = this;
-    if (router.routes.length === 0 || this.stubAt(host, port) !== null) return null;
+    if (router.routes.length === 0 || (this.stubAt(host, port) ?? this.stubAt(name, port)) !== null) return null;
     const own = router.routes.filter((route) => route.port === port);
     const membersOf = (route: Route): readonly string[] => route.members ?? [route.node];
     // A lookup of such a name draws random numbers.
