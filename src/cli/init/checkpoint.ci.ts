@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { namesIn } from '../../optional-files/index.ts';
+import { whyNoFence } from '../../processes/index.ts';
 import { enterProject, leaveProject } from '../../project/testing.ts';
 import { run } from '../shell/main.ts';
 import { commandIn, recordingIo } from '../testing.ts';
@@ -83,6 +84,16 @@ it.each<[string, () => unknown]>([
   expect(savedFiles()).toHaveLength(1);
   expect(await init(Object(change()))).toMatchObject({ code: 0, steps: ALL_STEPS });
 });
+
+it('on real processes, a run that Ctrl-C has cut off is made again, and the run before it is not', async () => {
+  writeFileSync('server.js', SERVER.replace('4000', 'process.env.PORT'));
+  const flags = ['--command', `exec '${process.execPath}' server.js`, ...(whyNoFence() === null ? [] : ['--no-fence'])];
+  await init({ flags });
+  const files = takeFiles();
+  expect((await init({ flags, interruptAt: 'the generated operations' })).code).toBe(130);
+  expect((await init({ flags })).steps.filter((step) => ALL_STEPS.includes(step))).toEqual(['the generated operations']);
+  expect(takeFiles()).toEqual(files);
+}, 120_000);
 
 it('a checkpoint keeps no run that names a file outside the project, and none for more than a day', () => {
   const open = (): Checkpoint => new Checkpoint({ folders: ['.'], named: [], outputs: [], environment: {} }, []);

@@ -59,9 +59,10 @@ async function runStep<Result>(job: Job, step: Step<Result>): Promise<Result> {
   const known = checkpoint.load<Result>(trial);
   if (known !== undefined) return known;
   io.progress(`trial run: ${step.label}`);
-  const result = await step.run();
-  // Ctrl-C ends real processes in the middle of their requests, whereas a simulated run goes on to its end.
-  if (runner.usesRealTime) io.breathe(describeState);
+  const result = await step.run().finally(() => {
+    // Ctrl-C ends real processes in the middle of their requests, whereas a simulated run goes on to its end.
+    if (runner.usesRealTime) io.breathe(describeState);
+  });
   if (step.isWorthKeeping(result)) checkpoint.save(trial, result);
   else io.breathe(describeState);
   return result;

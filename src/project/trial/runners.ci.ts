@@ -21,7 +21,7 @@ it('a second trial of the same services neither runs the setup nor measures the 
   ]);
   let starts = 0;
   const hosts = { 'https://count.example': () => Response.json(++starts) };
-  const fields = { services: { api: { entry: '../server.mjs', nodes: 1, port: 4000 } }, setup: '../seed.mjs', hosts };
+  const fields = { services: { api: { entry: '../server.mjs', nodes: 1 } }, setup: '../seed.mjs', hosts };
   const runner = createSimulatedRunner();
   const tryWith = (more: object) => runner.tryWork({ ...fields, ...more }, async () => starts, NO_LISTENER);
   expect(await tryWith({})).toMatchObject({ value: 2 });
