@@ -62,7 +62,8 @@ async function carryOut(order: Order): Promise<Result> {
       return { handle };
     }
     case 'connect': {
-      const handle = connect(order.endpoint);
+      // Otherwise this process reads from the socket until the hand-over is acknowledged, and drops a quick answer.
+      const handle = connect(order.endpoint).pause();
       await once(handle, 'connect');
       return { handle };
     }
