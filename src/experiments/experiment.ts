@@ -176,6 +176,8 @@ export interface ServiceStep extends Aim {
   readonly isEmpty: boolean;
   /** Present for a write that has failed, or whose condition did not hold. */
   readonly hasChangedNothing?: true;
+  /** Present for an insert whose rows do not depend on those that exist. */
+  readonly isPlainInsert?: true;
   /** The rows that it has returned or written, if the server counts them. */
   readonly rowCount?: number | undefined;
   /** The error that it got, if it is one that overlapping requests cause. */

@@ -32,7 +32,7 @@ function dataOf(
   peer: string,
   { kind, statement }: ServiceRequest,
   accesses: readonly Access[],
-): Pick<ServiceStep, 'reads' | 'writes' | 'filters'> {
+): Pick<ServiceStep, 'reads' | 'writes' | 'filters' | 'isPlainInsert'> {
   const anything = [`${peer} *`];
   if (kind === 'call')
     return {
@@ -41,7 +41,9 @@ function dataOf(
     };
   const isUnknown = kind === 'script' || (accesses.length === 0 && !WITHOUT_DATA.test(statement));
   const nameOf = ({ name }: Access): string => `${peer} ${name.toLowerCase()}`;
+  const isPlainInsert = accesses.length === 1 && accesses.every(({ insert, hasSubquery }) => insert === 'plain' && !hasSubquery);
   return {
+    ...(isPlainInsert && { isPlainInsert }),
     reads: [...accesses.map(nameOf), ...(isUnknown ? anything : [])],
     writes: accesses.filter(({ writes }) => writes).map(nameOf),
     filters: accesses.map((access) => ({ name: nameOf(access), equalities: Object.fromEntries(access.where) })),
@@ -107,7 +109,7 @@ export class StepReader {
     const accesses = exchanges
       .flatMap((exchange) => exchange.accesses)
       .map((access) => (this.#hasKeys ? { ...access, name: withoutValues(access.name) } : access));
-    const { reads, writes: own, filters } = dataOf(this.#peer, request, accesses);
+    const { writes: own, ...data } = dataOf(this.#peer, request, accesses);
     const last = exchanges.at(-1);
     if (exchanges.some(opensTransaction)) this.#written ??= [];
     this.#written?.push(...own);
@@ -133,9 +135,8 @@ export class StepReader {
           : null,
       rowCount: last?.rowCount,
       lockMs: request.kind === 'lock' && last?.command === 'SET' ? expiryOf(last) : undefined,
-      reads,
+      ...data,
       writes,
-      filters,
     };
   }
 }

@@ -16,6 +16,8 @@ export interface Access {
   readonly rows: readonly Row[];
   /** `upsert`: it has ON CONFLICT, or it broke a unique index. */
   readonly insert?: 'plain' | 'upsert';
+  /** Present for a write with a subquery of its own table. */
+  readonly hasSubquery?: true;
   /** MongoDB: the database of `name`, if the command names one besides its own. */
   readonly database?: string;
   /** Where `name` is looked up: the database of the server, and the search path. A `Session` adds it. */

@@ -184,5 +184,7 @@ export function accessesOf(tokens: readonly Token[]): StatementAccesses {
   const isTable = ({ name }: Access): boolean => !temporary.has(name);
   // `UPDATE jobs ... WHERE id = (SELECT id FROM jobs ...)` is one write.
   const choosesRows = ({ name, writes }: Access): boolean => !writes && own.some((access) => access.writes && access.name === name);
-  return { own: own.filter(isTable), inner: inner.filter((access) => isTable(access) && !choosesRows(access)) };
+  const marked = (access: Access): Access =>
+    access.writes && inner.some(({ name }) => name === access.name) ? { ...access, hasSubquery: true } : access;
+  return { own: own.filter(isTable).map(marked), inner: inner.filter((access) => isTable(access) && !choosesRows(access)) };
 }

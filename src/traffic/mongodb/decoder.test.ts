@@ -111,3 +111,9 @@ it('a command may hold values of another major version of bson', () => {
   expect(() => encodeCommand(find(foreign))).toThrow('Unsupported BSON version');
   expect(encodeCommand(withOwnTypes(find(foreign)) as Document)).toEqual(encodeCommand(find(_id)));
 });
+
+it('the decoder finds the collections that a pipeline joins', () => {
+  const inner = [{ $unionWith: 'c' }, { $facet: { tree: [{ $graphLookup: { from: 'd' } }] } }];
+  const [exchange] = new MongodbDecoder().sent(encodeCommand({ aggregate: 'a', pipeline: [{ $lookup: { from: 'b', pipeline: inner } }] }));
+  expect(exchange?.accesses.map(({ name }) => name)).toEqual(['a', 'b', 'c', 'd']);
+});

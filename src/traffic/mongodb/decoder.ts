@@ -48,6 +48,17 @@ function outputOf({ pipeline, explain }: Document): readonly Access[] {
   return [{ ...wholeAccess(String(coll), true), isWhole: $out !== undefined, ...(typeof db === 'string' && { database: db }) }];
 }
 
+/** The further collections that a pipeline reads. */
+function joinedIn(pipeline: unknown): readonly Access[] {
+  return documentsIn(pipeline).flatMap(({ $lookup, $graphLookup, $unionWith, $facet }) => {
+    if (isDocument($facet)) return Object.values($facet).flatMap(joinedIn);
+    const stage = $lookup ?? $graphLookup ?? $unionWith;
+    const name = isDocument(stage) ? (stage.from ?? stage.coll) : stage;
+    const own = typeof name === 'string' ? [{ ...wholeAccess(name, false), isWhole: false }] : [];
+    return [...own, ...(isDocument(stage) ? joinedIn(stage.pipeline) : [])];
+  });
+}
+
 function accessesOf({ name, collection, body }: Command, most: number): readonly Access[] {
   const access = (filter: unknown, writes: boolean, isUpsert = false, _id: unknown = null): Access => {
     const where = new Map(equalitiesOf(filter));
@@ -63,7 +74,11 @@ function accessesOf({ name, collection, body }: Command, most: number): readonly
   if (name === 'findAndModify') return [access(body.query, true, body.upsert === true)];
   if (name === 'bulkWrite') return bulkAccessesOf(body, most);
   if (name === 'aggregate')
-    return [...(collection === '' ? [] : [access(documentsIn(body.pipeline)[0]?.$match, false)]), ...outputOf(body)];
+    return [
+      ...(collection === '' ? [] : [access(documentsIn(body.pipeline)[0]?.$match, false)]),
+      ...joinedIn(body.pipeline),
+      ...outputOf(body),
+    ];
   return /^(find|count|distinct)$/.test(name) ? [access(body.filter ?? body.query, false)] : [];
 }
 
