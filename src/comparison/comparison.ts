@@ -10,7 +10,7 @@ import type { Knowledge } from './judge.ts';
 import { runTasksInParallel } from './order/parallel.ts';
 import { type Extent, SearchOrder } from './order/search-order.ts';
 import { Outcomes } from './outcomes.ts';
-import type { ComparedProgram, ComparisonCoverage, ComparisonOptions, ComparisonResult } from './result.ts';
+import type { ComparedProgram, ComparisonCoverage, ComparisonOptions, ComparisonResult, Progress } from './result.ts';
 import { Survey } from './survey/survey.ts';
 import type { UnitReport } from './unit-report.ts';
 import { listLabels, UnitRunner } from './unit-runner.ts';
@@ -22,7 +22,9 @@ const ADD_WRITES = ': add operations that change data, or a `check`';
 const NO_BLIND_SEARCH = 'all orders in which requests may meet in a variable of one process: `--only race:A+B` tries them for one pair';
 
 /** The experiments that the parts of a comparison usually take. */
-const USUAL_COST = { profile: 4, limits: 6, states: 3, unit: 4, unitsPerOperation: 4 };
+const USUAL_COST = { profile: 4, limits: 6, states: 3, unit: 5, unitsPerOperation: 3 };
+/** Most triples are skipped or share their serial runs. */
+const TRIPLE_WEIGHT = 0.125;
 
 export class Comparison {
   readonly #program: ComparedProgram;
@@ -59,7 +61,10 @@ export class Comparison {
   get coverage(): ComparisonCoverage {
     const { listed, isSurveyed, needless } = this.#order;
     const progressOf = (kind: Unit['kind']) => {
-      const total = listed.units.filter((unit) => unit.kind === kind).length;
+      const total = Math.max(
+        this.#units.done[kind],
+        listed.units.reduce((count, unit) => count + Number(unit.kind === kind), 0),
+      );
       return { done: this.#hasAnswer && !isSurveyed && kind !== 'triples' ? total : this.#units.done[kind], total };
     };
     const known = this.#survey.profiles.size;
@@ -77,7 +82,7 @@ export class Comparison {
 
   /** The estimated part of the work that is done, from 0 to 1. */
   get share(): number {
-    const { listed, isSurveyed, needless } = this.#order;
+    const { isSurveyed, needless } = this.#order;
     const count = Object.keys(this.#program.operations).length - needless;
     const { profile, limits, states, unit, unitsPerOperation } = USUAL_COST;
     const ofSurvey = count * (profile + limits + states);
@@ -85,8 +90,9 @@ export class Comparison {
       (sum, { nearLimit, predecessors }) => sum + profile + (nearLimit === undefined ? 0 : limits) + (predecessors ? states : 0),
       0,
     );
-    const units = isSurveyed ? listed.units.length : Math.max(listed.units.length, unitsPerOperation * count);
-    const compared = Object.values(this.#units.done).reduce((a, b) => a + b);
+    const { pairs, triples, retries, redeliveries = { done: 0, total: 0 } } = this.coverage;
+    const sumOf = (part: keyof Progress): number => pairs[part] + retries[part] + redeliveries[part] + TRIPLE_WEIGHT * triples[part];
+    const [compared, units] = [sumOf('done'), Math.max(sumOf('total'), isSurveyed ? 0 : unitsPerOperation * count)];
     return Math.min(1, ((isSurveyed ? ofSurvey : surveyed) + unit * compared) / Math.max(1, ofSurvey + unit * units));
   }
 
@@ -177,7 +183,7 @@ export class Comparison {
   *run(pauses = () => false): Work<void> {
     this.#knowledge.outcomes.switchTo(0);
     while (!pauses()) {
-      const task = this.#order.take();
+      const task = this.#order.take(0);
       if (task === null) return;
       yield* task;
     }
@@ -194,7 +200,7 @@ export class Comparison {
   ): Promise<void> {
     const tasks = {
       isFinished: () => this.isFinished,
-      take: () => (pauses() ? null : this.#order.take()),
+      take: (worker: number) => (pauses() ? null : this.#order.take(worker)),
       switchTo: (worker: number) => this.#knowledge.outcomes.switchTo(worker),
     };
     return runTasksInParallel(tasks, workers, goesOn);
@@ -207,7 +213,14 @@ export class Comparison {
 
   /** Equal on two machines if their units are the same. */
   get surveyDigest(): string {
-    const profiles = [...this.#survey.profiles.values()].map(({ operation, needs, nearLimit }) => [operation, needs, nearLimit]);
+    const profiles = [...this.#survey.profiles.values()].map((each) => [
+      each.operation,
+      each.needs,
+      each.nearLimit,
+      each.choices,
+      each.predecessors,
+      each.isCached,
+    ]);
     return hash('sha256', JSON.stringify([profiles, this.units.map(({ kind, label }) => [kind, label])]));
   }
 

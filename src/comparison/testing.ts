@@ -20,8 +20,8 @@ export type Statement =
   | readonly ['SELECT' | 'LOCK', table: string, row: number]
   | readonly ['SET' | 'ADD', table: string, row: number, amount: number];
 
-/** Gets the amount of each statement's row. It returns its answer, or 'refused'. */
-export type Handler = (id: number) => Generator<Statement, number | 'refused' | undefined, number>;
+/** Gets the amount of each statement's row. It may return 'refused'. */
+export type Handler = (id: number) => Generator<Statement, unknown, number>;
 
 const KINDS = { BEGIN: 'begin', COMMIT: 'commit', SELECT: 'read', LOCK: 'lock', SET: 'write', ADD: 'write' } as const;
 export const MODEL_DATE_MS = Date.UTC(2027, 0, 1);
@@ -57,13 +57,13 @@ class Request {
     this.#next = this.#handler.next(0);
   }
 
-  end(status: number, body: number | null = null): void {
+  end(status: number): void {
     const { id, operation } = this.#call;
     const requests = [`POST /${operation} HTTP/1.1\r\n\r\n`];
     const error = status === 200 ? null : `HTTP_${status}`;
     this.#endTransaction();
     this.hasEnded = true;
-    this.#database.answers.push({ id, ok: error === null, status, body, error, requests, hasChoices: false, durationMs: 2 });
+    this.#database.answers.push({ id, ok: error === null, status, body: null, error, requests, hasChoices: false, durationMs: 2 });
   }
 
   #endTransaction(): void {
@@ -76,8 +76,7 @@ class Request {
     const { done, value } = this.#next;
     if (this.hasEnded) return false;
     if (done !== true) return this.#execute(value);
-    if (value === 'refused') this.end(409);
-    else this.end(200, value);
+    this.end(value === 'refused' ? 409 : 200);
     return true;
   }
 

@@ -58,7 +58,7 @@ export function pairUnit(survey: Survey, a: Profile, b: Profile, isBlind = surve
   return cases && { kind: 'pairs', label: labelOfProfiles(a, b), parts: [], cases: (context) => cases(context, a, b) };
 }
 
-function listRaceUnits(survey: Survey, { interruptions }: ComparisonOptions, named: readonly string[]): Units {
+function listRaceUnits(survey: Survey, { interruptions }: ComparisonOptions, named: readonly string[], involving?: string): Units {
   const { starts, searchesBlindly } = survey;
   const profiles = [...survey.profiles.values()];
   // An operation with itself is the likeliest to race.
@@ -67,6 +67,7 @@ function listRaceUnits(survey: Survey, { interruptions }: ComparisonOptions, nam
     ...profiles.flatMap((a, i) => profiles.slice(i + 1).map((b) => [a, b] as const)),
   ];
   const sharing = pairs.flatMap(([a, b]) => {
+    if (involving !== undefined && a.operation !== involving && b.operation !== involving) return [];
     const unit = pairUnit(survey, a, b, searchesBlindly || (named.includes(a.operation) && named.includes(b.operation)));
     if (unit === null) return [];
     // Each recorded pair has its own starting state, so its likely race is not tried ahead of its other experiments.
@@ -80,7 +81,7 @@ function listRaceUnits(survey: Survey, { interruptions }: ComparisonOptions, nam
     ...interrupted.map(
       (each): Unit => ({ kind: 'retries', label: each.operation, parts: [], cases: (context) => retryCases(context, each, interruptions) }),
     ),
-    ...triplesOf(survey).map((triple): Unit => {
+    ...triplesOf(survey, named).map((triple): Unit => {
       const [a, b, c] = triple;
       const parts = [labelOfProfiles(a, b), labelOfProfiles(a, c), labelOfProfiles(b, c), labelOfProfiles(...triple)];
       return { kind: 'triples', label: labelOfProfiles(...triple), parts, cases: (context) => tripleCases(context, triple) };
@@ -89,13 +90,16 @@ function listRaceUnits(survey: Survey, { interruptions }: ComparisonOptions, nam
   return { units, skippedPairs: pairs.length - sharing.length };
 }
 
-export function listUnits(survey: Survey, program: ComparedProgram, request: ComparisonOptions): Units {
+/** With `involving`, the pairs without that operation are left out. */
+export function listUnits(survey: Survey, program: ComparedProgram, request: ComparisonOptions, involving?: string): Units {
   const { only } = request;
   const redelivered = program.comparesRedelivery ? program.atLeastOnce.flatMap((name) => survey.profiles.get(name) ?? []) : [];
   const redeliveries = redelivered.map(
     (each): Unit => ({ kind: 'redeliveries', label: each.operation, parts: [], cases: (context) => redeliveryCases(context, each) }),
   );
-  const races = comparesRaces(program) ? listRaceUnits(survey, request, operationsNamedBy(only, program)) : { units: [], skippedPairs: 0 };
+  const races = comparesRaces(program)
+    ? listRaceUnits(survey, request, operationsNamedBy(only, program), involving)
+    : { units: [], skippedPairs: 0 };
   const units = [...redeliveries, ...races.units];
   const isNamed = ({ kind, label }: Unit): boolean =>
     only !== undefined &&

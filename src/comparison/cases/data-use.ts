@@ -50,7 +50,3 @@ export function hiddenWrites(steps: readonly ServiceStep[], { changes }: Outcome
 export const isDeletion = ({ signature }: ServiceStep): boolean => /: (delete|truncate)\b/i.test(signature);
 
 export const isInsert = ({ signature }: ServiceStep): boolean => /: insert\b/i.test(signature);
-
-/** An insert whose rows do not depend on those that exist. */
-export const isPlainInsert = (step: ServiceStep): boolean =>
-  isInsert(step) && step.reads.length === 1 && !/\b(ignore|replace|select|on conflict|on duplicate)\b/i.test(step.signature);

@@ -84,7 +84,7 @@ function* overlapCases(context: CaseContext, group: Experiment, mayShareMemory: 
   const inB = isSymmetric ? inA : yield* holdCases(context, group, ofB, ofA, mayShareMemory);
   // The locks of a database are the same for calls on one instance and on two.
   if (a.instance !== b.instance || context.instances === 1) yield* rowOrderCases(context, group, solos);
-  // One hold gives every order, unless each call can overtake the other, and in more than one place.
+  // A hold switches between the calls only twice. More switches matter if each call can overtake the other, in several places.
   const hasFurtherOrders = inA * inB > 1 || mayShareMemory || context.survey.isExhaustive;
   if ((hasFurtherOrders && !context.isEarly) || !solos.every(canBeHeld)) yield* togetherCases(context, group, solos, true);
 }

@@ -32,7 +32,7 @@ function predecessorsOf(survey: Survey, first: Profile, second: Profile): readon
   const isWriter = ({ isReader, isCached }: Profile): boolean => !isReader || isCached;
   if ([first, second].some(({ operation }) => survey.starts.isRecorded(operation)))
     return first === second && isWriter(first) ? [first] : [];
-  if (survey.isExhaustive) return survey.profilesOf(survey.written).filter(isWriter);
+  if (survey.searchesBlindly) return survey.profilesOf(survey.handWritten).filter(isWriter);
   const known = [first, second].flatMap(({ predecessors = [] }) => predecessors);
   return survey.profilesOf(known.flatMap(({ operation, disablesIt }) => (disablesIt && first === second ? [] : operation)));
 }

@@ -1,5 +1,5 @@
 /** The experiments in which one operation is held while two others run, as when a value is changed and changed back. */
-import type { Outcome, ServiceStep, Work } from '../../experiments/index.ts';
+import type { Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { unlockedReadsIn } from '../order/likely-races.ts';
 import { HoldPoints } from '../reduction/hold-points.ts';
@@ -31,14 +31,16 @@ function likelyTriples(held: Profile, rivals: readonly Profile[]): readonly Trip
   return triples;
 }
 
-export function triplesOf(survey: Survey): readonly Triple[] {
-  const profiles = survey.profilesOf(survey.written);
+/** If the user has `named` operations, these are all their triples. */
+export function triplesOf(survey: Survey, named: readonly string[]): readonly Triple[] {
+  const profiles = survey.profilesOf(survey.handWritten.filter((name) => named.length === 0 || named.includes(name)));
   const writers = profiles.filter(({ isReader }) => !isReader);
+  const places = new Map(writers.map((writer, place) => [writer, place]));
   return writers.flatMap((held, place) => {
     const rivals = writers.filter(({ data }) => conflicts(data, held.data));
-    if (survey.isExhaustive || (survey.searchesBlindly && profiles.length <= MOST_BLIND_OPERATIONS))
+    if (survey.isExhaustive || named.length > 0 || (survey.searchesBlindly && profiles.length <= MOST_BLIND_OPERATIONS))
       return rivals.flatMap((second) => rivals.map((third): Triple => [held, second, third]));
-    const distanceOf = (rival: Profile): number => (rival === held ? writers.length : Math.abs(writers.indexOf(rival) - place));
+    const distanceOf = (rival: Profile): number => (rival === held ? writers.length : Math.abs((places.get(rival) as number) - place));
     const contending = rivals.filter(({ data }) => unlockedReadsIn(held.paths[0] ?? [], data.writes).length > 0);
     return likelyTriples(held, contending.sort((a, b) => distanceOf(a) - distanceOf(b)).slice(0, MOST_TRIPLES_PER_OPERATION));
   });
@@ -49,13 +51,11 @@ export function* tripleCases(context: CaseContext, triple: Triple): Work<void> {
   const calls = triple.map(({ operation }, i) => survey.callOf({ operation, variant: 0 }, i + 1, Math.min(i, 1, instances - 1)));
   const group = survey.experimentOf(mergeActions(survey, ...triple.map((each) => needsOf(each))), calls, probesFor(context, triple));
   const [held, second, third] = (yield* solosOf(context, group)) as readonly [Trial, Trial, Trial];
-  const tried = new Map<ServiceStep, Outcome | null>();
-  for (const other of [second, third]) {
-    const points = new HoldPoints(survey, held, other, instances === 1 && context.searchesBlindly);
-    for (const step of points) {
-      if (!tried.has(step)) tried.set(step, yield* context.attempt(overlapAt(context, group, step, calls, [second, third])));
-      const outcome = tried.get(step);
-      if (outcome) points.learn(step, outcome);
-    }
+  const points = new HoldPoints(survey, held, second, instances === 1 && context.searchesBlindly);
+  points.widen([...survey.stepsOf(third.outcome), ...triple[2].paths.flat()]);
+  for (const step of points) {
+    const outcome = yield* context.attempt(overlapAt(context, group, step, calls, [second, third]));
+    if (outcome !== null) points.learn(step, outcome);
   }
+  if (points.isCutOff) context.addPairLimit('many-steps');
 }

@@ -10,10 +10,10 @@ import { serialRun } from '../serial-orders.ts';
 import type { Profile, Survey } from '../survey/survey.ts';
 import type { CaseContext } from './context.ts';
 
-/** The pairs that get this test: an operation with itself, and with the next in the definition unless one user reads and writes. */
-export function mayMixValues({ written }: Survey, a: Profile, b: Profile): boolean {
+/** The pairs that get this test: an operation with itself, and with the next in the definition if both read, both write, or their headers differ. */
+export function mayMixValues({ handWritten }: Survey, a: Profile, b: Profile): boolean {
   if (a.operation === b.operation) return a.isConstant !== true;
-  const [i, j] = [written.indexOf(a.operation), written.indexOf(b.operation)];
+  const [i, j] = [handWritten.indexOf(a.operation), handWritten.indexOf(b.operation)];
   return Math.min(i, j) >= 0 && Math.abs(i - j) === 1 && (a.identity !== b.identity || a.isReader === b.isReader);
 }
 
@@ -24,10 +24,10 @@ export function mayMixValues({ written }: Survey, a: Profile, b: Profile): boole
 export function* endsAsApart({ survey }: CaseContext, beside: Experiment, apart: Experiment, solos: readonly Trial[] = []): Work<boolean> {
   const { effects, abilities } = survey.knowledge;
   if (!abilities.includes('together')) return false;
-  const serial = yield* survey.trialOf(serialRun(apart, [{ id: 2 }, { id: 1 }]));
+  const serial = yield* survey.runUnlessKnown(serialRun(apart, [{ id: 2 }, { id: 1 }]));
   if (serial.outcome.answers.some(({ requests }) => requests.length > 1)) return false;
   const schedule = { kind: 'together', offsetUs: 0, leading: [0, 0] } as const;
-  const trial = yield* survey.trialOf({ ...beside, calls: beside.calls.toReversed(), schedule });
+  const trial = yield* survey.runUnlessKnown({ ...beside, calls: beside.calls.toReversed(), schedule });
   const hasSameAnswer = (id: number): boolean =>
     answerOf(trial, id)?.status === answerOf(serial, id)?.status &&
     answerOf(trial, id)?.ok === answerOf(serial, id)?.ok &&

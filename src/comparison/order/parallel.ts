@@ -10,7 +10,7 @@ import { type ExperimentWorker, LostStart, type Work } from '../../experiments/i
 export interface Tasks {
   isFinished(): boolean;
   /** Null if no task may begin now. */
-  take(): Work<void> | null;
+  take(worker: number): Work<void> | null;
   /** Called before a task of this worker goes on. */
   switchTo(worker: number): void;
 }
@@ -61,7 +61,7 @@ export async function runTasksInParallel(
   for (const [index, started] of workers.entries()) void join(started, index);
   for (;;) {
     for (const [index, worker] of [...free]) {
-      const work = isStopped ? null : tasks.take();
+      const work = isStopped ? null : tasks.take(index);
       if (work !== null) void occupy(work, index, worker);
     }
     if (busy === 0 && (isStopped || free.size > 0 || starting === 0 || tasks.isFinished())) break;

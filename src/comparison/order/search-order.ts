@@ -26,7 +26,7 @@ import { comparesRaces, listUnits, operationsNamedBy, pairUnit, type Unit, type 
 import { Agenda, type Task } from './agenda.ts';
 import { LIKELIHOOD, type LikelyRace, LikelyRaces } from './likely-races.ts';
 
-const STAGE = { start: 0, written: 1, recorded: 2, afterRecording: 3, likelyPairs: 4, likelyLimits: 5, limits: 6, states: 7, units: 8 };
+const STAGE = { start: 0, handWritten: 1, recorded: 2, afterRecording: 3, likelyPairs: 4, likelyLimits: 5, limits: 6, states: 7, units: 8 };
 
 /** `survey` overlaps nothing, and `likely` leaves the units to the caller. */
 export type Extent = 'survey' | 'likely' | 'all';
@@ -61,7 +61,7 @@ export class SearchOrder {
     this.#extent = extent;
     this.#named = operationsNamedBy(request.only, program);
     this.#add(STAGE.start, () => this.#start());
-    this.#open(STAGE.written, () => this.#addSteps(STAGE.written, searchNeeds(survey, survey.written)));
+    this.#open(STAGE.handWritten, () => this.#addSteps(STAGE.handWritten, searchNeeds(survey, survey.handWritten)));
     this.#open(STAGE.recorded, () => this.#addRecorded());
     this.#open(STAGE.afterRecording, () => this.#addAfterRecording());
     this.#open(STAGE.likelyPairs, () => this.#addLikelyPairs());
@@ -74,8 +74,8 @@ export class SearchOrder {
   }
 
   /** Null if no task may begin now. */
-  take(): Work<void> | null {
-    return this.isFinished ? null : this.#agenda.take();
+  take(worker: number): Work<void> | null {
+    return this.isFinished ? null : this.#agenda.take(worker);
   }
 
   /** Adds a task of the survey. A service that breaks down there ends the comparison. */
@@ -83,10 +83,18 @@ export class SearchOrder {
     this.#agenda.add({ stage, place, waitsForTurn, work: (task) => this.#guard(work(task)) });
   }
 
+  /** Adds a task about one operation. In real time, each worker has its own serial runs. */
+  #addFor(operation: string, stage: number, work: Task['work']): void {
+    const subject = this.#survey.knowledge.isRealTime === true && !this.#survey.starts.isRecorded(operation) ? operation : undefined;
+    this.#agenda.add({ stage, place: this.#places++, subject, work: (task) => this.#guard(work(task)) });
+  }
+
   *#guard(work: Work<void>): Work<void> {
     if (yield* this.#runner.guarded(work)) return;
     this.#isBroken = true;
-    this.#runner.gaps.add('nothing was compared, because a service failed without any overlap or fault');
+    this.#runner.gaps.add(
+      `nothing ${this.#runner.findings.all.length > 1 ? 'more ' : ''}was compared, because a service failed without any overlap or fault`,
+    );
   }
 
   /** Calls `addTasks` when the earlier stages have ended. */
@@ -126,9 +134,10 @@ export class SearchOrder {
   *#tryNamedAlone(): Work<void> {
     const survey = this.#survey;
     for (const reach of [0, NEAREST_NEEDS]) {
-      const isNear = (_: string, i: number): boolean => survey.written.slice(i, i + reach + 1).some((name) => this.#named.includes(name));
-      const near = survey.written.filter(isNear);
-      if (this.#knowsNamed || near.length === survey.written.length) break;
+      const isNear = (_: string, i: number): boolean =>
+        survey.handWritten.slice(i, i + reach + 1).some((name) => this.#named.includes(name));
+      const near = survey.handWritten.filter(isNear);
+      if (this.#knowsNamed || near.length === survey.handWritten.length) break;
       survey.forgetProfiles();
       for (const step of searchNeeds(survey, near, true)) if (!this.#knowsNamed) yield* step;
     }
@@ -150,9 +159,11 @@ export class SearchOrder {
     const profile = yield* step;
     const race = profile && this.#propose(profile, profile);
     if (race !== null && race.likelihood < LIKELIHOOD.sameData) this.#lessLikely.push(race);
-    else if (race !== null) this.#add(stage, (task) => this.#tryLikely(task, race));
+    else if (race !== null) this.#addFor(race.held, stage, (task) => this.#tryLikely(task, race));
     if (profile !== null && this.#named.length === 0)
-      this.#add(race === null ? STAGE.limits : STAGE.likelyLimits, (task) => this.#tryLimits(task, profile.operation, race));
+      this.#addFor(profile.operation, race === null ? STAGE.limits : STAGE.likelyLimits, (task) =>
+        this.#tryLimits(task, profile.operation, race),
+      );
     this.#addSteps(stage, steps);
   }
 
@@ -170,7 +181,7 @@ export class SearchOrder {
     const work = (): Work<void> => this.#bringForward(operations, operations.length === 1 && objections.some(isOfData));
     // A missing key is harmless if it is a cache, which only the operations that read it show.
     const lacksKey = objections.some((each) => 'difference' in each && each.difference.missing.some(({ fact }) => fact.store === 'redis'));
-    if (lacksKey && task.stage === STAGE.written) this.#add(STAGE.afterRecording, work, true, task.place);
+    if (lacksKey && task.stage === STAGE.handWritten) this.#add(STAGE.afterRecording, work, true, task.place);
     else if (this.#mayExamine(task)) yield* work();
     else this.#add(task.stage, work, true, task.place);
   }
@@ -215,7 +226,8 @@ export class SearchOrder {
     if (this.#extent === 'survey' || starts.comesLast(operation) || (this.#named.length > 0 && !this.#knowsNamed)) return;
     const isDue = ({ label }: Unit): boolean =>
       starts.recorded?.isForwardOnly ? label.split('+').includes(operation) : label === labelOf([operation, operation]);
-    for (const unit of this.#list().filter(isDue)) yield* this.#compare(task, unit);
+    for (const unit of listUnits(this.#survey, this.#program, this.#request, operation).units.filter(isDue))
+      yield* this.#compare(task, unit);
   }
 
   /** Operations that were written by hand may need the recorded data. */
@@ -230,10 +242,10 @@ export class SearchOrder {
 
   #addLikelyPairs(): void {
     const survey = this.#survey;
-    const profiles = survey.profilesOf(survey.written);
+    const profiles = survey.profilesOf(survey.handWritten);
     const between = profiles.flatMap((a, i) => profiles.slice(i + 1).flatMap((b) => [this.#propose(a, b), this.#propose(b, a)]));
     const races = [...this.#lessLikely, ...between.filter((race) => race !== null)].sort((a, b) => b.likelihood - a.likelihood);
-    for (const race of races) this.#add(STAGE.likelyPairs, (task) => this.#tryLikely(task, race));
+    for (const race of races) this.#addFor(race.held, STAGE.likelyPairs, (task) => this.#tryLikely(task, race));
     this.#list();
     if (this.#named.length === 0) return;
     const { writes } = joinUses(survey.profilesOf(this.#named).map(({ data }) => data));
@@ -251,14 +263,19 @@ export class SearchOrder {
   *#addStates(): Work<void> {
     const survey = this.#survey;
     yield* findUsesOfMemory(survey);
-    const profiles = comparesRaces(this.#program) ? survey.profilesOf(survey.written) : [];
+    // The blind search starts each pair after every writer anyway.
+    const profiles = comparesRaces(this.#program) && !survey.searchesBlindly ? survey.profilesOf(survey.handWritten) : [];
     for (const profile of profiles)
-      if (this.#isWanted(profile)) this.#add(STAGE.states, () => findFurtherStates(survey, profile, profiles));
+      if (this.#isWanted(profile))
+        this.#addFor(profile.operation, STAGE.states, () =>
+          findFurtherStates(survey, profile, profiles, (work) => this.#runner.guarded(work)),
+        );
   }
 
   #addUnits(): void {
     this.isSurveyed = true;
-    for (const unit of this.#list()) if (this.#extent === 'all') this.#add(STAGE.units, (task) => this.#compare(task, unit));
+    for (const unit of this.#list())
+      if (this.#extent === 'all') this.#addFor(unit.label.split('+', 1).join(), STAGE.units, (task) => this.#compare(task, unit));
   }
 
   /** A unit that meets an objection before its turn runs again in its turn, from the remembered outcomes. */

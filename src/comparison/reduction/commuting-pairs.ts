@@ -1,17 +1,17 @@
 /** Which pairs of operations need no experiment, by all the runs that each has had alone. */
 import { SQLITE } from '../../experiments/index.ts';
-import { conflicts, type DataUse, intersects, isPlainInsert, joinUses } from '../cases/data-use.ts';
+import { conflicts, type DataUse, intersects, joinUses } from '../cases/data-use.ts';
 import type { Profile } from '../survey/survey.ts';
 import { type Footprint, racingSteps } from './dependence.ts';
 
 /** Whether the operation does nothing to the table but add one row, which has never collided with another. */
 function onlyAppendsTo({ paths }: Profile, table: string): boolean {
   const uses = paths.map((steps) => steps.filter(({ reads }) => intersects(reads, [table])));
-  const appends = uses.flat().every((step) => isPlainInsert(step) && step.collision === null && (step.rowCount ?? 1) === 1);
+  const appends = uses.flat().every((step) => step.isPlainInsert && step.collision === null && (step.rowCount ?? 1) === 1);
   return appends && Math.max(...uses.map(({ length }) => length)) === 1;
 }
 
-/** Two different operations that only add to the same log, such as an audit trail, share no data. */
+/** Whether one writes what the other uses. A single table to which two different operations only append, such as an audit log, does not count. */
 export function shareData(a: Profile, b: Profile): boolean {
   if (!conflicts(a.data, b.data)) return false;
   const [log] = a === b ? [] : a.data.writes.filter((table) => onlyAppendsTo(a, table) && onlyAppendsTo(b, table));

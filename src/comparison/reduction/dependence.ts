@@ -33,12 +33,18 @@ export function footprintOf(steps: readonly ServiceStep[], outcome: Outcome): Fo
   return { steps, hidden, rows: hidden.length > 0 ? null : { changes: outcome.changes, generated } };
 }
 
+/** The commands of a Redis transaction come in one step with their EXEC. */
+const isBareCommit = ({ kind, reads }: ServiceStep): boolean => kind === 'commit' && reads.length === 0;
+
 const isUnknown = (name: string): boolean => name.endsWith(' *');
 
-/** What other calls can notice of a step. A lock counts as a write, and so does a script, a function or a call, which may do anything. */
+/**
+ * What other calls can notice of a step. These count as writes too: a lock, a write that has found nothing to change, and a script,
+ * function or call, which may do anything.
+ */
 export const effectsOf = ({ kind, reads, writes }: ServiceStep): readonly string[] => [
   ...writes,
-  ...(kind === 'lock' || kind === 'job' ? reads : reads.filter(isUnknown)),
+  ...(kind === 'lock' || kind === 'job' || (kind === 'write' && writes.length === 0) ? reads : reads.filter(isUnknown)),
 ];
 
 const useOf = ({ steps, hidden }: Footprint): DataUse =>
@@ -66,7 +72,7 @@ function maySelect({ name, equalities }: RowFilter, { generated }: Rows, change:
 function mayTouch(step: ServiceStep, reader: Footprint, writer: Footprint, table: string): boolean {
   if (!intersects([table], [...step.reads, ...step.writes])) return false;
   const { rows } = reader;
-  const writing = writer.steps.filter((each) => each.kind !== 'commit' && intersects([table], effectsOf(each)));
+  const writing = writer.steps.filter((each) => !isBareCommit(each) && intersects([table], effectsOf(each)));
   const changes = writer.rows?.changes.filter((change) => intersects([table], [nameOfChange(change)])) ?? [];
   const filters = step.filters.filter(({ name }) => intersects([table], [name]));
   const showsRows = writing.length === 1 && writing[0]?.kind === 'write' && changes.length >= Math.max(1, writing[0].rowCount ?? 0);
@@ -79,19 +85,24 @@ const mayMeetAtForeignKey = (step: ServiceStep, { steps }: Footprint): boolean =
   step.writes.length > 0 &&
   steps.some((each) => each.peer === step.peer && (isDeletion(each) || (isDeletion(step) && each.writes.length > 0)));
 
-/** Under repeatable read, the first read of a transaction decides what its later reads see. */
+/** Under repeatable read, the snapshot is taken by BEGIN on request, else by the first statement in PostgreSQL and the first plain read in InnoDB. */
 function snapshotsOf(dependent: readonly ServiceStep[], steps: readonly ServiceStep[]): readonly ServiceStep[] {
-  return dependent.flatMap((read) => {
-    if (read.kind !== 'read' || !read.isInTransaction) return [];
-    const earlier = steps.slice(0, steps.indexOf(read)).filter(({ peer }) => peer === read.peer);
-    return earlier.slice(earlier.findLastIndex(({ isInTransaction }) => !isInTransaction) + 1).find(({ reads }) => reads.length > 0) ?? [];
+  return dependent.flatMap((step) => {
+    const ofPeer = steps.slice(0, steps.indexOf(step)).filter(({ peer }) => peer === step.peer);
+    const earlier = ofPeer.slice(ofPeer.findLastIndex(({ isInTransaction }) => !isInTransaction) + 1);
+    if (!step.isInTransaction) return [];
+    return [
+      earlier.find(({ signature }) => /consistent snapshot/i.test(signature)),
+      earlier.find(({ reads }) => reads.length > 0),
+      earlier.find(({ kind, reads }) => kind === 'read' && reads.length > 0),
+    ].filter((each) => each !== undefined);
   });
 }
 
 /** In the order of `own.steps`. */
 export function dependentSteps(own: Footprint, other: Footprint): readonly ServiceStep[] {
   const use = useOf(other);
-  const statements = other.steps.filter(({ kind }) => kind !== 'commit');
+  const statements = other.steps.filter((step) => !isBareCommit(step));
   const writesOf = (step: ServiceStep): readonly string[] => [...effectsOf(step), ...(step.reads.length > 0 ? own.hidden : [])];
   const sharesTable = (step: ServiceStep): boolean =>
     intersects([...step.reads, ...writesOf(step)], use.writes) ||
@@ -100,7 +111,7 @@ export function dependentSteps(own: Footprint, other: Footprint): readonly Servi
   const sharesRow = (step: ServiceStep): boolean =>
     own.rows === null ||
     other.rows === null ||
-    (step.kind !== 'commit' && use.writes.some((table) => mayTouch(step, own, other, table))) ||
+    (!isBareCommit(step) && use.writes.some((table) => mayTouch(step, own, other, table))) ||
     writesOf(step).some((table) => statements.some((each) => mayTouch(each, other, own, table)));
   const first = own.steps.findIndex((step) => sharesTable(step) && sharesRow(step));
   if (first < 0) return [];

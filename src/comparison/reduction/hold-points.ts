@@ -44,15 +44,18 @@ function firstOfSharedLocks(steps: readonly ServiceStep[], other: Outcome): read
 
 /**
  * The later steps of `held` at which a hold would give the same as in `overlap`. There a lock of the open transaction has stopped the
- * other call before it did anything. The lock lasts until the transaction ends, unless a function or another server releases it.
+ * other call before it did anything. The lock lasts until the transaction ends, unless a rollback, a function or another server releases it.
  */
 function equivalentHolds(held: readonly ServiceStep[], step: ServiceStep, { hit, wasBlocked, steps }: Outcome): readonly ServiceStep[] {
-  if (hit === null || !wasBlocked || !step.isInTransaction || steps.every(({ node }) => node === hit.step.node)) return [];
+  if (hit === null || !wasBlocked || !step.isInTransaction) return [];
   const after = steps.slice(steps.findIndex((each) => each.signature === step.signature && each.occurrence === hit.step.occurrence) + 1);
   const resumed = after.findIndex(({ node, isBackground }) => node === hit.step.node && isBackground === step.isBackground);
   if (resumed < 0 || after.slice(0, resumed).some((each) => effectsOf(each).length > 0)) return [];
   const later = held.slice(held.indexOf(step) + 1);
-  const end = later.findIndex(({ peer, isInTransaction, reads }) => peer !== step.peer || !isInTransaction || reads.includes(`${peer} *`));
+  const end = later.findIndex(
+    ({ peer, isInTransaction, reads, signature }) =>
+      peer !== step.peer || /: rollback/i.test(signature) || !isInTransaction || reads.includes(`${peer} *`),
+  );
   return later.slice(0, Math.max(0, end));
 }
 
@@ -66,6 +69,8 @@ export class HoldPoints {
   readonly #own: Footprint;
   readonly #otherAlone: Outcome;
   readonly #triesAll: boolean;
+  /** The two calls run on different instances, so that each step shows whose it is. */
+  readonly #areApart: boolean;
   readonly #done = new Set<ServiceStep>();
   #other: Footprint;
   #points: readonly ServiceStep[];
@@ -82,8 +87,9 @@ export class HoldPoints {
     this.#otherAlone = other.outcome;
     this.#triesAll = mayShareMemory || survey.isExhaustive;
     this.#other = footprintIn(other);
+    this.#areApart = !this.#own.steps.some(({ node }) => this.#other.steps.some((step) => step.node === node));
     // A call that is refused when it runs alone may take its usual steps in the middle of the held one.
-    if (!succeeded(other)) this.#widen(survey.profileOf(operationIn(other)).paths.flat());
+    if (!succeeded(other)) this.widen(survey.profileOf(operationIn(other)).paths.flat());
     this.#points = this.#choose();
   }
 
@@ -99,18 +105,18 @@ export class HoldPoints {
   /** Takes the outcome of the hold after `step`. */
   learn(step: ServiceStep, overlap: Outcome): void {
     if (this.#triesAll) return;
-    for (const each of equivalentHolds(this.#own.steps, step, overlap)) this.#done.add(each);
+    for (const each of this.#areApart ? equivalentHolds(this.#own.steps, step, overlap) : []) this.#done.add(each);
     const isKnown = ({ signature, occurrence }: ServiceStep): boolean =>
       this.#other.steps.some((each) => each.signature === signature) ||
       this.#own.steps.some((each) => each.signature === signature && each.occurrence === occurrence);
     const unexpected = this.#survey.stepsOf(overlap).filter((each) => each.reads.length + each.writes.length > 0 && !isKnown(each));
-    if (unexpected.length === 0) return;
-    this.#widen(unexpected);
-    this.#points = this.#choose();
+    if (unexpected.length > 0) this.widen(unexpected);
   }
 
-  #widen(steps: readonly ServiceStep[]): void {
+  /** Takes further steps that may come during a hold. */
+  widen(steps: readonly ServiceStep[]): void {
     this.#other = { ...this.#other, steps: [...this.#other.steps, ...steps], rows: null };
+    this.#points = this.#choose();
   }
 
   #choose(): readonly ServiceStep[] {

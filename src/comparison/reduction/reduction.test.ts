@@ -103,7 +103,7 @@ describe('holds', () => {
     expect(await holdsOf({ locked }, 'locked', 'locked')).toEqual(['LOCK accounts']);
   });
 
-  it('are skipped between requests that only renew the same session, but not against a request that ends it', async () => {
+  it('are skipped between requests that renew a session as four others do, but not against a request that ends it', async () => {
     const withSession = (table: string): Handler =>
       function* () {
         if ((yield ['SELECT', 'sessions', 1]) === 0) return 'refused';
@@ -114,9 +114,10 @@ describe('holds', () => {
     const logOut: Handler = function* () {
       yield ['SET', 'sessions', 1, 0];
     };
-    const handlers = { a: withSession('apples'), b: withSession('boxes'), c: withSession('crates'), logOut };
+    const handlers = { ...Object.fromEntries([...'abcdef'].map((name) => [name, withSession(`table_${name}`)])), logOut };
     const rows = { 'sessions 1': MODEL_DATE_MS };
-    expect(await holdsOf(handlers, 'b', 'c', rows)).toEqual([]);
-    expect(await holdsOf(handlers, 'c', 'logOut', rows)).toEqual(['SELECT sessions']);
+    expect(await holdsOf(handlers, 'b', 'c', rows)).toEqual(['SELECT sessions']);
+    expect(await holdsOf(handlers, 'e', 'f', rows)).toEqual([]);
+    expect(await holdsOf(handlers, 'f', 'logOut', rows)).toEqual(['SELECT sessions']);
   });
 });

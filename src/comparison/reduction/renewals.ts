@@ -1,15 +1,21 @@
 /**
- * Middleware renews a session or a time of last use in every request. Such a touch would make all operations conflict with each other.
- * It changes nothing but times, so between different operations it counts as a read: it still conflicts with each real write.
+ * Middleware renews a session or a time of last use in every request. That would make all operations conflict with each other.
+ * A renewal changes nothing but times, so between different operations it counts as a read: it still conflicts with each real write.
  */
+import { getOrCreate } from '../../core/index.ts';
 import type { Outcome, ServiceStep } from '../../experiments/index.ts';
 import { intersects, nameOfChange } from '../cases/data-use.ts';
 import type { Noise } from '../effects/noise.ts';
 
-export class Touches {
+/** A statement that fewer operations send, and no GET request, may move a time on purpose, as when a subscription is extended. */
+const LEAST_USERS = 4;
+
+export class Renewals {
   readonly #noise: Noise;
-  /** For each statement, the first operation in which it has only moved times. There it stays a write, so that its own races are tried. */
-  readonly #firstUsers = new Map<string, string>();
+  /** For each statement, the first operations in which it has only moved times. There it stays a write, so that its own races are tried. */
+  readonly #firstUsers = new Map<string, Set<string>>();
+  /** The statements that count as renewals in all further operations. */
+  readonly #ofMiddleware = new Set<string>();
 
   constructor(noise: Noise) {
     this.#noise = noise;
@@ -26,13 +32,18 @@ export class Touches {
 
   /** Takes the first run of an operation. */
   learn(operation: string, outcome: Outcome): void {
-    for (const step of outcome.steps)
-      if (!this.#firstUsers.has(step.signature) && this.#onlyMovesTimes(step, outcome)) this.#firstUsers.set(step.signature, operation);
+    const isGet = outcome.answers[0]?.requests.every((request) => request.startsWith('GET ')) === true;
+    for (const step of outcome.steps) {
+      if (this.#ofMiddleware.has(step.signature) || !this.#onlyMovesTimes(step, outcome)) continue;
+      const users = getOrCreate(this.#firstUsers, step.signature, () => new Set()).add(operation);
+      if (isGet || users.size >= LEAST_USERS) this.#ofMiddleware.add(step.signature);
+    }
   }
 
   /** `steps` are of a run that the operation has had alone. */
   asReads(operation: string, steps: readonly ServiceStep[], outcome: Outcome): readonly ServiceStep[] {
-    const isShared = ({ signature }: ServiceStep): boolean => (this.#firstUsers.get(signature) ?? operation) !== operation;
+    const isShared = ({ signature }: ServiceStep): boolean =>
+      this.#ofMiddleware.has(signature) && !this.#firstUsers.get(signature)?.has(operation);
     return steps.map((step) => (isShared(step) && this.#onlyMovesTimes(step, outcome) ? { ...step, kind: 'read', writes: [] } : step));
   }
 }

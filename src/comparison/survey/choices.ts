@@ -47,7 +47,7 @@ export function* groupChoices(survey: Survey, profile: Profile, found: Trial, co
   const behaviours = [];
   for (let variant = 0; variant < variantCount; variant++) {
     const [needs, actions] = [needsOf(profile, variant), Array.from({ length: count }, () => ({ operation, variant }))];
-    const { outcome } = yield* survey.tryOut(survey.experimentOf([...needs, ...actions], []));
+    const { outcome } = yield* survey.run(survey.experimentOf([...needs, ...actions], []));
     const shapes = outcome.prefixAnswers.slice(needs.length).map(shapeOfCall);
     const limit = limitIn(shapes);
     const nearLimit: NearLimit | null = limit < 0 ? null : { repetitions: actions.slice(0, limit - 1), nextVariants: [variant, variant] };
@@ -59,7 +59,7 @@ export function* groupChoices(survey: Survey, profile: Profile, found: Trial, co
   // Other choices may use other data than the first.
   const solos: Trial[] = [];
   for (const variant of choices.slice(1).map(({ variants }) => variants[0] as number))
-    solos.push(yield* survey.tryOut(survey.experimentOf(needsOf(profile, variant), [survey.callOf({ operation, variant }, 1)])));
+    solos.push(yield* survey.run(survey.experimentOf(needsOf(profile, variant), [survey.callOf({ operation, variant }, 1)])));
   for (const { outcome } of solos) survey.addPath(operation, outcome);
   const writing = solos.filter((solo) => effects.factsOf(solo).length > 0);
   return {

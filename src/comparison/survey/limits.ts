@@ -1,6 +1,6 @@
 /** Repeats an operation until it is refused or takes other steps. That shows its limit, or its cache. */
 import type { Work } from '../../experiments/index.ts';
-import { intersects, isPlainInsert, MEMORY } from '../cases/data-use.ts';
+import { intersects, MEMORY } from '../cases/data-use.ts';
 import type { Trial } from '../effects/effects.ts';
 import { groupChoices, limitIn, shapeOfCall } from './choices.ts';
 import { answersDiffer } from './memory.ts';
@@ -13,14 +13,6 @@ const SLOW_STEP_COUNT = 16;
 const MOST_REPEATED_BYTES = 4_000_000;
 const REPETITIONS = { usual: 26, slow: 12, forCache: 2 };
 
-/** An operation that only appends rows, and never reads them, cannot notice how often it has run. */
-function seesItsOwnWrites({ paths, data }: Profile): boolean {
-  const others = paths.flat().filter((step) => step.kind !== 'commit' && !isPlainInsert(step));
-  const named = paths.flat().flatMap(({ writes }) => writes);
-  const hasTrigger = data.writes.some((name) => !intersects([name], named));
-  return hasTrigger || others.some(({ reads, writes }) => writes.length > 0 || intersects(reads, data.writes));
-}
-
 function countRepetitions({ knowledge }: Survey, { settleMs, paths: [steps = []] }: Profile, solo: Trial): number {
   // If each call appends to one row, the work grows with the square of the count.
   const affordable = Math.max(2, Math.floor(Math.sqrt(MOST_REPEATED_BYTES / JSON.stringify(solo.outcome.changes).length)));
@@ -32,7 +24,7 @@ function countRepetitions({ knowledge }: Survey, { settleMs, paths: [steps = []]
 function* repeat(survey: Survey, profile: Profile, count: number, hasOwnVariants: boolean): Work<Partial<Profile>> {
   const { operation, needs, isReader, data, paths } = profile;
   const actions = Array.from({ length: count }, (_, i) => ({ operation, variant: hasOwnVariants ? i : 0 }));
-  const { outcome } = yield* survey.tryOut(survey.experimentOf([...actionsOf(needs), ...actions], []));
+  const { outcome } = yield* survey.run(survey.experimentOf([...actionsOf(needs), ...actions], []));
   const answers = outcome.prefixAnswers.slice(needs.length);
   const limit = limitIn(answers.map(shapeOfCall));
   const nextVariants = hasOwnVariants ? ([limit - 1, limit] as const) : ([0, 0] as const);
@@ -58,15 +50,13 @@ export function* findLimits(survey: Survey, operation: string): Work<void> {
   const profile = survey.profileOf(operation);
   if (profile.nearLimit !== undefined) return;
   const { isReader, hasChoices, accumulates, data } = profile;
-  const solo = yield* survey.trialOf(survey.soloAfter(profile.needs, operation));
+  const solo = yield* survey.runUnlessKnown(survey.soloAfter(profile.needs, operation));
   const count = countRepetitions(survey, profile, solo);
   // A counter in memory shows in no statement.
-  const mayHaveHiddenLimit = survey.searchesBlindly || data.reads.includes(MEMORY);
-  const mayHaveLimit = mayHaveHiddenLimit || seesItsOwnWrites(profile);
-  const hasSameLimit = mayHaveHiddenLimit || (mayHaveLimit && accumulates === true);
-  const same = hasSameLimit || isReader ? yield* repeat(survey, profile, hasSameLimit ? count : REPETITIONS.forCache, false) : {};
-  const varied = mayHaveLimit && hasChoices && !isReader && !same.nearLimit ? yield* repeat(survey, profile, count, true) : {};
+  const mayHaveLimit = accumulates === true || survey.searchesBlindly || data.reads.includes(MEMORY);
+  const same = mayHaveLimit || isReader ? yield* repeat(survey, profile, mayHaveLimit ? count : REPETITIONS.forCache, false) : {};
+  const varied = hasChoices && !isReader && !same.nearLimit ? yield* repeat(survey, profile, count, true) : {};
   const learnt = { nearLimit: null, ...same, ...varied };
-  const choices = yield* groupChoices(survey, { ...profile, ...learnt }, solo, isReader && !hasSameLimit ? REPETITIONS.forCache : count);
+  const choices = yield* groupChoices(survey, { ...profile, ...learnt }, solo, isReader && !mayHaveLimit ? REPETITIONS.forCache : count);
   survey.update(operation, { ...learnt, ...choices });
 }

@@ -34,11 +34,11 @@ export function* examineMemory(survey: Survey, operation: string, first: Trial):
   const { effects, outcomes, abilities } = survey.knowledge;
   const { experiment } = first;
   // The long wait before this may have emptied a cache.
-  if (abilities.includes('skip-time')) yield* survey.tryOut(experiment);
-  const second = yield* survey.tryOut(experiment);
+  if (abilities.includes('skip-time')) yield* survey.run(experiment);
+  const second = yield* survey.run(experiment);
   if (!effects.differBeyondChance(first, second)) return;
   // The first run may only have been slower, because it opened connections.
-  if (hasSameShape(survey.knowledge, first, second) && !effects.differBeyondChance(second, yield* survey.tryOut(experiment))) return;
+  if (hasSameShape(survey.knowledge, first, second) && !effects.differBeyondChance(second, yield* survey.run(experiment))) return;
   if (survey.knowledge.isRealTime === true && !(yield* isDueToMemory(survey, [first, second]))) return;
   // A large program is slow to start, so it is worth waiting for its caches to expire instead.
   const rested =
@@ -109,7 +109,7 @@ function* findWritersOfMemory(survey: Survey, reader: Profile): Work<void> {
 
 /** Links the readers of memory with its writers, and gives fresh processes to the readers whose cache in memory can become stale. */
 export function* findUsesOfMemory(survey: Survey): Work<void> {
-  for (const profile of survey.profilesOf(survey.written))
+  for (const profile of survey.profilesOf(survey.handWritten))
     if (profile.isReader && profile.data.reads.includes(MEMORY)) yield* findWritersOfMemory(survey, profile);
   const profiles = [...survey.profiles.values()];
   const { writes } = joinUses(profiles.map(({ data }) => data));

@@ -48,7 +48,7 @@ class Attempts {
     const { effects } = survey.knowledge;
     for (const chain of chains) {
       if (this.#trials.has(chain.join())) continue;
-      const trial = yield* survey.withFittingIds(yield* survey.tryOut(survey.soloAfter(chain, this.operation)));
+      const trial = yield* survey.withFittingIds(yield* survey.run(survey.soloAfter(chain, this.operation)));
       this.#trials.set(chain.join(), trial);
       const findsData = isReader(effects, trial) && survey.stepsOf(trial.outcome).every((step) => !step.isEmpty);
       if (succeeded(trial) && (findsData || effects.factsOf(trial).length > 0)) return trial;
@@ -76,8 +76,8 @@ class Attempts {
     const alone = yield* this.#tryAfter([[]]);
     if (alone !== undefined) return alone;
     if (this.#survey.searchesBlindly) return (yield* each(known)) ?? (yield* together(known));
-    const place = this.#survey.written.indexOf(this.operation);
-    const earlier = this.#showsItsNeeds ? [] : known.filter(({ operation }) => this.#survey.written.indexOf(operation) < place);
+    const place = this.#survey.handWritten.indexOf(this.operation);
+    const earlier = this.#showsItsNeeds ? [] : known.filter(({ operation }) => this.#survey.handWritten.indexOf(operation) < place);
     return (
       (yield* each(this.#writersAmong(known, true))) ??
       (yield* each(earlier.slice(-MOST_UNRELATED))) ??
@@ -95,7 +95,7 @@ class Attempts {
     if (survey.searchesBlindly || this.#showsItsNeeds || known.length === this.#swept) return undefined;
     this.#swept = known.length;
     const names = known.flatMap(({ operation }) => [operation, this.operation]);
-    const { prefixAnswers } = (yield* survey.tryOut(survey.experimentOf(actionsOf(names), []))).outcome;
+    const { prefixAnswers } = (yield* survey.run(survey.experimentOf(actionsOf(names), []))).outcome;
     const at = prefixAnswers.findIndex(({ ok, requests }, i) => i % 2 === 1 && ok && requests.length > 0);
     const before = known.slice(0, (at + 1) / 2);
     const spoiled = known.filter((_, i) => prefixAnswers[2 * i]?.ok !== true);
@@ -109,7 +109,7 @@ class Attempts {
  * the definition, so those that fail are tried again while others succeed. With `isQuick`, they are tried only once.
  */
 export function* searchNeeds(survey: Survey, operations: readonly string[], isQuick = false): Generator<Work<Profile | null>, void> {
-  const known = [...survey.profilesOf(survey.written)];
+  const known = [...survey.profilesOf(survey.handWritten)];
   const open = new Set(operations.map((operation) => new Attempts(survey, operation)));
   function* step(attempts: Attempts, effort: 'search' | 'sweep' | 'best'): Work<Profile | null> {
     const found =

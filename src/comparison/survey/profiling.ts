@@ -24,7 +24,7 @@ function* measureBackground(survey: Survey, long: Trial): Work<number> {
   const pollMs = survey.routine.pollMs(survey.tellsTimersApart ? survey.useOf(long.outcome).writes : undefined);
   const settleMs = settleMsOf(survey, steps, pollMs);
   if (settleMs === null || !survey.tellsTimersApart || !survey.hasPeriodicWork) return settleMs ?? quietMs;
-  const twin = yield* survey.tryOut({ ...long.experiment, settleMs, isTwin: true });
+  const twin = yield* survey.run({ ...long.experiment, settleMs, isTwin: true });
   survey.knowledge.effects.learnNoise(long, twin);
   const [{ writes }, again] = [survey.useOf(twin.outcome), new Set(twin.outcome.steps.map(({ signature }) => signature))];
   const isOwn = (step: ServiceStep): boolean => survey.isPoll(step) || again.has(step.signature) || intersects(step.writes, writes);
@@ -36,12 +36,12 @@ function* runWithLongWait(survey: Survey, operation: string, found: Trial): Work
   const { effects, outcomes } = survey.knowledge;
   const experiment = { ...found.experiment, settleMs: survey.timing.longWaitMs };
   const hasSteps = survey.stepsOf(found.outcome).length > 0;
-  const long = yield* survey.tryOut(experiment);
+  const long = yield* survey.run(experiment);
   const isSame = !effects.differBeyondChance(found, long);
   if (!hasSteps) outcomes.statefulOperations.add(operation);
   if (isSame) return long;
   if (hasSteps) yield* examineMemory(survey, operation, found);
-  return yield* survey.tryOut(experiment);
+  return yield* survey.run(experiment);
 }
 
 /** `found` is the first run in which the operation has worked. */
@@ -58,7 +58,7 @@ export function* addProfile(survey: Survey, found: Trial): Work<Profile> {
   const inMemory = outcomes.statefulOperations.has(operation) ? [MEMORY] : [];
   const facts = [found, long].flatMap((trial) => effects.factsOf(trial));
   if (isOnlyReading) for (const { place } of facts) effects.caches.add(place);
-  survey.touches.learn(operation, long.outcome);
+  survey.renewals.learn(operation, long.outcome);
   const paths = [long, found].map(({ outcome }) => survey.pathOf(operation, outcome));
   const uses = [long, found].map(({ outcome }, i) => survey.useOf(outcome, paths[i]));
   const profile: Profile = {
@@ -84,7 +84,7 @@ function* runTwice(survey: Survey, profile: Profile, solo: Trial): Work<boolean>
   const runOn = (instance: number, ids: readonly number[]): Work<Trial> => {
     const calls = [survey.callOf({ operation, variant: 0 }, 1), survey.callOf({ operation, variant: 0 }, 2, instance)];
     const turns = ids.map((id) => ({ id }));
-    return survey.trialOf(serialRun(survey.experimentOf(needsOf(profile), calls), turns));
+    return survey.runUnlessKnown(serialRun(survey.experimentOf(needsOf(profile), calls), turns));
   };
   const apart = Math.min(1, survey.runner.frontCount - 1);
   const other = yield* runOn(apart, [2]);
@@ -100,8 +100,8 @@ function* runTwice(survey: Survey, profile: Profile, solo: Trial): Work<boolean>
 export function* prepareForOverlaps(survey: Survey, operation: string): Work<void> {
   const profile = survey.profileOf(operation);
   if (profile.accumulates !== undefined) return;
-  const solo = yield* survey.trialOf(survey.soloAfter(profile.needs, operation));
-  survey.knowledge.effects.learnNoise(solo, yield* survey.tryOut({ ...solo.experiment, isTwin: true }));
+  const solo = yield* survey.runUnlessKnown(survey.soloAfter(profile.needs, operation));
+  survey.knowledge.effects.learnNoise(solo, yield* survey.run({ ...solo.experiment, isTwin: true }));
   const isPure = profile.isReader && profile.data.writes.length === 0;
   survey.update(operation, { accumulates: !isPure && (yield* runTwice(survey, profile, solo)) });
 }

@@ -6,9 +6,9 @@ import { type Profile, type Survey, succeeded } from './survey.ts';
 
 function* replay(survey: Survey, { name, request }: RecordedOperation): Work<Trial | null> {
   const { starts, timing, knowledge } = survey;
-  const found = yield* survey.withFittingIds(yield* survey.tryOut(survey.soloAfter([], name)));
+  const found = yield* survey.withFittingIds(yield* survey.run(survey.soloAfter([], name)));
   const mayWriteLater = succeeded(found) && starts.whyNotReplayed(found) !== null;
-  const reason = starts.whyNotReplayed(mayWriteLater ? yield* survey.tryOut({ ...found.experiment, settleMs: timing.longWaitMs }) : found);
+  const reason = starts.whyNotReplayed(mayWriteLater ? yield* survey.run({ ...found.experiment, settleMs: timing.longWaitMs }) : found);
   if (reason === null) return found;
   knowledge.outcomes.replayFailures.set(name, `${name} (${request}) no longer replays: ${reason}`);
   return null;
@@ -19,7 +19,7 @@ function* replayLoser(survey: Survey, { name, winners = [] }: RecordedOperation)
   const { starts, profiles } = survey;
   for (const start of winners.flatMap((winner) => (profiles.has(winner) && starts.recorded?.startsOf(winner, name)[0]) || [])) {
     starts.choose([name], start);
-    const found = yield* survey.tryOut(survey.soloAfter([], name));
+    const found = yield* survey.run(survey.soloAfter([], name));
     if (starts.whyNotReplayed(found) === null) return found;
   }
   survey.ineffective.add(name);

@@ -15,7 +15,7 @@ import { type DataUse, hiddenWrites, joinUses } from '../cases/data-use.ts';
 import { Starts } from '../cases/recorded-cases.ts';
 import type { Trial } from '../effects/effects.ts';
 import type { Knowledge } from '../judge.ts';
-import { Touches } from '../reduction/touches.ts';
+import { Renewals } from '../reduction/renewals.ts';
 import type { ComparedProgram, ComparisonOptions } from '../result.ts';
 import type { ChoiceGroup } from './choices.ts';
 import { PeriodicWork } from './periodic-work.ts';
@@ -55,7 +55,13 @@ export interface Profile {
   /** Names the choices that do not meet their like. */
   readonly untriedChoices?: string | undefined;
   /** After each of these it behaves in another way. Absent: not known yet. */
-  readonly predecessors?: readonly { readonly operation: string; readonly disablesIt: boolean }[];
+  readonly predecessors?: readonly Predecessor[];
+}
+
+export interface Predecessor {
+  readonly operation: string;
+  /** The other operation is then refused, and changes nothing. */
+  readonly disablesIt: boolean;
 }
 
 /** After these repetitions, one more succeeds. `nextVariants` are those of two further calls. */
@@ -82,10 +88,10 @@ export class Survey {
   readonly runner: Runner;
   readonly timing: Timing;
   readonly starts: Starts;
-  readonly touches: Touches;
+  readonly renewals: Renewals;
   readonly routine = new PeriodicWork();
   /** The operations that do not come from a recording, in the order of the definition. */
-  readonly written: readonly string[];
+  readonly handWritten: readonly string[];
   /** The `settleMs` of the definition. */
   readonly leastSettleMs: number;
   /** A recorded product has timers of many periods, and each needless wait costs real time. */
@@ -100,9 +106,9 @@ export class Survey {
     this.starts = new Starts(program.recorded);
     this.knowledge = knowledge;
     this.runner = runner;
-    this.touches = new Touches(knowledge.effects.noise);
+    this.renewals = new Renewals(knowledge.effects.noise);
     this.timing = knowledge.timing;
-    this.written = operations.filter((operation) => !this.starts.isRecorded(operation));
+    this.handWritten = operations.filter((operation) => !this.starts.isRecorded(operation));
     this.leastSettleMs = program.settleMs ?? 0;
     this.tellsTimersApart = knowledge.isRealTime === true && program.recorded !== undefined;
     this.isExhaustive = reduction === 'none';
@@ -166,9 +172,9 @@ export class Survey {
     return [succeeded(trial), ...this.stepsOf(trial.outcome).map((step) => step.signature + step.isEmpty)].join();
   }
 
-  /** The steps of a run that the operation has had alone, with its touches as reads. */
+  /** The steps of a run that the operation has had alone, with its renewals as reads. */
   pathOf(operation: string, outcome: Outcome): readonly ServiceStep[] {
-    return this.searchesBlindly ? this.stepsOf(outcome) : this.touches.asReads(operation, this.stepsOf(outcome), outcome);
+    return this.searchesBlindly ? this.stepsOf(outcome) : this.renewals.asReads(operation, this.stepsOf(outcome), outcome);
   }
 
   useOf(outcome: Outcome, steps = this.stepsOf(outcome)): DataUse {
@@ -202,7 +208,7 @@ export class Survey {
   }
 
   /** Runs the experiment, also if its outcome is known. */
-  *tryOut(experiment: Experiment): Work<Trial> {
+  *run(experiment: Experiment): Work<Trial> {
     const { outcomes } = this.knowledge;
     // What one operation has left in memory may decide the result of another.
     const isFresh = outcomes.needsFreshProcesses(experiment) || (this.searchesBlindly && outcomes.statefulOperations.size > 0);
@@ -210,7 +216,7 @@ export class Survey {
   }
 
   /** Runs the experiment unless its outcome is known. */
-  *trialOf(experiment: Experiment): Work<Trial> {
+  *runUnlessKnown(experiment: Experiment): Work<Trial> {
     return { experiment, outcome: yield* this.knowledge.outcomes.of(experiment) };
   }
 
@@ -218,7 +224,7 @@ export class Survey {
   *withFittingIds(trial: Trial): Work<Trial> {
     const errorsOf = ({ outcome }: Trial): number => outcome.answers.filter(({ status }) => (status ?? 0) >= 500).length;
     if (errorsOf(trial) === 0 || this.#hasShortIds === true || trial.outcome.steps.every(({ writes }) => writes.length === 0)) return trial;
-    const short = yield* this.tryOut({ ...trial.experiment, hasShortIds: true });
+    const short = yield* this.run({ ...trial.experiment, hasShortIds: true });
     if (errorsOf(short) >= errorsOf(trial)) return trial;
     this.#hasShortIds = true;
     return short;
@@ -230,7 +236,7 @@ export class Survey {
     for (const { kind, place } of this.starts.recorded?.ambientEffects ?? []) if (kind === 'insert') effects.pageTables.add(place);
     try {
       for (let left = this.tellsTimersApart ? MOST_IDLE_WATCHES : 1; left > 0; left--) {
-        const idle = yield* this.tryOut({ ...this.experimentOf([], []), settleMs: this.timing.longWaitMs });
+        const idle = yield* this.run({ ...this.experimentOf([], []), settleMs: this.timing.longWaitMs });
         effects.exclusions.learnIdle(effects.factsOf(idle));
         if (!this.routine.learn(idle.outcome.steps)) return;
       }

@@ -73,7 +73,8 @@ async function queryWhenFree<Row>(query: Query, sql: string): Promise<Row[]> {
 }
 
 /** VACUUM FULL rewrites the catalog entries of columns that were added with a default. */
-const RENEW_FINGERPRINTS = 'UPDATE lightcone.lc_fingerprints SET at_opening = f, latest = f FROM lightcone.fingerprint() f';
+const renewFingerprints = (watchesDdl = false): string =>
+  `UPDATE lightcone.lc_fingerprints SET at_opening = f, latest = f FROM lightcone.${watchesDdl ? 'whole_' : ''}fingerprint() f`;
 
 /** `database` is null for the default database. */
 async function openDatabase(query: Query, database: string | null, { keepsRowOrder, watchesDdl }: ContentsOptions): Promise<Store> {
@@ -117,7 +118,8 @@ async function openDatabase(query: Query, database: string | null, { keepsRowOrd
         const { bloated } = restoration;
         return (
           !bloated ||
-          ((await tryWhenFree(`VACUUM FULL ${bloated.join()}`)) && (await tryWhenFree(`${RESET_STATISTICS}; ${RENEW_FINGERPRINTS}`)))
+          ((await tryWhenFree(`VACUUM FULL ${bloated.join()}`)) &&
+            (await tryWhenFree(`${RESET_STATISTICS}; ${renewFingerprints(watchesDdl)}`)))
         );
       } catch (error) {
         // The server has refused a row, for example because of a constraint that is NOT VALID.

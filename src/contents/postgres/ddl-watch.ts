@@ -1,6 +1,7 @@
 /**
  * The fingerprint reads the catalogs of all tables, up to three times in each experiment. An event trigger notes whether a service has
- * sent any DDL, and until then the fingerprint is that of the opening. Roles, databases and large objects fire no event trigger.
+ * sent any DDL, and until then the fingerprint is that of the opening. Roles, databases, large objects and a failed
+ * CREATE INDEX CONCURRENTLY fire no event trigger.
  */
 
 /** The last addition to the installation. It needs a superuser and a real server. */
@@ -14,7 +15,7 @@ END $$;
 CREATE VIEW lightcone.lc_unwatched AS SELECT concat_ws(' ',
   (SELECT sum(oid::bigint) FROM pg_authid), (SELECT sum(xmin::text::bigint) FROM pg_auth_members), (SELECT max(oid) FROM pg_database),
   (SELECT sum(oid::bigint) FROM pg_largeobject_metadata), (SELECT sum(xmin::text::bigint) FROM pg_largeobject),
-  (SELECT sum(xmin::text::bigint) FROM pg_event_trigger)) AS state;
+  (SELECT sum(xmin::text::bigint) FROM pg_event_trigger), (SELECT max(indexrelid) FROM pg_index WHERE NOT indisvalid)) AS state;
 
 ALTER FUNCTION lightcone.fingerprint() RENAME TO whole_fingerprint;
 CREATE FUNCTION lightcone.fingerprint() RETURNS text LANGUAGE plpgsql AS $$

@@ -1,0 +1,52 @@
+/** Which holds the statements of two calls leave, where the model of the other tests lacks those statements. */
+import { expect, it } from 'vitest';
+import { type ServiceStep, sqliteStep } from '../../experiments/index.ts';
+import { racingSteps } from './dependence.ts';
+
+/** The statements from BEGIN up to COMMIT are in a transaction. */
+const stepsOf = (...statements: readonly string[]): ServiceStep[] =>
+  statements.map((sql, i) => {
+    const step = sqliteStep(sql, statements.slice(0, i + 1).includes('BEGIN') && sql !== 'COMMIT');
+    return { ...step, text: sql, signature: `api request: ${step.statement}`, occurrence: 0, node: 1, atUs: 0, isBackground: false };
+  });
+
+const holdsOf = (own: readonly ServiceStep[], other: readonly ServiceStep[]): readonly string[] =>
+  racingSteps({ steps: own, hidden: [], rows: null }, { steps: other, hidden: [], rows: null }).map(({ text }) => text);
+
+it('a call is held where its transaction may take its snapshot', () => {
+  const own = stepsOf(
+    'BEGIN',
+    'INSERT INTO log VALUES (1)',
+    'SELECT * FROM settings',
+    'SELECT * FROM flags',
+    'SELECT * FROM seats',
+    'COMMIT',
+  );
+  expect(holdsOf(own, stepsOf('UPDATE seats SET free = 0'))).toEqual(['INSERT INTO log VALUES (1)', 'SELECT * FROM settings']);
+});
+
+it('a call is held between the read of a parent and the insert of its child, against the deletion of that parent', () => {
+  const own = stepsOf('SELECT * FROM posts', 'INSERT INTO comments VALUES (1)');
+  expect(holdsOf(own, stepsOf('DELETE FROM posts'))).toEqual(['SELECT * FROM posts']);
+  expect(holdsOf(own, stepsOf('UPDATE posts SET title = 1'))).toEqual([]);
+});
+
+it('a write that finds nothing to change when it runs alone still conflicts with a read', () => {
+  const ineffective = stepsOf('UPDATE codes SET used = 1').map((step) => ({ ...step, writes: [] }));
+  expect(holdsOf(stepsOf('INSERT INTO codes VALUES (1)', 'SELECT * FROM codes'), ineffective)).toEqual(['INSERT INTO codes VALUES (1)']);
+});
+
+it('the commands that come in one step with their EXEC conflict as any others do', () => {
+  const steps = stepsOf('SELECT * FROM counts', 'UPDATE counts SET n = 1').map((step): ServiceStep => ({ ...step, kind: 'commit' }));
+  const footprint = { steps, hidden: [], rows: { changes: [], generated: new Set<string>() } };
+  expect(racingSteps(footprint, footprint)).toEqual(steps.slice(0, 1));
+});
+
+it.each([
+  ['INSERT INTO seats (guest) VALUES (1)', true],
+  ['INSERT INTO seats (guest) SELECT 1 WHERE (SELECT count(*) FROM seats) < 10', undefined],
+  ['INSERT INTO seats (number) VALUES ((SELECT max(number) + 1 FROM seats))', undefined],
+  ['INSERT INTO seats (guest) VALUES (1) ON CONFLICT DO NOTHING', undefined],
+])('only an insert that ignores the existing rows is plain: %s', (sql, isPlain) => {
+  expect(stepsOf(sql)[0]?.isPlainInsert).toBe(isPlain);
+});
