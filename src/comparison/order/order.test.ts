@@ -1,7 +1,7 @@
 /** The order of the search in a program with many operations, on a model of a database. */
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../core/index.ts';
-import type { ExperimentWorker } from '../../experiments/index.ts';
+import type { ExperimentRequest, ExperimentWorker } from '../../experiments/index.ts';
 import { type Handler, ModelRunner } from '../testing.ts';
 
 /** Correct operations, each on its own table. */
@@ -102,7 +102,7 @@ describe('several workers', () => {
   /** Each experiment takes a drawn number of turns of the event loop. `counts` gets the experiments of each worker. */
   const workersOf = (runner: ModelRunner, random: Random, counts: number[]): Promise<ExperimentWorker>[] =>
     counts.map(async (_, index) => ({
-      async carryOut(request) {
+      async carryOut(request: ExperimentRequest) {
         for (let turns = random.below(10 ** index * 3); turns > 0; turns--) await null;
         counts[index] = (counts[index] ?? 0) + 1;
         return runner.carryOut(request);
