@@ -31,6 +31,12 @@ it('a call is held between the read of a parent and the insert of its child, aga
   expect(holdsOf(own, stepsOf('UPDATE posts SET title = 1'))).toEqual([]);
 });
 
+it('a call is held after an insert whose foreign key may lock the row that both calls update next', () => {
+  const react = (table: string) =>
+    stepsOf('BEGIN', 'SELECT * FROM users', `INSERT INTO ${table} VALUES (1)`, 'UPDATE posts SET n = 1', 'COMMIT');
+  expect(holdsOf(react('comments'), react('likes'))).toContain('INSERT INTO comments VALUES (1)');
+});
+
 it('a write that finds nothing to change when it runs alone still conflicts with a read', () => {
   const ineffective = stepsOf('UPDATE codes SET used = 1').map((step) => ({ ...step, writes: [] }));
   expect(holdsOf(stepsOf('INSERT INTO codes VALUES (1)', 'SELECT * FROM codes'), ineffective)).toEqual(['INSERT INTO codes VALUES (1)']);

@@ -85,8 +85,11 @@ const mayMeetAtForeignKey = (step: ServiceStep, { steps }: Footprint): boolean =
   step.writes.length > 0 &&
   steps.some((each) => each.peer === step.peer && (isDeletion(each) || (isDeletion(step) && each.writes.length > 0)));
 
-/** Under repeatable read, the snapshot is taken by BEGIN on request, else by the first statement in PostgreSQL and the first plain read in InnoDB. */
-function snapshotsOf(dependent: readonly ServiceStep[], steps: readonly ServiceStep[]): readonly ServiceStep[] {
+/**
+ * The earlier steps of a transaction that decide how its dependent steps end. Under repeatable read, the snapshot is taken by BEGIN on
+ * request, else by the first statement in PostgreSQL and the first plain read in InnoDB. A write also locks the rows that it refers to.
+ */
+function snapshotsAndLocksBefore(dependent: readonly ServiceStep[], steps: readonly ServiceStep[]): readonly ServiceStep[] {
   return dependent.flatMap((step) => {
     const ofPeer = steps.slice(0, steps.indexOf(step)).filter(({ peer }) => peer === step.peer);
     const earlier = ofPeer.slice(ofPeer.findLastIndex(({ isInTransaction }) => !isInTransaction) + 1);
@@ -95,6 +98,7 @@ function snapshotsOf(dependent: readonly ServiceStep[], steps: readonly ServiceS
       earlier.find(({ signature }) => /consistent snapshot/i.test(signature)),
       earlier.find(({ reads }) => reads.length > 0),
       earlier.find(({ kind, reads }) => kind === 'read' && reads.length > 0),
+      earlier.findLast(({ writes }) => writes.length > 0 && effectsOf(step).length > 0),
     ].filter((each) => each !== undefined);
   });
 }
@@ -117,7 +121,7 @@ export function dependentSteps(own: Footprint, other: Footprint): readonly Servi
   if (first < 0) return [];
   // Once the calls have met, they may go on with other rows than they do alone.
   const dependent = own.steps.filter((step, i) => (i >= first && sharesTable(step)) || mayMeetAtForeignKey(step, other));
-  const all = new Set([...dependent, ...snapshotsOf(dependent, own.steps)]);
+  const all = new Set([...dependent, ...snapshotsAndLocksBefore(dependent, own.steps)]);
   return own.steps.filter((step) => all.has(step));
 }
 
