@@ -49,3 +49,4 @@ export { LOGIN_ADVICE, Logins } from './state/logins.ts';
 export { snapshotState } from './state/state-snapshot.ts';
 export { copyState, resetState, StubWrites } from './state/test-state.ts';
 export { SQLITE, type StepContent, StepReader, signaturesOf, sqliteStep, throughViews, unansweredStep } from './step-reader.ts';
+export { countWorthwhileWorkers } from './worker-count.ts';

@@ -64,7 +64,16 @@ export type { HostStub } from './runtime/network/stubbed-host.ts';
 export { namesFile, parseNodeOptions, splitNodeOptions } from './runtime/start/node-options.ts';
 export { hasStayedInUtc } from './runtime/time/time-zone.ts';
 export { type CheckProgramOptions, checkProgram } from './search/check-program.ts';
-export { checkOnly, checkOperationCount, compareAgain, interruptionsOf, isComparisonPlan } from './search/comparison/compare.ts';
+export {
+  checkOnly,
+  checkOperationCount,
+  compareAgain,
+  interruptionsOf,
+  isComparisonPlan,
+  serveExperiments,
+} from './search/comparison/compare.ts';
+export type { AskThread, ExperimentThreads, ThreadReply } from './search/comparison/parallel.ts';
+export type { RunnerSettings } from './search/comparison/simulated-runner.ts';
 export { listProject, stampsOf } from './search/distributed/project-files.ts';
 export { searchOnWorkers } from './search/distributed/search-on-workers.ts';
 export { TaskRunner } from './search/distributed/task-runner.ts';

@@ -27,6 +27,7 @@ import { refuseUnwritable, writeOutput } from '../shell/output-file.ts';
 import { wrapped } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';
 import type { Io } from '../shell/verb.ts';
+import { ExperimentThreadPool } from './experiment-threads.ts';
 import { findingsHtml, findingsJunit } from './findings-files.ts';
 import { outcomeJson, setupJson } from './findings-json.ts';
 import { showNotice } from './findings-text.ts';
@@ -138,10 +139,15 @@ async function search(file: string, simulated: SearchedProgram, given: ProgramSe
       if (keepGoing) showNotice(textIo(io, args), finding);
     },
   };
-  const inThreads = () => seedsInThreads(file, simulated, options, asked.threads, releaseForThreads(simulated, args));
+  const release = releaseForThreads(simulated, args);
+  const inThreads = () => ({
+    runSeeds: seedsInThreads(file, simulated, options, asked.threads, release),
+    createThreads: () =>
+      new ExperimentThreadPool({ file, simulated, release, mostThreads: asked.threads, startCostMs: io.nowMs() - startMs }),
+  });
   const searched = await (args.has('queue')
     ? searchAtQueue(file, simulated, request, args, io)
-    : searchWith(simulated, { ...request, runSeeds: inThreads() }));
+    : searchWith(simulated, { ...request, ...inThreads() }));
   if (searched.verdict === 'violation') return report.finish(finishedWith(searched));
   // A finding that was handed over may not have been confirmed.
   io.handOver?.(null);

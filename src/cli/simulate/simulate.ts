@@ -262,7 +262,7 @@ export const simulateVerb: Verb = {
       value: 'K',
       min: 1,
       max: 256,
-      summary: 'number of seeds at the same time; default: one for each core',
+      summary: 'number of seeds or experiments at the same time; default: one for each core',
     },
     { name: 'shard', kind: 'text', value: 'I/N', summary: 'run the I-th of N equal parts of --seeds, e.g. 2/4, in one of N jobs of CI' },
     {

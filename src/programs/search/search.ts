@@ -11,7 +11,7 @@ import { hasComparison } from '../definition/operations.ts';
 import { Complaints } from '../run/complaints.ts';
 import type { UpgradedProgram } from '../run/releases/release.ts';
 import { inTurn, type SimulatedProgram } from '../run/simulation.ts';
-import { compareWithSerialRuns, type SimulatedComparisonResult } from './comparison/compare.ts';
+import { type ComparisonRequest, compareWithSerialRuns, type SimulatedComparisonResult } from './comparison/compare.ts';
 import { runPlan } from './controls/control-runs.ts';
 import { endingsOf } from './endings.ts';
 import type { Finding } from './finding.ts';
@@ -66,7 +66,7 @@ export interface ProgramSearch extends Omit<SeedRange, 'isCovered' | 'reportedDe
   readonly onPartialResult?: (sofar: JudgedProgram) => void;
 }
 
-export interface PausingSearch extends ProgramSearch {
+export interface PausingSearch extends ProgramSearch, Pick<ComparisonRequest, 'createThreads'> {
   /** Called once for each finding that is confirmed while the search goes on. The search waits for it, so it may run the program. */
   readonly onConfirmed?: (finding: Finding, sofar: JudgedProgram) => Promise<void>;
 }
@@ -270,7 +270,7 @@ class Search {
 
   async #compare(): Promise<void> {
     const { program, rollouts } = this.#simulated;
-    const { nodes = program.nodes, faults = faultsOf(program), only, strict } = this.#asked;
+    const { nodes = program.nodes, faults = faultsOf(program), only, strict, createThreads } = this.#asked;
     const compare = this.#elsewhere?.compare ?? (rollouts === undefined ? compareWithSerialRuns : compareReleases);
     const experiments = this.#firstCalls?.record.bind(this.#firstCalls);
     this.#comparison = await compare(experiments === undefined ? this.#simulated : { ...this.#simulated, experiments }, {
@@ -279,6 +279,7 @@ class Search {
       keepGoing: this.#keepGoing,
       only,
       strict,
+      createThreads,
       onProgress: (coverage, share) => this.#goesOn(`comparing with serial runs: ${describeComparison(coverage)}`, share),
       onFinding: (finding) => this.#findings.add(finding),
       // It pauses without `onConfirmed` too, so that a test and the command have the same runs.

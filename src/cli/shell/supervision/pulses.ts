@@ -6,7 +6,7 @@ import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { EXPLORING, PULSE_WORDS, readPulse, sharePulse } from '../../../core/index.ts';
 
 const KEY = 'lightcone.pulses';
-/** Slot 0 is that of the command's thread. The others are for threads that run seeds. */
+/** Slot 0 is that of the command's thread. The others are for threads that run seeds or experiments. */
 const SLOTS = 258;
 /** After the slots: whether a violation was found, and its seed. */
 const FOUND = SLOTS * PULSE_WORDS;

@@ -16,16 +16,19 @@ import { experimentIn } from '../../run/experiments/subject.ts';
 import { inTurn } from '../../run/simulation.ts';
 import type { Finding } from '../finding.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
-import { type Pause, SimulatedRunner } from './simulated-runner.ts';
+import { compareInThreads, type Exchange, type ExperimentThreads, relayExperiments } from './parallel.ts';
+import { type Pause, type RunnerSettings, SimulatedRunner } from './simulated-runner.ts';
 
 export interface ComparisonRequest extends Pick<ComparisonOptions, 'keepGoing' | 'only' | 'strict' | 'reduction'> {
   readonly nodes: number;
   readonly faults: readonly ProgramFault[];
-  /** Called after each experiment, outside the simulation but within a turn. False ends the comparison. */
+  /** Called after each experiment, outside the simulation but perhaps within a turn. False ends the comparison. */
   onProgress?(coverage: ComparisonCoverage, share?: number): boolean;
   /** Called for each finding, also for an accepted one, as soon as it is confirmed, and again when it gets another name. */
   onFinding?(finding: Finding): void;
   readonly pause?: Pause;
+  /** Absent: all experiments run in this thread. */
+  readonly createThreads?: (() => ExperimentThreads) | undefined;
 }
 
 export type SimulatedComparisonResult = ComparisonResult<Finding>;
@@ -115,7 +118,7 @@ export async function startComparison(simulated: SearchedProgram, request: Compa
   };
 }
 
-/** The whole comparison in this thread, as `startComparison` begins it. */
+/** The whole comparison, as `startComparison` begins it. */
 export async function compareWithSerialRuns(
   simulated: SearchedProgram,
   request: ComparisonRequest,
@@ -123,8 +126,17 @@ export async function compareWithSerialRuns(
 ): Promise<SimulatedComparisonResult> {
   const { runner, newComparison, resultOf } = await startComparison(simulated, request, base);
   const comparison = newComparison();
-  await runner.run(comparison.run(), () => request.onProgress?.(comparison.coverage, comparison.share) !== false);
+  const goesOn = (): boolean => request.onProgress?.(comparison.coverage, comparison.share) !== false;
+  if (request.createThreads === undefined) await runner.run(comparison.run(), goesOn);
+  else await compareInThreads(comparison, runner, request.createThreads(), goesOn);
   return resultOf(comparison);
+}
+
+/** Carries out the experiments of a comparison that another thread leads. It ends only with an error. */
+export function serveExperiments(simulated: SearchedProgram, { nodes, base }: RunnerSettings, exchange: Exchange): Promise<void> {
+  const { program, experiments } = partsOf(simulated);
+  const runner = new SimulatedRunner(program, nodes, base, experiments);
+  return runner.run(relayExperiments(runner, exchange), () => true);
 }
 
 /** Whether a saved run comes from the serial comparison. */

@@ -36,6 +36,12 @@ export interface Pause {
   take(): Promise<void>;
 }
 
+/** What another thread needs, besides the program, to build the same runner. */
+export interface RunnerSettings {
+  readonly nodes: number;
+  readonly base: Plan;
+}
+
 export class SimulatedRunner implements Runner {
   readonly abilities: readonly Ability[];
   readonly timing = SIMULATED_TIMING;
@@ -44,17 +50,18 @@ export class SimulatedRunner implements Runner {
   readonly hasSeveralInstances: boolean;
   /** The runs that had only one experiment, by their `runId`. */
   readonly runs: RunResult[] = [];
+  readonly settings: RunnerSettings;
   readonly #program: CheckedOperations;
-  readonly #base: Plan;
   readonly #hasRealPostgres: boolean;
   readonly #subjectOf: (source: ExperimentSource) => Subject;
   readonly #pause: Pause | undefined;
+  #pausing = Promise.resolve();
 
   /** `base` is a plan of the program without faults. */
   constructor(program: CheckedOperations, nodes: number, base: Plan, subjectOf: (source: ExperimentSource) => Subject, pause?: Pause) {
     this.#pause = pause;
     this.#program = program;
-    this.#base = base;
+    this.settings = { nodes, base };
     this.#subjectOf = subjectOf;
     // The stand-in for PostgreSQL carries out one statement at a time.
     const hasPostgres = program.databases.includes('postgres');
@@ -86,9 +93,25 @@ export class SimulatedRunner implements Runner {
     while (request !== null) {
       const first: ExperimentRequest = request;
       if (!(await inTurn(() => this.#runOnce(first, resume)))) await inTurn(() => this.#runOnce({ ...first, processes: 'own' }, resume));
-      if (this.#pause?.isDue()) await this.#pause.take();
+      await this.pauseIfDue();
     }
     if (errors.length > 0) throw errors[0];
+  }
+
+  /** Call it outside a turn. Pauses never overlap, however many workers call it. */
+  pauseIfDue(): Promise<void> {
+    this.#pausing = this.#pausing.then(() => (this.#pause?.isDue() ? this.#pause.take() : undefined));
+    return this.#pausing;
+  }
+
+  /** Carries out one experiment on fresh processes. */
+  async carryOut(request: ExperimentRequest): Promise<ExperimentReply> {
+    let reply: ExperimentReply | undefined;
+    function* ask(): Work<void> {
+      reply = yield request;
+    }
+    await this.run(ask(), () => true);
+    return reply as ExperimentReply;
   }
 
   /** Carries out the request, and as many further ones as can share its run. False: it broke down in a run that cannot be replayed. */
@@ -108,7 +131,7 @@ export class SimulatedRunner implements Runner {
     };
     const run = simulate(
       this.#subjectOf({ first: experiment, next, contentsOptions: { keepsRowOrder, watchesDdl: keepsRowOrder } }),
-      withSettings(planOfExperiment(this.#base, experiment), keepsRowOrder ? { lazyServers: true } : {}),
+      withSettings(planOfExperiment(this.settings.base, experiment), keepsRowOrder ? { lazyServers: true } : {}),
     );
     const breakdown = breakdownOf(run);
     // An experiment that failed on used processes is tried again in the next run.
@@ -126,7 +149,7 @@ export class SimulatedRunner implements Runner {
     const run = this.runs[runId as number] as RunResult;
     const { kind: invariant, summary } = finding;
     const wrong = serial && { digest: digestOf(outcome as Outcome), invariant, message: summary };
-    const plan = planOfExperiment(this.#base, experiment, wrong);
+    const plan = planOfExperiment(this.settings.base, experiment, wrong);
     const violation = wrong ? { invariant, message: `${invariant}: ${summary}`, step: run.steps, timeUs: run.timeUs } : run.violation;
     const result = { ...run, violation };
     const failure = { seed: plan.seed, plan, result, replay: replayOf(this.#program.name, plan, result) };
