@@ -2,7 +2,9 @@
 import { Comparison, type ComparisonFinding, intersects } from '../comparison/index.ts';
 import type { Experiment, Outcome, RecordedOperations } from '../experiments/index.ts';
 import { Limits, type ObservedRunner } from './limits.ts';
+import { compareInSessions } from './parallel/compare-in-sessions.ts';
 import type { RealFinding, RealResult, SearchOptions, TimelineStep } from './results.ts';
+import { RealRunner } from './run/runner.ts';
 import type { Session } from './run/session.ts';
 
 export interface ComparedRunner extends ObservedRunner {
@@ -63,8 +65,11 @@ export async function compare(
     ...options,
     onFinding: (finding) => options.onFinding?.(withRun(finding), resultNow()),
   });
+  const goesOn = (): boolean => options.onProgress?.(comparison.coverage, comparison.share) !== false;
   try {
-    await runner.run(comparison.run(), () => options.onProgress?.(comparison.coverage, comparison.share) !== false);
+    if (options.parallel !== undefined && runner instanceof RealRunner)
+      await compareInSessions(comparison, { session, runner, limits }, options.parallel, goesOn);
+    else await runner.run(comparison.run(), goesOn);
     await runner.linger();
   } catch (error) {
     if (options.signal?.aborted !== true) throw error;

@@ -2,6 +2,7 @@
 export { whyNoFence } from './fence/namespaces.ts';
 export { observeTests } from './own-tests/observe.ts';
 export { describeTest } from './own-tests/placements.ts';
+export { serveSession } from './parallel/serve-session.ts';
 export type {
   Command,
   DatabaseAddress,
@@ -16,6 +17,15 @@ export type {
   Stub,
 } from './program.ts';
 export { type RecordedSession, recordRequests } from './record/record-requests.ts';
-export type { RealFinding, RealResult, RealTrial, RunOptions, SearchOptions, TimelineStep, TrialListener } from './results.ts';
+export type {
+  ParallelOptions,
+  RealFinding,
+  RealResult,
+  RealTrial,
+  RunOptions,
+  SearchOptions,
+  TimelineStep,
+  TrialListener,
+} from './results.ts';
 export { searchProcesses } from './search.ts';
 export { tryOperationsOnProcesses, tryProcesses } from './trial.ts';

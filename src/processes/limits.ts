@@ -1,6 +1,5 @@
 /** What real processes could not show: the reasons for which a search is no pass, and what it has not tested. */
 import { basename } from 'node:path';
-import { getOrCreate } from '../core/index.ts';
 import type { Experiment, Outcome, Runner } from '../experiments/index.ts';
 import { plural } from '../report/index.ts';
 import { oneLine } from '../traffic/index.ts';
@@ -22,15 +21,53 @@ export interface ObservedRunner extends Runner {
   readonly observations: { readonly hasGotPage: boolean };
 }
 
+const NAME_SETS = [
+  // The pairs whose calls were to overlap, and those of which a call has ever been held.
+  'overlappedPairs',
+  'heldPairs',
+  // The operations that have ever succeeded, and those that got a server error or no answer in a serial run.
+  'succeeded',
+  'failed',
+  'sqliteFiles',
+  'unreadablePeers',
+  'doubtfulPolls',
+  'lateSteps',
+  'unknownOrigins',
+  'distrustedOrigins',
+  'usedDatabases',
+] as const;
+
+type NameSets = Record<(typeof NAME_SETS)[number], ReadonlySet<string>>;
+
+/** What one session has seen, as plain data. */
+export interface SessionLimits {
+  /** For each operation that has got a server error, what the service printed. Null once the operation has succeeded. */
+  readonly errors: ReadonlyMap<string, string | null>;
+  readonly names: NameSets;
+  readonly refusedConnections: number;
+  readonly restlessWaits: number;
+  readonly isRateLimited: boolean;
+  readonly hasGotPage: boolean;
+}
+
+function joinNames(sessions: readonly SessionLimits[]): NameSets {
+  const unionOf = (key: keyof NameSets): ReadonlySet<string> => new Set(sessions.flatMap(({ names }) => [...names[key]]));
+  return Object.fromEntries(NAME_SETS.map((key) => [key, unionOf(key)])) as NameSets;
+}
+
 export class Limits {
+  ofOtherSessions: readonly SessionLimits[] = [];
   readonly #session: Session;
   readonly #runner: ObservedRunner;
   readonly #refusedAtStart: number;
-  /** For each operation that has got a server error, what the service printed. Null once the operation has succeeded. */
   readonly #errors = new Map<string, string | null>();
   #isRateLimited = false;
-  /** For each pair whose calls were to overlap: whether one of them has ever been held. */
-  readonly #holds = new Map<string, { wasHit: boolean }>();
+  readonly #seen = {
+    overlappedPairs: new Set<string>(),
+    heldPairs: new Set<string>(),
+    succeeded: new Set<string>(),
+    failed: new Set<string>(),
+  };
 
   constructor(session: Session, runner: ObservedRunner) {
     this.#session = session;
@@ -53,16 +90,45 @@ export class Limits {
     const [{ calls, schedule }, { hit }] = [experiment, outcome];
     this.#observeErrors(experiment, outcome);
     this.#isRateLimited ||= outcome.answers.some(({ status }) => status === 429);
+    for (const { id, operation } of calls) {
+      const answer = outcome.answers.find((each) => each.id === id);
+      if (answer?.ok === true) this.#seen.succeeded.add(operation);
+      else if (schedule.kind === 'serial' && (answer?.status ?? 500) >= 500) this.#seen.failed.add(operation);
+    }
     if (schedule.kind !== 'overlap' || calls.length !== 2) return;
     const label = calls.map(({ operation }) => operation).sort();
-    getOrCreate(this.#holds, label.join('+'), () => ({ wasHit: false })).wasHit ||= hit !== null;
+    this.#seen.overlappedPairs.add(label.join('+'));
+    if (hit !== null) this.#seen.heldPairs.add(label.join('+'));
+  }
+
+  get ofSession(): SessionLimits {
+    const { deployment, outside, waiting } = this.#session;
+    const { tap, instances } = deployment;
+    const files = instances.flatMap(({ machine }) => machine.view?.openFiles() ?? []);
+    return {
+      errors: this.#errors,
+      names: {
+        ...this.#seen,
+        sqliteFiles: new Set(files.filter(isSqliteFile).map((path) => basename(path))),
+        unreadablePeers: tap.unreadable,
+        doubtfulPolls: tap.routine.doubtful,
+        lateSteps: new Set(tap.lateSteps.values()),
+        unknownOrigins: outside.unknownOrigins,
+        distrustedOrigins: outside.distrusted,
+        usedDatabases: deployment.usedDatabases,
+      },
+      refusedConnections: deployment.countOfTcp('AttemptFails') - this.#refusedAtStart,
+      restlessWaits: waiting.restlessCount,
+      isRateLimited: this.#isRateLimited,
+      hasGotPage: this.#runner.observations.hasGotPage,
+    };
   }
 
   get gaps(): readonly string[] {
-    const { tap, instances } = this.#session.deployment;
-    const files = instances.flatMap(({ machine }) => machine.view?.openFiles() ?? []);
-    const sqlite = new Set(files.filter(isSqliteFile).map((path) => basename(path)));
-    const neverHeld = [...this.#holds].flatMap(([label, { wasHit }]) => (wasHit ? [] : label));
+    const sessions = [this.ofSession, ...this.ofOtherSessions];
+    const { sqliteFiles, overlappedPairs, heldPairs, unreadablePeers, succeeded } = joinNames(sessions);
+    const neverHeld = [...overlappedPairs].filter((label) => !heldPairs.has(label));
+    const uneven = [...succeeded].filter((name) => sessions.some(({ names }) => names.failed.has(name) && !names.succeeded.has(name)));
     const isSerial = this.#runner.servesInTurn && this.#runner.frontCount === 1;
     return [
       ...(this.#session.deployment.isDiskFull ? ['the temporary folder is full: name a larger one in TMPDIR'] : []),
@@ -70,34 +136,39 @@ export class Limits {
       ...(neverHeld.length > 0
         ? [`the requests of ${listed(neverHeld)} never overlapped, because their statements differ from run to run`]
         : []),
-      ...(sqlite.size > 0 ? [`the services keep data in SQLite (${listed(sqlite)}), which only \`simulate\` compares`] : []),
-      ...[...tap.unreadable].map((peer) => `some traffic to ${peer} could not be read, and its connections were closed`),
+      ...(sqliteFiles.size > 0 ? [`the services keep data in SQLite (${listed(sqliteFiles)}), which only \`simulate\` compares`] : []),
+      ...[...unreadablePeers].map((peer) => `some traffic to ${peer} could not be read, and its connections were closed`),
+      ...(uneven.length > 0 ? [`${listed(uneven)} succeeded on one worker and only failed on another: run with --parallel 1`] : []),
     ];
   }
 
   get notTested(): readonly string[] {
-    const { deployment, outside, program, waiting } = this.#session;
-    const { lateSteps, routine } = deployment.tap;
-    const unused = program.databases.filter(({ kind }) => !deployment.usedDatabases.has(kind));
-    const refused = deployment.countOfTcp('AttemptFails') - this.#refusedAtStart;
+    const sessions = [this.ofSession, ...this.ofOtherSessions];
+    const { doubtfulPolls, lateSteps, unknownOrigins, distrustedOrigins, usedDatabases } = joinNames(sessions);
+    const unused = this.#session.program.databases.filter(({ kind }) => !usedDatabases.has(kind));
+    const refused = sessions.reduce((sum, each) => sum + each.refusedConnections, 0);
+    const restless = sessions.reduce((sum, each) => sum + each.restlessWaits, 0);
+    const hasSucceeded = (operation: string): boolean => sessions.some(({ errors }) => errors.get(operation) === null);
     const lines = [
-      ...[...this.#errors].map(
-        ([operation, error]) => error !== null && `what follows the error that the service printed for ${operation}: ${error}`,
+      ...[...new Map(sessions.flatMap(({ errors }) => [...errors]))].map(
+        ([operation, error]) => !hasSucceeded(operation) && `what follows the error that the service printed for ${operation}: ${error}`,
       ),
       refused > 0 &&
         `what follows ${plural(refused, 'connection')} that nothing in the fence took; add a server to \`hosts\` with its port, or the port of a database to the \`addresses\` of \`servers\``,
-      this.#isRateLimited && 'what a rate limit has refused with status 429; a higher limit in `env` also makes the search faster',
-      routine.doubtful.size > 0 && `holds at ${listed(routine.doubtful)}, which the service polls too often to tell a request from a poll`,
-      lateSteps.size > 0 &&
-        `work that came after the wait or from a timer (${listed(lateSteps.values())}); \`settleMs\` makes the wait longer`,
-      outside.unknownOrigins.size > 0 && `what follows a call to ${listed(outside.unknownOrigins)}, which \`hosts\` lacks`,
-      outside.distrusted.size > 0 &&
-        `what follows a call to ${listed(outside.distrusted)}, whose client does not trust the certificate in SSL_CERT_FILE`,
+      sessions.some(({ isRateLimited }) => isRateLimited) &&
+        'what a rate limit has refused with status 429; a higher limit in `env` also makes the search faster',
+      doubtfulPolls.size > 0 && `holds at ${listed(doubtfulPolls)}, which the service polls too often to tell a request from a poll`,
+      lateSteps.size > 0 && `work that came after the wait or from a timer (${listed(lateSteps)}); \`settleMs\` makes the wait longer`,
+      unknownOrigins.size > 0 && `what follows a call to ${listed(unknownOrigins)}, which \`hosts\` lacks`,
+      distrustedOrigins.size > 0 &&
+        `what follows a call to ${listed(distrustedOrigins)}, whose client does not trust the certificate in SSL_CERT_FILE`,
       unused.length > 0 && `${listed(unused.map(({ kind }) => kind))}, to which no service has connected`,
-      waiting.restlessCount > 0 && `the end of some work, because the services did not come to rest in ${waiting.restlessCount} waits`,
+      restless > 0 && `the end of some work, because the services did not come to rest in ${restless} waits`,
       this.#runner.servesInTurn && this.#runner.frontCount > 1 && 'overlaps within one instance, which serves one request at a time',
-      this.#runner.observations.hasGotPage && 'the text of HTML pages; their statuses, redirects and effects were compared',
+      sessions.some(({ hasGotPage }) => hasGotPage) && 'the text of HTML pages; their statuses, redirects and effects were compared',
       'files that the services write, which are not compared',
+      sessions.length > 1 &&
+        `whether the ${sessions.length} workers shared files outside the project and the temporary folders; --parallel 1 rules that out`,
     ];
     return lines.filter((line) => line !== false);
   }

@@ -1,13 +1,26 @@
 /** What a search on real processes is asked to do, and what it gives. */
+import type { Worker } from 'node:worker_threads';
 import type { ComparisonCoverage, ComparisonOptions, ComparisonResult, DescribedFinding } from '../comparison/index.ts';
 
 export interface RunOptions {
   /** False only with `--no-fence`. */
   readonly isFenced: boolean;
+  /** The fences get empty temporary folders, which the instances share only with each other. */
+  readonly hasPrivateTmp?: boolean;
   /** Ends all waiting. The processes, databases and folders are removed in any case. */
   readonly signal?: AbortSignal | undefined;
   /** Gets what is being waited for, such as `setup: python3 manage.py migrate`. */
   onStep?(text: string): void;
+}
+
+export interface ParallelOptions {
+  /** Undefined: as many as the cores, the memory and the remaining work justify. */
+  readonly workers: number | undefined;
+  /** The folder of the definition. */
+  readonly folder: string;
+  /** The thread loads the same program, and calls `serveSession`. */
+  startThread(): Worker;
+  onFewerWorkers(reason: string): void;
 }
 
 /** A statement or outside call in the run of a finding. */
@@ -43,6 +56,8 @@ export interface SearchOptions extends RunOptions, Omit<ComparisonOptions, 'onFi
   onProgress?(coverage: ComparisonCoverage, share: number): boolean;
   /** Called when a finding, also an accepted one, is confirmed or renamed. `sofar` is the result if the search ended now. */
   onFinding?(finding: RealFinding, sofar: RealResult): void;
+  /** Absent: one worker. */
+  readonly parallel?: ParallelOptions | undefined;
 }
 
 /** An error of the run is part of the result. */

@@ -3,21 +3,18 @@ import { LightconeError } from '../core/index.ts';
 import { compare } from './compare.ts';
 import { joinResults } from './join-results.ts';
 import { operationsIn, searchTests } from './own-tests/search-tests.ts';
+import { whyOneSession } from './parallel/compare-in-sessions.ts';
 import type { RealProgram } from './program.ts';
 import type { RealResult, SearchOptions } from './results.ts';
-import { ReplayedStates } from './run/replayed-states.ts';
-import { RealRunner } from './run/runner.ts';
+import { openRunner } from './run/runner.ts';
 import { Session } from './run/session.ts';
 
 const WRITTEN = "the definition's own `operations`";
 
 async function searchServices(program: RealProgram, options: SearchOptions): Promise<RealResult> {
-  const [session, startMs] = [new Session(program, options), Date.now()];
+  const session = new Session(program, options);
   try {
-    await session.open();
-    await session.watchContents();
-    const recorded = program.recording?.program;
-    return await compare(session, new RealRunner(session, startMs, recorded && new ReplayedStates(session, recorded)), recorded, options);
+    return await compare(session, await openRunner(session), program.recording?.program, options);
   } finally {
     await session.close();
   }
@@ -44,5 +41,9 @@ async function searchTestsAndServices(program: RealProgram, options: SearchOptio
 }
 
 /** Rejects with a LightconeError if the program cannot be started. After `options.signal`, it resolves with what was found until then. */
-export const searchProcesses = (program: RealProgram, options: SearchOptions): Promise<RealResult> =>
-  (program.recording?.tests === undefined ? searchServices : searchTestsAndServices)(program, options);
+export function searchProcesses(program: RealProgram, options: SearchOptions): Promise<RealResult> {
+  const obstacle = whyOneSession(program, options.isFenced);
+  if (obstacle !== null) options.parallel?.onFewerWorkers(obstacle);
+  const search = program.recording?.tests === undefined ? searchServices : searchTestsAndServices;
+  return search(program, obstacle === null ? options : { ...options, parallel: undefined });
+}

@@ -1,6 +1,7 @@
 /** The parts of the runner that the helpers of tests put together themselves. */
 export { startKeeper } from './keeper/keeper.ts';
 export { Authority } from './network/certificates.ts';
+export { SessionPool } from './parallel/session-pool.ts';
 export { queryOn } from './servers/mysql/backend.ts';
 export type { Proxied } from './servers/mysql/testing.ts';
 export { openServer } from './servers/open-server.ts';

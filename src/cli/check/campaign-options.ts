@@ -20,7 +20,14 @@ export const campaignOptions: readonly Option[] = [
     max: 1_000_000,
     summary: 'run a campaign of N runs, each with its own seed; the faults are random, or those of --scenario',
   },
-  { name: 'parallel', kind: 'integer', value: 'K', min: 1, max: 64, summary: 'number of runs at the same time; default: 1' },
+  {
+    name: 'parallel',
+    kind: 'integer',
+    value: 'K',
+    min: 1,
+    max: 64,
+    summary: 'number of runs at the same time; default: 1; with `operations`: number of workers; default: up to 4 in a long search',
+  },
   {
     name: 'campaign',
     kind: 'text',

@@ -67,6 +67,10 @@ export class Fence {
     const { tools, hostname, firstPid, certificate, unknownNames } = this.#layout;
     execFileSync(tools.ip, ['-batch', '-'], { input: NETWORK, stdio: 'pipe' });
     const resolverFile = realPathOf('/etc/resolv.conf');
+    for (const { path, source, kept } of this.#layout.privateFolders) {
+      for (const name of kept) this.#mount('--rbind', join(path, name), join(source, name));
+      this.#mount('--rbind', source, path);
+    }
     this.#replaceRunFolder();
     if (resolverFile !== undefined) this.#replaceFile(resolverFile, 'nameserver 127.0.0.1\n');
     // Other sources of names ask daemons outside the fence.

@@ -20,6 +20,15 @@ function attribute(periodMs: number, comes: readonly boolean[], routine = new Ro
 it('a statement of a slow poll that comes in each request belongs to the request too', () =>
   expect(attribute(500, [true, true, true])).toEqual([false, true, true]));
 
+it('another session takes over the polls, and which of them an operation sends too', () => {
+  const [first, second] = [new Routine(), new Routine()];
+  attribute(500, [true, true], first);
+  second.adopt(structuredClone(first.learnt));
+  expect(second.hasStep({ signature: 'poll' } as ServiceStep)).toBe(true);
+  expect(second.hasStatement('web', 'SELECT stock')).toBe(true);
+  expect(['buy', 'sell'].map((operation) => second.isAlsoOf(operation, 'web', 'SELECT stock', 10))).toEqual([true, false]);
+});
+
 it('a poll that meets a request now and then stays a poll', () =>
   expect(attribute(60_000, [true, false, true, false, true])).not.toContain(true));
 

@@ -7,6 +7,20 @@ const WATCHED_PHASES = 8;
 /** A statement that came during requests with a smaller chance than this is no poll. */
 const LEAST_CHANCE = 0.002;
 
+interface PollChance {
+  readonly chance: number;
+  readonly phase: number;
+  readonly count: number;
+}
+
+/** What holds in every session of a program. The fields are those of `Routine`. */
+export interface LearntRoutine {
+  readonly signatures: ReadonlySet<string>;
+  readonly statements: ReadonlyMap<string, readonly number[]>;
+  readonly chances: ReadonlyMap<string, PollChance>;
+  readonly jobPolls: ReadonlyMap<string, string>;
+}
+
 export class Routine {
   /** While it is true, all steps are taken for routine. */
   isLearning = false;
@@ -20,7 +34,7 @@ export class Routine {
   /** For each operation, the number of phases in which it has run. */
   readonly #phases = new Map<string, number>();
   /** By operation and statement: the chance that a poll comes during the operation's requests as early and as often as it did. */
-  readonly #chances = new Map<string, { readonly chance: number; readonly phase: number; readonly count: number }>();
+  readonly #chances = new Map<string, PollChance>();
   /** The polls that have ever found a job, by the signature that they have when they find none, each with its service. */
   readonly #jobPolls = new Map<string, string>();
   /** Those that have found nothing since the latest activity. */
@@ -28,6 +42,18 @@ export class Routine {
 
   get isEmpty(): boolean {
     return this.#statements.size === 0;
+  }
+
+  get learnt(): LearntRoutine {
+    return { signatures: this.#signatures, statements: this.#statements, chances: this.#chances, jobPolls: this.#jobPolls };
+  }
+
+  /** Adds what another session has learnt. */
+  adopt({ signatures, statements, chances, jobPolls }: LearntRoutine): void {
+    for (const signature of signatures) this.#signatures.add(signature);
+    for (const [statement, times] of statements) getOrCreate(this.#statements, statement, () => [...times]);
+    for (const [key, known] of chances) if (known.chance < LEAST_CHANCE) this.#chances.set(key, known);
+    for (const [poll, service] of jobPolls) this.#jobPolls.set(poll, service);
   }
 
   hasStep({ signature }: ServiceStep): boolean {

@@ -10,6 +10,7 @@ import { isRoot } from '../../systems/index.ts';
 import { LOOPBACK } from '../fence/machine.ts';
 import { whyNoFence } from '../fence/namespaces.ts';
 import { OuterSockets, serverSocketsBelow } from '../fence/outer-sockets.ts';
+import { createPrivateTmp } from '../fence/private-tmp.ts';
 import type { ProcessView } from '../fence/process-view.ts';
 import { startKeeper } from '../keeper/keeper.ts';
 import { Authority } from '../network/certificates.ts';
@@ -33,6 +34,7 @@ const LEAST_FREE_BYTES = 1 << 20;
 export interface DeploymentParts {
   readonly program: RealProgram;
   readonly isFenced: boolean;
+  readonly hasPrivateTmp: boolean;
   readonly outside: Outside;
   readonly signal: AbortSignal;
   /** Ends the search. */
@@ -153,13 +155,13 @@ export class Deployment {
         onCrash,
       });
     }
-    const parts = this.#wiringParts();
+    const parts = this.#wiringParts(folder);
     for (const instance of this.everyInstance) this.#wirings.set(instance, new Wiring(parts, instance));
     await Promise.all([...this.#wirings.values()].map((wiring) => (isFenced ? wiring.openFence() : wiring.openWithoutFence())));
   }
 
-  #wiringParts(): WiringParts {
-    const { program, outside } = this.#parts;
+  #wiringParts(folder: string): WiringParts {
+    const { program, outside, hasPrivateTmp } = this.#parts;
     const tlsPorts = [
       443,
       ...[...program.hosts.keys()].flatMap((origin) => (origin.startsWith('https:') ? portOfOrigin(new URL(origin)) : [])),
@@ -170,6 +172,7 @@ export class Deployment {
       tap: this.tap,
       authority: this.#authority,
       certificate: this.#trustFiles.certificate,
+      privateFolders: hasPrivateTmp ? createPrivateTmp(program, folder) : [],
       servicePorts: servicePortsOf(program),
       isTlsPort: (port) => tlsPorts.includes(port),
       serverOf: (kind) => this.servers.get(kind) as DatabaseServer,

@@ -12,10 +12,9 @@ type Failures = { readonly [name: string]: string };
 const FIRST_STUB_SEED = 3;
 
 export class ReplayedStates implements StartingStates {
+  readonly settleMs = new Map<string, number>();
   readonly #session: Session;
   readonly #recorded: RecordedProgram;
-  /** The time that the background work of each operation needs. */
-  readonly #settleMs = new Map<string, number>();
   /** The requests that fail on new processes too. */
   readonly #broken = new Set<string>();
   /** A second replay has failed on the same processes, as with a rate limit or a cache in their memory. */
@@ -27,14 +26,14 @@ export class ReplayedStates implements StartingStates {
   }
 
   observe({ prefix, calls }: Experiment): void {
-    for (const { operation, settleMs } of [...prefix, ...calls]) this.#settleMs.set(operation, settleMs);
+    for (const { operation, settleMs } of [...prefix, ...calls]) this.settleMs.set(operation, settleMs);
   }
 
   /** Goes on from where the program is. */
   replay(start: StartingState): Promise<Failures> {
     const { test, waiting, deployment, outside, signal, frontUrl: url } = this.#session;
     const settle = async (name: string): Promise<void> => {
-      await waiting.sleep(this.#settleMs.get(name) ?? 0, () => deployment.tap.isDrained);
+      await waiting.sleep(this.settleMs.get(name) ?? 0, () => deployment.tap.isDrained);
       await deployment.start();
     };
     const context = {

@@ -11,7 +11,9 @@ import {
   type Timing,
   type Work,
 } from '../../experiments/index.ts';
+import type { LearntRoutine } from '../network/routine.ts';
 import type { Instance } from './instance.ts';
+import { ReplayedStates } from './replayed-states.ts';
 import type { Session } from './session.ts';
 import { type Observations, RealStage } from './stage.ts';
 import { CurrentStart, type Effort, type StartingStates } from './starting-states.ts';
@@ -32,6 +34,21 @@ const LONGEST_SILENT_START_MS = 3000;
 const keyOfTwins = ({ prefix, calls, schedule }: Experiment): string =>
   JSON.stringify([[prefix, calls].map((list) => list.map(({ operation, id }) => [operation, id])), schedule]);
 
+/** What experiments have shown about the services, as plain data. It holds in every session of the program. */
+export interface LearntBehaviour {
+  readonly routine: LearntRoutine;
+  readonly drains: ReadonlyMap<string, boolean>;
+  readonly servesInTurn: boolean | undefined;
+}
+
+/** Opens the session. Close the session even if it rejects. */
+export async function openRunner(session: Session): Promise<RealRunner> {
+  await session.open();
+  await session.watchContents();
+  const recorded = session.program.recording?.program;
+  return new RealRunner(session, session.startMs, recorded && new ReplayedStates(session, recorded));
+}
+
 export class RealRunner implements Runner {
   readonly abilities: readonly Ability[] = ['kill', 'reset', 'together', 'slow-rows', 'redelivery'];
   readonly isRealTime = true;
@@ -40,6 +57,8 @@ export class RealRunner implements Runner {
   readonly frontCount: number;
   readonly hasSeveralInstances: boolean;
   readonly observations: Observations = { hasGotPage: false, drains: new Map(), count: 0 };
+  /** Undefined without a recording. */
+  readonly states: StartingStates | undefined;
   /** Told of each outcome. */
   onOutcome = (_experiment: Experiment, _outcome: Outcome): void => undefined;
   readonly #session: Session;
@@ -63,6 +82,7 @@ export class RealRunner implements Runner {
   constructor(session: Session, startMs: number, states?: StartingStates) {
     const { program, deployment, waiting } = session;
     this.#session = session;
+    this.states = states;
     this.#start = states === undefined ? null : new CurrentStart(states);
     this.#writesOfStart = deployment.instances.flatMap((instance) =>
       [...instance.backgroundWrites].map((signature) => [instance, signature] as const),
@@ -89,6 +109,20 @@ export class RealRunner implements Runner {
 
   get servesInTurn(): boolean {
     return this.observations.servesInTurn === true;
+  }
+
+  get learnt(): LearntBehaviour {
+    const { drains, servesInTurn } = this.observations;
+    return { routine: this.#session.deployment.tap.routine.learnt, drains, servesInTurn };
+  }
+
+  /** Adds what another session has learnt. */
+  adopt({ routine, drains, servesInTurn }: LearntBehaviour): void {
+    const { observations } = this;
+    this.#session.deployment.tap.routine.adopt(routine);
+    for (const [operation, isDrained] of drains)
+      if (observations.drains.get(operation) !== false) observations.drains.set(operation, isDrained);
+    if (servesInTurn !== undefined) observations.servesInTurn ??= servesInTurn;
   }
 
   /** Only a restart puts them back. */

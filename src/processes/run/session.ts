@@ -34,6 +34,8 @@ export interface CallOptions {
 
 export class Session {
   readonly program: RealProgram;
+  /** The date before `setup`. */
+  readonly startMs = Date.now();
   readonly deployment: Deployment;
   readonly waiting: Waiting;
   readonly outside: Outside;
@@ -58,7 +60,7 @@ export class Session {
     this.program = program;
     this.#options = options;
     this.signal = AbortSignal.any([this.#failure.signal, ...(options.signal === undefined ? [] : [options.signal])]);
-    const [{ signal }, { isFenced }] = [this, options];
+    const [{ signal }, { isFenced, hasPrivateTmp = false }] = [this, options];
     const fail = (error: unknown): void => this.#failure.abort(error);
     const refuseHttp2 = (): void =>
       fail(new LightconeError('LC_USAGE', 'an operation speaks HTTP/2, which only `simulate` can order: use HTTP/1 here'));
@@ -72,7 +74,7 @@ export class Session {
       fail,
     });
     this.outside = new Outside({ program, mail: this.test.mail, runStub: (work) => this.test.run(work), fail });
-    this.deployment = new Deployment({ program, isFenced, outside: this.outside, signal, fail });
+    this.deployment = new Deployment({ program, isFenced, hasPrivateTmp, outside: this.outside, signal, fail });
     this.waiting = new Waiting(this.deployment, isFenced, signal);
   }
 

@@ -10,6 +10,8 @@ export type Effort = 'continue' | 'rebuild' | 'restart';
 export interface StartingStates {
   /** Afterwards `Session.restore` returns to `start`. Undefined is the state after `prepare`. */
   moveTo(start: StartingState | undefined, effort: Effort): Promise<Outcome['replayFailures']>;
+  /** The time that the background work of each operation needs, as `observe` has seen it. */
+  readonly settleMs?: Map<string, number>;
   /** Gets each experiment before it runs. */
   observe?(experiment: Experiment): void;
 }

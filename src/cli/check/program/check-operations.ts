@@ -15,6 +15,7 @@ import { redactedIo } from '../../simulate/redacted-io.ts';
 import { TimeEstimate } from '../../simulate/time-estimate.ts';
 import { refuseOtherOptions, searchAsked } from './options.ts';
 import { judgeResult } from './outcome.ts';
+import { parallelAsked } from './parallel.ts';
 import { type FinishedCheck, oneLine, renderReport, reportSoFar } from './report.ts';
 import { redactorFor } from './secrets.ts';
 
@@ -60,14 +61,19 @@ function announce({ name, services, unreplaced, recording }: TranslatedProgram, 
 
 const messageOf = (error: unknown): string => (error instanceof LightconeError ? `${error.code}: ${error.message}` : String(error));
 
-async function search(file: string, program: TranslatedProgram, args: Arguments, io: Io, redact: Redactor): Promise<number> {
-  const [only, isFenced] = [args.text('only'), !args.has('no-fence')];
-  const { interruptions, keepGoing, limitMs, notTested } = searchAsked(args, program.faults);
+/** Throws LC_USAGE or LC_ENVIRONMENT. */
+function checkSearchable(program: TranslatedProgram, only: string | undefined, isFenced: boolean): void {
   checkOperationCount(program);
   // The operations of the tests are known only when these have run.
   if (program.recording?.tests === undefined) checkOnly(only, program);
   const why = isFenced ? whyNoFence() : null;
   if (why !== null) throw new LightconeError('LC_ENVIRONMENT', why, { fence: false });
+}
+
+async function search(file: string, program: TranslatedProgram, args: Arguments, io: Io, redact: Redactor): Promise<number> {
+  const [only, isFenced] = [args.text('only'), !args.has('no-fence')];
+  const { interruptions, keepGoing, limitMs, notTested } = searchAsked(args, program.faults);
+  checkSearchable(program, only, isFenced);
   announce(program, args, io);
 
   const startMs = io.nowMs();
@@ -115,6 +121,7 @@ async function search(file: string, program: TranslatedProgram, args: Arguments,
     only,
     strict: args.has('strict'),
     signal: io.interruption,
+    parallel: parallelAsked(file, args, io),
     onStep: (text) => io.progress(oneLine(text)),
     onProgress(coverage, share) {
       const found = listed.length === 0 ? '' : `; ${counted(listed.length, 'finding')}`;

@@ -45,7 +45,7 @@ export const programOptions: readonly Option[] = [
   },
 ];
 
-const SHARED_OPTIONS = ['time', 'nodes', 'json', 'junit', 'html'];
+const SHARED_OPTIONS = ['time', 'nodes', 'parallel', 'json', 'junit', 'html'];
 
 /** Throws LC_USAGE. `name` is a system, or a key-value program, which takes only `--no-fence`. */
 export function refuseProgramOptions(args: Arguments, name: string, isKeyValueProgram: boolean): void {

@@ -1,0 +1,24 @@
+/** `--parallel` of `check` for a program with `operations`. */
+import { dirname, resolve } from 'node:path';
+import { Worker } from 'node:worker_threads';
+import type { ParallelOptions } from '../../../processes/index.ts';
+import type { Arguments } from '../../shell/arguments.ts';
+import { wrapped } from '../../shell/report.ts';
+import type { Io } from '../../shell/verb.ts';
+import { oneLine } from './report.ts';
+import type { SessionThreadData } from './session-thread.ts';
+
+const SCRIPT = new URL(`./session-thread${import.meta.url.endsWith('.ts') ? '.ts' : '.js'}`, import.meta.url);
+
+export function parallelAsked(file: string, args: Arguments, io: Io): ParallelOptions {
+  const workers = args.integer('parallel');
+  const workerData: SessionThreadData = { file, nodes: args.integer('nodes') };
+  return {
+    workers,
+    folder: dirname(resolve(file)),
+    startThread: () => new Worker(SCRIPT, { workerData }),
+    onFewerWorkers(reason) {
+      if (workers !== undefined && workers > 1) io.err(wrapped(`Fewer than ${workers} workers: ${oneLine(reason)}.`, '', io.width));
+    },
+  };
+}

@@ -1,0 +1,15 @@
+/** The entry point of a thread that loads a program again, and runs it as a further worker of `check`. */
+import { resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { workerData } from 'node:worker_threads';
+import { serveSession } from '../../../processes/index.ts';
+import { realProgramOf } from '../../../project/index.ts';
+import { defaultExportOf } from '../../shell/user-module.ts';
+
+export interface SessionThreadData {
+  readonly file: string;
+  readonly nodes: number | undefined;
+}
+
+const { file, nodes } = workerData as SessionThreadData;
+await serveSession(realProgramOf(await defaultExportOf(file), file, pathToFileURL(resolve(file)), { nodes, isFenced: true }));

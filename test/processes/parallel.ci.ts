@@ -1,0 +1,121 @@
+/** Several workers on real processes: what they find, what they must not share, and what they leave behind. */
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { Worker } from 'node:worker_threads';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { commandIn } from '../../src/cli/testing.ts';
+import { type RealResult, type SearchOptions, whyNoFence } from '../../src/processes/index.ts';
+import { SessionPool } from '../../src/processes/testing.ts';
+import { byLevel } from '../support/level.ts';
+import { LOST_UPDATE, programIn, STOCK, search, service, shop, writeProject } from './projects.ts';
+
+const SCRIPT = new URL('../../src/cli/check/program/session-thread.ts', import.meta.url);
+
+/** The login is a variable of the module, and holds only in the database of its own session. */
+const PROGRAM = `import { workerData } from 'node:worker_threads';
+const isFurther = workerData?.file !== undefined;
+let token;
+const post = (path) => ({ url }) => fetch(url + path, { method: 'POST', headers: { token } });
+export default {
+  entry: './server.cjs', databases: ['postgres'], setup: './schema.sql', faults: [], env: { FURTHER: isFurther ? 'yes' : '' },
+  prepare: async ({ sql }) => { [{ token }] = await sql('SELECT token FROM users'); },
+  operations: { buy: post('/buy'), visit: post('/visit') },
+};`;
+
+const SCHEMA = `${STOCK} CREATE TABLE users (id int PRIMARY KEY, token text, visits int); INSERT INTO users VALUES (1, gen_random_uuid(), 0);`;
+const HANDLER = `if ((await sql('SELECT token FROM users'))[0].token !== request.headers.token) return response.writeHead(401).end();
+if (request.url === '/visit') await sql('UPDATE users SET visits = visits + 1'); else { ${LOST_UPDATE} }`;
+const RACE = { findings: ['race:buy+buy:stock'], gaps: [], left: [] };
+
+const writeShop = ({ onStart = '', onRequest = '' }): string =>
+  writeProject({
+    'program.mjs': PROGRAM,
+    'schema.sql': SCHEMA,
+    'server.cjs': `const fs = require('node:fs'); ${onStart}\n${service(`${onRequest}\n${HANDLER}`)}`,
+  });
+
+const verdictOf = ({ findings, gaps, left }: RealResult) => ({ findings: findings.map(({ name }) => name), gaps, left });
+
+/** No worker begins before all have started, so each gets work. */
+async function searchWith(workers: number, folder: string, options: Partial<SearchOptions> = {}) {
+  const { start } = SessionPool.prototype;
+  const spy = vi.spyOn(SessionPool.prototype, 'start').mockImplementation(function (this: SessionPool, count) {
+    const started = start.call(this, count);
+    return started.map((worker) => Promise.all(started).then(() => worker));
+  });
+  const file = join(folder, 'program.mjs');
+  const reasons: string[] = [];
+  const parallel = {
+    workers,
+    folder,
+    startThread: () => new Worker(SCRIPT, { workerData: { file } }),
+    onFewerWorkers: (reason: string) => void reasons.push(reason),
+  };
+  const program = programIn(folder, (await import(pathToFileURL(file).href)).default);
+  return { reasons, ...(await search(program, { ...options, parallel }).finally(() => spy.mockRestore())) };
+}
+
+describe.skipIf(whyNoFence() !== null)('in the fence', { timeout: 240_000 }, () => {
+  it('two workers find what one finds, share neither /tmp nor the definition, and both report their limits', async () => {
+    // Beside the project, in the temporary folder.
+    const mark = "__dirname + '.owner'";
+    const folder = writeShop({
+      onStart: `if (!process.env.FURTHER) fs.writeFileSync(${mark}, ''); else if (fs.existsSync(${mark})) process.exit(1);
+if (process.env.FURTHER) fetch('http://further.example/').catch(() => {});`,
+      onRequest: "fs.appendFileSync('requests.log', process.env.FURTHER ? '2' : '1');",
+    });
+    onTestFinished(() => rmSync(`${folder}.owner`, { force: true }));
+    const two = await searchWith(2, folder);
+    expect([verdictOf(two), two.reasons]).toEqual([RACE, []]);
+    expect(new Set(readFileSync(join(folder, 'requests.log'), 'utf8'))).toEqual(new Set('12'));
+    expect(two.notTested).toContainEqual(expect.stringContaining('a call to http://further.example'));
+    expect(verdictOf(await searchWith(1, folder))).toEqual(RACE);
+  });
+
+  if (byLevel({ test: true, all: false })) return;
+
+  it('two workers find the race in a recording', async () => {
+    const client = "for (const path of ['/add', '/buy']) await fetch(process.env.BASE_URL + path, { method: 'POST' });";
+    const folder = writeProject({
+      'program.mjs': `export default ${JSON.stringify({ ...shop, operations: undefined })};`,
+      'schema.sql': STOCK,
+      'server.cjs': service(`if (request.url === '/add') await sql('UPDATE stock SET amount = amount + 5'); else { ${LOST_UPDATE} }`),
+    });
+    writeFileSync(join(folder, 'client.mjs'), `#!${process.execPath}\n${client}`, { mode: 0o755 });
+    expect((await commandIn(folder).lightcone('record ./program.mjs --run ./client.mjs')).code).toBe(0);
+    const result = await searchWith(2, folder);
+    expect([verdictOf(result), result.reasons]).toEqual([RACE, []]);
+    expect(result.notTested).toContainEqual(expect.stringContaining('the 2 workers'));
+  });
+
+  it('a write to the project leaves one worker, which completes the search', async () => {
+    const result = await searchWith(2, writeShop({ onRequest: "fs.writeFileSync('cache.json', '{}');" }));
+    expect([verdictOf(result), result.reasons]).toEqual([RACE, [expect.stringContaining('cache.json was written')]]);
+  });
+
+  it('a worker that cannot start is no failure', async () => {
+    const result = await searchWith(2, writeShop({ onStart: 'if (process.env.FURTHER) process.exit(1);' }), { keepGoing: false });
+    expect([verdictOf(result).findings, result.reasons]).toEqual([
+      RACE.findings,
+      [expect.stringContaining('could not start (n1 does not')],
+    ]);
+  });
+
+  it('an interruption removes the processes and folders of all workers', async () => {
+    const folder = writeShop({ onStart: "fs.appendFileSync('folders.log', process.env.SSL_CERT_FILE + '\\n');" });
+    const interruption = new AbortController();
+    const onProgress = (): boolean => {
+      interruption.abort();
+      return true;
+    };
+    const { left } = await searchWith(2, folder, { signal: interruption.signal, onProgress });
+    const files = new Set(readFileSync(join(folder, 'folders.log'), 'utf8').trim().split('\n'));
+    expect([left.length > 0, [...files].map(existsSync), commandIn(folder).alive()]).toEqual([true, [false, false], []]);
+  });
+});
+
+it('the command says why it has fewer workers than --parallel asks for', { timeout: 120_000 }, async () => {
+  const { code, err } = await commandIn(writeShop({})).lightcone('check program.mjs --parallel 2 --no-fence --until 1s');
+  expect([code, err]).toEqual([3, expect.stringContaining('Fewer than 2 workers: without the fence')]);
+});
