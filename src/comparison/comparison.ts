@@ -237,8 +237,9 @@ export class Comparison {
     return this.#units.merge(unit, report);
   }
 
-  /** Judges a single experiment after the survey. If the service no longer takes its step, its operations are compared anew. */
+  /** Judges a single experiment after a survey of its operations. If the service no longer takes its step, its operations are compared anew. */
   *repeat(experiment: Experiment): Work<void> {
+    this.#survey.confineTo([...experiment.prefix, ...experiment.calls, ...experiment.probes].map(({ operation }) => operation));
     yield* this.run();
     this.#order.listed = { units: [], skippedPairs: 0 };
     if (!this.#order.isSurveyed || (yield* this.#units.repeat(experiment))) return;

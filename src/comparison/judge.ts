@@ -18,7 +18,7 @@ import { answerOf, type Effects, type Terms, type Trial } from './effects/effect
 import { isNumber } from './effects/values.ts';
 import { hasOverlappingJobs } from './excuses/overlapping-jobs.ts';
 import { isExcusedRepetition } from './excuses/repetition.ts';
-import type { ExcuseId, Excuses } from './excuses/table.ts';
+import { type ExcuseId, Excuses } from './excuses/table.ts';
 import { withUnusualAnswersRefused } from './excuses/unusual-answers.ts';
 import type { Outcomes } from './outcomes.ts';
 import { judgeRedelivery } from './redelivery/redelivery-judge.ts';
@@ -200,6 +200,15 @@ export class Judge {
     return order;
   }
 
+  /** In the simulator: whether the run has only other timing than one whose twin is known, and the same effects. */
+  #repeatsCandidate(order: Trial): boolean {
+    const { effects, isRealTime } = this.#knowledge;
+    const idsOf = ({ outcome }: Trial): string => outcome.answers.map(({ id }) => id).join();
+    const isSame = (known: Trial): boolean =>
+      idsOf(known) === idsOf(order) && isEmpty(effects.differenceOf(order, known, { excuses: new Excuses(() => false) }));
+    return isRealTime !== true && this.#candidates.some((candidate) => isSame(candidate.order));
+  }
+
   /** Returns the first of the runs that fits. */
   *#try(experiments: readonly Experiment[]): Work<Trial | undefined> {
     const tried: Candidate[] = [];
@@ -210,7 +219,7 @@ export class Judge {
       else tried.push(candidate);
     }
     for (const { order, difference } of tried) {
-      const needsTwin = !isEmpty(difference) && mayBeNoise(difference);
+      const needsTwin = !isEmpty(difference) && mayBeNoise(difference) && !this.#repeatsCandidate(order);
       if (needsTwin) yield* this.#learnNoise(order);
       const candidate = this.#compare(order);
       if (fits(candidate)) return this.#explainBy(order);

@@ -8,10 +8,13 @@ import {
   hasMissedAim,
   keyOfStart,
   type Outcome,
+  refusalsIn,
+  refusesLogin,
   type Work,
 } from '../experiments/index.ts';
 import type { Evidence } from './finding.ts';
 import { PreparedRuns } from './prepared-runs.ts';
+import { soloRun } from './serial-orders.ts';
 
 /** A service has ended the run of an experiment, as by staying down. */
 export class BrokenRun extends Error {
@@ -147,6 +150,22 @@ export class Outcomes {
     return fresh;
   }
 
+  /**
+   * Some services refuse a duplicate with status 401 or 403. If the refused call then succeeds alone on the same processes, its login
+   * is intact. That is much cheaper to find out than by a new start.
+   */
+  *#isStillLoggedIn(experiment: Experiment, outcome: Outcome): Work<boolean> {
+    const { hasExpired, mayBeGone } = outcome.prepared ?? {};
+    const refusals = refusalsIn(experiment, outcome);
+    const refused = experiment.calls.find((call) => outcome.answers.some(({ id, status }) => id === call.id && refusesLogin(status)));
+    const hasMetOthers = experiment.calls.length > 1 && refusals.length === 1;
+    if (this.#isRealTime || hasExpired || mayBeGone || refused === undefined || !hasMetOthers) return false;
+    const alone = yield* this.run(soloRun(experiment, refused), 'any');
+    const isLoggedIn = !alone.isFresh && alone.outcome.answers.every(({ ok }) => ok);
+    if (isLoggedIn) this.preparedRuns.adoptRefusals(refusals);
+    return isLoggedIn;
+  }
+
   /** Throws a BrokenRun. */
   *run(experiment: Experiment, processes: ExperimentRequest['processes']): Work<FinishedRun> {
     this.count++;
@@ -159,7 +178,8 @@ export class Outcomes {
     const { isFresh, runId } = reply;
     if (reply.outcome === null) throw new BrokenRun(reply.breakdown, { experiment, outcome: null, runId });
     const outcome = origin.preparedRuns.align(reply.outcome);
-    if (origin.preparedRuns.hasLostLogin(experiment, outcome, isFresh)) {
+    const seemsLoggedOut = origin.preparedRuns.hasLostLogin(experiment, outcome, isFresh);
+    if (seemsLoggedOut && (isFresh || !(yield* this.#isStillLoggedIn(experiment, outcome)))) {
       if (!isFresh) return yield* this.run(experiment, 'fresh');
       this.#withoutLogin.add(outcome);
     }

@@ -2,28 +2,12 @@
  * What the comparison has to mind in a program with `prepare`. It runs once for each set of processes, and makes the same ids and
  * tokens each time, because those runs have the same seed. Only a twin that starts its own processes has another one.
  */
-import { type Experiment, type Outcome, type Refusal, refusalsIn, refusesLogin } from '../experiments/index.ts';
+import { type Experiment, type Outcome, type Refusal, refusalsIn } from '../experiments/index.ts';
 
 /** Shorter texts may be part of others by chance. */
 const SHORTEST_VALUE = 8;
 
 const keyOf = ({ operation, instance, status }: Refusal): string => `${operation} ${instance} ${status}`;
-
-const NEUTRAL_HEADER = /^(accept|accept-\w+|connection|content-\w+|host|sec-fetch-\w+|transfer-encoding|user-agent):/i;
-
-/** The headers of a request that may hold a login, or name a user or tenant. */
-export function identityIn(request: string): string {
-  const [, ...headers] = (request.split('\r\n\r\n', 1)[0] as string).split('\r\n');
-  return headers.filter((header) => !NEUTRAL_HEADER.test(header)).join('\n');
-}
-
-/** False if no refused call has sent a header, a query or a value that could be a login of `prepare`, as with a sign-up. */
-function mayHaveSentLogin({ prefixAnswers, answers, probeAnswers, prepared }: Outcome): boolean {
-  const mayHoldLogin = (request: string): boolean =>
-    !/^\w+ [^?\s]+ HTTP/.test(request) || identityIn(request) !== '' || prepared?.texts.some((text) => request.includes(text)) === true;
-  const refused = [...prefixAnswers, ...answers, ...probeAnswers].filter(({ status }) => refusesLogin(status));
-  return refused.some(({ requests }) => requests.length === 0 || requests.some(mayHoldLogin));
-}
 
 export class PreparedRuns {
   /** What `prepare` made in the first run. */
@@ -67,7 +51,6 @@ export class PreparedRuns {
       return hasExpired || refusals.some((refusal) => !this.#refusalsOfState.has(keyOf(refusal)));
     }
     if (isFresh && !mayBeGone) this.adoptRefusals(refusals);
-    if (!mayBeGone && outcome.answers.some(({ ok }) => ok) && !mayHaveSentLogin(outcome)) return hasExpired;
     return hasExpired || refusals.some((refusal) => !this.#usualRefusals.has(keyOf(refusal)));
   }
 

@@ -12,6 +12,7 @@ import type {
   Work,
 } from '../experiments/index.ts';
 import { Comparison } from './comparison.ts';
+import type { Extent } from './order/search-order.ts';
 import type { ComparisonOptions } from './result.ts';
 
 /** Each table has the column `amount`. A row has 0 there until it is written. */
@@ -196,9 +197,9 @@ export class ModelRunner implements Runner {
     for (let step = work.next(); step.done !== true; ) step = work.next(this.carryOut(step.value));
   }
 
-  newComparison(options: Partial<ComparisonOptions> = {}): Comparison {
+  newComparison(options: Partial<ComparisonOptions> = {}, extent?: Extent): Comparison {
     const program = { operations: this.#handlers, atLeastOnce: [], compare: true, comparesRedelivery: false, ignore: [], accept: {} };
-    return new Comparison(program, this, { interruptions: [], keepGoing: true, ...options });
+    return new Comparison(program, this, { interruptions: [], keepGoing: true, ...options }, extent);
   }
 
   async compare(options?: Partial<ComparisonOptions>) {

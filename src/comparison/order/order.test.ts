@@ -1,7 +1,7 @@
 /** The order of the search in a program with many operations, on a model of a database. */
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../core/index.ts';
-import type { ExperimentRequest, ExperimentWorker } from '../../experiments/index.ts';
+import type { Experiment, ExperimentRequest, ExperimentWorker } from '../../experiments/index.ts';
 import { type Handler, ModelRunner } from '../testing.ts';
 
 /** Correct operations, each on its own table. */
@@ -94,6 +94,15 @@ describe('`only`', () => {
     const { names } = await new ModelRunner({ enter, ...correct(20), open }).compare({ only: 'race:enter+enter:accounts' });
     expect(names).toEqual(['race:enter+enter:accounts']);
   });
+});
+
+it('a saved experiment is judged again without any other operation', async () => {
+  const handlers = { ...correct(20), enter, open };
+  const [finding] = (await new ModelRunner(handlers).compare()).findings;
+  const runner = new ModelRunner(handlers);
+  const comparison = runner.newComparison({}, 'survey');
+  await runner.run(comparison.repeat(finding?.evidence.experiment as Experiment));
+  expect([comparison.result.findings.map(({ name }) => name), calledIn(runner)]).toEqual([[finding?.name], ['enter', 'open']]);
 });
 
 describe('several workers', () => {

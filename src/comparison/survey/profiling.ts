@@ -6,10 +6,17 @@ import { whyHidden } from '../cases/recorded-cases.ts';
 import { isEmpty } from '../effects/difference.ts';
 import { isReader, type Trial } from '../effects/effects.ts';
 import { Excuses } from '../excuses/table.ts';
-import { identityIn } from '../prepared-runs.ts';
 import { serialRun } from '../serial-orders.ts';
 import { examineMemory } from './memory.ts';
 import { type Profile, type Survey, succeeded } from './survey.ts';
+
+const NEUTRAL_HEADER = /^(accept|accept-\w+|connection|content-\w+|host|sec-fetch-\w+|transfer-encoding|user-agent):/i;
+
+/** The headers of a request that may hold a login, or name a user or tenant. */
+function identityIn(request: string): string {
+  const [, ...headers] = (request.split('\r\n\r\n', 1)[0] as string).split('\r\n');
+  return headers.filter((header) => !NEUTRAL_HEADER.test(header)).join('\n');
+}
 
 /** Null if none of the steps is background work. */
 function settleMsOf({ timing, leastSettleMs }: Survey, steps: readonly ServiceStep[], pollMs: number): number | null {

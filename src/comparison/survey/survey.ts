@@ -91,7 +91,7 @@ export class Survey {
   readonly renewals: Renewals;
   readonly routine = new PeriodicWork();
   /** The operations that do not come from a recording, in the order of the definition. */
-  readonly handWritten: readonly string[];
+  handWritten: readonly string[];
   /** The `settleMs` of the definition. */
   readonly leastSettleMs: number;
   /** A recorded product has timers of many periods, and each needless wait costs real time. */
@@ -151,6 +151,11 @@ export class Survey {
     const { data, paths } = this.profileOf(operation);
     const path = this.pathOf(operation, outcome);
     this.update(operation, { data: joinUses([data, this.useOf(outcome, path)]), paths: [...paths, path] });
+  }
+
+  /** Before the survey: leaves out the other handwritten operations, unless they are few. */
+  confineTo(operations: readonly string[]): void {
+    if (!this.#hasFewPairs && operations.length > 0) this.handWritten = this.handWritten.filter((each) => operations.includes(each));
   }
 
   forgetProfiles(): void {
