@@ -27,6 +27,13 @@ function situationsOfChoices(survey: Survey, first: Profile, second: Profile): r
   return [...new Map(situations.map((situation) => [JSON.stringify(situation), situation])).values()];
 }
 
+/** The next call is the first that takes the other steps. */
+function atThreshold(base: readonly Action[], { operation, nearLimit }: Profile): readonly Situation[] {
+  if (nearLimit?.isThreshold !== true) return [];
+  const [variant, next] = nearLimit.nextVariants;
+  return [essential([...base, ...nearLimit.repetitions, { operation, variant }], [next, next === variant ? next : next + 1])];
+}
+
 /** The operations after which either of the two behaves in another way. */
 function predecessorsOf(survey: Survey, first: Profile, second: Profile): readonly Profile[] {
   const isWriter = ({ isReader, isCached }: Profile): boolean => !isReader || isCached;
@@ -67,5 +74,6 @@ export function situationsOf(survey: Survey, first: Profile, second: Profile): r
       further([...mergeActions(survey, base, needsOf(each)), { operation: each.operation, variant: 0 }]),
     ),
     ...situationsOfChoices(survey, first, second),
+    ...[...new Set([first, second])].flatMap((each) => atThreshold(base, each)),
   ];
 }

@@ -58,6 +58,13 @@ describe('among many operations', () => {
     expect((await new ModelRunner({ visit, ...correct(20), open }).compare()).names).toEqual(['race:visit+visit:accounts']);
   });
 
+  it('a race is found in the steps that an operation takes only from its fifth call on', async () => {
+    const track: Handler = function* (id) {
+      if ((yield ['ADD', 'events', 1, 1]) >= 5) yield* deposit(id);
+    };
+    expect((await new ModelRunner({ track, ...correct(10) }).compare()).names).toEqual(['race:track+track:accounts']);
+  });
+
   it('an operation finds the distant operation that it needs', async () => {
     expect((await new ModelRunner({ enter, ...correct(20), open }).compare()).names).toEqual(['race:enter+enter:accounts']);
   });

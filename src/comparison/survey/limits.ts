@@ -28,7 +28,13 @@ function* repeat(survey: Survey, profile: Profile, count: number, hasOwnVariants
   const answers = outcome.prefixAnswers.slice(needs.length);
   const limit = limitIn(answers.map(shapeOfCall));
   const nextVariants = hasOwnVariants ? ([limit - 1, limit] as const) : ([0, 0] as const);
-  const nearLimit = limit < 0 ? null : { repetitions: actions.slice(0, limit - 1), nextVariants };
+  const isThreshold = answers[limit]?.ok === true;
+  const nearLimit = limit < 0 ? null : { repetitions: actions.slice(0, limit - 1), nextVariants, isThreshold };
+  if (isThreshold) {
+    const call = survey.callOf({ operation, variant: nextVariants[1] }, 1);
+    const beyond = yield* survey.runUnlessKnown(survey.experimentOf([...actionsOf(needs), ...actions.slice(0, limit)], [call]));
+    survey.addPath(operation, beyond.outcome);
+  }
   if (hasOwnVariants) return { nearLimit };
   const { ok = false, signatures = [] } = answers[1] ?? {};
   const steps = (paths[1] ?? []).filter(({ isBackground }) => !isBackground);

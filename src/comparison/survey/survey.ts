@@ -68,6 +68,8 @@ export interface Predecessor {
 export interface NearLimit {
   readonly repetitions: readonly Action[];
   readonly nextVariants: readonly [number, number];
+  /** The call after that is not refused, but takes other steps, as when a buffer is full and gets flushed. */
+  readonly isThreshold?: boolean;
 }
 
 const MOST_IDLE_WATCHES = 5;

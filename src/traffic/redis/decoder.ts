@@ -39,6 +39,14 @@ function keysOf(name: string, args: readonly string[]): readonly string[] {
   return args.slice(0, /^(RENAME|RENAMENX|B?LMOVE|B?RPOPLPUSH|SMOVE)$/.test(name) ? 2 : 1);
 }
 
+/** The keys that a command reads in order to write another. */
+function sourcesOf(name: string, args: readonly string[]): readonly string[] {
+  if (/^Z(UNION|INTER|DIFF)STORE$/.test(name)) return args.slice(2, 2 + Number(args[1]));
+  if (/^(S(UNION|INTER|DIFF)STORE|PFMERGE)$/.test(name)) return args.slice(1);
+  if (/^(ZRANGE|GEOSEARCH)STORE$/.test(name)) return args.slice(1, 2);
+  return name === 'BITOP' ? args.slice(2) : name === 'COPY' ? args.slice(0, 1) : [];
+}
+
 /** The value at `from` and the index after it, or null if it is not complete. */
 function parse(bytes: Buffer, from: number): { readonly value: Reply; readonly next: number } | null {
   const end = bytes.indexOf('\r\n', from);
@@ -101,6 +109,7 @@ interface Command {
 function commandOf([first = '', ...args]: readonly string[]): Command {
   const name = first.toUpperCase();
   const accesses = READS.has(name) || WRITES.has(name) ? keysOf(name, args).map((key) => wholeAccess(key, WRITES.has(name))) : [];
+  for (const key of sourcesOf(name, args)) accesses.push(wholeAccess(key, false));
   const script = name.startsWith('EVALSHA') ? args[0]?.slice(0, 8) : name.startsWith('EVAL') ? '<script>' : undefined;
   const shown = (/^(AUTH|HELLO)$/.test(name) ? [] : script === undefined ? args : [script, ...args.slice(1)]).map(shortWord);
   const control = ({ MULTI: 'begin', EXEC: 'commit', DISCARD: 'rollback', RESET: 'rollback' } as const)[name as 'MULTI'];
