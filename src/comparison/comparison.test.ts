@@ -268,6 +268,11 @@ describe('the comparison in real time', () => {
     expect(lost.findings.map(({ summary }) => summary)).toEqual([expect.stringMatching(/balance = 10$/)]);
   });
 
+  it('gives `only` no pass if its finding was seen and not confirmed', async () => {
+    const { gaps } = await compare({ losesUpdates: false, lossesInRealTime: [true] }, [], { only: 'race:topUp+topUp:wallets' });
+    expect(gaps).toEqual([expect.stringMatching(/^there is doubt about race:topUp\+topUp:wallets, which was seen once/)]);
+  });
+
   it('lists a difference that never comes again as not tested', async () => {
     const { findings, notTested } = await compare({ losesUpdates: false, lossesInRealTime: [true] }, []);
     expect(findings).toEqual([]);

@@ -124,6 +124,7 @@ export class Comparison {
       gaps: [
         ...this.#knowledge.outcomes.replayFailures.values(),
         ...this.#units.gaps,
+        ...this.#units.doubtsAboutOnly,
         ...(this.#order.isSurveyed && profiles.size === 0
           ? [`nothing was compared: ${never.join('; ') || 'no recorded request replays'}`]
           : neverRepeated.map((operation) => `\`atLeastOnce\` was not compared for ${operation}`)),

@@ -54,6 +54,9 @@ export function* verdictOf(knowledge: Knowledge, trial: Trial, needsFreshRuns = 
 const REPEATS = 4;
 const FRESH_TRIES = 2;
 
+const NEEDS_USED_PROCESSES =
+  'which came only on processes that had served other experiments: if it needs a setting in memory, set that in `prepare`';
+
 const resultsOf = ({ outcome }: Trial): string => outcome.answers.map(({ status }) => status).join();
 
 const hasFurtherCall = (objection: Objection): boolean =>
@@ -62,7 +65,7 @@ const hasFurtherCall = (objection: Objection): boolean =>
 export class Examiner {
   /** In real time: what was seen, but could not be followed up. */
   readonly limits = new Set<string>();
-  /** In real time: why a difference is no finding, by its name. Another experiment may still confirm that name. */
+  /** Why a difference is no finding, by its name. Another experiment may still confirm that name. */
   readonly unconfirmed = new Map<string, string>();
   /** In real time: the operations whose damage after an interruption has been mended within the longest wait. */
   readonly #mendedLate = new Set<string>();
@@ -154,7 +157,10 @@ export class Examiner {
     const isWarm = warmsUp && !outcomes.needsFreshProcesses(experiment);
     if (isWarm) yield* outcomes.run(suspicion.order.experiment, 'fresh');
     const { outcome, runId } = yield* outcomes.run(experiment, isWarm ? 'any' : 'own');
-    if (hasMissedAim(experiment, outcome)) return null;
+    if (hasMissedAim(experiment, outcome)) {
+      if (suspicion.excuse === undefined) this.unconfirmed.set(nameOf(suspicion), NEEDS_USED_PROCESSES);
+      return null;
+    }
     // If the nearest serial run is the same on fresh processes, the others need not be made again.
     const order: Trial = { ...suspicion.order, outcome: yield* outcomes.of(suspicion.order.experiment, true) };
     const isReliable = isEmpty(effects.differenceOf(order, suspicion.order)) && resultsOf(order) === resultsOf(suspicion.order);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Experiment, ExperimentRequest, Outcome } from '../experiments/index.ts';
+import type { Experiment, ExperimentRequest, Outcome, Work } from '../experiments/index.ts';
 import { Outcomes } from './outcomes.ts';
 import { ModelRunner } from './testing.ts';
 
@@ -8,7 +8,11 @@ const twice: Experiment = { prefix: [], calls, schedule: { kind: 'serial', turns
 
 /** The processes that are asked for if the second call gets status 401 whenever `isRefused`. */
 function processesFor(isRefused: (request: ExperimentRequest) => boolean): readonly string[] {
-  const runner = new ModelRunner({ *signUp() {} });
+  const runner = new ModelRunner({
+    *signUp() {
+      yield ['ADD', 'users', 1, 1];
+    },
+  });
   const work = new Outcomes().of(twice);
   for (let step = work.next(); step.done !== true; ) {
     const { outcome, isFresh } = runner.carryOut(step.value) as { outcome: Outcome; isFresh: boolean };
@@ -25,4 +29,14 @@ it('status 401 for a duplicate costs no new processes, because the call succeeds
 
 it('an experiment runs again on new processes if its login is gone', () => {
   expect(processesFor(({ processes }) => processes === 'any')).toEqual(['any', 'any', 'fresh', 'fresh']);
+});
+
+it('the experiment after a writing request without any step gets new processes', async () => {
+  const [runner, outcomes] = [new ModelRunner({ *signUp() {} }), new Outcomes()];
+  const idle: Experiment = { ...twice, calls: [] };
+  function* runAll(): Work<void> {
+    for (const experiment of [twice, idle, idle]) yield* outcomes.run(experiment, 'any');
+  }
+  await runner.run(runAll());
+  expect(runner.requests.map(({ processes }) => processes)).toEqual(['any', 'fresh', 'any']);
 });

@@ -54,6 +54,13 @@ function isDoubtful(experiment: Experiment, outcome: Outcome): boolean {
   );
 }
 
+/** A writing request that succeeds without any step can only have changed the memory of its process, as when it sets a feature flag. */
+function hasWrittenMemory({ prefixAnswers, answers, steps }: Outcome): boolean {
+  const hasSteps = steps.some(({ isBackground }) => !isBackground);
+  const withoutSteps = [...prefixAnswers.filter(({ signatures }) => signatures.length === 0), ...(hasSteps ? [] : answers)];
+  return withoutSteps.some(({ ok, requests }) => ok && requests.some((request) => /^(POST|PUT|PATCH|DELETE) /.test(request)));
+}
+
 const aimOf = ({ calls, schedule }: Experiment): string =>
   JSON.stringify([
     calls[0]?.operation,
@@ -76,6 +83,8 @@ export class Outcomes {
   /** The worker that carries out the experiments of the current task. */
   #worker = 0;
   readonly #hasFilledCaches: boolean[] = [];
+  /** In the simulator, for each worker: the next experiment must not see what the latest has left in memory. */
+  readonly #needsRestart: boolean[] = [];
   /** In the simulator by their starting state. In real time by their worker, and only the latest. */
   readonly #origins = new Map<string | number, Origin>();
   #originCount = 0;
@@ -174,10 +183,12 @@ export class Outcomes {
     const fillsCaches = [...prefix, ...calls, ...probes].some(({ operation }) => this.cachingOperations.has(operation));
     const needsRest = processes === 'any' && (fillsCaches || this.#hasFilledCaches[this.#worker] === true);
     this.#hasFilledCaches[this.#worker] = fillsCaches || processes === 'rested';
-    const reply = yield { experiment, processes: needsRest ? 'rested' : processes };
+    const needsRestart = processes !== 'own' && this.#needsRestart[this.#worker] === true;
+    const reply = yield { experiment, processes: needsRestart ? 'fresh' : needsRest ? 'rested' : processes };
     const { isFresh, runId } = reply;
     if (reply.outcome === null) throw new BrokenRun(reply.breakdown, { experiment, outcome: null, runId });
     const outcome = origin.preparedRuns.align(reply.outcome);
+    this.#needsRestart[this.#worker] = !this.#isRealTime && hasWrittenMemory(outcome);
     const seemsLoggedOut = origin.preparedRuns.hasLostLogin(experiment, outcome, isFresh);
     if (seemsLoggedOut && (isFresh || !(yield* this.#isStillLoggedIn(experiment, outcome)))) {
       if (!isFresh) return yield* this.run(experiment, 'fresh');

@@ -150,6 +150,14 @@ export class UnitRunner {
     ];
   }
 
+  /** The finding that the user asks for must not pass while it is in doubt. */
+  get doubtsAboutOnly(): readonly string[] {
+    const isAskedFor = ([name]: readonly [string, string]): boolean => `${this.#request.only}:`.startsWith(`${name}:`);
+    return this.hasToStop
+      ? []
+      : [...this.#examiner.unconfirmed].filter(isAskedFor).map(([name, why]) => `there is doubt about ${name}, ${why}`);
+  }
+
   #isDone(unit: Unit): boolean {
     return keyOfUnit(unit) !== null && this.#compared.has(keyOfUnit(unit));
   }
@@ -217,7 +225,7 @@ export class UnitRunner {
       missedSteps: this.#missedAims.size,
       hasLostLogin: this.#withoutLogin.size > 0,
       gaps: [...this.gaps].map((text) => ({ text, crash: this.#crashOfGap.get(text) ?? null })),
-      limits: this.#limitsOfUnits,
+      limits: [...this.#limitsOfUnits, ...[...this.#examiner.unconfirmed].map((entry) => entry.join(', '))],
       unusedPatterns: effects.exclusions.unusedPatterns,
       refusals: outcomes.preparedRuns.usualRefusals,
     };
