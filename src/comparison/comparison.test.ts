@@ -232,6 +232,17 @@ describe('the comparison on another runner', () => {
     expect(kindsOf(experiments)).not.toContain('redelivery');
   });
 
+  it.each([
+    ['migrations', ['first']],
+    ['wallets', ['first', 'second']],
+  ])('kills a process after a last write only if its start may use that data: with a start that reads %s', async (table, killed) => {
+    const atStart = { ...stepOf('read', 0), signature: 'at the start', isBackground: true, reads: [`postgres ${table}`] };
+    const backgroundOf = ({ schedule }: Experiment) => (schedule.kind === 'retry' ? [atStart] : []);
+    const more = { operations: { first: null, second: null }, interruptions: ['kill'], reduction: 'strongest' } as const;
+    const { experiments } = await compare({ losesUpdates: false, backgroundOf }, ALL, more);
+    expect(experiments.flatMap(({ schedule, calls }) => (schedule.kind === 'retry' ? calls[0]?.operation : []))).toEqual(killed);
+  });
+
   it("waits for the runner's times", async () => {
     const { experiments } = await compare({ losesUpdates: false }, ALL, { interruptions: ['kill'] });
     const waitOf = ({ schedule }: Experiment) => (schedule.kind === 'retry' ? schedule.waitMs : []);

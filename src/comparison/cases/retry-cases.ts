@@ -1,7 +1,10 @@
 /** The experiments that interrupt one operation after each of its writes. */
 import { type Interruption, type ServiceStep, SQLITE, type Work } from '../../experiments/index.ts';
+import type { Trial } from '../effects/effects.ts';
+import { effectsOf } from '../reduction/dependence.ts';
 import type { Profile } from '../survey/survey.ts';
 import { type CaseContext, isEarlyOccurrence, needsOf, probesFor } from './context.ts';
+import { conflicts } from './data-use.ts';
 
 const isWriting = ({ writes, kind, isEmpty }: ServiceStep): boolean =>
   writes.length > 0 || (['script', 'lock', 'job', 'commit'].includes(kind) && !isEmpty);
@@ -25,19 +28,37 @@ function stepsToInterrupt(steps: readonly ServiceStep[], interruption: Interrupt
   return steps.filter((step, i) => isWriting(step) && isReadBack(step, i)).slice(0, 1);
 }
 
+/**
+ * A kill after the last write of a single request only loses the answer, as a serial run can. That does not hold if the process keeps
+ * something of the request in memory, goes on working, or uses its data when it starts.
+ */
+function lastKillCommutes({ survey, outcomes, searchesBlindly }: CaseContext, profile: Profile, { experiment, outcome }: Trial): boolean {
+  const usesMemory =
+    outcomes.needsFreshProcesses(experiment) || outcomes.cachingOperations.has(profile.operation) || experiment.probes.length > 0;
+  const endsWithAnswer = outcome.answers[0]?.requests.length === 1 && profile.settleMs <= survey.timing.quietMs;
+  // A real process may start before its statements are watched.
+  const startsWithoutIt = survey.knowledge.isRealTime !== true && survey.startUp !== undefined && !conflicts(survey.startUp, profile.data);
+  return !searchesBlindly && !usesMemory && endsWithAnswer && startsWithoutIt;
+}
+
 export function* retryCases(context: CaseContext, profile: Profile, interruptions: readonly Interruption[]): Work<void> {
-  const { survey, outcomes } = context;
+  const { survey } = context;
   const call = survey.callOf({ operation: profile.operation, variant: 0 }, 1);
   const solo = survey.experimentOf(needsOf(profile), [call], probesFor(context, [profile]));
-  const steps = survey.pathOf(profile.operation, yield* outcomes.of(solo)).filter(isEarlyOccurrence);
+  const alone = yield* survey.runUnlessKnown(solo);
+  const path = survey.pathOf(profile.operation, alone.outcome);
+  const lastEffect = path.findLast((step) => isWriting(step) || effectsOf(step).length > 0);
   for (const fault of interruptions)
-    for (const { signature, occurrence } of stepsToInterrupt(steps, fault)) {
+    for (const step of stepsToInterrupt(path.filter(isEarlyOccurrence), fault)) {
+      if (fault === 'kill' && step === lastEffect && lastKillCommutes(context, profile, alone)) continue;
+      const { signature, occurrence } = step;
       const schedule = {
         kind: 'retry',
         aim: { signature, occurrence },
         fault,
         waitMs: Math.max(survey.timing.retryMs, call.settleMs),
       } as const;
-      yield* context.attempt({ ...solo, schedule });
+      const outcome = yield* context.attempt({ ...solo, schedule });
+      if (fault === 'kill' && outcome?.hit) survey.learnStartUp(outcome);
     }
 }

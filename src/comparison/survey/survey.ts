@@ -100,6 +100,8 @@ export class Survey {
   readonly tellsTimersApart: boolean;
   /** No experiment is skipped because it commutes. */
   readonly isExhaustive: boolean;
+  /** The data that a process uses when it starts again. Undefined until one has been killed. */
+  startUp: DataUse | undefined;
   readonly #hasFewPairs: boolean;
   #hasShortIds: true | undefined;
 
@@ -235,6 +237,12 @@ export class Survey {
     if (errorsOf(short) >= errorsOf(trial)) return trial;
     this.#hasShortIds = true;
     return short;
+  }
+
+  /** Takes a run in which a process was killed. Drivers ask for the version and the settings, which names no data. */
+  learnStartUp({ steps }: Outcome): void {
+    const { reads, writes } = joinUses([this.startUp ?? [], steps.filter(({ isBackground }) => isBackground)].flat());
+    this.startUp = { reads: reads.filter((name) => !['postgres *', 'mysql *'].includes(name)), writes };
   }
 
   /** Watches the services without any operation. */
