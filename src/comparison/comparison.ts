@@ -98,7 +98,7 @@ export class Comparison {
 
   get result(): ComparisonResult {
     const { coverage } = this;
-    const { failures, profiles } = this.#survey;
+    const { failures, profiles, withUnreachedSteps } = this.#survey;
     const { abilities, timing } = this.#runner;
     const { idlePlaces, unstableTexts, unusedPatterns } = this.#knowledge.effects.exclusions;
     const parts = [
@@ -133,6 +133,9 @@ export class Comparison {
       notTested: [
         ...this.#units.notTested,
         ...this.#limitsOfRecording,
+        ...(withUnreachedSteps.size > 0
+          ? [`the statements of ${listLabels(withUnreachedSteps)} that come only after several other operations`]
+          : []),
         ...(unstableTexts.size > 0 ? [`races in ${[...unstableTexts].join(', ')}, where serial runs also differ from each other`] : []),
         ...(hasRaces && !this.#survey.searchesBlindly && this.#request.only === undefined ? [NO_BLIND_SEARCH] : []),
         ...[...profiles.values()].flatMap(({ untriedChoices }) => untriedChoices ?? []),

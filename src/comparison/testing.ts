@@ -17,21 +17,23 @@ import type { ComparisonOptions } from './result.ts';
 
 /** Each table has the column `amount`. A row has 0 there until it is written. */
 export type Statement =
-  | readonly ['BEGIN' | 'COMMIT']
+  | readonly ['BEGIN' | 'COMMIT' | 'ROLLBACK']
   | readonly ['SELECT' | 'LOCK', table: string, row: number]
   | readonly ['SET' | 'ADD', table: string, row: number, amount: number];
 
 /** Gets the amount of each statement's row. It may return 'refused'. */
-export type Handler = (id: number) => Generator<Statement, unknown, number>;
+export type Handler = (state: Set<string>) => Generator<Statement, unknown, number>;
 
-const KINDS = { BEGIN: 'begin', COMMIT: 'commit', SELECT: 'read', LOCK: 'lock', SET: 'write', ADD: 'write' } as const;
+const KINDS = { BEGIN: 'begin', COMMIT: 'commit', ROLLBACK: 'write', SELECT: 'read', LOCK: 'lock', SET: 'write', ADD: 'write' } as const;
 export const MODEL_DATE_MS = Date.UTC(2027, 0, 1);
 
 class Database {
   readonly rows = new Map<string, number>();
   readonly locks = new Map<string, Request>();
-  steps: ServiceStep[] = [];
-  answers: Answer[] = [];
+  /** Stands for the `state` of a test. */
+  readonly state = new Set<string>();
+  readonly steps: ServiceStep[] = [];
+  readonly answers: Answer[] = [];
 
   changesSince(earlier: ReadonlyMap<string, number>): readonly Change[] {
     return [...this.rows].sort().flatMap(([key, amount]) => {
@@ -54,7 +56,7 @@ class Request {
   constructor(database: Database, call: OperationCall, handler: Handler) {
     this.#database = database;
     this.#call = call;
-    this.#handler = handler(call.id);
+    this.#handler = handler(database.state);
     this.#next = this.#handler.next(0);
   }
 
@@ -91,7 +93,7 @@ class Request {
     const result = verb === 'SET' ? amount : stored + (amount ?? 0);
     const written = verb === 'COMMIT' ? [...(this.#uncommitted ?? [])] : amount === undefined ? [] : [[key, result] as const];
     if (verb === 'BEGIN') this.#uncommitted = new Map();
-    if (verb === 'COMMIT') this.#endTransaction();
+    if (verb === 'COMMIT' || verb === 'ROLLBACK') this.#endTransaction();
     for (const [each, value] of written) (this.#uncommitted ?? rows).set(each, value);
     const signature = `api request: ${verb} ${table ?? ''}`;
     const reads = table === undefined ? [] : [`postgres ${table}`];

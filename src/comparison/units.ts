@@ -5,7 +5,7 @@ import { conflicts } from './cases/data-use.ts';
 import { pairCases, recordedPairCases, sharedVariableCases } from './cases/pair-cases.ts';
 import { retryCases } from './cases/retry-cases.ts';
 import { tripleCases, triplesOf } from './cases/triple-cases.ts';
-import { mayMixValues } from './cases/variable-cases.ts';
+import { mayMixValues, rollbackPairsOf } from './cases/variable-cases.ts';
 import { labelOf } from './finding.ts';
 import { likelihoodOfPair } from './order/likely-races.ts';
 import { redeliveryCases } from './redelivery/redelivery-cases.ts';
@@ -55,7 +55,14 @@ function casesOfPair(survey: Survey, a: Profile, b: Profile, isBlind: boolean): 
 /** Null if the pair is skipped. `a` comes before `b` in the survey. */
 export function pairUnit(survey: Survey, a: Profile, b: Profile, isBlind = survey.searchesBlindly): Unit | null {
   const cases = casesOfPair(survey, a, b, isBlind);
-  return cases && { kind: 'pairs', label: labelOfProfiles(a, b), parts: [], cases: (context) => cases(context, a, b) };
+  return (
+    cases && {
+      kind: 'pairs',
+      label: labelOfProfiles(a, b),
+      parts: [],
+      cases: (context) => cases({ ...context, searchesBlindly: isBlind }, a, b),
+    }
+  );
 }
 
 function listRaceUnits(survey: Survey, { interruptions }: ComparisonOptions, named: readonly string[], involving?: string): Units {
@@ -66,9 +73,15 @@ function listRaceUnits(survey: Survey, { interruptions }: ComparisonOptions, nam
     ...profiles.map((each) => [each, each] as const),
     ...profiles.flatMap((a, i) => profiles.slice(i + 1).map((b) => [a, b] as const)),
   ];
+  const blindGroups = [named, ...rollbackPairsOf(survey)];
   const sharing = pairs.flatMap(([a, b]) => {
     if (involving !== undefined && a.operation !== involving && b.operation !== involving) return [];
-    const unit = pairUnit(survey, a, b, searchesBlindly || (named.includes(a.operation) && named.includes(b.operation)));
+    const unit = pairUnit(
+      survey,
+      a,
+      b,
+      searchesBlindly || blindGroups.some((group) => group.includes(a.operation) && group.includes(b.operation)),
+    );
     if (unit === null) return [];
     // Each recorded pair has its own starting state, so its likely race is not tried ahead of its other experiments.
     const likelihood = a === b || starts.recorded === undefined ? Number.MAX_SAFE_INTEGER : likelihoodOfPair(a, b);

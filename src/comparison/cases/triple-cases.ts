@@ -35,14 +35,18 @@ function likelyTriples(held: Profile, rivals: readonly Profile[]): readonly Trip
 export function triplesOf(survey: Survey, named: readonly string[]): readonly Triple[] {
   const profiles = survey.profilesOf(survey.handWritten.filter((name) => named.length === 0 || named.includes(name)));
   const writers = profiles.filter(({ isReader }) => !isReader);
-  const places = new Map(writers.map((writer, place) => [writer, place]));
-  return writers.flatMap((held, place) => {
+  return writers.flatMap((held) => {
     const rivals = writers.filter(({ data }) => conflicts(data, held.data));
     if (survey.isExhaustive || named.length > 0 || (survey.searchesBlindly && profiles.length <= MOST_BLIND_OPERATIONS))
       return rivals.flatMap((second) => rivals.map((third): Triple => [held, second, third]));
-    const distanceOf = (rival: Profile): number => (rival === held ? writers.length : Math.abs((places.get(rival) as number) - place));
     const contending = rivals.filter(({ data }) => unlockedReadsIn(held.paths[0] ?? [], data.writes).length > 0);
-    return likelyTriples(held, contending.sort((a, b) => distanceOf(a) - distanceOf(b)).slice(0, MOST_TRIPLES_PER_OPERATION));
+    return likelyTriples(
+      held,
+      survey
+        .nearestFirst(held.operation, contending)
+        .toSorted((a, b) => Number(a === held) - Number(b === held))
+        .slice(0, MOST_TRIPLES_PER_OPERATION),
+    );
   });
 }
 

@@ -18,6 +18,22 @@ export function mayMixValues({ handWritten }: Survey, a: Profile, b: Profile): b
 }
 
 /**
+ * If requests share a connection, a ROLLBACK also undoes what others have written meanwhile. Any writer without a transaction shows that.
+ * Returns each operation that rolls back, with the nearest such writer.
+ */
+export function rollbackPairsOf(survey: Survey): readonly (readonly [string, string])[] {
+  const profiles = survey.profilesOf(survey.handWritten);
+  return profiles.flatMap(({ operation, paths }) => {
+    const rollback = paths[0]?.find(({ signature }) => /: rollback/i.test(signature));
+    const isExposed = ({ paths: [steps = []] }: Profile): boolean =>
+      steps.every(({ isInTransaction }) => !isInTransaction) &&
+      steps.some(({ peer, writes }) => peer === rollback?.peer && writes.length > 0);
+    const writer = rollback && survey.nearestFirst(operation, profiles).find((each) => each.hasEffect && isExposed(each));
+    return writer === undefined ? [] : [[operation, writer.operation] as const];
+  });
+}
+
+/**
  * Whether the two calls end exactly as in one serial run of `apart`, which has them on two instances. The judge is not asked, because
  * it would need several serial runs on the one instance. `solos` tell which call has generated a stored token.
  */

@@ -27,8 +27,8 @@ const [ship, cancel] = [unless('parcels', 'refunds'), unless('refunds', 'parcels
 const open: Handler = function* () {
   yield ['SET', 'doors', 1, 1];
 };
-const enter: Handler = function* (id) {
-  return (yield ['SELECT', 'doors', 1]) === 0 ? 'refused' : yield* deposit(id);
+const enter: Handler = function* (state) {
+  return (yield ['SELECT', 'doors', 1]) === 0 ? 'refused' : yield* deposit(state);
 };
 
 const calledIn = ({ requests }: ModelRunner): string[] => [
@@ -51,18 +51,70 @@ describe('the first finding', () => {
 
 describe('among many operations', () => {
   it('a race is found in a state that a distant operation leaves', async () => {
-    const visit: Handler = function* (id) {
+    const visit: Handler = function* (state) {
       yield ['ADD', 'visits', 1, 1];
-      if ((yield ['SELECT', 'doors', 1]) === 1) yield* deposit(id);
+      if ((yield ['SELECT', 'doors', 1]) === 1) yield* deposit(state);
     };
     expect((await new ModelRunner({ visit, ...correct(20), open }).compare()).names).toEqual(['race:visit+visit:accounts']);
   });
 
   it('a race is found in the steps that an operation takes only from its fifth call on', async () => {
-    const track: Handler = function* (id) {
-      if ((yield ['ADD', 'events', 1, 1]) >= 5) yield* deposit(id);
+    const track: Handler = function* (state) {
+      if ((yield ['ADD', 'events', 1, 1]) >= 5) yield* deposit(state);
     };
     expect((await new ModelRunner({ track, ...correct(10) }).compare()).names).toEqual(['race:track+track:accounts']);
+  });
+
+  it('a race is found behind a counter that no statement shows', async () => {
+    const view: Handler = function* (state) {
+      yield ['SET', 'seen', 1, 1];
+      if (state.add(`view ${state.size}`).size >= 5) yield* deposit(state);
+    };
+    expect((await new ModelRunner({ view, ...correct(10) }).compare()).names).toEqual(['race:view+view:accounts']);
+  });
+
+  const remember = (name: string): Handler =>
+    function* (state) {
+      state.add(name);
+      yield ['ADD', name, 1, 1];
+    };
+  const orderWith = (...names: readonly string[]): Handler =>
+    function* (state) {
+      yield ['ADD', 'orders', 1, 1];
+      if (names.every((name) => state.has(name))) yield* deposit(state);
+    };
+
+  it('a race is found that needs what a distant operation leaves in `state`', async () => {
+    const { names } = await new ModelRunner({ order: orderWith('coupon'), ...correct(20), coupon: remember('coupon') }).compare();
+    expect(names).toEqual(['race:order+order:accounts']);
+  });
+
+  it('statements that need several other operations are listed as not tested', async () => {
+    const handlers = { order: orderWith('coupon', 'card'), ...correct(10), coupon: remember('coupon'), card: remember('card') };
+    expect((await new ModelRunner(handlers).compare()).notTested).toContain(
+      'the statements of order that come only after several other operations',
+    );
+  });
+
+  it('an operation that is refused without a token in `state` finds the distant operation that leaves it', async () => {
+    const redeem: Handler = function* (state) {
+      return state.has('coupon') ? yield* deposit(state) : 'refused';
+    };
+    const { names } = await new ModelRunner({ coupon: remember('coupon'), ...correct(20), redeem }).compare();
+    expect(names).toEqual(['race:redeem+redeem:accounts']);
+  });
+
+  it('a transaction that rolls back is held on one instance against a writer of other data', async () => {
+    const preview: Handler = function* () {
+      yield ['BEGIN'];
+      yield ['ADD', 'drafts', 1, 1];
+      yield ['ROLLBACK'];
+    };
+    const runner = new ModelRunner({ ...correct(10), preview });
+    await runner.compare();
+    const overlaps = runner.requests.filter(({ experiment }) => experiment.schedule.kind === 'overlap');
+    const callsOf = ({ experiment }: ExperimentRequest) => experiment.calls.map(({ operation, instance }) => `${operation} on ${instance}`);
+    expect(overlaps.map(callsOf)).toContainEqual(['preview on 0', 'add9 on 0']);
   });
 
   it('an operation finds the distant operation that it needs', async () => {

@@ -14,7 +14,7 @@ import { likelyCases } from '../cases/likely-cases.ts';
 import { isOfData } from '../examiner.ts';
 import { labelOf } from '../finding.ts';
 import type { ComparedProgram, ComparisonOptions } from '../result.ts';
-import { findFurtherStates } from '../survey/further-states.ts';
+import { findFurtherStates, findUnrelatedStates } from '../survey/further-states.ts';
 import { findLimits } from '../survey/limits.ts';
 import { findUsesOfMemory } from '../survey/memory.ts';
 import { searchNeeds } from '../survey/needs.ts';
@@ -265,11 +265,10 @@ export class SearchOrder {
     yield* findUsesOfMemory(survey);
     // The blind search starts each pair after every writer anyway.
     const profiles = comparesRaces(this.#program) && !survey.searchesBlindly ? survey.profilesOf(survey.handWritten) : [];
-    for (const profile of profiles)
-      if (this.#isWanted(profile))
-        this.#addFor(profile.operation, STAGE.states, () =>
-          findFurtherStates(survey, profile, profiles, (work) => this.#runner.guarded(work)),
-        );
+    const guard = (work: Work<void>): Work<boolean> => this.#runner.guarded(work);
+    for (const profile of profiles.filter((each) => this.#isWanted(each)))
+      this.#addFor(profile.operation, STAGE.states, () => findFurtherStates(survey, profile, profiles, guard));
+    if (profiles.length > 0) this.#add(STAGE.states, () => findUnrelatedStates(survey, guard), true);
   }
 
   #addUnits(): void {

@@ -1,43 +1,76 @@
 /** Finds the operations after which an operation behaves in another way. Its pairs start from those states too. */
 import type { Work } from '../../experiments/index.ts';
 import { intersects, MEMORY } from '../cases/data-use.ts';
-import { type Predecessor, type Profile, type Survey, succeeded } from './survey.ts';
+import type { Trial } from '../effects/effects.ts';
+import { actionsOf, type Profile, type Survey, succeeded } from './survey.ts';
 
 /** For each table or key that the operation reads. A table with more writers, such as that of the sessions, would link all operations. */
 const MOST_WRITERS = 8;
+/** Of the writers that share no data with an operation, so many are tried as the reason for its unknown statements. */
+const MOST_UNRELATED = 60;
 
-/** The writers of what the operation reads that are nearest to it in the definition. */
-function relatedWriters(profile: Profile, profiles: readonly Profile[]): readonly Profile[] {
-  const writers = profiles.filter(({ isReader, isCached }) => !isReader || isCached);
-  const places = new Map(profiles.map((each, place) => [each, place]));
-  const distanceOf = (other: Profile): number => Math.abs((places.get(other) as number) - (places.get(profile) as number));
-  const usedBy = profile.paths.flat().flatMap((step) => (step.isPlainInsert ? [] : [...step.reads, ...step.writes]));
-  const related = [...new Set([...usedBy, ...profile.data.reads.filter((name) => name === MEMORY)])].flatMap((name) =>
-    writers
-      .filter(({ data }) => intersects(data.writes, [name]))
-      .sort((a, b) => distanceOf(a) - distanceOf(b))
-      .slice(0, MOST_WRITERS),
+const SETS_UP_CONNECTION = /: (set (session|names|time|client_|search_path|@@)|show |ping|hello|ismaster)/i;
+
+/** Turns a breakdown of the service into a finding. */
+type Guard = (work: Work<void>) => Work<unknown>;
+
+const isWriter = ({ isReader, isCached }: Profile): boolean => !isReader || isCached;
+
+/** The operation itself, and the writers of its data that are nearest to it in the definition. */
+function relatedWriters(survey: Survey, profile: Profile, writers: readonly Profile[]): readonly Profile[] {
+  const used = profile.paths.flat().flatMap((step) => (step.isPlainInsert ? [] : [...step.reads, ...step.writes]));
+  const nearest = survey.nearestFirst(profile.operation, writers);
+  const related = [...new Set([...used, ...profile.data.reads.filter((name) => name === MEMORY)])].flatMap((name) =>
+    nearest.filter(({ data }) => intersects(data.writes, [name])).slice(0, MOST_WRITERS),
   );
   return writers.filter((each) => each === profile || related.includes(each));
 }
 
-/** `profiles` are those of all handwritten operations. `guard` turns a breakdown of the service into a finding. */
-export function* findFurtherStates(
-  survey: Survey,
-  profile: Profile,
-  profiles: readonly Profile[],
-  guard: (work: Work<void>) => Work<unknown>,
-): Work<void> {
-  const { operation, needs } = profile;
-  const shapes = new Set([survey.shapeOf(yield* survey.runUnlessKnown(survey.soloAfter(needs, operation)))]);
-  const predecessors: Predecessor[] = [];
-  function* runAfter(writer: Profile): Work<void> {
-    const trial = yield* survey.runUnlessKnown(survey.soloAfter([...new Set([...needs, ...writer.needs]), writer.operation], operation));
-    if (shapes.has(survey.shapeOf(trial))) return;
-    shapes.add(survey.shapeOf(trial));
-    survey.addPath(operation, trial.outcome);
-    predecessors.push({ operation: writer.operation, disablesIt: !succeeded(trial) && trial.outcome.changes.length === 0 });
+/** Makes `writer` a predecessor of the operation if the run after it `isNew`. */
+function* runAfter(survey: Survey, { operation, needs }: Profile, writer: Profile, isNew: (trial: Trial) => boolean): Work<void> {
+  const trial = yield* survey.runUnlessKnown(survey.soloAfter([...new Set([...needs, ...writer.needs]), writer.operation], operation));
+  if (!isNew(trial)) return;
+  const predecessor = { operation: writer.operation, disablesIt: !succeeded(trial) && trial.outcome.changes.length === 0 };
+  survey.addPath(operation, trial.outcome);
+  survey.update(operation, { predecessors: [...(survey.profileOf(operation).predecessors ?? []), predecessor] });
+}
+
+/** `profiles` are those of all handwritten operations. */
+export function* findFurtherStates(survey: Survey, profile: Profile, profiles: readonly Profile[], guard: Guard): Work<void> {
+  const shapes = new Set([survey.shapeOf(yield* survey.runUnlessKnown(survey.soloAfter(profile.needs, profile.operation)))]);
+  const isNew = (trial: Trial): boolean => shapes.size < shapes.add(survey.shapeOf(trial)).size;
+  survey.update(profile.operation, { predecessors: [] });
+  for (const writer of relatedWriters(survey, profile, profiles.filter(isWriter))) yield* guard(runAfter(survey, profile, writer, isNew));
+}
+
+/**
+ * An operation may also depend on another through the test's `state` or a stub, which no statement shows. So all writers run in one
+ * sequence, forwards and backwards. Where an operation sends an unknown statement there, its predecessor is looked for among all writers.
+ */
+export function* findUnrelatedStates(survey: Survey, guard: Guard): Work<void> {
+  const writers = survey.profilesOf(survey.handWritten).filter(isWriter);
+  const disabled = writers.flatMap(({ operation, predecessors = [] }) =>
+    predecessors.filter((each) => each.disablesIt && each.operation !== operation),
+  );
+  const harmless = writers.filter(({ operation }) => !disabled.some((each) => each.operation === operation));
+  const isUnknown = (operation: string, signature: string): boolean =>
+    !SETS_UP_CONNECTION.test(signature) &&
+    !survey.profileOf(operation).paths.some((steps) => steps.some((step) => signature.startsWith(`${step.signature} `)));
+  const seen = new Map<string, readonly string[]>();
+  function* runInSequence(profiles: readonly Profile[]): Work<void> {
+    const names = [...new Set(profiles.flatMap(({ needs, operation }) => [...needs, operation]))];
+    const { prefixAnswers } = (yield* survey.run(survey.experimentOf(actionsOf(names), []))).outcome;
+    for (const [i, name] of names.entries())
+      if (prefixAnswers[i]?.ok) seen.set(name, [...(seen.get(name) ?? []), ...prefixAnswers[i].signatures]);
   }
-  for (const writer of relatedWriters(profile, profiles)) yield* guard(runAfter(writer));
-  survey.update(operation, { predecessors });
+  for (const profiles of [harmless, harmless.toReversed()]) yield* guard(runInSequence(profiles));
+  const unknownOf = ({ operation }: Profile): readonly string[] => seen.get(operation)?.filter((each) => isUnknown(operation, each)) ?? [];
+  const surveyed = writers.filter(({ predecessors }) => predecessors !== undefined);
+  for (const profile of surveyed.filter((each) => unknownOf(each).length > 0)) {
+    const isNew = ({ outcome }: Trial): boolean =>
+      outcome.steps.some((step) => unknownOf(profile).some((each) => each.startsWith(`${step.signature} `)));
+    for (const writer of survey.nearestFirst(profile.operation, harmless).slice(0, MOST_UNRELATED))
+      if (unknownOf(profile).length > 0) yield* guard(runAfter(survey, profile, writer, isNew));
+    if (unknownOf(profile).length > 0) survey.withUnreachedSteps.add(profile.operation);
+  }
 }

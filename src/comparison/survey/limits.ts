@@ -11,13 +11,17 @@ import { actionsOf, type Profile, type Survey } from './survey.ts';
 const SLOW_SETTLE_MS = 500;
 const SLOW_STEP_COUNT = 16;
 const MOST_REPEATED_BYTES = 4_000_000;
-const REPETITIONS = { usual: 26, slow: 12, forCache: 2 };
+const REPETITIONS = { usual: 26, fewer: 12, least: 2 };
 
-function countRepetitions({ knowledge }: Survey, { settleMs, paths: [steps = []] }: Profile, solo: Trial): number {
+/** An operation whose second call leaves nothing new can only meet a limit in memory. A slow operation is not repeated for that. */
+function countRepetitions(survey: Survey, profile: Profile, solo: Trial, mayAccumulate: boolean): number {
+  const { settleMs, paths, isReader, data } = profile;
   // If each call appends to one row, the work grows with the square of the count.
   const affordable = Math.max(2, Math.floor(Math.sqrt(MOST_REPEATED_BYTES / JSON.stringify(solo.outcome.changes).length)));
-  const isSlow = knowledge.isRealTime === true && (settleMs > SLOW_SETTLE_MS || steps.length > SLOW_STEP_COUNT);
-  return Math.min(affordable, isSlow ? REPETITIONS.slow : REPETITIONS.usual);
+  const isSlow = survey.knowledge.isRealTime === true && (settleMs > SLOW_SETTLE_MS || (paths[0]?.length ?? 0) > SLOW_STEP_COUNT);
+  if (mayAccumulate || survey.searchesBlindly || data.reads.includes(MEMORY))
+    return Math.min(affordable, isSlow ? REPETITIONS.fewer : REPETITIONS.usual);
+  return isReader || isSlow ? REPETITIONS.least : Math.min(affordable, REPETITIONS.fewer);
 }
 
 /** With `hasOwnVariants`, each call makes other choices. */
@@ -55,14 +59,12 @@ export function* findLimits(survey: Survey, operation: string): Work<void> {
   yield* prepareForOverlaps(survey, operation);
   const profile = survey.profileOf(operation);
   if (profile.nearLimit !== undefined) return;
-  const { isReader, hasChoices, accumulates, data } = profile;
+  const { isReader, hasChoices, accumulates = true } = profile;
   const solo = yield* survey.runUnlessKnown(survey.soloAfter(profile.needs, operation));
-  const count = countRepetitions(survey, profile, solo);
-  // A counter in memory shows in no statement.
-  const mayHaveLimit = accumulates === true || survey.searchesBlindly || data.reads.includes(MEMORY);
-  const same = mayHaveLimit || isReader ? yield* repeat(survey, profile, mayHaveLimit ? count : REPETITIONS.forCache, false) : {};
-  const varied = hasChoices && !isReader && !same.nearLimit ? yield* repeat(survey, profile, count, true) : {};
-  const learnt = { nearLimit: null, ...same, ...varied };
-  const choices = yield* groupChoices(survey, { ...profile, ...learnt }, solo, isReader && !mayHaveLimit ? REPETITIONS.forCache : count);
+  const same = yield* repeat(survey, profile, countRepetitions(survey, profile, solo, accumulates), false);
+  const countWithChoices = countRepetitions(survey, profile, solo, accumulates || !isReader);
+  const varied = hasChoices && !isReader && !same.nearLimit ? yield* repeat(survey, profile, countWithChoices, true) : {};
+  const learnt = { ...same, ...varied };
+  const choices = yield* groupChoices(survey, { ...profile, ...learnt }, solo, countWithChoices);
   survey.update(operation, { ...learnt, ...choices });
 }

@@ -58,7 +58,7 @@ export interface Profile {
   readonly predecessors?: readonly Predecessor[];
 }
 
-export interface Predecessor {
+interface Predecessor {
   readonly operation: string;
   /** The other operation is then refused, and changes nothing. */
   readonly disablesIt: boolean;
@@ -86,6 +86,8 @@ export class Survey {
   readonly failures = new Map<string, string>();
   /** The recorded requests that have no effect without their `winners`. */
   readonly ineffective = new Set<string>();
+  /** The operations that send further statements after several others, but after no single one. */
+  readonly withUnreachedSteps = new Set<string>();
   readonly knowledge: Knowledge;
   readonly runner: Runner;
   readonly timing: Timing;
@@ -144,6 +146,13 @@ export class Survey {
   /** In the order of the survey, without the operations that have not succeeded. */
   profilesOf(operations: readonly string[]): readonly Profile[] {
     return [...this.profiles.values()].filter(({ operation }) => operations.includes(operation));
+  }
+
+  /** Sorts `others` by their distance from the operation in the definition. */
+  nearestFirst(operation: string, others: readonly Profile[]): readonly Profile[] {
+    const own = this.handWritten.indexOf(operation);
+    const distances = new Map(this.handWritten.map((each, place) => [each, Math.abs(place - own)]));
+    return others.toSorted((a, b) => (distances.get(a.operation) as number) - (distances.get(b.operation) as number));
   }
 
   update(operation: string, learnt: Partial<Profile>): void {
