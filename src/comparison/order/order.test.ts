@@ -65,12 +65,15 @@ describe('among many operations', () => {
     expect((await new ModelRunner({ track, ...correct(10) }).compare()).names).toEqual(['race:track+track:accounts']);
   });
 
-  it('a race is found behind a counter that no statement shows', async () => {
+  it('a race is found behind a counter that no statement shows, on new processes', async () => {
     const view: Handler = function* (state) {
       yield ['SET', 'seen', 1, 1];
       if (state.add(`view ${state.size}`).size >= 5) yield* deposit(state);
     };
-    expect((await new ModelRunner({ view, ...correct(10) }).compare()).names).toEqual(['race:view+view:accounts']);
+    const runner = new ModelRunner({ view, ...correct(10) });
+    expect((await runner.compare()).names).toEqual(['race:view+view:accounts']);
+    const overlaps = runner.requests.filter(({ experiment }) => experiment.schedule.kind === 'overlap');
+    expect(overlaps.map(({ processes }) => processes)).not.toContain('any');
   });
 
   const remember = (name: string): Handler =>

@@ -33,6 +33,19 @@ function* repeat(survey: Survey, profile: Profile, count: number, hasOwnVariants
   const limit = limitIn(answers.map(shapeOfCall));
   const nextVariants = hasOwnVariants ? ([limit - 1, limit] as const) : ([0, 0] as const);
   const isThreshold = answers[limit]?.ok === true;
+  const { outcomes, isRealTime } = survey.knowledge;
+  // The databases have not counted these calls, so the process may have, since an earlier experiment.
+  if (
+    isThreshold &&
+    !hasOwnVariants &&
+    !isReader &&
+    !profile.accumulates &&
+    isRealTime !== true &&
+    !outcomes.statefulOperations.has(operation)
+  ) {
+    outcomes.statefulOperations.add(operation);
+    return yield* repeat(survey, profile, count, false);
+  }
   const nearLimit = limit < 0 ? null : { repetitions: actions.slice(0, limit - 1), nextVariants, isThreshold };
   if (isThreshold) {
     const call = survey.callOf({ operation, variant: nextVariants[1] }, 1);
