@@ -78,6 +78,8 @@ function* overlapCases(context: CaseContext, group: Experiment, mayShareMemory: 
   const solos = yield* solosOf(context, group);
   const [a, b] = group.calls as readonly [OperationCall, OperationCall];
   const [ofA, ofB] = solos as readonly [Trial, Trial];
+  // Instances share nothing without a step.
+  if (a.instance !== b.instance && solos.every(({ outcome }) => outcome.steps.length === 0) && !context.searchesBlindly) return;
   const inA = yield* holdCases(context, group, ofA, ofB, mayShareMemory);
   // The same operation may still behave otherwise under another `id`.
   const isSymmetric = a.operation === b.operation && a.variant === b.variant && isOk(ofA) === isOk(ofB);

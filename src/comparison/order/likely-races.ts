@@ -24,7 +24,8 @@ const MOST_READS = 4;
 /** The same read and write in more pairs are middleware, such as a session. */
 const MOST_PAIRS_PER_READ = 4;
 
-const isRead = ({ reads, writes }: ServiceStep): boolean => writes.length === 0 && reads.length > 0;
+/** INSERT ... SELECT reads too. */
+const isRead = ({ reads, writes }: ServiceStep): boolean => reads.some((name) => !writes.includes(name));
 const isWrite = ({ kind, writes }: ServiceStep): boolean => kind !== 'commit' && writes.length > 0;
 
 /** The findAndModify of MongoDB counts as a lock, but is mostly a plain update. */
@@ -33,7 +34,7 @@ const takesLock = ({ kind, peer }: ServiceStep): boolean => kind === 'lock' && p
 function likelihoodOf(read: ServiceStep, write: ServiceStep): number {
   if (write.kind === 'call') return LIKELIHOOD.duplicate;
   if (!intersects(read.reads, write.writes)) return LIKELIHOOD.otherData;
-  if (read.isEmpty) return LIKELIHOOD.duplicate;
+  if (read.isEmpty || isInsert(read)) return LIKELIHOOD.duplicate;
   return /: (del|p?expire)/i.test(write.signature) ? LIKELIHOOD.removal : LIKELIHOOD.sameData;
 }
 
@@ -48,7 +49,7 @@ export function unlockedReadsIn(steps: readonly ServiceStep[], contested: readon
     const opening = ofSameData.findLast(isRead) ?? (isInsert(step) ? ofSameData.at(-1) : undefined) ?? reads.findLast(isRead);
     const read = isWrite(step) ? opening : undefined;
     const isLocked = firstLock >= 0 && i >= firstLock;
-    if (!isLocked && !isInsert(step) && intersects(step.reads, contested)) reads.push(step);
+    if (!isLocked && (isRead(step) || !isInsert(step)) && intersects(step.reads, contested)) reads.push(step);
     if (read === undefined) continue;
     const likelihood = likelihoodOf(read, step);
     if (likelihood > (found.get(read)?.likelihood ?? 0)) found.set(read, { read, write: step, likelihood });

@@ -88,8 +88,9 @@ export class HoldPoints {
     this.#triesAll = mayShareMemory || survey.isExhaustive;
     this.#other = footprintIn(other);
     this.#areApart = !this.#own.steps.some(({ node }) => this.#other.steps.some((step) => step.node === node));
-    // A call that is refused when it runs alone may take its usual steps in the middle of the held one.
-    if (!succeeded(other)) this.widen(survey.profileOf(operationIn(other)).paths.flat());
+    // A call that is refused when it runs alone may take its usual steps once the held call has changed what it reads.
+    if (!succeeded(other) && dependentSteps(this.#own, this.#other).length > 0)
+      this.widen(survey.profileOf(operationIn(other)).paths.flat());
     this.#points = this.#choose();
   }
 

@@ -141,8 +141,7 @@ describe('in the comparison, prepare', () => {
     logins = 0;
     const rotate = `db.prepare('UPDATE sessions SET id = ?').run(session.id + 'x'); response.setHeader('set-cookie', 's=' + session.id + 'x');`;
     const { coverage, notTested } = await compare(shop(rotate, { lifeMs: 3_600_000 }));
-    // One run measures it, and one shows that the refusal of an overtaken cookie is not due to a lost login.
-    expect([notTested, logins]).toEqual([[], 3]);
+    expect([notTested, logins]).toEqual([[], 1]);
     expect(coverage.experiments).toBeGreaterThan(8);
   });
 
