@@ -11,7 +11,7 @@ const areCovered = (some: Tables, others: Tables): boolean =>
   some !== undefined && some.length > 0 && some.every((table) => others?.includes(table));
 
 /** Stays the same when the finding gets another name. */
-export const causeKeyOf = ({ causeId, name }: DescribedFinding): string => causeId ?? name;
+export const causeKeyOf = (finding: DescribedFinding): string => finding.causeId ?? finding.name;
 
 /** A key-value program has no `accept`. */
 type Accepting = { readonly name: string; readonly accept?: { readonly [name: string]: string } };
