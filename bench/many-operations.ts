@@ -57,7 +57,7 @@ export async function run(): Promise<Figure[]> {
   const figures: Figure[] = [];
   const all: Pair[] = [];
   // The first command of a checkout compiles its native code and creates its database files.
-  for (const checkout of [root, reference]) await search(checkout, SMALL / 2, 1);
+  for (const checkout of [root, reference]) await search(checkout, SMALL, 1);
   for (const operations of [SMALL, MEDIUM]) {
     const pairs: Pair[] = [];
     for (const draw of DRAWS) pairs.push([await search(root, operations, draw), await search(reference, operations, draw)]);

@@ -30,7 +30,7 @@ npm run bench -- --against ${BASELINE} raft trace
 \`\`\`
 
 Without names, all benchmarks run. Each writes \`records/NAME.json\` and this page. The exit code is 4 if a bar is missed, 3 if one is not
-measured, and 5 if a benchmark fails. The methods of \`real-bugs\` and \`zoo\` are in the repository, in the \`README.md\` of their folders in \`bench\`.
+measured, and 5 if a benchmark fails. The methods of \`many-operations\`, \`real-bugs\` and \`zoo\` are in the repository, in the \`README.md\` of their folders in \`bench\`.
 
 | option | |
 |---|---|

@@ -1,4 +1,4 @@
-/** A generated service. The variable OPERATIONS gives its size, and DRAW the positions of its races. */
+/** A generated service. The variable OPERATIONS gives its size, from 14 on, and DRAW the positions of its races. */
 import { defineProgram } from 'lightcone/programs';
 import pg from 'pg';
 import { provider, providerState } from '../zoo/support/stubs.js';
