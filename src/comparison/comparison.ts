@@ -19,7 +19,8 @@ import { comparesRaces, listUnits, type Unit } from './units.ts';
 const NO_EFFECT = 'no operation had an effect in a database, at a host or in later answers (files are not compared), so no race could show';
 const ADD_WRITES = ': add operations that change data, or a `check`';
 
-const NO_BLIND_SEARCH = 'all orders in which requests may meet in a variable of one process: `--only race:A+B` tries them for one pair';
+const NO_BLIND_SEARCH =
+  'most races through what no statement shows, such as a variable of one process or the reads of a trigger: `--only race:A+B` tries them for one pair';
 
 /** The experiments that the parts of a comparison usually take. */
 const USUAL_COST = { profile: 4, limits: 6, states: 3, unit: 5, unitsPerOperation: 3 };

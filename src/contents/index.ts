@@ -5,6 +5,7 @@ export {
   type ContentsOptions,
   type Json,
   type JsonObject,
+  MOST_CHANGES,
   SLOW_ROW_MS,
   SLOW_STATEMENT_MS,
 } from './contents.ts';

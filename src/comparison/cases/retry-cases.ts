@@ -37,8 +37,8 @@ function lastKillCommutes({ survey, outcomes, searchesBlindly }: CaseContext, pr
     outcomes.needsFreshProcesses(experiment) || outcomes.cachingOperations.has(profile.operation) || experiment.probes.length > 0;
   const endsWithAnswer = outcome.answers[0]?.requests.length === 1 && profile.settleMs <= survey.timing.quietMs;
   // A real process may start before its statements are watched.
-  const startsWithoutIt = survey.knowledge.isRealTime !== true && survey.startUp !== undefined && !conflicts(survey.startUp, profile.data);
-  return !searchesBlindly && !usesMemory && endsWithAnswer && startsWithoutIt;
+  const isUnusedAtStart = survey.knowledge.isRealTime !== true && survey.startUp !== undefined && !conflicts(survey.startUp, profile.data);
+  return !searchesBlindly && !usesMemory && endsWithAnswer && isUnusedAtStart;
 }
 
 export function* retryCases(context: CaseContext, profile: Profile, interruptions: readonly Interruption[]): Work<void> {

@@ -124,6 +124,20 @@ describe('among many operations', () => {
     expect((await new ModelRunner({ enter, ...correct(20), open }).compare()).names).toEqual(['race:enter+enter:accounts']);
   });
 
+  it('an operation that changes many rows is left out of the runs of all operations', async () => {
+    const importAll: Handler = function* () {
+      for (let row = 1; row <= 130; row++) yield ['SET', 'imports', row, 1];
+    };
+    const runner = new ModelRunner({ importAll, ...correct(40), enter });
+    await runner.run(runner.newComparison({}, 'survey').run());
+    const sequences = runner.requests.filter(({ experiment }) => experiment.prefix.length >= 40);
+    expect(sequences.map(({ experiment }) => experiment.prefix.some(({ operation }) => operation === 'importAll'))).toEqual([
+      false,
+      false,
+      false,
+    ]);
+  });
+
   it('no overlap runs twice, except to confirm a finding', async () => {
     const runner = new ModelRunner({ book, ship, ...correct(10), cancel, deposit });
     await runner.compare();

@@ -49,10 +49,10 @@ export function* findFurtherStates(survey: Survey, profile: Profile, profiles: r
  */
 export function* findUnrelatedStates(survey: Survey, guard: Guard): Work<void> {
   const writers = survey.profilesOf(survey.handWritten).filter(isWriter);
-  const disabled = writers.flatMap(({ operation, predecessors = [] }) =>
+  const disabling = writers.flatMap(({ operation, predecessors = [] }) =>
     predecessors.filter((each) => each.disablesIt && each.operation !== operation),
   );
-  const harmless = writers.filter(({ operation }) => !disabled.some((each) => each.operation === operation));
+  const harmless = writers.filter(({ operation, isBulky }) => !isBulky && !disabling.some((each) => each.operation === operation));
   const isUnknown = (operation: string, signature: string): boolean =>
     !SETS_UP_CONNECTION.test(signature) &&
     !survey.profileOf(operation).paths.some((steps) => steps.some((step) => signature.startsWith(`${step.signature} `)));

@@ -34,15 +34,9 @@ function* repeat(survey: Survey, profile: Profile, count: number, hasOwnVariants
   const nextVariants = hasOwnVariants ? ([limit - 1, limit] as const) : ([0, 0] as const);
   const isThreshold = answers[limit]?.ok === true;
   const { outcomes, isRealTime } = survey.knowledge;
-  // The databases have not counted these calls, so the process may have, since an earlier experiment.
-  if (
-    isThreshold &&
-    !hasOwnVariants &&
-    !isReader &&
-    !profile.accumulates &&
-    isRealTime !== true &&
-    !outcomes.statefulOperations.has(operation)
-  ) {
+  // If the stored data does not explain the threshold, the process may count the calls, including those of earlier experiments.
+  const mayCountInMemory = isThreshold && !hasOwnVariants && !isReader && !profile.accumulates;
+  if (mayCountInMemory && isRealTime !== true && !outcomes.statefulOperations.has(operation)) {
     outcomes.statefulOperations.add(operation);
     return yield* repeat(survey, profile, count, false);
   }

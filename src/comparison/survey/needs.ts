@@ -56,7 +56,7 @@ class Attempts {
     return undefined;
   }
 
-  /** The operations that write what this one has read. With `onlyMissing`, what it has looked for in vain. */
+  /** The operations that write what the operation has read. With `onlyMissing`, only what it has looked for in vain. */
   #writersAmong(known: readonly Profile[], onlyMissing: boolean): readonly Profile[] {
     const steps = [...this.#trials.values()].flatMap(({ outcome }) => this.#survey.stepsOf(outcome));
     const reads = new Set(steps.flatMap((step) => (!onlyMissing || step.isEmpty || step.hasChangedNothing ? step.reads : [])));
@@ -87,20 +87,21 @@ class Attempts {
   }
 
   /**
-   * Sends the operation after each known one, all in a single run. Separate runs follow only where it has succeeded, and where an
-   * earlier operation has kept a known one from succeeding.
+   * Sends the operation after each known operation, all in a single run. Separate runs follow only where the operation has succeeded,
+   * and after the known operations that have failed in that run or are too bulky for it.
    */
   *sweep(known: readonly Profile[]): Work<Trial | undefined> {
     const survey = this.#survey;
     if (survey.searchesBlindly || this.#showsItsNeeds || known.length === this.#swept) return undefined;
     this.#swept = known.length;
-    const names = known.flatMap(({ operation }) => [operation, this.operation]);
+    const light = known.filter(({ isBulky }) => !isBulky);
+    const names = light.flatMap(({ operation }) => [operation, this.operation]);
     const { prefixAnswers } = (yield* survey.run(survey.experimentOf(actionsOf(names), []))).outcome;
     const at = prefixAnswers.findIndex(({ ok, requests }, i) => i % 2 === 1 && ok && requests.length > 0);
-    const before = known.slice(0, (at + 1) / 2);
-    const spoiled = known.filter((_, i) => prefixAnswers[2 * i]?.ok !== true);
+    const before = light.slice(0, (at + 1) / 2);
+    const untried = known.filter((each) => each.isBulky || prefixAnswers[2 * light.indexOf(each)]?.ok !== true);
     const chains = [before.slice(-1), before.slice(-MOST_UNRELATED), before.filter((each) => !each.isReader), before].map(joinChains);
-    return yield* this.#tryAfter([...chains, ...shortestFirst(spoiled).map(chainOf)]);
+    return yield* this.#tryAfter([...chains, ...shortestFirst(untried).map(chainOf)]);
   }
 }
 

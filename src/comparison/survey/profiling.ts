@@ -1,4 +1,5 @@
 /** Learns what has to be known of an operation before it is overlapped: its data, its background work and its noise. */
+import { MOST_CHANGES } from '../../contents/index.ts';
 import type { ServiceStep, Work } from '../../experiments/index.ts';
 import { needsOf } from '../cases/context.ts';
 import { intersects, joinUses, MEMORY } from '../cases/data-use.ts';
@@ -79,6 +80,7 @@ export function* addProfile(survey: Survey, found: Trial): Work<Profile> {
     isReader: isOnlyReading,
     isCached: false,
     hasEffect: facts.length > 0 || [found, long].some(({ outcome }) => outcome.changes.length > 0),
+    isBulky: long.outcome.changes.length * survey.handWritten.length > MOST_CHANGES / 2,
     choices: [],
   };
   survey.profiles.set(operation, profile);

@@ -46,6 +46,8 @@ export interface Profile {
   readonly savedSteps?: readonly ServiceStep[];
   /** It changes a database or a host, or what a later call answers. */
   readonly hasEffect: boolean;
+  /** It changes many rows. A run of all such operations could exceed the limit of one experiment. */
+  readonly isBulky: boolean;
   /** False: two calls leave the same data as one. Absent until the operation is prepared for overlaps. */
   readonly accumulates?: boolean;
   /** Null: no limit was met. Absent: not known yet. */
