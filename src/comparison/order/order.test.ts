@@ -92,6 +92,15 @@ describe('among many operations', () => {
     expect(names).toEqual(['race:order+order:accounts']);
   });
 
+  it('a statement that only `state` leads to is raced whatever its data is called', async () => {
+    const order: Handler = function* (state) {
+      const visits = yield ['ADD', 'orders', 1, 1];
+      if (state.has('coupon')) yield ['SET', 'sessions', 1, visits];
+    };
+    const { names } = await new ModelRunner({ order, ...correct(10), coupon: remember('coupon') }).compare();
+    expect(names).toEqual(['race:order+order:sessions']);
+  });
+
   it('statements that need several other operations are listed as not tested', async () => {
     const handlers = { order: orderWith('coupon', 'card'), ...correct(10), coupon: remember('coupon'), card: remember('card') };
     expect((await new ModelRunner(handlers).compare()).notTested).toContain(

@@ -9,8 +9,6 @@ const MOST_WRITERS = 8;
 /** Of the writers that share no data with an operation, so many are tried as the reason for its unknown statements. */
 const MOST_UNRELATED = 60;
 
-const SETS_UP_CONNECTION = /: (set (session|names|time|client_|search_path|@@)|show |ping|hello|ismaster)/i;
-
 /** Turns a breakdown of the service into a finding. */
 type Guard = (work: Work<void>) => Work<unknown>;
 
@@ -54,7 +52,6 @@ export function* findUnrelatedStates(survey: Survey, guard: Guard): Work<void> {
   );
   const harmless = writers.filter(({ operation, isBulky }) => !isBulky && !disabling.some((each) => each.operation === operation));
   const isUnknown = (operation: string, signature: string): boolean =>
-    !SETS_UP_CONNECTION.test(signature) &&
     !survey.profileOf(operation).paths.some((steps) => steps.some((step) => signature.startsWith(`${step.signature} `)));
   const seen = new Map<string, readonly string[]>();
   function* runInSequence(profiles: readonly Profile[]): Work<void> {

@@ -11,7 +11,7 @@ import { serialRun } from '../serial-orders.ts';
 import { examineMemory } from './memory.ts';
 import { type Profile, type Survey, succeeded } from './survey.ts';
 
-const NEUTRAL_HEADER = /^(accept|accept-\w+|connection|content-\w+|host|sec-fetch-\w+|transfer-encoding|user-agent):/i;
+const NEUTRAL_HEADER = /^(accept|accept-encoding|connection|content-\w+|host|sec-fetch-\w+|transfer-encoding|user-agent):/i;
 
 /** The headers of a request that may hold a login, or name a user or tenant. */
 function identityIn(request: string): string {
