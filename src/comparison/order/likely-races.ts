@@ -57,7 +57,7 @@ export function unlockedReadsIn(steps: readonly ServiceStep[], contested: readon
   return [...found.values()].sort((a, b) => b.likelihood - a.likelihood);
 }
 
-/** By the first run of each operation. A new row of `other` seldom matters to a row that `held` has found and goes on to change. */
+/** The unlocked reads of the first operation that the second can outdate. An insert does not outdate the read of a row that is then updated. */
 function unlockedReadsOf({ paths: [own = []] }: Profile, { paths: [others = []] }: Profile): readonly UnlockedRead[] {
   const writes = others.filter(isWrite);
   const changed = writes.flatMap((step) => (isInsert(step) ? [] : step.writes));

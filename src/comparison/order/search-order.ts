@@ -31,7 +31,7 @@ const STAGE = { start: 0, handWritten: 1, recorded: 2, afterRecording: 3, likely
 /** `survey` overlaps nothing, and `likely` leaves the units to the caller. */
 export type Extent = 'survey' | 'likely' | 'all';
 
-/** With `only`, so many operations before a named operation are first tried as its needs. */
+/** If an operation of `--only` fails alone, this many of the operations defined before it are tried first as prerequisites. */
 const NEAREST_NEEDS = 3;
 
 export class SearchOrder {

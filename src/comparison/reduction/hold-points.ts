@@ -114,7 +114,7 @@ export class HoldPoints {
     if (unexpected.length > 0) this.widen(unexpected);
   }
 
-  /** Takes further steps that may come during a hold. */
+  /** Adds steps that the other call may take during a hold, and chooses the hold points again. */
   widen(steps: readonly ServiceStep[]): void {
     this.#other = { ...this.#other, steps: [...this.#other.steps, ...steps], rows: null };
     this.#points = this.#choose();

@@ -56,13 +56,13 @@ export interface Profile {
   readonly choices: readonly ChoiceGroup[];
   /** Names the choices that do not meet their like. */
   readonly untriedChoices?: string | undefined;
-  /** After each of these it behaves in another way. Absent: not known yet. */
+  /** The operations that change this operation's steps or result if they run first. Absent until they have been searched for. */
   readonly predecessors?: readonly Predecessor[];
 }
 
 interface Predecessor {
   readonly operation: string;
-  /** The other operation is then refused, and changes nothing. */
+  /** After this predecessor, the profiled operation is refused and changes nothing. */
   readonly disablesIt: boolean;
 }
 
@@ -100,7 +100,7 @@ export class Survey {
   handWritten: readonly string[];
   /** The `settleMs` of the definition. */
   readonly leastSettleMs: number;
-  /** A recorded product has timers of many periods, and each needless wait costs real time. */
+  /** Whether unrelated timers are left out of the wait for background work. True for recordings on real processes, where waits are costly. */
   readonly tellsTimersApart: boolean;
   /** No experiment is skipped because it commutes. */
   readonly isExhaustive: boolean;
