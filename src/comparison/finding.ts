@@ -3,6 +3,7 @@ import type { Experiment, Outcome } from '../experiments/index.ts';
 import { leadingFact } from './effects/difference.ts';
 import type { Trial } from './effects/effects.ts';
 import type { Objection } from './judge.ts';
+import type { Cause, Remedy } from './remedies/remedy.ts';
 
 /** In the order in which findings are listed: wrong data first. */
 export const findingKinds = [
@@ -31,6 +32,12 @@ export interface DescribedFinding {
   readonly summary: string;
   /** The lines below the summary, such as the rows that differ. */
   readonly details: readonly string[];
+  /** The damage in the application's own words, as a headline. Absent: the summary says it. */
+  readonly harm?: string;
+  /** Present for most findings of the serial comparison. */
+  readonly cause?: Cause;
+  /** The best comes first. */
+  readonly remedies?: readonly Remedy[];
   /** The names that the same cause has with other operations. `accept` and `--only` take them too. */
   readonly aliases?: readonly string[];
   /** @internal Identifies a finding whose name, details or aliases may still change. If it is absent, the name identifies the finding. */

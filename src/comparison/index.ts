@@ -11,5 +11,6 @@ export { joinName, nameWords } from './name-words.ts';
 export type { Extent } from './order/search-order.ts';
 export { PreparedRuns } from './prepared-runs.ts';
 export { noRequestToRepeat } from './redelivery/redelivery-cases.ts';
+export type { BlamedStatement, Remedy } from './remedies/remedy.ts';
 export type { ComparisonCoverage, ComparisonOptions, ComparisonResult } from './result.ts';
 export type { UnitReport } from './unit-report.ts';

@@ -154,6 +154,15 @@ export interface RowFilter {
   readonly equalities: { readonly [column: string]: readonly string[] };
 }
 
+/** A line of the service's own code. */
+export interface SourceLine {
+  /** Relative to the working directory, with forward slashes. */
+  readonly file: string;
+  readonly line: number;
+  /** The text of the line, without its indentation. Null if the file cannot be read. */
+  readonly code: string | null;
+}
+
 /** A statement, command or outside call of a service, with its answer. */
 export interface ServiceStep extends Aim {
   readonly kind: RequestKind;
@@ -191,6 +200,8 @@ export interface ServiceStep extends Aim {
   /** On real processes: the operation whose request took it, and the place in the code, as far as they are known. */
   readonly operation?: string | undefined;
   readonly source?: string | undefined;
+  /** Only on `own` processes: the line that a maintainer would change, and so not that of a shared query function. */
+  readonly line?: SourceLine | undefined;
 }
 
 /** How a call ended. */

@@ -23,6 +23,7 @@ export {
   refusesLogin,
   type SerialSchedule,
   type ServiceStep,
+  type SourceLine,
   type Turn,
 } from './experiment.ts';
 export { type Mailbox, MailStore } from './mail/mail-store.ts';
