@@ -159,7 +159,7 @@ export interface SourceLine {
   /** Relative to the working directory, with forward slashes. */
   readonly file: string;
   readonly line: number;
-  /** The text of the line, without its indentation. Null if the file cannot be read. */
+  /** The text of the line, without its indentation. Null if the file cannot be read, or is minified. */
   readonly code: string | null;
 }
 

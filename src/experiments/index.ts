@@ -44,10 +44,11 @@ export {
   type Work,
 } from './runner.ts';
 export { runSchedule } from './schedules.ts';
-export { SourcePlaces } from './source-places.ts';
+export { type Position, type SourceFrame, SourcePlaces } from './source-places.ts';
 export type { GatedClient, RecordedRequest, Stage, StepControl } from './stage.ts';
 export { LOGIN_ADVICE, Logins } from './state/logins.ts';
 export { snapshotState } from './state/state-snapshot.ts';
 export { copyState, resetState, StubWrites } from './state/test-state.ts';
+export { type TracedStep, withLines } from './step-lines.ts';
 export { SQLITE, type StepContent, StepReader, signaturesOf, sqliteStep, throughViews, unansweredStep } from './step-reader.ts';
 export { countWorthwhileWorkers } from './worker-count.ts';

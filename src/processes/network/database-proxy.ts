@@ -4,6 +4,7 @@ import { StepReader } from '../../experiments/index.ts';
 import type { Exchange } from '../../traffic/index.ts';
 import type { DatabaseKind } from '../program.ts';
 import type { Admission } from '../servers/server.ts';
+import type { StepOrigin } from '../sources/sources.ts';
 import { withoutColumnOrder } from './column-order.ts';
 import { type Framing, PROTOCOLS, type Sent } from './protocols.ts';
 import type { Asked, Link, Tap } from './tap.ts';
@@ -12,7 +13,7 @@ import type { Asked, Link, Tap } from './tap.ts';
 interface Pending extends Sent {
   readonly exchange: Exchange | undefined;
   asked?: Asked;
-  source?: string | undefined;
+  origin?: StepOrigin;
 }
 
 /** For connections whose statements are no steps, such as those of `setup`. */
@@ -80,7 +81,7 @@ export class DatabaseProxy {
     const send = (pending?: Pending): void => {
       const bytes = Buffer.concat(batch);
       batch = [];
-      if (pending?.request) pending.source = this.#link.instance.sources.of(bytes, pending.exchange);
+      if (pending?.request) pending.origin = this.#link.instance.sources.of(bytes, pending.exchange);
       this.#upstream = this.#upstream.then(async () => {
         if (pending?.request) pending.asked = await this.#tap.ask(this.#link, pending.request);
         this.#streams.server.write(bytes);
@@ -117,7 +118,7 @@ export class DatabaseProxy {
   #deliver(pending?: Pending): void {
     const bytes = Buffer.concat(this.#answer);
     this.#answer = [];
-    const content = pending?.request ? { ...this.#reader.take(pending.request), source: pending.source } : null;
+    const content = pending?.request ? { ...this.#reader.take(pending.request), ...pending.origin } : null;
     this.#downstream = this.#downstream.then(async () => {
       if (content === null || pending?.asked === undefined || (await this.#tap.answer(this.#link, pending.asked, content)))
         this.#streams.client.write(bytes);

@@ -110,7 +110,7 @@ export async function asStep<Answer extends Pick<HttpResponse, 'status' | 'body'
     const bytes = Buffer.from(text, 'latin1');
     const request = new HttpRequests().read(bytes) ?? { kind: 'call', statement: text.split(' ', 1).join() };
     const line = text.slice(0, text.indexOf(' HTTP/1.1'));
-    const source = link.instance.sources.of(Buffer.from(line === SEND_MAIL ? 'MAIL FROM:' : `${line} HTTP/1.1`, 'latin1'));
+    const stepOrigin = link.instance.sources.of(Buffer.from(line === SEND_MAIL ? 'MAIL FROM:' : `${line} HTTP/1.1`, 'latin1'));
     const asked = await tap.ask(link, request);
     const answer = await carryOut(asked.owner);
     if (answer === null) return null;
@@ -120,7 +120,7 @@ export async function asStep<Answer extends Pick<HttpResponse, 'status' | 'body'
       'received',
       Buffer.concat([Buffer.from(`HTTP/1.1 ${answer.status}\r\ncontent-length: ${answer.body.length}\r\n\r\n`), answer.body]),
     );
-    return (await tap.answer(link, asked, { ...reader.take(request), source })) ? answer : null;
+    return (await tap.answer(link, asked, { ...reader.take(request), ...stepOrigin })) ? answer : null;
   } finally {
     tap.links.delete(link);
   }

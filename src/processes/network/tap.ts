@@ -5,9 +5,17 @@
  * to a request that its instance is serving, unless `Routine` takes it for a poll. All others are background work.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Aim, type ServiceStep, type StepContent, type StepControl, signaturesOf, unansweredStep } from '../../experiments/index.ts';
+import {
+  type Aim,
+  type ServiceStep,
+  type StepContent,
+  type StepControl,
+  signaturesOf,
+  type TracedStep,
+  unansweredStep,
+} from '../../experiments/index.ts';
 import type { ServiceRequest } from '../../traffic/index.ts';
-import type { Sources } from '../sources/sources.ts';
+import type { Sources, StepOrigin } from '../sources/sources.ts';
 import { isHousekeeping } from './housekeeping.ts';
 import { Routine } from './routine.ts';
 
@@ -65,6 +73,8 @@ const TWIN_DELAY_MS = 3;
 export class Tap implements StepControl {
   /** Since `beginPhase`. */
   steps: ServiceStep[] = [];
+  /** Those of `steps` whose stacks are known. */
+  traced: TracedStep[] = [];
   postponesBackground = false;
   readonly routine = new Routine();
   /** While it is true, steps are those of processes that start. */
@@ -106,6 +116,7 @@ export class Tap implements StepControl {
 
   beginPhase(): void {
     this.steps = [];
+    this.traced = [];
     this.#occurrences.clear();
     this.routine.beginPhase(this.#operations);
     this.#operations.clear();
@@ -190,7 +201,7 @@ export class Tap implements StepControl {
   }
 
   /** Resolves when the answer may go to the service, with false if it is lost. */
-  async answer(link: Link, { owner, isLate }: Asked, content: StepContent & Pick<ServiceStep, 'source'>): Promise<boolean> {
+  async answer(link: Link, { owner, isLate }: Asked, content: StepContent & StepOrigin): Promise<boolean> {
     if (isHousekeeping(content)) {
       // `SET autocommit = 1` commits.
       if (!content.isInTransaction) link.transaction = undefined;
@@ -211,7 +222,12 @@ export class Tap implements StepControl {
     return effect !== 'kill' && effect !== 'reset';
   }
 
-  #add({ instance }: Link, owner: Owner | null, { statement, ...content }: StepContent, opensWork: boolean): ServiceStep {
+  #add(
+    { instance }: Link,
+    owner: Owner | null,
+    { statement, stack, ...content }: StepContent & StepOrigin,
+    opensWork: boolean,
+  ): ServiceStep {
     const isBackground = owner === null;
     const { signature, idleSignature } = signaturesOf(instance.service, { statement, ...content }, isBackground);
     const occurrence = this.#occurrences.get(signature) ?? 0;
@@ -222,6 +238,7 @@ export class Tap implements StepControl {
     instance.isUsed ||= !this.isStarting && !this.routine.hasStep(step);
     if (isBackground && step.writes.length > 0) instance.backgroundWrites.add(idleSignature);
     this.steps.push(step);
+    if (stack !== undefined) this.traced.push({ step, stack });
     return step;
   }
 

@@ -11,6 +11,7 @@ import {
   type Stage,
   type Timing,
   throughViews,
+  withLines,
 } from '../../experiments/index.ts';
 import { sendTo } from '../network/http-messages.ts';
 import type { Tap } from '../network/tap.ts';
@@ -184,7 +185,7 @@ export class RealStage implements Stage {
     const heldMs = nominalHoldOf(group.heldMs);
     const [changes, crashes] = [await contents.takeChanges(), deployment.crashes.splice(0)];
     const durationMs = Date.now() - prefixStartMs;
-    return {
+    const outcome: Outcome = {
       ...group,
       heldMs,
       prefixAnswers,
@@ -198,5 +199,6 @@ export class RealStage implements Stage {
       startMs,
       durationMs,
     };
+    return withLines(outcome, tap.traced);
   }
 }

@@ -3,14 +3,22 @@ import { mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseJson } from '../../core/index.ts';
-import { SourcePlaces } from '../../experiments/index.ts';
+import { type Position, type SourceFrame, SourcePlaces } from '../../experiments/index.ts';
 import type { Exchange } from '../../traffic/index.ts';
 import type { Variables } from '../program.ts';
 import { preloadScript, TRACED_BYTES, type TracedWrite } from './preload.ts';
-import { sourceInComments } from './sql-comments.ts';
+import { positionInComments, sourceInComments } from './sql-comments.ts';
 
 const MOST_FILES = 2;
 const MOST_WRITES = 200;
+
+/** Where a step comes from. */
+export interface StepOrigin {
+  /** As in a `ServiceStep`. */
+  readonly source?: string | undefined;
+  /** Only while the instance is traced. The innermost frame comes first. */
+  readonly stack?: readonly SourceFrame[];
+}
 
 export class Sources {
   /** Frames of the scripts in this folder are left out. */
@@ -50,13 +58,18 @@ export class Sources {
   }
 
   /** Call it as soon as the bytes of a request have arrived, so that no later write of the same bytes is taken for them. */
-  of(bytes: Buffer, exchange?: Exchange): string | undefined {
+  of(bytes: Buffer, exchange?: Exchange): StepOrigin {
+    const stack = this.#places.framesOf(this.#tracedStackOf(bytes));
+    const firsts = stack.filter((frame, i) => stack.findIndex(({ file }) => file === frame.file) === i).slice(0, MOST_FILES);
+    if (stack.length > 0) return { source: firsts.map(({ file, line }) => `${file}:${line}`).join(', from '), stack };
     const [sql] = exchange?.whole?.includes('/*') === true ? [parseJson(exchange.whole)].flat() : [];
-    return this.#tracedLinesOf(bytes) ?? (typeof sql === 'string' ? sourceInComments(sql) : undefined);
+    if (typeof sql !== 'string') return {};
+    const position = this.#writes === null ? null : positionInComments(sql, process.cwd());
+    return { source: sourceInComments(sql), ...(position !== null && { stack: this.#places.framesOf([position]) }) };
   }
 
-  #tracedLinesOf(bytes: Buffer): string | undefined {
-    if (this.#writes === null) return undefined;
+  #tracedStackOf(bytes: Buffer): readonly Position[] {
+    if (this.#writes === null) return [];
     const unread = readFileSync(this.#log).subarray(this.#readBytes);
     const whole = unread.subarray(0, unread.lastIndexOf('\n') + 1);
     this.#readBytes += whole.length;
@@ -70,11 +83,9 @@ export class Sources {
       sent.includes(text) ? text.length : text.includes(sent.slice(0, TRACED_BYTES)) ? sent.length : 0;
     const longest = Math.max(1, ...this.#writes.map(overlapOf));
     const frames = this.#writes.findLast((write) => overlapOf(write) === longest)?.frames ?? [];
-    const places = frames.flatMap((frame) => {
+    return frames.map((frame) => {
       const [, file = '', line, column] = /^(.*):(\d+):(\d+)$/.exec(frame) ?? [];
       return { path: file.startsWith('file:') ? fileURLToPath(file) : file, line: Number(line), column: Number(column) };
     });
-    const firsts = places.filter((place, i) => places.findIndex(({ path }) => path === place.path) === i).slice(0, MOST_FILES);
-    return firsts.map((place) => this.#places.describe(place)).join(', from ') || undefined;
   }
 }

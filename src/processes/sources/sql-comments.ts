@@ -1,5 +1,7 @@
 /** The place in the code that sqlcommenter, Rails' query logs or Marginalia have written into a comment of a statement. */
+import { join, sep } from 'node:path';
 import { percentDecode } from '../../core/index.ts';
+import type { Position } from '../../experiments/index.ts';
 import { oneLine } from '../../traffic/index.ts';
 
 const LONGEST = 200;
@@ -8,9 +10,11 @@ const STRING_OR_COMMENT = /'(?:[^']|'')*'|\/\*(.*?)\*\//gs;
 /** `name='value'` in sqlcommenter, and `name:value` in the older form of Rails. */
 const TAG = /(?:^|,)\s*(\w+)(?:='((?:[^'\\]|\\.)*)'|:([^,]*))/g;
 
-export function sourceInComments(sql: string): string | undefined {
+type Tags = ReadonlyMap<string | undefined, string>;
+
+function tagsOf(sql: string): Tags {
   const comments = sql.includes('/*') ? Array.from(sql.matchAll(STRING_OR_COMMENT), ([, comment = '']) => comment) : [];
-  const tags = new Map(
+  return new Map(
     comments.flatMap((comment) =>
       // Django's sqlcommenter doubles the percent signs for drivers that format the statement.
       Array.from(
@@ -19,8 +23,22 @@ export function sourceInComments(sql: string): string | undefined {
       ),
     ),
   );
-  const line = (tags.get('source_location') ?? tags.get('line') ?? tags.get('file'))?.replace(/:in .*/s, '');
+}
+
+const lineIn = (tags: Tags): string | undefined =>
+  (tags.get('source_location') ?? tags.get('line') ?? tags.get('file'))?.replace(/:in .*/s, '');
+
+/** Null unless a comment names a line of a file within `root`. Marginalia begins relative paths with a slash. */
+export function positionInComments(sql: string, root: string): Position | null {
+  const [, file, line] = /^(.{1,200}?):([1-9]\d*)(?::\d+)?$/.exec(lineIn(tagsOf(sql)) ?? '') ?? [];
+  if (file === undefined) return null;
+  const path = file.startsWith(root + sep) ? join(file) : join(root, file);
+  return path.startsWith(root + sep) ? { path, line: Number(line), column: 1 } : null;
+}
+
+export function sourceInComments(sql: string): string | undefined {
+  const tags = tagsOf(sql);
   const handler = [tags.get('controller'), tags.get('action')].filter(Boolean).join('#');
-  const source = line || handler || tags.get('job') || tags.get('route');
+  const source = lineIn(tags) || handler || tags.get('job') || tags.get('route');
   return source ? oneLine(source, LONGEST) : undefined;
 }

@@ -1,7 +1,7 @@
 /** Turns the stacks of origins and errors into lines of the user's source files. */
 import { isAbsolute } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { SourcePlaces } from '../../experiments/index.ts';
+import { type SourceFrame, SourcePlaces } from '../../experiments/index.ts';
 import { sourceMapOf } from '../runtime/modules/typescript-project.ts';
 import type { Origin } from './origins.ts';
 
@@ -10,12 +10,15 @@ interface Frame {
   readonly line: number;
   readonly column: number;
   readonly name: string;
+  /** The same for all frames of one function. */
+  readonly functionId: string;
   /** It awaits the code above it, and is not on the stack itself. */
   readonly isAsync: boolean;
 }
 
 const OWN_FOLDER = fileURLToPath(new URL('../..', import.meta.url));
 const MOST_LINES = 2;
+const MOST_CALLERS = 8;
 /** Packages that only carry statements. Where the user's code is not involved, the line of the package that called them is shown. */
 const CARRIERS =
   /[\\/]node_modules[\\/](pg(-(?!boss)[\w-]+)?|postgres|ioredis|redis|@redis|undici|kysely|knex|tarn|drizzle-orm|[@.]prisma|sequelize|typeorm|@mikro-orm|@opentelemetry|@sentry)[\\/]|adapter|[\\/](db|instrumentation|context)[\\/]/;
@@ -45,7 +48,8 @@ function framesOf(sites: readonly NodeJS.CallSite[]): readonly Frame[] {
     const path = end >= 0 && i >= end ? null : pathOf(site.getFileName() ?? '');
     if (path === null) return [];
     const [line, column] = [site.getLineNumber() ?? 1, site.getColumnNumber() ?? 1];
-    return [{ path, line, column, name: site.getFunctionName() ?? '', isAsync: site.isAsync() }];
+    const functionId = `${path}:${site.getEnclosingLineNumber()}:${site.getEnclosingColumnNumber()}`;
+    return [{ path, line, column, functionId, name: site.getFunctionName() ?? '', isAsync: site.isAsync() }];
   });
 }
 
@@ -81,6 +85,24 @@ export class CallSites {
     const frames = own.length > 0 ? own : this.#nearest(origin, ({ path }) => !CARRIERS.test(path)).slice(0, 1);
     const firsts = frames.filter((frame, i) => frames.findIndex(({ path }) => path === frame.path) === i);
     return firsts.slice(0, MOST_LINES).map((frame) => this.#places.describe(frame));
+  }
+
+  /** The user's frames that led to the call, the innermost first. */
+  callersOf(origin: Origin<unknown>): readonly SourceFrame[] {
+    const isOwn = (frame: Frame): boolean => isUsers(frame) && this.#places.framesOf([frame]).length > 0;
+    const nearest = this.#nearest(origin, isOwn);
+    const stack = nearest.filter(({ isAsync }) => !isAsync);
+    let awaiting = nearest.slice(stack.length);
+    let at: Origin<unknown> | null = origin;
+    while (at !== null && !this.#framesOf(at).includes(stack[0] as Frame)) at = at.parent;
+    // After an `await`, a function's callers are no longer on the stack. They were when it made the promise of its first `await`.
+    for (at = at?.parent ?? null; at !== null && stack.length < MOST_CALLERS; at = at.parent) {
+      const [resumed, ...callers] = this.#framesOf(at).filter(isOwn);
+      if (resumed?.isAsync !== false || resumed.functionId !== stack.at(-1)?.functionId) break;
+      stack.push(...callers.filter(({ isAsync }) => !isAsync));
+      awaiting = callers.filter(({ isAsync }) => isAsync);
+    }
+    return this.#places.framesOf([...stack, ...awaiting]);
   }
 
   /** The user's code is on its stack, and does not only await it. */

@@ -65,12 +65,20 @@ export class Origins<Request> {
     return this.#causes.get(this.#awaited.get(executionAsyncId()) ?? 0) ?? null;
   }
 
-  watch<T>(work: () => T): T {
+  start(): void {
     this.#hook.enable();
+  }
+
+  stop(): void {
+    this.#hook.disable();
+  }
+
+  watch<T>(work: () => T): T {
+    this.start();
     try {
       return work();
     } finally {
-      this.#hook.disable();
+      this.stop();
     }
   }
 

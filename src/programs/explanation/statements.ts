@@ -41,12 +41,15 @@ const LATE_US = 20_000;
 export const isHeldUp = ({ exchange, doneUs, endUs }: Statement): boolean =>
   exchange.result !== null && endUs !== null && endUs - doneUs > LATE_US;
 
-function statementOf(
-  { exchange, connection, sentUs, arrivedUs, executedUs, answeredUs, writer, waiter, settled = [], doubtfulUpTo = 0 }: Sent,
-  sites: CallSites,
-): Statement {
+/** The code that asked for the exchange. Null if it is not known. */
+export function originOf({ connection, writer, waiter, doubtfulUpTo = 0 }: Sent, sites: CallSites): Origin<Actor> | null {
   const isSure = waiter !== null && waiter.number > doubtfulUpTo;
-  const origin = isSure || (connection.isDatabase && sites.isHandOver(writer)) ? waiter : writer;
+  return isSure || (connection.isDatabase && sites.isHandOver(writer)) ? waiter : writer;
+}
+
+function statementOf(sent: Sent, sites: CallSites): Statement {
+  const { exchange, connection, sentUs, arrivedUs, executedUs, answeredUs, settled = [] } = sent;
+  const origin = originOf(sent, sites);
   const atUs = arrivedUs ?? sentUs;
   const accesses = arrivedUs === null ? [] : exchange.accesses;
   const actor = origin?.request ?? connection.process;

@@ -1,4 +1,5 @@
 /** How the run that explains a failure listens to sockets, processes and clusters: its observer brings a tap. */
+import type { ServiceStep } from '../../experiments/index.ts';
 import type { Observer } from '../../simulation/index.ts';
 import type { ClusterListener } from '../databases/replicas/cluster.ts';
 import type { Life } from '../runtime/process/life.ts';
@@ -14,6 +15,10 @@ export interface RolloutListener {
 export interface Tap extends Wiretap, ClusterListener, RolloutListener {
   /** The connection from that port of a client carries a request that is delivered again. */
   repeats?(client: number, port: number): void;
+  /** The calls of an experiment's group begin. */
+  beginsGroup?(): void;
+  /** In an experiment. `port` is the instance's end of the connection, and null for SQLite. */
+  tookStep?(step: ServiceStep, port: number | null): void;
 }
 
 /** A symbol, because the observer of a run can be any object of a user. */

@@ -115,6 +115,7 @@ export class Instances implements InstanceWatcher, StepControl {
     life.requestRandom = (use) => this.#streamOf(use);
     watchSqlite(life, ({ sql, isInTransaction }) => {
       const step = this.#add(id, sqliteStep(sql, isInTransaction), this.#isBackground());
+      this.#run.tap?.tookStep?.(step, null);
       if (this.#hits(step)?.effect !== 'kill') return;
       this.#production.supervisor.hasHadFault = true;
       this.#production.effects.controls.report(id, `${life.name} is killed, after ${step.text} was carried out`);
@@ -134,7 +135,9 @@ export class Instances implements InstanceWatcher, StepControl {
             ...readerOf(route).take(request, call?.streamId),
             ...(this.#leadsToReplica(route) && { isOnReplica: true as const }),
           };
-          return this.#answered(id, passage, this.#add(id, content, areBackground.get(call ?? route) ?? true));
+          const step = this.#add(id, content, areBackground.get(call ?? route) ?? true);
+          this.#run.tap?.tookStep?.(step, route.port);
+          return this.#answered(id, passage, step);
         }
         const isBackground = this.#isBackground();
         areBackground.set(call ?? route, isBackground);

@@ -326,6 +326,7 @@ export class Session implements Stage {
     const earlierMail = this.#run.mail.mailbox.length;
     const startMs = life.dateMs;
     instances.beginPhase();
+    this.#run.tap?.beginsGroup?.();
     instances.isSlow = isTwin;
     const group = await runSchedule(this, calls, schedule);
     const groupEndMs = life.dateMs;

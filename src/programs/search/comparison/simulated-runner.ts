@@ -6,6 +6,7 @@ import type { Ability, Breakdown, ExperimentReply, ExperimentRequest, Outcome, R
 import { type Plan, type RunResult, replayOf, type Subject, simulate } from '../../../simulation/index.ts';
 import { chooseEngine } from '../../databases/databases.ts';
 import type { CheckedOperations } from '../../definition/operations.ts';
+import { traceSteps } from '../../explanation/trace-steps.ts';
 import { type ExperimentSource, type NextExperiment, SIMULATED_TIMING } from '../../run/experiments/session.ts';
 import { digestOf, planOfExperiment } from '../../run/experiments/subject.ts';
 import { settingsOf, withSettings } from '../../run/settings.ts';
@@ -138,6 +139,10 @@ export class SimulatedRunner implements Runner {
     if (count > 0) return true;
     if (keepsRowOrder) return false;
     const runId = this.runs.push(run) - 1;
+    if (own !== null) {
+      const subject = this.#subjectOf({ first: experiment, next: () => null });
+      own = traceSteps(subject, planOfExperiment(this.settings.base, experiment), own);
+    }
     resume(
       own === null ? { outcome: null, breakdown: breakdown as Breakdown, isFresh: true, runId } : { outcome: own, isFresh: true, runId },
     );
