@@ -42,6 +42,8 @@ export interface DescribedFinding {
   readonly aliases?: readonly string[];
   /** @internal Identifies a finding whose name, details or aliases may still change. If it is absent, the name identifies the finding. */
   readonly causeId?: string;
+  /** @internal The operations, tables, columns and files of its runs. Hiding a secret leaves them alone. */
+  readonly identifiers?: readonly string[];
   /** @internal Of a deadlock: the tables of the statements that waited for each other, as in the `reads` of a step. */
   readonly deadlockTables?: readonly string[];
 }
@@ -50,6 +52,8 @@ export interface DescribedFinding {
 export interface ReviewItem extends Pick<DescribedFinding, 'name' | 'summary' | 'aliases'> {
   /** @internal As in a finding. */
   readonly deadlockTables?: readonly string[];
+  /** @internal As in a finding. */
+  readonly identifiers?: readonly string[];
   /** The id of the guess in the table of excuses. */
   readonly excuse: string;
   /** Why the difference may be harmless, as a clause. */

@@ -40,7 +40,8 @@ export {
   privateEnvValues,
   redactorOf,
 } from './definition/secrets/env-secrets.ts';
-export { type Redactor, redactError, redactorOfSecrets, redactValue } from './definition/secrets/redactor.ts';
+export { type PublicNames, publicNamesOf } from './definition/secrets/public-names.ts';
+export { forPrinting, type Redactor, redactError, redactorOfSecrets, redactValue } from './definition/secrets/redactor.ts';
 export { isSecretVariable, secretsOfVariable } from './definition/secrets/secret-values.ts';
 export { envFileOptionsOf, packageFolderOf, type StartCommand } from './definition/start-fields.ts';
 export { type ExplainedRun, explainRun } from './explanation/explain-run.ts';
@@ -78,7 +79,13 @@ export { listProject, stampsOf } from './search/distributed/project-files.ts';
 export { searchOnWorkers } from './search/distributed/search-on-workers.ts';
 export { TaskRunner } from './search/distributed/task-runner.ts';
 export type { Finding } from './search/finding.ts';
-export { type ExplainedFinding, explainFinding, explainFindings, unexplainedFinding } from './search/findings/explain-findings.ts';
+export {
+  type ExplainedFinding,
+  explainFinding,
+  explainFindings,
+  redactRun,
+  unexplainedFinding,
+} from './search/findings/explain-findings.ts';
 export { causeKeyOf, FindingList } from './search/findings/finding-list.ts';
 export type { JudgedProgram, SearchOutcome } from './search/findings/outcome.ts';
 export { describeComparison, describeReviewItem, howToSettle, outcomeLines, reviewCount } from './search/findings/outcome-lines.ts';

@@ -18,6 +18,7 @@ export type {
 } from './html-payload.ts';
 export type { LabFile, SavedRun } from './lab-file.ts';
 export { type DiagramEvent, messageDiagram } from './message-diagram.ts';
+export { indentRest, oneLine, plainJson, plainText, withoutControls } from './plain-text.ts';
 export { commandEntry, SHOWN_ENTRIES, shortValue } from './recorded-states.ts';
 export type {
   MessageChange,

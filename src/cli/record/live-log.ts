@@ -1,6 +1,6 @@
 /** What `lightcone record` prints while it records. */
 import { describeRequest, type Entry, type RecordedMail, type Role, Roles, refusalOf } from '../../recording/index.ts';
-import { oneLine } from '../check/program/report.ts';
+import { oneLine } from '../../report/index.ts';
 import type { RecordJob } from './job.ts';
 
 const MOST_PLACES = 5;

@@ -6,7 +6,7 @@ import { exitCodes } from '../../core/index.ts';
 import { type RecordedSession, recordRequests, type Stub } from '../../processes/index.ts';
 import { MOST_OPERATIONS, stubAnswerOf } from '../../programs/index.ts';
 import { entriesToKeep, RecordedProgram, type Recording } from '../../recording/index.ts';
-import { oneLine } from '../check/program/report.ts';
+import { oneLine } from '../../report/index.ts';
 import { counted, wrapped } from '../shell/report.ts';
 import { describeNextCheck, type RecordJob, saveRecording } from './job.ts';
 import { LiveLog } from './live-log.ts';

@@ -1,4 +1,5 @@
 /** Loads or writes the definition, and chooses between recording at a proxy and recording within the project's tests. */
+
 import { existsSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -6,8 +7,8 @@ import { LightconeError } from '../../core/index.ts';
 import { envFilesAround, hasOwnOperations, readRecording, recordingFileOf, redactError, refuseDefinition } from '../../programs/index.ts';
 import { DEFINITION, type Fields, realProgramOf } from '../../project/index.ts';
 import type { Recording } from '../../recording/index.ts';
+import { oneLine } from '../../report/index.ts';
 import { importGuarded } from '../check/import-guard.ts';
-import { oneLine } from '../check/program/report.ts';
 import { redactorFor } from '../check/program/secrets.ts';
 import { whyNotRun } from '../init/init-backend.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
@@ -84,6 +85,6 @@ export async function recordProgram(args: Arguments, io: Io): Promise<number> {
     return await record(job, written);
   } catch (error) {
     if (!(error instanceof LightconeError)) io.breathe(() => 'nothing was recorded');
-    throw redactError(error, (text) => redact(text).split('\n').map(oneLine).join('\n'));
+    throw redactError(error, redact);
   }
 }

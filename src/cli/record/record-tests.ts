@@ -3,7 +3,7 @@ import { dirname, relative } from 'node:path';
 import { LightconeError, parseJson } from '../../core/index.ts';
 import { readText } from '../../optional-files/index.ts';
 import { describeTest, observeTests } from '../../processes/index.ts';
-import { oneLine } from '../check/program/report.ts';
+import { oneLine } from '../../report/index.ts';
 import { usageError } from '../shell/arguments.ts';
 import { counted, wrapped } from '../shell/report.ts';
 import { describeNextCheck, type RecordJob, saveRecording } from './job.ts';

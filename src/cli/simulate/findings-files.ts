@@ -1,7 +1,7 @@
 /** The files of `--html` and `--junit` for the search of a program. */
 import type { Conclusion } from '../../checkers/index.ts';
 import type { DescribedFinding } from '../../comparison/index.ts';
-import { describeReviewItem, outcomeLines, type Redactor, redactValue, type SearchOutcome } from '../../programs/index.ts';
+import { describeReviewItem, forPrinting, outcomeLines, type Redactor, redactValue, type SearchOutcome } from '../../programs/index.ts';
 import { type CheckOutcome, type ReportDocument, renderJunitSuite } from '../../report/index.ts';
 import { filteredHtmlReport, htmlFindings } from '../../report/node/index.ts';
 import { explainedDocument } from '../../runner/index.ts';
@@ -82,6 +82,6 @@ export function findingsJunit(
   return renderJunitSuite({
     command: `lightcone ${verb}`,
     source: file,
-    cases: redactValue([...failed, ...toReview, ...skipped, search], redact),
+    cases: redactValue([...failed, ...toReview, ...skipped, search], forPrinting(redact)),
   });
 }

@@ -13,6 +13,7 @@ import {
   outcomeLines,
   ownOperationsOf,
   type ProgramFault,
+  publicNamesOf,
   type ReleaseOptions,
   redactError,
   redactorOf,
@@ -34,7 +35,7 @@ import { showNotice } from './findings-text.ts';
 import { type SearchAsked, searchAsked } from './program-options.ts';
 import { refuseRollouts, searchAtQueue } from './program-queue.ts';
 import { seedsInThreads } from './program-threads.ts';
-import { redactedIo } from './redacted-io.ts';
+import { namesInArguments, redactedIo } from './redacted-io.ts';
 import { FindingsReport, type FinishedSearch, textIo } from './report-findings.ts';
 import type { SeedsAsked } from './seeds-asked.ts';
 import { announceSearch, reportSearched } from './simulate-report.ts';
@@ -67,6 +68,7 @@ export async function simulateProgram(file: string, exported: unknown, given: Pr
   const load = (definition: unknown, release: ReleaseOptions): SearchedProgram => {
     const announce = (line: string): void => (args.has('json') ? io.err : io.out)(line);
     const simulated = searchedProgram(definition, file, pathToFileURL(resolve(file)), { ...release, announce });
+    publicNamesOf(simulated.program).add(namesInArguments(args));
     redact = redactorOf(simulated.program);
     return simulated;
   };

@@ -11,7 +11,7 @@ import {
   replicaLines,
   reviewCount,
 } from '../../programs/index.ts';
-import { exitCodeOf, explanationLines, notTestedLines } from '../../report/index.ts';
+import { exitCodeOf, explanationLines, notTestedLines, oneLine } from '../../report/index.ts';
 import type { SmallFailure } from '../../runner/index.ts';
 import { type CampaignResult, type Failure, failureStory, leaderGoals, type Subject, storyOf } from '../../simulation/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
@@ -174,7 +174,7 @@ function section(io: Io, title: string, lines: readonly string[], most: number):
   if (lines.length === 0) return;
   io.out(title);
   const hidden = lines.length - most;
-  for (const line of hidden > 0 ? lines.slice(-most) : lines) io.out(`  ${line}`);
+  for (const line of hidden > 0 ? lines.slice(-most) : lines) io.out(`  ${oneLine(line)}`);
   if (hidden > 0) io.out(`  (${hidden} earlier ones left out)`);
 }
 
@@ -228,7 +228,7 @@ export function tellSmall(io: Io, subject: Subject, small: Pick<SmallFailure, 'r
   section(io, 'Logs:', story.logs ?? [], OPERATIONS_SHOWN);
   if (explanation?.kind !== 'race') {
     io.out(story.leftOut === 0 ? 'Messages:' : `The last messages (${figure(story.leftOut)} others left out):`);
-    for (const line of story.diagram) io.out(`  ${line}`);
+    for (const line of story.diagram) io.out(`  ${oneLine(line)}`);
   }
   showMessage(io, `=> ${small.replay.violation?.message ?? ''}`);
 }

@@ -7,6 +7,7 @@ import { leadingFact } from '../effects/difference.ts';
 import type { Confirmation } from '../examiner.ts';
 import { type ComparisonFinding, kindOf, nameOf } from '../finding.ts';
 import { describe } from '../words.ts';
+import { identifiersIn } from './identifiers.ts';
 
 /** `notes` follow the details. */
 export function findingOf({ objection, runId, repeats }: Confirmation, timing: Timing, notes: readonly string[]): ComparisonFinding {
@@ -20,6 +21,7 @@ export function findingOf({ objection, runId, repeats }: Confirmation, timing: T
     summary,
     details: [...details, ...notes],
     ...(deadlockTables.length > 0 && { deadlockTables }),
+    identifiers: identifiersIn([objection.trial, objection.order]),
     evidence: { experiment, outcome, serial: objection.order, runId, ...(damaged && { damaged }), ...(repeats && { repeats }) },
   };
 }

@@ -3,6 +3,7 @@
  * A run can go on after a crash, a failed assertion or a failed `check`, so that none hides what comes after it. To show one of
  * them, the same plan runs again and ends at it.
  */
+import { matchesPattern } from '../../comparison/index.ts';
 import { InvariantViolation } from '../../core/index.ts';
 import type { Plan, RunResult, Violation } from '../../simulation/index.ts';
 import { withoutValues } from '../../traffic/index.ts';
@@ -80,5 +81,8 @@ export const surviving = (plan: Plan): Plan => withSettings(plan, { survives: tr
 /** The same plan, which ends at this violation. It survives the others as before. */
 export const endingAt = (plan: Plan, violation: SeenViolation): Plan => withSettings(plan, { endsAt: keyOf(violation) });
 
+/** The key in a saved plan has its secrets hidden. */
+const isKey = (key: string, saved = ''): boolean => (saved.includes('[redacted]') ? matchesPattern(saved, key) : key === saved);
+
 export const isSurvived = ({ survives, endsAt }: ProgramSettings, violation: SeenViolation): boolean =>
-  survives === true && keyOf(violation) !== endsAt;
+  survives === true && !isKey(keyOf(violation), endsAt);

@@ -6,13 +6,14 @@
 import { pathToFileURL } from 'node:url';
 import type { ReviewItem } from '../../comparison/index.ts';
 import type { OptionFields } from '../../core/index.ts';
+import { indentRest } from '../../report/index.ts';
 import { callersOf } from '../../runner/index.ts';
 import type { JudgedCampaign } from '../../simulation/index.ts';
 import { PROGRAM_FIELDS, type ProgramDefinition } from '../definition/definition.ts';
 import { checkDefinitionFields } from '../definition/deployment.ts';
 import { OPERATIONS_FIELDS, type OperationsDefinition } from '../definition/operations.ts';
 import { redactorOf } from '../definition/secrets/env-secrets.ts';
-import { redactError, redactValue } from '../definition/secrets/redactor.ts';
+import { forPrinting, redactError, redactValue } from '../definition/secrets/redactor.ts';
 import { describeRelease } from '../run/releases/release.ts';
 import { untestedInLatestRun } from '../runtime/container/untested.ts';
 import type { Finding } from './finding.ts';
@@ -83,7 +84,7 @@ export async function checkProgram(options: SearchOfTest): Promise<PassedProgram
 async function search(simulated: SearchedProgram, options: SearchOfTest, frames: string): Promise<PassedProgram> {
   const { subject } = simulated;
   const { seeds } = options;
-  const redact = redactorOf(simulated.program);
+  const redact = forPrinting(redactorOf(simulated.program));
   const previous = ownOperationsOf(simulated)?.previous;
   if (previous !== undefined) console.info(`Lightcone: ${redact(describeRelease(previous))}`);
   const { limitMs, ...asked } = searchOfTest(simulated, options);
@@ -94,7 +95,7 @@ async function search(simulated: SearchedProgram, options: SearchOfTest, frames:
   const announce = (finding: Finding, next: string): void => {
     const { name, summary, origin, failure } = finding;
     const what = origin === 'seed' ? failure.result.violation?.message : `${name}: ${summary}`;
-    console.error(redact(`Lightcone found a violation, and ${next}: ${what}\n${again(finding)}`));
+    console.error(redact(`Lightcone found a violation, and ${next}: ${indentRest(what ?? '')}\n${again(finding)}`));
   };
   const goesOn = keepsGoing(simulated, asked);
   const searched = await searchProgram(simulated, {
@@ -122,7 +123,7 @@ async function search(simulated: SearchedProgram, options: SearchOfTest, frames:
   return {
     ...searched.result,
     ...(engines !== undefined && { engines }),
-    ...(ownOperationsOf(simulated) !== null && { review: redactValue(review, redact) }),
+    ...(ownOperationsOf(simulated) !== null && { review: redactValue(review, redactorOf(simulated.program)) }),
   };
 }
 

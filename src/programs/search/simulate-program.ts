@@ -5,7 +5,7 @@
 
 import { pathToFileURL } from 'node:url';
 import { LightconeError, type NodeId, type OptionFields, Random } from '../../core/index.ts';
-import { faultInWords } from '../../report/index.ts';
+import { faultInWords, indentRest } from '../../report/index.ts';
 import { callersOf } from '../../runner/index.ts';
 import type { FaultAction } from '../../scenario/index.ts';
 import { type AnyNode, type Plan, type RunControls, type RunResult, type Subject, simulate } from '../../simulation/index.ts';
@@ -22,7 +22,7 @@ import {
 } from '../definition/definition.ts';
 import { checkDefinitionFields } from '../definition/deployment.ts';
 import { redactorOf } from '../definition/secrets/env-secrets.ts';
-import { redactError } from '../definition/secrets/redactor.ts';
+import { forPrinting, redactError } from '../definition/secrets/redactor.ts';
 import type { FaultTargets } from '../faults/fault-kind.ts';
 import { CALENDAR } from '../faults/kinds/calendar.ts';
 import { drawFault, type ProgramFault } from '../faults/kinds.ts';
@@ -134,9 +134,9 @@ export async function simulateProgram<T, State = undefined>(
   const settings = { limitMs, faults: checkedScenarioFaults(faults, faultTargetsOf(service, service.nodes)) };
   const subject = serviceSubject(service);
   const redact = redactorOf(service);
-  warnNotTested(subject, redact);
+  warnNotTested(subject, forPrinting(redact));
   const nothingTested = (why: string, at: number): Error =>
-    errorAt(frames, `Nothing was tested: ${redact(why)}\n\n${againInWords(at, frames, subject)}`);
+    errorAt(frames, `Nothing was tested: ${forPrinting(redact)(why)}\n\n${againInWords(at, frames, subject)}`);
   const checkRepeat = async (run: Scenario<T>, found = ''): Promise<void> => {
     const difference = repeat ? await run.difference() : null;
     if (difference !== null) throw nothingTested(`${notRepeated(run.seed)}${difference}${found}`, run.seed);
@@ -148,7 +148,7 @@ export async function simulateProgram<T, State = undefined>(
     const run = new Scenario(service, next, settings, scenario as Script<T>);
     const ended = await run.run().catch((error: unknown) => Promise.reject(redactError(error, redact)));
     first ??= run;
-    warnNotTested({ notTested: untestedInLatestRun() }, redact);
+    warnNotTested({ notTested: untestedInLatestRun() }, forPrinting(redact));
     hadFaults ||= run.drawn.length > 0;
     if (typeof ended !== 'string' && 'value' in ended) {
       if (run.deadService !== null) throw nothingTested(run.deadService, next);
@@ -157,7 +157,10 @@ export async function simulateProgram<T, State = undefined>(
     }
     await checkRepeat(run, `. Its first run failed: ${typeof ended === 'string' ? ended : String(ended.error)}`);
     const again = [...(run.drawn.length === 0 ? [] : ['Drawn faults:', ...run.drawn]), againInWords(next, frames, subject)].join('\n');
-    throw redactError(typeof ended === 'string' ? errorAt(frames, `${ended}\n\n${again}`) : withLine(ended.error, again), redact);
+    throw redactError(
+      typeof ended === 'string' ? errorAt(frames, `${indentRest(ended)}\n\n${again}`) : withLine(ended.error, again),
+      redact,
+    );
   }
   if (!hadFaults) throw nothingTested('the scenario ended or healed before any of its `faults` began', range.firstSeed);
   await checkRepeat(first as Scenario<T>);

@@ -1,22 +1,32 @@
 /** `lightcone check FILE` compares the `operations` of a program with serial runs, on real processes. */
+
 import { dirname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { LightconeError } from '../../../core/index.ts';
 import { type RealFinding, type RealResult, searchProcesses, whyNoFence } from '../../../processes/index.ts';
-import { checkOnly, checkOperationCount, describeComparison, envFilesAround, type Redactor, redactError } from '../../../programs/index.ts';
+import {
+  checkOnly,
+  checkOperationCount,
+  describeComparison,
+  envFilesAround,
+  publicNamesOf,
+  type Redactor,
+  redactError,
+} from '../../../programs/index.ts';
 import { realProgramOf, type TranslatedProgram } from '../../../project/index.ts';
+import { oneLine } from '../../../report/index.ts';
 import type { Arguments } from '../../shell/arguments.ts';
 import { refuseUnwritable } from '../../shell/output-file.ts';
 import { counted, wrapped } from '../../shell/report.ts';
 import { deliverReport } from '../../shell/supervision/handover.ts';
 import type { Io, PendingReport, Verb } from '../../shell/verb.ts';
 import { PrintedFindings } from '../../simulate/printed-findings.ts';
-import { redactedIo } from '../../simulate/redacted-io.ts';
+import { namesInArguments, redactedIo } from '../../simulate/redacted-io.ts';
 import { TimeEstimate } from '../../simulate/time-estimate.ts';
 import { refuseOtherOptions, searchAsked } from './options.ts';
 import { judgeResult } from './outcome.ts';
 import { parallelAsked } from './parallel.ts';
-import { type FinishedCheck, oneLine, renderReport, reportSoFar } from './report.ts';
+import { type FinishedCheck, renderReport, reportSoFar } from './report.ts';
 import { redactorFor } from './secrets.ts';
 
 /** Nothing that it prints, writes or throws holds a secret of the project's env files or of `--database`. */
@@ -29,10 +39,12 @@ export async function checkOperations(file: string, exported: unknown, verb: Ver
   try {
     const options = { databaseUrls: args.texts('database'), nodes: args.integer('nodes'), isFenced: !args.has('no-fence') };
     const program = realProgramOf(exported, file, pathToFileURL(resolve(file)), options);
-    redact = redactorFor([...envFiles, ...program.envFiles], args, io);
+    const names = publicNamesOf(program);
+    names.add([...namesInArguments(args), ...program.services.map(({ name }) => name)]);
+    redact = redactorFor([...envFiles, ...program.envFiles], args, io, names);
     return await search(file, program, args, redactedIo(io, redact, args.has('json')), redact);
   } catch (error) {
-    throw redactError(error, (text) => redact(text).split('\n').map(oneLine).join('\n'));
+    throw redactError(error, redact);
   }
 }
 

@@ -2,10 +2,10 @@
 import { dirname, resolve } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import type { ParallelOptions } from '../../../processes/index.ts';
+import { oneLine } from '../../../report/index.ts';
 import type { Arguments } from '../../shell/arguments.ts';
 import { wrapped } from '../../shell/report.ts';
 import type { Io } from '../../shell/verb.ts';
-import { oneLine } from './report.ts';
 import type { SessionThreadData } from './session-thread.ts';
 
 const SCRIPT = new URL(`./session-thread${import.meta.url.endsWith('.ts') ? '.ts' : '.js'}`, import.meta.url);

@@ -1,7 +1,7 @@
 /** The whole report of a search on real processes, in the forms that `simulate` has: text, JSON, JUnit and HTML. */
 import type { RealFinding } from '../../../processes/index.ts';
 import { outcomeLines, type Redactor, redactValue, reviewCount } from '../../../programs/index.ts';
-import { exitCodeOf } from '../../../report/index.ts';
+import { exitCodeOf, oneLine } from '../../../report/index.ts';
 import type { Arguments } from '../../shell/arguments.ts';
 import { annotate, counted, wrapped } from '../../shell/report.ts';
 import { recordOutput } from '../../shell/supervision/handover.ts';
@@ -30,9 +30,6 @@ export interface FinishedCheck {
 }
 
 const INDENT = '        ';
-
-/** What a service has printed or sent is data: it must not move the cursor, reverse the text or begin a line of the report. */
-export const oneLine = (text: string): string => text.replace(/[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]+/gu, ' ');
 
 const rerunOf = ({ file, args }: FinishedCheck, { name }: RealFinding): string => commandWith(file, args, { only: name });
 

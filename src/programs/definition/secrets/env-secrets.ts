@@ -1,4 +1,5 @@
 /** Finds the env files that the services of a program may read, and makes the redactor for their secrets. */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
@@ -11,6 +12,7 @@ import { outside } from '../../runtime/process/life.ts';
 import type { CheckedService } from '../definition.ts';
 import { readDotenv, readEnvFile, type Variables } from '../env-file.ts';
 import { nodeOptionsOf, PLAIN_START, startFolderOf } from '../start-fields.ts';
+import { type PublicNames, publicNamesOf } from './public-names.ts';
 import { type Redactor, redactorOfSecrets } from './redactor.ts';
 import { isSecretVariable, secretsOfVariable } from './secret-values.ts';
 
@@ -50,8 +52,8 @@ function secretsIn(path: string): readonly string[] {
 }
 
 /** Returns a function that hides the secrets of these files in a text. Missing files and examples such as `.env.example` are ignored. */
-export const createRedactor = (envFiles: readonly string[]): ((text: string) => string) =>
-  redactorOfSecrets([...new Set(envFiles)].filter((path) => !isExample(path)).flatMap(secretsIn));
+export const createRedactor = (envFiles: readonly string[], names?: PublicNames): Redactor =>
+  redactorOfSecrets([...new Set(envFiles)].filter((path) => !isExample(path)).flatMap(secretsIn), names);
 
 /** A whole value has the name of its variable, and a part of one is `NAME.1`. */
 const namedPartsOf = ([name, value]: readonly [string, string]): readonly (readonly [string, string])[] => [
@@ -124,17 +126,22 @@ export function envFilesOf(program: CheckedService): readonly string[] {
   });
 }
 
+type Releases = readonly [current: CheckedService, ...earlier: CheckedService[]];
+
+const redactorOfReleases = (releases: Releases): Redactor =>
+  outside(() => createRedactor([...releases.flatMap(envFilesOf), ...envFilesAround(process.cwd())], publicNamesOf(releases[0])));
+
 const redactors = new WeakMap<CheckedService, Redactor>();
 
 /** Hides the secrets of the env files in the folders of the services, and of those that their commands name. */
 export function redactorOf(program: CheckedService): Redactor {
-  const redactor = redactors.get(program) ?? outside(() => createRedactor([...envFilesOf(program), ...envFilesAround(process.cwd())]));
+  const redactor = redactors.get(program) ?? redactorOfReleases([program]);
   redactors.set(program, redactor);
   return redactor;
 }
 
 /** Gives two releases of a program one redactor, which hides the secrets of both. */
-export function shareRedactor(releases: readonly CheckedService[]): void {
-  const redactor = outside(() => createRedactor([...releases.flatMap(envFilesOf), ...envFilesAround(process.cwd())]));
+export function shareRedactor(releases: Releases): void {
+  const redactor = redactorOfReleases(releases);
   for (const program of releases) redactors.set(program, redactor);
 }

@@ -1,4 +1,6 @@
 /** Replaces secrets in a text, also where they are encoded, escaped, wrapped or cut. */
+import { plainText } from '../../../report/index.ts';
+import type { PublicNames } from './public-names.ts';
 
 export type Redactor = (text: string) => string;
 
@@ -33,6 +35,8 @@ function plainFormsOf(secret: string): readonly string[] {
     ...[text, escapeJson(text), escapeJson(escapeJson(text)), text.replaceAll("'", "''"), text.replace(/['"\\]/g, '\\$&')],
     ...[encodeURIComponent(text), encodeURI(text), new URLSearchParams({ a: text }).toString().slice(2)],
     ...[inUrl.password, inUrl.search.slice(1), Buffer.from(text).toString('hex')],
+    // As in an annotation for GitHub.
+    text.replace(/[%\r\n]/g, encodeURIComponent),
     // As an error page shows it.
     ...['"', '&quot;'].flatMap((quote) => ["'", '&#39;', '&#x27;'].map((apostrophe) => escapeHtml(text, quote, apostrophe))),
     // As a diagram shows bytes, and as they read in Latin-1.
@@ -89,7 +93,16 @@ function endOfSecret(text: string, start: number, form: Form, offset: number): n
   return form.isBase64 ? end + (/^[\w+/-]?={0,2}/.exec(text.slice(end, end + 3))?.[0].length ?? 0) : end;
 }
 
-export function redactorOfSecrets(secrets: readonly string[]): Redactor {
+/** A part of a longer secret may have matched the punctuation around a name too. */
+function isPublic(names: PublicNames, text: string, start: number, end: number, form: Form): boolean {
+  if (form.isBase64) return false;
+  if (end - start >= form.text.length) return names.covers(text, start, end);
+  const inner = /[a-z\d](.*[a-z\d])?/is.exec(text.slice(start, end));
+  return inner !== null && names.covers(text, start + inner.index, start + inner.index + inner[0].length);
+}
+
+/** `names` stay as they are, also those that are added later. */
+export function redactorOfSecrets(secrets: readonly string[], names?: PublicNames): Redactor {
   const places = new Map<string, { readonly form: Form; readonly offset: number }[]>();
   for (const form of [...new Set(secrets)].filter(({ length }) => length >= SHORTEST).flatMap(formsOf))
     for (let offset = 0; offset + SHORTEST <= form.text.length; offset++) {
@@ -109,6 +122,7 @@ export function redactorOfSecrets(secrets: readonly string[]): Redactor {
         if (at < copied && offset > 0 && searched[at - 1] === form.text[offset - 1]) continue;
         const end = endOfSecret(searched, at, form, offset);
         if (end === null || end <= copied) continue;
+        if (names !== undefined && isPublic(names, text, at, end, form)) continue;
         if (at > copied || copied === 0) result += text.slice(copied, at) + REDACTED;
         copied = end;
       }
@@ -127,14 +141,22 @@ export function redactValue<T>(value: T, redact: Redactor, parents: readonly unk
   return (Array.isArray(value) ? redacted.map(([, part]) => part) : Object.fromEntries(redacted)) as T;
 }
 
-/** Changes the error in place, with its causes, because test runners know their own errors by their type. */
+/** For text that is printed: it also loses its control characters. */
+export const forPrinting =
+  (redact: Redactor): Redactor =>
+  (text) =>
+    plainText(redact(text));
+
+const PRINTED_FIELDS = ['stack', 'message'];
+
+/** Makes an error safe to print, with its causes. It is changed in place, because test runners know their own errors by their type. */
 export function redactError(error: unknown, redact: Redactor, seen = new Set<unknown>()): unknown {
   if (!(error instanceof Error)) return redactValue(error, redact);
   if (seen.has(error)) return error;
   seen.add(error);
-  for (const key of new Set(['stack', 'message', ...Object.getOwnPropertyNames(error)])) {
+  for (const key of new Set([...PRINTED_FIELDS, ...Object.getOwnPropertyNames(error)])) {
     const value: unknown = Reflect.get(error, key);
-    const redacted = redactError(value, redact, seen);
+    const redacted = redactError(value, PRINTED_FIELDS.includes(key) ? forPrinting(redact) : redact, seen);
     if (redacted !== value) Reflect.defineProperty(error, key, { value: redacted, writable: true, configurable: true });
   }
   return error;

@@ -23,15 +23,27 @@ const COMMON_VALUE = oneOf(
 /** A number, a duration or a size; an IPv4 address; a short word. */
 const HARMLESS_FORM = /^(-?\d{1,6}(\.\d+)? ?[a-z]{0,7}|\d+0{3}|(\d{1,3}\.){3}\d{1,3}(:\d+)?|[a-z]{1,7}|[A-Z]{1,7}|\.{1,2}\/[\w./-]*)$/;
 const URL_START = /^[a-z][\w+.:-]*:\/\//i;
+const DATABASE_URL = /^(jdbc:)?(postgres|mysql|mariadb|mongodb|redis|sqlite|file)/i;
 /** `name=value` or `"name": "value"`, as in a query, a connection string or JSON. */
 const FIELD = /([a-z_][\w-]*)"?\s*(?:=\s*|:\s*")([^"&;\s]+)/gi;
 
 const wordsOf = (name: string): readonly string[] => name.split(/[^A-Za-z\d]+|(?<=[a-z])(?=[A-Z])/).filter((word) => /\D/.test(word));
 
 /** As keys and tokens are: long, with letters and digits in one word. */
-const looksRandom = (text: string): boolean =>
+export const looksRandom = (text: string): boolean =>
   text.split(/[^a-z\d]+/i).some((word) => word.length >= 16 && /\d/.test(word) && /[a-z]/i.test(word)) ||
   /[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/i.test(text);
+
+/** A word in lower case or camel case, perhaps with a version as in `oauth2` or `v1beta1`; an abbreviation; a small number. */
+const ORDINARY_WORD = /^([A-Z]?[a-z]{2,15}([A-Z][a-z]{2,15})*\d{0,2}|v\d+([a-z]+\d*)?|[A-Z]{2,5}|\d{1,8}|[a-z]?)$/;
+const SHORTEST_KEY = 12;
+
+/** Keys have many alphabets, so a long part of a URL is taken for a key unless it consists of ordinary words. */
+function mayBeKey(part: string): boolean {
+  const words = percentDecode(part).split(/[^A-Za-z\d]+/);
+  const hasMixedStyles = words.length > 1 && /[a-z][A-Z]/.test(part) && /[-_]/.test(part);
+  return looksRandom(part) || (part.length >= SHORTEST_KEY && (hasMixedStyles || !words.every((word) => ORDINARY_WORD.test(word))));
+}
 
 /** The password of a URL, a token in place of its user or in its path, and its secret parameters. */
 function secretsOfUrl(url: string): readonly string[] {
@@ -41,7 +53,14 @@ function secretsOfUrl(url: string): readonly string[] {
   const [, ...path] = (rest.split(/[?#]/, 1)[0] as string).split('/');
   // Over HTTP, a user without a password is a token, as in the DSN of Sentry.
   const token = password.length === 0 && /^http/i.test(url) ? [user] : [];
-  const parts = [password.join(':'), ...token, ...[user, ...path].filter(looksRandom), ...secretFields(rest)];
+  const parameters = rest
+    .split(/[?#&;]/)
+    .slice(1)
+    .map((parameter) => parameter.replace(/^[^=]*=(?=[^=])/, ''))
+    .filter((value) => !URL_START.test(percentDecode(value)));
+  // The user, the path and the options of a database are names.
+  const keys = [user, ...path, ...parameters].filter(DATABASE_URL.test(url) ? looksRandom : mayBeKey);
+  const parts = [password.join(':'), ...token, ...keys, ...secretFields(rest)];
   return parts.flatMap((part) => [part, percentDecode(part)]);
 }
 

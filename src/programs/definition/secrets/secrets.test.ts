@@ -2,7 +2,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { Random } from '../../../core/index.ts';
+import { namesInFinding } from '../../search/findings/finding-names.ts';
 import { createRedactor, envFilesAround } from './env-secrets.ts';
+import { PublicNames } from './public-names.ts';
 import { redactError, redactorOfSecrets, redactValue } from './redactor.ts';
 import { isSecretVariable, secretsOfVariable } from './secret-values.ts';
 
@@ -96,4 +99,74 @@ it('the env files of a project count up to its root, except examples and what wa
 
 it('a secret is hidden in an error page, where it is escaped as HTML', () => {
   expect(redactorOfSecrets(['<a&b>"x9'])('<pre>key &lt;a&amp;b&gt;&quot;x9</pre>')).toBe('<pre>key [redacted]</pre>');
+});
+
+describe('a key in a URL', () => {
+  const LOWER = 'abcdefghijklmnopqrstuvwxyz';
+  const LETTERS = LOWER + LOWER.toUpperCase();
+  const DIGITS = '0123456789';
+  const ALPHABETS = {
+    base64url: `${LETTERS}${DIGITS}-_`,
+    base64: `${LETTERS}${DIGITS}+/`,
+    base36: LOWER + DIGITS,
+    hex: `${DIGITS}abcdef`,
+    letters: LETTERS,
+    digits: DIGITS,
+  };
+  const URLS = [
+    'https://a.example/v2/KEY',
+    'wss://a.example/KEY/events',
+    'https://a.example/bot12:KEY/send',
+    'https://a.example?appid=KEY&n=1',
+    'https://a.example/?KEY',
+    'https://a.example/#KEY',
+    'https://KEY:x@a.example',
+  ];
+
+  it.each(Object.entries(ALPHABETS))('is hidden if it is random %s', (_, alphabet) => {
+    const random = new Random(1);
+    const leaked = Array.from({ length: 2000 }).flatMap((_, i) => {
+      const key = encodeURIComponent(Array.from({ length: 20 + (i % 29) }, () => random.pick([...alphabet])).join(''));
+      const url = random.pick(URLS).replace('KEY', key);
+      return secretsOfVariable('RPC_URL', url).some((secret) => secret.includes(key)) ? [] : url;
+    });
+    expect(leaked).toEqual([]);
+  });
+
+  it.each([
+    'https://a.example/v1beta1/payment_intents/subscriptions?api-version=2024-02-15-preview',
+    'https://a.example/.well-known/openid-configuration',
+    'https://a.example/oauth2-callback/chat.postMessage?next=http://localhost:3000/e2e',
+    'mysql://shop_e2e_user@db/shop_e2e_tests?charset=utf8mb4_unicode_ci',
+  ])('is not seen in %s', (url) => expect(secretsOfVariable('SERVICE_URL', url)).toEqual([]));
+});
+
+describe('a secret that is spelled like a name', () => {
+  const KEY = 'Zq7kW9xLm2RtVb4Hn6Jc8Pd';
+  const names = new PublicNames();
+  const redact = redactorOfSecrets(['orders', 'shop', 'hunter', 'unique', 'only', 'programs', 'billing-service-pw7', KEY], names);
+  const code = ['CREATE UNIQUE INDEX orders_key ON "orders" (shop_id) WHERE a = "hunter" OR b = \'hunter\''];
+  const remedies = [{ kind: 'unique-index', status: 'works', advice: '', result: '', code }] as const;
+  names.add(namesInFinding({ identifiers: ['orders', 'shop_id', 'billing-service', KEY], remedies }));
+
+  it.each([
+    'npx lightcone simulate a.mjs --only race:resetPassword+resetPassword:orders',
+    'CREATE UNIQUE INDEX orders_shop_id_key ON "orders" (shop_id)',
+    'WHERE token = orders.token',
+    'on billing-service-1',
+    'at src/programs/index.ts:3',
+  ])('stays in %s', (text) => expect(redact(text)).toBe(text));
+
+  it.each([
+    ['postgres://orders:*@db/orders', 'orders'],
+    ['PGPASSWORD=*', 'orders'],
+    ['{"password":"*"}', 'orders'],
+    ['Bearer *', 'orders'],
+    ['Basic *', btoa('orders')],
+    ['it is *', 'shop'],
+    ['it is *', 'billing-service-pw7'],
+    ["WHERE b = '*'", 'hunter'],
+    ['GET /v1/*/index.ts', 'programs'],
+    ['race:a+a:*', KEY],
+  ])('is hidden in %s (%s)', (text, secret) => expect(redact(text.replace('*', secret))).toBe(text.replace('*', '[redacted]')));
 });

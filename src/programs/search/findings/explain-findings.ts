@@ -1,13 +1,16 @@
 /** Shrinks and explains the findings of a search. They share the time for shrinking. */
+import { oneLine } from '../../../report/index.ts';
 import type { SmallFailure } from '../../../runner/index.ts';
 import type { Failure } from '../../../simulation/index.ts';
 import { redactorOf } from '../../definition/secrets/env-secrets.ts';
+import { publicNamesOf } from '../../definition/secrets/public-names.ts';
 import { redactValue } from '../../definition/secrets/redactor.ts';
 import { type ExplainedRun, explainRun } from '../../explanation/explain-run.ts';
 import { inTurn } from '../../run/simulation.ts';
 import type { Finding } from '../finding.ts';
 import type { SearchedProgram } from '../searched-program.ts';
 import { type ShrinkLimits, shrinkInTime, type TimedShrinking } from '../shrinking.ts';
+import { namesInExplanation } from './finding-names.ts';
 
 export interface ExplainedFinding extends TimedShrinking {
   readonly finding: Finding;
@@ -25,9 +28,16 @@ function unshrunk({ plan, result, replay }: Failure): TimedShrinking {
   return { small, seconds: 0, cutShort: null };
 }
 
+/** Hides the secrets of a run, and puts each text of its explanation on one line. */
+export function redactRun({ program }: SearchedProgram, run: ExplainedRun): ExplainedRun {
+  if (run.explanation !== null) publicNamesOf(program).add(namesInExplanation(run.explanation));
+  const hidden = redactValue(run, redactorOf(program));
+  return { ...hidden, explanation: redactValue(hidden.explanation, oneLine) };
+}
+
 /** Redacts before any text is cut or folded. The finding stays the same object, and is redacted where it is printed. */
-function redacted({ program }: SearchedProgram, { finding, ...rest }: ExplainedFinding): ExplainedFinding {
-  return { ...redactValue(rest, redactorOf(program)), finding };
+function redacted(simulated: SearchedProgram, { finding, run, ...rest }: ExplainedFinding): ExplainedFinding {
+  return { run: run && redactRun(simulated, run), ...redactValue(rest, redactorOf(simulated.program)), finding };
 }
 
 /** The finding as it is known without any further run. */

@@ -1,6 +1,6 @@
 /** The message of the error that `checkProgram` throws for a violation. */
 import { acceptLine } from '../../../comparison/index.ts';
-import { explanationLines, plural } from '../../../report/index.ts';
+import { explanationLines, indentRest, oneLine, plural } from '../../../report/index.ts';
 import { type Subject, storyOf } from '../../../simulation/index.ts';
 import type { Finding } from '../finding.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
@@ -14,14 +14,14 @@ const DIAGRAM = { rows: 14, width: 100 };
 const LOG_LINES = 8;
 
 const section = (title: string, lines: readonly string[]): string[] =>
-  lines.length === 0 ? [] : [title, ...lines.map((line) => `  ${line}`)];
+  lines.length === 0 ? [] : [title, ...lines.map((line) => `  ${oneLine(line)}`)];
 
 function describeFinding(subject: Subject, { finding, small, run, cutShort }: ExplainedFinding): readonly string[] {
   const isOfSeed = finding.origin === 'seed';
   const explanation = run?.explanation ?? null;
   const lines = [
     ...(isOfSeed
-      ? [small.replay.violation?.message ?? '']
+      ? [indentRest(small.replay.violation?.message ?? '')]
       : [`${finding.kind}: ${finding.summary}`, ...finding.details.map((line) => `  ${line}`)]),
     '',
     ...(explanation === null ? [] : [...explanationLines(explanation, DIAGRAM.width), '']),

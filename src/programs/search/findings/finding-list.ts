@@ -1,6 +1,11 @@
 /** The findings of one search: one for each cause, apart from those that the definition accepts. */
+
 import { acceptedReason, type DescribedFinding, findingKinds, type ReviewItem, unusedEntries } from '../../../comparison/index.ts';
+import { oneLine } from '../../../report/index.ts';
+import { type PublicNames, publicNamesOf } from '../../definition/secrets/public-names.ts';
+import { redactValue } from '../../definition/secrets/redactor.ts';
 import type { Finding } from '../finding.ts';
+import { namesInFinding } from './finding-names.ts';
 import type { AcceptedFinding } from './outcome.ts';
 
 type Tables = readonly string[] | undefined;
@@ -13,6 +18,14 @@ const areCovered = (some: Tables, others: Tables): boolean =>
 /** Stays the same when the finding gets another name. */
 export const causeKeyOf = (finding: DescribedFinding): string => finding.causeId ?? finding.name;
 
+/** Reports print each of these texts as one line. Returns the same object if none has a line break or a control character. */
+function withSingleLines<Found extends DescribedFinding>(finding: Found): Found {
+  const { summary, details, harm, cause, remedies } = finding;
+  const texts = { summary, details, ...(harm && { harm }), ...(cause && { cause }), ...(remedies && { remedies }) };
+  const cleaned = redactValue(texts, oneLine);
+  return cleaned === texts ? finding : { ...finding, ...cleaned };
+}
+
 /** A key-value program has no `accept`. */
 type Accepting = { readonly name: string; readonly accept?: { readonly [name: string]: string } };
 
@@ -20,6 +33,7 @@ type Accepting = { readonly name: string; readonly accept?: { readonly [name: st
 export class FindingList<Listed extends DescribedFinding & Partial<Pick<Finding, 'origin'>> = Finding> {
   readonly #accept: { readonly [name: string]: string };
   readonly #onFinding: ((finding: Listed) => void) | undefined;
+  readonly #publicNames: PublicNames;
   readonly #findings = new Map<string, Listed>();
   readonly #review = new Map<string, ReviewItem>();
   readonly #accepted = new Map<string, string>();
@@ -31,11 +45,14 @@ export class FindingList<Listed extends DescribedFinding & Partial<Pick<Finding,
   /** `onFinding` is told of each new finding that is not accepted. */
   constructor({ program }: { readonly program: Accepting }, onFinding?: (finding: Listed) => void) {
     this.#accept = program.accept ?? {};
+    this.#publicNames = publicNamesOf(program);
     this.#onFinding = onFinding;
   }
 
   /** A finding with a known `causeId` replaces the earlier state of that finding. */
-  add(finding: Listed): void {
+  add(given: Listed): void {
+    const finding = withSingleLines(given);
+    this.#publicNames.add(namesInFinding(finding));
     if (this.#repeatsDeadlock(finding)) return;
     this.#noteDeadlock(finding);
     const key = causeKeyOf(finding);
@@ -70,7 +87,8 @@ export class FindingList<Listed extends DescribedFinding & Partial<Pick<Finding,
     return areCovered(tables, this.#deadlockTables);
   }
 
-  addToReview(item: ReviewItem): void {
+  addToReview({ identifiers = [], ...item }: ReviewItem): void {
+    this.#publicNames.add(identifiers);
     this.#deadlockTables.push(...(item.deadlockTables ?? []));
     if (!this.noteIfAccepted(item.name, item.aliases)) this.#review.set(`${item.name} ${item.excuse}`, item);
   }

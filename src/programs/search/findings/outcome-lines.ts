@@ -1,6 +1,6 @@
 /** The sentences about a search that the command and `checkProgram` both print. */
 import type { ComparisonCoverage, ReviewItem } from '../../../comparison/index.ts';
-import { plural } from '../../../report/index.ts';
+import { oneLine, plural } from '../../../report/index.ts';
 import { describeRollouts } from '../rollouts/rollout-coverage.ts';
 import type { SearchOutcome } from './outcome.ts';
 
@@ -26,7 +26,7 @@ export function describeComparison({
 
 /** One line, whatever line breaks and control characters the user's data has. */
 export const describeReviewItem = ({ name, summary, reason }: ReviewItem): string =>
-  `${name}: ${summary} (may be harmless: ${reason})`.replace(/\p{Cc}+/gu, ' ');
+  oneLine(`${name}: ${summary} (may be harmless: ${reason})`);
 
 /** `strictOption` is `--strict` for the command. */
 export const howToSettle = (strictOption: string): string =>
@@ -69,5 +69,5 @@ export function outcomeLines({
     ...acceptedNotSeen.map((entry) => `accepted, but no longer found: ${entry}`),
     ...(findings.length > 0 ? gaps : []),
     ...(error === undefined ? [] : [`an error ended the search early: ${error}`]),
-  ];
+  ].map(oneLine);
 }

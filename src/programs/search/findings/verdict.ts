@@ -1,4 +1,5 @@
 /** The verdict of a search. Nothing that happens only sometimes is one: runs are repeated at the end, and have to give the same bytes. */
+import { indentRest, oneLine } from '../../../report/index.ts';
 import { type CampaignResult, concludeCampaign, evidenceIn, type Plan } from '../../../simulation/index.ts';
 import { atUsualDate } from '../controls/calendar.ts';
 import { redeliveryGaps } from '../redelivery/redelivery-coverage.ts';
@@ -61,7 +62,7 @@ export function verdictOf(results: CampaignResult, outcome: SearchOutcome, circu
   const plain = { runs, steps, acknowledged, simulatedUs, coverage, stalled, evidence: evidenceIn(results), failures };
   const limits = [...(outcome.rollouts?.notTested ?? []), ...(outcome.comparison?.notTested ?? [])];
   const concluded = needsSeeds ? plain : { ...plain, runs: 1, evidence: { ...plain.evidence, faults: new Map() } };
-  const result = { ...plain, ...concludeCampaign(concluded, { needsFaults, gaps, limits }) };
+  const result = { ...plain, ...concludeCampaign(concluded, { needsFaults, gaps: gaps.map(indentRest), limits: limits.map(oneLine) }) };
   const [failure] = failures;
   if (failure !== undefined) return { ...outcome, result, verdict: 'violation', seed: failure.seed, failure };
   if (result.reason === undefined) return { ...outcome, result, verdict: 'pass' };
