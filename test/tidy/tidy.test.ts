@@ -82,8 +82,8 @@ describe('src/api', () => {
       return [name === 'index' ? '.' : `./${name}`, { types: `./dist/api/${name}.d.ts`, default: `./dist/api/${name}.js` }];
     });
     // Jest needs CommonJS, so its entry point is not compiled from src.
-    const jest = { types: './bin/jest.d.cts', default: './bin/jest.cjs' };
-    expect(exports).toEqual({ ...Object.fromEntries(wanted), './jest': jest, './package.json': './package.json' });
+    const commonjs = ['jest', 'regression'].map((name) => [`./${name}`, { types: `./bin/${name}.d.cts`, default: `./bin/${name}.cjs` }]);
+    expect(exports).toEqual({ ...Object.fromEntries([...wanted, ...commonjs]), './package.json': './package.json' });
   });
 
   it('only re-exports names, and lists each of them', () => {

@@ -2,20 +2,16 @@
  * The frame of the command line. It finds the command, parses its arguments, and turns every error into one sentence and
  * an exit code.
  */
-import { readFileSync } from 'node:fs';
+
 import { errorKinds, exitCodes, hideSecrets, InvariantViolation, LightconeError } from '../../core/index.ts';
 import { parseArguments, suggestion, usageError } from './arguments.ts';
 import { generalHelp, nextCommands, verbHelp } from './help.ts';
 import { fileError } from './output-file.ts';
 import type { Io, Verb, VerbEntry } from './verb.ts';
 import { verbs as allVerbs, loaded } from './verbs.ts';
+import { version } from './version.ts';
 
 type Verbs = readonly (VerbEntry | Verb)[];
-
-function version(): string {
-  const file = new URL('../../../package.json', import.meta.url);
-  return (JSON.parse(readFileSync(file, 'utf8')) as { version: string }).version;
-}
 
 async function find(name: string, verbs: Verbs): Promise<Verb> {
   const verb = verbs.find((each) => each.name === name);

@@ -1,5 +1,5 @@
 /** Output functions that several commands share: figures as text, and annotations and summaries for GitHub. */
-import { appendFileSync } from 'node:fs';
+import { appendSummary, isOnGitHub, printAnnotation } from './github.ts';
 import type { Io } from './verb.ts';
 
 /** Writes `leadersElected` as `leaders elected`. A unit at the end of the name goes after the value. */
@@ -28,27 +28,15 @@ export function fieldsInWords(fields: { readonly [name: string]: unknown }): str
   return parts.join(', ');
 }
 
-/**
- * Annotates the change if GitHub's CI runs the command. The annotation goes to standard error, so that JSON output stays
- * valid.
- */
+/** Annotates the change if GitHub's CI runs the command. */
 export function annotate(io: Io, title: string, message: string): void {
-  if (io.environment.GITHUB_ACTIONS !== 'true') return;
-  const data = (text: string): string => text.replaceAll('%', '%25').replaceAll('\r', '%0D').replaceAll('\n', '%0A');
-  // A property ends at a comma or a colon.
-  const property = data(title).replaceAll(':', '%3A').replaceAll(',', '%2C');
-  io.err(`::error title=${property}::${data(message)}`);
+  if (isOnGitHub(io)) printAnnotation(io, { level: 'error', title, message });
 }
 
-/** Adds Markdown to the job's page on GitHub. It does not affect the result. */
+/** Adds Markdown to the job's page on GitHub. */
 export function summarise(io: Io, markdown: string): void {
   const path = io.environment.GITHUB_STEP_SUMMARY;
-  if (path === undefined || path === '') return;
-  try {
-    appendFileSync(path, `${markdown.trimEnd()}\n\n`);
-  } catch (error) {
-    io.err(`the job's summary cannot be written to ${path}: ${(error as NodeJS.ErrnoException).code ?? String(error)}`);
-  }
+  if (path) appendSummary(io, { path, markdown });
 }
 
 /** Quotes a text in Markdown, including any backticks in it. */

@@ -58,10 +58,27 @@ export interface Verb extends ListedVerb {
   run(args: Arguments, io: Io): Promise<number>;
 }
 
+/** A message that GitHub shows on the page of a job, and at its line in a pull request. */
+export interface Annotation {
+  readonly level: 'error' | 'warning';
+  readonly title: string;
+  readonly message: string;
+  /** The path begins at the root of the repository. */
+  readonly place?: { readonly file: string; readonly line: number };
+}
+
+/** Markdown to append to the file of GITHUB_STEP_SUMMARY. */
+export interface JobSummary {
+  readonly path: string;
+  readonly markdown: string;
+}
+
 /** All that a command still has to print and write, as finished text. */
 export interface PendingReport {
   readonly output: readonly { readonly stream: 'out' | 'err'; readonly text: string }[];
   readonly files: readonly { readonly path: string; readonly content: string }[];
+  readonly annotations?: readonly Annotation[];
+  readonly summary?: JobSummary | undefined;
   readonly exit: number;
 }
 

@@ -102,7 +102,7 @@ export async function repeatSaved(
   const path = args.text('scenario') as string;
   const saved = await readReplayFile(path);
   if (saved === null) throw usageError(`${path} was not written by --save: a program takes no other scenario`, { path });
-  for (const option of ['seed', 'html', 'junit', 'only'])
+  for (const option of ['seed', 'html', 'junit', 'sarif', 'write-test', 'only'])
     if (args.has(option)) throw usageError(`${path} is a run that was saved: --${option} does not go with it`, { option });
   const ofSaved = releaseOfSavedRun(path, saved.plan);
   if (args.has('upgrade-from') && ofSaved.from === null)

@@ -2,6 +2,7 @@
  * Reports the findings of a program. Each is explained and printed once, as soon as it is confirmed. The rest of the report is
  * handed over from the first finding on, and again after each change, so the user gets the latest one however the command ends.
  */
+
 import { exitCodes } from '../../core/index.ts';
 import {
   causeKeyOf,
@@ -15,14 +16,16 @@ import {
   shrinkLimitMs,
   unexplainedFinding,
 } from '../../programs/index.ts';
+import { withPullRequestOutputs } from '../pull-request/outputs.ts';
 import type { Arguments } from '../shell/arguments.ts';
-import { annotate, counted } from '../shell/report.ts';
+import { counted } from '../shell/report.ts';
 import { deliverReport, recordOutput } from '../shell/supervision/handover.ts';
 import type { Io, PendingReport } from '../shell/verb.ts';
 import { findingPage, findingsHtml, findingsJunit } from './findings-files.ts';
 import { findingJson, outcomeJson, type ReportedFinding, setupJson } from './findings-json.ts';
 import { showAcceptLine, showHeading, showOutcome, showRerun, showRun, showSummary } from './findings-text.ts';
 import { PrintedFindings } from './printed-findings.ts';
+import { endedSimulation } from './pull-request.ts';
 import { failureJson, howToStepThrough, savedRunText, showReview, showViolation } from './simulate-report.ts';
 import { releaseJson } from './upgrade-from.ts';
 
@@ -64,7 +67,7 @@ function showFinding(search: FinishedSearch, io: Io, explained: ExplainedFinding
 
 /** A job may be stopped while it shrinks, so the verdict comes first. */
 function announce(search: FinishedSearch, io: Io): void {
-  const { file, simulated, searched, args } = search;
+  const { simulated, searched, args } = search;
   const first = searched.findings[0] as Finding;
   const early = textIo(io, args);
   if (isSingle(search)) {
@@ -73,8 +76,6 @@ function announce(search: FinishedSearch, io: Io): void {
     showOutcome(early, searched, '  ');
     early.out(`  again: ${search.rerunOf(first)}`);
   }
-  for (const { name, summary, failure } of searched.findings)
-    annotate(io, `lightcone simulate ${file}`, isSingle(search) ? (failure.result.violation?.message ?? summary) : `${name}: ${summary}`);
 }
 
 function violationJson({ simulated, searched }: FinishedSearch, first: ReportedFinding, all: readonly ReportedFinding[]): object {
@@ -189,7 +190,8 @@ export class FindingsReport {
       for (const each of reported) if (!this.printed.has(each.finding)) showFinding(search, io, each, this.printed);
       showEnd(search, io, reported, this.printed);
     });
-    return { output, files: filesOf(search, reported), exit: exitCodes.violation };
+    const report = { output, files: filesOf(search, reported), exit: exitCodes.violation };
+    return withPullRequestOutputs(report, endedSimulation(search, search.searched, reported), search.args, search.io);
   }
 
   /** The finding with its latest name and details, for JSON and the files. */

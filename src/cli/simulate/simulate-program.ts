@@ -23,41 +23,32 @@ import {
   setupLinesOf,
   shrinkLimitMs,
 } from '../../programs/index.ts';
+import { checkOutputFiles, withPullRequestOutputs } from '../pull-request/outputs.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
-import { refuseUnwritable, writeOutput } from '../shell/output-file.ts';
+import { writeOutput } from '../shell/output-file.ts';
 import { wrapped } from '../shell/report.ts';
-import { rerunCommand } from '../shell/rerun.ts';
+import { commandLine } from '../shell/rerun.ts';
+import { deliverReport } from '../shell/supervision/handover.ts';
 import type { Io } from '../shell/verb.ts';
 import { ExperimentThreadPool } from './experiment-threads.ts';
 import { findingsHtml, findingsJunit } from './findings-files.ts';
 import { outcomeJson, setupJson } from './findings-json.ts';
 import { showNotice } from './findings-text.ts';
+import { simulateCommand } from './program-commands.ts';
 import { type SearchAsked, searchAsked } from './program-options.ts';
 import { refuseRollouts, searchAtQueue } from './program-queue.ts';
 import { seedsInThreads } from './program-threads.ts';
+import { endedSimulation } from './pull-request.ts';
 import { namesInArguments, redactedIo } from './redacted-io.ts';
 import { FindingsReport, type FinishedSearch, textIo } from './report-findings.ts';
 import type { SeedsAsked } from './seeds-asked.ts';
 import { announceSearch, reportSearched } from './simulate-report.ts';
 import { TimeEstimate } from './time-estimate.ts';
-import { releaseAsked, releaseForThreads, releaseJson, releaseToRepeat, showRelease } from './upgrade-from.ts';
+import { releaseAsked, releaseForThreads, releaseJson, showRelease } from './upgrade-from.ts';
 
 export interface ProgramSeeds extends SeedsAsked {
   /** undefined: the faults that the program itself names, or with `--faults all` those that apply to it. */
   readonly faults: readonly ProgramFault[] | undefined;
-}
-
-/** The command with these options, and with those that decide how each run goes. */
-function commandWith(file: string, simulated: SearchedProgram, args: Arguments, options: Parameters<typeof rerunCommand>[1]): string {
-  const same = {
-    nodes: args.integer('nodes'),
-    faults: args.text('faults'),
-    jitter: args.has('jitter'),
-    'keep-going': args.has('keep-going'),
-    strict: args.has('strict'),
-    'upgrade-from': releaseToRepeat(simulated, args),
-  };
-  return rerunCommand(['simulate', file], { ...options, ...same });
 }
 
 /** Nothing that it prints, writes or throws holds a secret of the project's env files. */
@@ -90,7 +81,7 @@ export async function simulateProgram(file: string, exported: unknown, given: Pr
 function checkOptions(file: string, given: ProgramSeeds, args: Arguments): void {
   for (const option of ['mutant', 'liars', 'black-box', 'explore'])
     if (args.has(option)) throw usageError(`--${option} is for protocols, not for ${file}: leave it out`, { option });
-  for (const output of ['save', 'html', 'junit']) refuseUnwritable(args.text(output));
+  checkOutputFiles(args);
   const strange = given.faults?.find((kind) => !allProgramFaults.includes(kind));
   if (strange !== undefined)
     throw usageError(`--faults ${strange} cannot be done to a program; there are: ${allProgramFaults.join(', ')}`, { kind: strange });
@@ -112,7 +103,7 @@ async function search(file: string, simulated: SearchedProgram, given: ProgramSe
   const faults = args.text('faults') === 'all' ? applicableFaults(simulated, nodes) : given.faults;
   const options = { faults, nodes, jitter: args.has('jitter'), keepGoing, strict: args.has('strict') };
   const rerunOf = ({ origin, name, failure }: Finding): string =>
-    commandWith(file, simulated, args, origin === 'seed' ? { seed: failure.seed } : { only: name });
+    commandLine(simulateCommand({ file, simulated, args }, origin === 'seed' ? { seed: failure.seed } : { only: name }));
   const finishedWith = (searched: JudgedProgram): FinishedSearch => {
     const seconds = (io.nowMs() - startMs) / 1000;
     return { file, simulated, searched, keepGoing, seconds, args, io, rerunOf };
@@ -167,10 +158,11 @@ function reportNoFinding(
   const seed = args.has('seed') || args.has('shard') ? firstSeed : undefined;
   const ran = { seed, seeds: skipComparison && hasOperations && result.runs === 1 ? undefined : Math.max(1, result.runs) };
   const covering = hasOperations && (untilCovered || left.length > 0) ? { seed, until: 'covered' } : undefined;
+  const again = only !== undefined ? { only } : left.length > 0 && covering !== undefined ? covering : ran;
   const exitCode = reportSearched(io, args, result, {
     asked,
     seconds,
-    again: commandWith(file, simulated, args, only !== undefined ? { only } : left.length > 0 && covering !== undefined ? covering : ran),
+    again: commandLine(simulateCommand({ file, simulated, args }, again)),
     engines: simulated.subject.engines,
     faults: searched.faultCoverage,
     program: {
@@ -191,7 +183,8 @@ function reportNoFinding(
   const judged = io.signal.aborted ? asInterrupted(searched) : searched;
   if (junit !== undefined) writeOutput(junit, findingsJunit('simulate', file, judged, [], seconds, redact));
   if (html !== undefined && review.length > 0) writeOutput(html, findingsHtml(simulated.subject.name, judged, [], redact));
-  return exitCode;
+  const ended = endedSimulation({ file, simulated, args }, judged, []);
+  return deliverReport(withPullRequestOutputs({ output: [], files: [], exit: exitCode }, ended, args, io), io);
 }
 
 const asInterrupted = (searched: FinishedSearch['searched']): FinishedSearch['searched'] => ({

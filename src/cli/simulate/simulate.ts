@@ -18,6 +18,7 @@ import {
   namesFaults,
   simulate,
 } from '../../simulation/index.ts';
+import { pullRequestOptions } from '../pull-request/options.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';
 import { listed } from '../shell/listed.ts';
@@ -184,7 +185,8 @@ async function run(args: Arguments, io: Io): Promise<number> {
 async function simulateProtocol(protocol: CalledProtocol, args: Arguments, io: Io): Promise<number> {
   if (args.has('jitter'))
     throw usageError(`--jitter is for programs, not for ${protocol.called}, which has no clock of its own: leave it out`);
-  if (args.has('junit')) throw usageError(`--junit is for programs, not for ${protocol.called}: leave it out`);
+  for (const option of ['junit', 'sarif', 'write-test'])
+    if (args.has(option)) throw usageError(`--${option} is for programs, not for ${protocol.called}: leave it out`);
   if (args.has('queue')) throw usageError(`--queue is for programs, not for ${protocol.called}: split its seeds with --shard instead`);
   refuseOptionsOfOperations(args, protocol.called);
   if (args.text('mutant') === 'list') return listMutants(protocol, io, args.has('json'));
@@ -254,7 +256,7 @@ export const simulateVerb: Verb = {
       kind: 'text',
       value: 'NAME',
       excludes: ['seed', 'seeds', 'shard'],
-      summary: 'for programs: repeat one finding or item to review of the comparison with serial runs, and run no seeds',
+      summary: 'for programs: repeat one finding or item to review of the comparison with serial runs, or check its fix; runs no seeds',
     },
     {
       name: 'parallel',
@@ -278,6 +280,7 @@ export const simulateVerb: Verb = {
     { name: 'save', kind: 'text', value: 'FILE', summary: 'write the shrunk failing run; --scenario repeats it' },
     { name: 'html', kind: 'text', value: 'FILE', summary: 'write the shrunk failing run, or the scenario, as an HTML page' },
     { name: 'junit', kind: 'text', value: 'FILE', summary: 'for programs: write JUnit XML, with a test case for each finding' },
+    ...pullRequestOptions,
     { name: 'json', kind: 'flag', summary: 'print the result as JSON' },
   ],
   examples: [

@@ -15,8 +15,8 @@ import {
 } from '../../../programs/index.ts';
 import { realProgramOf, type TranslatedProgram } from '../../../project/index.ts';
 import { oneLine } from '../../../report/index.ts';
+import { checkOutputFiles } from '../../pull-request/outputs.ts';
 import type { Arguments } from '../../shell/arguments.ts';
-import { refuseUnwritable } from '../../shell/output-file.ts';
 import { counted, wrapped } from '../../shell/report.ts';
 import { deliverReport } from '../../shell/supervision/handover.ts';
 import type { Io, PendingReport, Verb } from '../../shell/verb.ts';
@@ -32,7 +32,7 @@ import { redactorFor } from './secrets.ts';
 /** Nothing that it prints, writes or throws holds a secret of the project's env files or of `--database`. */
 export async function checkOperations(file: string, exported: unknown, verb: Verb, args: Arguments, io: Io): Promise<number> {
   refuseOtherOptions(args, verb.options, file);
-  for (const output of ['html', 'junit']) refuseUnwritable(args.text(output));
+  checkOutputFiles(args);
   const envFiles = [dirname(file), '.'].flatMap(envFilesAround);
   // Until the definition has told where its services are.
   let redact = redactorFor(envFiles, args, io);

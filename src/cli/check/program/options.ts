@@ -1,9 +1,10 @@
 /** The options of `check` for a program with `operations`, and what they ask of the search. */
 import type { Interruption } from '../../../experiments/index.ts';
 import { allProgramFaults, interruptionsOf, type ProgramFault } from '../../../programs/index.ts';
+import { pullRequestOptions } from '../../pull-request/options.ts';
 import { type Arguments, usageError } from '../../shell/arguments.ts';
 import { parseTime } from '../../shell/duration.ts';
-import { rerunCommand } from '../../shell/rerun.ts';
+import { type Command, commandLine } from '../../shell/rerun.ts';
 import type { Option } from '../../shell/verb.ts';
 import { faultsAsked } from '../../simulate/program-options.ts';
 import { untilMs } from '../../simulate/seeds-asked.ts';
@@ -30,7 +31,7 @@ export const programOptions: readonly Option[] = [
   { name: 'keep-going', kind: 'flag', summary: 'with `operations`: go on after a finding, and list all of them; default: on' },
   { name: 'no-keep-going', kind: 'flag', excludes: ['keep-going'], summary: 'with `operations`: stop at the first finding' },
   { name: 'strict', kind: 'flag', summary: 'with `operations`: report what would be listed under "To review" as findings' },
-  { name: 'only', kind: 'text', value: 'NAME', summary: 'with `operations`: repeat one finding or item to review' },
+  { name: 'only', kind: 'text', value: 'NAME', summary: 'with `operations`: repeat one finding or item to review, or check its fix' },
   {
     name: 'database',
     kind: 'text',
@@ -43,6 +44,7 @@ export const programOptions: readonly Option[] = [
     kind: 'flag',
     summary: 'for programs: run without namespaces, so that the services can reach your real servers',
   },
+  ...pullRequestOptions,
 ];
 
 const SHARED_OPTIONS = ['time', 'nodes', 'parallel', 'json', 'junit', 'html'];
@@ -96,13 +98,17 @@ const withoutPassword = (url: string): string =>
   url.replace(/^([^:]+:\/\/[^:/@]*):.*@/s, '$1:PASSWORD@').replace(/([?&]\w*(password|pwd|token)=)[^&]*/gi, '$1PASSWORD');
 
 /** The command with these options, and with those that decide how each run goes. */
-export function commandWith(file: string, args: Arguments, options: Parameters<typeof rerunCommand>[1]): string {
-  const databases = args.texts('database').flatMap((url) => ['--database', withoutPassword(url)]);
-  return rerunCommand(['check', file, ...databases], {
+export const checkCommand = (file: string, args: Arguments, options: Command['options']): Command => ({
+  words: ['check', file],
+  options: {
+    database: args.texts('database').map(withoutPassword),
     ...options,
     nodes: args.integer('nodes'),
     faults: args.text('faults'),
     strict: args.has('strict'),
     'no-fence': args.has('no-fence'),
-  });
-}
+  },
+});
+
+export const commandWith = (file: string, args: Arguments, options: Command['options']): string =>
+  commandLine(checkCommand(file, args, options));

@@ -50,9 +50,9 @@ function report(
   const common = { ...finished, printed: new PrintedFindings(), isInterrupted, args: argumentsOf(options), redact };
   const io = recordingIo(environment);
   for (const finding of early) reportSoFar({ ...common, judged: judge({ findings: [finding] }) }, io);
-  const { output, files, exit } = renderReport({ ...common, judged: judge(result) }, io);
+  const { output, files, exit, annotations } = renderReport({ ...common, judged: judge(result) }, io);
   const textOf = (wanted: string): string => output.flatMap(({ stream, text }) => (stream === wanted ? text : [])).join('\n');
-  return { out: textOf('out'), err: textOf('err'), files, exit, earlyOut: io.outText() };
+  return { out: textOf('out'), err: textOf('err'), files, exit, annotations, earlyOut: io.outText() };
 }
 
 describe('a finding that was printed when it was confirmed', () => {
@@ -102,8 +102,8 @@ describe('the report of a search on real processes', () => {
       expect(text).toContain('paid twice by [redacted] [2J ::error::forged');
   });
 
-  it('lists the whole timeline in JSON, JUnit and HTML, and annotates on standard error', () => {
-    const { out, err, files } = report({ findings: [RACE] }, '--json --junit a.xml --html a.html', {
+  it('lists the whole timeline in JSON, JUnit and HTML, and annotates the finding', () => {
+    const { out, annotations, files } = report({ findings: [RACE] }, '--json --junit a.xml --html a.html', {
       environment: { GITHUB_ACTIONS: 'true' },
     });
     const json = JSON.parse(out);
@@ -121,7 +121,9 @@ describe('the report of a search on real processes', () => {
       timeline: { length: 40, 20: { hit: true } },
     });
     expect(files.map(({ content }) => content.match(/SELECT \d+ &lt;b&gt;/g)?.length)).toEqual([40, 40]);
-    expect(err).toBe(`::error title=lightcone check program.mjs::${RACE.name}: ${RACE.summary}`);
+    expect(annotations).toMatchObject([
+      { title: 'lightcone check program.mjs', message: expect.stringContaining(`${RACE.name}: ${RACE.summary}`) },
+    ]);
   });
 
   it('passes a finding that is accepted under an alias, and lists what is to review', () => {

@@ -1,9 +1,11 @@
 /** The whole report of a search on real processes, in the forms that `simulate` has: text, JSON, JUnit and HTML. */
+
 import type { RealFinding } from '../../../processes/index.ts';
 import { outcomeLines, type Redactor, redactValue, reviewCount } from '../../../programs/index.ts';
 import { exitCodeOf, oneLine } from '../../../report/index.ts';
+import { withPullRequestOutputs } from '../../pull-request/outputs.ts';
 import type { Arguments } from '../../shell/arguments.ts';
-import { annotate, counted, wrapped } from '../../shell/report.ts';
+import { counted, wrapped } from '../../shell/report.ts';
 import { recordOutput } from '../../shell/supervision/handover.ts';
 import type { Io, PendingReport } from '../../shell/verb.ts';
 import { findingsHtml, findingsJunit, type JudgedSearch } from '../../simulate/findings-files.ts';
@@ -12,6 +14,7 @@ import { showAcceptLine, showHeading, showSummary } from '../../simulate/finding
 import type { PrintedFindings } from '../../simulate/printed-findings.ts';
 import { showEngines, showNotTested, showReview } from '../../simulate/simulate-report.ts';
 import { commandWith } from './options.ts';
+import { endedCheck } from './pull-request.ts';
 import { timelineLines } from './timeline.ts';
 
 export interface FinishedCheck {
@@ -147,11 +150,11 @@ export function reportSoFar(given: FinishedCheck, io: Io): void {
 /** All that has not been printed, and the files. */
 export function renderReport(given: FinishedCheck, io: Io): PendingReport {
   const check = sanitize(given);
-  const { file, judged, args, isInterrupted } = check;
+  const { judged, args, isInterrupted } = check;
   const output = recordOutput(io, (report) => {
-    for (const { name, summary } of judged.findings) annotate(report, `lightcone check ${file}`, `${name}: ${summary}`);
     if (args.has('json')) report.out(JSON.stringify(reportJson(check), null, 2));
     else showText(check, report);
   });
-  return { output, files: filesOf(check, io), exit: exitCodeOf(judged.result.verdict, isInterrupted && judged.left.length > 0) };
+  const exit = exitCodeOf(judged.result.verdict, isInterrupted && judged.left.length > 0);
+  return withPullRequestOutputs({ output, files: filesOf(check, io), exit }, endedCheck(given), args, io);
 }

@@ -5,7 +5,9 @@
  * 2. The main thread keeps only the latest report.
  * 3. When the command ends, normally or not, the main thread delivers that report once, and exits with its code.
  */
+
 import { LightconeError } from '../../../core/index.ts';
+import { appendSummary, printAnnotation } from '../github.ts';
 import { writeOutput } from '../output-file.ts';
 import type { Io, PendingReport } from '../verb.ts';
 
@@ -17,7 +19,8 @@ export function recordOutput(io: Io, show: (io: Io) => void): PendingReport['out
 }
 
 /** Returns the exit code. If one file cannot be written, the other outputs are still delivered. */
-export function deliverReport({ output, files, exit }: PendingReport, io: Pick<Io, 'out' | 'err'>): number {
+export function deliverReport(report: PendingReport, io: Pick<Io, 'out' | 'err'>): number {
+  const { output, files, annotations = [], summary, exit } = report;
   const errors: LightconeError[] = [];
   for (const { path, content } of files) {
     try {
@@ -26,6 +29,8 @@ export function deliverReport({ output, files, exit }: PendingReport, io: Pick<I
       errors.push(error instanceof LightconeError ? error : new LightconeError('LC_FILE', `${path} cannot be written: ${error}`));
     }
   }
+  if (summary !== undefined) appendSummary(io, summary);
+  for (const annotation of annotations) printAnnotation(io, annotation);
   for (const { stream, text } of output) io[stream](text);
   for (const { code, message } of errors) io.err(`${code}: ${message}`);
   return errors[0]?.exit ?? exit;

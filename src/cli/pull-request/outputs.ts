@@ -1,0 +1,64 @@
+/** Adds the outputs for a pull request to the report of `simulate` or `check`: SARIF, annotations, the job summary and the regression test. */
+import { resolve } from 'node:path';
+import { type Arguments, usageError } from '../shell/arguments.ts';
+import { isOnGitHub } from '../shell/github.ts';
+import { refuseUnwritable } from '../shell/output-file.ts';
+import type { Annotation, Io, PendingReport } from '../shell/verb.ts';
+import { renderJobSummary } from './job-summary.ts';
+import { renderRegressionTest } from './regression-test.ts';
+import { repositoryRoot } from './repository.ts';
+import { renderSarif } from './sarif.ts';
+import { type EndedSearch, type SearchReport, searchReportOf, truncate } from './search-report.ts';
+import { testFormatOf } from './test-format.ts';
+
+const FILE_OPTIONS = ['save', 'html', 'junit', 'sarif', 'write-test'];
+const MOST_MESSAGE_CHARACTERS = 4000;
+
+/** Throws before the search if one of its files could not be written after it. */
+export function checkOutputFiles(args: Arguments): void {
+  const optionByPath = new Map<string, string>();
+  for (const option of FILE_OPTIONS.filter((name) => args.has(name))) {
+    const path = args.text(option) as string;
+    if (path === '' || path.endsWith('/'))
+      throw usageError(`--${option} needs the name of a file, not ${JSON.stringify(path)}`, { option });
+    const other = optionByPath.get(resolve(path));
+    if (other !== undefined) throw usageError(`--${other} and --${option} both name ${path}: give each its own file`, { option });
+    optionByPath.set(resolve(path), option);
+    refuseUnwritable(path);
+    if (option === 'write-test') testFormatOf(path);
+  }
+}
+
+function annotationsOf({ title, verdict, gaps, findings }: SearchReport): readonly Annotation[] {
+  const messageOf = (lines: readonly string[]): string => truncate(lines.join('\n'), MOST_MESSAGE_CHARACTERS);
+  if (verdict === 'unknown') return [{ level: 'warning', title, message: messageOf(['No verdict:', ...gaps]) }];
+  return findings.map(({ name, headline, lines, place }) => ({
+    level: 'error',
+    title,
+    message: messageOf([`${name}: ${headline}`, ...lines]),
+    place,
+  }));
+}
+
+/** Each finding gets a test, and so does the finding of `--only` once it is fixed. */
+function addRegressionTest(report: PendingReport, { problems, only, judged, redact }: EndedSearch, path: string): PendingReport {
+  const cases = problems.map(({ finding, fixCheck }) => ({ name: redact(finding.name), command: fixCheck }));
+  if (only !== undefined && judged.result.verdict === 'pass') cases.push({ name: redact(String(only.options.only)), command: only });
+  const outputWith = (text: string): PendingReport['output'] => [...report.output, { stream: 'err', text }];
+  if (cases.length === 0) return { ...report, output: outputWith(`No finding: ${path} was not written.`) };
+  const { content, command } = renderRegressionTest(path, cases);
+  return { ...report, files: [...report.files, { path, content }], output: outputWith(`Regression test: ${command}`) };
+}
+
+export function withPullRequestOutputs(report: PendingReport, search: EndedSearch, args: Arguments, io: Io): PendingReport {
+  const [sarif, test, summary] = [args.text('sarif'), args.text('write-test'), io.environment.GITHUB_STEP_SUMMARY];
+  const tested = test === undefined ? report : addRegressionTest(report, search, test);
+  if (sarif === undefined && !summary && !isOnGitHub(io)) return tested;
+  const described = searchReportOf(search, repositoryRoot(io.environment));
+  return {
+    ...tested,
+    files: [...tested.files, ...(sarif === undefined ? [] : [{ path: sarif, content: renderSarif(described) }])],
+    annotations: isOnGitHub(io) ? annotationsOf(described) : [],
+    summary: summary ? { path: summary, markdown: renderJobSummary(described) } : undefined,
+  };
+}

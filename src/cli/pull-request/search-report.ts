@@ -1,0 +1,136 @@
+/** What SARIF, annotations and the job summary say about a search. Its texts are redacted, and its paths begin at the repository's root. */
+import { existsSync } from 'node:fs';
+import { basename } from 'node:path';
+import type { BlamedStatement, DescribedFinding, Remedy } from '../../comparison/index.ts';
+import { outcomeLines, type Redactor } from '../../programs/index.ts';
+import { oneLine } from '../../report/index.ts';
+import { type Command, commandLine } from '../shell/rerun.ts';
+import type { JudgedSearch } from '../simulate/findings-files.ts';
+import { pathWithin } from './repository.ts';
+
+/** A step of a finding's run. `source` is such as `shop.py:31` or `pay (shop.js:31)`. */
+export interface LocatedStep {
+  readonly text: string;
+  readonly source: string;
+}
+
+export interface FoundProblem {
+  readonly finding: DescribedFinding;
+  /** The most relevant comes first. They locate a finding whose cause has no source line. */
+  readonly steps: readonly LocatedStep[];
+  /** Passes once the finding is fixed. */
+  readonly fixCheck: Command;
+}
+
+export interface EndedSearch {
+  readonly verb: 'simulate' | 'check';
+  /** The definition. */
+  readonly file: string;
+  readonly judged: JudgedSearch;
+  readonly problems: readonly FoundProblem[];
+  /** The command of this search, if it had `--only`. */
+  readonly only?: Command | undefined;
+  readonly redact: Redactor;
+}
+
+export interface Place {
+  readonly file: string;
+  readonly line: number;
+  /** What happens there. */
+  readonly text: string;
+}
+
+export interface Alert {
+  readonly name: string;
+  readonly headline: string;
+  /** The details, the cause, the remedy and the command that checks a fix. */
+  readonly lines: readonly string[];
+  readonly place: Place;
+  readonly related: readonly Place[];
+}
+
+export interface SearchReport {
+  /** Such as `lightcone check program.mjs`. */
+  readonly title: string;
+  readonly verdict: JudgedSearch['result']['verdict'];
+  /** Why the search may have missed findings. Empty if it was complete. */
+  readonly gaps: readonly string[];
+  readonly findings: readonly Alert[];
+  readonly review: readonly Alert[];
+  readonly accepted: JudgedSearch['accepted'];
+  /** What was covered, accepted and not tested. */
+  readonly notes: readonly string[];
+}
+
+const ROLE_ORDER: readonly BlamedStatement['role'][] = ['harmful', 'first', 'rival'];
+const MOST_PLACES = 10;
+
+function placesOf({ finding, steps }: FoundProblem, root: string): readonly Place[] {
+  const blamed = (finding.cause?.statements ?? [])
+    .toSorted((a, b) => ROLE_ORDER.indexOf(a.role) - ROLE_ORDER.indexOf(b.role))
+    .flatMap(({ source, operation, text }) => (source === null ? [] : { ...source, text: `${operation}: ${text}` }));
+  const ofSteps = steps.flatMap(({ text, source }) => {
+    const [, file, line] = /^.*? \((.+?):(\d+)(?::\d+)?\)$/.exec(source) ?? /^(.+?):(\d+)(?::\d+)?$/.exec(source) ?? [];
+    return file === undefined ? [] : { file, line: Number(line), text };
+  });
+  const places: Place[] = [];
+  for (const { file: path, line, text } of blamed.length > 0 ? blamed : ofSteps) {
+    const file = existsSync(path) ? pathWithin(root, path) : null;
+    if (file === null || line < 1 || file.split('/').includes('node_modules')) continue;
+    if (!places.some((other) => other.file === file && other.line === line)) places.push({ file, line, text });
+  }
+  return places.slice(0, MOST_PLACES);
+}
+
+function remedyLines(remedies: readonly Remedy[]): readonly string[] {
+  const best = remedies.find(({ status }) => status === 'works') ?? remedies.find(({ status }) => status !== 'fails');
+  if (best === undefined) return [];
+  const { status, advice, code, result, query } = best;
+  return [
+    `Remedy (${status === 'works' ? 'tried' : 'not tried'}): ${advice}`,
+    ...code.map((line) => `  ${line}`),
+    ...(status === 'works' ? [result] : []),
+    ...(query === undefined ? [] : [`Rows that break it already: ${query}`]),
+  ];
+}
+
+export function searchReportOf({ verb, file, judged, problems, redact }: EndedSearch, root: string): SearchReport {
+  const clean = (text: string): string => oneLine(redact(text));
+  const definition = { file: pathWithin(root, file) ?? basename(file), line: 1, text: 'the definition of the program' };
+  const alertOf = (problem: FoundProblem): Alert => {
+    const { name, harm, summary, details, cause, remedies = [] } = problem.finding;
+    const [place = definition, ...related] = placesOf(problem, root).map((each) => ({ ...each, text: clean(each.text) }));
+    const lines = [
+      ...(cause === undefined ? [] : [`Cause (${cause.kind}): ${cause.explanation}`]),
+      ...remedyLines(remedies),
+      `To check a fix: ${commandLine(problem.fixCheck)}`,
+      ...(harm === undefined ? [] : [summary]),
+      ...details,
+    ];
+    return { name: clean(name), headline: clean(harm ?? summary), lines: lines.map(clean), place, related };
+  };
+  const { result, left, error, comparison, review = [], accepted } = judged;
+  const gaps =
+    result.verdict === 'unknown'
+      ? [result.reason ?? 'interrupted']
+      : [...(comparison?.gaps ?? []), ...left.map((part) => `not covered yet: ${part}`), ...(error === undefined ? [] : [error])];
+  return {
+    title: oneLine(`lightcone ${verb} ${file}`),
+    verdict: result.verdict,
+    gaps: gaps.map(clean),
+    findings: problems.map(alertOf),
+    review: review.map(({ name, summary, reason }) => ({
+      name: clean(name),
+      headline: clean(summary),
+      lines: [clean(`May be harmless: ${reason}`)],
+      place: definition,
+      related: [],
+    })),
+    accepted: accepted.map(({ name, reason }) => ({ name: clean(name), reason: clean(reason) })),
+    notes: [...outcomeLines(judged), ...(result.notTested ?? []).map((limit) => `not tested: ${limit}`)].map(clean),
+  };
+}
+
+/** Cuts a text to `most` UTF-16 code units, but not within a character. */
+export const truncate = (text: string, most: number): string =>
+  text.length <= most ? text : `${text.slice(0, most - 3).replace(/[\ud800-\udbff]$/, '')}...`;

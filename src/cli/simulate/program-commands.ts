@@ -1,0 +1,31 @@
+/** The commands that the report of a simulated program offers. */
+import { type Finding, ownOperationsOf, PROGRAM_SEEDS, type SearchedProgram } from '../../programs/index.ts';
+import type { Arguments } from '../shell/arguments.ts';
+import type { Command } from '../shell/rerun.ts';
+import { releaseToRepeat } from './upgrade-from.ts';
+
+export interface Invocation {
+  readonly file: string;
+  readonly simulated: SearchedProgram;
+  readonly args: Arguments;
+}
+
+/** The command with these options, and with those that decide how each run goes. */
+export function simulateCommand({ file, simulated, args }: Invocation, options: Command['options']): Command {
+  const same = {
+    nodes: args.integer('nodes'),
+    faults: args.text('faults'),
+    jitter: args.has('jitter'),
+    'keep-going': args.has('keep-going'),
+    strict: args.has('strict'),
+    'upgrade-from': releaseToRepeat(simulated, args),
+  };
+  return { words: ['simulate', file], options: { ...options, ...same } };
+}
+
+/** On changed code a seed gives another run, whose faults may miss the bug. So the search goes on from that seed. */
+export function fixCheckOf(invocation: Invocation, { origin, name, failure }: Finding): Command {
+  if (origin === 'comparison') return simulateCommand(invocation, { only: name });
+  const extent = ownOperationsOf(invocation.simulated) === null ? { seeds: PROGRAM_SEEDS } : { until: 'covered' };
+  return simulateCommand(invocation, { seed: failure.seed, ...extent });
+}
