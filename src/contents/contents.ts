@@ -22,6 +22,8 @@ export interface ContentsOptions {
   readonly keepsRowOrder?: boolean;
   /** PostgreSQL's catalogs are read again only after DDL. It needs a real server and a superuser. */
   readonly watchesDdl?: boolean;
+  /** Without it, the virtual generated columns of PostgreSQL are null, as in the runs that earlier releases saved. */
+  readonly computesVirtualColumns?: boolean;
 }
 
 /** The databases of one run, as a client of the test sees them. The services do not notice these methods, except `slowDownRows`. */

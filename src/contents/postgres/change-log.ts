@@ -14,7 +14,7 @@ const FORMAT_SETTINGS = {
   extra_float_digits: 3,
   bytea_output: 'hex',
 };
-const AS_IN_OWN_SESSION = [...Object.keys(FORMAT_SETTINGS), 'search_path'].map((name) => `SET ${name} FROM CURRENT`).join(' ');
+export const AS_IN_OWN_SESSION = [...Object.keys(FORMAT_SETTINGS), 'search_path'].map((name) => `SET ${name} FROM CURRENT`).join(' ');
 
 export const SESSION_SETTINGS = Object.entries({
   ...FORMAT_SETTINGS,

@@ -1,4 +1,5 @@
 /** Reads and undoes the changes in each database of PostgreSQL, through the functions of `change-log.ts`. */
+
 import type { Change, ContentsOptions, JsonObject } from '../contents.ts';
 import type { MovableStore } from '../real-store.ts';
 import {
@@ -16,6 +17,7 @@ import { CHECKPOINT, FORGET_CHECKPOINT, HAS_SAME_SCHEMA, REMOVAL } from './check
 import { DDL_WATCH } from './ddl-watch.ts';
 import { RESET_STATISTICS, ROW_ORDER } from './row-order.ts';
 import { addSlowRowTriggers, DROP_SLOW_ROW_TRIGGERS } from './slow-rows.ts';
+import { VIRTUAL_COLUMNS } from './virtual-columns.ts';
 
 const STORE = 'postgres';
 const FIRST_DATABASE = 'postgres';
@@ -77,8 +79,9 @@ const renewFingerprints = (watchesDdl = false): string =>
   `UPDATE lightcone.lc_fingerprints SET at_opening = f, latest = f FROM lightcone.${watchesDdl ? 'whole_' : ''}fingerprint() f`;
 
 /** `database` is null for the default database. */
-async function openDatabase(query: Query, database: string | null, { keepsRowOrder, watchesDdl }: ContentsOptions): Promise<Store> {
-  const additions = (keepsRowOrder ? ROW_ORDER : '') + (watchesDdl ? DDL_WATCH : '');
+async function openDatabase(query: Query, database: string | null, options: ContentsOptions): Promise<Store> {
+  const { computesVirtualColumns, keepsRowOrder, watchesDdl } = options;
+  const additions = (computesVirtualColumns ? VIRTUAL_COLUMNS : '') + (keepsRowOrder ? ROW_ORDER : '') + (watchesDdl ? DDL_WATCH : '');
   const [installed] = await queryWhenFree<{ readonly count: number }>(query, installation(additions));
   const nameOf = ({ schema_name: schema, table_name: table }: LoggedRow): string =>
     database !== null ? `${database}.${schema}.${table}` : schema === 'public' ? table : `${schema}.${table}`;
@@ -138,7 +141,7 @@ const unlessDropped = <T>(work: Promise<T>, fallback: T): Promise<T> =>
 export async function openPostgresStore(connect: Connect, database: string, isDefault: boolean): Promise<MovableStore> {
   const query = createQuery(connect, database);
   await queryWhenFree(query, REMOVAL);
-  const store = await openDatabase(query, isDefault ? null : database, { keepsRowOrder: true });
+  const store = await openDatabase(query, isDefault ? null : database, { computesVirtualColumns: true, keepsRowOrder: true });
   async function runIfSameSchema(sql: string): Promise<boolean> {
     const same = await retryWhileBusy(() => unlessDropped(query(`${DROP_SLOW_ROW_TRIGGERS}; ${HAS_SAME_SCHEMA}`), []));
     return same !== 'busy' && same.length > 0 && (await retryWhileBusy(() => query(sql))) !== 'busy';

@@ -20,6 +20,7 @@ const AS_IN_EARLIER_RELEASES = {
   quietServers: false,
   lazyServers: false,
   rollingStart: false,
+  computesVirtualColumns: false,
   /** A first start lasts until the instance listens, or has no more statements to send. */
   awaitsStartUp: false,
   /** No `check` waits for the services at the end of the run. */

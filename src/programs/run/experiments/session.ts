@@ -221,7 +221,8 @@ export class Session implements Stage {
     if (needsPreparation(this.#program)) await this.#prepare();
     this.#restoreMail = run.mail.snapshot();
     const instances = run.instanceIds.map((id) => ({ id, name: run.servers[id - 1] as string }));
-    const contents = await openContents(this.#program, instances, this.#source.contentsOptions);
+    const { computesVirtualColumns } = run.settings;
+    const contents = await openContents(this.#program, instances, { ...this.#source.contentsOptions, computesVirtualColumns });
     this.#contents = contents;
     this.#views = await contents.viewNames();
     for (let { first: experiment } = this.#source; ; ) {

@@ -1,4 +1,5 @@
 /** Prepares and draws the plans of a program with its own operations. */
+
 import { LightconeError, type NodeId } from '../../../core/index.ts';
 import { type Plan, type RunControls, type Subject, simulate } from '../../../simulation/index.ts';
 import type { Instance } from '../../definition/deployment.ts';
@@ -88,7 +89,11 @@ export function createPlanner(program: CheckedOperations, { subject, services, c
         surveyOf(nodes),
       );
     },
-    basePlan: (nodes) => drawOperationsPlan(calm(1, nodes, servicesStartOf(nodes))),
+    basePlan: (nodes) =>
+      withSettings(
+        drawOperationsPlan(calm(1, nodes, servicesStartOf(nodes))),
+        program.databases.includes('postgres') ? { computesVirtualColumns: true } : {},
+      ),
     periodicPlan: (seed, nodes, faults) => drawPeriodicPlan({ ...calm(seed, nodes, startOf(nodes)), faults }, workOf(nodes, faults)),
     awaitingJobs: (plan, nodes, faults) => awaitingJobs(plan, workOf(nodes, faults)),
     places(nodes, faults) {
