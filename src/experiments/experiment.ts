@@ -200,6 +200,8 @@ export interface ServiceStep extends Aim {
   /** On real processes: the operation whose request took it, and the place in the code, as far as they are known. */
   readonly operation?: string | undefined;
   readonly source?: string | undefined;
+  /** On real processes: tells the calls of one operation apart, and a repeated request from its original. */
+  readonly call?: string | undefined;
   /** Only on `own` processes: the line that a maintainer would change, and so not that of a shared query function. */
   readonly line?: SourceLine | undefined;
 }

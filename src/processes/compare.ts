@@ -19,9 +19,10 @@ function timelineOf(
   const hit = outcome?.hit?.step;
   return (outcome?.steps ?? [])
     .filter((step) => !tap.routine.hasStep(step))
-    .map(({ node, operation, isBackground, text, source, signature, occurrence, reads, writes }) => ({
+    .map(({ node, operation, call, isBackground, text, source, signature, occurrence, reads, writes }) => ({
       instance: everyInstance[node - 1]?.name ?? '',
       operation: isBackground ? null : (operation ?? null),
+      call,
       text,
       source: source ?? null,
       isHit: signature === hit?.signature && occurrence === hit.occurrence,

@@ -28,6 +28,8 @@ export interface TimelineStep {
   readonly instance: string;
   /** The operation of the call that took it. Null for background work. */
   readonly operation: string | null;
+  /** Tells the calls of one operation apart. */
+  readonly call?: string | undefined;
   readonly text: string;
   /** Such as `shop/views.py:31`, or a controller and its action. Null if it is not known. */
   readonly source: string | null;

@@ -2,6 +2,7 @@ export { effectsInWords, evidenceOf, type FaultBite, NO_TARGET, RUN_OVER, skippe
 export { type CheckedRun, type Excerpt, excerptOf } from './excerpt.ts';
 export { type ExplainedActor, type ExplainedStep, type Explanation, explanationLines } from './explanation.ts';
 export { faultInWords } from './fault-words.ts';
+export type { FindingsPage, PageCommand, PageFinding, PageRemedy, PageStatement, StepRole, StepRoles } from './findings-page.ts';
 export { type PageLimits, pageData, type ReportDocument } from './html-data.ts';
 export type { LogLine, NodeLog } from './html-logs.ts';
 export type {

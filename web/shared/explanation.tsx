@@ -1,17 +1,23 @@
 /** The explanation of a service's failure: its steps from top to bottom, with a column for each request where there is room. */
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import type { ExplainedStep, Explanation } from '../../src/report/index.ts';
+import type { ExplainedStep, Explanation, StepRole, StepRoles } from '../../src/report/index.ts';
 import { classes, hueOf } from './drawing.ts';
 import './explanation.css';
 
-/** More actors share one column. */
-const MOST_COLUMNS = 3;
+/** More actors share one column. The lab has less room than a report. */
+const MOST_COLUMNS = { lab: 3, report: 4 };
 
 export const hueOfActor = ({ actors }: Explanation, actor: string | null): string =>
   actor === null ? 'hue-fault' : hueOf(actors.findIndex(({ label }) => label === actor) + 1);
 
-function Step({ step }: { readonly step: ExplainedStep }): JSX.Element {
+const ROLE_LABELS: { readonly [role in StepRole]: string } = { first: 'begins here', rival: 'comes in between', harmful: 'does the harm' };
+
+export function RoleTag({ role }: { readonly role: StepRole }): JSX.Element {
+  return <span class={classes('pill', role === 'harmful' ? 'harm' : 'hue-0')}>{ROLE_LABELS[role]}</span>;
+}
+
+function Step({ step, role }: { readonly step: ExplainedStep; readonly role: StepRole | undefined }): JSX.Element {
   const { kind, actor, text, result, failed, conflicts, connection, code, notes } = step;
   if (actor === null)
     return (
@@ -27,13 +33,14 @@ function Step({ step }: { readonly step: ExplainedStep }): JSX.Element {
       </div>
     );
   return (
-    <div class={classes('step', conflicts && 'conflicts')}>
+    <div class={classes('step', conflicts && 'conflicts', role)}>
       <p>
         <b class="letter">{actor}</b>
         {conflicts && <b> *</b>} <code class="sent">{text}</code>
       </p>
       <p class="details">
-        <span class={classes(failed && 'red')}>→ {result}</span>
+        {role !== undefined && <RoleTag role={role} />}
+        {result !== null && <span class={classes(failed && 'red')}>→ {result}</span>}
         {notes.map((note) => (
           <i key={note}>{note}</i>
         ))}
@@ -46,14 +53,17 @@ function Step({ step }: { readonly step: ExplainedStep }): JSX.Element {
 
 export interface ExplanationProps {
   readonly explanation: Explanation;
+  readonly roles?: StepRoles;
+  /** False: the steps have numbers in place of times. */
+  readonly isTimed?: boolean;
   /** In the lab: the playhead, and how the time of a step moves it. */
   readonly atUs?: number;
   readonly seek?: (atUs: number) => void;
 }
 
-export function ExplanationView({ explanation, atUs, seek }: ExplanationProps): JSX.Element {
+export function ExplanationView({ explanation, roles = {}, isTimed = true, atUs, seek }: ExplanationProps): JSX.Element {
   const { headline, legend, actors, steps, leftOut } = explanation;
-  const columns = actors.length > MOST_COLUMNS ? 1 : Math.max(1, actors.length);
+  const columns = actors.length > MOST_COLUMNS[seek === undefined ? 'report' : 'lab'] ? 1 : Math.max(1, actors.length);
   const current = atUs === undefined ? undefined : steps.findLast((step) => step.atUs <= atUs);
   const columnOf = ({ actor }: ExplainedStep): number => (columns === 1 ? 0 : actors.findIndex(({ label }) => label === actor));
   const list = useRef<HTMLOListElement>(null);
@@ -79,7 +89,7 @@ export function ExplanationView({ explanation, atUs, seek }: ExplanationProps): 
       </ul>
       <ol ref={list} tabIndex={seek && 0}>
         {steps.map((step, i) => {
-          const time = `${(step.atUs / 1000).toFixed(1)} ms`;
+          const time = isTimed ? `${(step.atUs / 1000).toFixed(1)} ms` : i + 1;
           return (
             <li
               key={i}
@@ -94,7 +104,7 @@ export function ExplanationView({ explanation, atUs, seek }: ExplanationProps): 
                   {time}
                 </button>
               )}
-              <Step step={step} />
+              <Step step={step} role={roles[i]} />
             </li>
           );
         })}

@@ -14,7 +14,7 @@ export interface ReportedFinding extends ExplainedFinding {
   readonly rerun: string;
   /** Its report as the terminal shows it. */
   readonly text: string;
-  /** Its own page. Null without `--html`, or if its run was not explained. */
+  /** Its run, packed for the page. Null without `--html`, or if its run was not explained. */
   readonly page: string | null;
 }
 

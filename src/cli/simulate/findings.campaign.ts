@@ -1,9 +1,11 @@
 /** The findings of a program in each output of the command, on a real PostgreSQL. */
+
 import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it, vi } from 'vitest';
+import { readRuns } from '../findings-page/testing.ts';
 import { commandIn } from '../testing.ts';
 
 vi.setConfig({ testTimeout: 600_000 });
@@ -53,7 +55,7 @@ it('lists the same findings with threads as without, in JSON, JUnit and HTML, an
   expect([alone.code, report.name]).toEqual([1, 'check:a-note-was-not-acknowledged']);
   expect(report.findings.map(({ name }) => name)).toContain('crash:api:Connection-terminated-unexpectedly');
   expect(found(JSON.parse((await lightcone(`${line} --parallel 2`)).out) as Report)).toEqual(found(report));
-  expect(read('all.html').match(/ data-page="/g)).toHaveLength(report.findings.length);
+  expect(readRuns(read('all.html'))).toHaveLength(report.findings.length);
   for (const { name, rerun } of report.findings) {
     expect([alone.err, read('all.xml')]).toEqual([
       expect.stringContaining(`found ${name} (seed `),

@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { gunzipSync } from 'node:zlib';
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
+import { readRuns } from '../findings-page/testing.ts';
 import { run } from '../shell/main.ts';
 import { commandIn, recordingIo, type Started } from '../testing.ts';
 
@@ -70,8 +70,7 @@ it('a run that is stuck leaves the finding in JSON and in each file, and the sav
   expect([code, err]).toEqual([1, expect.stringContaining('LC_STUCK: seed 1 made no progress')]);
   expect(JSON.parse(out)).toMatchObject({ verdict: 'violation', findings: [{ summary: SUMMARY }], left: [expect.any(String)] });
   expect(read('a.xml')).toContain('failures="1" errors="1"');
-  const [, pageData = ''] = /id="report-data">([^<]*)/.exec(read('a.html')) ?? [];
-  expect(gunzipSync(Buffer.from(pageData, 'base64')).toString()).toContain(SUMMARY);
+  expect(readRuns(read('a.html')).join()).toContain(SUMMARY);
   const repeated = await commandIn(folder).lightcone('simulate ./stuck.mjs --scenario a.json');
   expect([repeated.code, repeated.out]).toEqual([1, expect.stringContaining(SUMMARY)]);
 });

@@ -1,5 +1,5 @@
 /** The commands that the report of a simulated program offers. */
-import { type Finding, ownOperationsOf, PROGRAM_SEEDS, type SearchedProgram } from '../../programs/index.ts';
+import { type Finding, ownOperationsOf, PROGRAM_SEEDS, redactorOf, type SearchedProgram } from '../../programs/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import type { Command } from '../shell/rerun.ts';
 import { releaseToRepeat } from './upgrade-from.ts';
@@ -20,7 +20,9 @@ export function simulateCommand({ file, simulated, args }: Invocation, options: 
     strict: args.has('strict'),
     'upgrade-from': releaseToRepeat(simulated, args),
   };
-  return { words: ['simulate', file], options: { ...options, ...same } };
+  // Before it is quoted for a shell, or written into a test.
+  const only = typeof options.only === 'string' && { only: redactorOf(simulated.program)(options.only) };
+  return { words: ['simulate', file], options: { ...options, ...only, ...same } };
 }
 
 /** On changed code a seed gives another run, whose faults may miss the bug. So the search goes on from that seed. */

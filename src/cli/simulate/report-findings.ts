@@ -16,12 +16,14 @@ import {
   shrinkLimitMs,
   unexplainedFinding,
 } from '../../programs/index.ts';
+import { findingsHtml } from '../findings-page/findings-page.ts';
+import { packRun, shownSimulated } from '../findings-page/shown-findings.ts';
 import { withPullRequestOutputs } from '../pull-request/outputs.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import { counted } from '../shell/report.ts';
 import { deliverReport, recordOutput } from '../shell/supervision/handover.ts';
 import type { Io, PendingReport } from '../shell/verb.ts';
-import { findingPage, findingsHtml, findingsJunit } from './findings-files.ts';
+import { findingsJunit } from './findings-files.ts';
 import { findingJson, outcomeJson, type ReportedFinding, setupJson } from './findings-json.ts';
 import { showAcceptLine, showHeading, showOutcome, showRerun, showRun, showSummary } from './findings-text.ts';
 import { PrintedFindings } from './printed-findings.ts';
@@ -128,7 +130,13 @@ function filesOf(
   const renderers = {
     save: () => savedRunText({ ...replay, node: process.version, ...(args.has('strict') && { strict: true }) }),
     junit: () => findingsJunit('simulate', file, searched, reported, seconds, redact),
-    html: () => findingsHtml(simulated.subject.name, searched, reported, redact),
+    html: () =>
+      findingsHtml(
+        simulated.subject.name,
+        searched,
+        reported.map((each) => shownSimulated(simulated, each)),
+        redact,
+      ),
   };
   return Object.entries(renderers).flatMap(([option, render]) => {
     const path = args.text(option);
@@ -140,7 +148,7 @@ export class FindingsReport {
   readonly printed = new PrintedFindings();
   readonly #explainedByCause = new Map<string, ExplainedFinding>();
   /** A page is costly, and most hand-overs change only one finding. */
-  readonly #pages = new WeakMap<Finding, { readonly isNamed: boolean; readonly page: string }>();
+  readonly #pages = new WeakMap<Finding, string>();
   #shrinkMsLeft = shrinkLimitMs();
   #isAnnounced = false;
 
@@ -201,11 +209,8 @@ export class FindingsReport {
     const text = textOf(search, explained, `${searched.findings.indexOf(finding) + 1} of ${searched.findings.length}`);
     const described = { ...explained, rerun: search.rerunOf(finding), text };
     if (!args.has('html')) return { ...described, page: null };
-    const isNamed = searched.findings.length > 1;
-    const known = this.#pages.get(finding);
-    const page =
-      known?.isNamed === isNamed ? known.page : findingPage(simulated.subject, described, isNamed, redactorOf(simulated.program));
-    if (page !== null) this.#pages.set(finding, { isNamed, page });
+    const page = this.#pages.get(finding) ?? packRun(simulated, described);
+    if (page !== null) this.#pages.set(finding, page);
     return { ...described, page };
   }
 }

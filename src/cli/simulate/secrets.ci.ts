@@ -2,8 +2,8 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { gunzipSync } from 'node:zlib';
 import { afterAll, expect, it } from 'vitest';
+import { readFindingsPage, readRuns } from '../findings-page/testing.ts';
 import { commandIn } from '../testing.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-secrets-'));
@@ -35,9 +35,13 @@ const simulate = (options: string) =>
 
 /** With the compressed data of its page. */
 function readPage(html: string): string {
-  const data = [...html.matchAll(/H4sI[\w+/=]+/g)].map(([text]) => gunzipSync(Buffer.from(text, 'base64')).toString());
+  const data = readRuns(html);
   expect(data).toHaveLength(1);
-  return data.join() + /<title>.*?<\/title>/.exec(html)?.[0];
+  return (
+    data.join() +
+    JSON.stringify(readFindingsPage(html), (key, value) => (key === 'run' ? null : value)) +
+    /<title>.*?<\/title>/.exec(html)?.[0]
+  );
 }
 
 it('the text and the files of a violation hide the secret, and the saved run still repeats', async () => {

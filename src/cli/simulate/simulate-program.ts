@@ -23,6 +23,7 @@ import {
   setupLinesOf,
   shrinkLimitMs,
 } from '../../programs/index.ts';
+import { findingsHtml } from '../findings-page/findings-page.ts';
 import { checkOutputFiles, withPullRequestOutputs } from '../pull-request/outputs.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { writeOutput } from '../shell/output-file.ts';
@@ -31,7 +32,7 @@ import { commandLine } from '../shell/rerun.ts';
 import { deliverReport } from '../shell/supervision/handover.ts';
 import type { Io } from '../shell/verb.ts';
 import { ExperimentThreadPool } from './experiment-threads.ts';
-import { findingsHtml, findingsJunit } from './findings-files.ts';
+import { findingsJunit } from './findings-files.ts';
 import { outcomeJson, setupJson } from './findings-json.ts';
 import { showNotice } from './findings-text.ts';
 import { simulateCommand } from './program-commands.ts';

@@ -1,10 +1,12 @@
 /** Items to review in each output. The comparison is real, but its result gets one more item, so no test depends on an excuse. */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
 import { Comparison } from '../../comparison/index.ts';
 import { checkProgram, type OperationContext } from '../../programs/index.ts';
+import { readFindingsPage } from '../findings-page/testing.ts';
 import { rerunOf, runInProcess } from '../testing.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-review-'));
@@ -58,7 +60,7 @@ it('a pass lists the items in the terminal, in JUnit and in HTML', async () => {
   const escaped = LINE.replace('<b>', '&lt;b&gt;');
   expect(read('a.xml')).toContain(`<skipped message="To review: ${escaped}`);
   expect(read('a.html')).toContain(`PASS; 1 to review</h1>`);
-  expect(read('a.html')).toContain(`<h2>To review</h2><ul>\n<li>${escaped}</li>`);
+  expect(readFindingsPage(read('a.html')).review).toMatchObject([{ name: NAME, summary: 'a row <b> [redacted]', reason: ITEM.reason }]);
 });
 
 it('--only takes the name of an item, JSON lists it, and `accept` settles it', async () => {
@@ -72,7 +74,7 @@ it('a violation lists the items too, and its commands and its saved run keep --s
   const program = programOf('race.mjs', racing);
   const { code, out } = await runInProcess(`${program} --seeds 1 --strict --save ${path('b.json')} --html ${path('b.html')}`);
   expect([code, out, rerunOf(out)]).toEqual([1, expect.stringContaining(SECTION), expect.stringMatching(/--only .* --strict$/)]);
-  expect(read('b.html')).toMatch(/To review.* data-page=/s);
+  expect(readFindingsPage(read('b.html'))).toMatchObject({ review: [{ name: NAME }], findings: [{ run: expect.any(String) }] });
   const saved = await runInProcess(`${program} --scenario ${path('b.json')}`);
   expect([saved.code, saved.out, rerunOf(saved.out)]).toEqual([1, expect.stringContaining(SECTION), expect.stringMatching(/--strict$/)]);
 });

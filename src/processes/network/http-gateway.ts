@@ -94,7 +94,9 @@ export class HttpGateway {
     link.isAwaiting = target === undefined;
     const headers = { ...message.headers, 'content-length': String(message.body.length) };
     const carryOut = (owner: Owner | null) =>
-      target === undefined ? outside.answer(url.origin, message) : sendTo(target, message, { operation: owner?.operation });
+      target === undefined
+        ? outside.answer(url.origin, message)
+        : sendTo(target, message, { operation: owner?.operation, call: owner?.call });
     return asStep(tap, link, textOfRequest({ ...message, headers }), carryOut);
   }
 }

@@ -22,6 +22,8 @@ import { Routine } from './routine.ts';
 /** On whose behalf a request is served. The operation is unknown for `prepare` and for the background work of another service. */
 export interface Owner {
   readonly operation: string | undefined;
+  /** As in a step. */
+  readonly call?: string | undefined;
 }
 
 export interface TappedInstance {
@@ -233,7 +235,7 @@ export class Tap implements StepControl {
     const occurrence = this.#occurrences.get(signature) ?? 0;
     this.#occurrences.set(signature, occurrence + 1);
     const atUs = Math.round(1000 * (performance.now() - this.#startMs));
-    const step = { ...content, node: instance.id, signature, idleSignature, occurrence, isBackground, atUs, operation: owner?.operation };
+    const step = { ...content, node: instance.id, signature, idleSignature, occurrence, isBackground, atUs, ...owner };
     this.routine.note(instance.service, statement, step, opensWork);
     instance.isUsed ||= !this.isStarting && !this.routine.hasStep(step);
     if (isBackground && step.writes.length > 0) instance.backgroundWrites.add(idleSignature);

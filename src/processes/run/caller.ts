@@ -102,6 +102,7 @@ export class Caller implements GatedClient {
     const original = this.recordedRequests[index] as Exchange;
     const delivery = sendTo(this.#parts.instanceAfter(original.instance, options.instance), original.request, {
       operation: this.#call.operation,
+      call: `${this.#call.id} again`,
     });
     if (original.response.status === null) original.twin = delivery;
     if (options.releasesOriginal) this.allow(1);
@@ -135,7 +136,7 @@ export class Caller implements GatedClient {
   }
 
   async #deliver(exchange: Exchange, isLost: boolean): Promise<HttpResponse | null> {
-    const own = await sendTo(exchange.instance, exchange.request, { operation: this.#call.operation });
+    const own = await sendTo(exchange.instance, exchange.request, { operation: this.#call.operation, call: String(this.#call.id) });
     exchange.response.status = own?.status ?? null;
     if (own?.headers.location !== undefined && own.status >= 300) this.#location = own.headers.location.replace(/^\w+:\/\/[^/]*/, '');
     this.hasGotPage ||= isPage(own?.headers['content-type']) && own?.body.length !== 0;

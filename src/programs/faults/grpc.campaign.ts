@@ -89,7 +89,7 @@ describe('the example of the guide', () => {
     const out = inOneLine(simulate('./direct.mjs', 1, '--html', 'direct.html'));
     expect(out).toContain(RACE);
     expect(out).toContain('A: gRPC /shop.v1.Stock/Reserve {1: "lamp", 2: "order-1"} on stock-1 -> OK {1: "order-1"}');
-    const [, data = ''] = /id="report-data">([^<]*)/.exec(readFileSync(join(folder, 'direct.html'), 'utf8')) ?? [];
+    const [, data = ''] = /"run":"([^"]*)/.exec(readFileSync(join(folder, 'direct.html'), 'utf8')) ?? [];
     expect(gunzipSync(Buffer.from(data, 'base64')).toString()).toContain('#1 gRPC /shop.v1.Stock/Reserve');
   });
 

@@ -31,29 +31,28 @@ const words: { readonly [V in Verdict]: string } = {
   skip: 'UNKNOWN: no check applies, so nothing was decided.',
 };
 
-function poured(template: string, parts: { readonly [placeholder: string]: string }): string {
+export function fillTemplate(template: string, parts: { readonly [placeholder: string]: string }): string {
   // By function, since `$&` and its like in a replacement would be taken for patterns.
   return template.replace(/%%LIGHTCONE_(DATA|TITLE|SUMMARY)%%/g, (found, name: string) => parts[name] ?? found);
 }
 
-/** Returns the whole file. Throws LC_ENVIRONMENT if the page is missing and cannot be built. */
-export function htmlReport(document: ReportDocument, template: string = pageTemplate('template')): string {
-  return filteredHtmlReport(document, (data) => data, template);
-}
-
-/** The same, with the data of the page passed through `filter`. */
-export function filteredHtmlReport(document: ReportDocument, filter: TextFilter, template: string = pageTemplate('template')): string {
-  const summary = `${words[document.verdict]} Again: ${document.rerun}`;
-  const around = template.length + document.title.length + summary.length + 1000;
+/** The data of a page in base64. Together with `otherBytes` they stay below MOST_BYTES. */
+export function packReport(document: ReportDocument, filter: TextFilter, otherBytes: number = pageTemplate('template').length): string {
   let limits: PageLimits = { operations: MOST_OPERATIONS, logCharacters: MOST_LOG_CHARACTERS };
   let data = payload(document, limits, filter);
-  for (let tries = 0; around + data.length * (4 / 3) >= MOST_BYTES && tries < 12; tries++) {
+  for (let tries = 0; otherBytes + data.length * (4 / 3) >= MOST_BYTES && tries < 12; tries++) {
     limits = { operations: Math.floor(limits.operations / 2), logCharacters: Math.floor(limits.logCharacters / 4) };
     data = payload(document, limits, filter);
   }
-  return poured(template, {
-    DATA: Buffer.from(data).toString('base64'),
-    TITLE: escapeXml(filter(document.title)),
-    SUMMARY: escapeXml(filter(summary)),
+  return Buffer.from(data).toString('base64');
+}
+
+/** Returns the whole file. Throws LC_ENVIRONMENT if the page is missing and cannot be built. */
+export function htmlReport(document: ReportDocument, template: string = pageTemplate('template')): string {
+  const summary = `${words[document.verdict]} Again: ${document.rerun}`;
+  return fillTemplate(template, {
+    DATA: packReport(document, (data) => data, template.length + document.title.length + summary.length + 1000),
+    TITLE: escapeXml(document.title),
+    SUMMARY: escapeXml(summary),
   });
 }

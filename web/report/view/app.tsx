@@ -1,4 +1,5 @@
 /** The whole page: one store, the views below each other, in the order in which one asks. */
+
 import { Fragment } from 'preact';
 import { useMemo } from 'preact/hooks';
 import type { PageMeta } from '../../../src/report/index.ts';
@@ -12,6 +13,7 @@ import { Facts, Header } from './header.tsx';
 import { Logs } from './logs.tsx';
 import { Opening } from './opening.tsx';
 import { OperationsTable } from './operations-table.tsx';
+import { SectionLinks } from './section-links.tsx';
 import { type Store, StoreContext, useStore } from './state.ts';
 import { Timeline } from './timeline.tsx';
 
@@ -20,7 +22,7 @@ const CHARTED_OPERATIONS = 20;
 
 /** The sections that have something to show. */
 // biome-ignore-start lint/correctness/useJsxKeyInIterable: the page gives each view its key
-function partsOf({ checks, count, beliefs, logs, notes }: PageMeta, theme: Theme) {
+export function partsOf({ checks, count, beliefs, logs, notes }: PageMeta, theme: Theme) {
   const all = [
     ['counterexample', 'Why', checks.some(({ counterexample }) => counterexample !== null) && <Counterexamples />],
     ['run', 'The run', <Facts />],
@@ -43,18 +45,10 @@ function Page() {
   const opening = useMemo(() => <Opening meta={meta} />, [meta]);
   return (
     <>
-      <Header />
+      <Header theme={store.state.theme} onTheme={(chosen) => store.set({ theme: chosen })} />
       <main>
         {opening}
-        <nav aria-label="Parts of the report">
-          <ul>
-            {parts.map(([id, name]) => (
-              <li key={id}>
-                <a href={`#${id}`}>{name}</a>
-              </li>
-            ))}
-          </ul>
-        </nav>
+        <SectionLinks links={parts.map(([id, name]) => [id, name])} />
         {parts.map(([id, , view]) => (
           <Fragment key={id}>{view}</Fragment>
         ))}

@@ -1,42 +1,12 @@
 /** The head of the page, and the facts of the run: its size, and how to repeat it. */
-import { useState } from 'preact/hooks';
+
 import type { PageMeta } from '../../../src/report/index.ts';
 import { Brand } from '../../shared/brand.tsx';
 import { counted, figure, showDuration } from '../../shared/format.ts';
-import { keepTheme } from '../../shared/theme.ts';
+import { keepTheme, type ThemeChoice } from '../../shared/theme.ts';
 import { ThemeSwitch } from '../../shared/theme-switch.tsx';
-import { useStore, type ViewState } from './state.ts';
-
-/** Where the clipboard is denied, the text is at least marked, ready to be copied by hand. */
-async function copied(text: string, element: HTMLElement | null): Promise<boolean> {
-  try {
-    await navigator.clipboard.writeText(text);
-    return true;
-  } catch {
-    if (element !== null) getSelection()?.selectAllChildren(element);
-    return document.execCommand('copy');
-  }
-}
-
-function Rerun({ command }: { readonly command: string }) {
-  const [said, setSaid] = useState('');
-  return (
-    <span class="rerun">
-      <code id="rerun-command">{command}</code>
-      <button
-        type="button"
-        onClick={() => {
-          void copied(command, document.getElementById('rerun-command')).then((done) =>
-            setSaid(done ? 'Copied' : 'Marked: copy it with Ctrl+C'),
-          );
-        }}
-      >
-        Copy
-      </button>
-      <output>{said}</output>
-    </span>
-  );
-}
+import { Copyable } from './copyable.tsx';
+import { useStore } from './state.ts';
 
 function Pairs({ title, pairs }: { readonly title: string; readonly pairs: PageMeta['versions'] }) {
   if (pairs.length === 0) return null;
@@ -55,16 +25,15 @@ function Pairs({ title, pairs }: { readonly title: string; readonly pairs: PageM
   );
 }
 
-export function Header() {
-  const store = useStore();
-  const choose = (theme: ViewState['theme']): void => {
-    keepTheme(theme);
-    store.set({ theme });
+export function Header({ theme, onTheme }: { readonly theme: ThemeChoice; onTheme(theme: ThemeChoice): void }) {
+  const choose = (chosen: ThemeChoice): void => {
+    keepTheme(chosen);
+    onTheme(chosen);
   };
   return (
     <header class="top">
       <Brand page="report" />
-      <ThemeSwitch theme={store.state.theme} choose={choose} />
+      <ThemeSwitch theme={theme} choose={choose} />
     </header>
   );
 }
@@ -76,9 +45,9 @@ export function Facts() {
     <section class="card" aria-labelledby="run-title" id="run">
       <h2 id="run-title">The run</h2>
       <p>
-        {operations === 0 ? 'No operations' : `${counted(operations, 'operation')} of ${counted(processes, 'process', 'processes')}`}
+        {operations > 0 && `${counted(operations, 'operation')} of ${counted(processes, 'process', 'processes')}`}
         {keys > 0 && ` on ${counted(keys, 'key')}`}
-        {operations > 0 && `: ${figure(ok)} ok, ${figure(fail)} failed, ${figure(info)} of unknown outcome`};{' '}
+        {operations > 0 && `: ${figure(ok)} ok, ${figure(fail)} failed, ${figure(info)} of unknown outcome; `}
         {counted(meta.faults.length, 'fault')}
         {meta.timed && meta.excerpt.runUs > 1 && `; ${showDuration(meta.excerpt.runUs / 1000)} long`}.
       </p>
@@ -95,7 +64,7 @@ export function Facts() {
         <div>
           <dt>again</dt>
           <dd>
-            <Rerun command={meta.rerun} />
+            <Copyable text={meta.rerun} />
           </dd>
         </div>
       </dl>

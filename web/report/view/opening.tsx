@@ -12,7 +12,7 @@ import { textsOf } from '../../shared/space-time-texts.tsx';
 import { VerdictBadge } from './checks.tsx';
 import { WithCode } from './with-code.tsx';
 
-const LONG_SENTENCE = 150;
+export const LONG_SENTENCE = 150;
 const LONGEST_SENTENCE = 500;
 const MOST_LISTED = 200;
 
@@ -28,7 +28,7 @@ function conclusion({ verdict, checks, excerpt: { contradiction, recording } }: 
   return sentences[verdict];
 }
 
-const hasPicture = ({ recording }: Excerpt): boolean =>
+export const hasPicture = ({ recording }: Excerpt): boolean =>
   recording.operations.length + recording.messages.length + electionsOf(recording).length > 0;
 
 /** The faults that began before the picture does, and so have no mark in it. */
@@ -44,7 +44,7 @@ function isOfOtherTest({ environment, excerpt: { contradiction } }: PageMeta): b
   return contradiction !== null && environment.some(([name, test]) => name === 'timeline of' && test !== contradiction.check);
 }
 
-function Diagram({ meta }: { readonly meta: PageMeta }) {
+export function Diagram({ meta }: { readonly meta: PageMeta }) {
   const { excerpt } = meta;
   const { recording, range, marked, complete, timed } = excerpt;
   const listed = recording.messages.filter(({ sentUs, dueUs, text }) => text !== '' && dueUs >= range[0] && sentUs <= range[1]);
@@ -95,7 +95,7 @@ export function Opening({ meta }: { readonly meta: PageMeta }) {
           <VerdictBadge verdict={verdict} /> {broken.length > 0 && <span class="red">{broken.join(', ')}</span>}{' '}
           <span class="soft">· {title}</span>
         </p>
-        <h1 class={classes('headline', (summary ?? sentence).length > LONG_SENTENCE && 'long')}>
+        <h1 class={classes('headline', (summary ?? sentence).length > LONG_SENTENCE && 'long')} tabIndex={-1}>
           <WithCode text={summary ?? sentence} />
           {summary !== undefined && verdict !== 'pass' && (
             <span class="finding">

@@ -24,7 +24,7 @@ export const endedCheck = ({ file, judged, args, redact }: JudgedCheck): EndedSe
   problems: judged.findings.map((finding) => ({
     finding,
     steps: locateSteps(finding),
-    fixCheck: checkCommand(file, args, { only: finding.name }),
+    fixCheck: checkCommand(file, args, { only: redact(finding.name) }),
   })),
   only: args.has('only') ? checkCommand(file, args, { only: args.text('only') }) : undefined,
   redact,

@@ -120,7 +120,7 @@ describe('the report of a search on real processes', () => {
       repeats: RACE.repeats,
       timeline: { length: 40, 20: { hit: true } },
     });
-    expect(files.map(({ content }) => content.match(/SELECT \d+ &lt;b&gt;/g)?.length)).toEqual([40, 40]);
+    expect(files.map(({ content }) => content.match(/SELECT \d+ (&lt;b&gt;|\\u003cb>)/g)?.length)).toEqual([40, 40]);
     expect(annotations).toMatchObject([
       { title: 'lightcone check program.mjs', message: expect.stringContaining(`${RACE.name}: ${RACE.summary}`) },
     ]);

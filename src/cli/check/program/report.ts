@@ -3,12 +3,14 @@
 import type { RealFinding } from '../../../processes/index.ts';
 import { outcomeLines, type Redactor, redactValue, reviewCount } from '../../../programs/index.ts';
 import { exitCodeOf, oneLine } from '../../../report/index.ts';
+import { findingsHtml } from '../../findings-page/findings-page.ts';
+import { shownReal } from '../../findings-page/shown-findings.ts';
 import { withPullRequestOutputs } from '../../pull-request/outputs.ts';
 import type { Arguments } from '../../shell/arguments.ts';
 import { counted, wrapped } from '../../shell/report.ts';
 import { recordOutput } from '../../shell/supervision/handover.ts';
 import type { Io, PendingReport } from '../../shell/verb.ts';
-import { findingsHtml, findingsJunit, type JudgedSearch } from '../../simulate/findings-files.ts';
+import { findingsJunit, type JudgedSearch } from '../../simulate/findings-files.ts';
 import { describedJson, outcomeJson } from '../../simulate/findings-json.ts';
 import { showAcceptLine, showHeading, showSummary } from '../../simulate/findings-text.ts';
 import type { PrintedFindings } from '../../simulate/printed-findings.ts';
@@ -113,11 +115,17 @@ function filesOf(check: FinishedCheck, io: Io): PendingReport['files'] {
   const written = judged.findings.map((finding, index) => {
     const position = `${index + 1} of ${judged.findings.length}`;
     const output = recordOutput(io, (page) => showFinding(check, page, finding, position, Number.POSITIVE_INFINITY));
-    return { finding, text: output.map(({ text }) => text).join('\n'), page: null };
+    return { finding, text: output.map(({ text }) => text).join('\n') };
   });
   const renderers = {
     junit: () => findingsJunit('check', file, judged, written, seconds, redact),
-    html: () => findingsHtml(name, judged, written, redact),
+    html: () =>
+      findingsHtml(
+        name,
+        judged,
+        judged.findings.map((finding) => shownReal(finding, rerunOf(check, finding))),
+        redact,
+      ),
   };
   return Object.entries(renderers).flatMap(([option, render]) => {
     const path = args.text(option);

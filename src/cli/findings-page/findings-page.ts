@@ -1,0 +1,56 @@
+/** The file of `--html` for a search of either runner. */
+import type { DescribedFinding } from '../../comparison/index.ts';
+import { acceptLine, outcomeLines, type Redactor, redactValue } from '../../programs/index.ts';
+import { type Explanation, oneLine, type PageFinding } from '../../report/index.ts';
+import { htmlFindings } from '../../report/node/index.ts';
+import type { JudgedSearch } from '../simulate/findings-files.ts';
+import { HOW_TO_SETTLE } from '../simulate/simulate-report.ts';
+import { rolesOf } from './step-roles.ts';
+
+/** A finding with what its runner knows. `run` has to be redacted already. */
+export interface ShownFinding extends Pick<PageFinding, 'notes' | 'commands' | 'isOfSeed' | 'run'> {
+  readonly finding: DescribedFinding;
+  readonly explanation: Explanation | null;
+}
+
+/** The line of the harmful statement, or else of the crash or of the last step that conflicts or fails. */
+function placeOf({ finding: { cause }, explanation }: ShownFinding): string | null {
+  const statements = cause?.statements.filter(({ source }) => source !== null) ?? [];
+  const source = (statements.find(({ role }) => role === 'harmful') ?? statements[0])?.source;
+  if (source) return `${source.file}:${source.line}`;
+  const steps = explanation?.steps.filter(({ code }) => code.length > 0) ?? [];
+  const step = steps.find(({ kind }) => kind === 'crash') ?? steps.findLast(({ conflicts, failed }) => conflicts || failed);
+  return step?.code[0] ?? null;
+}
+
+function pageFindingOf(shown: ShownFinding, clean: Redactor): PageFinding {
+  const { finding, notes, commands, isOfSeed, run } = shown;
+  const { name, summary, harm = summary, details, cause = null, remedies = [] } = finding;
+  const texts = redactValue(
+    { name, headline: harm, summary: harm === summary ? null : summary, details, place: placeOf(shown), cause, remedies, notes, commands },
+    clean,
+  );
+  const explanation = redactValue(shown.explanation, clean);
+  const roles = rolesOf(texts.cause?.statements ?? [], explanation?.steps ?? []);
+  return { ...texts, steps: explanation && { explanation, roles, isTimed: run !== null }, isOfSeed, run };
+}
+
+export function findingsHtml(title: string, searched: JudgedSearch, shown: readonly ShownFinding[], redact: Redactor): string {
+  const clean = (text: string): string => oneLine(redact(text));
+  const { verdict, reason, notTested = [] } = searched.result;
+  return htmlFindings({
+    title: clean(title),
+    verdict,
+    reason: reason === undefined ? null : clean(reason),
+    findings: shown.map((each) => pageFindingOf(each, clean)),
+    review: (searched.review ?? []).map((item) => ({
+      name: clean(item.name),
+      summary: clean(item.summary),
+      reason: clean(item.reason),
+      accept: clean(acceptLine(item.name)),
+    })),
+    howToSettle: HOW_TO_SETTLE,
+    notTested: notTested.map(clean),
+    notes: outcomeLines(searched).map(clean),
+  });
+}

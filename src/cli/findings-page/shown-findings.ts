@@ -1,0 +1,40 @@
+/** What each runner adds to a finding on the page. */
+import type { RealFinding } from '../../processes/index.ts';
+import { acceptLine, ownOperationsOf, redactorOf, redactValue, type SearchedProgram } from '../../programs/index.ts';
+import { type PageCommand, plural, withoutControls } from '../../report/index.ts';
+import { packReport } from '../../report/node/index.ts';
+import { explainedDocument } from '../../runner/index.ts';
+import type { ReportedFinding } from '../simulate/findings-json.ts';
+import type { ShownFinding } from './findings-page.ts';
+import { explainTimeline } from './timeline-steps.ts';
+
+const acceptCommand = (name: string): PageCommand => ({ label: 'If this is intended', text: acceptLine(name) });
+
+/** The data for the diagram, the timeline and the logs. Null if the run was not explained. */
+export function packRun({ subject, program }: SearchedProgram, { small, run, rerun }: Omit<ReportedFinding, 'page'>): string | null {
+  if (run === null) return null;
+  const redact = redactorOf(program);
+  return packReport(explainedDocument(subject, small, run, rerun), (data) => redactValue(data, (text) => withoutControls(redact(text))));
+}
+
+export function shownSimulated(simulated: SearchedProgram, { finding, run, cutShort, rerun, page }: ReportedFinding): ShownFinding {
+  return {
+    finding,
+    explanation: run?.explanation ?? null,
+    notes: cutShort === null ? [] : [cutShort],
+    commands: [{ label: 'Run it again', text: rerun }, ...(ownOperationsOf(simulated) === null ? [] : [acceptCommand(finding.name)])],
+    isOfSeed: finding.origin === 'seed',
+    run: page,
+  };
+}
+
+export function shownReal(finding: RealFinding, rerun: string): ShownFinding {
+  return {
+    finding,
+    explanation: explainTimeline(finding.timeline),
+    notes: [`Seen in ${finding.repeats.seen} of ${plural(finding.repeats.tried, 'run')} on real processes.`],
+    commands: [{ label: 'Run it again', text: rerun }, acceptCommand(finding.name)],
+    isOfSeed: false,
+    run: null,
+  };
+}

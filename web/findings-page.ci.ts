@@ -1,0 +1,162 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { findingsHtml } from '../src/cli/findings-page/findings-page.ts';
+import { shownReal } from '../src/cli/findings-page/shown-findings.ts';
+import type { RealFinding } from '../src/processes/index.ts';
+import { packReport } from '../src/report/node/index.ts';
+import { accessibilityComplaints, contrastComplaints } from './accessibility.ts';
+import { Browser, browserMissing, type Looks } from './browser.ts';
+import { startCommand } from './testing-command.ts';
+import { violating } from './testing-reports.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'lightcone-findings-'));
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+const MARKUP = '</script><img src=x> %%LIGHTCONE_TITLE%% $&';
+const READ = "SELECT id FROM users WHERE email = 'a@b.example'";
+const WRITE = "INSERT INTO users (email) VALUES ('a@b.example')";
+const INDEX = 'CREATE UNIQUE INDEX users_email_key ON users (email);';
+
+const stepOf = (call: string, text: string) => ({
+  instance: 'n1',
+  operation: 'signUp',
+  call,
+  text,
+  source: null,
+  isHit: false,
+  relevance: 1,
+});
+const RACE: RealFinding = {
+  name: 'race:signUp+signUp:users',
+  kind: 'race',
+  summary: 'users differs from every serial run',
+  harm: 'users has two rows with one email',
+  details: [`${MARKUP} hunter2\u202e${'x'.repeat(200)}`],
+  cause: {
+    kind: 'check, then insert',
+    explanation: 'Both calls find no row.',
+    statements: [
+      { role: 'first', operation: 'signUp', text: READ, source: { file: 'app.py', line: 7, code: 'if not find(email):' } },
+      { role: 'rival', operation: 'signUp', text: WRITE, source: null },
+      {
+        role: 'harmful',
+        operation: 'signUp',
+        text: `${WRITE.slice(0, 40)}...`,
+        source: { file: 'app.py', line: 8, code: 'create(email)' },
+      },
+    ],
+  },
+  remedies: [
+    { kind: 'lock', status: 'fails', advice: 'Lock the row.', code: [`${READ} FOR UPDATE`], result: 'The race remains.' },
+    { kind: 'unique-index', status: 'works', advice: 'Add a unique index.', code: [INDEX], result: 'No wrong data.', query: 'SELECT 1' },
+    { kind: 'isolation', status: 'pending', advice: 'Use SERIALIZABLE.', code: [], result: '' },
+  ],
+  repeats: { seen: 5, tried: 5 },
+  timeline: [stepOf('1', READ), stepOf('2', READ), stepOf('2', WRITE), stepOf('1', WRITE)],
+};
+
+function writeList(): string {
+  const finding = { name: 'check:stale', kind: 'check', summary: MARKUP, details: [] } as const;
+  const ofSeed = { finding, explanation: null, notes: [], commands: [], isOfSeed: true, run: packReport(violating(), (data) => data) };
+  const searched = {
+    result: { verdict: 'violation', notTested: ['replicas'] },
+    findings: [RACE, finding],
+    review: [{ name: 'race:view+view:pages:counter', summary: 'A count differs', excuse: 'counter', reason: 'it is a counter' }],
+    unconfirmed: [],
+    accepted: [],
+    acceptedNotSeen: [],
+    left: [],
+  } as const;
+  const shown = [shownReal(RACE, 'npx lightcone check program.mjs'), ofSeed];
+  const path = join(folder, 'list.html');
+  writeFileSync(
+    path,
+    findingsHtml('shop', searched, shown, (text) => text.replace('hunter2', '[redacted]')),
+  );
+  return path;
+}
+
+describe.skipIf(browserMissing)('the page of findings in Chromium (skipped where /usr/bin/chromium is missing)', () => {
+  let browser: Browser;
+  let list: string;
+  beforeAll(async () => {
+    list = writeList();
+    browser = await Browser.launch();
+  });
+  afterAll(() => browser?.close());
+
+  async function open(path: string, looks?: Looks): Promise<Page> {
+    const { page, trouble } = await browser.open(path, looks);
+    onTestFinished(async () => {
+      await page.close();
+      expect(trouble).toEqual([]);
+    });
+    return page;
+  }
+
+  it('lists harm, place and remedy, and a click shows the race with its harmful step', async () => {
+    const page = await open(list);
+    const [race, other] = await page.locator('.rows > li').allInnerTexts();
+    expect(race).toMatch(/^users has two rows.*app\.py:8.*tried, works Add a unique index\.$/s);
+    expect(other).toContain(MARKUP);
+    expect(await page.locator('main').innerText()).toMatch(/To review.*A count differs.*Not tested\s+replicas/s);
+    await page.locator('.rows > li').first().click();
+    expect(await page.locator('#harm').innerText()).toContain(`${MARKUP} [redacted] x`);
+    expect(await page.locator('.blamed .harmful').innerText()).toMatch(/app\.py:8.*create\(email\)/s);
+    const steps = await page
+      .locator('.step')
+      .evaluateAll((all) => all.map((step) => [step.className, step.getBoundingClientRect().x > 600]));
+    expect(steps).toEqual([
+      ['step first', false],
+      ['step', true],
+      ['step rival', true],
+      ['step harmful', false],
+    ]);
+    expect(await page.locator('#remedies .pill').allInnerTexts()).toEqual(['not recommended', 'tried, works', 'not tried']);
+    await page.locator('#remedies button').first().click();
+    await page.getByText('Copied').waitFor();
+    expect(await page.evaluate(() => navigator.clipboard.readText())).toBe(INDEX);
+  });
+
+  it('works with the keyboard, the back button and a reload', async () => {
+    const page = await open(list);
+    await page.locator('.rows a').first().focus();
+    await page.keyboard.press('Tab');
+    await page.keyboard.press('Enter');
+    await page.locator('#opening h1:focus').waitFor();
+    await page.getByRole('link', { name: 'Timeline' }).press('Enter');
+    await page.locator(':focus > #timeline').waitFor();
+    await page.reload();
+    await page.locator(':focus > #timeline').waitFor();
+    await page.goBack();
+    await page.goBack();
+    expect(await page.locator('.rows a:focus').innerText()).toBe(MARKUP);
+  });
+
+  it.each(['light', 'dark'] as const)('is readable in %s mode, and fits a phone', async (scheme) => {
+    const page = await open(list, { scheme, width: 390 });
+    const inspect = async () => [
+      await page.evaluate(accessibilityComplaints),
+      await page.evaluate(contrastComplaints),
+      await page.evaluate(() => document.documentElement.scrollWidth),
+    ];
+    expect(await inspect()).toEqual([[], [], 390]);
+    await page.locator('.rows a').first().click();
+    await page.locator('#harm').waitFor();
+    expect(await inspect()).toEqual([[], [], 390]);
+  });
+
+  it('opens on the only race of a simulation, without the figures of a history', async () => {
+    const program = fileURLToPath(new URL('../examples/checkout/no-check.mjs', import.meta.url));
+    const command = `simulate ${program} --only race:checkout+checkout:payments.example --parallel 1 --html race.html`;
+    expect((await startCommand(command, folder).ended).code).toBe(1);
+    const page = await open(join(folder, 'race.html'));
+    expect(await page.locator('#steps').innerText()).toMatch(/FROM orders.*server\.js:\d+/s);
+    expect(await page.locator('#messages .step-ray').count()).toBeGreaterThan(0);
+    expect(await page.locator('main').innerText()).not.toMatch(/No operations|anomal/);
+  });
+});
