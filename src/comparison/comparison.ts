@@ -211,6 +211,11 @@ export class Comparison {
     return runTasksInParallel(tasks, workers, goesOn);
   }
 
+  /** Ends the comparison. Afterwards only the findings of `result` hold, because its other fields count the trials too. */
+  tryRemedies(): Work<void> {
+    return this.#units.findings.tryRemedies();
+  }
+
   /** Empty until the survey has ended. */
   get units(): readonly Unit[] {
     return this.#order.isSurveyed ? this.#order.listed.units : [];

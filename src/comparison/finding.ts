@@ -114,3 +114,5 @@ export function nameOf(objection: Objection): string {
   const place = placeOf(objection);
   return [kindOf(objection), labelOfExperiment(objection.trial.experiment), ...(place === '' ? [] : [placeInName(place)])].join(':');
 }
+
+export const hasPendingRemedy = ({ remedies = [] }: DescribedFinding): boolean => remedies.some(({ status }) => status === 'pending');

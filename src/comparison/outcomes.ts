@@ -8,6 +8,7 @@ import {
   hasMissedAim,
   keyOfStart,
   type Outcome,
+  type Patch,
   refusalsIn,
   refusesLogin,
   type Work,
@@ -88,6 +89,7 @@ export class Outcomes {
   /** In the simulator by their starting state. In real time by their worker, and only the latest. */
   readonly #origins = new Map<string | number, Origin>();
   #originCount = 0;
+  #patch: Patch | undefined;
   readonly #withoutLogin = new WeakSet<Outcome>();
   /** The least recently used come first. */
   readonly #known = new Map<string, FinishedRun>();
@@ -102,6 +104,14 @@ export class Outcomes {
 
   switchTo(worker: number): void {
     this.#worker = worker;
+  }
+
+  /** All further experiments get the patch. No earlier outcome holds for them. */
+  usePatch(patch: Patch): void {
+    this.#patch = patch;
+    this.#worker = 0;
+    this.#origins.clear();
+    this.#needsRestart.length = 0;
   }
 
   needsFreshProcesses({ prefix, calls, probes }: Experiment): boolean {
@@ -184,7 +194,8 @@ export class Outcomes {
     const needsRest = processes === 'any' && (fillsCaches || this.#hasFilledCaches[this.#worker] === true);
     this.#hasFilledCaches[this.#worker] = fillsCaches || processes === 'rested';
     const needsRestart = processes !== 'own' && this.#needsRestart[this.#worker] === true;
-    const reply = yield { experiment, processes: needsRestart ? 'fresh' : needsRest ? 'rested' : processes };
+    const patched = this.#patch === undefined ? experiment : { ...experiment, patch: this.#patch };
+    const reply = yield { experiment: patched, processes: needsRestart ? 'fresh' : needsRest ? 'rested' : processes };
     const { isFresh, runId } = reply;
     if (reply.outcome === null) throw new BrokenRun(reply.breakdown, { experiment, outcome: null, runId });
     const outcome = origin.preparedRuns.align(reply.outcome);

@@ -1,6 +1,7 @@
 /** An experiment is plain data: some calls of operations, and how they are ordered or disturbed. Running it gives an outcome. */
 import type { Change, Json } from '../contents/index.ts';
 import { type HostRequest, MAIL, type RequestKind } from '../traffic/index.ts';
+import type { Patch, PatchReport } from './patches/patch.ts';
 import type { StartingState } from './recorded.ts';
 
 /** One execution of an operation. */
@@ -135,6 +136,8 @@ export interface Experiment {
   readonly hasShortIds?: boolean | undefined;
   /** The same experiment with other random numbers, counters, times and latencies. What differs then is noise. */
   readonly isTwin?: boolean;
+  /** The remedy that is on trial. Experiments with different patches share neither processes nor databases. */
+  readonly patch?: Patch;
 }
 
 /** Generated ids begin here. They are easy to tell from amounts and counts. */
@@ -173,6 +176,10 @@ export interface ServiceStep extends Aim {
   /** The database, host or service that it went to, or `sqlite`. */
   readonly peer: string;
   readonly text: string;
+  /** SQL: the JSON of its whole text in standard SQL and of its parameters. Absent if that is very long. */
+  readonly sql?: string;
+  /** The database's code, if it has failed. */
+  readonly errorCode?: string;
   /** Since the start of the group. */
   readonly atUs: number;
   /** No client waited for it. */
@@ -295,6 +302,8 @@ export interface Outcome {
   };
   /** Why each recorded request before the starting state has not replayed, by its name. Each is a whole clause. */
   readonly replayFailures?: { readonly [name: string]: string };
+  /** Present if the experiment has a patch. */
+  readonly patchReport?: PatchReport;
   /** The date at the start of the group. */
   readonly startMs: number;
   /** From the start of the prefix to the reading of the databases. */

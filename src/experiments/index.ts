@@ -29,6 +29,9 @@ export {
 export { type Mailbox, MailStore } from './mail/mail-store.ts';
 export { type Mail, parseMail } from './mail/parse-mail.ts';
 export { type Envelope, SmtpSession } from './mail/smtp-session.ts';
+export { isSamePatch, type Migration, type Patch, type Section, type SqlServer, type StatementPatch } from './patches/patch.ts';
+export type { OpenRequest } from './patches/patched-connection.ts';
+export { Patcher } from './patches/patcher.ts';
 export { plainValue } from './plain-value.ts';
 export { keyOfStart, LostStart, type RecordedOperation, type RecordedOperations, type StartingState, stateBefore } from './recorded.ts';
 export { rehearseOperations } from './rehearsal.ts';

@@ -7,7 +7,9 @@ import {
   type Exchange,
   hasFoundNothing,
   isSafeMethod,
+  MYSQL_PORT,
   oneLine,
+  POSTGRES_PORT,
   REDIS_PORT,
   requestOfSql,
   type ServiceRequest,
@@ -21,6 +23,8 @@ export type StepContent = Omit<ServiceStep, 'signature' | 'idleSignature' | 'occ
 
 export const SQLITE = 'sqlite';
 const LONGEST_TEXT = 100;
+/** Bounds the memory of the remembered outcomes. */
+const LONGEST_SQL = 16_000;
 /** The errors of PostgreSQL, MySQL and MongoDB. Another service may pass their texts on. */
 const DEADLOCK = /^(40P01|1213) |deadlock/i;
 const DUPLICATE = /^(23505|1062|11000) |E11000|duplicate (key|entry)/i;
@@ -68,10 +72,13 @@ function changedNothing(exchange: Exchange): boolean {
 const opensTransaction = ({ control, transaction, isInTransaction }: Exchange): boolean =>
   control === 'begin' || control === 'snapshot' || transaction !== undefined || isInTransaction === true;
 
+const sqlOf = (sql: string | undefined): Pick<ServiceStep, 'sql'> => (sql === undefined || sql.length > LONGEST_SQL ? {} : { sql });
+
 /** Reads one connection of a service. */
 export class StepReader {
   readonly #peer: string;
   readonly #hasKeys: boolean;
+  readonly #hasSql: boolean;
   /** Null after bytes that it could not read. */
   #decoder: Decoder | null;
   #answered: Exchange[] = [];
@@ -82,6 +89,7 @@ export class StepReader {
   constructor(peer: string, port: number) {
     this.#peer = peer;
     this.#hasKeys = port === REDIS_PORT;
+    this.#hasSql = port === POSTGRES_PORT || port === MYSQL_PORT;
     this.#decoder = createDecoder(port);
   }
 
@@ -122,6 +130,8 @@ export class StepReader {
       statement: request.statement,
       peer: this.#peer,
       text: oneLine(last?.text || request.statement, LONGEST_TEXT),
+      ...(this.#hasSql && sqlOf(last?.whole)),
+      ...(last?.error?.code !== undefined && { errorCode: last.error.code }),
       isInTransaction: this.#written !== null,
       isEmpty:
         request.kind === 'commit'
@@ -158,7 +168,16 @@ export function sqliteStep(sql: string, isInTransaction: boolean): StepContent {
   const request = requestOfSql(sql);
   const { own, inner } = accessesOf(tokensOf(sql, []));
   const data = dataOf(SQLITE, request, [...own, ...inner]);
-  return { ...request, ...data, peer: SQLITE, text: oneLine(sql, LONGEST_TEXT), isInTransaction, isEmpty: false, collision: null };
+  return {
+    ...request,
+    ...data,
+    ...sqlOf(JSON.stringify([sql, []])),
+    peer: SQLITE,
+    text: oneLine(sql, LONGEST_TEXT),
+    isInTransaction,
+    isEmpty: false,
+    collision: null,
+  };
 }
 
 /** A step that reads one of these views may read any table. */

@@ -1,5 +1,5 @@
 /** Runs the serial comparison in a session, and adds what only real processes know to its result. */
-import { Comparison, type ComparisonFinding, intersects } from '../comparison/index.ts';
+import { Comparison, type ComparisonFinding, hasPendingRemedy, intersects } from '../comparison/index.ts';
 import type { Experiment, Outcome, RecordedOperations } from '../experiments/index.ts';
 import { Limits, type ObservedRunner } from './limits.ts';
 import { compareInSessions } from './parallel/compare-in-sessions.ts';
@@ -44,8 +44,10 @@ export async function compare(
     repeats: evidence.repeats ?? { seen: 1, tried: 1 },
     timeline: timelineOf(session, evidence),
   });
+  let beforeTrials: RealResult | undefined;
   const resultNow = (): RealResult => {
     const { result } = comparison;
+    if (beforeTrials !== undefined) return { ...beforeTrials, findings: result.findings.map(withRun) };
     return {
       ...result,
       findings: result.findings.map(withRun),
@@ -72,6 +74,9 @@ export async function compare(
       await compareInSessions(comparison, { session, runner, limits }, options.parallel, goesOn);
     else await runner.run(comparison.run(), goesOn);
     await runner.linger();
+    beforeTrials = resultNow();
+    const { triesRemedies = () => false } = options;
+    if (beforeTrials.findings.some(hasPendingRemedy) && triesRemedies()) await runner.run(comparison.tryRemedies(), triesRemedies);
   } catch (error) {
     if (options.signal?.aborted !== true) throw error;
   }

@@ -58,6 +58,8 @@ export interface SearchOptions extends RunOptions, Omit<ComparisonOptions, 'onFi
   onProgress?(coverage: ComparisonCoverage, share: number): boolean;
   /** Called when a finding, also an accepted one, is confirmed or renamed. `sofar` is the result if the search ended now. */
   onFinding?(finding: RealFinding, sofar: RealResult): void;
+  /** Asked when the search has ended, and after each experiment that tries a remedy. Absent: no remedy is tried. */
+  readonly triesRemedies?: () => boolean;
   /** Absent: one worker. */
   readonly parallel?: ParallelOptions | undefined;
 }

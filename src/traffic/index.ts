@@ -71,7 +71,7 @@ export {
 export { MYSQL_PORT, mysqlInWords } from './mysql/in-words.ts';
 export { describeMariadbChanges, inMariadbSyntax, knowsMysqlCollations, translateCommand } from './mysql/mariadb-syntax.ts';
 export { commands, encodePacket, errorIn, Fields, marks, Packets, sqlIn } from './mysql/packets.ts';
-export { MysqlRequests } from './mysql/requests.ts';
+export { LATEST_STATEMENT, MysqlRequests } from './mysql/requests.ts';
 export { type Overlap, overlapOf } from './overlap.ts';
 export { PostgresDecoder } from './postgres/decoder.ts';
 export { POSTGRES_PORT, postgresInWords } from './postgres/in-words.ts';
@@ -93,7 +93,8 @@ export {
   type ServiceRequest,
 } from './requests.ts';
 export { accessesOf } from './sql-access.ts';
+export { type Assignment, type Condition, outlineOf, type SqlName, type SqlOutline, shapeOfSql } from './sql-outline.ts';
 export { requestOfSql } from './sql-requests.ts';
-export { splitStatements, type Token, tokensOf } from './sql-text.ts';
+export { splitStatements, type Token, tokensOf, withClause } from './sql-text.ts';
 export { patternOfPath, withoutValues, withoutValuesInNames } from './values.ts';
 export { webSocketInWords } from './web-socket.ts';

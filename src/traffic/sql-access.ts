@@ -3,57 +3,11 @@
  * not understand gives no access, or one whose rows are unknown. It does not see into functions, views and triggers.
  */
 import { type Access, type Row, wholeAccess } from './exchange.ts';
+import { AFTER_WHERE, type Items, indexOf, isGroup, nameOf, nested, pathAt, split, wordOf } from './sql-items.ts';
 import type { Token } from './sql-text.ts';
 
-/** A token, or what stands between two parentheses. */
-type Item = Token | readonly Item[];
-type Items = readonly Item[];
-
-const isGroup = (item: Item | undefined): item is Items => Array.isArray(item);
-const wordOf = (item: Item | undefined): string => (isGroup(item) || (item?.kind !== 'word' && item?.kind !== 'sign') ? '' : item.value);
-const nameOf = (item: Item | undefined): string | null =>
-  !isGroup(item) && (item?.kind === 'word' || item?.kind === 'name') ? item.value : null;
-const indexOf = (items: Items, ...words: readonly string[]): number => items.findIndex((item) => words.includes(wordOf(item)));
-
 const VERBS = ['select', 'insert', 'update', 'delete', 'create', 'alter', 'drop', 'truncate'];
-const AFTER_WHERE = ['group', 'order', 'limit', 'offset', 'returning', 'for', 'having', 'fetch', 'window'];
 const NO_ALIAS = [...AFTER_WHERE, ...'where set values select on using join left right inner full cross natural default'.split(' ')];
-/** Deeper parentheses are read as if they were not there. */
-const DEEPEST = 64;
-
-function nested(tokens: readonly Token[]): Items {
-  const open: Item[][] = [[]];
-  for (const token of tokens) {
-    const current = open.at(-1) as Item[];
-    if (wordOf(token) === '(' && open.length < DEEPEST) {
-      const group: Item[] = [];
-      current.push(group);
-      open.push(group);
-    } else if (wordOf(token) === ')' && open.length > 1) open.pop();
-    else current.push(token);
-  }
-  return open[0] as Items;
-}
-
-function split(items: Items, ...words: readonly string[]): Items[] {
-  const parts: Item[][] = [[]];
-  for (const item of items) {
-    if (words.includes(wordOf(item))) parts.push([]);
-    else parts.at(-1)?.push(item);
-  }
-  return parts;
-}
-
-/** The parts of `a.b.c` at `from`, and the index after it. */
-function pathAt(items: Items, from: number): { readonly path: readonly string[]; readonly next: number } {
-  const path: string[] = [];
-  for (let at = from; ; at += 2) {
-    const name = nameOf(items[at]);
-    if (name === null) return { path, next: at };
-    path.push(name);
-    if (wordOf(items[at + 1]) !== '.') return { path, next: at + 1 };
-  }
-}
 
 interface Table {
   readonly name: string;

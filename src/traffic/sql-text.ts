@@ -49,6 +49,13 @@ export function splitStatements(sql: string): readonly string[] {
   return [0, ...ends].map((start, i) => sql.slice(start, ends[i]));
 }
 
+/** Adds the clause at the end of the statement, before a semicolon. It gets its own line, because a comment may come before it. */
+export const withClause = (sql: string, clause: string): string => {
+  const last = [...sql.matchAll(TOKEN)].findLast((match) => match[1] === undefined);
+  const end = last?.[0] === ';' ? last.index : sql.length;
+  return `${sql.slice(0, end)}\n${clause}${sql.slice(end)}`;
+};
+
 const isWord = (token: Token | undefined, ...words: readonly string[]): boolean => token?.kind === 'word' && words.includes(token.value);
 const isSign = (token: Token | undefined, sign: string): boolean => token?.kind === 'sign' && token.value === sign;
 const joined = (tokens: readonly Token[]): string => tokens.map(({ shown, afterSpace }) => (afterSpace ? ` ${shown}` : shown)).join('');

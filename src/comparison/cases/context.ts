@@ -58,7 +58,7 @@ export function probesFor({ survey, outcomes, instances }: CaseContext, profiles
 }
 
 /** For each call of the group, the run that it has alone. */
-export function* solosOf({ outcomes }: CaseContext, group: Experiment): Work<readonly Trial[]> {
+export function* solosOf({ outcomes }: Pick<CaseContext, 'outcomes'>, group: Experiment): Work<readonly Trial[]> {
   const solos: Trial[] = [];
   for (const call of group.calls) {
     const experiment = soloRun(group, call);

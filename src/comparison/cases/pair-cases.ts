@@ -74,7 +74,7 @@ function* ownJobCases(context: CaseContext, { experiment, outcome }: Trial): Wor
     yield* context.attempt(overlapAt(context, experiment, aim, experiment.calls, [], { leadMs }));
 }
 
-function* overlapCases(context: CaseContext, group: Experiment, mayShareMemory: boolean): Work<void> {
+export function* overlapCases(context: CaseContext, group: Experiment, mayShareMemory: boolean): Work<void> {
   const solos = yield* solosOf(context, group);
   const [a, b] = group.calls as readonly [OperationCall, OperationCall];
   const [ofA, ofB] = solos as readonly [Trial, Trial];

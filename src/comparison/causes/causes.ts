@@ -6,6 +6,7 @@ import type { Timing } from '../../experiments/index.ts';
 import type { Confirmation } from '../examiner.ts';
 import { type ComparisonFinding, labelOfExperiment, nameOf, placeOf } from '../finding.ts';
 import type { Objection } from '../judge.ts';
+import type { Advice } from '../remedies/advice.ts';
 import { describe } from '../words.ts';
 import type { Conflict, Window } from './conflicts.ts';
 import { findingOf } from './finding-of.ts';
@@ -15,6 +16,7 @@ const MOST_RELATED_LINES = 8;
 
 interface Cause {
   readonly conflict: Conflict;
+  readonly advice: Advice;
   /** Under its name without a suffix. */
   readonly finding: ComparisonFinding;
   readonly suffix: string;
@@ -87,9 +89,16 @@ export class Causes {
         name: needsSuffix ? longName : finding.name,
         aliases: [needsSuffix ? finding.name : longName, ...others.map(([name]) => name)],
         details: [...finding.details, ...lines],
+        cause: cause.advice.cause,
+        remedies: cause.advice.remedies,
         causeId: `cause ${index}`,
       };
     });
+  }
+
+  /** In the order of `findings`. */
+  get advice(): readonly Advice[] {
+    return this.#causes.map(({ advice }) => advice);
   }
 
   /** A name that the user accepts or asks for keeps its meaning: other damage is no alias of it, and it is no alias of other damage. */
@@ -126,11 +135,20 @@ export class Causes {
   }
 
   /** `notes` follow the details. */
-  add(conflict: Conflict, confirmation: Confirmation, notes: readonly string[]): void {
+  add(advice: Advice, confirmation: Confirmation, notes: readonly string[]): void {
+    const { conflict } = advice;
     if (this.join(conflict)) return;
     const finding = findingOf({ ...confirmation, objection: conflict.objection }, this.#rules.timing, notes);
     const namesakes = this.#causes.filter((cause) => cause.finding.name === finding.name && cause.conflict.suffix === conflict.suffix);
     const suffix = namesakes.length === 0 ? conflict.suffix : `${conflict.suffix}-${namesakes.length + 1}`;
-    this.#causes.push({ conflict, finding, suffix, windows: [...conflict.windows], damage: new Set(conflict.damage), related: new Map() });
+    this.#causes.push({
+      conflict,
+      advice,
+      finding,
+      suffix,
+      windows: [...conflict.windows],
+      damage: new Set(conflict.damage),
+      related: new Map(),
+    });
   }
 }

@@ -3,7 +3,8 @@
  * while another call writes that table. Each table whose update was lost in its own window is a cause by itself.
  */
 import { groupBy } from '../../core/index.ts';
-import type { OperationCall, ServiceStep, Work } from '../../experiments/index.ts';
+import type { ServiceStep, Work } from '../../experiments/index.ts';
+import { solosOf } from '../cases/context.ts';
 import { intersects, joinUses, nameOfFact } from '../cases/data-use.ts';
 import { deadlockTablesIn } from '../deadlocks.ts';
 import { type Difference, differingPaths, keeping, type Line, leadingFact } from '../effects/difference.ts';
@@ -11,7 +12,7 @@ import type { Trial } from '../effects/effects.ts';
 import { changedFields } from '../effects/facts.ts';
 import { fieldOf } from '../effects/values.ts';
 import type { Objection } from '../judge.ts';
-import { soloRun } from '../serial-orders.ts';
+import { isWrite } from '../remedies/statements.ts';
 import type { Survey } from '../survey/survey.ts';
 
 export interface Window {
@@ -38,7 +39,6 @@ const SAMPLED_ROWS = 20;
 
 const deadlockOf = ({ outcome }: Trial): readonly string[] => deadlockTablesIn(outcome).map((table) => `deadlock ${table}`);
 
-const isWrite = ({ kind, writes }: ServiceStep): boolean => kind !== 'commit' && writes.length > 0;
 const windowAt = (opening: ServiceStep, closing = opening): Window => ({ table: opening.reads[0] ?? '', opening, closing });
 
 /** The windows that are open after the step at `index`, on tables that others write. A write closes its window only with its commit. */
@@ -78,7 +78,7 @@ function openWindows(survey: Survey, { experiment, outcome }: Trial, solos: read
   return windows.length > 0 ? windows : [windowAt(opening, after.find(isWrite))];
 }
 
-function damageIn({ extra, missing }: Difference): readonly string[] {
+export function damageIn({ extra, missing }: Difference): readonly string[] {
   const [extras, missings] = [extra, missing].map((lines) => groupBy(lines, ({ fact }) => `${fact.place} ${fact.kind}`));
   const ofRows = (own: readonly Line[], others: readonly Line[] = []): readonly string[] => {
     const { kind, store, place } = (own[0] as Line).fact;
@@ -133,10 +133,8 @@ function conflictOfAnswers(objection: Objection & { readonly kind: 'answer' | 'e
 export function* conflictsOf(survey: Survey, objection: Objection, isKnown: (conflict: Conflict) => boolean): Work<readonly Conflict[]> {
   const { trial } = objection;
   const { experiment } = trial;
-  const { outcomes, effects } = survey.knowledge;
-  const solos: Trial[] = [];
-  for (const call of experiment.schedule.kind === 'redelivery' ? ([] as OperationCall[]) : experiment.calls)
-    solos.push({ experiment: soloRun(experiment, call), outcome: yield* outcomes.of(soloRun(experiment, call)) });
+  const { effects } = survey.knowledge;
+  const solos = experiment.schedule.kind === 'redelivery' ? [] : yield* solosOf(survey.knowledge, experiment);
   const windows = solos.length === 0 ? [] : openWindows(survey, trial, solos);
   if (objection.kind === 'answer' || objection.kind === 'error') return [conflictOfAnswers(objection, windows)];
   if (objection.kind === 'results' || solos.length < 2) return [conflictOfData(objection, windows, false)];

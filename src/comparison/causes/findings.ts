@@ -1,10 +1,13 @@
 /** Takes the objections of the judge to their end: a known cause, a new finding, an item to review, or nothing. */
 
 import type { Experiment, Work } from '../../experiments/index.ts';
+import { solosOf } from '../cases/context.ts';
 import type { Examiner } from '../examiner.ts';
 import type { ExcuseId } from '../excuses/table.ts';
 import { type ComparisonFinding, nameOf, type ReviewItem } from '../finding.ts';
 import type { Objection } from '../judge.ts';
+import { Advice } from '../remedies/advice.ts';
+import { tryRemedies } from '../remedies/trials.ts';
 import type { ComparisonOptions } from '../result.ts';
 import type { Survey } from '../survey/survey.ts';
 import { Causes } from './causes.ts';
@@ -107,15 +110,30 @@ export class Findings {
     const { objection } = confirmation;
     if (objection.excuse !== undefined) this.#review.add(confirmation, objection.excuse);
     const conflicts = objection.excuse === undefined ? yield* this.#conflictsOf(objection) : [];
-    for (const conflict of conflicts) this.#causes.add(conflict, confirmation, notes);
+    for (const conflict of conflicts) this.#causes.add(yield* this.#adviseOn(conflict), confirmation, notes);
     this.#handOver();
     return conflicts.map((conflict) => nameOf(conflict.objection));
+  }
+
+  /** The outcomes that it needs are known. A redelivery has no runs of single calls. */
+  *#adviseOn(conflict: Conflict): Work<Advice> {
+    const { trial, order } = conflict.objection;
+    const solos = trial.experiment.schedule.kind === 'redelivery' ? [order] : yield* solosOf(this.#survey.knowledge, trial.experiment);
+    return new Advice(this.#survey, conflict, solos);
+  }
+
+  /** No experiment without a remedy may follow. */
+  tryRemedies(): Work<void> {
+    const { advice, findings } = this.#causes;
+    const open = advice.filter((_, i) => !this.#isAccepted(findings[i] as ComparisonFinding));
+    return tryRemedies(this.#survey, open, advice, () => this.#handOver());
   }
 
   /** Tells `onFinding` of each finding that is new or has changed. */
   #handOver(): void {
     const doubts = this.#options.strict === true ? this.#review.findings : [];
-    const stateOf = (finding?: ComparisonFinding): string => JSON.stringify([finding?.name, finding?.summary, finding?.aliases]);
+    const stateOf = (finding?: ComparisonFinding): string =>
+      JSON.stringify([finding?.name, finding?.summary, finding?.aliases, finding?.remedies]);
     for (const finding of [...this.#breakdowns.values(), ...this.#causes.findings, ...doubts]) {
       const key = finding.causeId ?? finding.name;
       if (stateOf(this.#current.get(key)) === stateOf(finding)) continue;

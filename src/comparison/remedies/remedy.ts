@@ -1,5 +1,5 @@
 /** What a finding says about its cause and its fix. All of it is plain data, with the service's own tables, columns and lines. */
-import type { SourceLine } from '../../experiments/index.ts';
+import type { Patch, SourceLine } from '../../experiments/index.ts';
 
 /** One of the statements or outside calls that conflict. */
 export interface BlamedStatement {
@@ -34,4 +34,9 @@ export interface Remedy {
   readonly result: string;
   /** For an index or a constraint: finds the rows of production that break it. */
   readonly query?: string;
+}
+
+/** A remedy that can be tried. */
+export interface Candidate extends Pick<Remedy, 'kind' | 'advice' | 'code' | 'query'> {
+  readonly patch: Patch;
 }

@@ -5,8 +5,11 @@
  * to a request that its instance is serving, unless `Routine` takes it for a poll. All others are background work.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+
 import {
   type Aim,
+  type OpenRequest,
+  type Patcher,
   type ServiceStep,
   type StepContent,
   type StepControl,
@@ -79,6 +82,8 @@ export class Tap implements StepControl {
   traced: TracedStep[] = [];
   postponesBackground = false;
   readonly routine = new Routine();
+  /** Present during the trial of a remedy. It applies to the connections that are opened from then on. */
+  patcher: Patcher | null = null;
   /** While it is true, steps are those of processes that start. */
   isStarting = false;
   /** While it is true, each answer takes a little longer, so that measured durations show as noise. */
@@ -166,6 +171,13 @@ export class Tap implements StepControl {
     const { held } = this.#suspended;
     this.#suspended = { instances, held: [] };
     for (const release of held) release();
+  }
+
+  /** The request that a statement of the instance would now belong to. */
+  movingRequestOf({ serving }: TappedInstance): OpenRequest | null {
+    const owner = [...serving.keys()].findLast((each) => !this.#heldOwners.has(each));
+    const arrivalMs = owner && serving.get(owner);
+    return owner === undefined ? null : { hasEnded: () => serving.get(owner) !== arrivalMs };
   }
 
   #ownerOf({ instance, transaction }: Link, { statement }: ServiceRequest): Owner | null {

@@ -29,6 +29,8 @@ export interface Placement {
 
 export class TestStates {
   readonly placements = new Map<string, Placement>();
+  /** The same as `placements`, except in the trial of a remedy, whose placements are not reported. */
+  #placements = this.placements;
   current: PausedTest | null = null;
   readonly #session: TestSession;
   readonly #cursor: TestCursor;
@@ -45,6 +47,7 @@ export class TestStates {
 
   /** Throws a LostStart. */
   async reply(operation: TestOperation, request: ExperimentRequest): Promise<ExperimentReply> {
+    if (this.#session.usePatch(request.experiment.patch)) await this.#beginTrial();
     if (this.#lost.has(operation)) throw this.#lost.get(operation);
     try {
       if (this.current?.operation !== operation) {
@@ -56,7 +59,7 @@ export class TestStates {
       this.#cursor.checkPaused();
       const reply = await this.current.reply(request);
       this.#cursor.checkPaused();
-      (this.placements.get(operation.name) as Placement).lacksConnections = this.current.lacksConnections;
+      (this.#placements.get(operation.name) as Placement).lacksConnections = this.current.lacksConnections;
       return reply;
     } catch (error) {
       this.#session.signal.throwIfAborted();
@@ -65,11 +68,17 @@ export class TestStates {
         error instanceof LightconeError && error.code === 'LC_USAGE' ? new LostStart(error.message.split('\n', 1).join()) : error;
       if (!(lost instanceof LostStart)) throw error;
       this.#lost.set(operation, lost);
-      const placement = this.placements.get(operation.name);
+      const placement = this.#placements.get(operation.name);
       if (placement !== undefined) placement.isLost = true;
       await this.#abandon();
       throw lost;
     }
+  }
+
+  async #beginTrial(): Promise<void> {
+    this.#placements = new Map();
+    this.#lost.clear();
+    await this.#abandon();
   }
 
   async #openContents(): Promise<void> {
@@ -96,7 +105,7 @@ export class TestStates {
 
   #place(paused: PausedTest, whyInProcess: string | null): PausedTest {
     const { operation, hasEffect } = paused;
-    this.placements.set(operation.name, { operation, whyInProcess, hasEffect });
+    this.#placements.set(operation.name, { operation, whyInProcess, hasEffect });
     return paused;
   }
 

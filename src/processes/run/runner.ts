@@ -150,6 +150,7 @@ export class RealRunner implements Runner {
 
   async reply({ experiment, processes }: ExperimentRequest): Promise<ExperimentReply> {
     try {
+      if (experiment.patch !== undefined && this.#session.usePatch(experiment.patch)) await this.#beginAgain();
       let reply = await this.#attempt(experiment, processes);
       while (reply === null) reply = await this.#attempt(experiment, processes);
       this.onOutcome(experiment, reply.outcome);
@@ -186,6 +187,14 @@ export class RealRunner implements Runner {
     await (this.#start?.build('restart') ?? this.#session.renew());
     await this.#awaitWritesOfStart();
     [this.#isFresh, this.#needsRestart, this.#hasRestarted] = [true, false, false];
+  }
+
+  /** Unlike `#renew`, it always runs `setup` again, and leaves the starting state to the next experiment. */
+  async #beginAgain(): Promise<void> {
+    await this.#session.renew();
+    await this.#awaitWritesOfStart();
+    this.#start?.forget();
+    this.#noteBuilt('restart');
   }
 
   async #restart(): Promise<boolean> {

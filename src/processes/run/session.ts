@@ -1,7 +1,7 @@
 /** The running program of one search: brings it into its first state, and lets the calls of the test reach it. */
 import { type Contents, joinStores } from '../../contents/index.ts';
 import { LightconeError } from '../../core/index.ts';
-import type { OperationCall } from '../../experiments/index.ts';
+import { isSamePatch, type Migration, type OperationCall, type Patch, Patcher } from '../../experiments/index.ts';
 import { isSafeMethod, oneLine } from '../../traffic/index.ts';
 import { type HttpRequest, type HttpResponse, sendTo } from '../network/http-messages.ts';
 import { Outside } from '../network/outside.ts';
@@ -24,6 +24,8 @@ const LONGEST_ANSWER = 1000;
 const TRANSACTION_WAITS = 50;
 
 const MOST_RESTORES = 3;
+/** An open transaction of a service can keep the index of a remedy waiting. */
+const LONGEST_MIGRATION_MS = 30_000;
 
 export interface CallOptions {
   readonly state: unknown;
@@ -164,8 +166,25 @@ export class Session {
     await this.waiting.sleep(SETTLE_MS);
   }
 
+  /** Returns false if that patch is in use already. Otherwise it applies once the program has begun again from empty databases. */
+  usePatch(patch: Patch | undefined): boolean {
+    const { tap } = this.deployment;
+    if (isSamePatch(patch, tap.patcher?.patch)) return false;
+    tap.patcher = patch === undefined ? null : new Patcher(patch);
+    return true;
+  }
+
+  async #migrate(migration: Migration): Promise<void> {
+    const server = migration.server === 'sqlite' ? undefined : this.deployment.servers.get(migration.server);
+    const running =
+      migration.server === 'mongodb' ? server?.mongodb?.(migration.command) : server?.sql?.(migration.sql, [], migration.database);
+    if (running === undefined) throw new Error(`the program has no server of ${migration.server}`);
+    await abortable(running, AbortSignal.any([this.signal, AbortSignal.timeout(LONGEST_MIGRATION_MS)]));
+  }
+
   async watchContents(): Promise<void> {
     await this.pause();
+    await this.deployment.tap.patcher?.migrate((migration) => this.#migrate(migration));
     const stores = await Promise.all([...this.deployment.servers.values()].map((server) => server.openStores()));
     this.contents = joinStores(stores.flat());
     this.views = await this.contents.viewNames();

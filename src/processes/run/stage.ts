@@ -187,6 +187,7 @@ export class RealStage implements Stage {
     const durationMs = Date.now() - prefixStartMs;
     const outcome: Outcome = {
       ...group,
+      ...(tap.patcher && { patchReport: tap.patcher.takeReport() }),
       heldMs,
       prefixAnswers,
       probeAnswers,

@@ -73,6 +73,12 @@ export class CurrentStart {
     return this.#built.effort;
   }
 
+  /** The program has begun again, and is in the state after `prepare`. */
+  forget(): void {
+    this.#start = undefined;
+    this.#built = { effort: 'restart', served: [] };
+  }
+
   async build(effort: Effort): Promise<void> {
     this.failures = await this.#states.moveTo(this.#start, effort);
     this.#built = { effort, served: [] };

@@ -6,6 +6,7 @@ import type { PrivateFolder, SocketRoute } from '../fence/orders.ts';
 import { DatabaseProxy, passThrough } from '../network/database-proxy.ts';
 import { type GatewayParts, HttpGateway, localHostOf } from '../network/http-gateway.ts';
 import { acceptMail, MAIL_PORTS } from '../network/mail-gateway.ts';
+import { withPatch } from '../network/patched-client.ts';
 import { PROTOCOLS } from '../network/protocols.ts';
 import type { DatabaseKind, Endpoint, RealDatabase, RealProgram } from '../program.ts';
 import type { Admission, DatabaseServer } from '../servers/server.ts';
@@ -57,7 +58,7 @@ export class Wiring {
     const { tap, onLogin } = this.#parts;
     const link = tap.open(this.#instance, kind);
     const admission = await admit(this.#parts, kind, socket);
-    if (admission !== null && onLogin(kind)) return void new DatabaseProxy(tap, link, kind, admission);
+    if (admission !== null && onLogin(kind)) return void new DatabaseProxy(tap, link, kind, withPatch(tap, link, admission));
     tap.links.delete(link);
     if (admission !== null) passThrough(admission);
   }

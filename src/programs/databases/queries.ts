@@ -37,7 +37,7 @@ export interface Queries extends AddedField<'mongodb', MongodbQuery> {
 const SQL_FIELDS: OptionFields<Parameters<Queries['sql']>[2]> = { database: { otherNames: ['db'] }, server: 'refuse' };
 
 /** For one simulated process, whose statements share one session for each database of SQL, and for each primary. */
-export function createQueries({ databases: available, servers }: ProgramDatabases): Queries {
+export function createQueries({ databases: available, servers }: ProgramDatabases): Queries & { readonly mongodb: MongodbQuery } {
   const sessions = new Map<string, Promise<SqlSession>>();
   const misuse = (what: string): Error => stopRun(new LightconeError('LC_USAGE', what));
   const defaultDatabase = (name: DatabaseName): string | undefined =>

@@ -3,6 +3,7 @@
  * With many operations, the comparison comes before that first run.
  */
 
+import { hasPendingRemedy } from '../../comparison/index.ts';
 import { checkFields, LightconeError, type OptionFields, pickFields } from '../../core/index.ts';
 import { plural } from '../../report/index.ts';
 import { type CampaignResult, evidenceIn, noResults, type Plan, type RunResult } from '../../simulation/index.ts';
@@ -69,6 +70,8 @@ export interface ProgramSearch extends Omit<SeedRange, 'isCovered' | 'reportedDe
 export interface PausingSearch extends ProgramSearch, Pick<ComparisonRequest, 'createThreads'> {
   /** Called once for each finding that is confirmed while the search goes on. The search waits for it, so it may run the program. */
   readonly onConfirmed?: (finding: Finding, sofar: JudgedProgram) => Promise<void>;
+  /** Asked when the search has ended, and after each experiment that tries a remedy. Absent: no remedy is tried. */
+  readonly triesRemedies?: () => boolean;
 }
 
 const SEARCH_FIELDS: OptionFields<ProgramSearch> = {
@@ -117,8 +120,9 @@ class Search {
   /** Present if the comparison comes before the first run. */
   readonly #firstCalls: FirstCalls | undefined;
   readonly #confirmations: Confirmations;
-  /** The causes that are new since the last pause. */
+  /** The causes that have not been passed to `onConfirmed`. */
   readonly #newCauses = new Set<string>();
+  #isPauseDue = false;
   readonly #elsewhere: Elsewhere | undefined;
   readonly #keepGoing: boolean;
   readonly #findings: FindingList;
@@ -127,6 +131,7 @@ class Search {
   #comparison: SimulatedComparisonResult | undefined;
   #seeds: SeedsResult;
   #isStopped = false;
+  #runTrials: ((goesOn: () => boolean) => Promise<void>) | undefined;
   /** What the latest partial result had, as JSON. Empty until there is a finding. */
   #published = '';
 
@@ -144,6 +149,7 @@ class Search {
       this.#publish();
       asked.onFinding?.(finding);
       this.#newCauses.add(causeKeyOf(finding));
+      this.#isPauseDue = true;
     });
     this.#goal = ownOperationsOf(simulated) === null ? null : new CoverageGoal(simulated, asked);
     this.#seeds = noResults(simulated.subject);
@@ -187,6 +193,7 @@ class Search {
       if (this.#keepGoing && needsSeeds) for (const finding of this.#first?.findings ?? []) findings.add(finding);
       if (needsSeeds && !this.#endsAtFinding && this.#first !== undefined)
         await addSeedDeadlocks(this.#simulated, this.#asked, { seeds: this.#seeds, firstRun: this.#first.run }, findings);
+      await this.#tryRemedies();
     } catch (thrown) {
       if (findings.isEmpty) throw thrown;
       error = thrown instanceof LightconeError ? `${thrown.code}: ${thrown.message}` : String((thrown as Error).stack ?? thrown);
@@ -251,12 +258,13 @@ class Search {
     return verdictOf(this.#seeds, outcome, { seed: this.#asked.firstSeed, gaps: left, needsFaults: false, needsSeeds: false });
   }
 
-  /** A search that is about to end leaves its new findings to the verdict. */
-  async #passOnConfirmed(): Promise<void> {
+  /** A search that is about to end leaves its new findings to the verdict, unless the trials of remedies come before that. */
+  async #passOnConfirmed(goesOn = this.#keepGoing && !this.#isStopped): Promise<void> {
     const { onConfirmed } = this.#asked;
+    this.#isPauseDue = false;
+    if (onConfirmed === undefined || !goesOn) return;
     const fresh = this.#findings.sorted.filter((finding) => this.#newCauses.has(causeKeyOf(finding)));
     this.#newCauses.clear();
-    if (onConfirmed === undefined || !this.#keepGoing || this.#isStopped) return;
     const unconfirmed = await this.#confirmations.unconfirmedAmong(fresh);
     for (const each of fresh) if (!unconfirmed.some(({ finding }) => finding === each)) await onConfirmed(each, this.#resultSoFar);
   }
@@ -282,13 +290,27 @@ class Search {
       createThreads,
       onProgress: (coverage, share) => this.#goesOn(`comparing with serial runs: ${describeComparison(coverage)}`, share),
       onFinding: (finding) => this.#findings.add(finding),
+      offerTrials: (runTrials) => {
+        this.#runTrials = runTrials;
+      },
       // It pauses without `onConfirmed` too, so that a test and the command have the same runs.
-      pause: { isDue: () => this.#newCauses.size > 0, take: () => this.#passOnConfirmed() },
+      pause: { isDue: () => this.#isPauseDue, take: () => this.#passOnConfirmed() },
     });
     for (const finding of this.#comparison.findings) this.#findings.add(finding);
     for (const item of this.#comparison.review ?? []) this.#findings.addToReview(item);
     this.#publish();
     await this.#passOnConfirmed();
+  }
+
+  /** All findings are reported first. */
+  async #tryRemedies(): Promise<void> {
+    const goesOn = (): boolean => {
+      this.#publish();
+      return this.#asked.triesRemedies?.() === true;
+    };
+    if (!this.#findings.sorted.some(hasPendingRemedy) || !goesOn()) return;
+    await this.#passOnConfirmed(true);
+    await this.#runTrials?.(goesOn);
   }
 
   async #runSeeds(): Promise<void> {

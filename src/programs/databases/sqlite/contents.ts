@@ -89,6 +89,13 @@ function deltasBetween(before: Dump, after: Dump, qualify: (table: string) => st
   });
 }
 
+/** Runs the statement in each database that accepts it. Rejects if none does. Call it before the store is opened. */
+export async function migrateSqlite(instances: readonly Instance[], sql: string): Promise<void> {
+  const databases = outside(() => instances.flatMap(({ id }) => databasesOn(diskOf(id))));
+  const results = databases.map((database) => outside(() => database.write((connection) => writeUnnoticed(connection, [sql]))));
+  if (!results.includes(true)) throw new Error('the table is locked, or has duplicates already');
+}
+
 export async function openSqliteStore(instances: readonly Instance[]): Promise<Store> {
   const known = new Map<KnownDatabase, WatchedDatabase>();
   /** A database that is first opened during an experiment counts as empty before. */

@@ -2,7 +2,15 @@
 
 import type { Json } from '../../../contents/index.ts';
 import { Random } from '../../../core/index.ts';
-import { type Answer, Choices, type GatedClient, type OperationCall, plainValue, type Turn } from '../../../experiments/index.ts';
+import {
+  type Answer,
+  Choices,
+  type GatedClient,
+  type OpenRequest,
+  type OperationCall,
+  plainValue,
+  type Turn,
+} from '../../../experiments/index.ts';
 import { asUtf8, bodyInWords, type Http2Call, HttpMessage, HttpReader, requestLineOf, statusOfCode } from '../../../traffic/index.ts';
 import { databaseAtPort } from '../../databases/databases.ts';
 import { createQueries, type Queries } from '../../databases/queries.ts';
@@ -86,6 +94,11 @@ export class Caller implements ClientView, GatedClient {
 
   get hasOpenRequest(): boolean {
     return this.#open.size > 0 || this.#repeater.hasOpenRequest;
+  }
+
+  get openRequest(): OpenRequest | null {
+    const [requests, sent] = [this.#requests, this.sent];
+    return this.hasOpenRequest ? { hasEnded: () => !this.hasOpenRequest || this.#requests !== requests || this.sent !== sent } : null;
   }
 
   get recordedRequests(): readonly SentRequest[] {

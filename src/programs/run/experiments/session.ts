@@ -8,9 +8,11 @@ import {
   copyState,
   type Experiment,
   firstIdOf,
+  isSamePatch,
   keyOfStart,
   type OperationCall,
   type Outcome,
+  Patcher,
   resetState,
   runSchedule,
   type Stage,
@@ -33,6 +35,7 @@ import { programEnded } from '../violations.ts';
 import { Caller } from './caller.ts';
 import { decodeGrpcCall } from './grpc-calls.ts';
 import { Instances, SALT } from './instances.ts';
+import { migrate, patchRoutes } from './patching.ts';
 
 export interface NextExperiment {
   readonly experiment: Experiment;
@@ -91,6 +94,7 @@ export class Session implements Stage {
   /** By node. The first client directs, and runs the prefix and the probes. */
   readonly #callers = new Map<NodeId, Caller>();
   readonly #preparation: Preparation;
+  readonly #patcher: Patcher | undefined;
   /** Null without `prepare`. */
   #restoreState: (() => boolean) | null = null;
   #restoreMail = (): void => undefined;
@@ -111,6 +115,8 @@ export class Session implements Stage {
     this.#preparation = new Preparation(program, run);
     this.instances = new Instances(run, this.#production, (id) => this.#callers.get(id));
     this.#production.watchInstances(this.instances);
+    this.#patcher = source.first.patch && new Patcher(source.first.patch);
+    if (this.#patcher !== undefined) patchRoutes(run, this.#patcher, (id) => this.#callers.get(id)?.openRequest ?? null);
   }
 
   get #directorId(): NodeId {
@@ -221,6 +227,7 @@ export class Session implements Stage {
     if (needsPreparation(this.#program)) await this.#prepare();
     this.#restoreMail = run.mail.snapshot();
     const instances = run.instanceIds.map((id) => ({ id, name: run.servers[id - 1] as string }));
+    if (this.#patcher !== undefined) await this.#patcher.migrate((migration) => migrate(this.#program, instances, migration));
     const { computesVirtualColumns } = run.settings;
     const contents = await openContents(this.#program, instances, { ...this.#source.contentsOptions, computesVirtualColumns });
     this.#contents = contents;
@@ -228,7 +235,7 @@ export class Session implements Stage {
     for (let { first: experiment } = this.#source; ; ) {
       const outcome = await this.#carryOut(experiment, contents);
       const next = outside(() => this.#source.next(outcome));
-      if (next !== null && !this.#canKeepLogins(next)) return;
+      if (next !== null && !(this.#canKeepLogins(next) && isSamePatch(next.experiment.patch, experiment.patch))) return;
       if (next?.needsRest === true) await this.sleep(REST_MS);
       if (next === null || this.nowMs > LONGEST_RUN_MS || !(await this.#reset(outcome, contents))) return;
       ({ experiment } = next);
@@ -348,6 +355,7 @@ export class Session implements Stage {
     return {
       ...group,
       ...logins,
+      ...(this.#patcher && { patchReport: this.#patcher.takeReport() }),
       prefixAnswers,
       probeAnswers,
       prefixChanges,

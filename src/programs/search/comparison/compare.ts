@@ -26,6 +26,8 @@ export interface ComparisonRequest extends Pick<ComparisonOptions, 'keepGoing' |
   onProgress?(coverage: ComparisonCoverage, share?: number): boolean;
   /** Called for each finding, also for an accepted one, as soon as it is confirmed, and again when it gets another name. */
   onFinding?(finding: Finding): void;
+  /** Gets the function that tries the remedies of the findings, and passes the results to `onFinding`. It is for the end of the search. */
+  offerTrials?(tryRemedies: (goesOn: () => boolean) => Promise<void>): void;
   readonly pause?: Pause;
   /** Absent: all experiments run in this thread. */
   readonly createThreads?: (() => ExperimentThreads) | undefined;
@@ -114,7 +116,11 @@ export async function startComparison(simulated: SearchedProgram, request: Compa
   return {
     runner,
     newComparison: (extent) => new Comparison({ ...program, recorded: program.recording?.program }, runner, options, extent),
-    resultOf: ({ result }) => ({ ...result, findings: result.findings.map((finding) => runner.withReplay(finding)) }),
+    resultOf(comparison) {
+      const { result } = comparison;
+      request.offerTrials?.((goesOn) => runner.run(comparison.tryRemedies(), goesOn));
+      return { ...result, findings: result.findings.map((finding) => runner.withReplay(finding)) };
+    },
   };
 }
 

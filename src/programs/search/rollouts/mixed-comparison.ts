@@ -21,7 +21,7 @@ export async function compareReleases(simulated: SearchedProgram, request: Compa
   const second = instances.filter(({ service }) => service === front?.service)[1];
   // Without a database server, each instance has its own data.
   if (rollouts === undefined || second === undefined || program.databases.length === 0) return compareWithSerialRuns(simulated, request);
-  const { onFinding: _, ...quiet } = request;
+  const { onFinding: _, offerTrials: __, ...quiet } = request;
   const mixedPlan = await inTurn(() => rollouts.standingPlan(nodes, 'new', [second.name]));
   const mixed = await compareWithSerialRuns(simulated, { ...quiet, keepGoing: true }, mixedPlan);
   /** Undefined if the search was stopped first. */

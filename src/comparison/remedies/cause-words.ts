@@ -1,0 +1,37 @@
+/** Explains a diagnosis in one sentence, and lists the statements that it blames. */
+import type { Diagnosis, RaceKind } from './diagnosis.ts';
+import type { Cause } from './remedy.ts';
+import { subjectOf } from './statements.ts';
+
+function explain({ kind, party: { operation }, other, first, harmful }: Diagnosis): string {
+  const rival = other.operation === operation ? `another ${operation}` : other.operation;
+  const [earlier, later] = [first, harmful].map((step) => (step === undefined ? 'its data' : subjectOf(step)));
+  const sentences: { readonly [each in RaceKind]: string } = {
+    'lost update': `${operation} reads ${earlier}, and writes back a value that is stale because ${rival} has written in between.`,
+    'check-then-act': `${operation} checks ${earlier}, and acts on the result although ${rival} has changed ${earlier} since.`,
+    'check-then-insert': `${operation} checks ${earlier}, and inserts although ${rival} has written there since.`,
+    'duplicate number': `${operation} computes a new row's value from ${earlier}, while ${rival} changes ${earlier}.`,
+    'read skew': `${operation} reads ${earlier} before the writes of ${rival}, and ${later} after them.`,
+    'stale cache': `${operation} reads ${earlier}, and stores the result in ${later} after ${rival} has changed ${earlier}.`,
+    'separate writes': `The statements of ${operation} belong together, but ${rival} runs between them.`,
+    'writes out of order': `${operation} comes before ${rival} at ${earlier}, but after it at ${later}.`,
+    deadlock: `${operation} and ${rival} each hold a lock for which the other waits.`,
+    'expired lock': `${operation} is slow, its lock ends, and it still writes after ${rival} has taken over.`,
+    'shared memory': `No statements of ${operation} and ${rival} were seen to conflict, so they probably share a variable of the process.`,
+    'job claimed twice': `Two workers read the same job from ${earlier} before either has claimed it.`,
+    'job before commit': `${operation} hands its job to a worker before it has written ${later}.`,
+    'stale replica': `${operation} writes ${earlier}, and then reads from a replica that does not have the write yet.`,
+    'repeated effect': `${operation} cannot tell that an interrupted attempt has reached ${later}, and does it again.`,
+    'unfinished work': `${operation} is interrupted after ${earlier}, and nothing completes the rest of its work.`,
+    'repeated delivery': `${operation} does not recognise a request that is delivered again.`,
+  };
+  return sentences[kind];
+}
+
+export function causeOf(diagnosis: Diagnosis): Cause {
+  const statements = (['first', 'rival', 'harmful'] as const).flatMap((role) => {
+    const [step, { operation }] = [diagnosis[role], role === 'rival' ? diagnosis.other : diagnosis.party];
+    return step === undefined ? [] : { operation, role, text: step.text, source: step.line ?? null };
+  });
+  return { kind: diagnosis.kind, explanation: explain(diagnosis), statements };
+}

@@ -1,0 +1,124 @@
+/** The remedies that are migrations: a unique or partial index for a duplicate row, and a constraint for an amount below zero. */
+import { groupBy } from '../../core/index.ts';
+import { type Migration, type ServiceStep, SQLITE } from '../../experiments/index.ts';
+import type { Condition, SqlName } from '../../traffic/index.ts';
+import { intersects, nameOfFact } from '../cases/data-use.ts';
+import type { Line } from '../effects/difference.ts';
+import type { Fact } from '../effects/facts.ts';
+import type { Diagnosis } from './diagnosis.ts';
+import type { Candidate } from './remedy.ts';
+import { isSql, objectName, outlineOfStep, quoteName, quoteText, serverOf } from './statements.ts';
+
+/** Such a column has the same value in each check, even if an ORM sends that value as a parameter. The trial tests this guess. */
+const STATE_COLUMN = /(status|state)$/i;
+
+const columnOf = (row: Fact['value'], { name }: SqlName): unknown =>
+  row[name] ?? Object.entries(row).find(([column]) => column.toLowerCase() === name.toLowerCase())?.[1];
+
+const rowsIn = (lines: readonly Line[], step: ServiceStep): readonly Fact[] =>
+  lines.flatMap(({ fact }) => (['inserted', 'updated'].includes(fact.kind) && intersects([nameOfFact(fact)], step.reads) ? fact : []));
+
+function hasDuplicates(rows: readonly Fact[], key: readonly Condition[]): boolean {
+  const valuesOf = ({ value }: Fact): readonly unknown[] => key.map(({ column }) => columnOf(value, column) ?? null);
+  const complete = rows.filter((row) => !valuesOf(row).includes(null));
+  return groupBy(complete, (row) => JSON.stringify(valuesOf(row)).toLowerCase()).size < complete.length;
+}
+
+/** The text of MongoDB's filter is all that shows whether it has more than equalities. */
+function conditionsOf(read: ServiceStep): readonly Condition[] | null {
+  if (isSql(read)) return outlineOfStep(read).conditions;
+  if (read.peer !== 'mongodb' || read.filters.length !== 1 || /\$|\bnull\b|\.\.\.$/.test(read.text)) return null;
+  const equalities = Object.entries(read.filters[0]?.equalities ?? {});
+  return equalities.map(([name, values]) => ({ column: { name, isQuoted: false }, operator: '=', values, isLiteral: false }));
+}
+
+/** The table as a statement names it, and its database if a session has to be opened there. */
+function locate({ place }: Fact, table: SqlName, peer: string): { readonly name: string; readonly database: string | undefined } {
+  const [unqualified = '', schema, database] = peer === SQLITE ? [table.name] : place.split('.').reverse();
+  const qualifier = schema === undefined ? '' : `${quoteName({ name: schema, isQuoted: true }, peer)}.`;
+  return { name: qualifier + quoteName({ ...table, name: unqualified }, peer), database };
+}
+
+function expressionOf({ column, caseFunction }: Condition, peer: string): string {
+  return caseFunction === undefined ? quoteName(column, peer) : `${caseFunction}(${quoteName(column, peer)})`;
+}
+
+function predicateOf(condition: Condition, peer: string): string {
+  const values = condition.values.map((value) => (/^\d+$/.test(value ?? '') ? value : quoteText(value ?? ''))).join(', ');
+  return `${expressionOf(condition, peer)} ${condition.operator} ${condition.values.length > 1 ? `(${values})` : values}`.trim();
+}
+
+type Index = Pick<Candidate, 'code' | 'query' | 'patch'>;
+
+function sqlIndex(read: ServiceStep, row: Fact, key: readonly Condition[], partial: readonly Condition[]): Index | null {
+  const [{ peer }, { table }] = [read, outlineOfStep(read)];
+  // MySQL has no partial indexes, and MariaDB none on expressions.
+  const isPossible = peer !== 'mysql' || (partial.length === 0 && key.every(({ caseFunction }) => caseFunction === undefined));
+  if (table === null || !isPossible || partial.some(({ values }) => values.includes(null))) return null;
+  const { name, database } = locate(row, table, peer);
+  const columns = key.map((condition) => expressionOf(condition, peer)).join(', ');
+  const predicates = partial.map((condition) => predicateOf(condition, peer));
+  const index = objectName(table.name, ...key.map(({ column }) => column.name), 'unique');
+  const sql = `CREATE UNIQUE INDEX ${index} ON ${name} (${columns})${partial.length === 0 ? '' : ` WHERE ${predicates.join(' AND ')}`};`;
+  const indexed = [...predicates, ...key.map(({ column }) => `${quoteName(column, peer)} IS NOT NULL`)].join(' AND ');
+  return {
+    code: [sql],
+    query: `SELECT ${columns}, count(*) FROM ${name} WHERE ${indexed} GROUP BY ${columns} HAVING count(*) > 1;`,
+    patch: { kind: 'migration', server: serverOf(read) ?? SQLITE, sql, database },
+  };
+}
+
+function mongodbIndex({ place, value }: Fact, key: readonly Condition[], partial: readonly Condition[]): Index {
+  const names = key.map(({ column }) => column.name);
+  const fields = Object.fromEntries(names.map((name) => [name, 1]));
+  const filter = Object.fromEntries(partial.map(({ column: { name } }) => [name, value[name] ?? null]));
+  const options = { unique: true, ...(partial.length > 0 && { partialFilterExpression: filter }) };
+  const pipeline = [
+    ...(partial.length > 0 ? [{ $match: filter }] : []),
+    { $group: { _id: names.map((name) => `$${name}`), count: { $sum: 1 } } },
+    { $match: { count: { $gt: 1 } } },
+  ];
+  const collection = `db.getCollection(${JSON.stringify(place)})`;
+  const command = { createIndexes: place, indexes: [{ key: fields, name: objectName(...names, 'unique'), ...options }] };
+  return {
+    code: [`${collection}.createIndex(${JSON.stringify(fields)}, ${JSON.stringify(options)})`],
+    query: `${collection}.aggregate(${JSON.stringify(pipeline)})`,
+    patch: { kind: 'migration', server: 'mongodb', command },
+  };
+}
+
+/** An index says the same as the service's check only if every part of that check is understood. A range of dates, for example, is not. */
+export function uniqueIndex({ objection, first: read, kind }: Diagnosis): Candidate | null {
+  if (read === undefined || objection.kind !== 'effects' || kind !== 'check-then-insert') return null;
+  const [rows, serialRows] = [rowsIn(objection.difference.actual, read), rowsIn(objection.difference.expected, read)];
+  const [[row], conditions] = [rows, conditionsOf(read)];
+  if (row === undefined || conditions === null || (Boolean(read.rowCount) && !outlineOfStep(read).isAggregate)) return null;
+  const isConstant = ({ column, isLiteral }: Condition): boolean =>
+    isLiteral || typeof columnOf(row.value, column) === 'boolean' || STATE_COLUMN.test(column.name);
+  const [key, partial] = [conditions.filter((each) => !isConstant(each)), conditions.filter(isConstant)];
+  if (key.length === 0 || key.some(({ operator }) => operator !== '=') || !hasDuplicates(rows, key) || hasDuplicates(serialRows, key))
+    return null;
+  const index = read.peer === 'mongodb' ? mongodbIndex(row, key, partial) : sqlIndex(read, row, key, partial);
+  const each = key.map(({ column }) => column.name).join(' and ');
+  const advice = `If ${row.place} may have only one ${partial.length === 0 ? 'row' : 'such row'} for each ${each}, add this index:`;
+  return index && { ...index, kind: partial.length === 0 ? 'unique-index' : 'partial-index', advice };
+}
+
+/** Only an update that the database computes goes below zero. A stale value that the service writes would pass the constraint. */
+export function checkConstraint({ objection, harmful }: Diagnosis): Candidate | null {
+  const server = harmful && serverOf(harmful);
+  if (harmful === undefined || !server || objection.kind !== 'effects') return null;
+  const { table, assignments } = outlineOfStep(harmful);
+  const negativeIn = (lines: readonly Line[], column: SqlName): Fact | undefined =>
+    rowsIn(lines, harmful).find(({ value }) => Number(columnOf(value, column)) < 0);
+  for (const { column } of assignments.filter(({ isRelative }) => isRelative)) {
+    const row = negativeIn(objection.difference.actual, column);
+    if (table === null || row === undefined || negativeIn(objection.difference.expected, column) !== undefined) continue;
+    const [{ name, database }, amount] = [locate(row, table, server), quoteName(column, server)];
+    const sql = `ALTER TABLE ${name} ADD CONSTRAINT ${objectName(table.name, column.name, 'not_negative')} CHECK (${amount} >= 0);`;
+    const patch: Migration = { kind: 'migration', server, sql, database };
+    const advice = `If ${row.place}.${column.name} must never be negative, add this constraint:`;
+    return { kind: 'check-constraint', advice, code: [sql], query: `SELECT * FROM ${name} WHERE ${amount} < 0;`, patch };
+  }
+  return null;
+}
