@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { findingsHtml } from '../src/cli/findings-page/findings-page.ts';
-import { shownReal } from '../src/cli/findings-page/shown-findings.ts';
+import { loadFindingsPage } from '../src/cli/testing.ts';
 import type { RealFinding } from '../src/processes/index.ts';
 import { packReport } from '../src/report/node/index.ts';
 import { accessibilityComplaints, contrastComplaints } from './accessibility.ts';
@@ -13,6 +12,7 @@ import { Browser, browserMissing, type Looks } from './browser.ts';
 import { startCommand } from './testing-command.ts';
 import { violating } from './testing-reports.ts';
 
+const { findingsHtml, shownReal } = await loadFindingsPage();
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-findings-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
@@ -156,6 +156,8 @@ describe.skipIf(browserMissing)('the page of findings in Chromium (skipped where
     expect((await startCommand(command, folder).ended).code).toBe(1);
     const page = await open(join(folder, 'race.html'));
     expect(await page.locator('#steps').innerText()).toMatch(/FROM orders.*server\.js:\d+/s);
+    expect(await page.locator('.step.harmful').innerText()).toMatch(/^A .*POST payments\.example/);
+    expect(await page.locator('.blamed .harmful').innerText()).toMatch(/server\.js:\d+.*fetch\(/s);
     expect(await page.locator('#messages .step-ray').count()).toBeGreaterThan(0);
     expect(await page.locator('main').innerText()).not.toMatch(/No operations|anomal/);
   });

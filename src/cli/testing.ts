@@ -124,3 +124,10 @@ export function commandIn(folder: string): {
     });
   return { started, lightcone: (line) => started(line).ended, alive };
 }
+
+/** Loaded on demand, because it imports the simulator, which most tests of commands do not need. */
+export async function loadFindingsPage() {
+  const { findingsHtml } = await import('./findings-page/findings-page.ts');
+  const { shownReal } = await import('./findings-page/shown-findings.ts');
+  return { findingsHtml, shownReal };
+}

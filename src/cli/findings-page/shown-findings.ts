@@ -31,7 +31,7 @@ export function shownSimulated(simulated: SearchedProgram, { finding, run, cutSh
 export function shownReal(finding: RealFinding, rerun: string): ShownFinding {
   return {
     finding,
-    explanation: explainTimeline(finding.timeline),
+    explanation: explainTimeline(finding),
     notes: [`Seen in ${finding.repeats.seen} of ${plural(finding.repeats.tried, 'run')} on real processes.`],
     commands: [{ label: 'Run it again', text: rerun }, acceptCommand(finding.name)],
     isOfSeed: false,

@@ -1,15 +1,16 @@
 /** The timeline of a finding on real processes as an explanation, which the page shows with a column for each call. */
 import { groupBy } from '../../core/index.ts';
-import type { TimelineStep } from '../../processes/index.ts';
+import type { RealFinding, TimelineStep } from '../../processes/index.ts';
 import type { ExplainedStep, Explanation } from '../../report/index.ts';
 
+const HELD = 'this call was held here';
 const HIT = 'here the answer was held or lost, or the process was killed';
 const WRITES_DAMAGED_DATA = 2;
 
 const callOf = ({ operation, call, instance }: TimelineStep): string => (operation === null ? '' : `${call ?? instance} ${operation}`);
 
 /** Null for an empty timeline. */
-export function explainTimeline(timeline: readonly TimelineStep[]): Explanation | null {
+export function explainTimeline({ kind, timeline }: RealFinding): Explanation | null {
   if (timeline.length === 0) return null;
   const calls = groupBy(timeline, callOf);
   const keys = [...calls.keys()];
@@ -27,7 +28,7 @@ export function explainTimeline(timeline: readonly TimelineStep[]): Explanation 
       link: null,
       connection: instances.get(callOf(step))?.length === 1 ? null : step.instance,
       code: step.source === null ? [] : [step.source],
-      notes: step.isHit ? [HIT] : [],
+      notes: step.isHit ? [kind === 'race' ? HELD : HIT] : [],
     }),
   );
   return {
