@@ -49,7 +49,7 @@ export interface DescribedFinding {
 }
 
 /** A difference from every serial run that only a guess excuses. With `strict` it is a finding. */
-export interface ReviewItem extends Pick<DescribedFinding, 'name' | 'summary' | 'aliases'> {
+export interface ReviewItem extends Pick<DescribedFinding, 'name' | 'summary' | 'harm' | 'aliases'> {
   /** @internal As in a finding. */
   readonly deadlockTables?: readonly string[];
   /** @internal As in a finding. */
@@ -78,6 +78,8 @@ export interface Evidence {
 export interface ComparisonFinding extends DescribedFinding {
   readonly evidence: Evidence;
 }
+
+export const headlineOf = ({ harm, summary }: Pick<DescribedFinding, 'harm' | 'summary'>): string => harm ?? summary;
 
 /** The operations of an experiment as part of a name. A third call counts only if it is of a third operation. */
 export function labelOf(operations: readonly string[]): string {

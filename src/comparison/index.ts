@@ -6,7 +6,7 @@ export { intersects } from './cases/data-use.ts';
 export { Comparison } from './comparison.ts';
 export { crashName } from './crash-name.ts';
 export { EXCUSES } from './excuses/table.ts';
-export { type ComparisonFinding, type DescribedFinding, findingKinds, hasPendingRemedy, type ReviewItem } from './finding.ts';
+export { type ComparisonFinding, type DescribedFinding, findingKinds, hasPendingRemedy, headlineOf, type ReviewItem } from './finding.ts';
 export { joinName, nameWords } from './name-words.ts';
 export type { Extent } from './order/search-order.ts';
 export { PreparedRuns } from './prepared-runs.ts';

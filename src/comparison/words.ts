@@ -3,10 +3,11 @@
 import { groupBy } from '../core/index.ts';
 import type { Answer, Experiment, SerialSchedule, Timing } from '../experiments/index.ts';
 import { deadlockIn } from './deadlocks.ts';
-import { contrast, LONGEST_ROW, linesInWords, show } from './effects/difference-words.ts';
+import { contrast, LONGEST_ROW, show } from './effects/difference-words.ts';
 import { answerOf, operationOf, type Trial } from './effects/effects.ts';
 import { leavesOf } from './effects/values.ts';
 import { placeOf } from './finding.ts';
+import { discrepancyLines } from './harm/discrepancy-lines.ts';
 import type { Objection } from './judge.ts';
 import { describeRedelivery } from './redelivery/redelivery-words.ts';
 
@@ -17,8 +18,17 @@ export interface Description {
 
 const hasLag = ({ experiment: { schedule } }: Trial): boolean => schedule.kind === 'retry' && schedule.fault === 'lag';
 const resultOf = ({ status, error }: Answer): string => String(status ?? error);
-const resultsOf = ({ experiment, outcome }: Trial): string =>
-  outcome.answers.map((answer) => `${operationOf(experiment, answer)} ${resultOf(answer)}`).join(', ') || 'no request';
+
+/** A process that is being killed may still report its lost connection as status 500. */
+function resultsOf({ experiment, outcome: { answers, hit } }: Trial): string {
+  const { schedule } = experiment;
+  const killsRequest = schedule.kind === 'retry' && schedule.fault === 'kill' && hit?.step.isBackground === false;
+  const results = answers.map((answer, i) => {
+    const isCutOff = killsRequest && i === 0 && !answer.ok && (answer.status ?? 500) >= 500;
+    return `${operationOf(experiment, answer)} ${isCutOff ? 'cut off by the kill' : resultOf(answer)}`;
+  });
+  return results.join(', ') || 'no request';
+}
 
 function prefixInWords({ prefix, start }: Experiment): readonly string[] {
   const counts = [...groupBy(prefix, ({ operation }) => operation)].map(([name, { length }]) =>
@@ -41,7 +51,8 @@ function scheduleInWords({ experiment: { calls, schedule }, outcome }: Trial, { 
     const who = outcome.hit?.step.isBackground === true ? `The background work of ${first}` : first;
     if (others.length === 0)
       return `${who} ${waits} ${schedule.hold.aim.isBefore === true ? 'before' : 'for the answer to'} ${step}, while the workers go on.`;
-    return `${who} ${waits} for the answer to ${step}, while ${others.join(' and then ')} ${others.length > 1 ? 'run' : 'runs'} ${where}.`;
+    const rivals = others.map((operation) => (operation === first ? `another ${operation}` : operation));
+    return `${who} ${waits} for the answer to ${step}, while ${rivals.join(' and then ')} ${others.length > 1 ? 'run' : 'runs'} ${where}.`;
   }
   if (schedule.kind === 'together' && schedule.slowRows) return `${first} runs ${step} while ${others[0]} writes the same rows.`;
   if (schedule.kind !== 'retry') return `${[first, ...others].join(' and ')} begin together.`;
@@ -103,29 +114,24 @@ function headline(objection: Objection, [serially, actually]: readonly [string, 
 
 export function describe(objection: Objection, timing: Timing): Description {
   const { trial, order } = objection;
-  if (trial.experiment.schedule.kind === 'redelivery') {
-    const described = describeRedelivery(objection);
-    return { ...described, details: [...prefixInWords(trial.experiment), ...described.details] };
-  }
+  if (trial.experiment.schedule.kind === 'redelivery') return describeRedelivery(objection, prefixInWords(trial.experiment));
   const isRetry = trial.experiment.schedule.kind === 'retry';
   const losesRequest = (order.experiment.schedule as SerialSchedule).turns.some(({ loses }) => loses !== undefined);
   const sides = isRetry
     ? ([losesRequest ? 'sent twice' : 'undisturbed', hasLag(trial) ? 'with replication lag' : 'interrupted'] as const)
     : (['one after the other', 'overlapping'] as const);
-  const { extra = [], missing = [] } = 'difference' in objection ? objection.difference : {};
-  const bodies =
-    objection.kind === 'answer'
-      ? ([order, trial] as const).map((each) => ` ${show(answerOf(each, objection.wrong.id)?.body, LONGEST_ROW)}`)
-      : ['', ''];
+  const difference = objection.kind === 'answer' ? objection.wrong.difference : objection.kind === 'error' ? null : objection.difference;
+  const isAlone = trial.experiment.calls.length === 1;
+  const reference = isRetry && losesRequest ? 'a request that is sent twice' : isAlone ? 'an undisturbed call' : 'one call after the other';
+  const [usually, actually] = isAlone && !isRetry ? ['undisturbed', 'delayed'] : sides;
+  const [own, serial] = [resultsOf(trial), resultsOf(order)];
   const victim = deadlockIn(trial.outcome);
   const details = [
+    ...(difference === null ? [] : discrepancyLines(`Compared with ${reference}:`, difference)),
     ...prefixInWords(trial.experiment),
     scheduleInWords(trial, timing),
     ...(victim === undefined ? [] : [`The database reports a deadlock, and ends ${victim.text}.`]),
-    `Answers, ${sides[0]}: ${resultsOf(order)}${bodies[0]}`,
-    `Answers, ${sides[1]}: ${resultsOf(trial)}${bodies[1]}`,
-    ...linesInWords(`Only ${sides[0]}:`, missing, extra),
-    ...linesInWords(`Only ${sides[1]}:`, extra, missing),
+    ...(own === serial ? [`Answers, in both runs: ${own}`] : [`Answers, ${usually}: ${serial}`, `Answers, ${actually}: ${own}`]),
   ];
   return { summary: headline(objection, sides), details };
 }

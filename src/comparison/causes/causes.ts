@@ -7,7 +7,7 @@ import type { Confirmation } from '../examiner.ts';
 import { type ComparisonFinding, labelOfExperiment, nameOf, placeOf } from '../finding.ts';
 import type { Objection } from '../judge.ts';
 import type { Advice } from '../remedies/advice.ts';
-import { describe } from '../words.ts';
+import { harmOf } from '../harm/harm.ts';
 import type { Conflict, Window } from './conflicts.ts';
 import { findingOf } from './finding-of.ts';
 
@@ -82,7 +82,7 @@ export class Causes {
       const isShared = this.#causes.some((other) => other !== cause && other.finding.name === finding.name);
       const needsSuffix = isShared || this.#rules.only?.startsWith(`${finding.name}:`) === true;
       const others = [...related].filter(([name]) => !this.#causes.some((other) => other.finding.name === name));
-      const lines = others.slice(0, MOST_RELATED_LINES).map(([name, summary]) => `The same cause gives ${name} (${summary}).`);
+      const lines = others.slice(0, MOST_RELATED_LINES).map(([name, harm]) => `The same cause gives ${name} (${harm}).`);
       if (others.length > lines.length) lines.push(`It has ${others.length - lines.length} more names.`);
       return {
         ...finding,
@@ -128,7 +128,7 @@ export class Causes {
     if (cause === undefined) return false;
     const { objection, windows, damage, isCertain } = conflict;
     const name = nameOf(objection);
-    if (name !== cause.finding.name && !cause.related.has(name)) cause.related.set(name, describe(objection, this.#rules.timing).summary);
+    if (name !== cause.finding.name && !cause.related.has(name)) cause.related.set(name, harmOf(objection));
     if (isCertain) cause.windows.push(...windows);
     if (isCertain && name === cause.finding.name) for (const each of damage) cause.damage.add(each);
     return true;

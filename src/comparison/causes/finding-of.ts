@@ -6,6 +6,7 @@ import { deadlockTablesIn } from '../deadlocks.ts';
 import { leadingFact } from '../effects/difference.ts';
 import type { Confirmation } from '../examiner.ts';
 import { type ComparisonFinding, kindOf, nameOf } from '../finding.ts';
+import { harmOf } from '../harm/harm.ts';
 import { describe } from '../words.ts';
 import { identifiersIn } from './identifiers.ts';
 
@@ -19,6 +20,7 @@ export function findingOf({ objection, runId, repeats }: Confirmation, timing: T
     name: nameOf(objection),
     kind: kindOf(objection),
     summary,
+    harm: harmOf(objection),
     details: [...details, ...notes],
     ...(deadlockTables.length > 0 && { deadlockTables }),
     identifiers: identifiersIn([objection.trial, objection.order]),

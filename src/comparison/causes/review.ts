@@ -7,7 +7,7 @@ import type { OperationCall, Timing } from '../../experiments/index.ts';
 import { deadlockTablesIn } from '../deadlocks.ts';
 import type { Confirmation } from '../examiner.ts';
 import { EXCUSES, type ExcuseId } from '../excuses/table.ts';
-import { type ComparisonFinding, labelOfExperiment, nameOf, placeOf, type ReviewItem } from '../finding.ts';
+import { type ComparisonFinding, headlineOf, labelOfExperiment, nameOf, placeOf, type ReviewItem } from '../finding.ts';
 import type { Objection } from '../judge.ts';
 import { findingOf } from './finding-of.ts';
 
@@ -50,10 +50,12 @@ export class Review {
       const { reason } = EXCUSES[excuse];
       const name = `${finding.name}:${excuse}`;
       const others = [...places].slice(1);
+      const elsewhere = others.length === 0 ? '' : `; also in ${others.join(', ')}`;
       return {
         ...finding,
         name,
-        summary: finding.summary + (others.length === 0 ? '' : `; also in ${others.join(', ')}`),
+        summary: finding.summary + elsewhere,
+        harm: headlineOf(finding) + elsewhere,
         details: [...finding.details, `It may be harmless, because ${reason}.`],
         aliases: [...names].flatMap((each) => [`${each}:${excuse}`, each]).filter((each) => each !== name),
         causeId: `review ${key}`,

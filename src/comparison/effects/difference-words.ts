@@ -1,46 +1,16 @@
-/** Describes the rows, keys and calls in which two runs differ. */
+/** Contrasts two runs for a finding's summary. */
 import type { Json } from '../../contents/index.ts';
 import { plural } from '../../report/index.ts';
 import { oneLine, SEND_MAIL } from '../../traffic/index.ts';
-import { type Difference, differingPaths, type Line, leadingFact } from './difference.ts';
-import { changedFields, type Fact } from './facts.ts';
+import { type Difference, differingPaths, type Line, leadingFact, nearestOf } from './difference.ts';
+import type { Fact } from './facts.ts';
 import { leavesOf } from './values.ts';
 
-const MOST_LINES = 6;
 const MOST_FIELDS = 3;
 export const LONGEST_ROW = 200;
 const LONGEST_VALUE = 60;
 
 export const show = (value: Json | undefined, most: number): string => oneLine(JSON.stringify(value ?? null), most);
-
-const nearestOf = (own: Line, others: readonly Line[]): Line | undefined =>
-  others.toSorted((a, b) => differingPaths(own, a).length - differingPaths(own, b).length)[0];
-
-/** A wide row is cut off, so its key and the columns that differ come first. */
-function withDifferencesFirst(line: Line, others: readonly Line[]): Fact['value'] {
-  const { place, scope, value, keyColumns } = line.fact;
-  if (JSON.stringify(value).length <= LONGEST_ROW) return value;
-  const nearest = nearestOf(
-    line,
-    others.filter(({ fact }) => fact.place === place),
-  );
-  const differing = nearest && differingPaths(line, nearest).map((path) => path.slice(scope.length + 1).split('.', 1)[0] as string);
-  const first = [...keyColumns, ...(differing ?? changedFields(line.fact))].filter((name) => Object.hasOwn(value, name));
-  return { ...Object.fromEntries(first.map((name) => [name, null])), ...value };
-}
-
-function rowInWords(line: Line, others: readonly Line[]): string {
-  const { kind, store, title, value, keyColumns } = line.fact;
-  if (kind === 'called') return `${title} ${value.body === '' ? '' : show(value.body, LONGEST_ROW)}`.trim();
-  if (kind === 'read') return `a later ${title} gets ${value.status} ${show(value.body, LONGEST_ROW)}`;
-  if (store === 'redis' || store === 'stub')
-    return `${title} ${kind === 'deleted' ? 'is deleted' : `= ${show(value.value ?? value, LONGEST_ROW)}`}`;
-  const shown =
-    kind === 'deleted' && keyColumns.length > 0
-      ? Object.fromEntries(keyColumns.map((name) => [name, value[name] ?? null]))
-      : withDifferencesFirst(line, others);
-  return `${title}: ${kind} ${show(shown, LONGEST_ROW)}`;
-}
 
 function countInWords({ kind, store, place, title }: Fact, count: number): string {
   if (title === SEND_MAIL) return `${plural(count, 'mail')} sent`;
@@ -88,10 +58,4 @@ export function contrast(difference: Difference): { readonly serial: string; rea
   const paths = differingPaths(own, nearest);
   if (paths.length === 0) return { serial: `${subjectOf(fact)} the same values`, own: 'they are grouped otherwise' };
   return { serial: `${subjectOf(nearest.fact)} ${fieldsInWords(nearest, paths)}`, own: fieldsInWords(own, paths) };
-}
-
-/** `others` are the lines that only the other run has. */
-export function linesInWords(title: string, lines: readonly Line[], others: readonly Line[]): readonly string[] {
-  const shown = lines.slice(0, MOST_LINES).map((line) => `  ${rowInWords(line, others)}`);
-  return lines.length === 0 ? [] : [title, ...shown, ...(lines.length > MOST_LINES ? [`  and ${lines.length - MOST_LINES} more`] : [])];
 }

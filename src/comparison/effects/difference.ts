@@ -94,6 +94,9 @@ export const keeping = (difference: Difference, isKept: (line: Line) => boolean)
 export const differingPaths = (a: Line, b: Line): readonly string[] =>
   [...new Set([...a.leaves.keys(), ...b.leaves.keys()])].filter((path) => a.leaves.get(path) !== b.leaves.get(path));
 
+export const nearestOf = (own: Line, others: readonly Line[]): Line | undefined =>
+  others.toSorted((a, b) => differingPaths(own, a).length - differingPaths(own, b).length)[0];
+
 /** What a reader cares about most comes first. */
 const ORDER: readonly Fact['kind'][] = ['called', 'inserted', 'updated', 'deleted', 'remembered', 'read'];
 const LOG_TABLE = /history|audit|(^|_)logs?$/i;

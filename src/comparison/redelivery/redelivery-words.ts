@@ -1,8 +1,9 @@
 /** Describes what a repeated request has changed, and when it came. */
 import type { Outcome, RedeliverySchedule, Repetition } from '../../experiments/index.ts';
 import { oneLine } from '../../traffic/index.ts';
-import { contrast, linesInWords } from '../effects/difference-words.ts';
+import { contrast } from '../effects/difference-words.ts';
 import type { Trial } from '../effects/effects.ts';
+import { discrepancyLines } from '../harm/discrepancy-lines.ts';
 import type { Objection } from '../judge.ts';
 import type { Description } from '../words.ts';
 
@@ -39,8 +40,9 @@ function repetitionInWords(trial: Trial): readonly string[] {
   ];
 }
 
-export function describeRedelivery(objection: Objection): Description {
-  const details = repetitionInWords(objection.trial);
+/** `prefix` says what ran first. */
+export function describeRedelivery(objection: Objection, prefix: readonly string[]): Description {
+  const details = [...prefix, ...repetitionInWords(objection.trial)];
   if (objection.kind === 'error' && objection.failure.kind === 'repetition') {
     const result = objection.failure.status === null ? 'no answer' : `status ${objection.failure.status}`;
     return { summary: `${ONCE}: it succeeds; ${AGAIN}: it keeps getting ${result}, so its sender never stops retrying`, details };
@@ -49,10 +51,6 @@ export function describeRedelivery(objection: Objection): Description {
   const { serial, own } = contrast(difference);
   return {
     summary: `${ONCE}: ${serial}; ${AGAIN}: ${own}`,
-    details: [
-      ...details,
-      ...linesInWords(`Only when ${ONCE}:`, difference.missing, difference.extra),
-      ...linesInWords(`Only when ${AGAIN}:`, difference.extra, difference.missing),
-    ],
+    details: [...discrepancyLines('Compared with a single delivery:', difference), ...details],
   };
 }

@@ -24,8 +24,9 @@ export class Placements {
     return [...this.#placements.values()].findLast(({ operation }) => names.includes(operation.name));
   }
 
-  #marked<Item extends Pick<RealFinding, 'name' | 'summary'>>(item: Item): Item {
-    return this.#placementOf(item.name)?.whyInProcess ? { ...item, summary: item.summary + IN_PROCESS } : item;
+  #marked<Item extends Pick<RealFinding, 'name' | 'summary' | 'harm'>>(item: Item): Item {
+    if (!this.#placementOf(item.name)?.whyInProcess) return item;
+    return { ...item, summary: item.summary + IN_PROCESS, ...(item.harm !== undefined && { harm: item.harm + IN_PROCESS }) };
   }
 
   addToFinding(finding: RealFinding): RealFinding {

@@ -1,0 +1,72 @@
+/** Pairs the rows, keys and calls of an experiment with those of its serial run, and finds the fields in which they differ. */
+import { type Difference, differingPaths, type Line, leadingFact, nearestOf } from '../effects/difference.ts';
+import { leavesOf } from '../effects/values.ts';
+
+export interface FieldDifference {
+  readonly path: string;
+  /** The items of a list share a path. Empty for null, and for a field that is absent. */
+  readonly actual: readonly string[];
+  readonly expected: readonly string[];
+}
+
+export interface Discrepancy {
+  /** `extra`: only the experiment has the effect. `missing`: only the serial run has it. */
+  readonly kind: 'different' | 'extra' | 'missing';
+  /** That of the serial run if it is `missing`. */
+  readonly line: Line;
+  /** Empty if a whole row or call is extra or missing. */
+  readonly fields: readonly FieldDifference[];
+}
+
+/** Only decides what is said first. */
+const LOG_PLACE = /history|audit|activit|timeline|(^|[_.:])(logs?|events?)$/i;
+
+export const isTime = (text: string): boolean => /^\d{4}-\d\d-\d\d[T ]\d\d:/.test(text);
+
+function isSameThing(a: Line, b: Line): boolean {
+  const { kind, store, scope, title, keyColumns } = a.fact;
+  const agreesIn = (name: string): boolean => a.leaves.get(`${scope}.${name}`) === b.leaves.get(`${scope}.${name}`);
+  if (kind !== b.fact.kind || scope !== b.fact.scope || kind === 'deleted') return false;
+  if (store === 'redis') return agreesIn('key');
+  return title === b.fact.title && keyColumns.every(agreesIn);
+}
+
+function fieldsAt(paths: readonly string[], actual: Map<string, string[]>, expected: Map<string, string[]>): readonly FieldDifference[] {
+  const fields = paths.map((path) => ({ path, actual: actual.get(path) ?? [], expected: expected.get(path) ?? [] }));
+  const rankOf = (field: FieldDifference): number => Number([...field.actual, ...field.expected].every(isTime));
+  return fields.filter((field) => JSON.stringify(field.actual) !== JSON.stringify(field.expected)).sort((a, b) => rankOf(a) - rankOf(b));
+}
+
+export const valuesOf = ({ fact }: Line): Map<string, string[]> => leavesOf(fact.value, fact.scope);
+
+/** A row that only one run has updated is in the other run as it was before. */
+function unpaired(kind: 'extra' | 'missing', line: Line): Discrepancy {
+  if (line.fact.before === null) return { kind, line, fields: [] };
+  const [before, after] = [leavesOf(line.fact.before, line.fact.scope), valuesOf(line)];
+  const paths = [...new Set([...after.keys(), ...before.keys()])];
+  const fields = kind === 'extra' ? fieldsAt(paths, after, before) : fieldsAt(paths, before, after);
+  const telling = fields.filter(({ actual, expected }) => !(isTime(actual[0] ?? '') && isTime(expected[0] ?? '')));
+  return { kind, line, fields: telling.length > 0 ? telling : fields };
+}
+
+/** The most harmful comes first. Logs only mirror what has happened to other data, and later reads do the same. */
+export function discrepanciesOf(difference: Difference): readonly Discrepancy[] {
+  const missing = new Set(difference.missing);
+  const ofExtra = difference.extra.map((line): Discrepancy => {
+    const alike = [...missing].filter((other) => isSameThing(line, other));
+    const partner = nearestOf(line, alike);
+    if (partner === undefined) return unpaired('extra', line);
+    missing.delete(partner);
+    return { kind: 'different', line, fields: fieldsAt(differingPaths(line, partner), valuesOf(line), valuesOf(partner)) };
+  });
+  const all = [...ofExtra, ...Array.from(missing, (line) => unpaired('missing', line))];
+  if (all.length === 0) return [];
+  const leading = leadingFact(difference);
+  const rankOf = ({ kind, line: { fact }, fields }: Discrepancy): number => {
+    if (fact.kind === 'read') return 5;
+    if (kind === 'different' && fields.length === 0) return 4;
+    if (fact.kind !== 'called' && LOG_PLACE.test(fact.place.replace(/(?<=[a-z])(?=[A-Z])/g, '_'))) return 3;
+    return fact.place === leading.place ? Number(fact.kind !== leading.kind) : 2;
+  };
+  return all.sort((a, b) => rankOf(a) - rankOf(b));
+}
