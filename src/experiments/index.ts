@@ -52,6 +52,6 @@ export type { GatedClient, RecordedRequest, Stage, StepControl } from './stage.t
 export { LOGIN_ADVICE, Logins } from './state/logins.ts';
 export { snapshotState } from './state/state-snapshot.ts';
 export { copyState, resetState, StubWrites } from './state/test-state.ts';
-export { type TracedStep, withLines } from './step-lines.ts';
+export { chooseFrames, type TracedStatement, type TracedStep, withLines } from './step-lines.ts';
 export { SQLITE, type StepContent, StepReader, signaturesOf, sqliteStep, throughViews, unansweredStep } from './step-reader.ts';
 export { countWorthwhileWorkers } from './worker-count.ts';

@@ -19,12 +19,12 @@ function timelineOf(
   const hit = outcome?.hit?.step;
   return (outcome?.steps ?? [])
     .filter((step) => !tap.routine.hasStep(step))
-    .map(({ node, operation, call, isBackground, text, source, signature, occurrence, reads, writes }) => ({
+    .map(({ node, operation, call, isBackground, text, source, line, signature, occurrence, reads, writes }) => ({
       instance: everyInstance[node - 1]?.name ?? '',
       operation: isBackground ? null : (operation ?? null),
       call,
       text,
-      source: source ?? null,
+      source: line === undefined ? (source ?? null) : `${line.file}:${line.line}`,
       isHit: signature === hit?.signature && occurrence === hit.occurrence,
       relevance: Number(writes.length > 0) + Number(intersects([damaged], [...reads, ...writes])),
     }));

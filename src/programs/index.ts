@@ -79,6 +79,7 @@ export { listProject, stampsOf } from './search/distributed/project-files.ts';
 export { searchOnWorkers } from './search/distributed/search-on-workers.ts';
 export { TaskRunner } from './search/distributed/task-runner.ts';
 export type { Finding } from './search/finding.ts';
+export { causeLines, placesOfCause } from './search/findings/cause-lines.ts';
 export {
   type ExplainedFinding,
   explainFinding,
@@ -89,6 +90,7 @@ export {
 export { causeKeyOf, FindingList } from './search/findings/finding-list.ts';
 export type { JudgedProgram, SearchOutcome } from './search/findings/outcome.ts';
 export { describeComparison, describeReviewItem, howToSettle, outcomeLines, reviewCount } from './search/findings/outcome-lines.ts';
+export { remedyLines, sortRemedies } from './search/findings/remedy-lines.ts';
 export { checkSavedServers } from './search/saved-servers.ts';
 export { PROGRAM_SEEDS, searchProgram, searchWith } from './search/search.ts';
 export { ownOperationsOf, type SearchedProgram, searchedProgram } from './search/searched-program.ts';

@@ -1,4 +1,5 @@
 /** What the failure of a simulated service opens on: the statements and calls that matter, by request, with the faults between them. */
+import { wrap } from './wrap.ts';
 
 /** A request, or all that a process does outside requests. */
 export interface ExplainedActor {
@@ -49,17 +50,6 @@ export interface Explanation {
   readonly leftOut: number;
   /** The times between which the steps happen. */
   readonly range: readonly [fromUs: number, toUs: number];
-}
-
-/** Breaks `text` at spaces. All lines but the first begin with `indent`. */
-function wrap(first: string, text: string, indent: string, width: number): string[] {
-  const lines: string[] = [];
-  for (const word of text.split(' ')) {
-    const last = lines.at(-1);
-    if (last !== undefined && last.length + 1 + word.length <= width) lines[lines.length - 1] = `${last} ${word}`;
-    else lines.push((last === undefined ? first : indent) + word);
-  }
-  return lines;
 }
 
 function stepLines({ kind, atUs, actor, text, result, conflicts, connection, code, notes }: ExplainedStep, width: number): string[] {

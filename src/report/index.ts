@@ -52,3 +52,5 @@ export { jsonReport, REPORT_VERSION, renderJson } from './report-json.ts';
 export { escapeXml, renderJunit, renderJunitSuite } from './report-junit.ts';
 export { duration, notTestedLines, plural, renderCheck, renderText } from './report-text.ts';
 export { shellWord } from './shell-word.ts';
+export { shortExplanationLines } from './short-explanation.ts';
+export { cutTo, firstLines, wrap } from './wrap.ts';

@@ -30,10 +30,10 @@ export function findingsJunit(
   redact: Redactor,
 ): string {
   const { result, accepted, left, error, unconfirmed, review = [] } = searched;
-  const failed = reported.map(({ finding: { name, kind, summary }, text }) =>
+  const failed = reported.map(({ finding: { name, kind, summary, harm = summary }, text }) =>
     testCase(name, {
       verdict: 'violation',
-      anomalies: [{ kind, message: summary, operations: [] }],
+      anomalies: [{ kind, message: harm, operations: [] }],
       counterexample: { operations: [], story: text.split('\n') },
     }),
   );

@@ -1,5 +1,5 @@
 /** The fields of `--json` for the findings of a program with `operations`. */
-import type { DescribedFinding } from '../../comparison/index.ts';
+import { type DescribedFinding, headlineOf, type Remedy } from '../../comparison/index.ts';
 import {
   acceptLine,
   type ExplainedFinding,
@@ -12,19 +12,38 @@ import {
 export interface ReportedFinding extends ExplainedFinding {
   /** The command that repeats it. */
   readonly rerun: string;
-  /** Its report as the terminal shows it. */
+  /** Its report as the terminal shows it with `--verbose`. */
   readonly text: string;
   /** Its run, packed for the page. Null without `--html`, or if its run was not explained. */
   readonly page: string | null;
 }
 
+/** JSON is printed at the end, so a pending trial will not come. */
+const remedyJson = ({ kind, status, advice, code, result, query }: Remedy): object => ({
+  kind,
+  status: status === 'pending' ? 'not-tried' : status,
+  advice,
+  code,
+  result,
+  query: query ?? null,
+});
+
 /** The fields that `simulate` and `check` both begin a finding with. */
-export function describedJson(
-  { name, aliases = [], kind, summary, details }: DescribedFinding,
-  origin: string,
-  seed: number | null,
-): object {
-  return { name, aliases, kind, summary, details, origin, seed, accept: acceptLine(name) };
+export function describedJson(finding: DescribedFinding, origin: string, seed: number | null): object {
+  const { name, aliases = [], kind, summary, details, cause = null, remedies = [] } = finding;
+  return {
+    name,
+    aliases,
+    kind,
+    harm: headlineOf(finding),
+    summary,
+    details,
+    cause,
+    remedies: remedies.map(remedyJson),
+    origin,
+    seed,
+    accept: acceptLine(name),
+  };
 }
 
 export function findingJson({ finding, small, run, cutShort, rerun }: Omit<ReportedFinding, 'text' | 'page'>): object {
@@ -40,7 +59,15 @@ export function findingJson({ finding, small, run, cutShort, rerun }: Omit<Repor
 }
 
 export const reviewJson = (review: readonly ReviewItem[] = []): readonly object[] =>
-  review.map(({ name, aliases = [], summary, excuse, reason }) => ({ name, aliases, summary, excuse, reason, accept: acceptLine(name) }));
+  review.map(({ name, aliases = [], summary, harm = summary, excuse, reason }) => ({
+    name,
+    aliases,
+    harm,
+    summary,
+    excuse,
+    reason,
+    accept: acceptLine(name),
+  }));
 
 function comparisonJson({ coverage, notes, gaps, notTested }: NonNullable<SearchOutcome<unknown>['comparison']>): object {
   const { operations, pairs, skippedPairs, triples, retries, redeliveries, experiments } = coverage;

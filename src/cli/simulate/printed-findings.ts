@@ -1,13 +1,21 @@
 /** The findings that a command has printed during its search, and what has become of them since. */
-import type { DescribedFinding } from '../../comparison/index.ts';
+import { isDeepStrictEqual } from 'node:util';
+import type { DescribedFinding, Remedy } from '../../comparison/index.ts';
 import { acceptLine, causeKeyOf, type SearchOutcome } from '../../programs/index.ts';
+import { inlineRemedies, type Layout } from './finding-layout.ts';
 
 export class PrintedFindings {
   /** Each finding as it was printed, in that order. */
   readonly #byCause = new Map<string, DescribedFinding>();
 
-  add(finding: DescribedFinding): void {
-    this.#byCause.set(causeKeyOf(finding), finding);
+  add(finding: DescribedFinding, layout: Layout): void {
+    this.#byCause.set(causeKeyOf(finding), { ...finding, remedies: inlineRemedies(finding, layout) });
+  }
+
+  /** A finding that has not been added is taken to be printed now, with `layout`. */
+  unprintedRemedies(finding: DescribedFinding, layout: Layout): readonly Remedy[] {
+    const printed = this.#byCause.get(causeKeyOf(finding))?.remedies ?? inlineRemedies(finding, layout);
+    return (finding.remedies ?? []).filter((remedy) => !printed.some((other) => isDeepStrictEqual(other, remedy)));
   }
 
   has(finding: DescribedFinding): boolean {

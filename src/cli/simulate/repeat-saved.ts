@@ -23,9 +23,11 @@ import { type Arguments, usageError } from '../shell/arguments.ts';
 import { annotate, counted } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';
 import type { Io } from '../shell/verb.ts';
+import { findingLines, wholeLayout } from './finding-layout.ts';
 import { findingJson, reviewJson } from './findings-json.ts';
-import { showAcceptLine, showHeading, showOutcome, showRun } from './findings-text.ts';
+import { showAcceptLine, showOutcome } from './findings-text.ts';
 import { refuseOptionsOfOperations } from './program-options.ts';
+import { runLines } from './run-lines.ts';
 import { runReplay } from './simulate-replay.ts';
 import { showEngines, showReview } from './simulate-report.ts';
 import { releaseAsked, releaseJson, showRelease } from './upgrade-from.ts';
@@ -78,8 +80,8 @@ async function repeatComparison(file: string, simulated: SearchedProgram, saved:
   }
   io.out(`A saved run of ${file}, compared with its serial runs.`);
   for (const [index, one] of explained.entries()) {
-    showHeading(io, one.finding, `${index + 1} of ${findings.length}`);
-    showRun(io, subject, one);
+    const run = (most: number): readonly string[] => runLines(io, subject, one, most);
+    io.out(findingLines(one.finding, `${index + 1} of ${findings.length}`, run, wholeLayout(io)).join('\n'));
     showAcceptLine(io, one.finding);
   }
   const found = verdict === 'pass' ? 'PASS    no violation in this run' : `VIOLATION  ${counted(findings.length, 'finding')}`;

@@ -23,11 +23,13 @@ import type { Arguments } from '../shell/arguments.ts';
 import { counted } from '../shell/report.ts';
 import { deliverReport, recordOutput } from '../shell/supervision/handover.ts';
 import type { Io, PendingReport } from '../shell/verb.ts';
+import { findingLines, type Layout, runSection, terminalLayout, wholeLayout } from './finding-layout.ts';
 import { findingsJunit } from './findings-files.ts';
 import { findingJson, outcomeJson, type ReportedFinding, setupJson } from './findings-json.ts';
-import { showAcceptLine, showHeading, showOutcome, showRerun, showRun, showSummary } from './findings-text.ts';
+import { showAcceptLine, showOutcome, showRerun, showSummary } from './findings-text.ts';
 import { PrintedFindings } from './printed-findings.ts';
 import { endedSimulation } from './pull-request.ts';
+import { runLines } from './run-lines.ts';
 import { failureJson, howToStepThrough, savedRunText, showReview, showViolation } from './simulate-report.ts';
 import { releaseJson } from './upgrade-from.ts';
 
@@ -49,21 +51,25 @@ export const textIo = (io: Io, args: Arguments): Io => (args.has('json') ? { ...
 const isSingle = ({ keepGoing, searched: { findings } }: FinishedSearch): boolean =>
   !keepGoing && findings.length === 1 && findings[0]?.origin === 'seed';
 
-function textOf(search: FinishedSearch, explained: ExplainedFinding, position: string): string {
+const countVerdictLines = (search: FinishedSearch): number =>
+  recordOutput(search.io, (io) => announce(search, io)).flatMap(({ text }) => text.split('\n')).length;
+
+function textOf(search: FinishedSearch, explained: ExplainedFinding, position: string, layout: Layout): string {
   const { simulated, io } = search;
   const { finding } = explained;
   const output = recordOutput(io, (text) => {
-    if (!isSingle(search)) showHeading(text, finding, position);
-    showRun(text, simulated.subject, explained);
+    const run = (most: number): readonly string[] => runLines(io, simulated.subject, explained, most);
+    const lines = isSingle(search) ? runSection(run, layout, countVerdictLines(search)) : findingLines(finding, position, run, layout);
+    text.out(lines.join('\n'));
     if (ownOperationsOf(simulated) !== null) showAcceptLine(text, finding);
     showRerun(text, finding, search.rerunOf(finding));
   });
   return output.map(({ text }) => text).join('\n');
 }
 
-function showFinding(search: FinishedSearch, io: Io, explained: ExplainedFinding, printed: PrintedFindings): void {
+function showFinding(search: FinishedSearch, io: Io, explained: ExplainedFinding, printed: PrintedFindings, layout: Layout): void {
   if (search.args.has('json')) return;
-  const text = textOf(search, explained, String(printed.numberOf(explained.finding, search.searched.findings)));
+  const text = textOf(search, explained, String(printed.numberOf(explained.finding, search.searched.findings)), layout);
   io.out(isSingle(search) ? text : `\n${text}`);
 }
 
@@ -111,6 +117,7 @@ function showEnd(search: FinishedSearch, io: Io, reported: readonly ReportedFind
     showSummary(io, {
       outcome: searched,
       printed,
+      layout: terminalLayout(io, args),
       rerunOf,
       searched: describeSearch(search),
       notTested,
@@ -170,10 +177,11 @@ export class FindingsReport {
     });
     this.#shrinkMsLeft -= explained.seconds * 1000;
     this.#explainedByCause.set(causeKeyOf(finding), explained);
-    this.printed.add(finding);
+    const layout = terminalLayout(io, search.args, !this.#isAnnounced);
+    this.printed.add(finding, layout);
     // Nothing slow may come between printing and handing over, or an interruption would print the finding again.
     const rest = this.#rest(search);
-    showFinding(search, io, explained, this.printed);
+    showFinding(search, io, explained, this.printed, layout);
     io.handOver?.(rest);
   }
 
@@ -195,7 +203,8 @@ export class FindingsReport {
     const reported = search.searched.findings.map((finding) => this.#describe(search, finding));
     const output = recordOutput(search.io, (io) => {
       if (!this.#isAnnounced) announce(search, io);
-      for (const each of reported) if (!this.printed.has(each.finding)) showFinding(search, io, each, this.printed);
+      for (const each of reported)
+        if (!this.printed.has(each.finding)) showFinding(search, io, each, this.printed, terminalLayout(io, search.args));
       showEnd(search, io, reported, this.printed);
     });
     const report = { output, files: filesOf(search, reported), exit: exitCodes.violation };
@@ -206,7 +215,12 @@ export class FindingsReport {
   #describe(search: FinishedSearch, finding: Finding): ReportedFinding {
     const { simulated, searched, args } = search;
     const explained = { ...(this.#explainedByCause.get(causeKeyOf(finding)) ?? unexplainedFinding(simulated, finding)), finding };
-    const text = textOf(search, explained, `${searched.findings.indexOf(finding) + 1} of ${searched.findings.length}`);
+    const text = textOf(
+      search,
+      explained,
+      `${searched.findings.indexOf(finding) + 1} of ${searched.findings.length}`,
+      wholeLayout(search.io),
+    );
     const described = { ...explained, rerun: search.rerunOf(finding), text };
     if (!args.has('html')) return { ...described, page: null };
     const page = this.#pages.get(finding) ?? packRun(simulated, described);

@@ -53,6 +53,8 @@ interface Ended extends Searched {
   readonly interrupted: boolean;
   /** True if the default time ended before all seeds were done. */
   readonly cutShort: boolean;
+  /** Of the seeds, only what they have not tested is shown. */
+  readonly isBrief: boolean;
 }
 
 type Judged = CampaignResult & Conclusion;
@@ -91,7 +93,7 @@ export function reportSearched(io: Io, args: Arguments, judged: Judged, searched
   const interrupted = isPartial && io.signal.aborted;
   const isUnfinished = isPartial && searched.program?.isCovered !== true;
   const cutShort = isUnfinished && !interrupted && searched.asked.isDefaultLimit && searched.seconds * 1000 >= searched.asked.limitMs;
-  const ended = { ...searched, interrupted, cutShort };
+  const ended = { ...searched, interrupted, cutShort, isBrief: searched.program !== undefined && !args.has('verbose') };
   const gaps = [...(interrupted ? ['interrupted'] : []), ...(judged.reason === undefined ? [] : [judged.reason])];
   const result = { ...judged, ...conclude(judged.verdict, { gaps, limits: judged.notTested }) };
   if (args.has('json')) io.out(JSON.stringify(searchJson(result, ended), null, 2));
@@ -111,7 +113,7 @@ function showVerdict(io: Io, { verdict, reason = '', runs }: Judged, { asked, in
   for (const line of program?.lines ?? []) io.out(wrapped(line, '        ', io.width));
 }
 
-function showSeeds(io: Io, result: Judged, { seconds, faults }: Ended): void {
+function showSeeds(io: Io, result: Judged, { seconds, faults, isBrief }: Ended): void {
   const hours = result.simulatedUs / 3.6e9;
   const simulated =
     hours >= 1 ? `${figure(Number(hours.toPrecision(3)))} hours` : `${figure(Math.round(result.simulatedUs / 1e6))} seconds`;
@@ -119,12 +121,12 @@ function showSeeds(io: Io, result: Judged, { seconds, faults }: Ended): void {
   io.out(wrapped(did, '        ', io.width));
   const reached = [...result.coverage].filter(([, count]) => count > 0);
   const never = neverReached(result);
-  if (reached.length > 0)
+  if (reached.length > 0 && !isBrief)
     io.out(wrapped(`reached: ${reached.map(([name, count]) => `${name} ${count}`).join(', ')}`, '        ', io.width));
   if (never.length > 0) io.out(wrapped(`never reached: ${never.join(', ')}`, '        ', io.width));
   for (const [reason, count] of result.stalled)
     io.out(wrapped(`progress was not checked in ${counted(count, 'run')}: ${reason}`, '        ', io.width));
-  if (faults !== undefined) showFaultCoverage(io, faults);
+  if (faults !== undefined) (isBrief ? showFaultGaps : showFaultCoverage)(io, faults);
   for (const line of replicaLines(faults?.replicas)) io.out(wrapped(line, '        ', io.width));
 }
 
@@ -147,6 +149,13 @@ function showSearched(io: Io, result: Judged, ended: Ended): void {
     );
   }
   io.out(`Again: ${again}`);
+}
+
+function showFaultGaps(io: Io, coverage: FaultCoverage): void {
+  const { requests, requestsNotHit } = coverage;
+  if (effectLines(coverage).length === 0 || requestsNotHit.length === 0) return;
+  const notHit = `${requestsNotHit.length} of the ${counted(requests, 'different request')} of the services`;
+  io.out(wrapped(`not hit by a fault: ${notHit} (see --verbose)`, '        ', io.width));
 }
 
 function showFaultCoverage(io: Io, coverage: FaultCoverage): void {

@@ -188,6 +188,7 @@ async function simulateProtocol(protocol: CalledProtocol, args: Arguments, io: I
   for (const option of ['junit', 'sarif', 'write-test'])
     if (args.has(option)) throw usageError(`--${option} is for programs, not for ${protocol.called}: leave it out`);
   if (args.has('queue')) throw usageError(`--queue is for programs, not for ${protocol.called}: split its seeds with --shard instead`);
+  if (args.has('verbose')) throw usageError(`--verbose is for programs, not for ${protocol.called}, whose report is whole: leave it out`);
   refuseOptionsOfOperations(args, protocol.called);
   if (args.text('mutant') === 'list') return listMutants(protocol, io, args.has('json'));
   await protocol.load?.();
@@ -274,6 +275,7 @@ export const simulateVerb: Verb = {
       excludes: ['parallel', 'scenario'],
       summary: 'for programs: let workers run the seeds and the comparison, e.g. nats://host:4222; see `lightcone help worker`',
     },
+    { name: 'verbose', kind: 'flag', summary: 'for programs: show the whole run of each finding, and the faults of a pass' },
     { name: 'jitter', kind: 'flag', summary: 'for programs: run each seed twice, once slowed down, and compare the results' },
     { name: 'explore', kind: 'flag', summary: 'search all runs of small clusters, then random ones; stops after --until, or 30s' },
     { name: 'scenario', kind: 'text', value: 'FILE', summary: 'run a scenario (YAML or JSON), or repeat a run from --save' },

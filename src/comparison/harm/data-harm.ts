@@ -66,11 +66,13 @@ function harmOfRow({ kind, line }: Discrepancy, difference: Difference): string 
       return `${fact.place} loses ${plural(actual.length, noun)} instead of ${expected.length}`;
     return `${subjectOf(fact)} is ${kind === 'extra' ? 'deleted instead of kept' : 'not deleted'}`;
   }
-  if (!isRow(fact) || fact.kind !== 'inserted' || actual.length === expected.length)
-    return `${subjectOf(fact)} ${kind === 'extra' ? 'is left behind' : 'is missing'}`;
+  const isCounted = fact.kind === 'inserted' && actual.length !== expected.length;
+  if (!isCounted || (!isRow(fact) && actual.length + expected.length === 1))
+    return `${subjectOf(fact)} ${kind === 'extra' ? 'is written, unlike in the serial run' : 'is missing'}`;
+  const place = isRow(fact) ? fact.title : fact.place.replaceAll('#', '*');
   const fields = withFields(line, sharedPaths(line, [...actual, ...expected]));
-  if (actual.length === 0) return `${fact.title} lacks ${expected.length === 1 ? `the ${noun}` : plural(expected.length, noun)}${fields}`;
-  return `${fact.title} gets ${plural(actual.length, `new ${noun}`)} instead of ${expected.length || 'none'}${fields && `,${fields}`}`;
+  if (actual.length === 0) return `${place} lacks ${expected.length === 1 ? `the ${noun}` : plural(expected.length, noun)}${fields}`;
+  return `${place} gets ${plural(actual.length, `new ${noun}`)} instead of ${expected.length || 'none'}${fields && `,${fields}`}`;
 }
 
 /** A number has moved only a part of the way that it moves in the serial run. */
@@ -92,6 +94,8 @@ function harmOfFields({ kind, line, fields }: Discrepancy, difference: Differenc
   }
   const lost = mayLoseUpdate ? fields.find((each) => fallsShort(line, each)) : undefined;
   if (lost !== undefined) return `${subjectOf(fact)} loses an update: ${contrastField(fact, lost, 'is')}`;
+  const isUnchanged = field.actual.length > 0 && String(leavesOf(fact.before, fact.scope).get(field.path)) === String(field.actual);
+  if (isUnchanged) return `${subjectOf(fact)} ends with its old ${contrastField(fact, field, '=')}`;
   return `${subjectOf(fact)} ${fact.kind === 'called' ? 'is sent with' : 'has'} ${contrastField(fact, field, '=')}`;
 }
 

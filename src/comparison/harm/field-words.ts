@@ -29,7 +29,7 @@ function textInWords(text: string, other = ''): string {
 
 /** `others` are the items with which these are contrasted. */
 export function valueInWords(items: readonly string[], others: readonly string[] = []): string {
-  if (items.length === 0) return 'empty';
+  if (items.length === 0) return 'nothing';
   if (items.length === 1 && others.length <= 1) return textInWords(items[0] as string, others[0]);
   if (Math.max(items.length, others.length) <= MOST_ITEMS) return `[${items.map((item) => textInWords(item)).join(', ')}]`;
   const shared = new Set(others);
@@ -37,8 +37,10 @@ export function valueInWords(items: readonly string[], others: readonly string[]
   return `${plural(items.length, 'item')}${own.length === 0 ? '' : ` (with ${own.map((item) => textInWords(item)).join(', ')})`}`;
 }
 
-export const contrastField = (fact: Fact, { path, actual, expected }: FieldDifference, verb: '=' | 'is'): string =>
-  `${nameOfField(fact, path)} ${verb} ${valueInWords(actual, expected)} instead of ${valueInWords(expected, actual)}`;
+export function contrastField(fact: Fact, { path, actual, expected }: FieldDifference, verb: '=' | 'is'): string {
+  const [name, usual] = [nameOfField(fact, path), valueInWords(expected, actual)];
+  return actual.length === 0 ? `no ${name} (instead of ${usual})` : `${name} ${verb} ${valueInWords(actual, expected)} instead of ${usual}`;
+}
 
 export const listFields = (fields: readonly string[], most: number): string =>
   [...fields.slice(0, most), ...(fields.length > most ? [`and ${plural(fields.length - most, 'more field')}`] : [])].join(', ');

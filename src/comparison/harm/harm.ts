@@ -24,7 +24,8 @@ function harmOfFailure({ trial, order }: Objection, failure: CallFailure): strin
   const failed = outcome.answers.filter(({ ok }) => !ok);
   const describe = (answer: Answer): string => `${operationOf(experiment, answer)} gets ${resultOf(answer)}`;
   if (failure.kind === 'repetition') return `the sender keeps getting ${resultOf({ status: failure.status, error: null })}`;
-  if (failure.kind === 'all') return `${callsInWords(trial, failed)} ${failed.length === 1 ? 'fails' : failed.length === 2 ? 'both fail' : 'all fail'}`;
+  if (failure.kind === 'all')
+    return `${callsInWords(trial, failed)} ${failed.length === 1 ? 'fails' : failed.length === 2 ? 'both fail' : 'all fail'}`;
   if (failure.kind === 'lag') return describe(outcome.answers[0] as Answer);
   if (failure.kind === 'server-error') {
     const usual = answerOf(order, failure.id);
@@ -41,7 +42,8 @@ function harmOfFailure({ trial, order }: Objection, failure: CallFailure): strin
 
 function harmOfAnswer(trial: Trial, { id, difference, sharedPath, unstored }: WrongAnswer): string {
   const operation = trial.experiment.calls.find((call) => call.id === id)?.operation;
-  if (unstored !== undefined) return `the ${unstored.path.slice(1) || 'value'} that ${operation} returns is not stored in ${unstored.place}`;
+  if (unstored !== undefined)
+    return `the ${unstored.path.slice(1) || 'value'} that ${operation} returns is not stored in ${unstored.place}`;
   if (sharedPath === undefined) return harmToData(difference, false) ?? `${operation} gets an answer that no serial order gives`;
   const shared = leavesOf(answerOf(trial, id)?.body ?? null, '').get(sharedPath) ?? [];
   return `${operation} and another call get the same ${sharedPath.slice(1) || 'answer'}: ${valueInWords(shared)}`;
@@ -67,7 +69,7 @@ function harmOfEffects({ trial, order, difference }: Objection & { readonly kind
   const last = answers.at(-1);
   if (schedule.kind === 'retry' && answers.length > 1 && last?.ok === false) return `${harm}, and the retry gets ${resultOf(last)}`;
   const hasSurplus = isOverlap && successes.length > Math.max(1, successesOf(order).length);
-  return hasSurplus ? `${harm}; ${callsInWords(trial, successes)} succeed instead of ${successesOf(order).length}` : harm;
+  return hasSurplus ? `${harm}; ${callsInWords(trial, successes)} succeed instead of only ${successesOf(order).length}` : harm;
 }
 
 function circumstanceOf({ experiment: { calls, schedule }, outcome: { hit, answers } }: Trial): string | null {

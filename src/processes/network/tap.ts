@@ -41,7 +41,8 @@ export interface TappedInstance {
   /** The databases of PostgreSQL to which it has sent statements, the latest last. */
   readonly databaseNames: Set<string>;
   readonly sources: Sources;
-  kill(): void;
+  /** Kills its processes. */
+  stop(): Promise<void>;
 }
 
 /** A connection to a database, or one outside call. */
@@ -232,7 +233,8 @@ export class Tap implements StepControl {
     const effect = this.#hits(this.#add(link, owner, content, opensWork))?.effect;
     if (effect === 'hold') await this.#hold(link, owner, this.#held);
     if (effect === undefined && this.isSlow) await this.#delay(link);
-    if (effect === 'kill') link.instance.kill();
+    // A process that saw its connection break would still answer its client with status 500.
+    if (effect === 'kill') await link.instance.stop();
     return effect !== 'kill' && effect !== 'reset';
   }
 

@@ -17,7 +17,6 @@ interface Frame {
 }
 
 const OWN_FOLDER = fileURLToPath(new URL('../..', import.meta.url));
-const MOST_LINES = 2;
 const MOST_CALLERS = 8;
 /** Packages that only carry statements. Where the user's code is not involved, the line of the package that called them is shown. */
 const CARRIERS =
@@ -79,12 +78,10 @@ export class CallSites {
     return awaiting;
   }
 
-  /** The line that made the call, and then its callers in other files. */
-  linesOf(origin: Origin<unknown>): readonly string[] {
-    const own = this.#nearest(origin, isUsers);
-    const frames = own.length > 0 ? own : this.#nearest(origin, ({ path }) => !CARRIERS.test(path)).slice(0, 1);
-    const firsts = frames.filter((frame, i) => frames.findIndex(({ path }) => path === frame.path) === i);
-    return firsts.slice(0, MOST_LINES).map((frame) => this.#places.describe(frame));
+  /** The line that made a call in which the user's code has no part, if it is known. */
+  linesInPackage(origin: Origin<unknown>): readonly string[] {
+    const [frame] = this.#nearest(origin, ({ path }) => !CARRIERS.test(path));
+    return frame === undefined ? [] : [this.#places.describe(frame)];
   }
 
   /** The user's frames that led to the call, the innermost first. */

@@ -28,7 +28,7 @@ import type { Segment } from '../runtime/network/segment.ts';
 import { CallLabels } from './call-labels.ts';
 import { CallSites } from './call-sites.ts';
 import { citedOperationsOf } from './cited-operations.ts';
-import { explanationOf, type FaultMoment } from './explanation.ts';
+import { explanationOf, type FailedRun, type FaultMoment } from './explanation.ts';
 import { queueTextOf } from './queue-statements.ts';
 import { statementsOf } from './statements.ts';
 import { type Connection, type Sent, Traffic } from './traffic.ts';
@@ -43,7 +43,7 @@ export interface ExplainedRun {
   readonly explanation: Explanation | null;
 }
 
-export interface ExplainOptions {
+export interface ExplainOptions extends Pick<FailedRun, 'ofCause'> {
   readonly maxSteps?: number;
   /** Called every now and then. */
   readonly onProgress?: () => void;
@@ -156,7 +156,7 @@ function faultsIn(records: readonly Record[], names: readonly string[]): readonl
   });
 }
 
-function record(subject: Subject, plan: Plan, { maxSteps, onProgress }: ExplainOptions, withCallers: boolean): ExplainedRun {
+function record(subject: Subject, plan: Plan, { maxSteps, onProgress, ofCause }: ExplainOptions, withCallers: boolean): ExplainedRun {
   const records: Record[] = [];
   const observer = new TrafficRecorder(subject, plan, records, onProgress);
   const { traffic } = observer;
@@ -185,6 +185,7 @@ function record(subject: Subject, plan: Plan, { maxSteps, onProgress }: ExplainO
           cited,
           sites,
           blamed,
+          ofCause,
           isDeadlock: facts?.kind === 'deadlock',
         });
   // The contradiction of a key-value program is in its operations, which its story shows.

@@ -1,5 +1,6 @@
 /** Makes the explanation of a failure from the traffic of its run. It states what happened, and names no cause. */
 
+import type { BlamedStatement } from '../../comparison/index.ts';
 import { groupBy } from '../../core/index.ts';
 import type { ExplainedActor, ExplainedStep, Explanation } from '../../report/index.ts';
 import { oneLine } from '../../traffic/index.ts';
@@ -10,6 +11,7 @@ import { queueResultOf, queueTextOf } from './queue-statements.ts';
 import { type Conflict, conflictsOf, type Race, racesOf } from './races.ts';
 import { redeliveriesInWords, withOriginals } from './redeliveries.ts';
 import { repeatedEffect, selectStatements } from './selection.ts';
+import { isBlamed, linesOfStatements } from './statement-lines.ts';
 import { isHeldUp, type Statement } from './statements.ts';
 import { type Actor, type Crash, isBackground, type Traffic } from './traffic.ts';
 
@@ -34,6 +36,8 @@ export interface FailedRun {
   /** Present if the violation is a deadlock or the verdict of a rollout: the statements that it is about. */
   readonly blamed?: readonly Statement[] | undefined;
   readonly isDeadlock?: boolean;
+  /** The statements of the finding's cause, if that is known. No others are marked. */
+  readonly ofCause?: readonly BlamedStatement[] | undefined;
 }
 
 const MOST_FAULTS = 12;
@@ -126,6 +130,13 @@ const arrivalOf = ({ request, startUs, ...process }: Actor, label: string): Expl
 const isUnanswered = ({ sentUs, endUs, connection }: Statement, { atUs, nodes }: Pick<FaultMoment, 'atUs' | 'nodes'>): boolean =>
   sentUs <= atUs && (endUs === null || endUs >= atUs) && nodes.some((node) => node === connection.node || node === connection.peer);
 
+/** The race as far as it is about the data of the blamed statements. */
+function narrowRace(race: Race, blamed: ReadonlySet<Statement>): readonly Race[] {
+  const names = new Set([...blamed].flatMap(({ accesses }) => accesses.map(({ name }) => name)));
+  const conflicts = race.conflicts.filter(({ name }) => names.size === 0 || names.has(name));
+  return conflicts.length === 0 ? [] : [{ ...race, conflicts }];
+}
+
 class Explainer {
   readonly #run: FailedRun;
   readonly #statements: readonly Statement[];
@@ -168,7 +179,9 @@ class Explainer {
   }
 
   explain(): Explanation | null {
-    const [race = null] = this.#races;
+    const { ofCause } = this.#run;
+    const blamed = ofCause && new Set(this.#statements.filter((statement) => isBlamed(statement, ofCause)));
+    const [race = null] = blamed === undefined ? this.#races : this.#races.flatMap((each) => narrowRace(each, blamed));
     const inFlight = new Set(this.#statements.filter((statement) => this.#hits.some((hit) => isUnanswered(statement, hit))));
     const hasCrashed = this.#run.hasEnded;
     const ofGaps =
@@ -187,7 +200,7 @@ class Explainer {
     const counts = selectStatements(this.#statements, {
       race,
       moments,
-      conflicting: both(related),
+      conflicting: blamed ?? both(related),
       inFlight,
       hasCrashed,
       repeated,
@@ -195,13 +208,17 @@ class Explainer {
       redelivered: withOriginals(this.#run.traffic.requests),
     });
     const shown = [...counts.keys()];
-    const conflicting = both(related.filter(({ first, second }) => counts.has(first) && counts.has(second)));
+    const conflicting = blamed ?? both(related.filter(({ first, second }) => counts.has(first) && counts.has(second)));
+    const lines = linesOfStatements(shown, this.#run.sites);
     const silent = race === null && ofGaps.length === 0 ? this.#silentRequests() : [];
     const firsts = [...shown.map(({ actor, atUs }) => ({ actor, atUs })), ...silent.map((actor) => ({ actor, atUs: actor.startUs }))];
     const actors = [...new Set([...firsts.sort((a, b) => a.atUs - b.atUs).map(({ actor }) => actor), ...(race?.actors ?? [])])];
     const label = (actor: Actor): string => labelOf(actors.indexOf(actor));
     const work = [
-      ...shown.map((each) => this.#stepOf(each, label(each.actor), conflicting.has(each), inFlight.has(each), counts.get(each) ?? 1)),
+      ...shown.map((each) => ({
+        ...this.#stepOf(each, label(each.actor), conflicting.has(each), inFlight.has(each), counts.get(each) ?? 1),
+        code: lines.get(each) ?? [],
+      })),
       ...silent.map((actor) => arrivalOf(actor, label(actor))),
     ];
     const steps = [...work, ...this.#events(work)].sort((a, b) => a.atUs - b.atUs);
@@ -212,13 +229,14 @@ class Explainer {
     const times = [...timed.map(({ atUs }) => atUs), ...this.#timesOfRequests(actors, race)];
     const viewpoint = race === null ? this.#gaps[0]?.viewpoint : undefined;
     const subject = race?.isCertain === false ? 'table' : 'rows or keys';
+    const legend = blamed ? 'A statement of the cause.' : `Same ${subject} as another request, job or process, and at least one writes.`;
     const { kind, headline } = this.#headline(race, repeated, label);
     const again = redeliveriesInWords(actors, label);
     return {
       kind,
       headline: again === '' ? headline : `${again} ${kind === 'sequence' ? repetitionInWords(repeated, label).trim() : headline}`.trim(),
       ...(viewpoint !== undefined && { viewpoint }),
-      legend: conflicting.size === 0 ? null : `Same ${subject} as another request, job or process, and at least one writes.`,
+      legend: steps.some(({ conflicts }) => conflicts) ? legend : null,
       actors: actors.map((actor) => actorInWords(actor, label(actor), this.#isRestarted(actor))),
       steps,
       leftOut: this.#statements.length - shown.length,
@@ -253,8 +271,8 @@ class Explainer {
     ];
   }
 
-  #stepOf(statement: Statement, actor: string, conflicts: boolean, isInFlight: boolean, count: number): ExplainedStep {
-    const { exchange, connection, atUs, doneUs, endUs, origin } = statement;
+  #stepOf(statement: Statement, actor: string, conflicts: boolean, isInFlight: boolean, count: number): Omit<ExplainedStep, 'code'> {
+    const { exchange, connection, atUs, doneUs, endUs } = statement;
     const isOvertaken = this.#statements.some((other) => other.atUs > atUs && other.atUs < doneUs && other.actor !== statement.actor);
     const hit = this.#faults.some((fault) => !fault.isEnd && isUnanswered(statement, fault)) ? 'fault' : 'crash';
     return {
@@ -267,7 +285,6 @@ class Explainer {
       conflicts,
       link: [connection.node, connection.peer],
       connection: connection.isDatabase ? `${connection.peer} connection ${connection.number}` : null,
-      code: origin === null ? [] : this.#run.sites.linesOf(origin),
       notes: [
         ...(connection.process.release === undefined ? [] : [connection.process.release]),
         ...(connection.process.child === statement.actor.child ? [] : [`from ${connection.process.child ?? connection.node}`]),

@@ -32,6 +32,7 @@ export const programOptions: readonly Option[] = [
   { name: 'no-keep-going', kind: 'flag', excludes: ['keep-going'], summary: 'with `operations`: stop at the first finding' },
   { name: 'strict', kind: 'flag', summary: 'with `operations`: report what would be listed under "To review" as findings' },
   { name: 'only', kind: 'text', value: 'NAME', summary: 'with `operations`: repeat one finding or item to review, or check its fix' },
+  { name: 'verbose', kind: 'flag', summary: 'with `operations`: show the whole timeline of each finding' },
   {
     name: 'database',
     kind: 'text',

@@ -10,9 +10,10 @@ import type { Arguments } from '../../shell/arguments.ts';
 import { counted, wrapped } from '../../shell/report.ts';
 import { recordOutput } from '../../shell/supervision/handover.ts';
 import type { Io, PendingReport } from '../../shell/verb.ts';
+import { findingLines, type Layout, terminalLayout, wholeLayout } from '../../simulate/finding-layout.ts';
 import { findingsJunit, type JudgedSearch } from '../../simulate/findings-files.ts';
 import { describedJson, outcomeJson } from '../../simulate/findings-json.ts';
-import { showAcceptLine, showHeading, showSummary } from '../../simulate/findings-text.ts';
+import { showAcceptLine, showSummary } from '../../simulate/findings-text.ts';
 import type { PrintedFindings } from '../../simulate/printed-findings.ts';
 import { showEngines, showNotTested, showReview } from '../../simulate/simulate-report.ts';
 import { commandWith } from './options.ts';
@@ -38,11 +39,8 @@ const INDENT = '        ';
 
 const rerunOf = ({ file, args }: FinishedCheck, { name }: RealFinding): string => commandWith(file, args, { only: name });
 
-/** `width` is that of the timeline. */
-function showFinding(check: FinishedCheck, io: Io, finding: RealFinding, position: string, width: number): void {
-  showHeading(io, finding, position);
-  const timeline = timelineLines(finding.timeline, width);
-  io.out(['', ...timeline, ...(timeline.length === 0 ? [] : [''])].join('\n'));
+function showFinding(check: FinishedCheck, io: Io, finding: RealFinding, position: string, layout: Layout): void {
+  io.out(findingLines(finding, position, (most) => timelineLines(finding.timeline, layout.width, most), layout).join('\n'));
   io.out(`Seen in ${finding.repeats.seen} of ${counted(finding.repeats.tried, 'run')}.`);
   showAcceptLine(io, finding);
   io.out(`Again: ${rerunOf(check, finding)}`);
@@ -54,11 +52,11 @@ function rerunOfSearch({ file, args, judged }: FinishedCheck): string {
 
 const describeSearch = ({ seconds }: FinishedCheck): string => `the serial comparison on real processes, in ${seconds.toFixed(1)} s`;
 
-function showUnprinted(check: FinishedCheck, io: Io): void {
+function showUnprinted(check: FinishedCheck, io: Io, layout: Layout): void {
   const { judged, printed } = check;
   for (const finding of judged.findings.filter((each) => !printed.has(each))) {
     io.out('');
-    showFinding(check, io, finding, String(printed.numberOf(finding, judged.findings)), io.width);
+    showFinding(check, io, finding, String(printed.numberOf(finding, judged.findings)), layout);
   }
 }
 
@@ -66,11 +64,13 @@ function showText(check: FinishedCheck, io: Io): void {
   const { judged, printed, engines } = check;
   const { verdict, reason = '', notTested = [] } = judged.result;
   if (verdict === 'violation') {
-    showUnprinted(check, io);
+    const layout = terminalLayout(io, check.args);
+    showUnprinted(check, io, layout);
     io.out('');
     return showSummary(io, {
       outcome: judged,
       printed,
+      layout,
       rerunOf: (finding) => rerunOf(check, finding),
       searched: describeSearch(check),
       notTested,
@@ -114,7 +114,7 @@ function filesOf(check: FinishedCheck, io: Io): PendingReport['files'] {
   const { file, name, judged, seconds, args, redact } = check;
   const written = judged.findings.map((finding, index) => {
     const position = `${index + 1} of ${judged.findings.length}`;
-    const output = recordOutput(io, (page) => showFinding(check, page, finding, position, Number.POSITIVE_INFINITY));
+    const output = recordOutput(io, (page) => showFinding(check, page, finding, position, wholeLayout(io)));
     return { finding, text: output.map(({ text }) => text).join('\n') };
   });
   const renderers = {
@@ -143,13 +143,14 @@ const sanitize = (check: FinishedCheck): FinishedCheck => ({
 export function reportSoFar(given: FinishedCheck, io: Io): void {
   const check = sanitize(given);
   const { judged, printed, args } = check;
+  const layout = terminalLayout(io, args, true);
   const fresh = judged.findings.filter((finding) => !printed.has(finding));
   const output = recordOutput(io, (early) => {
     for (const { name, isInTestProcess } of fresh)
       early.out(`found ${name} (serial comparison${isInTestProcess ? ", in the test's own process" : ''})`);
-    if (!args.has('json')) showUnprinted(check, early);
+    if (!args.has('json')) showUnprinted(check, early, layout);
   });
-  for (const finding of fresh) printed.add(finding);
+  for (const finding of fresh) printed.add(finding, layout);
   const rest = judged.findings.length === 0 ? null : renderReport(given, io);
   if (fresh.length > 0) io[args.has('json') ? 'err' : 'out'](output.map(({ text }) => text).join('\n'));
   io.handOver?.(rest);

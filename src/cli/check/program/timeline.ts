@@ -1,12 +1,9 @@
 /** The statements and outside calls in the run of a finding, as lines of text. */
 import type { TimelineStep } from '../../../processes/index.ts';
+import { cutTo } from '../../../report/index.ts';
 
 const STEPS_IN_TERMINAL = 14;
 const SHORTEST_STATEMENT = 48;
-
-function shorten(text: string, width: number): string {
-  return text.length <= width ? text : `${text.slice(0, width - 3)}...`;
-}
 
 /** The places of the hit and of the most relevant steps. Among equals, those nearest to the hit are taken. */
 function placesToShow(timeline: readonly TimelineStep[], most: number): readonly number[] {
@@ -16,10 +13,8 @@ function placesToShow(timeline: readonly TimelineStep[], most: number): readonly
   return ranked.slice(0, most).sort((a, b) => a - b);
 }
 
-/** With a finite `width`, only the most relevant steps are shown, and long statements are cut. */
-export function timelineLines(timeline: readonly TimelineStep[], width: number): readonly string[] {
-  if (timeline.length === 0) return [];
-  const places = placesToShow(timeline, Number.isFinite(width) ? STEPS_IN_TERMINAL : timeline.length);
+function linesWith(timeline: readonly TimelineStep[], width: number, count: number): readonly string[] {
+  const places = placesToShow(timeline, count);
   const shown = places.map((place) => timeline[place] as TimelineStep);
   const actorOf = ({ operation }: TimelineStep): string => operation ?? '(background)';
   const [instanceWidth, actorWidth] = [shown.map(({ instance }) => instance), shown.map(actorOf)].map((column) =>
@@ -28,13 +23,24 @@ export function timelineLines(timeline: readonly TimelineStep[], width: number):
   const lines = shown.flatMap((step, i) => {
     const before = `  ${step.isHit ? '>' : ' '} ${step.instance.padEnd(instanceWidth)}  ${actorOf(step).padEnd(actorWidth)}  `;
     const after = step.source === null ? '' : `  (${step.source})`;
-    const line = before + shorten(step.text, Math.max(SHORTEST_STATEMENT, width - before.length - after.length)) + after;
+    const line = before + cutTo(step.text, Math.max(SHORTEST_STATEMENT, width - before.length - after.length)) + after;
     return (places[i] as number) - (places[i - 1] ?? -1) > 1 ? ['    ...', line] : line;
   });
   const leftOut = timeline.length - shown.length;
   return [
     shown.some(({ isHit }) => isHit) ? 'Timeline (at >, the answer was held or lost, or the process was killed):' : 'Timeline:',
     ...lines,
-    ...(leftOut === 0 ? [] : [`    (${leftOut} more, which --json and --html list)`]),
+    ...(leftOut === 0 ? [] : [`    (${leftOut} more)`]),
   ];
+}
+
+/** If `most` lines are a limit, only the most relevant steps are shown, and long statements are cut. */
+export function timelineLines(timeline: readonly TimelineStep[], width: number, most: number): readonly string[] {
+  if (timeline.length === 0) return [];
+  if (!Number.isFinite(most)) return linesWith(timeline, Number.POSITIVE_INFINITY, timeline.length);
+  for (let count = STEPS_IN_TERMINAL; count > 0; count--) {
+    const lines = linesWith(timeline, width, count);
+    if (lines.length <= most) return lines;
+  }
+  return [];
 }

@@ -56,7 +56,8 @@ async function shrinkAndExplain(simulated: SearchedProgram, finding: Finding, li
     }
     const onProgress = (): void => limits.onProgress?.('explaining', finding);
     onProgress();
-    const run = await inTurn(() => explainRun(simulated.subject, shrunk.small.replay, { onProgress }));
+    const ofCause = finding.cause?.statements.length ? finding.cause.statements : undefined;
+    const run = await inTurn(() => explainRun(simulated.subject, shrunk.small.replay, { onProgress, ofCause }));
     const { explanation } = run;
     if (finding.origin === 'seed' || finding.kind === 'redelivery' || explanation?.kind !== 'sequence') return { ...shrunk, finding, run };
     // The comparison has shown a race, even if it is in memory or SQLite, where no statements are seen.

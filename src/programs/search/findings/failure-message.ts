@@ -1,13 +1,15 @@
 /** The message of the error that `checkProgram` throws for a violation. */
-import { acceptLine } from '../../../comparison/index.ts';
+import { acceptLine, headlineOf } from '../../../comparison/index.ts';
 import { explanationLines, indentRest, oneLine, plural } from '../../../report/index.ts';
 import { type Subject, storyOf } from '../../../simulation/index.ts';
 import type { Finding } from '../finding.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 import { shrinkLimitMs } from '../shrinking.ts';
+import { causeLines } from './cause-lines.ts';
 import { type ExplainedFinding, explainFindings } from './explain-findings.ts';
 import type { SearchOutcome } from './outcome.ts';
 import { outcomeLines, reviewSection } from './outcome-lines.ts';
+import { remedyLines } from './remedy-lines.ts';
 
 /** The size of the diagram in a message. */
 const DIAGRAM = { rows: 14, width: 100 };
@@ -19,11 +21,13 @@ const section = (title: string, lines: readonly string[]): string[] =>
 function describeFinding(subject: Subject, { finding, small, run, cutShort }: ExplainedFinding): readonly string[] {
   const isOfSeed = finding.origin === 'seed';
   const explanation = run?.explanation ?? null;
+  const advice = [causeLines(finding, DIAGRAM.width), remedyLines(finding.remedies ?? [], DIAGRAM.width)];
   const lines = [
     ...(isOfSeed
       ? [indentRest(small.replay.violation?.message ?? '')]
-      : [`${finding.kind}: ${finding.summary}`, ...finding.details.map((line) => `  ${line}`)]),
+      : [`${finding.kind}: ${headlineOf(finding)}`, ...finding.details.map((line) => `  ${line}`)]),
     '',
+    ...advice.flatMap((part) => (part.length === 0 ? [] : [...part, ''])),
     ...(explanation === null ? [] : [...explanationLines(explanation, DIAGRAM.width), '']),
   ];
   if (isOfSeed && run !== null) {
@@ -52,7 +56,7 @@ export async function findingsInWords(
     const accepting = isNamed ? [`If this is intended, add to the definition: ${acceptLine(finding.name)}`] : [];
     reports.push([...title, ...describeFinding(simulated.subject, explained), ...accepting, '', again(finding)].join('\n'));
   }
-  const names = findings.map(({ name, summary }) => `${name}: ${summary}`);
+  const names = findings.map((finding) => `${finding.name}: ${headlineOf(finding)}`);
   const list = findings.length === 1 ? [] : section(`${plural(findings.length, 'finding')}:`, names);
   return [list.join('\n'), ...reports, outcomeLines(outcome).join('\n'), reviewSection(outcome).join('\n')]
     .filter((part) => part !== '')

@@ -1,5 +1,5 @@
 /** The sentences about a search that the command and `checkProgram` both print. */
-import type { ComparisonCoverage, ReviewItem } from '../../../comparison/index.ts';
+import { type ComparisonCoverage, headlineOf, type ReviewItem } from '../../../comparison/index.ts';
 import { oneLine, plural } from '../../../report/index.ts';
 import { describeRollouts } from '../rollouts/rollout-coverage.ts';
 import type { SearchOutcome } from './outcome.ts';
@@ -25,8 +25,8 @@ export function describeComparison({
 }
 
 /** One line, whatever line breaks and control characters the user's data has. */
-export const describeReviewItem = ({ name, summary, reason }: ReviewItem): string =>
-  oneLine(`${name}: ${summary} (may be harmless: ${reason})`);
+export const describeReviewItem = (item: ReviewItem): string =>
+  oneLine(`${item.name}: ${headlineOf(item)} (may be harmless: ${item.reason})`);
 
 /** `strictOption` is `--strict` for the command. */
 export const howToSettle = (strictOption: string): string =>
