@@ -206,7 +206,7 @@ describe('the comparison on another runner', () => {
 
   it('shows the column that differs, also if the row is too wide for a line', async () => {
     const { findings } = await compare({ losesUpdates: true }, []);
-    expect(findings[0]?.details.at(-1)).toMatch(/^ {2}wallets: updated \{"id":1,"balance":10,/);
+    expect(findings[0]?.details[1]).toBe('  wallets row 1: balance = 10 instead of 20');
   });
 
   it('lists nothing as not tested if the runner has all abilities', async () => {

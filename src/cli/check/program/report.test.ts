@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import type { Remedy } from '../../../comparison/index.ts';
 import type { RealFinding, RealResult } from '../../../processes/index.ts';
 import { parseArguments } from '../../shell/arguments.ts';
 import { PrintedFindings } from '../../simulate/printed-findings.ts';
@@ -171,5 +172,48 @@ describe('the options for a program with operations', () => {
     expect(() => refuseProgramOptions(argumentsOf('--strict'), 'etcd', false)).toThrow(
       '--strict is for programs with `operations`, not for etcd',
     );
+  });
+});
+
+describe('a finding with a cause and remedies', () => {
+  const INDEX = `CREATE UNIQUE INDEX ON orders (${'a_long_column, '.repeat(8)}id);`;
+  const index: Remedy = { kind: 'unique-index', status: 'works', advice: 'Add an index.', code: [INDEX], result: 'Gone.', query: 'SELECT twins' };
+  const lock: Remedy = { kind: 'row-lock', status: 'fails', advice: 'Lock it.', code: ['FOR UPDATE'], result: 'The race stays.' };
+  const key: Remedy = { kind: 'idempotency-key', status: 'not-tried', advice: 'Send a key.', code: [], result: '' };
+  const statements = (['first', 'rival', 'harmful'] as const).map((role, i) => ({
+    operation: 'pay',
+    role,
+    text: `UPDATE orders SET ${'paid = 1, '.repeat(8)}`,
+    source: { file: 'shop.js', line: i + 1, code: `sql('hunter2', ${'value, '.repeat(30)})` },
+  }));
+  const cause = { kind: 'lost update', explanation: 'It writes a stale value.', statements };
+  const tried: RealFinding = { ...RACE, harm: 'order 1 is paid twice', cause, remedies: [lock, key, index] };
+  const pending: RealFinding = { ...tried, remedies: [{ ...index, status: 'pending', result: 'The search was cut off.' }, key] };
+
+  it('fits 40 lines, and --verbose has the rest', () => {
+    const details = ['Rows:', ...Array.from({ length: 50 }, (_, i) => `  row ${i}`), 'Answers: 200'];
+    const [text = ''] = report({ findings: [{ ...tried, details }] }).out.split('\nVIOLATION');
+    expect(text.trim().split('\n').length).toBeLessThanOrEqual(40);
+    expect(text).toMatch(/paid twice\n.*row 0\n.*Answers: 200.*Cause: lost update.*at shop\.js:3\n +\| sql\('\[redacted\]'.*--verbose/s);
+    expect(report({ findings: [{ ...tried, details }] }, '--verbose').out).toMatch(/row 49.*Cause:.*SELECT 39/s);
+  });
+
+  it('gets its remedies in the summary if they were pending when it was printed', () => {
+    const { earlyOut, out } = report({ findings: [tried] }, '', { early: [pending] });
+    expect(earlyOut.match(/^Remed.*/gm)).toEqual(['Remedies are tried at the end of the search.']);
+    expect(out).toMatch(/paid twice\n +at shop\.js:1 and shop\.js:3\n +Remedy \(tried, works\).*SELECT twins.*\(not tried\).*Not recommended/s);
+    expect(out).toContain(INDEX);
+    expect(out).not.toContain('FOR UPDATE');
+  });
+
+  it.each([[[]], [[tried]]])('has each remedy printed once', (early) => {
+    const { earlyOut, out } = report({ findings: [tried] }, '', { early });
+    expect((earlyOut + out).match(/Add an index|Send a key|race stays|VIOLATION/g)).toEqual(['Add an index', 'Send a key', 'race stays', 'VIOLATION']);
+  });
+
+  it('shows a remedy as not tried if the search ended before its trial', () => {
+    expect(report({ findings: [pending] }, '', { early: [pending] }).out).toMatch(/\(not tried\): Add an index.*The search was cut off/s);
+    const [json] = JSON.parse(report({ findings: [pending] }, '--json').out).findings;
+    expect(json).toMatchObject({ harm: tried.harm, summary: RACE.summary, cause: { kind: 'lost update' }, remedies: { 0: { status: 'not-tried' } } });
   });
 });
