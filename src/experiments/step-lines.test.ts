@@ -48,7 +48,8 @@ describe('the source of a frame', () => {
 
   it.each(['../../src/sell.js', 'webpack://@my/shop/./src/sell.js?1a', 'turbopack:///[project]/src/sell.js'])(
     'is found in a standalone build whose map names %s',
-    (source) => expect(framesThroughMap(source)).toMatchObject([{ file: expect.stringMatching(/src\/sell\.js$/), line: 2, code: 'sell();' }]),
+    (source) =>
+      expect(framesThroughMap(source)).toMatchObject([{ file: expect.stringMatching(/src\/sell\.js$/), line: 2, code: 'sell();' }]),
   );
 
   it('is left out for a bundled package', () => expect(framesThroughMap('../../node_modules/pg/index.js')).toEqual([]));

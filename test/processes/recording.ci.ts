@@ -52,11 +52,14 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
         'Saved 6 operations in lightcone/program.recording.har: login, createPoll, createVote, logout, login2, createVote2.',
       );
       const [next, name] = [/^Next: npx lightcone (.*)/m.exec(out)?.[1], 'race:createVote+createVote2:polls'];
+      // The poll is stored only if its date has moved with the clock.
+      const inAYear = new Date(Date.now() + 365 * 86_400_000).toISOString();
+      writeFileSync(join(folder, 'schema.sql'), `${example('schema.sql')} ALTER TABLE polls ADD CHECK (closes > '${inAYear}');`);
       const later = await started(`${next} --only ${name}`, A_YEAR_AHEAD).ended;
-      expect(Date.parse(/"closes":"(.*?)"/.exec(later.out)?.[1] ?? later.out)).toBeGreaterThan(Date.now() + 365 * 86_400_000);
+      writeFileSync(join(folder, 'schema.sql'), example('schema.sql'));
       for (const { code, out } of [later, await lightcone(`simulate ./lightcone/program.mjs --only ${name}`)]) {
-        expect(out).toContain('First: the recorded requests before createVote2 (without createVote, logout).');
-        expect(out).toContain('Answers, overlapping: createVote2 303, createVote 303');
+        expect(out.replace(/\s+/g, ' ')).toContain('First: the recorded requests before createVote2 (without createVote, logout).');
+        expect(out).toMatch(/Answers, (overlapping|in both runs): createVote2 303, createVote 303/);
         expect(code).toBe(1);
       }
     },

@@ -23,7 +23,7 @@ export function installProject(dependencies: Strings, files: Strings): string {
 /** On the real servers, in one thread, and with little shrinking. */
 export function simulateIn(folder: string, program: string, ...options: readonly string[]): Ended {
   const [, mongodb] = threadedServers;
-  const args = [join(root, 'bin/lightcone.js'), 'simulate', program, '--parallel', '1', ...options];
+  const args = [join(root, 'bin/lightcone.js'), 'simulate', program, '--parallel', '1', '--verbose', ...options];
   return command(process.execPath, args, folder, { ...mongodb.env, LIGHTCONE_ENGINE: 'real', LIGHTCONE_SHRINK_SECONDS: '1' });
 }
 

@@ -2,7 +2,7 @@
  * Lays out one finding for `simulate` and `check`: its harm, what differs, its cause or its run, and its remedies.
  * Without `--verbose` it fits a screen, together with the commands that follow it.
  */
-import { type DescribedFinding, headlineOf, type Remedy } from '../../comparison/index.ts';
+import { type DescribedFinding, hasPendingRemedy, headlineOf, type Remedy } from '../../comparison/index.ts';
 import { causeLines, remedyLines, sortRemedies } from '../../programs/index.ts';
 import { cutTo, firstLines, wrap } from '../../report/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
@@ -36,8 +36,7 @@ export const terminalLayout = ({ width }: Io, args: Arguments, isSearching = fal
 /** For files, and for a saved run. */
 export const wholeLayout = ({ width }: Io): Layout => ({ width, isVerbose: true, isSearching: false });
 
-const awaitsTrials = ({ remedies = [] }: DescribedFinding, { isSearching }: Layout): boolean =>
-  isSearching && remedies.some(({ status }) => status === 'pending');
+const awaitsTrials = (finding: DescribedFinding, { isSearching }: Layout): boolean => isSearching && hasPendingRemedy(finding);
 
 /** The remedies that are printed with the finding. The closing summary has the others. */
 export function inlineRemedies(finding: DescribedFinding, layout: Layout): readonly Remedy[] {

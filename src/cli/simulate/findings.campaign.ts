@@ -76,7 +76,7 @@ it('passes with accepted crashes of instances that start together, and mentions 
 });
 
 it('gives up a request that no fault can hit', async () => {
-  const { code, out } = await lightcone(`simulate ${writeProgram('unhit.mjs', "faults: ['burst']")} --html none.html`);
+  const { code, out } = await lightcone(`simulate ${writeProgram('unhit.mjs', "faults: ['burst']")} --verbose --html none.html`);
   expect([code, out, existsSync(join(folder, 'none.html'))]).toEqual([0, expect.stringContaining('not hit: api to postgres'), false]);
 });
 

@@ -14,6 +14,7 @@ const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
 
 const NAME = 'race:add+add:total';
 const SUMMARY = 'one after the other: a later total gets 2; overlapping: 1';
+const HARM = 'the answer to a later total has body = 1 instead of 2';
 const LOOP = 'for (;;);';
 
 writeFileSync(
@@ -59,7 +60,7 @@ it.each([
   }
   const { code, out, err } = await command.ended;
   expect([code, out.match(/^FINDING/gm)?.length, err]).toEqual([1, 1, expect.not.stringContaining('LC_STUCK')]);
-  expect(out).toContain(SUMMARY);
+  expect(out).toContain(HARM);
   expect(out).toContain('The requests, in the order in which they ran.');
   expect(out).toContain(`Again: npx lightcone simulate ./signal.mjs --only ${NAME}`);
 });
@@ -72,7 +73,7 @@ it('a run that is stuck leaves the finding in JSON and in each file, and the sav
   expect(read('a.xml')).toContain('failures="1" errors="1"');
   expect(readRuns(read('a.html')).join()).toContain(SUMMARY);
   const repeated = await commandIn(folder).lightcone('simulate ./stuck.mjs --scenario a.json');
-  expect([repeated.code, repeated.out]).toEqual([1, expect.stringContaining(SUMMARY)]);
+  expect([repeated.code, repeated.out]).toEqual([1, expect.stringContaining(HARM)]);
 });
 
 it('findings of the comparison and of a seed are explained once, while their part of the search goes on', async () => {
@@ -103,5 +104,5 @@ it('findings of the comparison and of a seed are explained once, while their par
 it('memory that runs out loses no finding', async () => {
   const fill = 'for (const kept = []; ; ) kept.push(Array.from({ length: 100000 }, (_, at) => ({ at })));';
   const { code, out, err } = await start('memory', fill, '', { NODE_OPTIONS: '--max-old-space-size=150' }).ended;
-  expect([code, out, err]).toEqual([1, expect.stringContaining(SUMMARY), expect.stringContaining('LC_MEMORY')]);
+  expect([code, out, err]).toEqual([1, expect.stringContaining(HARM), expect.stringContaining('LC_MEMORY')]);
 });

@@ -12,7 +12,7 @@ const FEWEST_DIAGRAM_LINES = 4;
 
 /** The explanation says most about a program with `operations`. The contradiction of a key-value program is in its operations. */
 function shortStory(subject: Subject, { replay }: SmallFailure, run: ExplainedRun, width: number, most: number): readonly string[] {
-  const { explanation } = run;
+  const explanation = subject.model !== null && run.explanation?.kind === 'fault' ? null : run.explanation;
   const story = storyOf(subject, replay, run, { width: width - 2 });
   const section = (title: string, lines: readonly string[], count: number): readonly string[] => [
     ...(lines.length === 0 ? [] : [lines.length > count ? `${title} (the last ${count} of ${lines.length}):` : `${title}:`]),

@@ -5,9 +5,9 @@
 import type { Timing } from '../../experiments/index.ts';
 import type { Confirmation } from '../examiner.ts';
 import { type ComparisonFinding, labelOfExperiment, nameOf, placeOf } from '../finding.ts';
-import type { Advice } from '../remedies/advice.ts';
 import { harmOf } from '../harm/harm.ts';
 import type { Objection } from '../judge.ts';
+import type { Advice } from '../remedies/advice.ts';
 import type { Conflict, Window } from './conflicts.ts';
 import { findingOf } from './finding-of.ts';
 

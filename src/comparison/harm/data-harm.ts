@@ -96,7 +96,9 @@ function harmOfFields({ kind, line, fields }: Discrepancy, difference: Differenc
   if (lost !== undefined) return `${subjectOf(fact)} loses an update: ${contrastField(fact, lost, 'is')}`;
   const isUnchanged = field.actual.length > 0 && String(leavesOf(fact.before, fact.scope).get(field.path)) === String(field.actual);
   if (isUnchanged) return `${subjectOf(fact)} ends with its old ${contrastField(fact, field, '=')}`;
-  return `${subjectOf(fact)} ${fact.kind === 'called' ? 'is sent with' : 'has'} ${contrastField(fact, field, '=')}`;
+  // Of the calls that replace one resource, only the deciding one is compared.
+  const verbOfCall = ['PUT', 'PATCH'].includes(String(fact.value.method)) ? 'ends up setting' : 'is sent with';
+  return `${subjectOf(fact)} ${fact.kind === 'called' ? verbOfCall : 'has'} ${contrastField(fact, field, '=')}`;
 }
 
 /** `mayLoseUpdate`: calls have overlapped, and all of them were acknowledged. Null if nothing differs. */

@@ -7,6 +7,8 @@ export interface FieldDifference {
   /** The items of a list share a path. Empty for null, and for a field that is absent. */
   readonly actual: readonly string[];
   readonly expected: readonly string[];
+  /** The side without a value has an object here. */
+  readonly isObject: boolean;
 }
 
 export interface Discrepancy {
@@ -31,8 +33,14 @@ function isSameThing(a: Line, b: Line): boolean {
   return title === b.fact.title && keyColumns.every(agreesIn);
 }
 
+const parentsOf = (path: string): readonly string[] => Array.from(path.matchAll(/\./g), ({ index }) => path.slice(0, index));
+
 function fieldsAt(paths: readonly string[], actual: Map<string, string[]>, expected: Map<string, string[]>): readonly FieldDifference[] {
-  const fields = paths.map((path) => ({ path, actual: actual.get(path) ?? [], expected: expected.get(path) ?? [] }));
+  const isValueOnOneSide = (path: string): boolean => actual.has(path) !== expected.has(path);
+  const parents = new Set(paths.flatMap(parentsOf));
+  const fields = paths
+    .filter((path) => !parentsOf(path).some(isValueOnOneSide))
+    .map((path) => ({ path, actual: actual.get(path) ?? [], expected: expected.get(path) ?? [], isObject: parents.has(path) }));
   const rankOf = (field: FieldDifference): number => Number([...field.actual, ...field.expected].every(isTime));
   return fields.filter((field) => JSON.stringify(field.actual) !== JSON.stringify(field.expected)).sort((a, b) => rankOf(a) - rankOf(b));
 }

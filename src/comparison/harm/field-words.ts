@@ -37,9 +37,13 @@ export function valueInWords(items: readonly string[], others: readonly string[]
   return `${plural(items.length, 'item')}${own.length === 0 ? '' : ` (with ${own.map((item) => textInWords(item)).join(', ')})`}`;
 }
 
-export function contrastField(fact: Fact, { path, actual, expected }: FieldDifference, verb: '=' | 'is'): string {
-  const [name, usual] = [nameOfField(fact, path), valueInWords(expected, actual)];
-  return actual.length === 0 ? `no ${name} (instead of ${usual})` : `${name} ${verb} ${valueInWords(actual, expected)} instead of ${usual}`;
+export function contrastField(fact: Fact, { path, actual, expected, isObject }: FieldDifference, verb: '=' | 'is'): string {
+  const show = (items: readonly string[], others: readonly string[]): string =>
+    isObject && items.length === 0 ? 'an object' : valueInWords(items, others);
+  const [name, usual] = [nameOfField(fact, path), show(expected, actual)];
+  return actual.length === 0 && !isObject
+    ? `no ${name} (instead of ${usual})`
+    : `${name} ${verb} ${show(actual, expected)} instead of ${usual}`;
 }
 
 export const listFields = (fields: readonly string[], most: number): string =>

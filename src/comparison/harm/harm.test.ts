@@ -18,7 +18,10 @@ const inserted = (table: string, row: JsonObject): Line => lineOf(plainFact('ins
 const wallet = (row: JsonObject): Line =>
   lineOf({ ...plainFact('updated', 'postgres', 'wallets', { id: 1, ...row }), keyColumns: ['id'], before: { id: 1, cents: 0 } });
 const charge = (order: number): Line =>
-  lineOf({ ...plainFact('called', 'host', 'pay.example', { method: 'POST', path: '/charges', body: { order } }), title: 'POST pay.example/charges' });
+  lineOf({
+    ...plainFact('called', 'host', 'pay.example', { method: 'POST', path: '/charges', body: { order } }),
+    title: 'POST pay.example/charges',
+  });
 const ann = inserted('users', { email: 'ann' });
 
 describe('the harm to data', () => {
@@ -29,6 +32,7 @@ describe('the harm to data', () => {
     ['wallets row 1 loses an update: cents is 5 instead of 10', [wallet({ cents: 5 })], [wallet({ cents: 10 })]],
     ['wallets row 1 has cents = 20 instead of 10', [wallet({ cents: 20 })], [wallet({ cents: 10 })]],
     ['wallets row 1 ends with its old cents = 0 instead of 10', [], [wallet({ cents: 10 })]],
+    ['wallets row 1 has note = "busy" instead of an object', [wallet({ note: 'busy' })], [wallet({ note: { by: 1 } })]],
     ['users gets 2 new rows instead of 1, with email = "ann"', [ann, ann], [ann]],
   ])('is "%s"', (harm, actual, expected) => expect(harmToData(differenceOfLines(actual, expected), true)).toBe(harm));
 
@@ -49,7 +53,11 @@ describe('a finding with one call', () => {
   function objectionOf(schedule: object, statuses: readonly number[]): Objection {
     const trialOf = (plan: object, results: readonly number[]) => ({
       experiment: { prefix: [], calls: [{ id: 1, operation: 'upload' }], schedule: plan },
-      outcome: { steps: [], hit: { step: { text: 'COMMIT', isBackground: false } }, answers: results.map((status) => ({ id: 1, status, ok: status < 400 })) },
+      outcome: {
+        steps: [],
+        hit: { step: { text: 'COMMIT', isBackground: false } },
+        answers: results.map((status) => ({ id: 1, status, ok: status < 400 })),
+      },
     });
     const [trial, order] = [trialOf(schedule, statuses), trialOf({ kind: 'serial', turns: [] }, [200])];
     return { kind: 'effects', trial, order, difference: differenceOfLines([], [ann]) } as unknown as Objection;

@@ -9,7 +9,7 @@ import { statementsOf } from './statements.ts';
 import type { Actor, Sent } from './traffic.ts';
 
 const client = { address: '10.0.0.1', port: 1 };
-const sites = Object.assign(new CallSites(), { linesOf: () => [], isHandOver: () => false });
+const sites = Object.assign(new CallSites(), { callersOf: () => [], linesInPackage: () => [], isHandOver: () => false });
 
 interface Request extends AcknowledgedWrite {
   readonly sent: Sent;

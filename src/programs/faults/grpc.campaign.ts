@@ -49,7 +49,7 @@ function lightcone(...args: readonly string[]): string {
 }
 
 const simulate = (file: string, seeds = 1, ...more: readonly string[]): string =>
-  lightcone('simulate', file, '--seeds', String(seeds), ...more);
+  lightcone('simulate', file, '--seeds', String(seeds), '--verbose', ...more);
 const inOneLine = (text: string): string => text.replace(/\s+/g, ' ');
 const RACE = "The race: A and B each read items (name = 'lamp') before the other's write took effect.";
 

@@ -55,8 +55,8 @@ it('the comparison holds one answer while another request uses the connection, a
   const add = ({ url, id }: OperationContext) => fetch(`${url}/${id}`, { method: 'POST' });
   const program = searchedProgram({ services, operations: { add }, faults: [] }, 'test', folder);
   const { findings } = await compareWithSerialRuns(program, { nodes: 2, faults: [], keepGoing: false });
-  expect(findings.map(({ name, details }) => [name, details[0]])).toEqual([
-    ['race:add+add:counter', 'add waits for the answer to POST /get, while add runs on the same instance.'],
+  expect(findings.map(({ name, details }) => [name, details.at(-2)])).toEqual([
+    ['race:add+add:counter', 'add waits for the answer to POST /get, while another add runs on the same instance.'],
   ]);
   const { value } = await explainFindings(program, findings, { limitMs: 0, nowMs: () => 0 }).next();
   expect(value?.run?.explanation?.steps.map(({ actor, text }: { actor: string; text: string }) => `${actor} ${text}`)).toEqual([

@@ -177,7 +177,14 @@ describe('the options for a program with operations', () => {
 
 describe('a finding with a cause and remedies', () => {
   const INDEX = `CREATE UNIQUE INDEX ON orders (${'a_long_column, '.repeat(8)}id);`;
-  const index: Remedy = { kind: 'unique-index', status: 'works', advice: 'Add an index.', code: [INDEX], result: 'Gone.', query: 'SELECT twins' };
+  const index: Remedy = {
+    kind: 'unique-index',
+    status: 'works',
+    advice: 'Add an index.',
+    code: [INDEX],
+    result: 'Gone.',
+    query: 'SELECT twins',
+  };
   const lock: Remedy = { kind: 'row-lock', status: 'fails', advice: 'Lock it.', code: ['FOR UPDATE'], result: 'The race stays.' };
   const key: Remedy = { kind: 'idempotency-key', status: 'not-tried', advice: 'Send a key.', code: [], result: '' };
   const statements = (['first', 'rival', 'harmful'] as const).map((role, i) => ({
@@ -201,19 +208,31 @@ describe('a finding with a cause and remedies', () => {
   it('gets its remedies in the summary if they were pending when it was printed', () => {
     const { earlyOut, out } = report({ findings: [tried] }, '', { early: [pending] });
     expect(earlyOut.match(/^Remed.*/gm)).toEqual(['Remedies are tried at the end of the search.']);
-    expect(out).toMatch(/paid twice\n +at shop\.js:1 and shop\.js:3\n +Remedy \(tried, works\).*SELECT twins.*\(not tried\).*Not recommended/s);
+    expect(out).toMatch(
+      /paid twice\n +at shop\.js:1 and shop\.js:3\n +Remedy \(tried, works\).*SELECT twins.*\(not tried\).*Not recommended/s,
+    );
     expect(out).toContain(INDEX);
     expect(out).not.toContain('FOR UPDATE');
   });
 
   it.each([[[]], [[tried]]])('has each remedy printed once', (early) => {
     const { earlyOut, out } = report({ findings: [tried] }, '', { early });
-    expect((earlyOut + out).match(/Add an index|Send a key|race stays|VIOLATION/g)).toEqual(['Add an index', 'Send a key', 'race stays', 'VIOLATION']);
+    expect((earlyOut + out).match(/Add an index|Send a key|race stays|VIOLATION/g)).toEqual([
+      'Add an index',
+      'Send a key',
+      'race stays',
+      'VIOLATION',
+    ]);
   });
 
   it('shows a remedy as not tried if the search ended before its trial', () => {
     expect(report({ findings: [pending] }, '', { early: [pending] }).out).toMatch(/\(not tried\): Add an index.*The search was cut off/s);
     const [json] = JSON.parse(report({ findings: [pending] }, '--json').out).findings;
-    expect(json).toMatchObject({ harm: tried.harm, summary: RACE.summary, cause: { kind: 'lost update' }, remedies: { 0: { status: 'not-tried' } } });
+    expect(json).toMatchObject({
+      harm: tried.harm,
+      summary: RACE.summary,
+      cause: { kind: 'lost update' },
+      remedies: { 0: { status: 'not-tried' } },
+    });
   });
 });

@@ -38,8 +38,7 @@ describe.each(['SCHED_RR', 'SCHED_NONE'])('on one node with %s, the comparison',
 
   it('finds a race between two workers', () => expect(check(WITH_MUTEX)).rejects.toThrow(/^race: .*on another instance/s));
 
-  it('finds a race within one worker', () =>
-    expect(check(WITH_SHARED_VARIABLE)).rejects.toThrow(/^race: .*\btickets\b.* instead of /));
+  it('finds a race within one worker', () => expect(check(WITH_SHARED_VARIABLE)).rejects.toThrow(/^race: .*\btickets\b.* instead of /));
 
   it('passes a correct service', () => expect(check(CORRECT)).resolves.toBeDefined());
 });

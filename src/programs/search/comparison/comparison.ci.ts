@@ -40,13 +40,17 @@ const compare = (handler: string, more?: object, request: Partial<ComparisonRequ
 describe('overlapping requests', () => {
   it('exceed a limit one call before it, and the saved run passes once the service is fixed', async () => {
     const { findings } = await compare(OVERSELLS);
-    expect(findings.map(({ name, summary, details }) => [name, summary, details[0]])).toEqual([
+    expect(findings.map(({ name, summary, details }) => [name, summary, details[2]])).toEqual([
       [
         'race:buy+buy:sales',
         'one after the other: 1 row added to sales; overlapping: 2, and 2 calls succeed instead of 1',
         'First: buy (2 times).',
       ],
     ]);
+    expect(findings[0]?.cause?.statements.at(-1)).toMatchObject({
+      text: expect.stringMatching(/^INSERT INTO sales/),
+      source: { line: expect.any(Number) },
+    });
     const saved = JSON.parse(JSON.stringify(findings[0]?.failure.plan));
     const again = async (handler: string) => (await compareAgain(programOf(handler), saved)).findings.map(({ name }) => name);
     expect(await again(OVERSELLS)).toEqual(['race:buy+buy:sales']);

@@ -46,7 +46,7 @@ it('the comparison finds an old event that overwrites a newer one, also beside a
   const definition = { services: { api: { entry } }, operations: { upgrade }, atLeastOnce: ['upgrade'], check: () => true };
   const request = { nodes: 1, faults: [], keepGoing: true };
   const { findings, review, coverage } = await compareWithSerialRuns(searchedProgram(definition, 'test', folder), request);
-  expect(findings.map(({ name, summary, details }) => [name, summary, details[0]])).toEqual([
+  expect(findings.map(({ name, summary, details }) => [name, summary, details.at(-3)])).toEqual([
     [
       'redelivery:upgrade:accounts',
       'delivered once: accounts has plan = pro; delivered again: plan = free',
