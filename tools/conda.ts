@@ -1,4 +1,4 @@
-/** The servers that come from conda-forge, because Debian does not have them. `micromamba` installs each into a folder of its own. */
+/** The servers and tools that come from conda-forge, because Debian does not have them. `micromamba` installs each into a folder of its own. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -9,6 +9,7 @@ export const fromConda = {
   mysql: { binary: 'mysqld', package: 'mysql-server>=8.4' },
   mongodb: { binary: 'mongod', package: 'mongodb=8.0' },
   kubernetes: { binary: 'kube-apiserver', package: 'kubernetes-server' },
+  actionlint: { binary: 'actionlint', package: 'actionlint=1.7' },
 };
 export type CondaServer = keyof typeof fromConda;
 

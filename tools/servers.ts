@@ -113,11 +113,12 @@ export async function prepareServers(environment: NodeJS.ProcessEnv): Promise<Mi
     // micromamba runs while apt-get blocks this thread.
     const installing = findMongod(environment) === null ? installFromConda('mongodb') : null;
     installFromDebian();
-    const failure = await installing;
-    if (failure !== null) console.log(`LC_ENVIRONMENT: ${failure}`);
+    for (const failure of [await installing, await installFromConda('actionlint')])
+      if (failure !== null) console.log(`LC_ENVIRONMENT: ${failure}`);
   }
   const mongodb = findMongod(environment) === null ? [{ name: 'mongodb', packages: ['mongodb (with micromamba)'] }] : [];
-  return [...missingFromDebian(), ...mongodb];
+  const actionlint = condaBinary('actionlint') === null ? [{ name: 'actionlint', packages: ['actionlint (with micromamba)'] }] : [];
+  return [...missingFromDebian(), ...mongodb, ...actionlint];
 }
 
 /** The last lines of a run of tests: what was not tested, and what would change that. */

@@ -7,6 +7,8 @@ import { acceptedReason } from './acceptance.ts';
 import { Effects } from './effects/effects.ts';
 import { labelOfExperiment } from './finding.ts';
 import type { Knowledge } from './judge.ts';
+import { FixCheck } from './order/fix-check.ts';
+import { parseFindingName } from './order/named-finding.ts';
 import { runTasksInParallel } from './order/parallel.ts';
 import { type Extent, SearchOrder } from './order/search-order.ts';
 import { Outcomes } from './outcomes.ts';
@@ -35,6 +37,7 @@ export class Comparison {
   readonly #survey: Survey;
   readonly #units: UnitRunner;
   readonly #order: SearchOrder;
+  readonly #fixCheck: FixCheck | null;
 
   constructor(program: ComparedProgram, runner: Runner, request: ComparisonOptions, extent: Extent = 'all') {
     this.#program = program;
@@ -50,7 +53,9 @@ export class Comparison {
       isAccepted: (name) => acceptedReason(program.accept, name) !== undefined,
     };
     this.#survey = new Survey(this.#knowledge, runner, program, request);
-    this.#units = new UnitRunner(this.#survey, request);
+    const named = parseFindingName(request.only, program);
+    this.#fixCheck = named && new FixCheck(this.#survey, named);
+    this.#units = new UnitRunner(this.#survey, request, this.#fixCheck);
     this.#order = new SearchOrder(this.#survey, this.#units, program, request, extent);
   }
 
@@ -98,6 +103,10 @@ export class Comparison {
   }
 
   get result(): ComparisonResult {
+    return this.#fixCheck?.conclude(this.#resultOfUnits) ?? this.#resultOfUnits;
+  }
+
+  get #resultOfUnits(): ComparisonResult {
     const { coverage } = this;
     const { failures, profiles, withUnreachedSteps } = this.#survey;
     const { abilities, timing } = this.#runner;

@@ -8,6 +8,7 @@ export { crashName } from './crash-name.ts';
 export { EXCUSES } from './excuses/table.ts';
 export { type ComparisonFinding, type DescribedFinding, findingKinds, hasPendingRemedy, headlineOf, type ReviewItem } from './finding.ts';
 export { joinName, nameWords } from './name-words.ts';
+export { parseFindingName } from './order/named-finding.ts';
 export type { Extent } from './order/search-order.ts';
 export { PreparedRuns } from './prepared-runs.ts';
 export { noRequestToRepeat } from './redelivery/redelivery-cases.ts';

@@ -1,4 +1,5 @@
 /** Runs and judges the experiments of units, and keeps what they have shown: findings, gaps, and what was not tested. */
+
 import { getOrCreate } from '../core/index.ts';
 import { abilityNeededBy, type Experiment, hasMissedAim, type Outcome, type Runner, type Work } from '../experiments/index.ts';
 import { plural } from '../report/index.ts';
@@ -10,6 +11,7 @@ import { Examiner, findingOfBreakdown, isOfData } from './examiner.ts';
 import { EXCUSES, type ExcuseId, isGuess } from './excuses/table.ts';
 import { labelOf, nameOf } from './finding.ts';
 import type { Knowledge, Objection } from './judge.ts';
+import type { FixCheck } from './order/fix-check.ts';
 import { BrokenRun } from './outcomes.ts';
 import { MOST_POINTS } from './reduction/hold-points.ts';
 import type { ComparisonOptions } from './result.ts';
@@ -97,6 +99,7 @@ export class UnitRunner {
   readonly #knowledge: Knowledge;
   readonly #survey: Survey;
   readonly #examiner: Examiner;
+  readonly #fixCheck: FixCheck | null;
   /** The keys of the units that are done. */
   readonly #compared = new Set<string | null>();
   /** The labels of the units that have a finding, also an accepted one. */
@@ -116,7 +119,8 @@ export class UnitRunner {
   /** The labels of the units with an experiment that lost its login. */
   readonly #withoutLogin = new Set<string>();
 
-  constructor(survey: Survey, request: ComparisonOptions) {
+  constructor(survey: Survey, request: ComparisonOptions, fixCheck: FixCheck | null = null) {
+    this.#fixCheck = fixCheck;
     this.#survey = survey;
     this.#request = request;
     this.#runner = survey.runner;
@@ -233,10 +237,10 @@ export class UnitRunner {
 
   /**
    * On the asking machine: takes the report of the next unit. If the worker found anything new, the unit is compared here,
-   * so that findings and their duplicates follow the same rules as without workers. So is a unit without a report.
+   * so that findings and their duplicates follow the same rules as without workers. So is a unit without a report, or of `only`.
    */
   *merge(unit: Unit, report: UnitReport | null): Work<void> {
-    if (report === null || this.skips(unit)) return void (yield* this.compare(unit));
+    if (report === null || this.#fixCheck !== null || this.skips(unit)) return void (yield* this.compare(unit));
     for (const { text, crash } of report.gaps) if (crash === null || !this.findings.has(crash)) this.gaps.add(text);
     const isKnownCrash = (name: string): boolean => this.findings.has(name) && /^(crash|stays-down):/.test(name);
     if (!report.hasReview && report.findings.every(isKnownCrash)) return this.#adopt(unit, report);
@@ -314,6 +318,7 @@ export class UnitRunner {
     }
     if (this.#runner.servesInTurn && overlapsOnOneInstance(experiment)) return null;
     const { outcome, verdict } = yield* this.#examiner.judge(experiment, this.findings.listedGuessesFor(experiment));
+    this.#fixCheck?.record({ experiment, outcome });
     if (hasMissedAim(experiment, outcome)) this.#missedAims.add(JSON.stringify(experiment));
     if (this.#knowledge.outcomes.hasLostLogin(outcome)) this.#withoutLogin.add(state.label);
     for (const objection of verdict) {

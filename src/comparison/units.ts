@@ -1,4 +1,5 @@
 /** The parts of a comparison, in the order in which they are tried. */
+
 import type { Work } from '../experiments/index.ts';
 import type { CaseContext } from './cases/context.ts';
 import { conflicts } from './cases/data-use.ts';
@@ -8,6 +9,7 @@ import { tripleCases, triplesOf } from './cases/triple-cases.ts';
 import { mayMixValues, rollbackPairsOf } from './cases/variable-cases.ts';
 import { labelOf } from './finding.ts';
 import { likelihoodOfPair } from './order/likely-races.ts';
+import { parseFindingName } from './order/named-finding.ts';
 import { redeliveryCases } from './redelivery/redelivery-cases.ts';
 import { shareData } from './reduction/commuting-pairs.ts';
 import type { ComparedProgram, ComparisonOptions } from './result.ts';
@@ -36,10 +38,9 @@ export interface Units {
 }
 
 /** The operations in the name of a finding. Empty if it has none, as for a crash. */
-export function operationsNamedBy(only: string | undefined, { operations }: ComparedProgram): readonly string[] {
-  const names = [...new Set(only?.split(':')[1]?.split('+'))];
-  return /^(crash|stays-down):/.test(only ?? '') || names.some((name) => !Object.hasOwn(operations, name)) ? [] : names;
-}
+export const operationsNamedBy = (only: string | undefined, program: ComparedProgram): readonly string[] => [
+  ...new Set(parseFindingName(only, program)?.operations),
+];
 
 function casesOfPair(survey: Survey, a: Profile, b: Profile, isBlind: boolean): typeof pairCases | null {
   const { starts } = survey;
@@ -114,10 +115,11 @@ export function listUnits(survey: Survey, program: ComparedProgram, request: Com
     ? listRaceUnits(survey, request, operationsNamedBy(only, program), involving)
     : { units: [], skippedPairs: 0 };
   const units = [...redeliveries, ...races.units];
+  const asked = parseFindingName(only, program);
+  // Other operations say nothing about one that does not work.
+  if (asked?.operations.some((operation) => survey.failures.has(operation))) return { units: [], skippedPairs: 0 };
   const isNamed = ({ kind, label }: Unit): boolean =>
-    only !== undefined &&
-    only.startsWith('redelivery:') === (kind === 'redeliveries') &&
-    `${only.slice(only.indexOf(':') + 1)}:`.startsWith(`${label}:`);
+    asked !== null && (asked.kind === 'redelivery') === (kind === 'redeliveries') && label === labelOf(asked.operations);
   const named = units.filter(isNamed).map((unit) => ({ ...unit, isNamed: true }));
   return { units: named.length > 0 ? named : units, skippedPairs: races.skippedPairs };
 }

@@ -1,6 +1,7 @@
 export { type RenderedWorkflow, renderWorkflow } from './api/workflow/render-workflow.ts';
 export { withoutSecrets } from './api/workflow/without-secrets.ts';
 export { type Backend, type GivenCommands, readBackend, readNodeBackend } from './backends/backend.ts';
+export { type CiSetup, type CiStep, findCiSetup } from './ci-setup.ts';
 export { type Project, readProject } from './project.ts';
 export { realProgramOf, type TranslatedProgram } from './real/real-program.ts';
 export { findSourceVariables } from './settings/source-variables.ts';

@@ -1,4 +1,5 @@
 /** Tries a backend in any language on real processes, and writes its definition. */
+
 import { existsSync } from 'node:fs';
 import { whyNoFence } from '../../processes/index.ts';
 import {
@@ -16,6 +17,7 @@ import {
 import { usageError } from '../shell/arguments.ts';
 import { describeBackend, describeFailedBackend, describeRefusal, describeUntried } from './backend-report.ts';
 import { definitionSource, exampleOperations } from './definition-template.ts';
+import { WORKFLOW_OFFER } from './init-workflow.ts';
 import { recordingField, recordingFiles } from './recording-files.ts';
 import { describeRepairs } from './repair-advice.ts';
 import { describeNextStep, describeTrial } from './trial-report.ts';
@@ -92,6 +94,7 @@ export async function initBackend(simulated: Job, backend: Backend, { isFenced, 
   if (exploration.failure !== null) return print(draft, describeFailedBackend(exploration, exploration.failure, backend, options));
   const next = describeRepairs('check', DEFINITION, exploration, rehearsal) ?? [
     describeNextStep('check', DEFINITION) + fenceOptionOf(isFenced),
+    WORKFLOW_OFFER,
   ];
   print(draft, [...describeTrial('check', exploration, rehearsal, hosts), '', ...next]);
 }

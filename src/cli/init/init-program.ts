@@ -30,7 +30,7 @@ import { describeRepairs } from './repair-advice.ts';
 import { programFiles } from './templates.ts';
 import { testFileFor } from './test-template.ts';
 import { describeNextStep, describeTrial } from './trial-report.ts';
-import { exploreWithProgress, generate, type Job, originsOf, verbOf } from './trial-steps.ts';
+import { exploreWithProgress, generate, hasCommand, type Job, originsOf, verbOf } from './trial-steps.ts';
 import { writeFiles } from './write-files.ts';
 
 const EXAMPLE = 'lightcone/settings.mjs';
@@ -138,9 +138,6 @@ function writeExample({ databases, testRunner, servicesBelow }: Project, wantsSe
   io.out(`${describeNextStep('simulate', DEFINITION)} (finds the bug in the example)`);
   io.out(`As a test: ${test.command}`);
 }
-
-const hasCommand = ({ command, services }: Fields): boolean =>
-  command !== undefined || Object.values(Object(services)).some((service) => Object(service).command !== undefined);
 
 /** For a definition that the user has corrected. */
 async function addOperations(simulated: Job, isFenced: boolean): Promise<void> {

@@ -1,4 +1,5 @@
 /** Tries a Node.js service in the simulator, and writes its definition and a test. */
+
 import {
   countReplayed,
   DEFINITION,
@@ -14,6 +15,7 @@ import {
   startFieldsOf,
 } from '../../project/index.ts';
 import { definitionSource, exampleOperations } from './definition-template.ts';
+import { WORKFLOW_OFFER } from './init-workflow.ts';
 import { recordingField, recordingFiles } from './recording-files.ts';
 import { describeRepairs } from './repair-advice.ts';
 import { fieldSource } from './source-text.ts';
@@ -87,5 +89,5 @@ export async function writeSimulated(job: Job, project: Project, trial: Simulate
   );
   if (exploration.failure !== null) return;
   const repairs = isKeyValue ? null : describeRepairs('simulate', DEFINITION, exploration, rehearsal);
-  io.out(redact((repairs ?? [describeNextStep('simulate', DEFINITION), `As a test: ${test.command}`]).join('\n')));
+  io.out(redact((repairs ?? [describeNextStep('simulate', DEFINITION), `As a test: ${test.command}`, WORKFLOW_OFFER]).join('\n')));
 }

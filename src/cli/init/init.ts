@@ -60,6 +60,12 @@ export const initVerb: Verb = {
       kind: 'flag',
       summary: 'after `program`: try real processes without namespaces, so that they can reach what their own settings name',
     },
+    {
+      name: 'workflow',
+      kind: 'flag',
+      excludes: ['openapi', 'har', 'operations', 'command', 'migrate', 'no-fence'],
+      summary: 'after `program`: write a GitHub workflow for lightcone/program.mjs, or for the definition that you name',
+    },
   ],
   examples: [
     ['init', 'writes lightcone/my-system.ts, an example system, and its tests; existing files are kept'],
@@ -73,6 +79,7 @@ export const initVerb: Verb = {
   async run(args, io) {
     const [kind = ''] = args.positionals;
     // The simulator is loaded only for a program.
+    if (kind === 'program' && args.has('workflow')) return (await import('./init-workflow.ts')).initWorkflow(args, io);
     if (kind === 'program') return (await import('./init-program.ts')).initProgram(args, io);
     const option = initVerb.options.find(({ name }) => args.has(name));
     if (option !== undefined) throw usageError(`--${option.name} belongs to \`${PROGRAM} init program\``, { given: option.name });

@@ -141,3 +141,7 @@ export async function chooseInstances<D extends BaseDraft>(
   const alone = await rehearseCode(job, fieldsOf(single), code);
   return alone.failure === null && alone.errors.size < rehearsal.errors.size ? { draft: single, rehearsal: alone } : { draft, rehearsal };
 }
+
+/** Whether a service of the definition can run only on real processes. */
+export const hasCommand = ({ command, services }: Fields): boolean =>
+  command !== undefined || Object.values(Object(services)).some((service) => Object(service).command !== undefined);

@@ -5,6 +5,7 @@ import {
   type ComparisonOptions,
   type ComparisonResult,
   type Extent,
+  parseFindingName,
 } from '../../../comparison/index.ts';
 import { LightconeError } from '../../../core/index.ts';
 import type { Experiment, Interruption } from '../../../experiments/index.ts';
@@ -74,21 +75,14 @@ export function checkOperationCount(program: NamedOperations): void {
 
 /** Throws LC_USAGE unless the comparison can give a finding of that name. */
 export function checkOnly(only: string | undefined, { operations }: NamedOperations): void {
-  const [, kind, rest = ''] = /^([\w-]+):?(.*)/s.exec(only ?? '') ?? [];
-  const namesOperation = Object.keys(operations).some(
-    (name) => rest === name || rest.startsWith(`${name}+`) || rest.startsWith(`${name}:`),
-  );
-  if (
-    only === undefined ||
-    kind === 'crash' ||
-    kind === 'stays-down' ||
-    (['race', 'retry', 'redelivery', 'answer', 'error'].includes(kind ?? '') && namesOperation)
-  )
-    return;
+  if (only === undefined || /^(crash|stays-down)(:|$)/.test(only) || parseFindingName(only, { operations }) !== null) return;
+  const named = /^(?:race|retry|redelivery|answer|error):([^:]+)/.exec(only)?.[1]?.split('+');
+  const missing = named?.find((name) => !Object.hasOwn(operations, name));
+  const reason = missing === undefined ? '' : `, because the program has no operation ${JSON.stringify(missing)}`;
   const [first] = Object.keys(operations);
   throw new LightconeError(
     'LC_USAGE',
-    `${JSON.stringify(only)} is no finding of the comparison: give its name as it was printed, such as race:${first}+${first}:orders`,
+    `${JSON.stringify(only)} is no finding of the comparison${reason}: give its name with the operations as they are called now, such as race:${first}+${first}:orders`,
     { only },
   );
 }

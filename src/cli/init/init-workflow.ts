@@ -1,0 +1,43 @@
+/** `lightcone init program --workflow` writes a GitHub workflow for a definition that exists. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { isProgram } from '../../programs/index.ts';
+import { DEFINITION, type Fields, findCiSetup } from '../../project/index.ts';
+import { importGuarded } from '../check/import-guard.ts';
+import { pathWithin, relativePath, repositoryRoot } from '../pull-request/repository.ts';
+import { type Arguments, usageError } from '../shell/arguments.ts';
+import { PROGRAM } from '../shell/help.ts';
+import type { Io } from '../shell/verb.ts';
+import { hasCommand } from './trial-steps.ts';
+import { workflowSource } from './workflow-template.ts';
+import { writeFiles } from './write-files.ts';
+
+export const WORKFLOW_OFFER = `In each pull request on GitHub: ${PROGRAM} init program --workflow`;
+
+export async function initWorkflow(args: Arguments, io: Io): Promise<number> {
+  const [, file = DEFINITION] = args.positionals;
+  const root = repositoryRoot(io.environment);
+  if (!existsSync(file))
+    throw usageError(`--workflow needs a definition, and there is no ${file}: run \`${PROGRAM} init program\` first, or name yours`, {
+      file,
+    });
+  if (pathWithin(root, file) === null) throw usageError(`${file} is outside of the repository, so no job could read it`, { file });
+  const exported = await importGuarded(file, (each) => hasCommand(Object(each)));
+  const fields: Fields = Object(exported);
+  if (!isProgram(exported)) throw usageError(`${file} exports no program: with --workflow, name the definition`, { file });
+  const folder = relativePath(root, '.');
+  // Each service of a monorepo gets its own workflow.
+  const name = ['lightcone', ...(folder.match(/\w+/g) ?? []), 'races'].join('-');
+  const setup = findCiSetup(folder, hasCommand(fields));
+  const source = workflowSource({
+    name,
+    verb: hasCommand(fields) ? 'check' : 'simulate',
+    definition: `./${relativePath('.', file)}`,
+    folder,
+    databases: Array.isArray(fields.databases) ? fields.databases : [],
+    setup,
+  });
+  writeFiles('.', { [relativePath('.', join(root, '.github', 'workflows', `${name}.yml`))]: source }, io);
+  io.out([...setup.missing, 'Compare its steps with those of your own CI, and commit it.'].join('\n'));
+  return 0;
+}

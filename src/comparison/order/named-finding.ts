@@ -1,0 +1,31 @@
+/** Reads the name of a finding, as the user gives it in `only`. */
+
+export interface NamedFinding {
+  readonly name: string;
+  readonly kind: string;
+  /** As in the name, where an operation that races with itself comes twice. */
+  readonly operations: readonly string[];
+  /** What follows the operations, such as a table and a column. It may be empty. */
+  readonly suffix: string;
+}
+
+const KINDS_WITH_OPERATIONS = ['race', 'retry', 'redelivery', 'answer', 'error'];
+
+/** The name of an operation may itself contain `+` and `:`, so the longest that fits is taken. */
+function splitOperations(text: string, known: readonly string[]): Pick<NamedFinding, 'operations' | 'suffix'> | null {
+  for (const operation of known.filter((each) => text.startsWith(each)).sort((a, b) => b.length - a.length)) {
+    const [separator = ':', rest] = [text[operation.length], text.slice(operation.length + 1)];
+    if (separator === ':') return { operations: [operation], suffix: rest };
+    const others = separator === '+' ? splitOperations(rest, known) : null;
+    if (others !== null) return { ...others, operations: [operation, ...others.operations] };
+  }
+  return null;
+}
+
+/** Null if the name has no operations, as for a crash, or one that the program lacks. */
+export function parseFindingName(name: string | undefined, program: { readonly operations: object }): NamedFinding | null {
+  if (name === undefined) return null;
+  const [kind = '', ...rest] = name.split(':');
+  const parts = KINDS_WITH_OPERATIONS.includes(kind) ? splitOperations(rest.join(':'), Object.keys(program.operations)) : null;
+  return parts && { name, kind, ...parts };
+}
