@@ -1,0 +1,48 @@
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { condaBinary } from '../../../tools/conda.ts';
+import { createRepository, workIn } from '../pull-request/testing.ts';
+import { runInProcess } from '../testing.ts';
+
+const actionlint = condaBinary('actionlint');
+const NODE_PROGRAM = "export default { entry: '../server.js', databases: ['postgres', 'redis'], operations: {} };";
+
+const projects = [
+  {
+    folder: '.',
+    name: 'lightcone-races',
+    files: { 'lightcone/program.mjs': NODE_PROGRAM, 'pnpm-lock.yaml': '', 'package.json': '{ "scripts": { "build": "tsc" } }' },
+    steps: /install -y postgresql redis-server\n.*pnpm install --frozen-lockfile.*npm run build.*lightcone simulate \.\/lightcone/s,
+  },
+  {
+    folder: 'my #api',
+    name: 'lightcone-my-api-races',
+    files: {
+      'my #api/lightcone/program.mjs': "export default { command: 'flask run', databases: ['mysql', 'mongodb'], operations: {} };",
+      'my #api/requirements.txt': 'flask',
+      'my #api/app.py': 'from flask import Flask\napp = Flask(__name__)',
+    },
+    steps: /mariadb-server-core.*LIGHTCONE_MONGODB.*unprivileged_userns=0.*pip install.*lightcone check .*working-directory: "my #api"/s,
+  },
+];
+
+it.for(projects)('the workflow $name installs what its project needs, and actionlint accepts it', async (project, { skip }) => {
+  const root = createRepository(project.files as Record<string, string>);
+  workIn(join(root, project.folder));
+  expect(await runInProcess('init program --workflow')).toMatchObject({ code: 0, out: expect.stringContaining('Add Lightcone to') });
+  const path = join(root, `.github/workflows/${project.name}.yml`);
+  expect(readFileSync(path, 'utf8')).toMatch(project.steps);
+  if (actionlint === null) skip('needs actionlint');
+  else expect(spawnSync(actionlint, [path], { encoding: 'utf8' })).toMatchObject({ status: 0, stdout: '' });
+});
+
+it.each([
+  [{}, 'needs a definition'],
+  [{ 'lightcone/program.mjs': 'export default {}' }, 'exports no program'],
+  [{ 'lightcone/program.mjs': NODE_PROGRAM, '.github/workflows/lightcone-races.yml': 'mine' }, 'nothing is overwritten'],
+])('no workflow is written for %j', async (files, reason) => {
+  workIn(createRepository(files));
+  expect(await runInProcess('init program --workflow')).toMatchObject({ code: 2, out: '', err: expect.stringContaining(reason) });
+});
