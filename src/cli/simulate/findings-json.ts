@@ -69,7 +69,7 @@ export const reviewJson = (review: readonly ReviewItem[] = []): readonly object[
     accept: acceptLine(name),
   }));
 
-function comparisonJson({ coverage, notes, gaps, notTested }: NonNullable<SearchOutcome<unknown>['comparison']>): object {
+function comparisonJson({ coverage, notes, gaps, notTested, gone }: NonNullable<SearchOutcome<unknown>['comparison']>): object {
   const { operations, pairs, skippedPairs, triples, retries, redeliveries, experiments } = coverage;
   return {
     operations,
@@ -79,6 +79,7 @@ function comparisonJson({ coverage, notes, gaps, notTested }: NonNullable<Search
     retries,
     redeliveries,
     experiments,
+    gone,
     notes,
     gaps,
     not_tested: notTested,

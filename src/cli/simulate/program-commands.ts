@@ -1,7 +1,7 @@
 /** The commands that the report of a simulated program offers. */
 import { type Finding, ownOperationsOf, PROGRAM_SEEDS, redactorOf, type SearchedProgram } from '../../programs/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
-import type { Command } from '../shell/rerun.ts';
+import { type Command, commandLine } from '../shell/rerun.ts';
 import { releaseToRepeat } from './upgrade-from.ts';
 
 export interface Invocation {
@@ -30,4 +30,21 @@ export function fixCheckOf(invocation: Invocation, { origin, name, failure }: Fi
   if (origin === 'comparison') return simulateCommand(invocation, { only: name });
   const extent = ownOperationsOf(invocation.simulated) === null ? { seeds: PROGRAM_SEEDS } : { until: 'covered' };
   return simulateCommand(invocation, { seed: failure.seed, ...extent });
+}
+
+/** Null if `check` cannot show the finding. A service without a database server may keep its data in the user's own files. */
+function realCheckOf({ file, simulated, args }: Invocation, { name, showsInRealTime }: Finding): Command | null {
+  const program = ownOperationsOf(simulated);
+  if (showsInRealTime !== true || program === null || program.databases.length === 0) return null;
+  if (program.replicas !== undefined || simulated.rollouts !== undefined || !program.compare) return null;
+  const options = { only: name, nodes: args.integer('nodes'), faults: args.text('faults'), strict: args.has('strict') };
+  return { words: ['check', file], options };
+}
+
+/** The line that follows the command which repeats a finding, if there is any. */
+export function furtherCommandLines(invocation: Invocation, finding: Finding): readonly string[] {
+  if (ownOperationsOf(invocation.simulated) === null) return [];
+  if (finding.origin === 'seed') return [`After a fix: ${commandLine(fixCheckOf(invocation, finding))}`];
+  const real = realCheckOf(invocation, finding);
+  return real === null ? [] : [`On real processes: ${commandLine(real)}`];
 }

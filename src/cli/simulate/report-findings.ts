@@ -28,6 +28,7 @@ import { findingsJunit } from './findings-files.ts';
 import { findingJson, outcomeJson, type ReportedFinding, setupJson } from './findings-json.ts';
 import { showAcceptLine, showOutcome, showRerun, showSummary } from './findings-text.ts';
 import { PrintedFindings } from './printed-findings.ts';
+import { furtherCommandLines } from './program-commands.ts';
 import { endedSimulation } from './pull-request.ts';
 import { runLines } from './run-lines.ts';
 import { failureJson, howToStepThrough, savedRunText, showReview, showViolation } from './simulate-report.ts';
@@ -63,6 +64,7 @@ function textOf(search: FinishedSearch, explained: ExplainedFinding, position: s
     text.out(lines.join('\n'));
     if (ownOperationsOf(simulated) !== null) showAcceptLine(text, finding);
     showRerun(text, finding, search.rerunOf(finding));
+    for (const line of furtherCommandLines(search, finding)) text.out(line);
   });
   return output.map(({ text }) => text).join('\n');
 }

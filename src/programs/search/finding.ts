@@ -7,4 +7,6 @@ export interface Finding extends DescribedFinding {
   readonly failure: Failure;
   /** The run of a seed still has to be shrunk. That of the serial comparison is already small. */
   readonly origin: 'seed' | 'comparison';
+  /** @internal Its experiment needs nothing that real processes lack. */
+  readonly showsInRealTime?: boolean;
 }

@@ -15,6 +15,7 @@ import { instancesOf } from '../../run/start-command.ts';
 import { factsOf } from '../../run/violations.ts';
 import { refusal } from '../../runtime/process/life.ts';
 import type { Finding } from '../finding.ts';
+import { showsInRealTime } from './real-time.ts';
 
 /** Bounds the memory of a run, and the time until Ctrl-C is noticed. */
 const EXPERIMENTS_PER_RUN = 120;
@@ -158,6 +159,6 @@ export class SimulatedRunner implements Runner {
     const violation = wrong ? { invariant, message: `${invariant}: ${summary}`, step: run.steps, timeUs: run.timeUs } : run.violation;
     const result = { ...run, violation };
     const failure = { seed: plan.seed, plan, result, replay: replayOf(this.#program.name, plan, result) };
-    return { ...finding, failure, origin: 'comparison' };
+    return { ...finding, failure, origin: 'comparison', showsInRealTime: showsInRealTime(experiment, outcome) };
   }
 }

@@ -58,7 +58,9 @@ export function outcomeLines({
     ...(comparison?.gaps ?? []).map((gap) => `not compared: ${gap}`),
     ...(left.length === 0 ? [] : [`not covered yet: ${left.join(', ')}`]),
   ];
+  const gone = comparison?.gone;
   return [
+    ...(gone === undefined ? [] : [`${gone.name} is gone: tried in ${plural(gone.orders, 'order')}`]),
     ...unconfirmed.map(({ finding: { name, summary, failure }, reason }) =>
       [`seen in seed ${failure.seed}, but not confirmed: ${name}: ${summary}`, ...(findings.length > 0 ? [reason] : [])].join('; '),
     ),
