@@ -9,6 +9,7 @@ export interface Finding {
   readonly kind: string;
   readonly summary: string;
   readonly details: readonly string[];
+  readonly remedies?: readonly { readonly kind: string; readonly status: string; readonly advice: string }[];
 }
 
 /** What `lightcone simulate --json` prints. */
@@ -40,6 +41,7 @@ type Variables = { readonly [name: string]: string };
 interface SimulateOptions {
   readonly seeds: number;
   readonly until?: string;
+  readonly triesRemedies?: boolean;
   /** False: findings are not shrunk. */
   readonly shrinks?: boolean;
   /** Is given the name of each finding as soon as it is seen. True interrupts the search, which then reports what it has. */
@@ -65,8 +67,9 @@ function parseReport(stdout: string, stderr: string): Report {
   return { verdict: 'unknown', seeds: 0, reason: `${stdout}${stderr}`.trim() };
 }
 
-export function simulate(program: string, { seeds, until, shrinks = true, stopsAt }: SimulateOptions): Promise<Simulation> {
+export function simulate(program: string, { seeds, until, shrinks = true, triesRemedies, stopsAt }: SimulateOptions): Promise<Simulation> {
   const command = ['simulate', program, '--seeds', String(seeds), '--parallel', '1', '--json', ...(until ? ['--until', until] : [])];
+  if (triesRemedies === false) command.push('--no-remedies');
   const env = { LIGHTCONE_ENGINE: 'real', LIGHTCONE_CACHE: 'off', ...(!shrinks && { LIGHTCONE_SHRINK_SECONDS: '0' }) };
   return search(command, dirname(program), env, stopsAt);
 }
@@ -87,7 +90,13 @@ async function search(command: readonly string[], cwd: string, env: Variables, s
     verdict: report.verdict,
     seeds: report.seeds ?? 0,
     message: report.violation?.message ?? report.reason ?? '',
-    findings: (report.findings ?? []).map(({ name, kind, summary, details }) => ({ name, kind, summary, details })),
+    findings: (report.findings ?? []).map(({ name, kind, summary, details, remedies = [] }) => ({
+      name,
+      kind,
+      summary,
+      details,
+      remedies,
+    })),
     review: (report.review ?? []).map(({ name }) => name),
     cpuSeconds,
     wasInterrupted,

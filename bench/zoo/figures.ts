@@ -13,7 +13,8 @@ const REASON_CHARACTERS = 160;
 const isBuggy = ({ service }: Row): boolean => service.reason !== undefined;
 
 /** No service has a bug that is a crash, although the text of one may name the same table. */
-const isRightFinding = ({ reason }: Service, finding: Finding): boolean => !isCrash(finding) && reason?.test(textOf(finding)) === true;
+export const isRightFinding = ({ reason }: Service, finding: Finding): boolean =>
+  !isCrash(finding) && reason?.test(textOf(finding)) === true;
 
 function isRight(row: Row): boolean {
   const { service, result } = row;

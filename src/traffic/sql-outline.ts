@@ -44,7 +44,12 @@ const AGGREGATES = ['count', 'sum', 'avg', 'min', 'max', 'exists'];
 const PARAMETER = /^(\$\d+|\?)$/;
 
 const flatten = (item: Item): readonly Token[] => (isGroup(item) ? item.flatMap(flatten) : [item]);
-const withoutCast = (items: Items): Items => split(items, '::')[0] as Items;
+
+/** Removes a cast with which the items end. */
+function withoutCast(items: Items): Items {
+  const at = indexOf(items, '::');
+  return at >= 0 && pathAt(items, at + 1).next === items.length ? items.slice(0, at) : items;
+}
 
 /** The last part of the path with which the items begin, and the items after the path. */
 function leadingName(items: Items): readonly [SqlName | null, Items] {
@@ -53,9 +58,9 @@ function leadingName(items: Items): readonly [SqlName | null, Items] {
   return [name === undefined ? null : { name, isQuoted: (items[next - 1] as Token).kind === 'name' }, items.slice(next)];
 }
 
-/** Null for anything but a column. */
+/** Null for anything but a column. Only a cast to text keeps different values apart. */
 function columnIn(items: Items): SqlName | null {
-  const [column, rest] = leadingName(withoutCast(items));
+  const [column, rest] = leadingName(wordOf(items.at(-1)) === 'text' ? withoutCast(items) : items);
   return rest.length === 0 ? column : null;
 }
 

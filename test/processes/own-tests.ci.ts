@@ -18,7 +18,8 @@ describe.skipIf(whyNoFence() !== null)('in the fence', { timeout: 240_000 }, () 
   await post('seats');
 });
 ${ROLLED_BACK}`);
-    const { findings, gaps, notTested } = await search(program);
+    const { findings, gaps, notTested } = await search(program, { triesRemedies: () => true });
+    expect(findings.map(({ remedies }) => remedies?.[0])).toMatchObject(Array(2).fill({ kind: 'row-lock', status: 'works' }));
     const found = findings.map(({ name, isInTestProcess, timeline }) => [
       name,
       isInTestProcess,

@@ -29,7 +29,7 @@ export function faultsAsked<Kind extends string>(text: string | undefined, kinds
 
 /** `what` names the protocol or the key-value program. */
 export function refuseOptionsOfOperations(args: Arguments, what: string): void {
-  const given = ['keep-going', 'no-keep-going', 'only', 'strict', 'upgrade-from'].find((name) => args.has(name));
+  const given = ['keep-going', 'no-keep-going', 'no-remedies', 'only', 'strict', 'upgrade-from'].find((name) => args.has(name));
   const option = args.text('until') === 'covered' ? 'until covered' : given;
   if (option !== undefined) throw usageError(`--${option} is for programs with \`operations\`, not for ${what}: leave it out`, { option });
 }

@@ -41,7 +41,7 @@ import { refuseRollouts, searchAtQueue } from './program-queue.ts';
 import { seedsInThreads } from './program-threads.ts';
 import { endedSimulation } from './pull-request.ts';
 import { namesInArguments, redactedIo } from './redacted-io.ts';
-import { hasTimeForRemedies } from './remedy-time.ts';
+import { limitRemedies } from './remedy-time.ts';
 import { FindingsReport, type FinishedSearch, textIo } from './report-findings.ts';
 import type { SeedsAsked } from './seeds-asked.ts';
 import { announceSearch, reportSearched } from './simulate-report.ts';
@@ -123,7 +123,7 @@ async function search(file: string, simulated: SearchedProgram, given: ProgramSe
       io.progress(estimate.addTo(progress, share, io.nowMs() - startMs));
       return !io.signal.aborted && io.nowMs() - startMs < asked.limitMs;
     },
-    triesRemedies: () => hasTimeForRemedies(io, io.nowMs() - startMs, asked.limitMs),
+    triesRemedies: limitRemedies(args, io, asked.limitMs),
     onPartialResult: (sofar) => report.handOver(finishedWith(sofar)),
     async onConfirmed(finding, sofar) {
       const pausedMs = io.nowMs();

@@ -250,6 +250,7 @@ export const simulateVerb: Verb = {
       summary: 'run for a time, e.g. 10m, until a `violation`, or until a program is `covered`',
     },
     { name: 'keep-going', kind: 'flag', summary: 'for programs: go on after a finding, and list all of them; default: on without `check`' },
+    { name: 'no-remedies', kind: 'flag', summary: 'for programs: propose remedies without trying them' },
     { name: 'no-keep-going', kind: 'flag', excludes: ['keep-going'], summary: 'for programs: stop at the first finding' },
     { name: 'strict', kind: 'flag', summary: 'for programs: report what would be listed under "To review" as findings' },
     {

@@ -12,6 +12,7 @@ import { isAtomicUpdate, isRead, isWrite, outlineOfStep, overwrites } from './st
 export type RaceKind =
   | 'lost update'
   | 'check-then-act'
+  | 'write skew'
   | 'check-then-insert'
   | 'duplicate number'
   | 'read skew'
@@ -110,10 +111,17 @@ function staleRead({ objection, windows, isCertain }: Conflict, { path }: Party,
   return bestOf(reads.toReversed(), scoreOf);
 }
 
-function kindOfWindow(objection: Objection, read: ServiceStep, write: ServiceStep): RaceKind {
+/** The two writes select their rows by different values of one column. */
+const writeOtherRows = (a: ServiceStep, b: ServiceStep | undefined): boolean =>
+  Object.entries(a.filters[0]?.equalities ?? {}).some(([column, values]) =>
+    b?.filters[0]?.equalities[column]?.every((value) => !values.includes(value)),
+  );
+
+function kindOfWindow(objection: Objection, read: ServiceStep, write: ServiceStep, rival: ServiceStep | undefined): RaceKind {
   const isChecked = objection.trial.outcome.steps.some((step) => isWrite(step) && isSurplus(objection, step));
   if (write.peer === 'redis' && read.peer !== 'redis' && !isSurplus(objection, write)) return 'stale cache';
   if (!overwrites(write, read)) return 'check-then-act';
+  if (isChecked && writeOtherRows(write, rival)) return 'write skew';
   if (!isInsert(write)) return isChecked || objection.kind === 'results' ? 'check-then-act' : 'lost update';
   if (isChecked) return 'check-then-insert';
   const { greatestOf, isAggregate } = outlineOfStep(read);
@@ -156,7 +164,8 @@ function diagnoseOverlap(conflict: Conflict, party: Party, other: Party): Omit<D
   }
   const read = staleRead(conflict, party, other, before.length);
   const write = read && writeAfter(objection, party.path, read);
-  if (read && write) return { kind: kindOfWindow(objection, read, write), first: read, rival: rivalOf(read), harmful: write };
+  if (read && write)
+    return { kind: kindOfWindow(objection, read, write, rivalOf(read)), first: read, rival: rivalOf(read), harmful: write };
   const isContested = (step: ServiceStep): boolean => isRead(step) && rivalOf(step) !== undefined;
   const [earlierRead, laterRead] = [before.find(isContested), after.findLast(isContested)];
   if (earlierRead && laterRead && earlierRead !== laterRead && !party.path.some((step) => isDamaging(objection, step)))

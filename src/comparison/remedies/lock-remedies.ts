@@ -58,8 +58,10 @@ function fromStartOfTransaction(span: Span): Span {
 
 const lacksTransaction = ({ from }: Span): boolean => !from.isInTransaction;
 
-const extentOf = ({ operation, from, to }: Span): string =>
-  (from === to ? mention(from) : `everything from ${mention(from)} to ${mention(to, from)}`) + (from.line ? '' : ` in ${operation}`);
+function extentOf({ operation, from, to }: Span): string {
+  if (from !== to && mention(from) === mention(to)) return `all uses of ${mention(from)} by one ${operation}`;
+  return (from === to ? mention(from) : `everything from ${mention(from)} to ${mention(to, from)}`) + (from.line ? '' : ` in ${operation}`);
+}
 
 function transactionAdvice(spans: readonly Span[]): string {
   const [first, second] = new Set(spans.filter(lacksTransaction).map(extentOf));
@@ -189,6 +191,7 @@ export function lockRemedies(diagnosis: Diagnosis): readonly Candidate[] {
   const byKind: { readonly [each in Diagnosis['kind']]?: () => readonly (Candidate | null)[] } = {
     'lost update': () => [rowLock(server, spans, diagnosis), ...wider()],
     'check-then-act': () => [rowLock(server, spans, diagnosis), ...wider()],
+    'write skew': () => [rowLock(server, spans, diagnosis), ...wider()],
     'check-then-insert': wider,
     'duplicate number': wider,
     'separate writes': () => [transaction(server, spans), ...wider()],

@@ -30,11 +30,15 @@ function atomicCommand(terms: Terms): Suggestion {
   return ['atomic-command', `Make ${earlier} and ${later} one step: use ${command}, or a Lua script.${claimFirst(terms)}`];
 }
 
+const sharedLock = ({ earlier, later, other }: Terms): Suggestion => [
+  'lock',
+  `Hold a lock from ${earlier} until after ${later}, and let each ${other.operation} take the same lock.`,
+];
+
 function conditionalUpdate(terms: Terms): Suggestion {
   const { earlier, later, first, harmful } = terms;
   if (first?.peer === 'redis') return atomicCommand(terms);
-  if (first === undefined || harmful === undefined || !overwrites(harmful, first))
-    return ['lock', `Hold a lock from ${earlier} until after ${later}, and let ${terms.other.operation} take the same lock.`];
+  if (first === undefined || harmful === undefined || !overwrites(harmful, first)) return sharedLock(terms);
   const clause = isSql(harmful) ? 'WHERE clause' : 'filter';
   return [
     'conditional-update',
@@ -92,6 +96,7 @@ function idempotency({ later, harmful }: Terms): Suggestion {
 const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion } = {
   'lost update': atomicUpdate,
   'check-then-act': conditionalUpdate,
+  'write skew': sharedLock,
   'check-then-insert': guardedInsert,
   'duplicate number': ({ earlier, later, fields }) => [
     'counter',

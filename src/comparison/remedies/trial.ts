@@ -2,7 +2,7 @@
  * Tries one remedy on new processes and databases.
  *
  * 1. The serial runs of the finding have to end as they did without the remedy.
- * 2. The calls of the finding overlap at each of their statements, and the judge compares that with serial runs, as in the search.
+ * 2. The calls of the finding overlap as in the finding, and at their other statements, and the judge compares that with serial runs, as in the search.
  * 3. A migration must not refuse what other operations write into its table.
  * 4. The pair runs from its other starting states, as far as the budget allows.
  */
@@ -23,8 +23,11 @@ import { actionsOf, type Profile, type Survey } from '../survey/survey.ts';
 import { pairUnit } from '../units.ts';
 import type { Advice, TrialResult } from './advice.ts';
 import { differingFacts } from './diagnosis.ts';
+import { shapeOfStep } from './statements.ts';
 
 const MOST_OTHER_WRITERS = 3;
+/** Longer calls are held only at the statements that conflict. */
+const MOST_STEPS_FOR_ALL_HOLDS = 16;
 const SERIALIZATION_FAILURE = '40001';
 
 /** Ends a trial early. */
@@ -39,6 +42,10 @@ class Ending extends Error {
 
 const errorCodesIn = ({ steps }: Pick<Outcome, 'steps'>): readonly string[] => steps.flatMap(({ errorCode }) => errorCode ?? []);
 
+/** The length of a hold makes no other order. */
+const keyOfOrder = ({ prefix, calls, schedule }: Experiment): string =>
+  JSON.stringify([prefix, calls, schedule.kind === 'overlap' ? schedule.hold.aim : schedule]);
+
 export class RemedyTrial {
   readonly #survey: Survey;
   readonly #examiner: Examiner;
@@ -50,8 +57,6 @@ export class RemedyTrial {
   readonly #orders = new Set<string>();
   /** The new errors of the call that loses the race. */
   readonly #loserErrors = new Set<string>();
-  #overlaps = 0;
-  #obstacle = 'the calls did not overlap again';
 
   constructor(survey: Survey, advice: Advice, all: readonly Advice[]) {
     const labelOf = ({ conflict }: Advice): string => labelOfExperiment(conflict.objection.trial.experiment);
@@ -119,34 +124,30 @@ export class RemedyTrial {
       if (endOf(now) !== endOf(before)) throw new Ending('fails', 'it changes the answers or rows of a serial run');
     }
     if (!isApplied) throw new Ending('not-tried', 'the proxy could not tell which request sends these statements');
-    this.#orders.add('serial');
+    this.#orders.add(keyOfOrder(conflict.objection.order.experiment));
   }
 
   *#repeatOverlaps(): Work<void> {
-    const { experiment } = this.#advice.conflict.objection.trial;
-    const pair = experiment.calls.slice(0, 2).map(({ id }) => ({ id }));
-    // A read with FOR UPDATE has another signature, so the finding's own hold may no longer come.
-    if (experiment.schedule.kind === 'together' || experiment.calls.length > 2)
-      yield* this.#attempt(this.#reaimed(experiment, yield* this.#survey.runUnlessKnown((this.#advice.solos[0] as Trial).experiment)));
-    yield* overlapCases(
-      this.#contextOf(() => false),
-      serialRun(experiment, pair),
-      true,
+    const { conflict, diagnosis } = this.#advice;
+    const { experiment } = conflict.objection.trial;
+    const decisive = yield* this.#withCurrentAim(experiment);
+    const outcome = yield* this.#attempt(decisive);
+    if (!this.#orders.has(keyOfOrder(decisive)))
+      throw new Ending('not-tried', outcome?.patchReport?.obstacle ?? 'the order of the finding could not be forced again');
+    const pair = serialRun(
+      experiment,
+      experiment.calls.slice(0, 2).map(({ id }) => ({ id })),
     );
-    if (this.#overlaps === 0) throw new Ending('not-tried', this.#obstacle);
+    yield* overlapCases(this.#contextOf(), pair, diagnosis.party.path.length + diagnosis.other.path.length <= MOST_STEPS_FOR_ALL_HOLDS);
   }
 
-  /** `solo` is the run that the held call now has alone. Only its statements on tables are those of the service. */
-  #reaimed(experiment: Experiment, solo: Trial): Experiment {
-    const { schedule } = experiment;
-    if (schedule.kind !== 'overlap') return experiment;
-    const onTables = ({ outcome }: Trial) => this.#survey.stepsOf(outcome).filter(({ filters }) => filters.length > 0);
-    const { aim } = schedule.hold;
-    const place = onTables(this.#advice.solos[0] as Trial).findIndex(
-      (step) => step.signature === aim.signature && step.occurrence === aim.occurrence,
-    );
-    const { signature, occurrence } = onTables(solo)[place] ?? aim;
-    return { ...experiment, schedule: { ...schedule, hold: { ...schedule.hold, aim: { signature, occurrence } } } };
+  /** A read with FOR UPDATE has another signature. */
+  *#withCurrentAim(experiment: Experiment): Work<Experiment> {
+    const [{ schedule }, held] = [experiment, this.#advice.conflict.objection.trial.outcome.hit?.step];
+    if (schedule.kind !== 'overlap' || held === undefined) return experiment;
+    const { outcome } = yield* this.#survey.runUnlessKnown((this.#advice.solos[0] as Trial).experiment);
+    const { signature } = outcome.steps.find((step) => shapeOfStep(step) === `${shapeOfStep(held)} for update`) ?? held;
+    return { ...experiment, schedule: { ...schedule, hold: { ...schedule.hold, aim: { ...schedule.hold.aim, signature } } } };
   }
 
   /** Each other writer alternates with the racing operation, as when a subscription is cancelled and begun again. */
@@ -173,7 +174,7 @@ export class RemedyTrial {
     if (unit !== null) yield* unit.cases(this.#contextOf(isOver));
   }
 
-  #contextOf(isOver: () => boolean): CaseContext {
+  #contextOf(isOver = () => false): CaseContext {
     const { runner, knowledge } = this.#survey;
     const ignore = (): void => undefined;
     return {
@@ -200,7 +201,6 @@ export class RemedyTrial {
     const { outcomes } = this.#survey.knowledge;
     const outcome = yield* outcomes.of(experiment);
     const { obstacle = null } = outcome.patchReport ?? {};
-    this.#obstacle = obstacle ?? this.#obstacle;
     if (obstacle !== null || hasMissedAim(experiment, outcome) || outcomes.hasLostLogin(outcome)) return outcome;
     const errors = this.#newErrorsIn(outcome);
     if (outcome.crashes.length > 0) throw new Ending('fails', `with it, the service crashes${errors[0] ? ` after ${errors[0]}` : ''}`);
@@ -210,8 +210,7 @@ export class RemedyTrial {
     // SQLite's errors are not seen.
     const hasServerError = outcome.answers.some(({ status }) => status === 500);
     for (const error of errors.length === 0 && hasServerError ? ['an error'] : errors) this.#loserErrors.add(error);
-    this.#orders.add(JSON.stringify(experiment));
-    this.#overlaps++;
+    this.#orders.add(keyOfOrder(experiment));
     return outcome;
   }
 

@@ -5,19 +5,22 @@ import type { Advice, TrialResult } from './advice.ts';
 import { RemedyTrial } from './trial.ts';
 
 /** A search with `--only` has few experiments, and its time goes into the start. */
-const LEAST_BUDGET = 40;
+const LEAST_BUDGET = 60;
+/** The new processes and databases of a trial, in experiments. */
+const START_COST = 10;
 
 const NEEDS_REAL_SERVER: TrialResult = { status: 'not-tried', result: 'Locks can only be tried on a real PostgreSQL.' };
 
 /** The budget is the number of experiments that the search has had. `open` are the findings of `all` that are not accepted. */
 export function* tryRemedies(survey: Survey, open: readonly Advice[], all: readonly Advice[], onResult: () => void): Work<void> {
   const { outcomes } = survey.knowledge;
-  const end = outcomes.count + Math.max(LEAST_BUDGET, outcomes.count);
+  let end = outcomes.count + Math.max(LEAST_BUDGET, outcomes.count);
   const queue = open.filter(({ next }) => next !== undefined);
   for (let advice = queue.shift(); advice?.next !== undefined && outcomes.count < end; advice = queue.shift()) {
     const { patch } = advice.next;
     // Without this ability, the database carries out one transaction at a time.
     const isPossible = patch.kind === 'migration' || survey.runner.abilities.includes('slow-rows');
+    end -= START_COST;
     const share = (end - outcomes.count) / (queue.length + 2);
     advice.note(isPossible ? yield* new RemedyTrial(survey, advice, all).run(patch, share) : NEEDS_REAL_SERVER);
     if (advice.next !== undefined) queue.push(advice);

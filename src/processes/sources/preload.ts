@@ -20,6 +20,9 @@ function preload(load: NodeJS.Require, folder: string, marker: string, log: stri
   const { prototype } = (load('net') as typeof import('node:net')).Socket;
   const origins = new WeakMap<object, readonly string[]>();
   let isTracing = false;
+  // The name of a function may look like a path, as `POST /orders` does.
+  const placeIn = (line: string): string =>
+    line.replace(line.endsWith(')') ? /^.*? \(((?:file:\/\/)?\/.*)\)$/ : /^.*? ((?:file:\/\/)?\/.*)$/, '$1');
   const currentOrigin = (): readonly string[] => {
     const { stackTraceLimit } = Error;
     Error.stackTraceLimit = 60;
@@ -31,7 +34,7 @@ function preload(load: NodeJS.Require, folder: string, marker: string, log: stri
     const inherited = origins.get(hooks.executionAsyncResource()) || [];
     // A frame that only awaits the running code does not say which of its calls that code belongs to.
     const isOnStack = own.some((line) => !line.includes('at async '));
-    return isOnStack || inherited.length === 0 ? own.map((line) => line.replace(/^.*?[ (]((?:file:\/\/)?\/.*?)\)?$/, '$1')) : inherited;
+    return isOnStack || inherited.length === 0 ? own.map(placeIn) : inherited;
   };
   const hook = hooks.createHook({ init: (_id, _type, _trigger, resource) => void origins.set(resource, currentOrigin()) });
   const write = prototype.write as (...args: unknown[]) => boolean;

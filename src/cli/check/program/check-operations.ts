@@ -22,7 +22,7 @@ import { deliverReport } from '../../shell/supervision/handover.ts';
 import type { Io, PendingReport, Verb } from '../../shell/verb.ts';
 import { PrintedFindings } from '../../simulate/printed-findings.ts';
 import { namesInArguments, redactedIo } from '../../simulate/redacted-io.ts';
-import { hasTimeForRemedies } from '../../simulate/remedy-time.ts';
+import { limitRemedies } from '../../simulate/remedy-time.ts';
 import { TimeEstimate } from '../../simulate/time-estimate.ts';
 import { refuseOtherOptions, searchAsked } from './options.ts';
 import { judgeResult } from './outcome.ts';
@@ -142,7 +142,7 @@ async function search(file: string, program: TranslatedProgram, args: Arguments,
       return !io.signal.aborted && io.nowMs() - startMs < limitMs;
     },
     onFinding,
-    triesRemedies: () => hasTimeForRemedies(io, io.nowMs() - startMs, limitMs),
+    triesRemedies: limitRemedies(args, io, limitMs),
   }).then(reportOf, (error: unknown) => {
     if (io.signal.aborted) return reportOf(sofar);
     if (listed.length === 0) throw error;

@@ -30,6 +30,7 @@ export const programOptions: readonly Option[] = [
   },
   { name: 'keep-going', kind: 'flag', summary: 'with `operations`: go on after a finding, and list all of them; default: on' },
   { name: 'no-keep-going', kind: 'flag', excludes: ['keep-going'], summary: 'with `operations`: stop at the first finding' },
+  { name: 'no-remedies', kind: 'flag', summary: 'with `operations`: propose remedies without trying them' },
   { name: 'strict', kind: 'flag', summary: 'with `operations`: report what would be listed under "To review" as findings' },
   { name: 'only', kind: 'text', value: 'NAME', summary: 'with `operations`: repeat one finding or item to review, or check its fix' },
   { name: 'verbose', kind: 'flag', summary: 'with `operations`: show the whole timeline of each finding' },

@@ -1,0 +1,88 @@
+/** Remedies on real servers, with both runners and with drivers of several languages. */
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { describe, expect, it } from 'vitest';
+import type { DescribedFinding } from '../../src/comparison/index.ts';
+import { whyNoFence } from '../../src/processes/index.ts';
+import { findBinary } from '../../src/systems/index.ts';
+import { root } from '../../tools/modules.ts';
+import { php } from '../../tools/servers.ts';
+import { programIn, requireOf, STOCK, search, service, shop, writeProject } from '../processes/projects.ts';
+import { lightcone } from '../support/command-line.ts';
+
+const trialsOf = ({ remedies = [] }: DescribedFinding) =>
+  remedies.flatMap(({ kind, status }) => (status === 'not-tried' ? [] : `${kind} ${status}`));
+
+async function simulate(folder: string, ...options: string[]): Promise<readonly DescribedFinding[]> {
+  const { out } = await lightcone(folder, ['simulate', 'program.js', '--json', '--seeds', '1', '--parallel', '1', ...options]);
+  return JSON.parse(out).findings;
+}
+
+describe('in the simulator', { timeout: 600_000 }, () => {
+  it('each race gets the first remedy that works, and a remedy that leaves damage or breaks a serial run is not recommended', async () => {
+    const findings = await simulate(join(import.meta.dirname, 'postgres'));
+    const of = (operation: string) => findings.find(({ name }) => name.startsWith(`race:${operation}+${operation}:`)) as DescribedFinding;
+    expect(Object.fromEntries(findings.map((finding) => [finding.name, trialsOf(finding)]))).toEqual({
+      'race:register+register:user': ['unique-index works'],
+      'race:subscribe+subscribe:subscriptions': ['partial-index works'],
+      'race:buy+buy:products': ['check-constraint works'],
+      'race:book+book:bookings': ['serializable works'],
+      'race:redeem+redeem:redemptions': ['parent-lock works', 'unique-index fails'],
+      'race:tag+tag:tags': ['advisory-lock works', 'unique-index fails'],
+    });
+    expect(of('register').remedies?.[0]).toMatchObject({
+      code: ['CREATE UNIQUE INDEX user_email_unique ON "user" (lower("eMail"));'],
+      query: 'SELECT lower("eMail"), count(*) FROM "user" WHERE "eMail" IS NOT NULL GROUP BY lower("eMail") HAVING count(*) > 1;',
+      result: expect.stringMatching(/^Tried in \d+ orders: the race was gone.*error 23505/),
+    });
+    expect(of('subscribe').remedies?.[0]?.code[0]).toContain("(user_id) WHERE phase = 'active'");
+    expect(of('tag').remedies?.at(-1)?.result).toBe('It breaks a serial run with error 23505 (tag, then copyTags).');
+    // Line 34 has the atomic decrement.
+    expect(of('redeem').cause?.statements.map(({ source }) => source?.line)).toEqual([32, 35, 35]);
+  });
+
+  it('an index is tried on SQLite, unless --no-remedies is given', async () => {
+    const folder = writeProject({
+      'package.json': '{ "type": "module" }',
+      'program.js': `import { defineProgram } from '${pathToFileURL(join(root, 'src/programs/index.ts'))}';
+export default defineProgram({ entry: './server.js', nodes: 1, faults: [], operations: { join: ({ url }) => fetch(url, { method: 'POST' }) } });`,
+      'server.js': `import { createServer } from 'node:http';
+import { DatabaseSync } from 'node:sqlite';
+const db = new DatabaseSync(':memory:');
+db.exec('CREATE TABLE members (id INTEGER PRIMARY KEY, name TEXT)');
+createServer(async (_, response) => {
+  if (db.prepare('SELECT id FROM members WHERE name = ?').get('ann')) return response.writeHead(409).end();
+  await new Promise((resolve) => setTimeout(resolve, 10));
+  try { db.prepare('INSERT INTO members (name) VALUES (?)').run('ann'); } catch { response.statusCode = 500; }
+  response.end();
+}).listen(process.env.PORT);`,
+    });
+    expect((await simulate(folder)).map(trialsOf)).toEqual([['unique-index works']]);
+    expect((await simulate(folder, '--no-remedies')).map(trialsOf)).toEqual([['unique-index pending']]);
+  });
+});
+
+describe.skipIf(whyNoFence() !== null)('on real processes', { timeout: 600_000 }, () => {
+  const triesRemedies = () => true;
+
+  it.skipIf(findBinary(php) === null)("a lock is added to PHP's statements, after the finding was reported", async () => {
+    const folder = join(root, 'examples', 'php');
+    const program = programIn(folder, (await import(pathToFileURL(join(folder, 'program.mjs')).href)).default);
+    const reported: string[][] = [];
+    await search(program, { triesRemedies, onFinding: (finding) => reported.push(trialsOf(finding)) });
+    expect([reported[0], reported.at(-1)]).toEqual([['parent-lock pending'], ['parent-lock works']]);
+  });
+
+  it('a transaction around statements on two connections is not tried, and its lines are named', async () => {
+    const handler = `globalThis.writer ??= new (${requireOf('pg')}.Pool)().on('error', () => {});
+await { async 'POST /buy'() { const [{ amount }] = await sql('SELECT amount FROM stock');
+await writer.query('UPDATE stock SET amount = $1', [amount - 1]); } }['POST /buy']();`;
+    const folder = writeProject({ 'server.cjs': service(handler), 'schema.sql': STOCK });
+    const { findings } = await search(programIn(folder, shop), { triesRemedies });
+    expect(findings[0]?.remedies?.[0]).toMatchObject({
+      status: 'not-tried',
+      advice: expect.stringMatching(/from the SELECT at \S*server\.cjs:5 to the UPDATE at line 6 in one transaction/),
+      result: 'The service does not keep one connection for these statements.',
+    });
+  });
+});
