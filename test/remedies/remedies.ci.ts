@@ -58,7 +58,7 @@ createServer(async (_, response) => {
 }).listen(process.env.PORT);`,
     });
     expect((await simulate(folder)).map(trialsOf)).toEqual([['unique-index works']]);
-    expect((await simulate(folder, '--no-remedies')).map(trialsOf)).toEqual([['unique-index pending']]);
+    expect((await simulate(folder, '--no-remedies'))[0]?.remedies?.[0]).toMatchObject({ kind: 'unique-index', status: 'not-tried' });
   });
 });
 
