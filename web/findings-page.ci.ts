@@ -101,7 +101,7 @@ describe.skipIf(browserMissing)('the page of findings in Chromium (skipped where
   it('lists harm, place and remedy, and a click shows the race with its harmful step', async () => {
     const page = await open(list);
     const [race, other] = await page.locator('.rows > li').allInnerTexts();
-    expect(race).toMatch(/^users has two rows.*app\.py:8.*tried, works Add a unique index\.$/s);
+    expect(race).toMatch(/^users has two rows.*app\.py:8.*tried, works Add a unique index\.\sCREATE UNIQUE/s);
     expect(other).toContain(MARKUP);
     expect(await page.locator('main').innerText()).toMatch(/To review.*A count differs.*Not tested\s+replicas/s);
     await page.locator('.rows > li').first().click();
@@ -159,6 +159,6 @@ describe.skipIf(browserMissing)('the page of findings in Chromium (skipped where
     expect(await page.locator('.step.harmful').innerText()).toMatch(/^A .*POST payments\.example/);
     expect(await page.locator('.blamed .harmful').innerText()).toMatch(/server\.js:\d+.*fetch\(/s);
     expect(await page.locator('#messages .step-ray').count()).toBeGreaterThan(0);
-    expect(await page.locator('main').innerText()).not.toMatch(/No operations|anomal/);
+    expect(await page.locator('main').innerText()).not.toMatch(/No operations|anomal|SCHEMA lightcone/);
   });
 });

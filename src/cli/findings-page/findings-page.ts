@@ -1,5 +1,5 @@
 /** The file of `--html` for a search of either runner. */
-import type { DescribedFinding } from '../../comparison/index.ts';
+import { type DescribedFinding, headlineOf } from '../../comparison/index.ts';
 import { acceptLine, outcomeLines, type Redactor, redactValue } from '../../programs/index.ts';
 import { type Explanation, oneLine, type PageFinding } from '../../report/index.ts';
 import { htmlFindings } from '../../report/node/index.ts';
@@ -45,7 +45,7 @@ export function findingsHtml(title: string, searched: JudgedSearch, shown: reado
     findings: shown.map((each) => pageFindingOf(each, clean)),
     review: (searched.review ?? []).map((item) => ({
       name: clean(item.name),
-      summary: clean(item.summary),
+      summary: clean(headlineOf(item)),
       reason: clean(item.reason),
       accept: clean(acceptLine(item.name)),
     })),

@@ -1,6 +1,6 @@
 /** What each runner adds to a finding on the page. */
 import type { RealFinding } from '../../processes/index.ts';
-import { acceptLine, ownOperationsOf, redactorOf, redactValue, type SearchedProgram } from '../../programs/index.ts';
+import { acceptLine, type ExplainedRun, ownOperationsOf, redactorOf, redactValue, type SearchedProgram } from '../../programs/index.ts';
 import { type PageCommand, plural, withoutControls } from '../../report/index.ts';
 import { packReport } from '../../report/node/index.ts';
 import { explainedDocument } from '../../runner/index.ts';
@@ -10,11 +10,23 @@ import { explainTimeline } from './timeline-steps.ts';
 
 const acceptCommand = (name: string): PageCommand => ({ label: 'If this is intended', text: acceptLine(name) });
 
+/** In an experiment, this client reads and restores the databases. */
+const OWN_CLIENT = 'c1';
+
+const withoutOwnMessages = (run: ExplainedRun): ExplainedRun => ({
+  ...run,
+  records: run.records.filter((record) => record.type !== 'msg' || ![record.from, record.to].includes(OWN_CLIENT)),
+});
+
 /** The data for the diagram, the timeline and the logs. Null if the run was not explained. */
-export function packRun({ subject, program }: SearchedProgram, { small, run, rerun }: Omit<ReportedFinding, 'page'>): string | null {
+export function packRun(
+  { subject, program }: SearchedProgram,
+  { finding, small, run, rerun }: Omit<ReportedFinding, 'page'>,
+): string | null {
   if (run === null) return null;
   const redact = redactorOf(program);
-  return packReport(explainedDocument(subject, small, run, rerun), (data) => redactValue(data, (text) => withoutControls(redact(text))));
+  const shown = finding.origin === 'seed' ? run : withoutOwnMessages(run);
+  return packReport(explainedDocument(subject, small, shown, rerun), (data) => redactValue(data, (text) => withoutControls(redact(text))));
 }
 
 export function shownSimulated(simulated: SearchedProgram, { finding, run, cutShort, rerun, page }: ReportedFinding): ShownFinding {

@@ -42,12 +42,13 @@ it.each([
   ['a crash in the comparison', crashWith(TEXT), '--seeds 1'],
   ['a race', RACE, '--seeds 1'],
   ['a refusal', `response.statusCode = 500; console.error(${TEXT}); response.write(${TEXT})`, '--seeds 1'],
-])('the text of %s stays text in the terminal, JSON and JUnit', async (_, handler, options) => {
+])('the text of %s stays text in the terminal, JSON, JUnit and SARIF', async (_, handler, options) => {
   const { path, simulate } = createProject(handler, { start: 'let paid' });
-  for (const output of ['--json', `--junit ${path('junit.xml')}`]) {
+  for (const output of ['--json', `--junit ${path('junit.xml')} --sarif ${path('a.sarif')}`]) {
     const { out, err } = await simulate(`${options} --parallel 1 ${output}`);
     expectPlain(`${out}\n${err}`);
   }
+  expect(readFileSync(path('a.sarif'), 'utf8')).not.toMatch(/\\u001b|[\u009b\p{Bidi_Control}]/u);
   expectPlain(readFileSync(path('junit.xml'), 'utf8').replace(/&#(\d+);/g, (_, code) => String.fromCharCode(Number(code))));
 });
 
@@ -87,7 +88,9 @@ it('a secret in the name of a crash is hidden, and the printed name and the save
   const found = await simulate(`--seed 1 --keep-going --json --save ${path('run.json')}`);
   expect(JSON.parse(found.out).name).toBe(name);
   expect(JSON.parse((await simulate(`--scenario ${path('run.json')} --json`)).out)).toMatchObject({ verdict: 'violation', as_saved: true });
-  expect(JSON.parse((await simulate(`--only ${name} --parallel 1 --json`)).out).name).toBe(name);
+  const again = await simulate(`--only ${name} --parallel 1 --json --sarif ${path('a.sarif')} --write-test ${path('test.sh')}`);
+  expect(JSON.parse(again.out)).toMatchObject({ name, rerun: expect.stringContaining(`--only '${name}'`) });
+  for (const file of ['a.sarif', 'test.sh']) expect(readFileSync(path(file), 'utf8')).not.toContain('hunter');
   const accepting = createProject(handler, { env, fields: `accept: { '${name}': 'known' }` });
   expect(JSON.parse((await accepting.simulate('--seed 1 --json')).out)).toMatchObject({ findings: [], accepted: [{ name }] });
 });

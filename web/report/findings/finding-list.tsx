@@ -22,6 +22,7 @@ function Row({ finding, index }: { readonly finding: PageFinding; readonly index
       {remedy !== undefined && (
         <p class="best">
           <RemedyStatus remedy={remedy} /> <WithCode text={remedy.advice} />
+          {remedy.code.length > 0 && <code class="wrapped">{remedy.code.join('\n')}</code>}
         </p>
       )}
     </li>

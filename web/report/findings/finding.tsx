@@ -21,7 +21,7 @@ function Statement({ statement: { role, operation, text, source } }: { readonly 
       <p class="about">
         <RoleTag role={role} />
         {source !== null && <code>{`${source.file}:${source.line}`}</code>}
-        <span class="soft">in {operation}</span>
+        <span class="soft">{role === 'rival' ? `in another call, of ${operation}` : `in ${operation}`}</span>
       </p>
       <pre class="wrapped">{source?.code ?? text}</pre>
     </li>
