@@ -1,12 +1,16 @@
 /** What each runner adds to a finding on the page. */
+
 import type { RealFinding } from '../../processes/index.ts';
 import { acceptLine, type ExplainedRun, ownOperationsOf, redactorOf, redactValue, type SearchedProgram } from '../../programs/index.ts';
 import { type PageCommand, plural, withoutControls } from '../../report/index.ts';
 import { packReport } from '../../report/node/index.ts';
 import { explainedDocument } from '../../runner/index.ts';
 import type { ReportedFinding } from '../simulate/findings-json.ts';
+import { furtherCommands, type Invocation } from '../simulate/program-commands.ts';
 import type { ShownFinding } from './findings-page.ts';
 import { explainTimeline } from './timeline-steps.ts';
+
+const AGAIN = 'Again, or after a fix';
 
 const acceptCommand = (name: string): PageCommand => ({ label: 'If this is intended', text: acceptLine(name) });
 
@@ -29,12 +33,16 @@ export function packRun(
   return packReport(explainedDocument(subject, small, shown, rerun), (data) => redactValue(data, (text) => withoutControls(redact(text))));
 }
 
-export function shownSimulated(simulated: SearchedProgram, { finding, run, cutShort, rerun, page }: ReportedFinding): ShownFinding {
+export function shownSimulated(invocation: Invocation, { finding, run, cutShort, rerun, page }: ReportedFinding): ShownFinding {
   return {
     finding,
     explanation: run?.explanation ?? null,
     notes: cutShort === null ? [] : [cutShort],
-    commands: [{ label: 'Run it again', text: rerun }, ...(ownOperationsOf(simulated) === null ? [] : [acceptCommand(finding.name)])],
+    commands: [
+      { label: finding.origin === 'seed' ? 'Again' : AGAIN, text: rerun },
+      ...furtherCommands(invocation, finding),
+      ...(ownOperationsOf(invocation.simulated) === null ? [] : [acceptCommand(finding.name)]),
+    ],
     isOfSeed: finding.origin === 'seed',
     run: page,
   };
@@ -45,7 +53,7 @@ export function shownReal(finding: RealFinding, rerun: string): ShownFinding {
     finding,
     explanation: explainTimeline(finding),
     notes: [`Seen in ${finding.repeats.seen} of ${plural(finding.repeats.tried, 'run')} on real processes.`],
-    commands: [{ label: 'Run it again', text: rerun }, acceptCommand(finding.name)],
+    commands: [{ label: AGAIN, text: rerun }, acceptCommand(finding.name)],
     isOfSeed: false,
     run: null,
   };

@@ -1,5 +1,7 @@
 /** The commands that the report of a simulated program offers. */
+
 import { type Finding, ownOperationsOf, PROGRAM_SEEDS, redactorOf, type SearchedProgram } from '../../programs/index.ts';
+import type { PageCommand } from '../../report/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import { type Command, commandLine } from '../shell/rerun.ts';
 import { releaseToRepeat } from './upgrade-from.ts';
@@ -37,14 +39,19 @@ function realCheckOf({ file, simulated, args }: Invocation, { name, showsInRealT
   const program = ownOperationsOf(simulated);
   if (showsInRealTime !== true || program === null || program.databases.length === 0) return null;
   if (program.replicas !== undefined || simulated.rollouts !== undefined || !program.compare) return null;
-  const options = { only: name, nodes: args.integer('nodes'), faults: args.text('faults'), strict: args.has('strict') };
+  const options = {
+    only: redactorOf(program)(name),
+    nodes: args.integer('nodes'),
+    faults: args.text('faults'),
+    strict: args.has('strict'),
+  };
   return { words: ['check', file], options };
 }
 
-/** The line that follows the command which repeats a finding, if there is any. */
-export function furtherCommandLines(invocation: Invocation, finding: Finding): readonly string[] {
+/** The command that follows the one which repeats a finding, if there is any. */
+export function furtherCommands(invocation: Invocation, finding: Finding): readonly PageCommand[] {
   if (ownOperationsOf(invocation.simulated) === null) return [];
-  if (finding.origin === 'seed') return [`After a fix: ${commandLine(fixCheckOf(invocation, finding))}`];
+  if (finding.origin === 'seed') return [{ label: 'After a fix', text: commandLine(fixCheckOf(invocation, finding)) }];
   const real = realCheckOf(invocation, finding);
-  return real === null ? [] : [`On real processes: ${commandLine(real)}`];
+  return real === null ? [] : [{ label: 'On real processes', text: commandLine(real) }];
 }

@@ -28,7 +28,7 @@ import { findingsJunit } from './findings-files.ts';
 import { findingJson, outcomeJson, type ReportedFinding, setupJson } from './findings-json.ts';
 import { showAcceptLine, showOutcome, showRerun, showSummary } from './findings-text.ts';
 import { PrintedFindings } from './printed-findings.ts';
-import { furtherCommandLines } from './program-commands.ts';
+import { furtherCommands } from './program-commands.ts';
 import { endedSimulation } from './pull-request.ts';
 import { runLines } from './run-lines.ts';
 import { failureJson, howToStepThrough, savedRunText, showReview, showViolation } from './simulate-report.ts';
@@ -64,7 +64,7 @@ function textOf(search: FinishedSearch, explained: ExplainedFinding, position: s
     text.out(lines.join('\n'));
     if (ownOperationsOf(simulated) !== null) showAcceptLine(text, finding);
     showRerun(text, finding, search.rerunOf(finding));
-    for (const line of furtherCommandLines(search, finding)) text.out(line);
+    for (const command of furtherCommands(search, finding)) text.out(`${command.label}: ${command.text}`);
   });
   return output.map(({ text }) => text).join('\n');
 }
@@ -143,7 +143,7 @@ function filesOf(
       findingsHtml(
         simulated.subject.name,
         searched,
-        reported.map((each) => shownSimulated(simulated, each)),
+        reported.map((each) => shownSimulated({ file, simulated, args }, each)),
         redact,
       ),
   };

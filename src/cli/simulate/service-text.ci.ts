@@ -48,7 +48,7 @@ it.each([
     const { out, err } = await simulate(`${options} --parallel 1 ${output}`);
     expectPlain(`${out}\n${err}`);
   }
-  expect(readFileSync(path('a.sarif'), 'utf8')).not.toMatch(/\\u001b|[\u009b\p{Bidi_Control}]/u);
+  expect(readFileSync(path('a.sarif'), 'utf8')).not.toMatch(/(?<!\\)\\u001b|[\u009b\p{Bidi_Control}]/u);
   expectPlain(readFileSync(path('junit.xml'), 'utf8').replace(/&#(\d+);/g, (_, code) => String.fromCharCode(Number(code))));
 });
 

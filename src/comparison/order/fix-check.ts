@@ -4,6 +4,7 @@
  */
 
 import { hasMissedAim } from '../../experiments/index.ts';
+import { matchesPattern } from '../acceptance.ts';
 import type { Trial } from '../effects/effects.ts';
 import { EXCUSES } from '../excuses/table.ts';
 import { type DescribedFinding, labelOf, placeInName, type ReviewItem } from '../finding.ts';
@@ -14,6 +15,9 @@ import type { NamedFinding } from './named-finding.ts';
 /** These suffixes name an answer instead of data. */
 const OF_ANSWER = /^(status-\d+|no-answer)\b/;
 const SAFE_REQUEST = /^(GET|HEAD) /;
+
+/** A name that was printed may have `[redacted]` in place of a secret. */
+const beginsWith = (name: string, printed: string): boolean => matchesPattern(`${printed}:*`, `${name}:`);
 
 export class FixCheck {
   readonly #survey: Survey;
@@ -55,7 +59,7 @@ export class FixCheck {
     const { name } = this.#named;
     const { findings, review = [], left, gaps } = result;
     const namesOf = (seen: ReviewItem | DescribedFinding): readonly string[] => [seen.name, ...(seen.aliases ?? [])];
-    const hasCome = [...findings, ...review].flatMap(namesOf).some((each) => `${each}:`.startsWith(`${name}:`));
+    const hasCome = [...findings, ...review].flatMap(namesOf).some((each) => beginsWith(each, name));
     const hasOther = findings.some((finding) => !namesOf(finding).some(this.#survey.knowledge.isAccepted));
     if (hasCome || hasOther || left.length > 0 || gaps.length > 0) return result;
     const doubt = this.#findDoubt();
@@ -74,7 +78,7 @@ export class FixCheck {
     if (idle !== undefined && profiles.get(idle)?.paths.flat().length === 0) return `${idle} does nothing`;
     if (idle !== undefined && (kind === 'error' || this.#namesData)) return `${idle} changes nothing. ${ifIntended}`;
     if (this.#orders.size === 0) return this.#describeNoOrders(label);
-    const isWritten = [...this.#places].some((place) => `${suffix}:`.startsWith(`${place}:`) || place.startsWith(`${suffix}:`));
+    const isWritten = [...this.#places].some((place) => `${suffix}:`.startsWith(`${place}:`) || beginsWith(place, suffix));
     return this.#namesData && !isWritten ? `${label} did not write to ${suffix}. ${ifIntended}` : null;
   }
 
