@@ -152,12 +152,14 @@ describe.skipIf(browserMissing)('the page of findings in Chromium (skipped where
 
   it('opens on the only race of a simulation, without the figures of a history', async () => {
     const program = fileURLToPath(new URL('../examples/checkout/no-check.mjs', import.meta.url));
-    const command = `simulate ${program} --only race:checkout+checkout:payments.example --parallel 1 --html race.html`;
+    const command = `simulate ${program} --only race:checkout+checkout:payments.example --no-remedies --parallel 1 --html race.html`;
     expect((await startCommand(command, folder).ended).code).toBe(1);
     const page = await open(join(folder, 'race.html'));
     expect(await page.locator('#steps').innerText()).toMatch(/FROM orders.*server\.js:\d+/s);
-    expect(await page.locator('.step.harmful').innerText()).toMatch(/^A .*POST payments\.example/);
-    expect(await page.locator('.blamed .harmful').innerText()).toMatch(/server\.js:\d+.*fetch\(/s);
+    expect(await page.locator('.blamed .harmful').innerText()).toMatch(/server\.js:\d+.*await /s);
+    expect(await page.locator('.step.harmful .letter').innerText()).toBe('A');
+    expect(await page.locator('.step.harmful .place').innerText()).toBe(await page.locator('.blamed .harmful code').innerText());
+    expect(await page.locator('#commands').innerText()).toMatch(/On real processes\s+npx lightcone check/);
     expect(await page.locator('#messages .step-ray').count()).toBeGreaterThan(0);
     expect(await page.locator('main').innerText()).not.toMatch(/No operations|anomal|SCHEMA lightcone/);
   });
