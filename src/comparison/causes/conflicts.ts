@@ -12,7 +12,6 @@ import type { Trial } from '../effects/effects.ts';
 import { changedFields } from '../effects/facts.ts';
 import { fieldOf } from '../effects/values.ts';
 import type { Objection } from '../judge.ts';
-import { isWrite } from '../remedies/statements.ts';
 import type { Survey } from '../survey/survey.ts';
 
 export interface Window {
@@ -39,6 +38,7 @@ const SAMPLED_ROWS = 20;
 
 const deadlockOf = ({ outcome }: Trial): readonly string[] => deadlockTablesIn(outcome).map((table) => `deadlock ${table}`);
 
+const isWrite = ({ kind, writes }: ServiceStep): boolean => kind !== 'commit' && writes.length > 0;
 const windowAt = (opening: ServiceStep, closing = opening): Window => ({ table: opening.reads[0] ?? '', opening, closing });
 
 /** The windows that are open after the step at `index`, on tables that others write. A write closes its window only with its commit. */

@@ -19,6 +19,7 @@ function explain({ kind, party: { operation }, other, first, harmful }: Diagnosi
     deadlock: `${operation} and ${rival} each hold a lock for which the other waits.`,
     'expired lock': `${operation} is slow, its lock ends, and it still writes after ${rival} has taken over.`,
     'shared memory': `No statements of ${operation} and ${rival} were seen to conflict, so they probably share a variable of the process.`,
+    'hidden conflict': `No statements of ${operation} and ${rival} were seen to conflict. They may meet in a trigger, a function, a script or a cache.`,
     'job claimed twice': `Two workers read the same job from ${earlier} before either has claimed it.`,
     'job before commit': `${operation} hands its job to a worker before it has written ${later}.`,
     'stale replica': `${operation} writes ${earlier}, and then reads from a replica that does not have the write yet.`,

@@ -22,6 +22,7 @@ export type RaceKind =
   | 'deadlock'
   | 'expired lock'
   | 'shared memory'
+  | 'hidden conflict'
   | 'job claimed twice'
   | 'job before commit'
   | 'stale replica'
@@ -156,7 +157,7 @@ function diagnoseOverlap(conflict: Conflict, party: Party, other: Party): Omit<D
   const rivalOf = (step: ServiceStep): ServiceStep | undefined =>
     bestOf(
       other.path.filter((write) => overwrites(write, step)),
-      (write) => Number(!isAtomicUpdate(write)),
+      (write) => 2 * Number(write.isBackground === step.isBackground) + Number(!isAtomicUpdate(write)),
     );
   if (deadlockIn(objection.trial.outcome) !== undefined) {
     const locks = (step: ServiceStep): boolean => isWrite(step) || step.kind === 'lock';
@@ -174,7 +175,7 @@ function diagnoseOverlap(conflict: Conflict, party: Party, other: Party): Omit<D
   const later = after.filter((step) => party.path.indexOf(step) > party.path.indexOf(first ?? step));
   const harmful = later.findLast((step) => isDamaging(objection, step)) ?? later.findLast(isWrite) ?? later.find(isContested);
   if (first === undefined || harmful === undefined)
-    return { kind: 'shared memory', first: before.at(-1), harmful: after.find((step) => isDamaging(objection, step)) };
+    return { kind: 'hidden conflict', first: before.at(-1), harmful: after.find((step) => isDamaging(objection, step)) };
   const rival = rivalOf(first) ?? other.path.find((step) => overwrites(first, step));
   return { kind: first.peer === harmful.peer ? 'separate writes' : 'writes out of order', first, rival, harmful };
 }
@@ -195,7 +196,9 @@ export function diagnose(survey: Survey, conflict: Conflict, solos: readonly Tri
   if (calls.length === 1 || (own.first?.kind === 'read' && own.first.isBackground && survey.isPoll(own.first)))
     return { ...own, kind: 'job claimed twice' };
   if (schedule.kind === 'overlap' && schedule.leadMs > 0) return { ...own, kind: 'expired lock' };
-  if (own.kind !== 'shared memory' || objection.trial.outcome.hit !== null) return own;
   // Calls that began together may have met in a window of the second.
-  return { objection, party: other, other: party, ...diagnoseOverlap(conflict, other, party) };
+  const isReversed = own.kind === 'hidden conflict' && objection.trial.outcome.hit === null;
+  const diagnosis = isReversed ? { objection, party: other, other: party, ...diagnoseOverlap(conflict, other, party) } : own;
+  const sharesProcess = calls.every(({ instance }) => instance === calls[0]?.instance);
+  return diagnosis.kind === 'hidden conflict' && sharesProcess ? { ...diagnosis, kind: 'shared memory' } : diagnosis;
 }

@@ -12,7 +12,8 @@ export const shapeOfStep = (step: ServiceStep): string => shapeOfSql(sqlOf(step)
 export const serverOf = ({ peer }: ServiceStep): SqlServer | null => (peer === 'postgres' || peer === 'mysql' ? peer : null);
 export const isSql = (step: ServiceStep): boolean => serverOf(step) !== null || step.peer === SQLITE;
 
-export const isWrite = ({ kind, writes }: ServiceStep): boolean => kind !== 'commit' && writes.length > 0;
+/** A COMMIT only repeats the writes of its transaction, but Redis carries them out with its EXEC. */
+export const isWrite = ({ kind, writes, peer }: ServiceStep): boolean => writes.length > 0 && (kind !== 'commit' || peer === 'redis');
 export const isRead = ({ kind, reads, writes }: ServiceStep): boolean => kind !== 'commit' && reads.length > 0 && writes.length === 0;
 
 /** Whether `write` changes data that `step` uses. */
@@ -47,7 +48,7 @@ export const objectName = (...parts: readonly string[]): string =>
 /** Such as `the SELECT at server.js:12`, or without a known line `the SELECT on orders`. The file of `previous` is not named again. */
 export function mention(step: ServiceStep, previous?: ServiceStep): string {
   const { line } = step;
-  const verb = step.kind === 'call' ? 'call' : (/^\w+/.exec(step.text)?.[0] ?? 'statement');
+  const verb = step.kind === 'call' ? 'call' : ((step.peer === 'mongodb' ? /\w+(?=\()/ : /^\w+/).exec(step.text)?.[0] ?? 'statement');
   const where = line
     ? `at ${line.file === previous?.line?.file ? 'line ' : `${line.file}:`}${line.line}`
     : `${step.kind === 'call' ? 'to' : 'on'} ${subjectOf(step)}`;

@@ -21,12 +21,8 @@ function claimFirst({ party: { path }, first, harmful }: Terms): string {
 }
 
 function atomicCommand(terms: Terms): Suggestion {
-  const { earlier, later, harmful } = terms;
-  const commands = [
-    [/^(DEL|UNLINK)\b/, 'GETDEL'],
-    [/^H?(INCR|DECR)/, 'that command alone, with a check of the number that it returns'],
-  ] as const;
-  const command = commands.find(([pattern]) => pattern.test(harmful?.text ?? ''))?.[1] ?? 'a command such as INCRBY or SET with NX';
+  const { earlier, later } = terms;
+  const command = 'a command whose answer decides (INCR, GETDEL, SET with NX)';
   return ['atomic-command', `Make ${earlier} and ${later} one step: use ${command}, or a Lua script.${claimFirst(terms)}`];
 }
 
@@ -127,6 +123,7 @@ const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion }
     'request-state',
     `Look for a variable outside the request that is set before ${earlier} and used for ${later}. Keep it within the request, or guard it with a mutex.`,
   ],
+  'hidden conflict': sharedLock,
   'job claimed twice': ({ earlier, later, first }) => [
     'atomic-claim',
     `Replace ${earlier} and ${later} by one claim (${claimOf(first)}), and do the job only after that claim.`,
