@@ -24,7 +24,7 @@ function explain({ kind, party: { operation }, other, first, harmful }: Diagnosi
     'job before commit': `${operation} hands its job to a worker before it has written ${later}.`,
     'stale replica': `${operation} writes ${earlier}, and then reads from a replica that does not have the write yet.`,
     'repeated effect': `${operation} cannot tell that an interrupted attempt has reached ${later}, and does it again.`,
-    'unfinished work': `${operation} is interrupted after ${earlier}, and nothing completes the rest of its work.`,
+    'unfinished work': `${operation} is interrupted after its step on ${earlier}, and nothing completes the rest of its work.`,
     'repeated delivery': `${operation} does not recognise a request that is delivered again.`,
   };
   return sentences[kind];

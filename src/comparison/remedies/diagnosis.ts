@@ -71,7 +71,7 @@ function isDamaging(objection: Objection, step: ServiceStep): boolean {
 function partyOf(survey: Survey, solo: Trial, evidence: Trial): Party {
   const withLine = (step: ServiceStep): ServiceStep => {
     const onSameInstance = sameIn(evidence, step).filter(({ node }) => node === step.node);
-    return { ...step, line: (onSameInstance[step.occurrence] ?? sameIn(evidence, step)[0])?.line };
+    return { ...step, line: onSameInstance[step.occurrence]?.line ?? sameIn(evidence, step).find(({ line }) => line)?.line };
   };
   return { operation: solo.experiment.calls[0]?.operation ?? '', path: survey.stepsOf(solo.outcome).map(withLine) };
 }
