@@ -1,12 +1,13 @@
 /** Finds the lines of an instance's code that have sent a statement or an outside call. */
 import { mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseJson } from '../../core/index.ts';
 import { type Position, type SourceFrame, SourcePlaces } from '../../experiments/index.ts';
 import type { Exchange } from '../../traffic/index.ts';
 import type { Variables } from '../program.ts';
 import { preloadScript, TRACED_BYTES, type TracedWrite } from './preload.ts';
+import { pythonPreloadScript } from './python-preload.ts';
 import { positionInComments, sourceInComments } from './sql-comments.ts';
 
 const MOST_FILES = 2;
@@ -40,10 +41,15 @@ export class Sources {
     this.#marker = join(folder, 'switch', 'on');
     this.#log = join(folder, 'writes.jsonl');
     writeFileSync(this.#script, preloadScript(folder, this.#marker, this.#log));
+    writeFileSync(join(folder, 'sitecustomize.py'), pythonPreloadScript(folder, this.#marker, this.#log));
   }
 
   withPreload(env: Variables): Variables {
-    return { ...env, NODE_OPTIONS: `${env.NODE_OPTIONS ?? ''} --require ${JSON.stringify(this.#script)}`.trim() };
+    return {
+      ...env,
+      NODE_OPTIONS: `${env.NODE_OPTIONS ?? ''} --require ${JSON.stringify(this.#script)}`.trim(),
+      PYTHONPATH: [this.folder, env.PYTHONPATH].filter(Boolean).join(delimiter),
+    };
   }
 
   /** Tracing makes a process of Node.js several times slower. */
