@@ -49,7 +49,7 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
   // Simulated programs. They take longest, and so they start first.
   'simulate ./examples/checkout/no-check.mjs': {
     code: 1,
-    prints: /^ +one after the other: 1 call of POST payments.example\/charges; overlapping: 2$/m,
+    prints: /^ +order 1 is charged twice \(POST payments.example\/charges\)$/m,
     ci: '--seeds 1',
   },
   'simulate ./examples/webhook/program.mjs': {
@@ -58,7 +58,7 @@ export const shownResults: { readonly [command: string]: ShownResult } = {
     ci: false,
     all: '--seeds 1',
   },
-  'simulate ./examples/cluster/program.mjs': {
+  'simulate ./examples/cluster/program.mjs --verbose': {
     code: 1,
     prints: /^ +A: POST \/1\/guest-1 on n1\/worker-2 -> 201\n +B: POST \/1\/guest-2 on n1\/worker-1 -> 201$/m,
     ci: false,

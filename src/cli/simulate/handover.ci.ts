@@ -14,7 +14,7 @@ const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
 
 const NAME = 'race:add+add:total';
 const SUMMARY = 'one after the other: a later total gets 2; overlapping: 1';
-const HARM = 'the answer to a later total has body = 1 instead of 2';
+const HARM = 'the answer to a later total is 1 instead of 2';
 const LOOP = 'for (;;);';
 
 writeFileSync(
@@ -51,7 +51,7 @@ it.each([
   ['a second Ctrl-C', ['SIGINT', 'SIGINT']],
   ['SIGTERM', ['SIGTERM']],
 ] as const)('%s in a run that loops gives the report, and exit code 1', async (_, signals) => {
-  const command = start('signal', `printAtOnce('looping'); ${LOOP}`, '');
+  const command = start('signal', `printAtOnce('looping'); ${LOOP}`, '--verbose');
   await new Promise((resolve) => command.child.stderr?.on('data', (text) => String(text).includes('looping') && resolve(null)));
   await vi.waitUntil(() => command.out().includes(`--only ${NAME}`), { timeout: 100_000 });
   for (const [index, signal] of signals.entries()) {

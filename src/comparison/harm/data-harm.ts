@@ -4,7 +4,17 @@ import { SEND_MAIL } from '../../traffic/index.ts';
 import type { Difference, Line } from '../effects/difference.ts';
 import { isNumber, leavesOf } from '../effects/values.ts';
 import { type Discrepancy, discrepanciesOf, type FieldDifference, valuesOf } from './discrepancies.ts';
-import { contrastField, fieldsInWords, isRow, nameOfField, nounOf, subjectOf, tellingPathsOf, valueInWords } from './field-words.ts';
+import {
+  contrastField,
+  contrastValues,
+  fieldsInWords,
+  isRow,
+  nameOfField,
+  nounOf,
+  subjectOf,
+  tellingPathsOf,
+  valueInWords,
+} from './field-words.ts';
 
 const MOST_FIELDS = 2;
 /** What a POST to such a collection does, and the fields of its body that may name the object of that. */
@@ -94,6 +104,8 @@ function harmOfFields({ kind, line, fields }: Discrepancy, difference: Differenc
   }
   const lost = mayLoseUpdate ? fields.find((each) => fallsShort(line, each)) : undefined;
   if (lost !== undefined) return `${subjectOf(fact)} loses an update: ${contrastField(fact, lost, 'is')}`;
+  const isWholeValue = !isRow(fact) && fact.kind !== 'called' && ['body', 'value'].some((name) => field.path === `${fact.scope}.${name}`);
+  if (isWholeValue) return `${subjectOf(fact)} is ${contrastValues(field)}`;
   const isUnchanged = field.actual.length > 0 && String(leavesOf(fact.before, fact.scope).get(field.path)) === String(field.actual);
   if (isUnchanged) return `${subjectOf(fact)} ends with its old ${contrastField(fact, field, '=')}`;
   // Of the calls that replace one resource, only the deciding one is compared.

@@ -37,13 +37,16 @@ export function valueInWords(items: readonly string[], others: readonly string[]
   return `${plural(items.length, 'item')}${own.length === 0 ? '' : ` (with ${own.map((item) => textInWords(item)).join(', ')})`}`;
 }
 
-export function contrastField(fact: Fact, { path, actual, expected, isObject }: FieldDifference, verb: '=' | 'is'): string {
+export function contrastValues({ actual, expected, isObject }: FieldDifference): string {
   const show = (items: readonly string[], others: readonly string[]): string =>
     isObject && items.length === 0 ? 'an object' : valueInWords(items, others);
-  const [name, usual] = [nameOfField(fact, path), show(expected, actual)];
-  return actual.length === 0 && !isObject
-    ? `no ${name} (instead of ${usual})`
-    : `${name} ${verb} ${show(actual, expected)} instead of ${usual}`;
+  return `${show(actual, expected)} instead of ${show(expected, actual)}`;
+}
+
+export function contrastField(fact: Fact, field: FieldDifference, verb: '=' | 'is'): string {
+  const name = nameOfField(fact, field.path);
+  const isAbsent = field.actual.length === 0 && !field.isObject;
+  return isAbsent ? `no ${name} (instead of ${valueInWords(field.expected)})` : `${name} ${verb} ${contrastValues(field)}`;
 }
 
 export const listFields = (fields: readonly string[], most: number): string =>
