@@ -17,10 +17,10 @@ describe.skipIf(whyNoFence() !== null)('in the fence', { timeout: 240_000 }, () 
       source?.split('/').at(-1),
     ]);
     expect(timeline).toEqual([
-      ['n1', 'SELECT', true, 'server.cjs:2'],
-      ['n2', 'SELECT', false, 'server.cjs:2'],
-      ['n2', 'UPDATE', false, 'server.cjs:2'],
-      ['n1', 'UPDATE', false, 'server.cjs:2'],
+      ['n1', 'SELECT', true, 'server.cjs:4'],
+      ['n2', 'SELECT', false, 'server.cjs:4'],
+      ['n2', 'UPDATE', false, 'server.cjs:5'],
+      ['n1', 'UPDATE', false, 'server.cjs:5'],
     ]);
   });
 

@@ -24,6 +24,7 @@ describe('lightcone simulate FILE', () => {
     expect(out).toMatch(/^ {2}\d+\.\d ms {2}partition \{n\d\}/m);
     expect(out).toMatch(/● PUT \/notes\/\d \d+/);
     expect(out).toMatch(/● GET \/notes\/\d/);
+    expect(out.slice(out.indexOf('VIOLATION'), out.indexOf('\nStep through')).split('\n').length).toBeLessThanOrEqual(40);
     expect(out).toMatch(/=> linearizability: n\d read \d=/);
     expect(out).toMatch(/again: npx lightcone simulate \.\/examples\/notes-service\/program\.ts --seed \d+$/m);
   });

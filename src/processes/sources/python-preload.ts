@@ -5,7 +5,7 @@
  */
 import { TRACED_BYTES } from './preload.ts';
 
-export const pythonPreloadScript = (folder: string, marker: string, log: string): string => `import os, sys
+const SCRIPT = `import os, sys
 
 def _install(folder, marker, log, traced_bytes):
     from importlib.machinery import PathFinder, SourceFileLoader
@@ -64,7 +64,6 @@ def _install(folder, marker, log, traced_bytes):
 
     sys.meta_path.insert(sys.meta_path.index(PathFinder), Finder())
 
-_settings = ${JSON.stringify([folder, marker, log, TRACED_BYTES])}
 if sys.version_info[0] >= 3:
     _install(*_settings)
 
@@ -78,3 +77,6 @@ except ImportError as error:
         raise
     sys.modules['sitecustomize'] = _own
 `;
+
+export const pythonPreloadScript = (folder: string, marker: string, log: string): string =>
+  `_settings = ${JSON.stringify([folder, marker, log, TRACED_BYTES])}\n${SCRIPT}`;

@@ -8,7 +8,7 @@ import type { OperationContext } from '../definition/operations.ts';
 import { inTurn } from '../run/simulation.ts';
 import { searchedProgram } from '../search/searched-program.ts';
 import { createFolder, folder } from '../testing.ts';
-import { explainRun } from './explain-run.ts';
+import { type ExplainOptions, explainRun } from './explain-run.ts';
 
 afterAll(createFolder());
 symlinkSync(fileURLToPath(new URL('../../../node_modules', import.meta.url)), new URL('node_modules', folder));
@@ -25,14 +25,14 @@ const pool = (max: number): string =>
 const withPostgres = { databases: ['postgres'], setup: './schema.sql' };
 const START_MS = 1000;
 
-interface Trial {
+interface Trial extends Pick<ExplainOptions, 'ofCause'> {
   readonly requests?: number;
   readonly faults?: readonly Fault[];
   readonly more?: object;
 }
 
 /** Sends all requests at once. `check` always fails. */
-async function recorded(file: string, source: string, { requests = 2, faults = [], more = withPostgres }: Trial = {}) {
+async function recorded(file: string, source: string, { requests = 2, faults = [], more = withPostgres, ofCause }: Trial = {}) {
   writeFileSync(new URL(file, folder), source);
   const operations = { call: ({ url, id }: OperationContext) => fetch(`${url}/${id}`, { method: 'POST' }) };
   const program = searchedProgram(
@@ -51,7 +51,7 @@ async function recorded(file: string, source: string, { requests = 2, faults = [
     const links = { ...drawn.links, minUs: 1000, maxUs: 1000 };
     const plan = { ...drawn, faults, links, clientLinks: links, durationMs: 2 * START_MS, workload: { ...drawn.workload, planned } };
     const { hash } = simulate(program.subject, plan);
-    const run = explainRun(program.subject, { plan, hash });
+    const run = explainRun(program.subject, { plan, hash }, { ofCause });
     expect(run.result.hash).toBe(hash);
     return run;
   });
@@ -81,6 +81,15 @@ describe('the explanation of a failure', () => {
     );
     expect(text).toMatch(/B \* SELECT n FROM t WHERE id = 3\n +-> 1 row: n = 0.*\n +at lost\.mjs:2, postgres connection 2\n/);
     expect(text).toMatch(/A \* UPDATE t SET n = 1 WHERE id = 3\n +-> 1 row changed.*\n +at lost\.mjs:3, postgres connection 1\n/);
+  });
+
+  it('marks only the statements of the cause, at the callers of a shared helper', async () => {
+    const texts = ['SELECT n FROM t WHERE id = 3', 'UPDATE t SET n = n - 1 WHERE id = 1', 'UPDATE t SET n = 1 WHERE id = 3'];
+    const source = service(pool(2), 'const sql = (text) => pool.query(text);', ...texts.map((text) => `await sql('${text}');`));
+    const ofCause = texts.toSpliced(1, 1).map((text) => ({ operation: 'call', role: 'harmful', text, source: null }) as const);
+    const { steps } = await explained('cause.mjs', source, { ofCause });
+    const marked = steps.flatMap(({ conflicts, code }) => (conflicts ? code.map(withoutFolder) : []));
+    expect(new Set(marked)).toEqual(new Set(['cause.mjs:3', 'cause.mjs:5']));
   });
 
   it('gives each statement to its caller although a pool hands its one connection from request to request', async () => {
