@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { createRepository, workIn } from '../../../test/support/repository.ts';
 import { condaBinary } from '../../../tools/conda.ts';
-import { createRepository, workIn } from '../pull-request/testing.ts';
 import { runInProcess } from '../testing.ts';
 
 const actionlint = condaBinary('actionlint');

@@ -4,9 +4,9 @@ import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
+import { createRepository, validRunOf } from '../../../test/support/repository.ts';
 import { whyNoFence } from '../../processes/index.ts';
 import { commandIn, ended } from '../testing.ts';
-import { createRepository, validRunOf } from './testing.ts';
 
 const NAME = 'race:join+join:members';
 const PROGRAM = `export default { entry: './server.cjs', nodes: 2, databases: ['postgres'], setup: './schema.sql', faults: [],

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { createRepository, validRunOf, workIn } from '../../../test/support/repository.ts';
 import type { DescribedFinding, Remedy } from '../../comparison/index.ts';
 import { parseArguments } from '../shell/arguments.ts';
 import { deliverReport } from '../shell/supervision/handover.ts';
@@ -10,7 +11,6 @@ import { recordingIo } from '../testing.ts';
 import { checkOutputFiles, withPullRequestOutputs } from './outputs.ts';
 import type { EndedSearch, LocatedStep } from './search-report.ts';
 import { testFormatOf } from './test-format.ts';
-import { createRepository, validRunOf, workIn } from './testing.ts';
 
 const SOURCE = 'src/[id], pay.js';
 const remedy = (status: Remedy['status'], advice: string): Remedy => ({ kind: 'lock', status, advice, code: [], result: 'Tried.' });
@@ -139,6 +139,7 @@ it.each([
   ['a.test.js', { devDependencies: { vitest: '1', jest: '1' }, scripts: { test: 'jest' } }, 'jest', 'commonjs'],
   ['a.spec.ts', { devDependencies: { jest: '1' } }, 'jest', 'compiled'],
   ['a.js', { type: 'module', devDependencies: { mocha: '1' } }, 'mocha', 'esm'],
+  ['a.ts', { devDependencies: { tsx: '1' } }, 'node', 'commonjs'],
   ['a.cjs', { type: 'module' }, 'node', 'commonjs'],
 ])('%s in the package %j is for %s, as %s', (name, manifest, runner, modules) => {
   writeFileSync('../package.json', JSON.stringify(manifest));

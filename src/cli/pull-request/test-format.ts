@@ -44,7 +44,8 @@ function modulesOf(extension: string, runner: NodeTestFormat['runner'], packages
   const hasVmModules = packages.some(({ scripts = {} }) => JSON.stringify(scripts).includes('experimental-vm-modules'));
   if (isModule && (runner !== 'jest' || hasVmModules)) return 'esm';
   const hasCompiler = runner === 'jest' || packages.some((home) => COMPILERS.some((name) => uses(home, name)));
-  return extension.endsWith('ts') && hasCompiler ? 'compiled' : 'commonjs';
+  // Without its compiler, `node --test` would take a file with `import` for an ES module.
+  return extension.endsWith('ts') && hasCompiler && runner !== 'node' ? 'compiled' : 'commonjs';
 }
 
 /** Throws LC_USAGE for a name that nothing would run. */

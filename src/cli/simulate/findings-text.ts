@@ -17,6 +17,7 @@ import type { PrintedFindings } from './printed-findings.ts';
 import { showEngines, showNotTested, showReview } from './simulate-report.ts';
 
 const INDENT = '  ';
+const HOW_TO_CHECK_A_FIX = "To check a fix, run its finding's command. --write-test FILE makes it a test.";
 
 const foundBy = ({ origin, failure }: Finding): string => (origin === 'seed' ? `seed ${failure.seed}` : 'serial comparison');
 
@@ -60,6 +61,7 @@ export function showSummary<Found extends DescribedFinding>(io: Io, summary: Sum
     for (const line of remedyLines(printed.unprintedRemedies(finding, layout), io.width, indent)) io.out(line);
   }
   for (const line of printed.withdrawnFrom(outcome)) io.out(wrapped(line, INDENT, io.width));
+  io.out(wrapped(HOW_TO_CHECK_A_FIX, INDENT, io.width));
   showOutcome(io, outcome, INDENT);
   showEngines(io, engines, INDENT);
   showNotTested(io, notTested, INDENT);

@@ -1,4 +1,4 @@
-/** For tests: the schema of SARIF 2.1.0, and projects in temporary folders. */
+/** The schema of SARIF 2.1.0, and projects in temporary folders. */
 import { chmodSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished } from 'vitest';
 
 const require = createRequire(import.meta.url);
-const PACKAGE = fileURLToPath(new URL('../../..', import.meta.url));
+const PACKAGE = fileURLToPath(new URL('../..', import.meta.url));
 
 /** Returns the only run of a log that the schema accepts. */
 export function validRunOf(sarif: string) {
