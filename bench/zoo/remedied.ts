@@ -60,7 +60,10 @@ const EDITS: { readonly [serviceAndKind: string]: readonly Edit[] } = {
     ],
   ],
   'duplicate-accounts unique-index': [
-    ['serve({', 'await accounts.createIndex({ email: 1 }, { unique: true });\nserve({'],
+    [
+      'serve({',
+      'await accounts.createIndex({ email: 1 }, { unique: true, partialFilterExpression: { email: { $exists: true } } });\nserve({',
+    ],
     [
       'new Date() });',
       "new Date() }).catch((error) => (error.code === 11000 ? refuse(409, 'this address is taken') : Promise.reject(error)));",

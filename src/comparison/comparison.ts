@@ -221,8 +221,15 @@ export class Comparison {
   }
 
   /** Ends the comparison. Afterwards only the findings of `result` hold, because its other fields count the trials too. */
-  tryRemedies(): Work<void> {
-    return this.#units.findings.tryRemedies();
+  async tryRemedies(goesOn: () => boolean): Promise<void> {
+    const { findings } = this.#units;
+    try {
+      await this.#runner.run(findings.tryRemedies(), goesOn);
+    } catch (error) {
+      // The search is complete, so its verdict stands.
+      const [message] = String((error as Error).message ?? error).split('\n', 1);
+      findings.giveUpRemedies(`The trials ended early (${message}).`);
+    }
   }
 
   /** Empty until the survey has ended. */

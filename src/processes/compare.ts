@@ -76,7 +76,7 @@ export async function compare(
     await runner.linger();
     beforeTrials = resultNow();
     const { triesRemedies = () => false } = options;
-    if (beforeTrials.findings.some(hasPendingRemedy) && triesRemedies()) await runner.run(comparison.tryRemedies(), triesRemedies);
+    if (beforeTrials.findings.some(hasPendingRemedy) && triesRemedies()) await comparison.tryRemedies(triesRemedies);
   } catch (error) {
     if (options.signal?.aborted !== true) throw error;
   }

@@ -26,8 +26,9 @@ async function searchTestsAndServices(program: RealProgram, options: SearchOptio
   const written = { ...program, recording: undefined, client: undefined, atLeastOnce: program.atLeastOnce.filter(isWritten) };
   const named = operationsIn(options.only);
   if (named.some(isWritten)) return searchServices(written, options);
-  const first = await searchTests(program, options);
-  if (named.length > 0 || Object.keys(program.operations).length === 0) return first;
+  if (named.length > 0 || Object.keys(program.operations).length === 0) return searchTests(program, options);
+  // Trials would delay the findings of the second search.
+  const first = await searchTests(program, { ...options, triesRemedies: () => false });
   const unfinished = { ...first, left: [...first.left, WRITTEN] };
   if (first.left.length > 0) return unfinished;
   try {

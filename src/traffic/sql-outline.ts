@@ -29,7 +29,7 @@ export interface Assignment {
 export interface SqlOutline {
   /** Without its schema. Null unless the statement has exactly one table. */
   readonly table: SqlName | null;
-  /** Null if any part of the WHERE clause is not understood. */
+  /** Null if any part of the WHERE clause is not understood, or if the result depends on more than which rows match. */
   readonly conditions: readonly Condition[] | null;
   /** It returns a count or the like, and not the rows of its table. */
   readonly isAggregate: boolean;
@@ -137,6 +137,11 @@ function clauseOf(items: Items, keyword: string): Items {
 const argumentsOf = (items: Items, names: readonly string[]): readonly Items[] =>
   items.flatMap((item, i) => (!isGroup(item) ? [] : names.includes(wordOf(items[i - 1])) ? [item] : argumentsOf(item, names)));
 
+/** True for a sum and the like, and for a count with a filter or an expression. */
+const weighsRows = (items: Items): boolean =>
+  argumentsOf(items, ['sum', 'avg', 'min', 'max', 'filter']).length > 0 ||
+  argumentsOf(items, ['count']).some((argument) => argument.length > 1 && columnIn(argument) === null);
+
 function greatestIn(query: Items): SqlName | null {
   const [argument] = argumentsOf(clauseOf(query, 'select'), ['max']);
   const order = clauseOf(query, 'order');
@@ -162,7 +167,7 @@ export function outlineOf(sql: string, parameters: Values): SqlOutline {
   );
   return {
     table: isSingle ? leadingName(source)[0] : null,
-    conditions: isSingle && conditions.every((each) => each !== null) ? conditions : null,
+    conditions: isSingle && !weighsRows(items) && conditions.every((each) => each !== null) ? conditions : null,
     isAggregate: argumentsOf(clauseOf(items, 'select'), AGGREGATES).length > 0,
     greatestOf: greatestIn(query),
     assignments: assignmentsIn(items),

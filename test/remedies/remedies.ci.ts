@@ -7,7 +7,7 @@ import { whyNoFence } from '../../src/processes/index.ts';
 import { findBinary } from '../../src/systems/index.ts';
 import { root } from '../../tools/modules.ts';
 import { php } from '../../tools/servers.ts';
-import { programIn, requireOf, STOCK, search, service, shop, writeProject } from '../processes/projects.ts';
+import { LOST_UPDATE, programIn, requireOf, STOCK, search, service, shop, writeProject } from '../processes/projects.ts';
 import { lightcone } from '../support/command-line.ts';
 
 const trialsOf = ({ remedies = [] }: DescribedFinding) =>
@@ -71,6 +71,19 @@ describe.skipIf(whyNoFence() !== null)('on real processes', { timeout: 600_000 }
     const reported: string[][] = [];
     await search(program, { triesRemedies, onFinding: (finding) => reported.push(trialsOf(finding)) });
     expect([reported[0], reported.at(-1)]).toEqual([['parent-lock pending'], ['parent-lock works']]);
+  });
+
+  it('a `prepare` that fails in a trial leaves the search complete', async () => {
+    let isTrying = false;
+    const prepare = () => expect(isTrying).toBe(false);
+    const folder = writeProject({ 'server.cjs': service(LOST_UPDATE), 'schema.sql': STOCK });
+    const beginTrials = (): boolean => {
+      isTrying = true;
+      return true;
+    };
+    const { findings, left, gaps } = await search(programIn(folder, { ...shop, prepare }), { triesRemedies: beginTrials });
+    expect([left, gaps]).toEqual([[], []]);
+    expect(findings[0]?.remedies?.[0]).toMatchObject({ status: 'not-tried', result: expect.stringContaining('`prepare` failed') });
   });
 
   it('a transaction around statements on two connections is not tried, and its lines are named', async () => {

@@ -129,6 +129,11 @@ export class Findings {
     return tryRemedies(this.#survey, open, advice, () => this.#handOver());
   }
 
+  giveUpRemedies(reason: string): void {
+    for (const advice of this.#causes.advice) while (advice.next !== undefined) advice.note({ status: 'not-tried', result: reason });
+    this.#handOver();
+  }
+
   /** Tells `onFinding` of each finding that is new or has changed. */
   #handOver(): void {
     const doubts = this.#options.strict === true ? this.#review.findings : [];

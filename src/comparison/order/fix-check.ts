@@ -61,8 +61,13 @@ export class FixCheck {
     const namesOf = (seen: ReviewItem | DescribedFinding): readonly string[] => [seen.name, ...(seen.aliases ?? [])];
     const hasCome = [...findings, ...review].flatMap(namesOf).some((each) => beginsWith(each, name));
     const hasOther = findings.some((finding) => !namesOf(finding).some(this.#survey.knowledge.isAccepted));
-    if (hasCome || hasOther || left.length > 0 || gaps.length > 0) return result;
-    const doubt = this.#findDoubt();
+    const isRemnant = (item: ReviewItem): boolean =>
+      !namesOf(item).some(this.#survey.knowledge.isAccepted) &&
+      (item.excuse === 'server-error' || namesOf(item).some((each) => beginsWith(each, name)));
+    const asksForFinding = this.#namesData && !Object.hasOwn(EXCUSES, name.split(':').at(-1) as string);
+    const remnant = asksForFinding && findings.length === 0 ? review.find(isRemnant) : undefined;
+    if ((hasCome && remnant === undefined) || hasOther || left.length > 0 || gaps.length > 0) return result;
+    const doubt = remnant === undefined ? this.#findDoubt() : `${remnant.name} is left to review: mend that, or accept it`;
     if (doubt === null) return { ...result, gone: { name, orders: this.#orders.size } };
     return { ...result, gaps: [`it is not known whether ${name} is fixed, because ${doubt}`] };
   }

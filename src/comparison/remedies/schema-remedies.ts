@@ -10,7 +10,8 @@ import type { Candidate } from './remedy.ts';
 import { isSql, objectName, outlineOfStep, quoteName, quoteText, serverOf } from './statements.ts';
 
 /** Such a column has the same value in each check, even if an ORM sends that value as a parameter. The trial tests this guess. */
-const STATE_COLUMN = /(status|state)$/i;
+const STATE_COLUMN = /(status|state|kind|type)$/i;
+const REFERENCE = /(^|_)id$|[a-z]I[dD]$/;
 
 const columnOf = (row: Fact['value'], { name }: SqlName): unknown =>
   row[name] ?? Object.entries(row).find(([column]) => column.toLowerCase() === name.toLowerCase())?.[1];
@@ -44,7 +45,9 @@ function expressionOf({ column, caseFunction }: Condition, peer: string): string
 }
 
 function predicateOf(condition: Condition, peer: string): string {
-  const values = condition.values.map((value) => (/^\d+$/.test(value ?? '') ? value : quoteText(value ?? ''))).join(', ');
+  const values = condition.values
+    .map((value) => (peer === SQLITE && /^\d+$/.test(value ?? '') ? value : quoteText(value ?? '')))
+    .join(', ');
   return `${expressionOf(condition, peer)} ${condition.operator} ${condition.values.length > 1 ? `(${values})` : values}`.trim();
 }
 
@@ -71,20 +74,43 @@ function sqlIndex(read: ServiceStep, row: Fact, key: readonly Condition[], parti
 function mongodbIndex({ place, value }: Fact, key: readonly Condition[], partial: readonly Condition[]): Index {
   const names = key.map(({ column }) => column.name);
   const fields = Object.fromEntries(names.map((name) => [name, 1]));
-  const filter = Object.fromEntries(partial.map(({ column: { name } }) => [name, value[name] ?? null]));
-  const options = { unique: true, ...(partial.length > 0 && { partialFilterExpression: filter }) };
+  // Two documents that lack a field would otherwise be duplicates.
+  const filter = Object.fromEntries([
+    ...names.map((name) => [name, { $exists: true }]),
+    ...partial.map(({ column: { name } }) => [name, value[name] ?? null]),
+  ]);
+  const options = { name: objectName(...names, 'unique'), unique: true, partialFilterExpression: filter };
   const pipeline = [
-    ...(partial.length > 0 ? [{ $match: filter }] : []),
+    { $match: filter },
     { $group: { _id: names.map((name) => `$${name}`), count: { $sum: 1 } } },
     { $match: { count: { $gt: 1 } } },
   ];
   const collection = `db.getCollection(${JSON.stringify(place)})`;
-  const command = { createIndexes: place, indexes: [{ key: fields, name: objectName(...names, 'unique'), ...options }] };
+  const command = { createIndexes: place, indexes: [{ key: fields, ...options }] };
   return {
     code: [`${collection}.createIndex(${JSON.stringify(fields)}, ${JSON.stringify(options)})`],
     query: `${collection}.aggregate(${JSON.stringify(pipeline)})`,
     patch: { kind: 'migration', server: 'mongodb', command },
   };
+}
+
+/** Whether a condition names the row or is the same in each check. A mistake in either direction would give a wrong index that passes its trial. */
+function roleOf({ column, operator, values, isLiteral }: Condition, row: Fact, requests: string): 'key' | 'constant' | 'unclear' {
+  const stored = columnOf(row.value, column);
+  if (values.length === 0 || typeof stored === 'boolean') return 'constant';
+  if (REFERENCE.test(column.name)) return operator === '=' ? 'key' : 'unclear';
+  const isFromClient = values.some((value) => [`"${value}"`, `=${value}`, `/${value}`].some((text) => requests.includes(text)));
+  if (isLiteral || STATE_COLUMN.test(column.name)) return isFromClient ? 'unclear' : 'constant';
+  // MySQL and SQLite store a boolean as a number.
+  const mayBeFlag = (stored === 0 || stored === 1) && ['mysql', SQLITE].includes(row.store);
+  return operator === '=' && !mayBeFlag ? 'key' : 'unclear';
+}
+
+/** The check counts rows, or reads all rows of one owner. */
+export function mayEnforceLimit({ first }: Diagnosis): boolean {
+  if (first === undefined || first.rowCount === undefined) return false;
+  const { isAggregate, conditions } = outlineOfStep(first);
+  return isAggregate || (first.isEmpty && conditions?.length === 1 && conditions.every(({ column }) => REFERENCE.test(column.name)));
 }
 
 /** An index says the same as the service's check only if every part of that check is understood. A range of dates, for example, is not. */
@@ -93,11 +119,10 @@ export function uniqueIndex({ objection, first: read, kind }: Diagnosis): Candid
   const [rows, serialRows] = [rowsIn(objection.difference.actual, read), rowsIn(objection.difference.expected, read)];
   const [[row], conditions] = [rows, conditionsOf(read)];
   if (row === undefined || conditions === null || (Boolean(read.rowCount) && !outlineOfStep(read).isAggregate)) return null;
-  const isConstant = ({ column, isLiteral }: Condition): boolean =>
-    isLiteral || typeof columnOf(row.value, column) === 'boolean' || STATE_COLUMN.test(column.name);
-  const [key, partial] = [conditions.filter((each) => !isConstant(each)), conditions.filter(isConstant)];
-  if (key.length === 0 || key.some(({ operator }) => operator !== '=') || !hasDuplicates(rows, key) || hasDuplicates(serialRows, key))
-    return null;
+  const requests = objection.trial.outcome.answers.flatMap((answer) => answer.requests).join();
+  const byRole = groupBy(conditions, (condition) => roleOf(condition, row, requests));
+  const [key = [], partial = []] = [byRole.get('key'), byRole.get('constant')];
+  if (key.length === 0 || byRole.has('unclear') || !hasDuplicates(rows, key) || hasDuplicates(serialRows, key)) return null;
   const index = read.peer === 'mongodb' ? mongodbIndex(row, key, partial) : sqlIndex(read, row, key, partial);
   const each = key.map(({ column }) => column.name).join(' and ');
   const advice = `If ${row.place} may have only one ${partial.length === 0 ? 'row' : 'such row'} for each ${each}, add this index:`;

@@ -57,6 +57,7 @@ export class RemedyTrial {
   readonly #orders = new Set<string>();
   /** The new errors of the call that loses the race. */
   readonly #loserErrors = new Set<string>();
+  #skippedOrders = 0;
 
   constructor(survey: Survey, advice: Advice, all: readonly Advice[]) {
     const labelOf = ({ conflict }: Advice): string => labelOfExperiment(conflict.objection.trial.experiment);
@@ -88,10 +89,13 @@ export class RemedyTrial {
   }
 
   #describeSuccess(): string {
-    const gone = this.#others.length > 0 ? 'this race was gone' : 'the race was gone, with no wrong data';
+    const skipped =
+      this.#skippedOrders === 0 ? '' : ` (in ${plural(this.#skippedOrders, 'further order')} the remedy could not be applied)`;
+    const gone = (this.#others.length > 0 ? 'this race was gone' : 'the race was gone, with no wrong data') + skipped;
     if (this.#loserErrors.size === 0) return `${gone}.`;
     const mustRetry = this.#loserErrors.has(`error ${SERIALIZATION_FAILURE}`);
-    const handling = mustRetry ? 'run its whole transaction again' : 'handle that as if its check had failed';
+    const rollback = this.#advice.diagnosis.harmful?.isInTransaction === true ? 'roll its transaction back, and ' : '';
+    const handling = mustRetry ? 'run its whole transaction again' : `${rollback}answer it as if it had come second`;
     return `${gone}. The loser now gets ${[...this.#loserErrors].join(' or ')}, so ${handling}.`;
   }
 
@@ -201,6 +205,7 @@ export class RemedyTrial {
     const { outcomes } = this.#survey.knowledge;
     const outcome = yield* outcomes.of(experiment);
     const { obstacle = null } = outcome.patchReport ?? {};
+    if (obstacle !== null) this.#skippedOrders++;
     if (obstacle !== null || hasMissedAim(experiment, outcome) || outcomes.hasLostLogin(outcome)) return outcome;
     const errors = this.#newErrorsIn(outcome);
     if (outcome.crashes.length > 0) throw new Ending('fails', `with it, the service crashes${errors[0] ? ` after ${errors[0]}` : ''}`);

@@ -112,7 +112,7 @@ export async function startComparison(simulated: SearchedProgram, request: Compa
     newComparison: (extent) => new Comparison({ ...program, recorded: program.recording?.program }, runner, options, extent),
     resultOf(comparison) {
       const { result } = comparison;
-      request.offerTrials?.((goesOn) => runner.run(comparison.tryRemedies(), goesOn));
+      request.offerTrials?.((goesOn) => comparison.tryRemedies(goesOn));
       return { ...result, findings: result.findings.map((finding) => runner.withReplay(finding)) };
     },
   };
