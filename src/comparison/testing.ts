@@ -21,7 +21,7 @@ export type Statement =
   | readonly ['SELECT' | 'LOCK', table: string, row: number]
   | readonly ['SET' | 'ADD', table: string, row: number, amount: number];
 
-/** Gets the amount of each statement's row. It may return 'refused'. */
+/** Gets the amount of each statement's row. It may return 'refused' or 'fails'. */
 export type Handler = (state: Set<string>) => Generator<Statement, unknown, number>;
 
 const KINDS = { BEGIN: 'begin', COMMIT: 'commit', ROLLBACK: 'write', SELECT: 'read', LOCK: 'lock', SET: 'write', ADD: 'write' } as const;
@@ -79,7 +79,7 @@ class Request {
     const { done, value } = this.#next;
     if (this.hasEnded) return false;
     if (done !== true) return this.#execute(value);
-    this.end(value === 'refused' ? 409 : 200);
+    this.end(value === 'refused' ? 409 : value === 'fails' ? 500 : 200);
     return true;
   }
 

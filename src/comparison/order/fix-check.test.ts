@@ -43,6 +43,17 @@ it.each([
   expect([gaps, gone]).toEqual([[expect.stringContaining(reason)], undefined]);
 });
 
+it('there is no verdict if the loser of the race now gets status 500', async () => {
+  const { gaps } = await compare(function* () {
+    if ((yield READ) > 0) return 'refused';
+    yield ['BEGIN'];
+    if ((yield ['LOCK', 'accounts', 1]) > 0) return 'fails';
+    yield ['SET', 'accounts', 1, 10];
+    return yield ['COMMIT'];
+  });
+  expect(gaps).toEqual([expect.stringContaining('error:pay+pay:server-error is left to review')]);
+});
+
 it('a name without a table passes after the data has moved', async () => {
   expect(await compare(addTo('ledger'), 'race:pay+pay')).toMatchObject({ gaps: [], gone: { name: 'race:pay+pay' } });
 });

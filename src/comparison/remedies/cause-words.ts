@@ -1,5 +1,5 @@
 /** Explains a diagnosis in one sentence, and lists the statements that it blames. */
-import type { Diagnosis, RaceKind } from './diagnosis.ts';
+import { type Diagnosis, type RaceKind, surplusCallOf } from './diagnosis.ts';
 import type { Cause } from './remedy.ts';
 import { subjectOf } from './statements.ts';
 
@@ -31,8 +31,9 @@ function explain({ kind, party: { operation }, other, first, harmful }: Diagnosi
 }
 
 export function causeOf(diagnosis: Diagnosis): Cause {
+  const steps = { ...diagnosis, harmful: surplusCallOf(diagnosis) ?? diagnosis.harmful };
   const statements = (['first', 'rival', 'harmful'] as const).flatMap((role) => {
-    const [step, { operation }] = [diagnosis[role], role === 'rival' ? diagnosis.other : diagnosis.party];
+    const [step, { operation }] = [steps[role], role === 'rival' ? diagnosis.other : diagnosis.party];
     return step === undefined ? [] : { operation, role, text: step.text, source: step.line ?? null };
   });
   return { kind: diagnosis.kind, explanation: explain(diagnosis), statements };

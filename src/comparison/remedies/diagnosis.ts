@@ -67,6 +67,10 @@ function isDamaging(objection: Objection, step: ServiceStep): boolean {
   return [...extra, ...missing].some((fact) => causes(step, fact)) || sameIn(objection.trial, step).some(({ collision }) => collision);
 }
 
+/** An outside call that the check should have prevented. It does more harm than the write that records it. */
+export const surplusCallOf = ({ objection, party }: Diagnosis): ServiceStep | undefined =>
+  party.path.find((step) => step.kind === 'call' && isSurplus(objection, step) && isDamaging(objection, step));
+
 /** Only the run of the evidence knows the lines. */
 function partyOf(survey: Survey, solo: Trial, evidence: Trial): Party {
   const withLine = (step: ServiceStep): ServiceStep => {

@@ -44,9 +44,10 @@ function spansOf({ party, other }: Diagnosis, first: ServiceStep, harmful: Servi
 }
 
 function sectionOf({ path, from, to }: Span, before: readonly string[], after: readonly string[]): Section {
-  const last = shapeOfStep(to);
-  const lastCount = path.slice(path.indexOf(from), path.indexOf(to) + 1).filter((step) => shapeOfStep(step) === last).length;
-  return { first: shapeOfStep(from), last, lastCount, before, after, isTransaction: after.includes('COMMIT') };
+  const [first, last] = [shapeOfStep(from), shapeOfStep(to)];
+  const shapes = path.slice(path.indexOf(from), path.indexOf(to) + 1).map(shapeOfStep);
+  const countOf = (shape: string): number => shapes.filter((each) => each === shape).length;
+  return { first, last, firstCount: countOf(first), lastCount: countOf(last), before, after, isTransaction: after.includes('COMMIT') };
 }
 
 /** Moves the beginning to the first statement of its transaction, whose snapshot begins there. */

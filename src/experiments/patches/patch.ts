@@ -13,7 +13,8 @@ export type Migration = { readonly kind: 'migration' } & (
 export interface Section {
   readonly first: string;
   readonly last: string;
-  /** How often `last` comes within the section. */
+  /** How often these statements come within the section. */
+  readonly firstCount: number;
   readonly lastCount: number;
   /** Sent before `first`. */
   readonly before: readonly string[];

@@ -194,11 +194,15 @@ export class PatchedConnection {
     this.#send(isLocked && rewrite !== undefined ? rewrite((text) => withClause(text, 'FOR UPDATE')) : bytes);
   }
 
-  /** A pool may give the last statement of a section another connection than the first. */
+  /** A pool may give the last statement of a section another connection than the first, or give this connection to another request. */
   #count(shape: string): void {
     const awaitsIt = ({ instance, sections }: OpenSection): boolean =>
       instance === this.#link.instance && sections.some(({ last }) => last === shape);
-    if (this.#section !== null) this.#section.counts.set(shape, (this.#section.counts.get(shape) ?? 0) + 1);
-    else if ([...this.#state.openSections].some(awaitsIt)) this.#state.obstacle ??= OTHER_CONNECTION;
+    const open = this.#section;
+    const count = (open?.counts.get(shape) ?? 0) + 1;
+    open?.counts.set(shape, count);
+    const isInPool = open?.hidesTransaction === true || !this.#isInTransaction;
+    const beginsAgain = isInPool && open?.sections.every(({ first, firstCount }) => first === shape && count > firstCount);
+    if (open === null ? [...this.#state.openSections].some(awaitsIt) : beginsAgain) this.#state.obstacle ??= OTHER_CONNECTION;
   }
 }

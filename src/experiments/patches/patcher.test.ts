@@ -25,6 +25,7 @@ describe.each(['postgres', 'mysql'] as const)('a patched connection to %s', (ser
   const section = {
     first: shapeOfSql(READ),
     last: shapeOfSql(WRITE),
+    firstCount: 1,
     lastCount: 1,
     before: ['BEGIN'],
     after: ['COMMIT'],
@@ -87,6 +88,12 @@ describe.each(['postgres', 'mysql'] as const)('a patched connection to %s', (ser
     const { sent, run } = connect();
     run(READ, 'BEGIN', WRITE, 'SELECT 1', 'COMMIT');
     expect(sent).toEqual(['BEGIN', LOCKED, server === 'mysql' ? 'DO 0' : 'BEGIN', WRITE, 'SELECT 1', 'COMMIT']);
+  });
+
+  it('reports that the pool has given the connection to another request', () => {
+    const patcher = newPatcher();
+    connect(patcher).run(READ, READ);
+    expect(patcher.takeReport().obstacle).toBe('the service does not keep one connection for these statements');
   });
 
   it('reports a write that comes on another connection than its read', () => {
