@@ -28,6 +28,7 @@ describe('in the simulator', { timeout: 600_000 }, () => {
       'race:buy+buy:products': ['check-constraint works'],
       'race:book+book:bookings': ['serializable works'],
       'race:redeem+redeem:redemptions': ['parent-lock works', 'unique-index fails'],
+      'race:sign+sign:contracts': ['parent-lock works'],
       'race:tag+tag:tags': ['advisory-lock works', 'unique-index fails'],
     });
     expect(of('register').remedies?.[0]).toMatchObject({
@@ -37,6 +38,7 @@ describe('in the simulator', { timeout: 600_000 }, () => {
     });
     expect(of('subscribe').remedies?.[0]?.code[0]).toContain("(user_id) WHERE phase = 'active'");
     expect(of('tag').remedies?.at(-1)?.result).toBe('It breaks a serial run with error 23505 (tag, then copyTags).');
+    expect(of('sign').cause?.statements.map(({ source }) => source?.line)).toEqual([44, 44, 45]);
     // Line 34 has the atomic decrement.
     expect(of('redeem').cause?.statements.map(({ source }) => source?.line)).toEqual([32, 35, 35]);
   });

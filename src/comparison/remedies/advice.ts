@@ -63,7 +63,7 @@ export class Advice {
     const failed = all.filter(({ status }) => status === 'fails');
     if (working.length === 0) return [...all.filter((each) => !failed.includes(each)).slice(0, 1), this.#suggestion, ...failed];
     // A better UPDATE or INSERT needs no lock, so it is worth knowing beside a lock that works.
-    const suggests = ['lost update', 'check-then-act'].includes(this.cause.kind) || this.#suggestion.kind === 'upsert';
+    const suggests = ['conditional-update', 'upsert'].includes(this.#suggestion.kind);
     return [...working, ...(suggests ? [this.#suggestion] : []), ...failed];
   }
 }

@@ -9,7 +9,7 @@ function explain({ kind, party: { operation }, other, first, harmful }: Diagnosi
   const sentences: { readonly [each in RaceKind]: string } = {
     'lost update': `${operation} reads ${earlier}, and writes back a value that is stale because ${rival} has written in between.`,
     'check-then-act': `${operation} checks ${earlier}, and acts on the result although ${rival} has changed ${earlier} since.`,
-    'write skew': `${operation} and ${rival} each check rows of ${earlier} that the other then changes.`,
+    'write skew': `${operation} and ${rival} change different rows of ${earlier}, and the check of each misses the change of the other.`,
     'check-then-insert': `${operation} checks ${earlier}, and inserts although ${rival} has written there since.`,
     'duplicate number': `${operation} computes a new row's value from ${earlier}, while ${rival} changes ${earlier}.`,
     'read skew': `${operation} reads ${earlier} before the writes of ${rival}, and ${later} after them.`,

@@ -7,7 +7,7 @@ import type { Trial } from '../effects/effects.ts';
 import type { Fact } from '../effects/facts.ts';
 import type { Objection } from '../judge.ts';
 import type { Survey } from '../survey/survey.ts';
-import { isAtomicUpdate, isRead, isWrite, outlineOfStep, overwrites } from './statements.ts';
+import { isAtomicUpdate, isRead, isSameStatement, isWrite, outlineOfStep, overwrites } from './statements.ts';
 
 export type RaceKind =
   | 'lost update'
@@ -54,7 +54,7 @@ export function differingFacts(objection: Objection): { readonly extra: readonly
 }
 
 const sameIn = ({ outcome }: Trial, step: ServiceStep): readonly ServiceStep[] =>
-  outcome.steps.filter(({ signature }) => signature === step.signature);
+  outcome.steps.filter((each) => isSameStatement(step, each));
 
 /** The overlap has the step more often than the serial run, in which some check has prevented it. */
 const isSurplus = ({ trial, order }: Objection, step: ServiceStep): boolean => sameIn(trial, step).length > sameIn(order, step).length;
@@ -155,6 +155,15 @@ function diagnoseInterruption(objection: Objection, party: Party): Pick<Diagnosi
   return { kind: 'unfinished work', first, harmful: after.find((step) => isDamaging(objection, step)) ?? after.find(isWrite) };
 }
 
+/** A transaction that writes its row and then checks the others misses the uncommitted write of the other call. Empty if there is none. */
+function writeBeforeCheck(steps: readonly ServiceStep[], other: Party): readonly ServiceStep[] {
+  const open = steps.slice(steps.findLastIndex(({ isInTransaction }) => !isInTransaction) + 1);
+  const writeBefore = (read: ServiceStep): ServiceStep | undefined =>
+    open.slice(0, open.indexOf(read)).find((write) => overwrites(write, read));
+  const check = open.findLast((step) => isRead(step) && writeBefore(step) && other.path.some((write) => overwrites(write, step)));
+  return check === undefined ? [] : [writeBefore(check) as ServiceStep, check];
+}
+
 function diagnoseOverlap(conflict: Conflict, party: Party, other: Party): Omit<Diagnosis, 'objection' | 'party' | 'other'> {
   const { objection } = conflict;
   const [before, after] = aroundHit(party, objection.trial);
@@ -169,6 +178,9 @@ function diagnoseOverlap(conflict: Conflict, party: Party, other: Party): Omit<D
   }
   const read = staleRead(conflict, party, other, before.length);
   const write = read && writeAfter(objection, party.path, read);
+  const actsOnRead = read && write && (overwrites(write, read) || isDamaging(objection, write) || isSurplus(objection, write));
+  const [ownWrite, laterCheck] = actsOnRead ? [] : writeBeforeCheck(before, other);
+  if (ownWrite && laterCheck) return { kind: 'write skew', first: ownWrite, rival: rivalOf(laterCheck), harmful: laterCheck };
   if (read && write)
     return { kind: kindOfWindow(objection, read, write, rivalOf(read)), first: read, rival: rivalOf(read), harmful: write };
   const isContested = (step: ServiceStep): boolean => isRead(step) && rivalOf(step) !== undefined;

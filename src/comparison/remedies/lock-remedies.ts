@@ -6,6 +6,7 @@ import type { Candidate } from './remedy.ts';
 import {
   filterValuesOf,
   isRead,
+  isSameStatement,
   isWrite,
   mention,
   objectName,
@@ -39,7 +40,7 @@ function spansOf({ party, other }: Diagnosis, first: ServiceStep, harmful: Servi
   const path = onServer(other);
   const conflicting = path.filter((step) => [first, harmful].some((each) => overwrites(step, each) || overwrites(each, step)));
   const [from, to] = [conflicting[0], conflicting.findLast(isWrite)];
-  const isSame = path.map(shapeOfStep).join() === own.path.map(shapeOfStep).join() && other.operation === party.operation;
+  const isSame = other.operation === party.operation && [first, harmful].every((step) => path.some((each) => isSameStatement(step, each)));
   return from === undefined || to === undefined || isSame ? [own] : [own, { ...other, path, from, to }];
 }
 
@@ -119,7 +120,7 @@ function parentLock(server: SqlServer, spans: readonly Span[]): Candidate | null
     step.rowCount === 1 &&
     step.reads.length === 1 &&
     !intersects(step.reads, own.from.reads) &&
-    filterValuesOf(step).some((value) => filterValuesOf(own.from).includes(value));
+    filterValuesOf(step).some((value) => [own.from, own.to].flatMap(filterValuesOf).includes(value));
   const parents = spans.map(({ path, from }) => path.slice(0, path.indexOf(from)).findLast(isParent));
   const [parent] = parents;
   if (parent === undefined || !parents.every((each) => each !== undefined && intersects(each.reads, parent.reads))) return null;

@@ -7,7 +7,17 @@ const sqlOf = ({ sql = '["", []]' }: ServiceStep): readonly [text: string, param
 
 /** Empty for a step that is not SQL. */
 export const outlineOfStep = (step: ServiceStep): SqlOutline => outlineOf(...sqlOf(step));
-export const shapeOfStep = (step: ServiceStep): string => shapeOfSql(sqlOf(step)[0]);
+
+const shapes = new WeakMap<ServiceStep, string>();
+
+export function shapeOfStep(step: ServiceStep): string {
+  if (!shapes.has(step)) shapes.set(step, shapeOfSql(sqlOf(step)[0]));
+  return shapes.get(step) as string;
+}
+
+/** A signature differs if a value is NULL in one run and a number in another. */
+export const isSameStatement = (a: ServiceStep, b: ServiceStep): boolean =>
+  a.signature === b.signature || (isWrite(a) && a.sql !== undefined && shapeOfStep(a) === shapeOfStep(b));
 
 export const serverOf = ({ peer }: ServiceStep): SqlServer | null => (peer === 'postgres' || peer === 'mysql' ? peer : null);
 export const isSql = (step: ServiceStep): boolean => serverOf(step) !== null || step.peer === SQLITE;

@@ -60,7 +60,7 @@ function guardedInsert({ objection, earlier, later, first }: Terms): Suggestion 
       `Use ${upserts[first?.peer ?? ''] ?? 'ON CONFLICT'} for ${later}, or catch its duplicate key, and then do what follows when ${earlier} finds the row.`,
     ];
   return [
-    'conditional-update',
+    'counter',
     `Let the database enforce what ${earlier} checks: with a unique index if one row is allowed, or else with a counter that a conditional update raises before ${later}.`,
   ];
 }
@@ -113,7 +113,7 @@ const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion }
   ],
   deadlock: ({ earlier, later }) => [
     'sorted-rows',
-    `Let every request lock the rows of ${earlier} and ${later} in the same order: by table, and then sorted by key.`,
+    `Let every request lock the rows of ${earlier}${later === earlier ? '' : ` and ${later}`} in the same order: by table, and then sorted by key.`,
   ],
   'expired lock': ({ later }) => [
     'fencing-token',

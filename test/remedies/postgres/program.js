@@ -7,5 +7,8 @@ export default defineProgram({
   databases: ['postgres'],
   setup: './schema.sql',
   faults: [],
-  operations: Object.fromEntries(names.map((name) => [name, ({ url }) => fetch(`${url}/${name}`, { method: 'POST' })])),
+  operations: {
+    ...Object.fromEntries(names.map((name) => [name, ({ url }) => fetch(`${url}/${name}`, { method: 'POST' })])),
+    sign: ({ url, id }) => fetch(`${url}/sign/${id}`, { method: 'POST' }),
+  },
 });

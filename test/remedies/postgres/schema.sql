@@ -7,3 +7,8 @@ CREATE TABLE redemptions (id serial PRIMARY KEY, coupon_id int NOT NULL, user_id
 CREATE TABLE tags (id serial PRIMARY KEY, name text NOT NULL);
 INSERT INTO products VALUES (1, 1);
 INSERT INTO coupons VALUES (1, 1000);
+CREATE TABLE contracts (id int PRIMARY KEY, is_complete boolean NOT NULL);
+CREATE TABLE signers (id int PRIMARY KEY, contract_id int NOT NULL, has_signed boolean NOT NULL);
+CREATE TABLE visits (id serial PRIMARY KEY, signer int NOT NULL);
+INSERT INTO contracts VALUES (9, false);
+INSERT INTO signers VALUES (1, 9, false), (2, 9, false);

@@ -38,6 +38,14 @@ serve({
     const known = await sql('SELECT id FROM tags WHERE name = $1', ['new']);
     if (known.length === 0) await sql('INSERT INTO tags (name) VALUES ($1)', ['new']);
   },
+  'POST /sign/:id': ({ params }) =>
+    transaction(async (tx) => {
+      await tx('SELECT 1 FROM contracts WHERE id = $1', [9]);
+      await tx('UPDATE signers SET has_signed = true WHERE id = $1', [params.id]);
+      const waiting = await tx('SELECT 1 FROM signers WHERE contract_id = $1 AND NOT has_signed', [9]);
+      if (waiting.length === 0) await tx('UPDATE contracts SET is_complete = true WHERE id = $1', [9]);
+      await tx('INSERT INTO visits (signer) VALUES ($1)', [params.id]);
+    }),
   async 'POST /copyTags'() {
     await sql('INSERT INTO tags (name) SELECT name FROM tags LIMIT 1');
   },
