@@ -40,6 +40,8 @@ export interface DescribedFinding {
   readonly remedies?: readonly Remedy[];
   /** The names that the same cause has with other operations. `accept` and `--only` take them too. */
   readonly aliases?: readonly string[];
+  /** @internal One name for each other group of operations that shows this cause. A fix has to end those too. */
+  readonly namesOfOtherPairs?: readonly string[];
   /** @internal Identifies a finding whose name, details or aliases may still change. If it is absent, the name identifies the finding. */
   readonly causeId?: string;
   /** @internal The operations, tables, columns and files of its runs. Hiding a secret leaves them alone. */

@@ -176,7 +176,7 @@ export interface ServiceStep extends Aim {
   /** The database, host or service that it went to, or `sqlite`. */
   readonly peer: string;
   readonly text: string;
-  /** SQL: the JSON of its whole text in standard SQL and of its parameters. Absent if that is very long. */
+  /** SQL: the JSON of its whole text in standard SQL and of its parameters. Absent if that is very long even with shortened values. */
   readonly sql?: string;
   /** The database's code, if it has failed. */
   readonly errorCode?: string;

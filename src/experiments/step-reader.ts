@@ -72,7 +72,18 @@ function changedNothing(exchange: Exchange): boolean {
 const opensTransaction = ({ control, transaction, isInTransaction }: Exchange): boolean =>
   control === 'begin' || control === 'snapshot' || transaction !== undefined || isInTransaction === true;
 
-const sqlOf = (sql: string | undefined): Pick<ServiceStep, 'sql'> => (sql === undefined || sql.length > LONGEST_SQL ? {} : { sql });
+function withShortValues(whole: string): string {
+  const [text, parameters] = JSON.parse(whole) as readonly [string, readonly (string | null)[]];
+  const shortened = text.replace(/"[^"]*"|'([^']*)'/g, (quoted, value?: string) =>
+    value === undefined ? quoted : `'${value.slice(0, LONGEST_TEXT)}'`,
+  );
+  return JSON.stringify([shortened, parameters.map((value) => value?.slice(0, LONGEST_TEXT) ?? null)]);
+}
+
+function sqlOf(whole: string | undefined): Pick<ServiceStep, 'sql'> {
+  const sql = whole !== undefined && whole.length > LONGEST_SQL ? withShortValues(whole) : whole;
+  return sql === undefined || sql.length > LONGEST_SQL ? {} : { sql };
+}
 
 /** Reads one connection of a service. */
 export class StepReader {

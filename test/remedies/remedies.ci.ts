@@ -1,4 +1,5 @@
 /** Remedies on real servers, with both runners and with drivers of several languages. */
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, it } from 'vitest';
@@ -19,16 +20,19 @@ async function simulate(folder: string, ...options: string[]): Promise<readonly 
 }
 
 describe('in the simulator', { timeout: 600_000 }, () => {
-  it('each race gets the first remedy that works, and a remedy that leaves damage or breaks a serial run is not recommended', async () => {
-    const findings = await simulate(join(import.meta.dirname, 'postgres'));
+  it('each race gets remedies that work, and a remedy that leaves damage or breaks a serial run is not recommended', async () => {
+    const script = join(writeProject({}), 'races.sh');
+    const findings = await simulate(join(import.meta.dirname, 'postgres'), '--write-test', script);
     const of = (operation: string) => findings.find(({ name }) => name.startsWith(`race:${operation}+${operation}:`)) as DescribedFinding;
     expect(Object.fromEntries(findings.map((finding) => [finding.name, trialsOf(finding)]))).toEqual({
-      'race:register+register:user': ['unique-index works'],
-      'race:subscribe+subscribe:subscriptions': ['partial-index works'],
-      'race:buy+buy:products': ['check-constraint works'],
+      'race:register+register:user': ['unique-index works', 'advisory-lock works'],
+      'race:subscribe+subscribe:subscriptions': ['partial-index works', 'advisory-lock works'],
+      'race:buy+buy:products': ['check-constraint works', 'row-lock works'],
       'race:book+book:bookings': ['serializable works'],
       'race:redeem+redeem:redemptions': ['parent-lock works', 'unique-index fails'],
       'race:sign+sign:contracts': ['parent-lock works'],
+      'race:openProject+openProject:boards': ['advisory-lock works'],
+      'race:order+order:order_items': ['advisory-lock works', 'transaction fails'],
       'race:tag+tag:tags': ['advisory-lock works', 'unique-index fails'],
     });
     expect(of('register').remedies?.[0]).toMatchObject({
@@ -39,6 +43,10 @@ describe('in the simulator', { timeout: 600_000 }, () => {
     expect(of('subscribe').remedies?.[0]?.code[0]).toContain("(user_id) WHERE phase = 'active'");
     expect(of('tag').remedies?.at(-1)?.result).toBe('It breaks a serial run with error 23505 (tag, then copyTags).');
     expect(of('sign').cause?.statements.map(({ source }) => source?.line)).toEqual([44, 44, 45]);
+    expect(of('order').cause?.statements.map(({ source }) => source?.line)).toEqual([57, 58, 58]);
+    expect(of('order').remedies?.[0]?.result).toContain('It does not end race:addToCart+order:order_items');
+    expect(readFileSync(script, 'utf8')).toContain('--only race:addToCart+order:order_items');
+    expect(of('openProject').harm).toMatch(/^projects gets 2 new rows instead of 1, with code = "PP"/);
     // Line 34 has the atomic decrement.
     expect(of('redeem').cause?.statements.map(({ source }) => source?.line)).toEqual([32, 35, 35]);
   });
@@ -73,6 +81,12 @@ describe.skipIf(whyNoFence() !== null)('on real processes', { timeout: 600_000 }
     const reported: string[][] = [];
     await search(program, { triesRemedies, onFinding: (finding) => reported.push(trialsOf(finding)) });
     expect([reported[0], reported.at(-1)]).toEqual([['parent-lock pending'], ['parent-lock works']]);
+  });
+
+  it('a column that is empty by default gets no index', async () => {
+    const handler = `if ((await sql("SELECT 1 FROM teams WHERE code = 'a'")).length === 0) await sql("INSERT INTO teams VALUES ('a')");`;
+    const folder = writeProject({ 'server.cjs': service(handler), 'schema.sql': "CREATE TABLE teams (code varchar(9) DEFAULT '')" });
+    expect((await search(programIn(folder, shop), { triesRemedies })).findings.map(trialsOf)).toEqual([['advisory-lock works']]);
   });
 
   it('a `prepare` that fails in a trial leaves the search complete', async () => {

@@ -40,9 +40,14 @@ function annotationsOf({ title, verdict, gaps, findings }: SearchReport): readon
   }));
 }
 
-/** Each finding gets a test, and so does the finding of `--only` once it is fixed. */
+/** Each finding gets a test for each group of operations that shows it, and so does the finding of `--only` once it is fixed. */
 function addRegressionTest(report: PendingReport, { problems, only, judged, redact }: EndedSearch, path: string): PendingReport {
-  const cases = problems.map(({ finding, fixCheck }) => ({ name: redact(finding.name), command: fixCheck }));
+  const cases = problems.flatMap(({ finding, fixCheck }) => [
+    { name: redact(finding.name), command: fixCheck },
+    ...(finding.namesOfOtherPairs ?? [])
+      .map(redact)
+      .map((name) => ({ name, command: { ...fixCheck, options: { ...fixCheck.options, only: name } } })),
+  ]);
   if (only !== undefined && judged.result.verdict === 'pass') cases.push({ name: redact(String(only.options.only)), command: only });
   const outputWith = (text: string): PendingReport['output'] => [...report.output, { stream: 'err', text }];
   if (cases.length === 0) return { ...report, output: outputWith(`No finding: ${path} was not written.`) };

@@ -2,6 +2,7 @@
  * The findings of a comparison, one for each cause. A cause is named after the operations that showed it first, and its names
  * with other operations are aliases. Two causes with the same name each get a suffix, so that a fix ends the name that it was made for.
  */
+import { getOrCreate } from '../../core/index.ts';
 import type { Timing } from '../../experiments/index.ts';
 import type { Confirmation } from '../examiner.ts';
 import { type ComparisonFinding, labelOfExperiment, nameOf, placeOf } from '../finding.ts';
@@ -89,6 +90,7 @@ export class Causes {
         name: needsSuffix ? longName : finding.name,
         aliases: [needsSuffix ? finding.name : longName, ...others.map(([name]) => name)],
         details: [...finding.details, ...lines],
+        namesOfOtherPairs: [...cause.advice.related.values()].map(nameOf).filter((name) => !this.#rules.isAccepted(name)),
         cause: cause.advice.cause,
         remedies: cause.advice.remedies,
         causeId: `cause ${index}`,
@@ -129,6 +131,8 @@ export class Causes {
     const { objection, windows, damage, isCertain } = conflict;
     const name = nameOf(objection);
     if (name !== cause.finding.name && !cause.related.has(name)) cause.related.set(name, harmOf(objection));
+    const [label, ownLabel] = [objection, cause.conflict.objection].map(({ trial }) => labelOfExperiment(trial.experiment));
+    if (label !== ownLabel) getOrCreate(cause.advice.related, label as string, () => objection);
     if (isCertain) cause.windows.push(...windows);
     if (isCertain && name === cause.finding.name) for (const each of damage) cause.damage.add(each);
     return true;

@@ -1,6 +1,7 @@
 /** The cause and the remedies of one finding, and how far their trials have come. */
 import type { Conflict } from '../causes/conflicts.ts';
 import type { Trial } from '../effects/effects.ts';
+import type { Objection } from '../judge.ts';
 import type { Survey } from '../survey/survey.ts';
 import { causeOf } from './cause-words.ts';
 import { type Diagnosis, diagnose } from './diagnosis.ts';
@@ -15,14 +16,14 @@ const PENDING: TrialResult = { status: 'pending', result: 'The command with --on
 const NEEDS_CODE: TrialResult = { status: 'not-tried', result: 'It needs a change of the code.' };
 
 /**
- * Each list is tried up to its first remedy that works. A check may enforce a limit that allows one row only with the data of the test.
- * A lock is right for any limit, so it is then tried beside the index.
+ * Each list is tried up to its first remedy that works. An index or a constraint states a rule that may hold only for the data of the
+ * test. A lock states no rule, so it is always tried too, and comes first where the check looks like a limit.
  */
 function candidatesOf(diagnosis: Diagnosis): Candidate[][] {
   const locks = [...lockRemedies(diagnosis)];
   const migration = uniqueIndex(diagnosis) ?? checkConstraint(diagnosis);
   if (migration === null) return [locks];
-  return mayEnforceLimit(diagnosis) ? [locks, [migration]] : [[migration, ...locks]];
+  return mayEnforceLimit(diagnosis) ? [locks, [migration]] : [[migration], locks];
 }
 
 export class Advice {
@@ -31,6 +32,8 @@ export class Advice {
   readonly cause: Cause;
   /** The runs that the calls have alone, without any remedy. */
   readonly solos: readonly Trial[];
+  /** What the same cause gives with other operations, by their label. */
+  readonly related = new Map<string, Objection>();
   readonly #suggestion: Remedy;
   readonly #untried: Candidate[][];
   readonly #tried: Remedy[] = [];
@@ -63,9 +66,13 @@ export class Advice {
     const failed = all.filter(({ status }) => status === 'fails');
     if (working.length === 0) return [...all.filter((each) => !failed.includes(each)).slice(0, 1), this.#suggestion, ...failed];
     // A better UPDATE or INSERT needs no lock, so it is worth knowing beside a lock that works.
-    const suggests = ['conditional-update', 'upsert'].includes(this.#suggestion.kind);
+    const suggests = working.length === 1 && ['conditional-update', 'upsert'].includes(this.#suggestion.kind);
     return [...working, ...(suggests ? [this.#suggestion] : []), ...failed];
   }
 }
 
-const remedyOf = ({ patch: _, ...text }: Candidate, result: TrialResult): Remedy => ({ ...text, ...result });
+const remedyOf = ({ patch: _, caveat, ...text }: Candidate, { status, result }: TrialResult): Remedy => ({
+  ...text,
+  status,
+  result: status === 'works' && caveat !== undefined ? `${result} ${caveat}` : result,
+});

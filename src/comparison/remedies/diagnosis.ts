@@ -1,13 +1,13 @@
 /** Finds the kind of a race, and the statements that conflict, from the runs that have shown it. */
 import type { ServiceStep } from '../../experiments/index.ts';
 import { intersects, isInsert, nameOfFact } from '../cases/data-use.ts';
-import type { Conflict } from '../causes/conflicts.ts';
+import { type Conflict, damageIn } from '../causes/conflicts.ts';
 import { deadlockIn } from '../deadlocks.ts';
 import type { Trial } from '../effects/effects.ts';
 import type { Fact } from '../effects/facts.ts';
 import type { Objection } from '../judge.ts';
 import type { Survey } from '../survey/survey.ts';
-import { isAtomicUpdate, isRead, isSameStatement, isWrite, outlineOfStep, overwrites } from './statements.ts';
+import { isAtomicUpdate, isRead, isSameStatement, isWrite, outlineOfStep, overwrites, sourcesOf } from './statements.ts';
 
 export type RaceKind =
   | 'lost update'
@@ -15,6 +15,7 @@ export type RaceKind =
   | 'write skew'
   | 'check-then-insert'
   | 'duplicate number'
+  | 'stale total'
   | 'read skew'
   | 'stale cache'
   | 'separate writes'
@@ -130,7 +131,9 @@ function kindOfWindow(objection: Objection, read: ServiceStep, write: ServiceSte
   if (!isInsert(write)) return isChecked || objection.kind === 'results' ? 'check-then-act' : 'lost update';
   if (isChecked) return 'check-then-insert';
   const { greatestOf, isAggregate } = outlineOfStep(read);
-  return greatestOf !== null || isAggregate || write.isPlainInsert ? 'duplicate number' : 'lost update';
+  const isWrong = (name: string): boolean => name.toLowerCase().endsWith(`.${greatestOf?.name.toLowerCase()}`);
+  if (objection.kind === 'effects' ? damageIn(objection.difference).some(isWrong) : greatestOf !== null) return 'duplicate number';
+  return greatestOf !== null || isAggregate || write.isPlainInsert ? 'stale total' : 'lost update';
 }
 
 /** The steps of a call up to the step that was held or interrupted, and the rest. Without such a step, both are all steps. */
@@ -170,7 +173,10 @@ function diagnoseOverlap(conflict: Conflict, party: Party, other: Party): Omit<D
   const rivalOf = (step: ServiceStep): ServiceStep | undefined =>
     bestOf(
       other.path.filter((write) => overwrites(write, step)),
-      (write) => 2 * Number(write.isBackground === step.isBackground) + Number(!isAtomicUpdate(write)),
+      (write) =>
+        4 * Number(intersects(write.writes, sourcesOf(step))) +
+        2 * Number(write.isBackground === step.isBackground) +
+        Number(!isAtomicUpdate(write)),
     );
   if (deadlockIn(objection.trial.outcome) !== undefined) {
     const locks = (step: ServiceStep): boolean => isWrite(step) || step.kind === 'lock';
@@ -187,9 +193,17 @@ function diagnoseOverlap(conflict: Conflict, party: Party, other: Party): Omit<D
   const [earlierRead, laterRead] = [before.find(isContested), after.findLast(isContested)];
   if (earlierRead && laterRead && earlierRead !== laterRead && !party.path.some((step) => isDamaging(objection, step)))
     return { kind: 'read skew', first: earlierRead, rival: rivalOf(earlierRead), harmful: laterRead };
-  const first = before.find((step) => isWrite(step) && other.path.some((each) => overwrites(step, each)));
+  const copiesRivalsRows = (step: ServiceStep): boolean => other.path.some(({ writes }) => intersects(writes, sourcesOf(step)));
+  const first = bestOf(
+    before.filter((step) => isWrite(step) && (copiesRivalsRows(step) || other.path.some((each) => overwrites(step, each)))),
+    (step) => 2 * Number(copiesRivalsRows(step)) + Number(!step.isPlainInsert),
+  );
   const later = after.filter((step) => party.path.indexOf(step) > party.path.indexOf(first ?? step));
-  const harmful = later.findLast((step) => isDamaging(objection, step)) ?? later.findLast(isWrite) ?? later.find(isContested);
+  const harmful =
+    later.find((step) => first && isWrite(step) && intersects(step.writes, sourcesOf(first))) ??
+    later.findLast((step) => isDamaging(objection, step)) ??
+    later.findLast(isWrite) ??
+    later.find(isContested);
   if (first === undefined || harmful === undefined)
     return { kind: 'hidden conflict', first: before.at(-1), harmful: after.find((step) => isDamaging(objection, step)) };
   const rival = rivalOf(first) ?? other.path.find((step) => overwrites(first, step));

@@ -112,6 +112,16 @@ function rowLock(server: SqlServer, spans: readonly Span[], { rival }: Diagnosis
   );
 }
 
+/** In MySQL, a plain read uses the snapshot of the transaction's first plain read, even after a lock. A locking read sees the current rows. */
+function currentRead(server: SqlServer, spans: readonly Span[]): Candidate | null {
+  const followsLock = (span: Span): boolean => {
+    const earlier = span.path.slice(span.path.indexOf(fromStartOfTransaction(span).from), span.path.indexOf(span.from));
+    return span.from.kind === 'read' && earlier.some(({ kind }) => kind === 'lock');
+  };
+  const purpose = ', which otherwise reads from a snapshot that is older than the lock before it';
+  return server === 'mysql' ? lockFirstReads(server, 'current-read', spans.filter(followsLock), purpose) : null;
+}
+
 /** A row that does not exist cannot be locked, but the row that it would belong to can: an event in the place of its tickets. */
 function parentLock(server: SqlServer, spans: readonly Span[]): Candidate | null {
   const [own] = spans as readonly [Span];
@@ -189,15 +199,24 @@ export function lockRemedies(diagnosis: Diagnosis): readonly Candidate[] {
   const server = first && serverOf(first);
   if (!server || first.sql === undefined || harmful?.sql === undefined || harmful.peer !== server) return [];
   const spans = spansOf(diagnosis, first, harmful);
-  const wider = (): readonly (Candidate | null)[] => [parentLock(server, spans), serializable(server, spans), advisoryLock(server, spans)];
+  const wider = (): readonly (Candidate | null)[] => [
+    currentRead(server, spans),
+    parentLock(server, spans),
+    serializable(server, spans),
+    advisoryLock(server, spans),
+  ];
   const byKind: { readonly [each in Diagnosis['kind']]?: () => readonly (Candidate | null)[] } = {
     'lost update': () => [rowLock(server, spans, diagnosis), ...wider()],
     'check-then-act': () => [rowLock(server, spans, diagnosis), ...wider()],
     'write skew': () => [rowLock(server, spans, diagnosis), ...wider()],
     'check-then-insert': wider,
     'duplicate number': wider,
+    'stale total': wider,
     'separate writes': () => [transaction(server, spans), ...wider()],
     'read skew': () => [snapshot(server, spans)],
   };
-  return (byKind[kind]?.() ?? []).filter((candidate) => candidate !== null);
+  const { path } = diagnosis.party;
+  const call = path.slice(path.indexOf(first), path.indexOf(harmful)).find((step) => step.kind === 'call');
+  const caveat = call && `The lock is held during ${mention(call)}, so give that call a timeout.`;
+  return (byKind[kind]?.() ?? []).flatMap((each) => (each === null ? [] : each.kind.endsWith('-lock') ? { ...each, caveat } : each));
 }

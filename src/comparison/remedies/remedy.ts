@@ -39,4 +39,6 @@ export interface Remedy {
 /** A remedy that can be tried. */
 export interface Candidate extends Pick<Remedy, 'kind' | 'advice' | 'code' | 'query'> {
   readonly patch: Patch;
+  /** A sentence about what no trial can show. It follows the result if the remedy works. */
+  readonly caveat?: string | undefined;
 }

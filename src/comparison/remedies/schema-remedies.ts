@@ -53,6 +53,14 @@ function predicateOf(condition: Condition, peer: string): string {
 
 type Index = Pick<Candidate, 'code' | 'query' | 'patch'>;
 
+/** Finds a column whose default is the empty text, as MySQL, MariaDB and PostgreSQL each show it. */
+function vetoOfEmptyDefault(table: SqlName, key: readonly Condition[]): { readonly sql: string; readonly reason: string } {
+  const columns = key.map(({ column }) => quoteText(column.name)).join(', ');
+  const sql = `SELECT 1 FROM information_schema.columns WHERE table_name = ${quoteText(table.name)} AND column_name IN (${columns})
+    AND (column_default IN ('', ${quoteText("''")}) OR column_default LIKE ${quoteText("''::%")})`;
+  return { sql, reason: 'a column of the index is empty by default, so the index would refuse a second row that leaves it out' };
+}
+
 function sqlIndex(read: ServiceStep, row: Fact, key: readonly Condition[], partial: readonly Condition[]): Index | null {
   const [{ peer }, { table }] = [read, outlineOfStep(read)];
   // MySQL has no partial indexes, and MariaDB none on expressions.
@@ -67,7 +75,13 @@ function sqlIndex(read: ServiceStep, row: Fact, key: readonly Condition[], parti
   return {
     code: [sql],
     query: `SELECT ${columns}, count(*) FROM ${name} WHERE ${indexed} GROUP BY ${columns} HAVING count(*) > 1;`,
-    patch: { kind: 'migration', server: serverOf(read) ?? SQLITE, sql, database },
+    patch: {
+      kind: 'migration',
+      server: serverOf(read) ?? SQLITE,
+      sql,
+      database,
+      ...(peer !== SQLITE && { veto: vetoOfEmptyDefault(table, key) }),
+    },
   };
 }
 
@@ -126,7 +140,9 @@ export function uniqueIndex({ objection, first: read, kind }: Diagnosis): Candid
   const index = read.peer === 'mongodb' ? mongodbIndex(row, key, partial) : sqlIndex(read, row, key, partial);
   const each = key.map(({ column }) => column.name).join(' and ');
   const advice = `If ${row.place} may have only one ${partial.length === 0 ? 'row' : 'such row'} for each ${each}, add this index:`;
-  return index && { ...index, kind: partial.length === 0 ? 'unique-index' : 'partial-index', advice };
+  const hasText = key.some(({ column }) => !REFERENCE.test(column.name) && typeof columnOf(row.value, column) === 'string');
+  const caveat = hasText ? 'The index also allows an empty text only once.' : undefined;
+  return index && { ...index, caveat, kind: partial.length === 0 ? 'unique-index' : 'partial-index', advice };
 }
 
 /** Only an update that the database computes goes below zero. A stale value that the service writes would pass the constraint. */

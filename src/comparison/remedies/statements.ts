@@ -24,11 +24,17 @@ export const isSql = (step: ServiceStep): boolean => serverOf(step) !== null || 
 
 /** A COMMIT only repeats the writes of its transaction, but Redis carries them out with its EXEC. */
 export const isWrite = ({ kind, writes, peer }: ServiceStep): boolean => writes.length > 0 && (kind !== 'commit' || peer === 'redis');
-export const isRead = ({ kind, reads, writes }: ServiceStep): boolean => kind !== 'commit' && reads.length > 0 && writes.length === 0;
+
+/** An advisory lock names no table, and would count as a read of every table. */
+export const isRead = ({ kind, reads, writes, filters }: ServiceStep): boolean =>
+  kind !== 'commit' && (kind === 'lock' ? filters : reads).length > 0 && writes.length === 0;
+
+/** The data that a write only reads, as INSERT ... SELECT does. */
+export const sourcesOf = ({ reads, writes }: ServiceStep): readonly string[] => reads.filter((name) => !writes.includes(name));
 
 /** Whether `write` changes data that `step` uses. */
 export const overwrites = (write: ServiceStep, step: ServiceStep): boolean =>
-  isWrite(write) && intersects(write.writes, [...step.reads, ...step.writes]);
+  isWrite(write) && (isRead(step) || step.writes.length > 0) && intersects(write.writes, [...step.reads, ...step.writes]);
 
 /** The database computes the new value from the old value, so no update is lost. */
 export const isAtomicUpdate = (step: ServiceStep): boolean =>

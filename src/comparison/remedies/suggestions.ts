@@ -38,7 +38,7 @@ function conditionalUpdate(terms: Terms): Suggestion {
   const clause = isSql(harmful) ? 'WHERE clause' : 'filter';
   return [
     'conditional-update',
-    `Repeat what ${earlier} checks in the ${clause} of ${later}, and refuse the request if nothing was changed.${claimFirst(terms)}`,
+    `Repeat the check that follows ${earlier} in the ${clause} of ${later}, and refuse the request if nothing was changed.${claimFirst(terms)}`,
   ];
 }
 
@@ -61,7 +61,7 @@ function guardedInsert({ objection, earlier, later, first }: Terms): Suggestion 
     ];
   return [
     'counter',
-    `Let the database enforce what ${earlier} checks: with a unique index if one row is allowed, or else with a counter that a conditional update raises before ${later}.`,
+    `Let the database enforce the check that follows ${earlier}: with a unique index if one row is allowed, or else with a counter that a conditional update raises before ${later}.`,
   ];
 }
 
@@ -98,6 +98,7 @@ const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion }
     'counter',
     `In ${later}, take ${fields} from a sequence or an atomically updated counter, and not from ${earlier}.`,
   ],
+  'stale total': sharedLock,
   'read skew': ({ earlier, later }) => ['single-read', `Get the data of ${earlier} and ${later} with one statement, or from one snapshot.`],
   'stale cache': ({ earlier, later, other }) => [
     'versioned-key',

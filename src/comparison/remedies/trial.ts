@@ -5,8 +5,18 @@
  * 2. The calls of the finding overlap as in the finding, and at their other statements, and the judge compares that with serial runs, as in the search.
  * 3. A migration must not refuse what other operations write into its table.
  * 4. The pair runs from its other starting states, as far as the budget allows.
+ * 5. Other pairs that show the same cause overlap again. They may need more than this remedy, which the result then says.
  */
-import { abilityNeededBy, type Experiment, hasMissedAim, LostStart, type Outcome, type Patch, type Work } from '../../experiments/index.ts';
+import {
+  abilityNeededBy,
+  type Experiment,
+  hasMissedAim,
+  LostStart,
+  type OperationCall,
+  type Outcome,
+  type Patch,
+  type Work,
+} from '../../experiments/index.ts';
 import { plural } from '../../report/index.ts';
 import { type CaseContext, mergeActions, needsOf } from '../cases/context.ts';
 import { intersects } from '../cases/data-use.ts';
@@ -18,7 +28,7 @@ import { Examiner, isOfData } from '../examiner.ts';
 import { labelOfExperiment, nameOf, placeOf } from '../finding.ts';
 import type { Objection } from '../judge.ts';
 import { BrokenRun } from '../outcomes.ts';
-import { serialRun } from '../serial-orders.ts';
+import { serialRun, soloRun } from '../serial-orders.ts';
 import { actionsOf, type Profile, type Survey } from '../survey/survey.ts';
 import { pairUnit } from '../units.ts';
 import type { Advice, TrialResult } from './advice.ts';
@@ -26,6 +36,7 @@ import { differingFacts } from './diagnosis.ts';
 import { shapeOfStep } from './statements.ts';
 
 const MOST_OTHER_WRITERS = 3;
+const MOST_RELATED_PAIRS = 3;
 /** Longer calls are held only at the statements that conflict. */
 const MOST_STEPS_FOR_ALL_HOLDS = 16;
 const SERIALIZATION_FAILURE = '40001';
@@ -79,7 +90,8 @@ export class RemedyTrial {
       yield* this.#repeatOverlaps();
       if (patch.kind === 'migration') yield* this.#runOtherWriters();
       yield* this.#runOtherStates(() => outcomes.count >= end);
-      return { status: 'works', result: `Tried in ${plural(this.#orders.size, 'order')}: ${this.#describeSuccess()}` };
+      const success = `Tried in ${plural(this.#orders.size, 'order')}: ${this.#describeSuccess()}`;
+      return { status: 'works', result: [success, ...(yield* this.#repeatRelated())].join(' ') };
     } catch (error) {
       if (error instanceof BrokenRun) return new Ending('fails', `with it, ${error.message}`).result;
       if (error instanceof LostStart) return new Ending('not-tried', error.message).result;
@@ -134,7 +146,7 @@ export class RemedyTrial {
   *#repeatOverlaps(): Work<void> {
     const { conflict, diagnosis } = this.#advice;
     const { experiment } = conflict.objection.trial;
-    const decisive = yield* this.#withCurrentAim(experiment);
+    const decisive = yield* this.#withCurrentAim(conflict.objection.trial);
     const outcome = yield* this.#attempt(decisive);
     if (!this.#orders.has(keyOfOrder(decisive)))
       throw new Ending('not-tried', outcome?.patchReport?.obstacle ?? 'the order of the finding could not be forced again');
@@ -146,10 +158,10 @@ export class RemedyTrial {
   }
 
   /** A read with FOR UPDATE has another signature. */
-  *#withCurrentAim(experiment: Experiment): Work<Experiment> {
-    const [{ schedule }, held] = [experiment, this.#advice.conflict.objection.trial.outcome.hit?.step];
+  *#withCurrentAim({ experiment, outcome: { hit } }: Trial): Work<Experiment> {
+    const [{ schedule }, held] = [experiment, hit?.step];
     if (schedule.kind !== 'overlap' || held === undefined) return experiment;
-    const { outcome } = yield* this.#survey.runUnlessKnown((this.#advice.solos[0] as Trial).experiment);
+    const { outcome } = yield* this.#survey.runUnlessKnown(soloRun(experiment, experiment.calls[0] as OperationCall));
     const { signature } = outcome.steps.find((step) => shapeOfStep(step) === `${shapeOfStep(held)} for update`) ?? held;
     return { ...experiment, schedule: { ...schedule, hold: { ...schedule.hold, aim: { ...schedule.hold.aim, signature } } } };
   }
@@ -176,6 +188,28 @@ export class RemedyTrial {
     const [first, second = first] = this.#survey.profilesOf([party.operation, other.operation]);
     const unit = first && second && this.#survey.starts.recorded === undefined ? pairUnit(this.#survey, first, second, false) : null;
     if (unit !== null) yield* unit.cases(this.#contextOf(isOver));
+  }
+
+  /** Returns a sentence for the other pairs that remain, and a sentence for those that were not tried. */
+  *#repeatRelated(): Work<readonly string[]> {
+    const [remaining, untried] = [[] as string[], [] as string[]];
+    const most = this.#survey.starts.recorded === undefined ? MOST_RELATED_PAIRS : 0;
+    for (const [i, objection] of [...this.#advice.related.values()].entries()) {
+      try {
+        const experiment = i < most ? yield* this.#withCurrentAim(objection.trial) : null;
+        yield* this.#attempt(experiment);
+        if (experiment === null || !this.#orders.has(keyOfOrder(experiment))) untried.push(nameOf(objection));
+      } catch (error) {
+        if (!(error instanceof Ending)) throw error;
+        remaining.push(nameOf(objection));
+      }
+    }
+    return [
+      ...(remaining.length === 0 ? [] : [`It does not end ${remaining.join(', ')}: --only with that name gives its remedy.`]),
+      ...(untried.length === 0
+        ? []
+        : [`It was not tried for ${untried[0]}${untried.length > 1 ? ` and ${untried.length - 1} more` : ''}.`]),
+    ];
   }
 
   #contextOf(isOver = () => false): CaseContext {

@@ -5,7 +5,13 @@ export type SqlServer = 'postgres' | 'mysql';
 
 /** Runs after `prepare`, and before the first experiment. */
 export type Migration = { readonly kind: 'migration' } & (
-  | { readonly server: SqlServer | 'sqlite'; readonly sql: string; readonly database?: string | undefined }
+  | {
+      readonly server: SqlServer | 'sqlite';
+      readonly sql: string;
+      readonly database?: string | undefined;
+      /** If this query finds a row, the migration would be wrong for that reason, and is left out. */
+      readonly veto?: { readonly sql: string; readonly reason: string };
+    }
   | { readonly server: 'mongodb'; readonly command: JsonObject }
 );
 

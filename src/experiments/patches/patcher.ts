@@ -15,12 +15,15 @@ export class Patcher {
     this.patch = patch;
   }
 
-  /** `run` carries the migration out. If the database refuses it, the experiments report that. */
+  /** `run` carries a statement out, and resolves with its rows. If the database refuses it, the experiments report that. */
   async migrate(run: (migration: Migration) => Promise<unknown>): Promise<void> {
     if (this.patch.kind !== 'migration') return;
     try {
-      await run(this.patch);
-      this.#state.isApplied = true;
+      const veto = 'veto' in this.patch ? this.patch.veto : undefined;
+      const rows = veto && (await run({ ...this.patch, ...veto }));
+      this.#state.obstacle = veto && Array.isArray(rows) && rows.length > 0 ? veto.reason : null;
+      if (this.#state.obstacle === null) await run(this.patch);
+      this.#state.isApplied = this.#state.obstacle === null;
     } catch (error) {
       this.#state.obstacle = `the database has refused it (${oneLine((error as Error).message, LONGEST_ERROR)})`;
     }

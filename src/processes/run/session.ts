@@ -174,12 +174,12 @@ export class Session {
     return true;
   }
 
-  async #migrate(migration: Migration): Promise<void> {
+  async #migrate(migration: Migration): Promise<unknown> {
     const server = migration.server === 'sqlite' ? undefined : this.deployment.servers.get(migration.server);
     const running =
       migration.server === 'mongodb' ? server?.mongodb?.(migration.command) : server?.sql?.(migration.sql, [], migration.database);
     if (running === undefined) throw new Error(`the program has no server of ${migration.server}`);
-    await abortable(running, AbortSignal.any([this.signal, AbortSignal.timeout(LONGEST_MIGRATION_MS)]));
+    return await abortable(running, AbortSignal.any([this.signal, AbortSignal.timeout(LONGEST_MIGRATION_MS)]));
   }
 
   async watchContents(): Promise<void> {

@@ -32,12 +32,11 @@ class StepTraffic extends Traffic implements Tap {
     if (from !== undefined) this.steps.push({ step, from });
   }
 
-  /** A step is taken before its answer reaches the socket. */
+  /** A step is taken before its answer reaches the socket, unless the driver has asked for the rows early, with a Flush. */
   #sentOf({ node, text }: ServiceStep, port: number): Sent | undefined {
-    const open = this.sent.filter(
-      ({ connection, answeredUs }) => answeredUs === null && connection.client.port === port && connection.node === this.#names[node - 1],
-    );
-    return open.findLast(({ exchange }) => oneLine(exchange.text, text.length) === text) ?? open.at(-1);
+    const own = this.sent.filter(({ connection }) => connection.client.port === port && connection.node === this.#names[node - 1]);
+    const open = own.filter(({ answeredUs }) => answeredUs === null);
+    return open.findLast(({ exchange }) => oneLine(exchange.text, text.length) === text) ?? open.at(-1) ?? own.at(-1);
   }
 }
 

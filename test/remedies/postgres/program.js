@@ -1,6 +1,6 @@
 import { defineProgram } from 'lightcone/programs';
 
-const names = ['register', 'subscribe', 'cancel', 'buy', 'book', 'redeem', 'tag', 'copyTags'];
+const names = ['register', 'subscribe', 'cancel', 'buy', 'book', 'redeem', 'tag', 'copyTags', 'openProject', 'order', 'addToCart'];
 
 export default defineProgram({
   services: { api: { entry: './server.js', nodes: 2 } },

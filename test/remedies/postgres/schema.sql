@@ -12,3 +12,9 @@ CREATE TABLE signers (id int PRIMARY KEY, contract_id int NOT NULL, has_signed b
 CREATE TABLE visits (id serial PRIMARY KEY, signer int NOT NULL);
 INSERT INTO contracts VALUES (9, false);
 INSERT INTO signers VALUES (1, 9, false), (2, 9, false);
+CREATE TABLE projects (id serial PRIMARY KEY, code text DEFAULT '', notes text);
+CREATE TABLE boards (id serial PRIMARY KEY, title text);
+CREATE TABLE orders (id serial PRIMARY KEY);
+CREATE TABLE order_items (id serial PRIMARY KEY, item text);
+CREATE TABLE cart (id serial PRIMARY KEY, item text);
+INSERT INTO cart (item) VALUES ('book');

@@ -46,6 +46,20 @@ serve({
       if (waiting.length === 0) await tx('UPDATE contracts SET is_complete = true WHERE id = $1', [9]);
       await tx('INSERT INTO visits (signer) VALUES ($1)', [params.id]);
     }),
+  async 'POST /openProject'() {
+    if ((await sql('SELECT id FROM projects WHERE code = $1', ['PP'])).length > 0) refuse(409, 'the code is taken');
+    await sql('INSERT INTO projects (code, notes) VALUES ($1, $2)', ['PP', 'long '.repeat(5000)]);
+    await sql("INSERT INTO boards (title) VALUES ('open'), ('done')");
+  },
+  async 'POST /order'() {
+    await sql('SELECT pg_advisory_xact_lock(1)');
+    await sql('INSERT INTO orders DEFAULT VALUES');
+    await sql('INSERT INTO order_items (item) SELECT item FROM cart');
+    await sql('DELETE FROM cart');
+  },
+  async 'POST /addToCart'() {
+    await sql("INSERT INTO cart (item) VALUES ('pen')");
+  },
   async 'POST /copyTags'() {
     await sql('INSERT INTO tags (name) SELECT name FROM tags LIMIT 1');
   },
