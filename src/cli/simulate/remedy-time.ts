@@ -1,4 +1,4 @@
-/** Remedies are tried after the search, also if that has used up its time. They get at most as much time as the search has had. */
+/** Remedies are tried after the search, also if that has used up its time. They get at most the search's time limit again. */
 import type { Arguments } from '../shell/arguments.ts';
 import type { Io } from '../shell/verb.ts';
 

@@ -1,4 +1,4 @@
-/** Puts the patch of a remedy's trial between a client and the proxy, which so takes the added statements for those of the service. */
+/** Puts the patch of a remedy's trial between a client and the proxy. The proxy treats the added statements as those of the service. */
 import { Duplex } from 'node:stream';
 import type { Admission } from '../servers/server.ts';
 import type { Link, Tap } from './tap.ts';

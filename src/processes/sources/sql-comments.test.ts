@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { sourceInComments } from './sql-comments.ts';
+import { positionInComments, sourceInComments } from './sql-comments.ts';
 
 it.each([
   ["SELECT 1 /*action='create',application='Shop',controller='orders'*/", 'orders#create'],
@@ -18,4 +18,12 @@ it('any file name comes back as sqlcommenter has encoded it', () => {
     expect(sourceInComments(`SELECT 'a' /*db_driver='pg',file='${encoded}'*/`)).toBe(file);
   });
   fc.assert(property, { seed: 85 });
+});
+
+it.each([
+  ['/app/order.rb:7:in `pay`', '/shop/app/order.rb'],
+  ['/shop/app/order.rb:7', '/shop/app/order.rb'],
+  ['../etc/passwd:7', undefined],
+])('the comment with the line %s names only a file within the project', (line, path) => {
+  expect(positionInComments(`SELECT 1 /*line:${line}*/`, '/shop')).toEqual(path === undefined ? null : { path, line: 7, column: 1 });
 });
