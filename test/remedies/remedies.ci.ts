@@ -51,6 +51,21 @@ describe('in the simulator', { timeout: 600_000 }, () => {
     expect(of('redeem').cause?.statements.map(({ source }) => source?.line)).toEqual([32, 35, 35]);
   });
 
+  it('with --only, an index is tried against an operation that was not surveyed', async () => {
+    const args = ['simulate', 'only.js', '--json', '--only', 'race:tag+tag:tags'];
+    const { out } = await lightcone(join(import.meta.dirname, 'postgres'), args);
+    expect(JSON.parse(out).findings.map(trialsOf)).toEqual([['advisory-lock works', 'unique-index fails']]);
+  });
+
+  it('a snapshot of MySQL that is older than the lock gets READ COMMITTED, and its stale read is blamed', async () => {
+    const findings = await simulate(join(import.meta.dirname, 'mysql'));
+    expect(findings.length).toBeGreaterThan(0);
+    for (const finding of findings) {
+      expect(finding.cause?.statements.map(({ source }) => source?.line)).toEqual([10, 12, 12]);
+      expect(trialsOf(finding)).toEqual(['read-committed works']);
+    }
+  });
+
   it('an index is tried on SQLite, unless --no-remedies is given', async () => {
     const folder = writeProject({
       'package.json': '{ "type": "module" }',

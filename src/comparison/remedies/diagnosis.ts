@@ -182,7 +182,9 @@ function diagnoseOverlap(conflict: Conflict, party: Party, other: Party): Omit<D
     const locks = (step: ServiceStep): boolean => isWrite(step) || step.kind === 'lock';
     return { kind: 'deadlock', first: before.findLast(locks), rival: other.path.find(locks), harmful: after.find(locks) };
   }
-  const read = staleRead(conflict, party, other, before.length);
+  // A later read of the held transaction may use a snapshot from before the hold.
+  const restOfTransaction = before.at(-1)?.isInTransaction ? after.findIndex(({ isInTransaction }) => !isInTransaction) : 0;
+  const read = staleRead(conflict, party, other, before.length) ?? staleRead(conflict, party, other, before.length + restOfTransaction);
   const write = read && writeAfter(objection, party.path, read);
   const actsOnRead = read && write && (overwrites(write, read) || isDamaging(objection, write) || isSurplus(objection, write));
   const [ownWrite, laterCheck] = actsOnRead ? [] : writeBeforeCheck(before, other);

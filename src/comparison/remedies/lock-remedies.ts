@@ -1,5 +1,6 @@
 /** The remedies that add to the service's statements: row locks, transactions, isolation levels and advisory locks. */
 import type { Section, ServiceStep, SqlServer } from '../../experiments/index.ts';
+import { shapeOfSql } from '../../traffic/index.ts';
 import { intersects, isInsert } from '../cases/data-use.ts';
 import type { Diagnosis, Party } from './diagnosis.ts';
 import type { Candidate } from './remedy.ts';
@@ -48,7 +49,16 @@ function sectionOf({ path, from, to }: Span, before: readonly string[], after: r
   const [first, last] = [shapeOfStep(from), shapeOfStep(to)];
   const shapes = path.slice(path.indexOf(from), path.indexOf(to) + 1).map(shapeOfStep);
   const countOf = (shape: string): number => shapes.filter((each) => each === shape).length;
-  return { first, last, firstCount: countOf(first), lastCount: countOf(last), before, after, isTransaction: after.includes('COMMIT') };
+  return {
+    first,
+    last,
+    firstCount: countOf(first),
+    lastCount: countOf(last),
+    hasInnerCommit: shapes.includes(shapeOfSql('COMMIT')),
+    before,
+    after,
+    isTransaction: after.includes('COMMIT'),
+  };
 }
 
 /** Moves the beginning to the first statement of its transaction, whose snapshot begins there. */
@@ -112,14 +122,19 @@ function rowLock(server: SqlServer, spans: readonly Span[], { rival }: Diagnosis
   );
 }
 
-/** In MySQL, a plain read uses the snapshot of the transaction's first plain read, even after a lock. A locking read sees the current rows. */
-function currentRead(server: SqlServer, spans: readonly Span[]): Candidate | null {
-  const followsLock = (span: Span): boolean => {
-    const earlier = span.path.slice(span.path.indexOf(fromStartOfTransaction(span).from), span.path.indexOf(span.from));
-    return span.from.kind === 'read' && earlier.some(({ kind }) => kind === 'lock');
-  };
-  const purpose = ', which otherwise reads from a snapshot that is older than the lock before it';
-  return server === 'mysql' ? lockFirstReads(server, 'current-read', spans.filter(followsLock), purpose) : null;
+/**
+ * In MySQL, a plain read uses the snapshot of the transaction's first plain read, even after a lock. FOR UPDATE on that read would see
+ * the current rows too, but its gap locks make unrelated requests deadlock.
+ */
+function readCommitted(server: SqlServer, spans: readonly Span[]): Candidate | null {
+  const [own] = spans as readonly [Span];
+  const earlier = own.path.slice(own.path.indexOf(fromStartOfTransaction(own).from), own.path.indexOf(own.from));
+  if (server !== 'mysql' || own.from.kind !== 'read' || !earlier.some(({ kind }) => kind === 'lock')) return null;
+  const code = ['SET TRANSACTION ISOLATION LEVEL READ COMMITTED'];
+  const operations = listOf(spans.map(({ operation }) => operation));
+  const advice = `The snapshot of ${mention(own.from)} is older than the lock before it. Send this just before the transaction of ${operations} begins:`;
+  const sections = ['BEGIN', 'START TRANSACTION'].map((begin) => ({ ...sectionOf(own, code, []), first: shapeOfSql(begin) }));
+  return candidateOf(server, { kind: 'read-committed', advice, code }, sections);
 }
 
 /** A row that does not exist cannot be locked, but the row that it would belong to can: an event in the place of its tickets. */
@@ -200,7 +215,7 @@ export function lockRemedies(diagnosis: Diagnosis): readonly Candidate[] {
   if (!server || first.sql === undefined || harmful?.sql === undefined || harmful.peer !== server) return [];
   const spans = spansOf(diagnosis, first, harmful);
   const wider = (): readonly (Candidate | null)[] => [
-    currentRead(server, spans),
+    readCommitted(server, spans),
     parentLock(server, spans),
     serializable(server, spans),
     advisoryLock(server, spans),

@@ -141,7 +141,8 @@ export function uniqueIndex({ objection, first: read, kind }: Diagnosis): Candid
   const each = key.map(({ column }) => column.name).join(' and ');
   const advice = `If ${row.place} may have only one ${partial.length === 0 ? 'row' : 'such row'} for each ${each}, add this index:`;
   const hasText = key.some(({ column }) => !REFERENCE.test(column.name) && typeof columnOf(row.value, column) === 'string');
-  const caveat = hasText ? 'The index also allows an empty text only once.' : undefined;
+  const blanks = [...(hasText ? ['an empty text'] : []), ...(read.peer === 'mongodb' ? ['a stored null'] : [])];
+  const caveat = blanks.length === 0 ? undefined : `The index also allows ${blanks.join(' or ')} only once.`;
   return index && { ...index, caveat, kind: partial.length === 0 ? 'unique-index' : 'partial-index', advice };
 }
 

@@ -29,7 +29,7 @@ import { labelOfExperiment, nameOf, placeOf } from '../finding.ts';
 import type { Objection } from '../judge.ts';
 import { BrokenRun } from '../outcomes.ts';
 import { serialRun, soloRun } from '../serial-orders.ts';
-import { actionsOf, type Profile, type Survey } from '../survey/survey.ts';
+import { actionsOf, type Survey } from '../survey/survey.ts';
 import { pairUnit } from '../units.ts';
 import type { Advice, TrialResult } from './advice.ts';
 import { differingFacts } from './diagnosis.ts';
@@ -39,6 +39,7 @@ const MOST_OTHER_WRITERS = 3;
 const MOST_RELATED_PAIRS = 3;
 /** Longer calls are held only at the statements that conflict. */
 const MOST_STEPS_FOR_ALL_HOLDS = 16;
+const OTHER_WRITERS = 'It was not tried with all other operations, whose writes it may refuse.';
 const SERIALIZATION_FAILURE = '40001';
 
 /** Ends a trial early. */
@@ -88,10 +89,10 @@ export class RemedyTrial {
     try {
       yield* this.#repeatSerialRuns();
       yield* this.#repeatOverlaps();
-      if (patch.kind === 'migration') yield* this.#runOtherWriters();
+      const coversWriters = patch.kind !== 'migration' || (yield* this.#runOtherWriters());
       yield* this.#runOtherStates(() => outcomes.count >= end);
       const success = `Tried in ${plural(this.#orders.size, 'order')}: ${this.#describeSuccess()}`;
-      return { status: 'works', result: [success, ...(yield* this.#repeatRelated())].join(' ') };
+      return { status: 'works', result: [success, ...(coversWriters ? [] : [OTHER_WRITERS]), ...(yield* this.#repeatRelated())].join(' ') };
     } catch (error) {
       if (error instanceof BrokenRun) return new Ending('fails', `with it, ${error.message}`).result;
       if (error instanceof LostStart) return new Ending('not-tried', error.message).result;
@@ -111,15 +112,18 @@ export class RemedyTrial {
     return `${gone}. The loser now gets ${[...this.#loserErrors].join(' or ')}, so ${handling}.`;
   }
 
-  #newErrorsIn(outcome: Outcome): readonly string[] {
+  #newErrorsIn(outcome: Pick<Outcome, 'steps'>): readonly string[] {
     return errorCodesIn(outcome).flatMap((code) => (this.#usualErrors.has(code) ? [] : `error ${code}`));
   }
 
-  *#runSerially(experiment: Experiment): Work<Trial> {
+  /** With `tables`, errors count only there. */
+  *#runSerially(experiment: Experiment, tables?: readonly string[]): Work<Trial> {
     const trial = yield* this.#survey.runUnlessKnown(experiment);
     const { obstacle = null } = trial.outcome.patchReport ?? {};
     if (obstacle !== null) throw new Ending('not-tried', obstacle);
-    const [error] = this.#newErrorsIn(trial.outcome);
+    const [error] = this.#newErrorsIn({
+      steps: trial.outcome.steps.filter(({ reads }) => tables === undefined || intersects(reads, tables)),
+    });
     const operations = [...experiment.prefix.slice(-2), ...experiment.calls].map(({ operation }) => operation).join(', then ');
     if (error !== undefined) throw new Ending('fails', `it breaks a serial run with ${error} (${operations})`);
     return trial;
@@ -166,20 +170,27 @@ export class RemedyTrial {
     return { ...experiment, schedule: { ...schedule, hold: { ...schedule.hold, aim: { ...schedule.hold.aim, signature } } } };
   }
 
-  /** Each other writer alternates with the racing operation, as when a subscription is cancelled and begun again. */
-  *#runOtherWriters(): Work<void> {
+  /**
+   * Each other writer alternates with the racing operation, as when a subscription is cancelled and begun again. An operation that was not
+   * surveyed, as with `only`, may be a writer too. Returns false if some possible writers were left out.
+   */
+  *#runOtherWriters(): Work<boolean> {
     const survey = this.#survey;
     const { party, harmful } = this.#advice.diagnosis;
-    const writesTable = ({ operation, data }: Profile): boolean =>
-      operation !== party.operation && intersects(data.writes, harmful?.writes ?? []);
-    const writers = survey.starts.isRecorded(party.operation) ? [] : survey.profilesOf(survey.handWritten).filter(writesTable);
-    for (const writer of survey.nearestFirst(party.operation, writers).slice(0, MOST_OTHER_WRITERS)) {
-      const before = [...mergeActions(survey, needsOf(survey.profileOf(party.operation)), needsOf(writer), actionsOf([party.operation]))];
-      for (const action of actionsOf([writer.operation, party.operation, writer.operation])) {
-        yield* this.#runSerially(survey.experimentOf(before, [survey.callOf(action, 1)]));
+    const tables = harmful?.writes ?? [];
+    const mayWrite = (operation: string): boolean =>
+      operation !== party.operation && intersects(survey.profiles.get(operation)?.data.writes ?? tables, tables);
+    const writers = survey.starts.isRecorded(party.operation) ? [] : survey.handWritten.filter(mayWrite);
+    for (const writer of writers.slice(0, MOST_OTHER_WRITERS)) {
+      const needs = survey.profilesOf([party.operation, writer]).map((profile) => needsOf(profile));
+      const before = [...mergeActions(survey, ...needs, actionsOf([party.operation]))];
+      for (const action of actionsOf([writer, party.operation, writer])) {
+        yield* this.#runSerially(survey.experimentOf(before, [survey.callOf(action, 1)]), tables);
         before.push(action);
       }
     }
+    const areAllKnown = writers.every((writer) => survey.profiles.has(writer));
+    return areAllKnown && writers.length <= MOST_OTHER_WRITERS && survey.starts.recorded === undefined;
   }
 
   /** Each further state of a recording would need a replay. */

@@ -28,6 +28,8 @@ export interface Section {
   readonly after: readonly string[];
   /** `before` begins a transaction, and `after` commits it. */
   readonly isTransaction: boolean;
+  /** The service commits a transaction of its own before `last`. Its transactions then become savepoints. */
+  readonly hasInnerCommit?: boolean;
 }
 
 export interface StatementPatch {

@@ -55,6 +55,13 @@ const OTHER_CONNECTION = 'the service does not keep one connection for these sta
 const WITHIN_BATCH = 'the driver sends the statement in one batch with others';
 const BEGIN = /^\s*(begin|start\s+transaction)\b/i;
 
+const EARLY_COMMIT = 'the service commits between these statements';
+/** What an ORM sends for a transaction within another, by the shape of the statement. */
+const ENDS_OF_SAVEPOINT = new Map([
+  ['commit', 'RELEASE SAVEPOINT lightcone'],
+  ['rollback', 'ROLLBACK TO SAVEPOINT lightcone'],
+]);
+
 const hasReachedEnd = ({ sections, counts }: OpenSection): boolean =>
   sections.some(({ last, lastCount }) => (counts.get(last) ?? 0) >= lastCount);
 
@@ -173,25 +180,38 @@ export class PatchedConnection {
   #leaveIfOver(): void {
     const open = this.#section;
     if (open === null || !this.#isIdle || (this.#isInTransaction && !open.hidesTransaction)) return;
-    const [{ after, isTransaction }] = open.sections;
+    const [{ after, isTransaction, hasInnerCommit }] = open.sections;
     const hasEndedItself = !this.#isInTransaction && (isTransaction || (after.length === 0 && open.counts.size > 0));
     const isAbandoned = open.request?.hasEnded() === true || this.#queue[0]?.quits === true || this.#onEnd !== null;
     if (!hasEndedItself && !hasReachedEnd(open) && !isAbandoned && this.#state.obstacle === null) return;
     this.#dropSection();
     if (!hasEndedItself) this.#add(after);
+    else if (isTransaction && hasInnerCommit && !hasReachedEnd(open)) this.#state.obstacle ??= EARLY_COMMIT;
   }
 
   #forward({ bytes, sql = '', shape, runs, rewrite }: Queued): void {
-    const [open, { nestedBegin }] = [this.#section, this.#wire];
     if (shape === null) return this.#send(bytes);
     if (runs === true) this.#count(shape);
-    if (open?.hidesTransaction === true && BEGIN.test(sql)) {
-      open.hidesTransaction = false;
-      if (nestedBegin !== undefined && rewrite !== undefined) return this.#send(rewrite(() => nestedBegin));
-    }
+    const nested = runs === true ? this.#nest(sql, shape) : undefined;
+    if (nested !== undefined && rewrite !== undefined) return this.#send(rewrite(() => nested));
     const isLocked = this.#patch.lockedReads.includes(shape);
     this.#state.isApplied ||= isLocked && this.#patch.sections.length === 0;
     this.#send(isLocked && rewrite !== undefined ? rewrite((text) => withClause(text, 'FOR UPDATE')) : bytes);
+  }
+
+  /** Follows the service's own transaction within an added transaction. Returns the statement to send in the place of this statement, if any. */
+  #nest(sql: string, shape: string): string | undefined {
+    const open = this.#section;
+    if (open?.sections[0].isTransaction !== true) return undefined;
+    const { hasInnerCommit } = open.sections[0];
+    if (open.hidesTransaction) {
+      if (!BEGIN.test(sql)) return undefined;
+      open.hidesTransaction = false;
+      return hasInnerCommit ? 'SAVEPOINT lightcone' : this.#wire.nestedBegin;
+    }
+    const end = hasInnerCommit ? ENDS_OF_SAVEPOINT.get(shape) : undefined;
+    open.hidesTransaction = end !== undefined;
+    return end;
   }
 
   /** A pool may give the last statement of a section another connection than the first, or give this connection to another request. */

@@ -31,7 +31,8 @@ describe.each(['postgres', 'mysql'] as const)('a patched connection to %s', (ser
     after: ['COMMIT'],
     isTransaction: true,
   };
-  const newPatcher = () => new Patcher({ kind: 'statements', server, lockedReads: [section.first], sections: [section] });
+  const newPatcher = (hasInnerCommit = false) =>
+    new Patcher({ kind: 'statements', server, lockedReads: [section.first], sections: [{ ...section, hasInnerCommit }] });
 
   /** Its bytes travel in pieces of random sizes. */
   function connect(patcher = newPatcher(), seed = 1) {
@@ -88,6 +89,12 @@ describe.each(['postgres', 'mysql'] as const)('a patched connection to %s', (ser
     const { sent, run } = connect();
     run(READ, 'BEGIN', WRITE, 'SELECT 1', 'COMMIT');
     expect(sent).toEqual(['BEGIN', LOCKED, server === 'mysql' ? 'DO 0' : 'BEGIN', WRITE, 'SELECT 1', 'COMMIT']);
+  });
+
+  it("turns the service's own transaction before the write into a savepoint", () => {
+    const { sent, run } = connect(newPatcher(true));
+    run(READ, 'BEGIN', 'COMMIT', WRITE);
+    expect(sent).toEqual(['BEGIN', LOCKED, 'SAVEPOINT lightcone', 'RELEASE SAVEPOINT lightcone', WRITE, 'COMMIT']);
   });
 
   it('reports that the pool has given the connection to another request', () => {
