@@ -87,7 +87,8 @@ export class FindingList<Listed extends DescribedFinding & Partial<Pick<Finding,
     return areCovered(tables, this.#deadlockTables);
   }
 
-  addToReview({ identifiers = [], ...item }: ReviewItem): void {
+  addToReview(given: ReviewItem): void {
+    const { identifiers = [], ...item } = given;
     this.#publicNames.add(identifiers);
     this.#deadlockTables.push(...(item.deadlockTables ?? []));
     if (!this.noteIfAccepted(item.name, item.aliases)) this.#review.set(`${item.name} ${item.excuse}`, item);

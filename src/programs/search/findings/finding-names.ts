@@ -14,7 +14,8 @@ const bareWordsOf = (sql: string): readonly string[] =>
     .replace(/"(\\.|[^"])*"?/g, ' ')
     .match(/\b[a-z_]\w*/gi) ?? [];
 
-export function namesInFinding({ identifiers = [], deadlockTables = [], remedies = [] }: Partial<DescribedFinding>): readonly string[] {
+export function namesInFinding(finding: Partial<DescribedFinding>): readonly string[] {
+  const { identifiers = [], deadlockTables = [], remedies = [] } = finding;
   const statements = remedies.flatMap(({ code, query = '' }) => [...code, query]).filter((text) => SQL_START.test(text));
   return [...identifiers, ...deadlockTables.flatMap((table) => table.split(' ')), ...statements.flatMap(bareWordsOf)];
 }
