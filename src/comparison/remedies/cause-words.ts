@@ -32,7 +32,8 @@ function explain({ kind, party: { operation }, other, first, harmful }: Diagnosi
 }
 
 export function causeOf(diagnosis: Diagnosis): Cause {
-  const steps = { ...diagnosis, harmful: surplusCallOf(diagnosis) ?? diagnosis.harmful };
+  const harmful = surplusCallOf(diagnosis) ?? diagnosis.harmful;
+  const steps = { first: diagnosis.first === harmful ? undefined : diagnosis.first, rival: diagnosis.rival, harmful };
   const statements = (['first', 'rival', 'harmful'] as const).flatMap((role) => {
     const [step, { operation }] = [steps[role], role === 'rival' ? diagnosis.other : diagnosis.party];
     return step === undefined ? [] : { operation, role, text: step.text, source: step.line ?? null };

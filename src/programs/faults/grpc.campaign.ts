@@ -178,8 +178,8 @@ it('a call to a stubbed host that a race repeats is shown with its method and it
         operations: { order: ({ url }) => fetch(url, { method: 'POST' }) } };`,
   });
   const out = inOneLine(simulate('./once.mjs'));
-  expect(out).toContain('1 call of gRPC stock.example/shop.v1.Stock/Reserve; overlapping: 2');
-  expect(out).toContain('{"field1":"lamp"}');
+  expect(out).toContain('gRPC stock.example/shop.v1.Stock/Reserve with field1 = "lamp" is sent twice instead of once');
+  expect(out).not.toContain('2. order:');
 });
 
 it('a NestJS microservice runs from its TypeScript sources, and its race is found', () => {

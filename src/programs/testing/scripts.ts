@@ -65,7 +65,8 @@ export async function runScript(
       },
     },
     'test',
-    folder,
+    // A test with a project of its own has not made that folder.
+    folder ?? new URL('.', import.meta.url),
   );
   const planned = callsMs.map((atMs, i) => {
     const op = { f: 'call', value: { round: i + 1 } };
