@@ -54,7 +54,7 @@ describe('the source of a frame', () => {
 
   it('is left out for a bundled package', () => expect(framesThroughMap('../../node_modules/pg/index.js')).toEqual([]));
 
-  it('has no minified code and no control characters', () => {
+  it('leaves minified code out of a source line, and removes its control characters', () => {
     expect(framesAt(write('min.js', 'a();'.repeat(100)))[0]?.code).toBeNull();
     expect(framesAt(write('escape.js', 'a("\u001b[2J")'))[0]?.code).toBe('a(" [2J")');
   });

@@ -17,7 +17,7 @@ import {
 } from './field-words.ts';
 
 const MOST_FIELDS = 2;
-/** What a POST to such a collection does, and the fields of its body that may name the object of that. */
+/** For headlines such as `order 1 is charged`: the path of a POST, its verb, and the body fields that may name its object. */
 const ACTIONS = [
   { path: /\/charges?$/, verb: 'charged', object: /^(order|invoice|subscription|booking|cart|customer|user|account)(_?id)?$/i },
   { path: /\/refunds?$/, verb: 'refunded', object: /^(order|invoice|booking|payment|charge)(_?id)?$/i },

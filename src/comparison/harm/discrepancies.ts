@@ -20,7 +20,7 @@ export interface Discrepancy {
   readonly fields: readonly FieldDifference[];
 }
 
-/** Only decides what is said first. */
+/** Differences in tables with such names are listed last. The verdict does not depend on it. */
 const LOG_PLACE = /history|audit|activit|timeline|(^|[_.:])(logs?|events?)$/i;
 
 export const isTime = (text: string): boolean => /^\d{4}-\d\d-\d\d[T ]\d\d:/.test(text);

@@ -9,7 +9,7 @@ import type { Diagnosis } from './diagnosis.ts';
 import type { Candidate } from './remedy.ts';
 import { isSql, objectName, outlineOfStep, quoteName, quoteText, serverOf } from './statements.ts';
 
-/** Such a column has the same value in each check, even if an ORM sends that value as a parameter. The trial tests this guess. */
+/** Such a column has the same value in each check, even if an ORM sends that value as a parameter. This guess changes only the proposed index. */
 const STATE_COLUMN = /(status|state|kind|type)$/i;
 const REFERENCE = /(^|_)id$|[a-z]I[dD]$/;
 
@@ -120,7 +120,7 @@ function roleOf({ column, operator, values, isLiteral }: Condition, row: Fact, r
   return operator === '=' && !mayBeFlag ? 'key' : 'unclear';
 }
 
-/** The check counts rows, or reads all rows of one owner. */
+/** True if the service's SELECT counts rows or filters only by a foreign key. It may then enforce a quota instead of uniqueness. */
 export function mayEnforceLimit({ first }: Diagnosis): boolean {
   if (first === undefined || first.rowCount === undefined) return false;
   const { isAggregate, conditions } = outlineOfStep(first);

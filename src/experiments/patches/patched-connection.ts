@@ -17,7 +17,7 @@ export interface OpenRequest {
 
 /** What a runner provides for one connection. */
 export interface PatchLink {
-  /** Identifies the instance. */
+  /** The id of the service instance that has opened the connection. */
   readonly instance: number;
   toServer(data: Buffer): void;
   toClient(data: Buffer): void;

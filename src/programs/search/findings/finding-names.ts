@@ -2,7 +2,7 @@
 import type { DescribedFinding } from '../../../comparison/index.ts';
 import type { Explanation } from '../../../report/index.ts';
 
-/** Everything from the first string or comment on. Dialects differ in where those end. */
+/** Matches SQL from its first string or comment to its end, because dialects disagree on where a string ends. */
 const FROM_FIRST_VALUE = /('|\$\w*\$|--|\/\*|\[).*/s;
 const TABLE = /\b(?:FROM|INTO|UPDATE|JOIN|TABLE) ([\w."`]+)/gi;
 const SQL_START = /^(SELECT|INSERT|UPDATE|DELETE|WITH|ALTER|CREATE) /i;
