@@ -96,6 +96,10 @@ export function withSentinels(views: readonly View[], services: readonly Service
   const chosen = primaries.filter((view) => isNamedBy(view, named));
   const others = primaries.filter((view) => chosen.every(({ instance }) => instance !== view.instance));
   if (chosen.length === 0 || others.length === 0) return views;
+  // A Sentinel adopts only a higher epoch, so Sentinels that differ in equal epochs send clients to both primaries for ever.
+  const isRival = ({ primary }: Service): boolean =>
+    primary['config-epoch'] === named['config-epoch'] && others.some((view) => isNamedBy(view, primary));
+  if (isFailingOver(named) === 0 && services.some(isRival)) return views;
   // Until a fail-over ends, the Sentinel that leads it still names the old primary.
   const replaced: readonly View[] = isFailingOver(named) === 1 ? chosen : others;
   const deposed = { heldBack: 'deposed', commit: { can: 'no', reason: 'is not the primary that the Sentinels chose' } } as const;
