@@ -17,6 +17,10 @@ export interface ClusterOptions extends Access {
   readonly hosts?: HostCommands;
   /** A person stores the new roles of Redis servers that cannot rewrite a configuration file. */
   readonly hasManualRoles?: boolean;
+  /** A person states that the writes in a Redis save of format 1 were acknowledged. */
+  readonly isAcknowledged?: boolean;
+  /** The paths of the TLS files by `ca`, `cert` and `key`, for printed commands. */
+  readonly tlsFiles?: { readonly [name: string]: string };
 }
 
 type Open = (addresses: readonly string[], options: ClusterOptions) => RecoverableCluster;

@@ -1,7 +1,7 @@
 /** What `lightcone recover` refuses or holds back on Redis because it cannot show it to be safe. */
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { redisProgram } from '../../tools/drills/table/redis-servers.ts';
+import { redisProgram, SENTINEL_PASSWORD } from '../../tools/drills/table/redis-servers.ts';
 import { catchUp, clientOf, pipeReapplyFile, redisPair } from '../support/split-redis.ts';
 
 const unwrapped = ({ out, err }: { out: string; err: string }) => `${out}${err}`.replace(/\s+/g, ' ');
@@ -28,8 +28,9 @@ describe.skipIf(redisProgram === null)('doubts of recover on Redis (needs redis-
     expect((await recover('--apply')).code).toBe(0);
     await other.incr('ids');
     expect(pipeReapplyFile(folder, winner).stderr).toContain('it contains a number');
-    expect(await other.mget('order:42', 'refund')).toEqual([null, 'order 40']);
+    expect(await other.mget('order:42', 'refund')).toEqual([null, null]);
     expect(unwrapped(await reapply('--apply'))).toContain('1 with a number that both sides gave out');
+    expect(await other.mget('order:42', 'refund')).toEqual([null, 'order 40']);
   });
 
   it('a revoked right returns neither by the file nor after the backlog has run over', async () => {
@@ -94,16 +95,29 @@ describe.skipIf(redisProgram === null)('doubts of recover on Redis (needs redis-
     expect(await own.set('unfenced', 1)).toBe('OK');
     const result = await recover('--apply --same-cluster --manual-roles');
     expect(result.code, result.err).toBe(0);
-    expect(unwrapped(result)).toContain(`${winner.port} was promoted: if its command line`);
+    expect(unwrapped(result)).toContain(`before 127.0.0.1:${winner.port} restarts, remove every replicaof`);
   });
 
-  it('a role that this user may not store is awaited from an administrator', async () => {
-    const { stage, loser, own, fork, recover } = await redisPair('user admin on >secret +@all');
+  it('a role that this user may not store is an obstacle', async () => {
+    const { own, fork, recover } = await redisPair();
     await fork();
     await own.acl('SETUSER', 'default', '-config|rewrite');
-    expect(unwrapped(await recover('--apply --wait 8s'))).toMatch(/CONFIG REWRITE.*LC_TIMEOUT.*has not stored its role/);
-    await clientOf(stage, loser).pipeline().auth('admin', 'secret').config('REWRITE').exec();
-    expect((await recover('--apply')).code).toBe(0);
+    expect((await recover('--apply')).err).toMatch(/nothing was changed.*CONFIG REWRITE.*--manual-roles/);
+  });
+
+  it('a Sentinel that names the loser fails over, also if it is not the first, and rewrites no file of a server', async () => {
+    const { stage, loser, winner, fork, recover } = await redisPair();
+    const dissenter = await loser.sentinel();
+    // It must not end the split brain before the recovery begins.
+    await dissenter.call('SENTINEL SET shop rename-command SLAVEOF PAUSED rename-command REPLICAOF PAUSED');
+    await fork();
+    const addresses = [await winner.startSentinel(), dissenter].map(
+      ({ port }) => `redis-sentinel://:${SENTINEL_PASSWORD}@127.0.0.1:${port}/shop`,
+    );
+    const { code, out, err } = await recover(`${addresses.join(' ')} --apply --manual-roles`);
+    expect(code, out + err).toBe(0);
+    expect(await dissenter.call('SENTINEL GET-MASTER-ADDR-BY-NAME shop')).toEqual(['127.0.0.1', `${winner.port}`]);
+    for (const { name } of [loser, winner]) expect(readFileSync(stage.path(`${name}.conf`), 'utf8')).not.toContain('CONFIG REWRITE');
   });
 
   it('the plan says that a rewrite stores passwords, and --manual-roles leaves the files alone', async () => {
@@ -112,7 +126,7 @@ describe.skipIf(redisProgram === null)('doubts of recover on Redis (needs redis-
     await own.config('SET', 'masteruser', 'copier', 'masterauth', 'secret');
     const file = (await loser.info()).config_file as string;
     const before = readFileSync(file, 'utf8');
-    expect(unwrapped(await recover(''))).toContain('CONFIG REWRITE stores passwords');
+    expect(unwrapped(await recover(''))).toContain(`${file}; its passwords will stay there`);
     expect(unwrapped(await recover('--apply --manual-roles'))).toMatch(/If the command line of any server.*Recovered/);
     expect(readFileSync(file, 'utf8')).toBe(before);
   });

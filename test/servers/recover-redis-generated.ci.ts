@@ -5,12 +5,14 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type { Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
 import { runInProcess } from '../../src/cli/testing.ts';
 import { redisFields } from '../../src/systems/index.ts';
 import { type RedisServer, redisProgram } from '../../tools/drills/table/redis-servers.ts';
 import type { Stage } from '../../tools/drills/table/stage.ts';
 import { byLevel } from '../support/level.ts';
+import { Accounts } from '../support/redis-accounts.ts';
 import { type Contents, Dice, type Entry, Ledger, populate, randomPlan } from '../support/redis-ledger.ts';
 import { Shop } from '../support/redis-shop.ts';
 import { catchUp, clientOf, nodeOf, pipeReapplyFile, redisPair } from '../support/split-redis.ts';
@@ -89,9 +91,10 @@ interface Evidence {
   readonly contents: readonly [loser: Contents, before: Contents, after: Contents];
   /** The keys that the winner has changed, and that must stay as they are. */
   readonly guarded: readonly string[];
+  readonly hasMigration: boolean;
 }
 
-function judge({ lost, kept, outcomes, contents: [loser, before, after], guarded }: Evidence) {
+function judge({ lost, kept, outcomes, contents: [loser, before, after], guarded, hasMigration }: Evidence) {
   expect(outcomes.map(({ number }) => number)).toEqual(lost.map((_, i) => i + 1));
   const [doubtful, putBack, leftOut] = [contested(lost, kept), new Set<string>(), new Set<string>()];
   // After a pop from a key that ends up empty, any write may contain the element.
@@ -100,7 +103,7 @@ function judge({ lost, kept, outcomes, contents: [loser, before, after], guarded
   );
   const withIds = contested(
     lost,
-    lost.filter(({ commands }, i) => /\d|payment:|XADD/.test(String(commands)) || (firstPop >= 0 && i >= firstPop)),
+    lost.filter(({ commands }, i) => /\d|payment:|account:|payout|XADD/.test(String(commands)) || (firstPop >= 0 && i >= firstPop)),
   );
   for (const [i, entry] of lost.entries()) {
     const { transactions, state, reason } = outcomes[i] as Outcome & { number: number };
@@ -109,9 +112,9 @@ function judge({ lost, kept, outcomes, contents: [loser, before, after], guarded
     if (!isBack) expect(reason, label).toBeTypeOf('string');
     // Transactions whose ids refer to each other form one group, and share its conflicts.
     const sharesConflict = transactions.some((number) => lost[number - 1]?.keys.some((key) => doubtful.has(key)));
-    const isHeldById = sharesConflict || reason?.startsWith('it contains a number');
+    const isHeldById = sharesConflict || /^it (contains a number|names an entity)/.test(reason ?? '');
     // A stream cannot be built in pieces if entries that are pending in a group were trimmed away.
-    if (!isBack && !reason?.endsWith(' exactly'))
+    if (!isBack && !hasMigration && !reason?.endsWith(' exactly'))
       expect(
         entry.keys.some((key) => doubtful.has(key) || (isHeldById && withIds.has(key))),
         label,
@@ -131,10 +134,18 @@ function judge({ lost, kept, outcomes, contents: [loser, before, after], guarded
 /** The winner creates and deletes a key that the loser has created, which leaves no trace in its values. */
 async function createAndDelete(winner: Ledger, ofLoser: Contents) {
   const present = await winner.readAll();
-  const key = [...ofLoser.keys()].sort().findLast((one) => !present.has(one) && !one.includes('order:')) ?? '0 none';
+  const key =
+    [...ofLoser.keys()].sort().findLast((one) => !present.has(one) && !/order:|price:|schema|migrations|meta/.test(one)) ?? '0 none';
   const [database, name] = key.split(' ');
   for (const line of [`SET ${name} 1`, `DEL ${name}`])
     await winner.run({ database: Number(database), commands: [line.split(' ')], form: 'plain', keys: [key] });
+}
+
+async function checkInvariants(shop: Shop, accounts: Accounts, client: Redis, winner: Ledger) {
+  expect(await accounts.findViolations(client)).toEqual([]);
+  expect(await shop.findViolations(client)).toEqual([]);
+  await shop.sell(client, winner, 3);
+  expect(await shop.findViolations(client), 'after further orders').toEqual([]);
 }
 
 /** Returns the winner, the loser, and how many of how many transactions were put back. */
@@ -152,6 +163,8 @@ async function runSeed(stage: Stage, seed: number, primary: RedisServer, replica
   const shop = new Shop(dice);
   await primary.call('FLUSHALL');
   await shop.open(clients[primary === loser ? 0 : 1]);
+  const accounts = new Accounts(new Dice(seed * 31));
+  await accounts.open(clients[primary === loser ? 0 : 1]);
   await populate(clients[primary === loser ? 0 : 1], dice);
   await catchUp(stage, replica, primary);
   await replica.call('REPLICAOF NO ONE');
@@ -159,6 +172,10 @@ async function runSeed(stage: Stage, seed: number, primary: RedisServer, replica
   await shop.sell(clients[1], other, dice.pick([0, 0, 1]));
   await write(own, 20 + dice.below(30));
   await write(other, 1 + dice.below(6));
+  await accounts.payOut(own);
+  await accounts.closeOne(other);
+  const hasMigration = seed % 10 === 0;
+  if (hasMigration) await (seed % 20 === 0 ? accounts.migrate(own, other) : accounts.migrate(other, own));
   await loser.call(`CONFIG SET min-replicas-to-write ${dice.below(2)}`);
   const settings = await settingsOf(loser);
   const ofLoser = await own.readAll();
@@ -174,10 +191,11 @@ async function runSeed(stage: Stage, seed: number, primary: RedisServer, replica
   expect(code, out + err).toBe(0);
   await shop.sell(clients[1], other, dice.pick([0, 0, 1]));
   const usesFile = seed % 3 === 0;
-  // After any deletion at the winner, the file puts back very little.
+  // After any write at the winner, the file puts back very little.
   if (seed % 6 !== 3) {
     await write(other, dice.below(5));
     await createAndDelete(other, ofLoser);
+    await accounts.closeOne(other);
   }
   const before = await other.readAll();
   await reapply(folder, true);
@@ -188,10 +206,8 @@ async function runSeed(stage: Stage, seed: number, primary: RedisServer, replica
   // The file sees only values, so for it a key that is again as the loser found it counts as unchanged.
   const changesOf = (key: string) => other.entries.filter(({ changed }) => changed.includes(key)).length;
   const guarded = other.entries.flatMap(({ changed }) => changed).filter((key) => !usesFile || changesOf(key) === 1 || !before.has(key));
-  judge({ lost: own.entries, kept: other.entries, outcomes, contents: [ofLoser, before, after], guarded });
-  expect(await shop.findViolations(clients[1])).toEqual([]);
-  await shop.sell(clients[1], other, 3);
-  expect(await shop.findViolations(clients[1]), 'after further orders').toEqual([]);
+  judge({ lost: own.entries, kept: other.entries, outcomes, contents: [ofLoser, before, after], guarded, hasMigration });
+  await checkInvariants(shop, accounts, clients[1], other);
   for (const [database, name] of differing(before, after).map((key) => key.split(' ') as [string, string]))
     await clients[1].pipeline().select(database).del(name).exec();
   const emptied = await other.readAll();

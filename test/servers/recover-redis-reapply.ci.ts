@@ -2,7 +2,7 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { RedisServer, redisProgram } from '../../tools/drills/table/redis-servers.ts';
-import { nodeOf, redisPair, savedSummary } from '../support/split-redis.ts';
+import { nodeOf, pipeReapplyFile, redisPair, savedSummary } from '../support/split-redis.ts';
 
 const unwrapped = ({ out, err }: { out: string; err: string }) => `${out}${err}`.replace(/\s+/g, ' ');
 
@@ -38,6 +38,32 @@ describe.skipIf(redisProgram === null)('reapply and the plan on Redis (needs red
     await own.del('order', ...(await own.keys('lightcone:*')));
     expect(unwrapped(await reapply(successor))).toContain('the winner has lost its marker');
     expect([await own.get('order'), await stranger.call('DBSIZE')]).toEqual([null, 0]);
+  });
+
+  it('an entity that the winner writes or deletes, before or after the save, gets no write of the loser', async () => {
+    const { winner, folder, own, other, fork, recover, reapply } = await redisPair();
+    await own.mset('account:70', 'open', 'account:80', 'open');
+    await fork();
+    const held = { 'account:ann:v3': 'paid', 'balance:70': 'paid', payout: '{"from":80}', 'mail:90': 'sent' };
+    const free = { 'account:bob:v5': 'paid', 'account:bob:v6': 'paid' };
+    for (const [key, value] of Object.entries({ ...held, ...free })) await own.set(key, value);
+    await other.pipeline().set('account:ann:v2', 'closed').set('account:70', 'closed').exec();
+    expect((await recover('--apply')).code).toBe(0);
+    await other.sadd('blocked', 90);
+    pipeReapplyFile(folder, winner);
+    await other.del('account:80');
+    expect(unwrapped(await reapply('--apply'))).toMatch(/2 transactions put back, 4 skipped.*entity that the winner has written/);
+    expect(unwrapped(await reapply('--apply'))).toContain('2 put back earlier, 4 skipped');
+    expect([await other.exists(Object.keys(held)), await other.exists(Object.keys(free))]).toEqual([0, 2]);
+  });
+
+  it('neither a part of a migration nor its marker is put back', async () => {
+    const { own, other, fork, recover, reapply } = await redisPair();
+    await fork();
+    await own.pipeline().set('tea', 'cents').set('jam', 'cents').sadd('migrations', 'prices').exec();
+    await other.set('tea', 'euros');
+    expect((await recover('--apply')).code).toBe(0);
+    expect(unwrapped(await reapply('--apply'))).toMatch(/0 transactions put back.*the loser ran a migration/);
   });
 
   it('a write that the loser takes after its save is saved again, and only the later value is put back', async () => {

@@ -92,9 +92,12 @@ describe.skipIf(redisProgram === null)('a Redis recovery of release 034662f3 (ne
     const { master_replid: id, master_repl_offset: offset } = await winner.info();
     const checkpoint = { position: { id, offset: Number(offset), database: 0 }, sweeping: null, written: [] };
     writeFileSync(join(folder, 'saved/127.0.0.1+31351/winner-writes.jsonl'), `${JSON.stringify(checkpoint)}\n`);
-    const reapply = async () => JSON.parse((await runInProcess(`recover reapply ${folder} redis://${nodeOf(winner)} --apply --json`)).out);
+    const reapply = async (flag = '--apply') =>
+      JSON.parse((await runInProcess(`recover reapply ${folder} redis://${nodeOf(winner)} ${flag} --json`)).out);
     // A loser that has restarted cannot show that no client waited.
     expect((await reapply()).notPutBack.transactions).toEqual({ conflict: 2, unacknowledged: 2 });
+    expect(readFileSync(join(folder, 'reapply.jsonl'), 'utf8')).toContain('add --acknowledged');
+    expect((await reapply('--acknowledged')).notPutBack.transactions).toEqual({ conflict: 2, 'shared-number': 1 });
     remember(`save of ${node}`, { run: (await loser.info()).run_id });
     expect(await reapply()).toMatchObject({
       transactions: { applied: 1, earlier: 1 },

@@ -10,8 +10,8 @@ type Words = readonly (string | number)[];
 export const DATABASES = [0, 1, 7];
 const TYPES = ['string', 'list', 'set', 'zset', 'hash', 'stream'] as const;
 const KEYS_PER_TYPE = 9;
-/** Names have no digits, which `reapply` would take for ids. */
-const letter = (index: number) => (index < 26 ? String.fromCharCode(97 + index) : String(index));
+/** Names have no digits or separators, which `reapply` would take for ids and entities. */
+const letter = (index: number) => (index < 26 ? String.fromCharCode(65 + index) : String(index));
 /** Members are documents. As codes, these few values would link most transactions. */
 const member = (index: number) => `["v${letter(index)}"]`;
 const FAR_MS = 4_000_000_000_000;
@@ -103,7 +103,7 @@ function commandsOf(dice: Dice, key: (type: string) => string, far: (name: strin
 export function randomPlan(dice: Dice, hasFieldDeadlines: boolean): Plan {
   const [database, keys] = [dice.pick(DATABASES), new Set<string>()];
   const key = (type: string) => {
-    const name = `${type}:${letter(dice.below(KEYS_PER_TYPE))}`;
+    const name = `${type}${letter(dice.below(KEYS_PER_TYPE))}`;
     keys.add(`${database} ${name}`);
     return name;
   };
@@ -124,14 +124,14 @@ export async function populate(client: Redis, dice: Dice) {
   for (const database of DATABASES)
     for (let i = 0; i < KEYS_PER_TYPE - 2; i++) {
       const members = () => Array.from({ length: dice.below(25) === 0 ? 1200 : 3 }, (_, n) => member(n));
-      pipeline.select(database).set(`string:${letter(i)}`, dice.below(40) === 0 ? 'x'.repeat(300_000) : i);
-      pipeline.rpush(`list:${letter(i)}`, ...members()).sadd(`set:${letter(i)}`, members());
-      pipeline.zadd(`zset:${letter(i)}`, ...members().flatMap((name, n) => [n / 3, name]));
-      pipeline.hset(`hash:${letter(i)}`, ...members().flatMap((name, n) => [name, n]));
-      for (const name of members()) pipeline.xadd(`stream:${letter(i)}`, '*', 'f', name);
+      pipeline.select(database).set(`string${letter(i)}`, dice.below(40) === 0 ? 'x'.repeat(300_000) : i);
+      pipeline.rpush(`list${letter(i)}`, ...members()).sadd(`set${letter(i)}`, members());
+      pipeline.zadd(`zset${letter(i)}`, ...members().flatMap((name, n) => [n / 3, name]));
+      pipeline.hset(`hash${letter(i)}`, ...members().flatMap((name, n) => [name, n]));
+      for (const name of members()) pipeline.xadd(`stream${letter(i)}`, '*', 'f', name);
       pipeline
-        .xgroup('CREATE', `stream:${letter(i)}`, 'g', 0)
-        .xreadgroup('GROUP', 'g', 'first', 'COUNT', 1, 'STREAMS', `stream:${letter(i)}`, '>');
+        .xgroup('CREATE', `stream${letter(i)}`, 'g', 0)
+        .xreadgroup('GROUP', 'g', 'first', 'COUNT', 1, 'STREAMS', `stream${letter(i)}`, '>');
     }
   await pipeline.exec();
 }

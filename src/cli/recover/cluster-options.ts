@@ -1,4 +1,5 @@
 /** How the commands of `lightcone recover` reach their servers. */
+import { resolve } from 'node:path';
 import type { ClusterOptions } from '../../recovery/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import { parseTime } from '../shell/duration.ts';
@@ -10,6 +11,7 @@ export const TIMEOUT_MS = 5000;
 
 export function clusterOptions(args: Arguments, io: Io): ClusterOptions {
   const timeout = args.text('timeout');
+  const tlsNames = ['ca', 'cert', 'key'].filter((name) => args.has(`tls-${name}`));
   return {
     environment: io.environment,
     tls: tlsSettings(args),
@@ -18,6 +20,8 @@ export function clusterOptions(args: Arguments, io: Io): ClusterOptions {
     hasCopy: args.has('have-copy'),
     isSameCluster: args.has('same-cluster'),
     hasManualRoles: args.has('manual-roles'),
+    isAcknowledged: args.has('acknowledged'),
+    tlsFiles: Object.fromEntries(tlsNames.map((name) => [name, resolve(args.text(`tls-${name}`) as string)])),
     sentinelPassword: io.environment.REDIS_SENTINEL_PASSWORD,
   };
 }

@@ -57,6 +57,7 @@ export async function reapply(args: Arguments, io: Io): Promise<number> {
   const { system, keep } = folder.journal.plan as RecoveryPlan;
   const action = savedRecoveryActions[system]?.reapply;
   if (action === undefined) throw refusal(`the writes of ${system} cannot be reapplied: review them in ${folder.files.path('saved')}`);
+  if (args.has('acknowledged') && system !== 'redis') throw usageError('--acknowledged is only for a recovery of Redis: leave it out');
   const progress = (text: string): void => {
     io.breathe(() => 'each transaction was put back whole or not at all, and the same command goes on');
     io.progress(printable(text));

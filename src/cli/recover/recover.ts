@@ -32,7 +32,13 @@ const TLS = tlsOptions.map(({ name }) => name);
 
 /** The commands that work on the folder of a recovery, each with its options. */
 const subcommands: ReadonlyMap<string, { readonly options: readonly string[]; load(): Promise<Verb['run']> }> = new Map([
-  ['reapply', { options: ['apply', 'json', 'timeout', 'same-cluster', ...TLS], load: async () => (await import('./reapply.ts')).reapply }],
+  [
+    'reapply',
+    {
+      options: ['apply', 'json', 'timeout', 'same-cluster', 'acknowledged', ...TLS],
+      load: async () => (await import('./reapply.ts')).reapply,
+    },
+  ],
   ['open', { options: ['port'], load: async () => (await import('./open-copy.ts')).openCopy }],
 ]);
 
@@ -145,6 +151,7 @@ async function act(cluster: RecoverableCluster, hosts: HostCommands, args: Argum
 }
 
 async function recover(args: Arguments, io: Io): Promise<number> {
+  if (args.has('acknowledged')) throw usageError('--acknowledged belongs to `recover reapply FOLDER`: leave it out');
   if (args.has('port')) throw usageError('--port belongs to `recover open FOLDER`: leave it out');
   if (args.has('apply') && args.has('json')) throw usageError('--json and --apply do not go together: leave one out');
   if (args.has('apply') && !args.has('keep'))
@@ -207,9 +214,15 @@ export const recoverVerb: Verb = {
     {
       name: 'manual-roles',
       kind: 'flag',
-      summary: 'Redis: you store the new roles yourself, where no configuration file can be rewritten',
+      summary: 'Redis: rewrite no configuration file, and print the lines that you must change',
     },
     { name: 'same-cluster', kind: 'flag', summary: 'Redis: the servers were one cluster, although a restart has erased the signs of it' },
+    {
+      name: 'acknowledged',
+      kind: 'flag',
+      summary:
+        'with `reapply`, for a Redis recovery of release 034662f3: you vouch that the saved writes were acknowledged to their clients',
+    },
     {
       name: 'undo',
       kind: 'flag',

@@ -33,7 +33,7 @@ class RedisCluster implements RecoverableCluster {
   constructor(addresses: readonly string[], options: ClusterOptions) {
     const { environment, timeoutMs } = options;
     this.#all = redisServersAt(addresses, { ...options, password: environment.REDISCLI_AUTH }).map(
-      (address) => new Server(address, timeoutMs),
+      (address) => new Server(address, timeoutMs, options.tlsFiles),
     );
     const ofKind = (isSentinel: boolean): Server[] => this.#all.filter(({ address }) => (address.isSentinel === true) === isSentinel);
     this.#sentinels = ofKind(true).length === 0 ? null : new Sentinels(ofKind(true), ofKind(false));
@@ -80,13 +80,7 @@ class RedisCluster implements RecoverableCluster {
     for (const { node, leads } of sides)
       if (leads && (await this.#sentinels?.areAllAt(this.#server(node))) === true)
         chosen.push({ node, reason: 'is where the Sentinels send clients' });
-    const versions = await Promise.all(
-      sides.map(async ({ node }) => (await this.#server(node).info()).redis_version?.replace(/\.\d+$/, '')),
-    );
     const notes = [
-      ...(new Set(versions).size > 1
-        ? ['the sides run different versions, and an older winner cannot restore the values of a newer loser']
-        : []),
       ...(this.#sentinels === null
         ? []
         : ['Sentinel erases a second primary about ten seconds after it reaches it, so apply before the network heals']),
@@ -96,7 +90,7 @@ class RedisCluster implements RecoverableCluster {
       sides,
       sentinels: this.#sentinels,
       hasCopy: this.#options.hasCopy,
-      reliesOnFiles: this.#roles === 'file',
+      roles: this.#roles,
       serverOf: (node) => this.#server(node),
     });
     return { sides, evidence: [...chosen, ...evidenceIn(graph, sides, null)], ...found, notes: [...notes, ...found.notes] };
@@ -117,19 +111,17 @@ class RedisCluster implements RecoverableCluster {
         }),
       ),
     );
+    const losing = resyncs.map(({ server }) => server);
+    const followers = winnerOf(plan).followers.map((node) => this.#server(node));
     return [
-      ...(this.#roles === 'file' ? [checkFilesStep(serversIn(plan).map((node) => this.#server(node)))] : []),
+      ...(this.#roles === 'file' ? [checkFilesStep(losing, [winner, ...followers])] : []),
       ...(sentinels === null ? [] : [sentinels.pauseStep()]),
       ...losers.filter(({ leads }) => leads).map(({ node }) => fenceStep(this.#server(node))),
       ...losers.map((side) => saveStep(this.#server(side.node), side, winner, this.#options.hasCopy)),
-      prepareStep(resyncs, winner),
+      prepareStep(resyncs, winner, sentinels),
       ...(sentinels === null ? [] : [sentinels.switchStep(winner)]),
       ...resyncs.flatMap((resync) => [resyncStep(resync), compareStep(resync), reopenStep(resync)]),
-      settleStep(
-        winner,
-        winnerOf(plan).followers.map((node) => this.#server(node)),
-        this.#roles,
-      ),
+      settleStep(winner, followers, this.#roles),
       ...(sentinels === null ? [] : [sentinels.resumeStep(winner)]),
     ];
   }

@@ -11,6 +11,15 @@ export const encoded: (words: readonly Word[]) => Buffer = encodeCommand;
 
 export const nameOf = ([name]: Command): string => name?.toString('latin1').toUpperCase() ?? '';
 
+/** The fields or members that a command adds to a collection, or takes from a pool. */
+export function membersOf(command: Command): Command {
+  const [name, words] = [nameOf(command), command.slice(2)];
+  if (/^(SADD|HDEL|[SZ]REM|[LR]PUSHX?)$/.test(name)) return words;
+  if (/^(LREM|SMOVE)$/.test(name)) return words.slice(1);
+  if (/^HM?SET(NX|EX)?$/.test(name)) return words.filter((_, i) => (words.length - i) % 2 === 0);
+  return name === 'ZADD' ? words.filter((_, i) => (words.length - i) % 2 === 1) : [];
+}
+
 /** Parses a stream in pieces of any size. Its time is linear also for a value that spans many pieces. */
 export class CommandParser {
   readonly #parser = new RespParser({ commandsOnly: true });

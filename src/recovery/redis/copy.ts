@@ -8,14 +8,14 @@ import type { StepContext } from '../step.ts';
 import { defectOfRdb } from './rdb.ts';
 import { fullCopy } from './replication-link.ts';
 import { type Point, pointOf } from './saved-point.ts';
-import { isDenied, Server } from './server.ts';
+import { AS_ADMINISTRATOR, isDenied, Server } from './server.ts';
 
 const COPY = 'dump.rdb';
 export const COPY_USE = 'all its data; `lightcone recover open` serves them read-only';
 
 async function recordCopy(context: StepContext, { node }: Server, file: string): Promise<void> {
   const path = context.files.path(file);
-  const defect = await defectOfRdb(path, () => context.progress(`verifying the copy of ${node}`));
+  const defect = await defectOfRdb(path, () => context.progress(`verifying the copy of ${node}`), true);
   if (defect !== null) throw refusal(`the copy ${path} is damaged (${defect}): check the disk, and run the same command again`);
   context.reportCopy({ node, path: file, files: [file] });
 }
@@ -66,7 +66,7 @@ async function askForCopy(context: StepContext, loser: Server, file: string): Pr
   const path = context.files.path(`copies/${name}.rdb`);
   onDisk(path, () => makeFolder(context.files.path('copies')));
   const commands = [loser.typed(['--rdb', `${path}.partial`]), ['mv', `${path}.partial`, path]];
-  await context.askOperator('This user may not copy the data. Run this as one who may', commands, async () => {
+  await context.askOperator(`This user may not copy the data. ${AS_ADMINISTRATOR}`, commands, async () => {
     const defect = existsSync(path) ? await defectOfRdb(path, () => context.progress(`verifying ${path}`)) : 'it does not exist yet';
     return defect === null || `${path} is no whole copy: ${defect}`;
   });

@@ -5,11 +5,11 @@
  */
 import { type Command, nameOf, type Word } from './commands.ts';
 import type { GroupKey } from './groups.ts';
-import { findIds, findIdsInKey, isCode, isNumber, parseInteger } from './identifiers.ts';
+import { findIdsInKey, isCode, parseInteger } from './identifiers.ts';
 import { PARALLEL_READS } from './value-reader.ts';
 
 /** The form of an id whose value is unknown. Any write may contain an unknown code. */
-export type UnknownId = 'unknown number' | 'unknown random id' | 'unknown code';
+export type UnknownId = 'unknown number' | 'unknown code';
 
 export interface Allocation {
   /** The first transaction, from 0, that may have known these numbers. */
@@ -119,13 +119,6 @@ function listAllocations({ key, steps }: Run, start: bigint | null): Allocation[
   return allocations;
 }
 
-/** What a pop gave out, judged by a remaining element. Null: the key holds no ids. */
-function classifyPool(sample: string): UnknownId | null {
-  if (/^([a-z]+[-:_])?\d+$/i.test(sample)) return 'unknown number';
-  if (!isCode(sample)) return null;
-  return findIds(sample).every(isNumber) ? 'unknown code' : 'unknown random id';
-}
-
 export class Counters {
   readonly #current = new Map<GroupKey, { readonly start: Run['start']; readonly runs: Map<string, Run> }>();
   readonly #runs: Run[] = [];
@@ -164,9 +157,8 @@ export class Counters {
       // The stream does not show what was popped. The remaining elements show whether the key is a pool of ids.
       if (key.atFork === 'absent') return [];
       const sample = (await readCounter(run, 'winner', read)) ?? (await readCounter(run, 'loser', read));
-      const ifEmptied = key.wasPresent || this.#poppedFirst.has(key) ? 'unknown code' : null;
-      const range = typeof sample === 'string' ? classifyPool(sample) : ifEmptied;
-      return range === null ? [] : [{ since: transaction, key, range }];
+      const isPool = typeof sample === 'string' ? isCode(sample) : key.wasPresent || this.#poppedFirst.has(key);
+      return isPool ? [{ since: transaction, key, range: 'unknown code' }] : [];
     }
     // A position identifies an element only in a list that never shrinks.
     if (run.read[0] === 'LLEN' && (this.#popped.has(key) || !run.isLast || run.start === 'unknown')) return [];

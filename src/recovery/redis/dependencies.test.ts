@@ -57,7 +57,7 @@ describe('ids that link Redis writes', () => {
     ]);
   });
 
-  it.each([['INCR ids', 'DEL ids'], ['JSON.NUMINCRBY ids $.n 1'], ['LPOP ids']])(
+  it.each([['INCR ids', 'DEL ids'], ['JSON.NUMINCRBY ids $.n 1']])(
     '%s with an unknown result holds back every number',
     async (...lines) => {
       expect(putBack(await analyse([...lines, 'SET payment 977', 'SET note text'], 'ids'))).toEqual(['note']);
@@ -70,7 +70,7 @@ describe('ids that link Redis writes', () => {
       for (const code of ['SAVEX', 'save-me', 'X7K2P', 'gr\xc3\xbcn']) {
         const json = JSON.stringify({ save: code });
         const uses = [`SET plain ${code}`, `SET owner:${code} ann`, `SET json ${json}`, `SET encoded ${btoa(json)}`, 'SET binary \u0081*'];
-        expect(putBack(await analyse([`${take} ${code}`, ...uses, 'SET other save-you'], 'pool')), code).toEqual(['other']);
+        expect(putBack(await analyse([`${take} ${code}`, ...uses, 'SET other thank-you'], 'pool')), code).toEqual(['other']);
       }
     },
   );
@@ -78,7 +78,8 @@ describe('ids that link Redis writes', () => {
   it.each([
     ['SAVEY', []],
     [null, []],
-    [UUID.replace('0c', 'ff'), ['coupon']],
+    [UUID.replace('0c', 'ff'), []],
+    ['42', []],
     ['ab', []],
     ['{"job":"mail"}', ['coupon', 'voucher']],
   ])('a pop that leaves %j holds back the later writes that may contain its code', async (remaining, expected) => {

@@ -3,17 +3,27 @@
  * a key that may be new, or from a member. If its source is not put back, the winner has given the id out too, or may do so later.
  * Redis has no schema, so equal numbers count as the same id.
  */
-import { type Command, nameOf } from './commands.ts';
+import { type Command, membersOf, nameOf } from './commands.ts';
 import { type Allocation, CHANGES_DEADLINE, Counters, type CounterValues, type UnknownId } from './counters.ts';
+import { findEntities } from './entities.ts';
 import type { Group, GroupKey, KeyedWrite } from './groups.ts';
-import { Codes, findIds, findIdsInKey, findNumbersInName, findReferences, isBinary, isCode, isNumber, RangeBlocks } from './identifiers.ts';
+import {
+  ANY_NUMBER,
+  findIds,
+  findIdsInKey,
+  findNumbersInName,
+  findReferences,
+  findWords,
+  isBinary,
+  isCode,
+  isNumber,
+  RangeBlocks,
+} from './identifiers.ts';
 
 /** More sources of one id are joined in a group without writes, which keeps the number of links linear. */
 const MOST_SOURCES = 8;
 const LONGEST_NAME = 256;
-const ANY_NUMBER = 'any number';
 const UNKNOWN_NUMBER: UnknownId = 'unknown number';
-const UNKNOWN_RANDOM_ID: UnknownId = 'unknown random id';
 const UNKNOWN_CODE: UnknownId = 'unknown code';
 /** Their arguments are amounts, positions or options, which are not stored. */
 const STORES_NO_ARGUMENT =
@@ -32,26 +42,10 @@ function dataOf(command: Command): Command {
   return /^(SET|HINCRBY|SETBIT)$/.test(name) ? command.slice(2, 3) : command.slice(2);
 }
 
-/** The fields or members that a command adds to a collection, or takes from a pool. */
-function membersOf(command: Command): Command {
-  const [name, words] = [nameOf(command), command.slice(2)];
-  if (/^(SADD|[SZ]REM|[LR]PUSHX?)$/.test(name)) return words;
-  if (/^HM?SET(NX|EX)?$/.test(name)) return words.filter((_, i) => (words.length - i) % 2 === 0);
-  return name === 'ZADD' ? words.filter((_, i) => (words.length - i) % 2 === 1) : [];
-}
-
-/** The members that a command takes by name. The stream has SPOP as SREM. The fields of a record are no pool. */
-function takenBy(command: Command, isCollection: boolean): Command {
-  const name = nameOf(command);
-  if (/^(LREM|SMOVE)$/.test(name)) return command.slice(3);
-  return /^[SZ]REM$/.test(name) || (name === 'HDEL' && isCollection) ? command.slice(2) : [];
-}
-
 class Sources {
   readonly junctions: Group[] = [];
   readonly #byId = new Map<string, Group[]>();
   readonly #blocks = new RangeBlocks();
-  readonly #codes = new Codes();
   readonly #seenKeys = new Set<GroupKey>();
   readonly #groupCount: number;
 
@@ -95,18 +89,12 @@ class Sources {
       }
     };
     link(UNKNOWN_CODE);
-    const names = new Set(keys.map(({ key }) => key.toString('latin1')));
-    for (const word of [...keys.map(({ key }) => key), ...dataOf(command)]) {
-      const text = word.toString('latin1');
-      // A binary encoding may hide any number.
-      if (isBinary(word)) link(ANY_NUMBER);
-      if (text.length <= LONGEST_NAME && !names.has(text)) link(`key ${text}`);
-      for (const code of this.#codes.find(text)) link(code);
-      for (const id of findReferences(text)) {
+    group.references ??= new Set();
+    for (const word of [...keys.map(({ key }) => key), ...dataOf(command)])
+      for (const id of new Set([...findReferences(word.toString('latin1')), ...(isBinary(word) ? [ANY_NUMBER] : [])])) {
         link(id);
-        if (!isNumber(id)) link(UNKNOWN_RANDOM_ID);
+        group.references.add(id);
       }
-    }
   }
 
   addNames({ group, command, keys }: KeyedWrite): void {
@@ -120,17 +108,21 @@ class Sources {
       if (/^(DEL|UNLINK)$/.test(nameOf(command))) continue;
       if (this.#seenKeys.has(key) || key.atFork === 'present' || key.wasPresent) continue;
       this.#seenKeys.add(key);
-      for (const id of [...ids, ...findNumbersInName(name)]) this.#addId(id, group);
-      if (ids.length === 0 && name.includes(':')) this.#add(`key ${name}`, group);
+      for (const id of [...ids, ...findNumbersInName(name), ...findEntities(name)]) this.#addId(id, group);
     }
     // The winner may give out the same member after the save, unless the key is new and has a random name.
     for (const member of isKnownToWinner ? membersOf(command) : []) {
       const text = member.length <= LONGEST_NAME ? member.toString('latin1') : '';
       if (/^[\w:#/-]+$/.test(text)) for (const id of findNumbersInName(text)) this.#addId(id, group);
     }
-    for (const member of keys.some(({ atFork }) => atFork !== 'absent') ? takenBy(command, isCollection) : []) {
+    // The stream has SPOP as SREM.
+    const takesFromPool = /^([SZL]REM|SMOVE|HDEL)$/.test(nameOf(command)) && keys.some(({ atFork }) => atFork !== 'absent');
+    for (const member of takesFromPool ? membersOf(command) : []) {
       const text = member.toString('latin1');
-      if (isCode(text)) for (const id of [this.#codes.add(text), ANY_NUMBER]) this.#add(id, group);
+      const [longest = UNKNOWN_CODE] = [...findIds(text), ...findWords(text).filter((word) => !isNumber(word))].sort(
+        (a, b) => b.length - a.length,
+      );
+      if (isCode(text)) for (const id of [longest, ANY_NUMBER]) this.#add(id, group);
     }
     for (const word of dataOf(command)) {
       const text = word.length <= LONGEST_NAME ? word.toString('latin1') : '';

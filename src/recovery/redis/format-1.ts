@@ -20,7 +20,7 @@ interface Line {
   readonly command: readonly (string | { readonly base64: string })[];
 }
 
-const WAITS_UNKNOWN = `${UNACKNOWLEDGED}: an earlier release saved it, and the statistics of the loser do not rule out WAIT or WAITAOF`;
+const WAITS_UNKNOWN = `${UNACKNOWLEDGED}: an earlier release saved it, and the statistics of the loser do not rule out WAIT or WAITAOF; if your clients use neither, add --acknowledged`;
 
 async function* readTransactions(path: string): AsyncGenerator<Transaction> {
   let writes: Transaction[number][] = [];
@@ -67,7 +67,7 @@ async function prepareUpgrade(
   path: string,
 ): Promise<(group: SavedGroup) => readonly SavedGroup[]> {
   const holdAll = (reason: string) => (group: SavedGroup) => [{ ...group, reason: group.reason ?? reason }];
-  if (await mayHaveWaited(request, node)) return holdAll(WAITS_UNKNOWN);
+  if (request.options.isAcknowledged !== true && (await mayHaveWaited(request, node))) return holdAll(WAITS_UNKNOWN);
   const progress = (): void => request.progress(`reading the commands of ${node}`);
   const saved: SavedGroup[] = [];
   await GroupReader.read(path, async (_, reader) => {
@@ -80,6 +80,7 @@ async function prepareUpgrade(
     await sorter.add(transaction);
   }
   const [groups, byTransaction] = sorter.settle();
+  if (sorter.doubt !== null) return holdAll(sorter.doubt);
   if (saved.some((group, i) => group.transactions.join() !== groups[i]?.transactions.join()))
     return holdAll('an earlier release saved it, and the ids in its commands cannot be traced');
   for (const one of saved.flatMap(({ keys }) => keys)) {
@@ -99,7 +100,8 @@ async function prepareUpgrade(
       needs.reduce((end, number) => Math.max(end, number - groups.length), emitted),
     );
     emitted += due.length;
-    return [...due.map((junction) => ({ ...junction, databases: [], keys: [], needs: needsOf(junction) })), { ...group, needs }];
+    const added = due.map((junction) => ({ ...junction, databases: [], keys: [], references: [], needs: needsOf(junction) }));
+    return [...added, { ...group, needs, references: [...(groups[group.number - 1]?.references ?? [])] }];
   };
 }
 

@@ -8,6 +8,8 @@ import { createReadStream } from 'node:fs';
 import { LightconeError } from '../../core/index.ts';
 import type { FileWriter } from '../saved-files.ts';
 import { type Command, CommandParser, encoded, NotCommands } from './commands.ts';
+import { findEntities } from './entities.ts';
+import { findIds, findReferences } from './identifiers.ts';
 import { areEqual, type KeyState } from './key-state.ts';
 import type { Place } from './keys.ts';
 import type { Piece } from './large-values.ts';
@@ -41,6 +43,8 @@ export interface SavedGroup {
   readonly keys: readonly SavedKey[];
   /** The numbers of the groups that must be put back first. A group without transactions only stands for those that it needs. */
   readonly needs?: readonly number[];
+  /** The ids and words in its keys and values. For a save of an earlier release, the reader takes them from the keys. */
+  readonly references: readonly string[];
 }
 
 export type Value = readonly [index: number, piece: Piece];
@@ -51,8 +55,10 @@ export function actionOf({ winner, loser }: SavedKey): 'keep' | 'delete' | 'set'
   return loser.type === 'none' ? 'delete' : 'set';
 }
 
-/** Whether the group may bring back a key or an element that the winner has created and deleted, which values cannot show. */
-export const mayRevive = ({ keys }: SavedGroup): boolean => keys.some((key) => actionOf(key) === 'set' && key.winner.type !== 'string');
+/** Whether equal values are not enough: the winner may have written a related key, or created and deleted a key or an element. */
+export const needsBacklog = ({ keys, references }: SavedGroup): boolean =>
+  references.some((word) => findIds(word).length > 0) ||
+  keys.some((one) => findEntities(one.key.toString('latin1')).length > 0 || (actionOf(one) === 'set' && one.winner.type !== 'string'));
 
 export const writeHeader = (file: FileWriter, header: SaveHeader): void =>
   file.write(encoded(['SAVE', JSON.stringify({ version: VERSION, ...header })]));
@@ -103,7 +109,8 @@ export class GroupReader {
     for (let record = await this.#advance(); record !== undefined; record = await this.#advance()) {
       if (String(record[0]) !== 'GROUP') continue;
       const group = JSON.parse(String(record[1])) as SavedGroup;
-      yield { ...group, keys: group.keys.map((one) => ({ ...one, key: Buffer.from(String(one.key), 'base64') })) };
+      const keys = group.keys.map((one) => ({ ...one, key: Buffer.from(String(one.key), 'base64') }));
+      yield { ...group, keys, references: group.references ?? keys.flatMap(({ key }) => [...findReferences(key.toString('latin1'))]) };
     }
   }
 

@@ -33,13 +33,15 @@ function* findComponents(groups: readonly Group[]): Generator<Group[]> {
   }
 }
 
-/** Also holds back each group that needs a held group. Groups that are merged get the same number. */
-export function orderGroups(groups: readonly Group[]): readonly Group[] {
+/** Also holds back each group that needs a held group, or for which `findReason` has a reason. Groups that are merged get the same number. */
+export function orderGroups(groups: readonly Group[], findReason?: (group: Group) => string | null): readonly Group[] {
   const ordered: Group[] = [];
   for (const members of findComponents(groups)) {
     const needs = new Set(members.flatMap((group) => [...(group.needs ?? [])]));
     const keys = members.flatMap((group) => group.keys);
-    const isHeld = [...members, ...needs].some(({ reason }) => reason !== null);
+    const hasReason = (): boolean => [...members, ...needs].some(({ reason }) => reason !== null);
+    if (!hasReason()) for (const group of members) group.reason = findReason?.(group) ?? null;
+    const isHeld = hasReason();
     if (isHeld || keys.length > MOST_KEYS) {
       for (const group of members.sort((a, b) => a.number - b.number)) {
         group.reason ??= isHeld ? NEEDS_HELD_ID : 'its numbers link too many keys to be put back at once without blocking the winner';
@@ -53,7 +55,9 @@ export function orderGroups(groups: readonly Group[]): readonly Group[] {
       needs.delete(group);
     }
     const transactions = members.flatMap((group) => group.transactions).sort((a, b) => a - b);
-    ordered.push({ number, transactions, keys, writes: members.reduce((sum, { writes }) => sum + writes, 0), reason: null, needs });
+    const references = new Set(members.flatMap((group) => [...(group.references ?? [])]));
+    const writes = members.reduce((sum, group) => sum + group.writes, 0);
+    ordered.push({ number, transactions, keys, writes, reason: null, needs, references });
   }
   return ordered;
 }

@@ -6,13 +6,13 @@
 import { hash } from 'node:crypto';
 import type { FileWriter } from '../saved-files.ts';
 import { encoded, type Word } from './commands.ts';
-import { actionOf, GroupReader, mayRevive, type SavedGroup } from './group-file.ts';
+import { actionOf, GroupReader, needsBacklog, type SavedGroup } from './group-file.ts';
 import { costOf, DEADLINE_TOLERANCE_MS, SCRIPT_BUDGET, STATE_FUNCTIONS, STILL_SMALL_BYTES } from './key-state.ts';
 import { CHANGED, MAY_REVIVE, NEEDS_HELD_ID, NOT_RESTORED } from './reasons.ts';
-import { checkRemovals, type Removals } from './removals.ts';
+import { checkWriteCounts, type WriteCounts } from './write-counts.ts';
 
 export const SKIPPED = 'ERR skipped, because ';
-const NO_REMOVALS = ':no-removals';
+const NO_WRITES = ':no-writes';
 /** While a client waits, the server collects all that it has sent in one buffer. */
 const LARGEST_FILE = 64 << 20;
 
@@ -33,10 +33,9 @@ for at = 5, #ARGV, 9 do
   if deadline > 0 and deadline <= now then key.action = 'delete' end
   redis.call('SELECT', key.database)
   local kind, length = shapeOf(key.name)
-  local hasExpiredOnBoth = kind == 'none' and earlier > 0 and earlier <= now and key.action == 'delete'
   local isSame = kind == ARGV[at + 2] and length == tonumber(ARGV[at + 3]) and math.abs(deadlineOf(key.name) - earlier) <= ${DEADLINE_TOLERANCE_MS}
     and bytesOf(key.name, length) <= ${STILL_SMALL_BYTES} and digestOf(key.name, kind) == ARGV[at + 4]
-  if not isSame and not hasExpiredOnBoth then return skipped('${CHANGED}: ', key) end
+  if not isSame then return skipped('${CHANGED}: ', key) end
   key.staged = marker .. ':staged:' .. at
   if key.action ~= 'keep' then keys[#keys + 1] = key end
 end
@@ -44,7 +43,7 @@ redis.call('SELECT', 0)
 for needed in ARGV[4]:gmatch('%d+') do
   if redis.call('GETBIT', marker, needed) == 0 then return redis.error_reply('${SKIPPED}${NEEDS_HELD_ID}') end
 end
-if ARGV[3] == 'apply-if-no-removals' and redis.call('EXISTS', marker .. '${NO_REMOVALS}') == 0 then
+if ARGV[3] == 'apply-if-no-writes' and redis.call('EXISTS', marker .. '${NO_WRITES}') == 0 then
   return redis.error_reply('${SKIPPED}${MAY_REVIVE}: use lightcone recover reapply, which reads its backlog')
 end
 if ARGV[3] == 'check' then return redis.status_reply('applied') end
@@ -94,7 +93,7 @@ export async function scriptCall(
   id: string,
   group: SavedGroup,
   reader: GroupReader,
-  mode: 'check' | 'apply' | 'apply-if-no-removals',
+  mode: 'check' | 'apply' | 'apply-if-no-writes',
   needs: readonly number[] = [],
 ): Promise<readonly Word[]> {
   const values = new Map<number, Word | undefined>();
@@ -109,14 +108,14 @@ export async function scriptCall(
 /** Returns how many transactions the file puts back, and how many it leaves to `reapply`. */
 export function writeReapplyFile(
   groupFile: string,
-  removals: Removals | null,
+  counts: WriteCounts | null,
   file: FileWriter,
   progress: () => void,
 ): Promise<readonly [number, number]> {
   return GroupReader.read(groupFile, async ({ id }, reader) => {
     let [included, omitted, cost, bytes] = [0, 0, 0, 0];
     file.write(encoded(['SCRIPT', 'LOAD', SCRIPT]));
-    if (removals !== null) file.write(encoded(checkRemovals(removals, markerOf(id) + NO_REMOVALS)));
+    if (counts !== null) file.write(encoded(checkWriteCounts(counts, markerOf(id) + NO_WRITES)));
     const inFile = new Set<number>();
     for await (const group of reader.groups()) {
       progress();
@@ -132,14 +131,14 @@ export function writeReapplyFile(
         file.write(encoded(['WAIT', 1_000_000, 1]));
         cost = costOfGroup(group);
       }
-      const command = encoded(await scriptCall(id, group, reader, mayRevive(group) ? 'apply-if-no-removals' : 'apply', needs));
+      const command = encoded(await scriptCall(id, group, reader, needsBacklog(group) ? 'apply-if-no-writes' : 'apply', needs));
       inFile.add(group.number);
       file.write(command);
       bytes += command.length;
       included += group.transactions.length;
     }
     file.write(encoded(['SELECT', 0]));
-    file.write(encoded(['UNLINK', markerOf(id) + NO_REMOVALS]));
+    file.write(encoded(['UNLINK', markerOf(id) + NO_WRITES]));
     const rest = `${SKIPPED}they are too large for this file: ${omitted} of the transactions need \`lightcone recover reapply\``;
     if (omitted > 0) file.write(encoded(['EVAL', 'return redis.error_reply(ARGV[1])', 0, rest]));
     return [included, omitted];

@@ -3,6 +3,7 @@
  * not at all. A command's source keys count too. What a script or a client only read is not in the stream, and links nothing.
  */
 import { type Command, nameOf, type Transaction } from './commands.ts';
+import { describeMigration, listNames } from './entities.ts';
 import type { KeyState } from './key-state.ts';
 import type { KeyFinder, Place } from './keys.ts';
 
@@ -31,6 +32,8 @@ export interface Group {
   reason: string | null;
   /** The groups that gave out an id that this group contains. */
   needs?: Set<Group>;
+  /** The ids and words in its keys and values. */
+  references?: Set<string>;
 }
 
 export interface KeyedWrite {
@@ -100,8 +103,11 @@ export class Groups {
       const [name, places] = [nameOf(write.command), await this.#finder.placesOf(write)];
       if (name === 'FUNCTION') this.#withFunctions.add(index);
       if (places === null) this.doubt ??= `the loser ran ${namesIn(transaction)}, which may touch any key`;
-      for (const { database, key } of places ?? [])
+      for (const { database, key } of places ?? []) {
+        const migration = describeMigration(listNames(write.command, key));
+        if (migration !== null) this.doubt ??= `the loser ran ${migration}, which may touch any key`;
         for (const one of database === null ? this.#databases : [database]) this.#link(index, one, key, name);
+      }
     }
   }
 

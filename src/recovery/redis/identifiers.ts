@@ -11,6 +11,9 @@ const [SHORTEST_BASE64, MOST_ENCODINGS] = [8, 3];
 const ESCAPES = /(?:%|\\u00|\\x)([0-9a-f]{2})/gi;
 const UNIX_TIME = /^1[5-9]\d{8}(\d{3})*$/;
 
+/** Stands for the numbers that a binary encoding may hide. */
+export const ANY_NUMBER = 'any number';
+
 export const isNumber = (text: string): boolean => /^\d{1,40}$/.test(text);
 export const parseInteger = (text: string): bigint | null => (/^-?\d{1,40}$/.test(text) ? BigInt(text) : null);
 const withoutPadding = (digits: string): string => digits.replace(/^0+(?=\d)/, '');
@@ -36,12 +39,15 @@ function* readDigits(digits: string): Generator<string> {
   for (const { index } of number.matchAll(/0+(?=[1-9])/g)) if (number.length - index >= 4) yield withoutPadding(number.slice(index));
 }
 
-/** Everything in a text that may refer to an id. */
+export const findWords = (text: string): readonly string[] => text.toLowerCase().match(/[0-9a-z]{1,128}|[^\0-\x7f]{1,128}/g) ?? [];
+
+/** Everything in a text that may refer to an id, a code or an entity. */
 export function* findReferences(text: string, encodings = MOST_ENCODINGS): Generator<string> {
   for (const [word, hex] of text.matchAll(WORDS)) {
     if (word.length >= SHORTEST_RANDOM_ID && word.length <= LONGEST_ID && !isNumber(word)) yield word;
     if (hex === undefined) for (const [digits] of word.matchAll(/\d+/g)) yield* readDigits(digits);
   }
+  yield* findWords(text).filter((word) => !isNumber(word));
   if (encodings > 0) for (const decoded of decode(text)) yield* findReferences(decoded, encodings - 1);
 }
 
@@ -70,34 +76,6 @@ export function findIdsInKey(key: string): string[] {
 
 /** A short text that is not a document, such as a job in JSON. */
 export const isCode = (text: string): boolean => text.length <= LONGEST_ID && !/^([[{]|$)/.test(text);
-
-const splitWords = (text: string): readonly string[] => text.toLowerCase().match(/[0-9a-z]+|[\x80-\xff]/g) ?? [];
-
-/** Finds known codes in texts. A code is a sequence of words, in any case and with any punctuation. */
-export class Codes {
-  readonly #prefixes = new Set<string>();
-
-  /** Returns the name under which the code is found. */
-  add(code: string): string {
-    let name = 'code';
-    for (const word of splitWords(code)) {
-      name += ` ${word}`;
-      this.#prefixes.add(name);
-    }
-    return name;
-  }
-
-  /** The names of the codes in a text, and of their beginnings. */
-  *find(text: string, encodings = MOST_ENCODINGS): Generator<string> {
-    if (this.#prefixes.size === 0) return;
-    let open: readonly string[] = [];
-    for (const word of splitWords(text)) {
-      open = ['code', ...open].map((name) => `${name} ${word}`).filter((name) => this.#prefixes.has(name));
-      yield* open;
-    }
-    if (encodings > 0) for (const decoded of decode(text)) yield* this.find(decoded, encodings - 1);
-  }
-}
 
 const nameBlock = (level: bigint, index: bigint): string => (level === 0n ? String(index) : `${level}/${index}`);
 

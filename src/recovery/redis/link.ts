@@ -1,14 +1,21 @@
 /** A connection to Redis that keeps bytes as they are, and can read a stream. */
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { tlsOptions } from '../../systems/index.ts';
+import { RespError, RespParser, RespSyntaxError, tlsOptions } from '../../systems/index.ts';
 import { ServerError } from '../step.ts';
 import { encoded, type Word } from './commands.ts';
-import { NotReplies, type Reply, ReplyError, ReplyParser } from './replies.ts';
+import type { Reply } from './replies.ts';
 import type { Server } from './server.ts';
 
 /** While a server prepares a copy, it sends an empty line every second. */
 const SILENT_MS = 60_000;
+
+/** Redis has only the code `ERR` for a command that it lacks, and for one that a script may not run. */
+function parseErrorCode(text: string): string {
+  if (/^ERR unknown command/.test(text)) return 'UNKNOWN_COMMAND';
+  if (/^ERR (ACL failure in script|The user executing the script)/.test(text)) return 'NOPERM';
+  return /^\w+/.exec(text)?.[0] ?? 'ERR';
+}
 
 export class Link {
   /** Awaited after each exchange of `send`, with the size of the request. */
@@ -16,7 +23,7 @@ export class Link {
   readonly #node: string;
   readonly #socket: Socket;
   readonly #pieces: AsyncIterator<Buffer>;
-  readonly #parser = new ReplyParser();
+  readonly #parser = new RespParser();
   #isWaiting = false;
   #unread: Buffer = Buffer.alloc(0);
 
@@ -34,7 +41,7 @@ export class Link {
     const link = new Link(server);
     if (password === undefined) return link;
     const [reply] = await link.send([['AUTH', ...(user === undefined ? [] : [user]), password]]);
-    if (!(reply instanceof ReplyError) || /without any password configured|no password is set/.test(reply.text)) return link;
+    if (!(reply instanceof RespError) || /without any password configured|no password is set/.test(reply.text)) return link;
     link.close();
     throw link.errorOf('AUTH', reply);
   }
@@ -81,13 +88,13 @@ export class Link {
   async ask(words: readonly (string | Buffer)[], waiting?: () => void): Promise<string> {
     this.#socket.write(encoded(words));
     const reply = await this.line(waiting);
-    const code = /unknown command/.test(reply) ? 'UNKNOWN_COMMAND' : (/^-(\w+)/.exec(reply)?.[1] ?? null);
-    if (code !== null) throw new ServerError(this.#node, code, `${words[0]} failed with ${code}`);
+    if (reply.startsWith('-')) throw this.errorOf(String(words[0]), new RespError(reply.slice(1)));
     return reply;
   }
 
   /** The text of an error may hold data, so only its code is shown. */
-  errorOf(what: string, { code }: ReplyError): ServerError {
+  errorOf(what: string, { text }: RespError): ServerError {
+    const code = parseErrorCode(text);
     return new ServerError(this.#node, code, `${what} failed with ${code}`);
   }
 
@@ -97,9 +104,9 @@ export class Link {
     const request = Buffer.concat(commands.map(encoded));
     this.#socket.write(request);
     try {
-      while (replies.length < commands.length) replies.push(...this.#parser.push(await this.piece()));
+      while (replies.length < commands.length) replies.push(...this.#parser.read(await this.piece()));
     } catch (error) {
-      throw error instanceof NotReplies ? new ServerError(this.#node, 'NOT_RESP', 'its answer is not that of Redis') : error;
+      throw error instanceof RespSyntaxError ? new ServerError(this.#node, 'NOT_RESP', 'its answer is not that of Redis') : error;
     }
     await this.afterSend?.(request.length);
     return replies;
@@ -108,7 +115,7 @@ export class Link {
   /** The same, but it throws ServerError for the first error. */
   async callAll(commands: readonly (readonly Word[])[]): Promise<readonly Reply[]> {
     const replies = await this.send(commands);
-    for (const [i, reply] of replies.entries()) if (reply instanceof ReplyError) throw this.errorOf(String(commands[i]?.[0]), reply);
+    for (const [i, reply] of replies.entries()) if (reply instanceof RespError) throw this.errorOf(String(commands[i]?.[0]), reply);
     return replies;
   }
 

@@ -2,11 +2,12 @@
 import { listed } from '../../monitor/index.ts';
 import { movedBy, type Side } from '../situation.ts';
 import type { Assessment } from '../step.ts';
-import { findIncompatibilities } from './compatibility.ts';
+import { findIncompatibilities, findReplicationPort } from './compatibility.ts';
+import { findRewriteRisk, mayHaveUnstoredRole } from './config-file.ts';
 import { isInBacklog } from './replication-link.ts';
 import { lacksPasswordFor } from './resync.ts';
 import { grantFor, missingRights, TO_COMPARE, TO_LOCK, TO_READ_STREAM } from './rights.ts';
-import { STORE_ROLES_YOURSELF, warnOfStartOptions } from './roles.ts';
+import { describeEdit, type RoleSource, STORE_ROLES_YOURSELF } from './roles.ts';
 import { offsetOf, surplusOf } from './saved-point.ts';
 import type { Sentinels } from './sentinels.ts';
 import { type Fields, listOf, type Server } from './server.ts';
@@ -19,8 +20,7 @@ export interface Survey {
   readonly sides: readonly Side[];
   readonly sentinels: Sentinels | null;
   readonly hasCopy: boolean;
-  /** Whether only the configuration files give the servers their roles after a restart. */
-  readonly reliesOnFiles: boolean;
+  readonly roles: RoleSource;
   serverOf(node: string): Server;
 }
 
@@ -83,23 +83,30 @@ class Findings {
       ...(isHead ? await this.#require(server, 'keep a second recovery away', TO_LOCK) : []),
     ];
     for (const obstacle of found) this.obstacles.add(obstacle);
-    const byHand = await this.#missing(server, [
-      READ_SETTINGS,
-      SET_SETTINGS,
-      'CONFIG REWRITE',
-      'REPLICAOF NO ONE',
-      'CLIENT KILL TYPE normal',
-    ]);
+    const byHand = await this.#missing(server, [READ_SETTINGS, SET_SETTINGS, 'REPLICAOF NO ONE', 'CLIENT KILL TYPE normal']);
     if (byHand.length > 0)
       this.notes.add(`some commands at ${node} will be left to an administrator, unless you ${grantFor(server, byHand)}`);
-    if (this.#survey.reliesOnFiles && ((await server.setting('requirepass')) || (await server.setting('masterauth'))))
+  }
+
+  /** For a server whose stored role must change. */
+  async #roleObstacles(server: Server, winner: Server): Promise<readonly string[]> {
+    const { roles, sentinels } = this.#survey;
+    const risk = roles === 'operator' ? 'you gave --manual-roles' : await findRewriteRisk(server);
+    if (risk === null) {
+      const hasPassword = (await server.setting('requirepass')) || (await server.setting('masterauth'));
+      const passwords = hasPassword ? '; its passwords will stay there in plain text, and the file may become readable by all' : '';
+      this.notes.add(`if ${winner.node} is kept, ${server.node} rewrites ${(await server.info()).config_file}${passwords}`);
       this.notes.add(
-        `CONFIG REWRITE stores passwords from the command line too, and may leave the file readable by all: to avoid that, ${STORE_ROLES_YOURSELF}`,
+        `if a command line or an included file has \`user default\` or replicaof, which no command shows, ${STORE_ROLES_YOURSELF}`,
       );
-    if (info.config_file !== '') return;
-    const noFile = `${node} has no configuration file, so its role will not survive a restart`;
-    if (this.#survey.reliesOnFiles) this.obstacles.add(`${noFile}: ${STORE_ROLES_YOURSELF}`);
-    else this.notes.add(noFile);
+      return [];
+    }
+    const primary = server === winner ? null : `${winner.address.host} ${await findReplicationPort(server, winner)}`;
+    const problem = `the role of ${server.node} will not be stored (${risk})`;
+    this.notes.add(`if ${winner.node} is kept, ${problem}: after the recovery and ${await describeEdit(server, primary)}`);
+    // Sentinel corrects a replica that restarts as a primary, and has stored the role of a primary that it chose.
+    const isCovered = roles === 'operator' || (sentinels !== null && (server !== winner || (await sentinels.areAllAt(winner))));
+    return isCovered ? [] : [`${problem}: ${STORE_ROLES_YOURSELF}`];
   }
 
   async examineSentinel(sentinel: Server): Promise<void> {
@@ -164,8 +171,6 @@ class Findings {
   async obstaclesIfKept(kept: Side): Promise<readonly string[]> {
     const { sides, sentinels, serverOf } = this.#survey;
     const [winner, found]: [Server, string[]] = [serverOf(kept.node), []];
-    const warning = warnOfStartOptions(winner, await winner.info());
-    if (warning !== null) this.notes.add(warning);
     for (const side of sides.filter((one) => one !== kept)) {
       const head = serverOf(side.node);
       await this.#noteWhatIsLost(side, kept);
@@ -174,14 +179,17 @@ class Findings {
       for (const node of side.followers) found.push(...[await surplusOf(serverOf(node), [head, winner])].filter((one) => one !== null));
     }
     if (sentinels !== null && !(await sentinels.areAllAt(winner))) {
-      found.push(
-        ...(await sentinels.obstaclesToSwitch(winner)),
-        ...(await this.#require(sentinels.first, 'start a failover', ['SENTINEL FAILOVER x'])),
-      );
+      for (const sentinel of await sentinels.findDissenters(winner)) {
+        found.push(...(await sentinels.obstaclesToSwitch(sentinel, winner)));
+        found.push(...(await this.#require(sentinel, 'start a failover', ['SENTINEL FAILOVER x'])));
+      }
       for (const node of sides.flatMap((side) => [side.node, ...side.followers]).filter((one) => one !== kept.node))
         found.push(...(await this.#require(serverOf(node), 'set replica-priority for the failover', [READ_SETTINGS, SET_SETTINGS])));
     }
-    return found.filter((obstacle) => !this.obstacles.has(obstacle));
+    for (const side of sides)
+      for (const server of [side.node, ...side.followers].map(serverOf))
+        if (side !== kept || (await mayHaveUnstoredRole(server))) found.push(...(await this.#roleObstacles(server, winner)));
+    return [...new Set(found)].filter((obstacle) => !this.obstacles.has(obstacle));
   }
 }
 

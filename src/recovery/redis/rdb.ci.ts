@@ -27,15 +27,15 @@ describe.skipIf(redisProgram === null)('the snapshots of a real server (needs re
     await client.pipeline().xadd('x', '*', 'a', 1).xgroup('CREATE', 'x', 'g', 0).xreadgroup('GROUP', 'g', 'c', 'STREAMS', 'x', '>').exec();
     await client.pipeline().expire('number', 3600).save().exec();
     const whole = readFileSync(stage.path(`${server.name}/dump.rdb`));
-    const defectOf = (bytes: Buffer) => {
+    const defectOf = (bytes: Buffer, isComplete = false) => {
       writeFileSync(stage.path('tried.rdb'), bytes);
-      return defectOfRdb(stage.path('tried.rdb'), () => {});
+      return defectOfRdb(stage.path('tried.rdb'), () => {}, isComplete);
     };
-    expect(await defectOf(whole)).toBeNull();
+    expect(await defectOf(whole, checksum === 'no')).toBeNull();
     for (let length = 0; length < whole.length; length += 97) expect(await defectOf(whole.subarray(0, length))).not.toBeNull();
     if (checksum === 'yes') expect(await defectOf(Buffer.from(whole).fill('!', 500, 501))).toBe('its checksum is wrong');
     await client.pipeline().del('x').save().exec();
     const older = readFileSync(stage.path(`${server.name}/dump.rdb`));
-    expect(await defectOf(older.subarray(0, older.indexOf(likeTheEnd) + likeTheEnd.length))).toBe('its entries do not lead to its end');
+    expect(await defectOf(older.subarray(0, older.indexOf(likeTheEnd) + likeTheEnd.length))).toContain('it has no checksum');
   });
 });

@@ -8,9 +8,9 @@ import { defectOfRdb, updateCrc64 } from './rdb.ts';
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-rdb-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-function defectOf(bytes: Buffer) {
+function defectOf(bytes: Buffer, isComplete = false) {
   writeFileSync(join(folder, 'dump.rdb'), bytes);
-  return defectOfRdb(join(folder, 'dump.rdb'), () => {});
+  return defectOfRdb(join(folder, 'dump.rdb'), () => {}, isComplete);
 }
 
 const text = fc.array(fc.constantFrom(0, 0, 0xff, 7), { maxLength: 60 }).map((bytes) => [bytes.length, ...bytes]);
@@ -30,7 +30,7 @@ it('the checksum has the check value of CRC-64/Jones, also in two pieces', () =>
 it('a snapshot is accepted whole, and refused if it is cut anywhere, with or without a checksum', async () => {
   await fc.assert(
     fc.asyncProperty(snapshot, fc.nat(), async (bytes, cut) => {
-      expect(await defectOf(bytes)).toBeNull();
+      expect(await defectOf(bytes, true)).toBeNull();
       expect(await defectOf(bytes.subarray(0, cut % bytes.length))).not.toBeNull();
     }),
     { seed: 1 },

@@ -1,23 +1,24 @@
 /** `lightcone recover reapply` for Redis: puts back each saved group whose keys the winner has not written since the save. */
+
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { redisServersAt } from '../../monitor/index.ts';
+import { RespError } from '../../systems/index.ts';
 import { OWNER_ONLY, onDisk } from '../saved-files.ts';
 import type { ReapplyRequest } from '../saved-recovery.ts';
 import { refusal } from '../situation.ts';
 import { useCheckpoints } from './checkpoints.ts';
 import { upgradeGroups } from './format-1.ts';
-import { GROUP_FILE, GroupReader, mayRevive, type SavedGroup, type SaveHeader } from './group-file.ts';
+import { GROUP_FILE, GroupReader, needsBacklog, type SavedGroup, type SaveHeader } from './group-file.ts';
 import { fitsScript, markerOf, SCRIPT, SKIPPED, scriptCall } from './group-script.ts';
 import { Link } from './link.ts';
 import { lockAt } from './lock.ts';
 import { CHANGED, causeOf, MAY_REVIVE, NEEDS_HELD_ID } from './reasons.ts';
-import { ReplyError } from './replies.ts';
 import { KEPT_HISTORY } from './resync.ts';
 import { grantFor, missingRights, TO_COMPARE, TO_REAPPLY } from './rights.ts';
 import { type Point, passesThrough } from './saved-point.ts';
 import { Server } from './server.ts';
-import { hasExpiredOnBoth, quoted, StagedGroup, timeAt, type Verdict } from './staged-group.ts';
+import { quoted, StagedGroup, type Verdict } from './staged-group.ts';
 import { WinnerWrites } from './winner-writes.ts';
 
 /** Redis has no cluster id. The kept process, a history that continues its own, and the marker of an earlier run stand for one. */
@@ -64,18 +65,18 @@ class AppliedGroups {
 
 async function runScript(link: Link, id: string, group: SavedGroup, reader: GroupReader, isDryRun: boolean): Promise<Verdict> {
   const [reply] = await link.send([await scriptCall(id, group, reader, isDryRun ? 'check' : 'apply')]);
-  if (!(reply instanceof ReplyError)) return [String(reply) === 'earlier' ? 'earlier' : 'applied', null];
+  if (!(reply instanceof RespError)) return [String(reply) === 'earlier' ? 'earlier' : 'applied', null];
   if (reply.text.startsWith(SKIPPED)) return ['skipped', reply.text.slice(SKIPPED.length)];
   throw link.errorOf(`the script of group ${group.number}`, reply);
 }
 
-async function conflictSinceSave(link: Link, writes: WinnerWrites, group: SavedGroup): Promise<Verdict | null> {
+function conflictSinceSave(writes: WinnerWrites, group: SavedGroup): Verdict | null {
   if (writes.sweeping !== null) return ['skipped', `the winner has run ${writes.sweeping} since the save, which may touch any key`];
-  const written = group.keys.filter((key) => writes.has(key));
-  const nowMs = written.length === 0 ? 0 : await timeAt(link);
-  const changed = written.find((key) => !hasExpiredOnBoth(key, nowMs));
+  const changed = group.keys.find((key) => writes.has(key));
   if (changed !== undefined) return ['skipped', `${CHANGED}: ${quoted(changed)}`];
-  return writes.hasGap && mayRevive(group) ? ['skipped', `${MAY_REVIVE}, which its backlog no longer reaches`] : null;
+  const shared = writes.findSharedEntity(group.references);
+  if (shared !== null) return ['skipped', shared];
+  return writes.hasGap && needsBacklog(group) ? ['skipped', `${MAY_REVIVE}, which its backlog no longer reaches`] : null;
 }
 
 /** Null: every group that this group needs was put back. */
@@ -122,7 +123,7 @@ async function reapplySave(request: ReapplyRequest, server: Server, link: Link, 
       ['GET', markerOf(header.id)],
     ]);
     await checkCluster(request, server, header, marker !== null);
-    const since = new WinnerWrites(server, header.position);
+    const since = new WinnerWrites(server, header.position, markerOf(header.id));
     for await (const { keys } of reader.groups()) since.track(keys);
     return [since, new AppliedGroups(path, marker as Buffer | null)] as const;
   });
@@ -144,7 +145,7 @@ async function reapplySave(request: ReapplyRequest, server: Server, link: Link, 
       const known: Verdict | null =
         applied.verdictOn(group) ??
         (group.reason === null
-          ? ((await conflictSinceSave(link, writes, group)) ?? checkNeeds(group, states) ?? (await room.verdictOn(group, isDryRun)))
+          ? (conflictSinceSave(writes, group) ?? checkNeeds(group, states) ?? (await room.verdictOn(group, isDryRun)))
           : ['skipped', group.reason]);
       if (known !== null && !isDryRun) await staged?.removeStaged();
       const [state, reason] =

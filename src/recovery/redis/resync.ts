@@ -3,9 +3,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { INTACT } from '../journal.ts';
 import { refusal } from '../situation.ts';
 import { type Pending, Redo, ServerError, type Step, type StepContext } from '../step.ts';
+import { commandText } from '../step-context.ts';
 import { findReplicationPort } from './compatibility.ts';
+import { mayHaveUnstoredRole } from './config-file.ts';
 import { unfence } from './fence.ts';
-import { forgetRewrites, persistRole, type RoleSource, tryRewrite, warnOfStartOptions } from './roles.ts';
+import { persistRole, type RoleSource, rewriteIfSafe } from './roles.ts';
 import { checkFollowers, checkSaved, type Point, pointOf } from './saved-point.ts';
 import { restorePriority, type Sentinels } from './sentinels.ts';
 import { type Fields, Server } from './server.ts';
@@ -84,7 +86,7 @@ async function detach(context: StepContext, server: Server): Promise<void> {
       if (error.reason !== 'LOADING') break;
     }
   }
-  context.say(`${server.node} may keep asking for full syncs. To stop that: ${server.typed(command).join(' ')}`);
+  context.say(`${server.node} may keep asking for full syncs. To stop that: ${commandText(server.typed(command))}`);
 }
 
 /** Also true where the winner does not say: before Redis 7, or without the right to ACL DRYRUN. */
@@ -121,17 +123,6 @@ export async function lacksPasswordFor(server: Server, winner: Server): Promise<
   return !(await admits(winner, user, password));
 }
 
-async function askForPassword(context: StepContext, { server, winner }: Resync): Promise<void> {
-  const lacksPassword = await lacksPasswordFor(server, winner);
-  if (lacksPassword === null) context.say(`This user cannot see whether ${server.node} has the password of ${winner.node} in masterauth.`);
-  if (lacksPassword === true)
-    await context.askOperator(
-      `${server.node} needs a masteruser and masterauth that ${winner.node} accepts, or empty ones if it asks for none`,
-      [server.typed(['CONFIG', 'SET', 'masterauth', 'PASSWORD'])],
-      async () => (await lacksPasswordFor(server, winner)) === false || `${winner.node} does not accept its login`,
-    );
-}
-
 async function resynchronise(context: StepContext, resync: Resync): Promise<void> {
   const { server, winner, isHead, followers, hasCopy, sentinels } = resync;
   // A follower may have the winner's history already, but only by way of its old primary.
@@ -149,7 +140,6 @@ async function resynchronise(context: StepContext, resync: Resync): Promise<void
     });
   }
   context.remember(`resync of ${server.node}`, true);
-  forgetRewrites(context, server);
   const before = await winner.info();
   if (context.hasHostCommand(server.node, 'replace') && info.master_port !== NO_PORT) await context.runHostCommand(server.node, 'replace');
   else {
@@ -160,15 +150,15 @@ async function resynchronise(context: StepContext, resync: Resync): Promise<void
     await server.asAdministrator(context, [['REPLICAOF', ip, port]], isReplica);
   }
   // A restart during the sync must not bring back an open primary. The file is rewritten again without the fence.
-  if (resync.roles !== 'operator') await tryRewrite(server);
+  if (resync.roles !== 'operator') await rewriteIfSafe(context, server);
   await awaitFullSync(context, resync, before);
 }
 
 /**
- * It is a step of its own, so that no wait for a person lies between the verification of the copy and the discard. A journal of release
+ * It is a step of its own, so that no wait lies between the verification of the copy and the discard. A journal of release
  * 0343bf1b lacks it, and so gets its copy here, while the steps can still be undone.
  */
-export const prepareStep = (resyncs: readonly Resync[], winner: Server): Step => ({
+export const prepareStep = (resyncs: readonly Resync[], winner: Server, sentinels: Sentinels | null): Step => ({
   id: 'prepare the resync',
   title: `Check that each losing side is copied, and has a password for ${winner.node} if that wants one`,
   undo: 'unneeded',
@@ -176,7 +166,12 @@ export const prepareStep = (resyncs: readonly Resync[], winner: Server): Step =>
     for (const { server, isHead, hasCopy } of resyncs)
       if (isHead && !hasCopy && !context.hasRecordedCopy(server.node))
         throw new Redo(`save ${server.node}`, `${server.node} has no verified copy yet`);
-    for (const resync of resyncs) await askForPassword(context, resync);
+    for (const { server } of resyncs)
+      if ((await lacksPasswordFor(server, winner)) === true)
+        throw refusal(
+          `${server.node} needs a masteruser and masterauth that ${winner.node} accepts: set them, and run the same command again`,
+        );
+    await sentinels?.awaitFlags(context, winner, 'reachable', /^(?!.*(s_down|disconnected))/);
   },
 });
 
@@ -229,7 +224,7 @@ export const compareStep = (resync: Resync): Step => ({
 
 export const reopenStep = ({ server, winner, isHead, roles }: Resync): Step => ({
   id: `reopen ${server.node}`,
-  title: `Remove the fence of ${server.node}, store its role, and make its clients connect again`,
+  title: `Remove the fence of ${server.node}, ${roles === 'operator' ? 'print how to store' : 'store'} its role, and make its clients connect again`,
   undo: 'unneeded',
   async run(context) {
     await checkFollows(server, winner);
@@ -244,18 +239,15 @@ export const reopenStep = ({ server, winner, isHead, roles }: Resync): Step => (
 /** A winner that was promoted by hand still has `replicaof` in its file. */
 export const settleStep = (winner: Server, followers: readonly Server[], roles: RoleSource): Step => ({
   id: `store role ${winner.node}`,
-  title: `Store in the configuration of ${winner.node} that it is the primary`,
+  title: `${roles === 'operator' ? 'Print how to store' : 'Store'} that ${winner.node} is the primary, if its configuration may say otherwise`,
   undo: 'unneeded',
   async run(context) {
-    for (const server of followers) {
+    for (const server of [...followers, winner]) {
       await restorePriority(context, server);
-      await persistRole(context, server, roles);
+      if (await mayHaveUnstoredRole(server)) await persistRole(context, server, roles);
     }
-    await persistRole(context, winner, roles);
-    const warning = warnOfStartOptions(winner, await winner.info());
-    if (warning !== null) context.say(`${warning}.`);
     context.say(
-      `If the command line of any server has --replicaof, that overrides the stored role: it must name ${winner.node}, which must have none.`,
+      `If the command line of any server, or an included file, has replicaof, that overrides the stored role: it must name ${winner.node}, which must have none.`,
     );
     context.remember(KEPT_HISTORY, pointOf(await winner.info()));
   },

@@ -18,12 +18,12 @@ import { KeyFinder } from './keys.ts';
 import { readLargeValue } from './large-values.ts';
 import { Link } from './link.ts';
 import { UNACKNOWLEDGED } from './reasons.ts';
-import { readRemovals } from './removals.ts';
 import { backlog } from './replication-link.ts';
 import { isUnreadable, offsetOf } from './saved-point.ts';
 import { databasesIn, type Fields, type Server } from './server.ts';
 import { ValueReader } from './value-reader.ts';
 import { WinnerWrites } from './winner-writes.ts';
+import { readWriteCounts } from './write-counts.ts';
 
 /** How far before the fork the last SELECT is looked for. */
 const LOOK_BACK_BYTES = 16 << 20;
@@ -75,10 +75,11 @@ async function writeCommands(
 }
 
 async function writeGroups(link: Link, groups: readonly Group[], file: FileWriter, progress: () => void): Promise<void> {
-  for (const { number, transactions, writes, reason, keys: all, needs: sources = [] } of groups) {
+  for (const { number, transactions, writes, reason, keys: all, needs: sources = [], references = [] } of groups) {
     const keys = reason === null ? (all as readonly SavedKey[]) : [];
     const needs = reason === null ? [...new Set([...sources].map((source) => source.number))] : [];
-    writeGroup(file, { number, databases: [...new Set(all.map(({ database }) => database))], transactions, writes, reason, keys, needs });
+    const databases = [...new Set(all.map(({ database }) => database))];
+    writeGroup(file, { number, databases, transactions, writes, reason, keys, needs, references: reason === null ? [...references] : [] });
     for (const [index, one] of keys.entries()) {
       progress();
       if (actionOf(one) !== 'set') continue;
@@ -144,14 +145,14 @@ async function saveGroups(saving: Saving, unordered: readonly Group[], own: Keye
     offset: fork.position,
     database: await databaseAt(winner, fork, await winner.info()),
   });
-  const removals = await readRemovals(winner);
+  const counts = await readWriteCounts(winner);
   await findConflicts(unordered, [loser, winner], writes, progress);
   if (unordered.some((group) => reasonOf(group) === null)) await traceIds(saving, unordered, own, writes);
   // An evicted key would look like one that a transaction has deleted.
   const doubt = (await loser.info()).evicted_keys === info.evicted_keys ? null : 'the loser evicted keys while they were read';
   const mayBeEvicted = (one: GroupKey): boolean => info.evicted_keys !== '0' && one.wasDeleted;
   for (const group of unordered) group.reason = reasonOf(group) ?? doubt ?? (group.keys.some(mayBeEvicted) ? EVICTED : null);
-  const groups = orderGroups(unordered);
+  const groups = orderGroups(unordered, (group) => writes.findSharedEntity(group.references ?? []));
   const run = (await winner.info()).run_id ?? '';
   const header: SaveHeader = {
     id: randomBytes(8).toString('hex'),
@@ -166,14 +167,18 @@ async function saveGroups(saving: Saving, unordered: readonly Group[], own: Keye
   });
   await countGroups(saving, groups);
   const [included, omitted] = await context.files.write(pipeFile, (file) =>
-    writeReapplyFile(context.files.path(groupFile), removals, file, progress),
+    writeReapplyFile(context.files.path(groupFile), counts, file, progress),
   );
   files.push({
     path: groupFile,
     use: `\`lightcone recover reapply\` puts back the transactions without a conflict (${included + omitted})`,
   });
   if (included === 0) context.files.remove(pipeFile);
-  else files.push({ path: pipeFile, use: `the same for \`redis-cli --pipe\`, without those of large keys (${included})` });
+  else
+    files.push({
+      path: pipeFile,
+      use: `the same for \`redis-cli --pipe\`, while the winner takes no writes, and without large keys (${included})`,
+    });
 }
 
 /** Throws NotInBacklog if the loser's commands are gone, and a denial if this user may not read them. */

@@ -1,12 +1,13 @@
 /**
  * Sentinel, which turns a second primary into a replica after about ten seconds. It has no pause, and `SENTINEL REMOVE` would lose its
  * passwords and leave clients without an address. So it is told a wrong name for the one command by which it changes roles. It then
- * still answers clients, and the pause survives its restart.
+ * still answers clients, and the pause survives its restart. The wrong name aborts its whole transaction, including CONFIG REWRITE.
  */
 import { nodeAt } from '../../monitor/index.ts';
 import { redisFields } from '../../systems/index.ts';
 import { refusal } from '../situation.ts';
 import { ServerError, type Step, type StepContext } from '../step.ts';
+import { commandText } from '../step-context.ts';
 import { type Fields, listOf, type Server } from './server.ts';
 
 const ROLE_COMMANDS: readonly string[] = ['SLAVEOF', 'REPLICAOF'];
@@ -53,13 +54,19 @@ export class Sentinels {
     return known.find(({ runid, ip, port }) => runid === run || nodeAt(ip, port) === server.node);
   }
 
-  async areAllAt(server: Server): Promise<boolean> {
+  /** The Sentinels that send clients to another server. */
+  async findDissenters(server: Server): Promise<readonly Server[]> {
+    const dissenters: Server[] = [];
     for (const sentinel of this.all) {
       const entry = await this.entryOf(server, sentinel);
       const address = listOf(await sentinel.call('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', await this.#name()));
-      if (entry === undefined || address.join() !== `${entry.ip},${entry.port}`) return false;
+      if (entry === undefined || address.join() !== `${entry.ip},${entry.port}`) dissenters.push(sentinel);
     }
-    return true;
+    return dissenters;
+  }
+
+  async areAllAt(server: Server): Promise<boolean> {
+    return (await this.findDissenters(server)).length === 0;
   }
 
   /** The running Sentinels that were not named, and so cannot be paused. */
@@ -94,28 +101,40 @@ export class Sentinels {
     };
   }
 
-  /** Why a fail-over would not pick the winner. */
-  async obstaclesToSwitch(winner: Server): Promise<readonly string[]> {
-    const own = await this.entryOf(winner);
-    if (own === undefined)
+  /** The replicas that a failover by this Sentinel could promote. */
+  async #listCandidates(sentinel: Server): Promise<readonly Fields[]> {
+    return (await this.#list(sentinel, 'SLAVES')).filter((one) => one[PRIORITY] !== '0' && !has(one, 's_down'));
+  }
+
+  /** Why a failover by this Sentinel would not pick the winner. */
+  async obstaclesToSwitch(sentinel: Server, winner: Server): Promise<readonly string[]> {
+    const own = await this.entryOf(winner, sentinel);
+    if (own === undefined) {
+      const { name = '', quorum = '' } = await this.#primaryAt(sentinel);
+      const remove = commandText(sentinel.typed(['SENTINEL', 'REMOVE', name]));
+      const monitor = commandText(sentinel.typed(['SENTINEL', 'MONITOR', name, winner.address.host, String(winner.address.port), quorum]));
       return [
-        `${this.first.node} does not know ${winner.node}, so no failover can name it: stop the Sentinels, and leave their addresses out`,
+        `the Sentinel ${sentinel.node} does not know ${winner.node}: run \`${remove} && ${monitor}\`, then set its options again, such as auth-pass`,
       ];
-    const obstacles =
-      own[PRIORITY] === '0'
-        ? [
-            `${this.first.node} knows ${winner.node} with replica-priority 0, so no failover can name it: stop the Sentinels, and leave their addresses out`,
-          ]
-        : [];
+    }
+    if (own[PRIORITY] === '0')
+      return [
+        `${sentinel.node} cannot promote ${winner.node}, which has replica-priority 0: stop the Sentinels, and leave their addresses out`,
+      ];
     const named: (string | undefined)[] = [];
-    for (const server of this.#servers) named.push((await this.entryOf(server))?.name);
-    const rivals = (await this.#list(this.first, 'SLAVES')).filter(
-      (one) => !named.includes(one.name) && one[PRIORITY] !== '0' && !has(one, 's_down') && !has(one, 'disconnected'),
-    );
-    return [
-      ...obstacles,
-      ...rivals.map(({ name }) => `a failover could promote the replica ${name}, which was not named: add its address`),
-    ];
+    for (const server of this.#servers) named.push((await this.entryOf(server, sentinel))?.name);
+    const rivals = (await this.#listCandidates(sentinel)).filter((one) => !named.includes(one.name) && !has(one, 'disconnected'));
+    return rivals.map(({ name }) => `a failover could promote the replica ${name}, which was not named: add its address`);
+  }
+
+  awaitFlags(context: StepContext, winner: Server, state: string, expected: RegExp): Promise<void> {
+    return context.until(`the Sentinels see ${winner.node} as ${state}`, async () => {
+      for (const sentinel of this.all) {
+        const flags = (await this.entryOf(winner, sentinel))?.flags;
+        if (flags === undefined || !expected.test(flags)) return `its flags at ${sentinel.node} are ${flags ?? 'unknown'}`;
+      }
+      return true;
+    });
   }
 
   /** A fail-over picks the best replica. While paused, it can only succeed with one that is a primary already. */
@@ -128,14 +147,16 @@ export class Sentinels {
       await server.call('CONFIG', 'SET', PRIORITY, '0');
     }
     await context.until(`the Sentinels name ${winner.node} as the primary`, async () => {
-      if (await this.areAllAt(winner)) return true;
-      const [own, primary] = [await this.entryOf(winner), await this.#primaryAt(this.first)];
-      if (has(primary, 'failover_in_progress') || own?.runid === primary.runid) return 'a failover is under way';
-      const rival = (await this.#list(this.first, 'SLAVES')).find(
-        (one) => one.name !== own?.name && one[PRIORITY] !== '0' && !has(one, 's_down'),
-      );
-      if (rival !== undefined) return `${this.first.node} could still promote ${rival.name}, whose replica-priority is not 0`;
-      await this.first.call('SENTINEL', 'FAILOVER', await this.#name());
+      const primaries = await Promise.all(this.all.map((sentinel) => this.#primaryAt(sentinel)));
+      const [leader] = await this.findDissenters(winner);
+      if (leader === undefined) return true;
+      if (primaries.some((primary) => has(primary, 'failover_in_progress'))) return 'a failover is under way';
+      if (new Set(primaries.map((primary) => primary['config-epoch'])).size > 1)
+        return 'the latest failover has not reached every Sentinel';
+      const own = await this.entryOf(winner, leader);
+      const rival = (await this.#listCandidates(leader)).find(({ name }) => name !== own?.name);
+      if (rival !== undefined) return `${leader.node} could still promote ${rival.name}, whose replica-priority is not 0`;
+      await leader.call('SENTINEL', 'FAILOVER', await this.#name());
       return 'a failover was asked for';
     });
   }
@@ -155,13 +176,7 @@ export class Sentinels {
       title: `Wait until the Sentinels see ${winner.node} as a healthy primary, and resume them`,
       undo: 'unneeded',
       run: async (context) => {
-        await context.until(`the Sentinels see ${winner.node} as a healthy primary`, async () => {
-          for (const sentinel of this.all) {
-            const flags = (await this.entryOf(winner, sentinel))?.flags;
-            if (flags !== 'master') throw new ServerError(sentinel.node, 'NOT_YET', `its flags are ${flags ?? 'unknown'}`);
-          }
-          return true;
-        });
+        await this.awaitFlags(context, winner, 'a healthy primary', /^master$/);
         await this.#rename((command) => command);
       },
     };

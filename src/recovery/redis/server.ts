@@ -6,6 +6,8 @@ import { ServerError, type StepContext } from '../step.ts';
 /** The position of the subcommands in an entry of COMMAND. */
 const SUBCOMMANDS = 9;
 
+export const AS_ADMINISTRATOR = 'Run this as one who may, with the password in REDISCLI_AUTH, and --user NAME unless that is `default`';
+
 export type Fields = { readonly [name: string]: string };
 
 /** The user may not run the command, or the server has renamed it. */
@@ -21,8 +23,10 @@ export class Server {
   readonly address: RedisAddress;
   readonly timeoutMs: number;
   readonly #connection: RedisConnection;
+  readonly #tlsFlags: readonly string[];
 
-  constructor(address: RedisAddress, timeoutMs: number) {
+  constructor(address: RedisAddress, timeoutMs: number, tlsFiles: Fields = {}) {
+    this.#tlsFlags = ['--tls', ...Object.entries(tlsFiles).flatMap(([name, path]) => [name === 'ca' ? '--cacert' : `--${name}`, path])];
     this.address = address;
     this.timeoutMs = timeoutMs;
     this.#connection = new RedisConnection(address);
@@ -65,7 +69,7 @@ export class Server {
   /** The command as a person types it. */
   typed(words: readonly string[]): readonly string[] {
     const { host, port, tls } = this.address;
-    return ['redis-cli', '-h', host, '-p', String(port), ...(tls === undefined ? [] : ['--tls']), ...words];
+    return ['redis-cli', '-h', host, '-p', String(port), ...(tls === undefined ? [] : this.#tlsFlags), ...words];
   }
 
   /** Runs the commands, or lets a person run them if they are denied. Returns when `check` holds. */
@@ -79,7 +83,7 @@ export class Server {
     } catch (error) {
       if (!isDenied(error)) throw error;
       const typed = commands.map((words) => this.typed(words));
-      if ((await check()) !== true) await context.askOperator('This user may not do it. Run this as one who may', typed, check);
+      if ((await check()) !== true) await context.askOperator(`This user may not do it. ${AS_ADMINISTRATOR}`, typed, check);
       return;
     }
     await context.until(`${this.node} has carried out ${commands.at(-1)?.[0]}`, check);

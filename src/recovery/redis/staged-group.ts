@@ -2,6 +2,7 @@
  * Puts back a group that is too much for one script. Its keys are watched and compared in pages, its values are built in pieces under
  * temporary keys, and one short transaction swaps them in and sets the group's bit in the marker.
  */
+import { RespError } from '../../systems/index.ts';
 import { ServerError } from '../step.ts';
 import type { Word } from './commands.ts';
 import { actionOf, type GroupReader, type SavedGroup, type SavedKey } from './group-file.ts';
@@ -10,7 +11,7 @@ import { areEqual, haveEqualValues, type KeyState, statesOf } from './key-state.
 import type { Place } from './keys.ts';
 import type { Link } from './link.ts';
 import { CHANGED, NOT_RESTORED } from './reasons.ts';
-import { itemsOf, ReplyError } from './replies.ts';
+import { itemsOf } from './replies.ts';
 
 /** The swap takes some microseconds for each key. */
 export const MOST_KEYS = 5000;
@@ -23,11 +24,7 @@ export const quoted = ({ key }: Place): string => JSON.stringify(key.toString('u
 
 const isGoneBy = ({ type, deadline }: KeyState, nowMs: number): boolean => type === 'none' || (deadline > 0 && deadline <= nowMs);
 
-/** Such a key is missing on the winner, and that is no conflict. */
-export const hasExpiredOnBoth = ({ winner, loser }: SavedKey, nowMs: number): boolean =>
-  winner.type !== 'none' && isGoneBy(winner, nowMs) && isGoneBy(loser, nowMs);
-
-export async function timeAt(link: Link): Promise<number> {
+async function timeAt(link: Link): Promise<number> {
   const [seconds, microseconds] = itemsOf(await link.call(['TIME']));
   return Number(String(seconds)) * 1000 + Math.floor(Number(String(microseconds)) / 1000);
 }
@@ -96,11 +93,7 @@ export class StagedGroup {
       keys.map((one) => ({ ...one, earlier: one.winner })),
       this.#progress,
     );
-    const nowMs = await timeAt(this.#link);
-    const changed = keys.find((one, i) => {
-      const state = states[i] as KeyState;
-      return !areEqual(state, one.winner) && !(state.type === 'none' && hasExpiredOnBoth(one, nowMs));
-    });
+    const changed = keys.find((one, i) => !areEqual(states[i] as KeyState, one.winner));
     return changed === undefined ? ['applied', null] : ['skipped', `${CHANGED}: ${quoted(changed)}`];
   }
 
@@ -155,7 +148,7 @@ export class StagedGroup {
       throw error;
     }
     const replies = await this.#link.call(['EXEC']);
-    const failure = itemsOf(replies).find((reply) => reply instanceof ReplyError);
+    const failure = itemsOf(replies).find((reply) => reply instanceof RespError);
     if (failure !== undefined) throw this.#link.errorOf(`the transaction of group ${this.#group.number}`, failure);
     return replies !== null;
   }

@@ -1,7 +1,8 @@
 /** Reads single values from a server. Reads that are requested together share a round trip. */
+import { RespError } from '../../systems/index.ts';
 import type { Word } from './commands.ts';
 import type { Link } from './link.ts';
-import { type Reply, ReplyError } from './replies.ts';
+import type { Reply } from './replies.ts';
 
 export const PARALLEL_READS = 200;
 const LONGEST_VALUE = 256;
@@ -21,7 +22,7 @@ export class ValueReader {
     const at = this.#queued.length;
     this.#queued.push(['SELECT', database], command[0] === 'GET' ? ['GETRANGE', ...command.slice(1), 0, LONGEST_VALUE] : command);
     const [selected, reply] = (await this.#replies).slice(at, at + 2);
-    if (selected instanceof ReplyError || reply instanceof ReplyError) return undefined;
+    if (selected instanceof RespError || reply instanceof RespError) return undefined;
     return String(reply ?? '').slice(0, LONGEST_VALUE) || null;
   }
 }

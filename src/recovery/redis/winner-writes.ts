@@ -1,8 +1,11 @@
-/** Follows the winner's backlog, to learn which keys it has written. Values cannot show a key that was created and deleted again. */
+/** Follows the winner's backlog, to learn which keys and entities it has written. Values cannot show a key that was created and deleted again. */
 import { hash } from 'node:crypto';
-import { transactionsIn } from './commands.ts';
+import { type Command, transactionsIn } from './commands.ts';
+import { describeMigration, findEntities, listNames } from './entities.ts';
 import { namesIn } from './groups.ts';
+import { ANY_NUMBER, isNumber } from './identifiers.ts';
 import { KeyFinder, type Place } from './keys.ts';
+import { SAME_ENTITY } from './reasons.ts';
 import { backlog } from './replication-link.ts';
 import { isUnreadable, offsetOf, passesThrough } from './saved-point.ts';
 import type { Server } from './server.ts';
@@ -25,6 +28,7 @@ export interface Checkpoint {
   readonly sweeping: string | null;
   /** The keys that were first seen since the previous checkpoint. */
   readonly written: readonly (readonly [keyHash: number, database: number | null])[];
+  readonly entities?: readonly string[];
 }
 
 /** 52 bits of the key's hash, and never 0. A collision only adds a conflict. */
@@ -41,16 +45,20 @@ export class WinnerWrites {
   readonly #finder: KeyFinder;
   /** For each key of interest, the databases in which it was written. */
   readonly #written = new Map<number, Set<number | null> | null>();
+  readonly #entities = new Set<string>();
+  readonly #marker: string | undefined;
   #readAtMs = Number.NEGATIVE_INFINITY;
   #bytesUntilDue = 0;
 
-  constructor(winner: Server, from: StreamPosition) {
+  /** The transactions that set `marker` are those of `reapply` itself. */
+  constructor(winner: Server, from: StreamPosition, marker?: string) {
+    this.#marker = marker;
     this.position = from;
     this.#winner = winner;
     this.#finder = new KeyFinder(winner);
   }
 
-  /** Only these keys are noted, so that the memory does not grow with the winner's writes. */
+  /** Only these keys are noted. */
   track(keys: readonly Place[]): void {
     for (const { key } of keys) this.#written.set(hashOfKey(key), null);
   }
@@ -68,7 +76,24 @@ export class WinnerWrites {
     return true;
   }
 
-  resume({ position, sweeping, written }: Checkpoint): void {
+  /** Returns why a group with these references is held back, or null. */
+  findSharedEntity(references: Iterable<string>): string | null {
+    const shared = [...references].find((name) => this.#entities.has(name));
+    return shared === undefined ? null : `${SAME_ENTITY}: ${JSON.stringify(shared)}`;
+  }
+
+  #noteEntities(command: Command, key: Buffer): void {
+    const names = listNames(command, key);
+    if (names[0]?.startsWith('lightcone:')) return;
+    this.sweeping ??= describeMigration(names);
+    for (const entity of names.flatMap(findEntities)) {
+      this.#entities.add(entity);
+      if (isNumber(entity)) this.#entities.add(ANY_NUMBER);
+    }
+  }
+
+  resume({ position, sweeping, written, entities = [] }: Checkpoint): void {
+    for (const entity of entities) this.#entities.add(entity);
     this.position = position;
     this.sweeping = sweeping;
     for (const [keyHash, database] of written) this.#note(keyHash, database);
@@ -76,6 +101,7 @@ export class WinnerWrites {
 
   async catchUp(progress: () => void): Promise<void> {
     const written: Checkpoint['written'][number][] = [];
+    const knownEntities = this.#entities.size;
     const info = await this.#winner.info();
     let { database } = this.position;
     const pieces = backlog(this.#winner, this.position.id, this.position.offset, offsetOf(info));
@@ -85,10 +111,12 @@ export class WinnerWrites {
     try {
       for await (const transaction of transactionsIn(pieces, database, select)) {
         progress();
+        const isReapplied = transaction.some(({ command: [, key] }) => String(key) === this.#marker);
         for (const write of transaction) {
           const places = await this.#finder.placesOf(write);
           if (places === null) this.sweeping ??= namesIn(transaction);
           for (const place of places ?? []) {
+            if (!isReapplied) this.#noteEntities(write.command, place.key);
             const keyHash = hashOfKey(place.key);
             if (this.#note(keyHash, place.database)) written.push([keyHash, place.database]);
           }
@@ -103,7 +131,13 @@ export class WinnerWrites {
     this.position = { id: info.master_replid ?? '', offset: offsetOf(info), database };
     this.#readAtMs = performance.now();
     this.#bytesUntilDue = Number(info.repl_backlog_size) * BACKLOG_SHARE;
-    if (!this.hasGap) this.onCheckpoint?.({ position: this.position, sweeping: this.sweeping, written });
+    if (!this.hasGap)
+      this.onCheckpoint?.({
+        position: this.position,
+        sweeping: this.sweeping,
+        written,
+        entities: [...this.#entities].slice(knownEntities),
+      });
   }
 
   async catchUpIfDue(progress: () => void, sentBytes = 0): Promise<void> {

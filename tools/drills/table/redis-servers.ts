@@ -84,10 +84,15 @@ export class RedisServer {
     return replica;
   }
 
-  /** A Sentinel that monitors this primary as `shop`, with a quorum of one, and knows its replica. */
-  async sentinel(): Promise<RedisServer> {
+  /** A Sentinel that monitors this primary as `shop`, with a quorum of one. */
+  async startSentinel(): Promise<RedisServer> {
     const settings = [`sentinel monitor shop ${HOST} ${this.port} 1`, 'sentinel down-after-milliseconds shop 2000'];
-    const sentinel = await new RedisServer(this.#stage, await this.#stage.ports.take(), settings, true).start();
+    return await new RedisServer(this.#stage, await this.#stage.ports.take(), settings, true).start();
+  }
+
+  /** Starts a Sentinel, and waits until it knows the replica of this primary. */
+  async sentinel(): Promise<RedisServer> {
+    const sentinel = await this.startSentinel();
     const knowsReplica = async () => /master-link-status,ok/.test(String(await sentinel.call('SENTINEL REPLICAS shop')));
     await this.#stage.until('the Sentinel knows the replica', knowsReplica);
     return sentinel;

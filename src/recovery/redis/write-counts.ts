@@ -1,12 +1,8 @@
-/**
- * Lets `reapply.resp` find out whether the winner may have deleted anything since the save. A script cannot read the backlog, so it
- * compares the server's statistics: expiries, evictions, and the calls of every write command that is not known to only add.
- */
+/** Lets `reapply.resp`, which cannot read the backlog, find out from the statistics whether the winner has written since the save. */
 import type { Word } from './commands.ts';
 import { Link } from './link.ts';
 import type { Server } from './server.ts';
 
-const ONLY_ADDS = /^(m?set(nx)?|p?setex|getset|append|setbit|setrange|[hz]?(in|de)cr(by(float)?)?|hm?set(nx)?|[lr]pushx?|(s|z|pf|geo)add)$/;
 /** The check holds for one run of the file, even if that is interrupted. */
 const VALID_MS = 60_000;
 
@@ -23,18 +19,25 @@ const CHECK = `${SUMMARIZE}redis.call('SELECT', 0)
 if summary == ARGV[2] then return redis.call('SET', ARGV[3], 1, 'PX', ${VALID_MS}) end
 return redis.call('UNLINK', ARGV[3])`;
 
-export interface Removals {
+export interface WriteCounts {
   readonly commands: string;
   readonly summary: string;
 }
 
 /** Null: this user cannot read the statistics. */
-export async function readRemovals(winner: Server): Promise<Removals | null> {
-  const commands = (await winner.writeCommands())?.filter((name) => !ONLY_ADDS.test(name)).join(' ');
+export async function readWriteCounts(winner: Server): Promise<WriteCounts | null> {
+  const commands = (await winner.writeCommands())?.join(' ');
   if (commands === undefined) return null;
   const [summary] = await Link.use(winner, (link) => link.send([['EVAL', `${SUMMARIZE}return summary`, 0, commands]]));
   return Buffer.isBuffer(summary) ? { commands, summary: String(summary) } : null;
 }
 
-/** The command that sets `key` in database 0 if nothing was removed since `readRemovals`. */
-export const checkRemovals = ({ commands, summary }: Removals, key: string): readonly Word[] => ['EVAL', CHECK, 0, commands, summary, key];
+/** The command that sets `key` in database 0 if nothing was written since `readWriteCounts`. */
+export const checkWriteCounts = ({ commands, summary }: WriteCounts, key: string): readonly Word[] => [
+  'EVAL',
+  CHECK,
+  0,
+  commands,
+  summary,
+  key,
+];
