@@ -190,7 +190,6 @@ const qualified = (alias: string, names: readonly string[]): string => names.map
 const namesOf = ({ columns }: Table): readonly string[] => columns.map(({ name }) => name);
 
 export const columnsOf = (table: Table, alias: string): string => qualified(alias, namesOf(table));
-export const hashOf = (alias: string, names: readonly string[]): string => `md5(ROW(${qualified(alias, names)})::text)`;
 /** Sorted, because partitions may order their columns differently. */
 export const rowTextOf = (table: Table, alias: string): string => `ROW(${qualified(alias, namesOf(table).toSorted())})::text`;
 

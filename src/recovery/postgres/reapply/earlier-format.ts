@@ -1,26 +1,30 @@
 /**
- * Finds the references and numbered columns of a save of format 1, which did not record them. The loser and its WAL are gone, so this
- * works from the saved rows and the winner's definitions, and assumes the worse case where they do not tell.
+ * Completes a save of an earlier release. Format 2 lacks the winner's state, and the rules for entities and migrations. Format 1 also lacks
+ * references and numbered columns. The loser and its WAL are gone, so this works from the saved rows and the winner's definitions.
  */
+
 import { linesIn } from '../../json-lines.ts';
+import { type RecoveryPlan, winnerOf } from '../../plan.ts';
+import type { ReapplyRequest } from '../../saved-recovery.ts';
+import { UNCONFIRMED } from '../acknowledgements.ts';
+import { Entities } from '../entities.ts';
 import { ColumnSurvey } from '../numbers/numbered-columns.ts';
 import { ANY_TIME, References } from '../numbers/references.ts';
 import { type RowChange, TableIdentifiers, type TableShape } from '../numbers/table-identifiers.ts';
+import { synchronousKey } from '../prevention.ts';
 import type { Row } from '../session.ts';
 import { sqlNameOf, type Table } from '../tables.ts';
-import { precedes } from '../wal/wal-records.ts';
-import type { GroupLinks, LinkedGroup } from './group-links.ts';
-import type { NamedRow, SavedDatabase, SavedRow } from './saved-groups.ts';
-import { SHARED_NUMBER } from './skip-causes.ts';
+import { oldestOf, precedes } from '../wal/wal-records.ts';
+import { groupsIn, type NamedRow, type SavedFile, type SavedGroup, type SavedRow } from './saved-groups.ts';
+import { AFTER_MIGRATION, CHANGES_CATALOG, SHARED_NUMBER } from './skip-causes.ts';
 import type { SavedTable } from './table-functions.ts';
 
-export interface SavedFile {
-  saved: SavedDatabase;
-  readonly groupsPath: string;
-  readonly rowsPath: string;
-}
-
-type Visitor = (table: SavedTable, change: RowChange, group: LinkedGroup) => void;
+type Group = Omit<SavedGroup, 'needsElsewhere' | 'obstacle'> & {
+  readonly database: string;
+  readonly needsElsewhere: number[];
+  obstacle?: string;
+};
+type ForEachChange = (visit: (table: SavedTable, change: RowChange, group: Group, line: SavedRow) => void) => Promise<void>;
 
 /** In a group with more writes, each row is taken to be updated by fewer transactions, which keeps the work linear. */
 const MOST_UPDATES_PER_TRANSACTION = 100;
@@ -33,7 +37,7 @@ function shapeOf(saved: SavedTable, current: Table | undefined): TableShape {
   return { key: null, unique: [], foreignKeys: [], sequences: [], ...current, columns };
 }
 
-function changeOf({ columns }: SavedTable, { change: kind, row, winner, conflict }: SavedRow, { saved }: LinkedGroup): RowChange {
+function changeOf({ columns }: SavedTable, { change: kind, row, winner, conflict }: SavedRow, saved: Group): RowChange {
   const values = (named: NamedRow | null): Row | null => named && columns.map((name) => named[name] ?? null);
   const isContested = conflict?.startsWith('both sides') === true;
   const isCollision = kind === 'inserted' && !isContested;
@@ -49,62 +53,106 @@ function changeOf({ columns }: SavedTable, { change: kind, row, winner, conflict
 }
 
 /** Only the time of a group's last commit is known. Within a millisecond, a transaction is later if both its id and its group's number are. */
-function mayPrecede({ saved: issuer, database }: LinkedGroup, { saved: reader, database: readerDatabase }: LinkedGroup): boolean {
+function mayPrecede(issuer: Group, reader: Group): boolean {
   if (issuer.transactions.length > 1) return true;
   if (issuer.committedAt === null) return false;
   if (issuer.committedAt !== reader.committedAt) return issuer.committedAt < (reader.committedAt ?? '');
-  if (database !== readerDatabase || reader.transactions.length > 1 || issuer.group < reader.group) return true;
+  if (issuer.database !== reader.database || reader.transactions.length > 1 || issuer.group < reader.group) return true;
   return !precedes(reader.transactions[0] ?? 0, issuer.transactions[0] ?? 0);
 }
 
-/** Adds the references to `links`, and the numbered columns to each file's tables. */
-export async function completeEarlierSave(
-  files: readonly SavedFile[],
-  links: GroupLinks,
-  winnerTables: (database: string) => Promise<readonly Table[]>,
-  progress: (text: string) => void,
-): Promise<void> {
-  const withRows = files.filter(({ saved }) => saved.tables.length > 0);
-  const forEachChange = async (visit: Visitor): Promise<void> => {
-    for (const { saved, rowsPath } of withRows) {
-      const tables = new Map(saved.tables.map((table) => [sqlNameOf(table), table]));
-      for await (const line of linesIn<SavedRow>(rowsPath)) {
-        const table = tables.get(sqlNameOf({ schema: line.schema, name: line.table })) as SavedTable;
-        const group = links.get(saved.database, line.group);
-        if (line.number % 5000 === 0) progress(`${saved.database}: following numbers through row ${line.number}`);
-        visit(table, changeOf(table, line, group), group);
-      }
-    }
-  };
-  const shapes = new Map<SavedTable, TableShape>();
-  for (const { saved } of withRows) {
-    const current = new Map((await winnerTables(saved.database)).map((table) => [sqlNameOf(table), table]));
-    for (const table of saved.tables) shapes.set(table, shapeOf(table, current.get(sqlNameOf(table))));
-  }
+function addNeed({ needsElsewhere }: Group, { transactions: [xid = 0] }: Group): void {
+  if (needsElsewhere.at(-1) !== xid) needsElsewhere.push(xid);
+}
+
+/** Returns the survey of each table, which has its numbered columns. */
+async function linkNumbers(
+  shapes: ReadonlyMap<SavedTable, TableShape>,
+  forEachChange: ForEachChange,
+): Promise<ReadonlyMap<SavedTable, ColumnSurvey>> {
   const surveys = new Map([...shapes].map(([table, shape]) => [table, new ColumnSurvey(shape)]));
-  await forEachChange((table, change, { saved }) => surveys.get(table)?.add(change, saved.group));
+  await forEachChange((table, change, { group }) => surveys.get(table)?.add(change, group));
   const identifiers = new Map<SavedTable, TableIdentifiers>();
   for (const [table, { candidates, changedRows }] of surveys)
     identifiers.set(table, new TableIdentifiers(shapes.get(table) as TableShape, candidates, changedRows));
   const references = new References();
-  const issuers: LinkedGroup[] = [];
+  const issuers: Group[] = [];
   await forEachChange((table, change, group) => {
     if (issuers.at(-1) !== group) issuers.push(group);
-    if (references.define(identifiers.get(table) as TableIdentifiers, change, issuers.length - 1))
-      group.verdict ??= { state: 'skipped', reason: SHARED_NUMBER };
+    if (references.define(identifiers.get(table) as TableIdentifiers, change, issuers.length - 1)) group.obstacle ??= SHARED_NUMBER;
   });
-  await forEachChange((savedTable, change, group) => {
-    const table = identifiers.get(savedTable) as TableIdentifiers;
-    for (const [number, isShared] of references.issuersOf(table, change)) {
-      const issuer = issuers[number] as LinkedGroup;
+  await forEachChange((table, change, group) => {
+    for (const [number, isShared] of references.issuersOf(identifiers.get(table) as TableIdentifiers, change)) {
+      const issuer = issuers[number] as Group;
       if (number !== ANY_TIME && (issuer === group || !mayPrecede(issuer, group))) continue;
-      if (isShared) group.verdict ??= { state: 'skipped', reason: SHARED_NUMBER };
-      else if (issuer.dependents.at(-1) !== group) issuer.dependents.push(group);
+      if (isShared) group.obstacle ??= SHARED_NUMBER;
+      else addNeed(group, issuer);
     }
   });
-  for (const file of withRows)
-    file.saved = {
-      ...file.saved,
-      tables: file.saved.tables.map((table) => ({ ...table, numbered: surveys.get(table)?.candidates ?? [] })),
-    };
+  return surveys;
+}
+
+/** Each writer of an entity needs the writer before it. Where that order is in doubt, none is put back. */
+function linkWriters(writers: ReadonlySet<Group>): void {
+  const ordered = [...writers].sort((a, b) => (a.committedAt ?? '').localeCompare(b.committedAt ?? ''));
+  for (const [i, later] of ordered.slice(1).entries()) {
+    addNeed(later, ordered[i] as Group);
+    if (mayPrecede(later, ordered[i] as Group)) addNeed(ordered[0] as Group, later);
+  }
+}
+
+/** Gives each file its `groups`, and what its header lacks. */
+export async function completeEarlierSave(
+  { folder: { journal }, progress }: ReapplyRequest,
+  node: string,
+  files: readonly SavedFile[],
+  winnerTables: (database: string) => Promise<ReadonlyMap<number, Table>>,
+): Promise<void> {
+  const all: Group[] = [];
+  const shapes = new Map<SavedTable, TableShape>();
+  const composites = new Map<SavedTable, ReturnType<Entities['compositesIn']>>();
+  for (const file of files) {
+    const [{ database, tables }, start] = [file.saved, all.length];
+    for await (const group of groupsIn(file)) all.push({ ...group, database, needsElsewhere: [...(group.needsElsewhere ?? [])] });
+    file.groups = all.slice(start);
+    const current = tables.length === 0 ? new Map<number, Table>() : await winnerTables(database);
+    const [byName, entities] = [new Map([...current.values()].map((table) => [sqlNameOf(table), table])), new Entities(current)];
+    for (const saved of tables) {
+      const table = byName.get(sqlNameOf(saved));
+      shapes.set(saved, shapeOf(saved, table));
+      if (table !== undefined) composites.set(saved, entities.compositesIn({ ...table, ...shapes.get(saved) }));
+    }
+  }
+  const forEachChange: ForEachChange = async (visit) => {
+    for (const { saved, rowsPath, groups = [] } of files.filter((file) => file.saved.tables.length > 0)) {
+      const tables = new Map(saved.tables.map((table) => [sqlNameOf(table), table]));
+      for await (const line of linesIn<SavedRow>(rowsPath)) {
+        const table = tables.get(sqlNameOf({ schema: line.schema, name: line.table })) as SavedTable;
+        const group = groups[line.group - 1] as Group;
+        if (line.number % 5000 === 0) progress(`${saved.database}: following references through row ${line.number}`);
+        visit(table, changeOf(table, line, group), group, line);
+      }
+    }
+  };
+  const isFormat1 = files.some(({ saved }) => saved.format === 1);
+  const migrations = all.filter(({ conflict }) => conflict === CHANGES_CATALOG || conflict?.startsWith('pg_'));
+  for (const group of all)
+    if (isFormat1 && (journal.recall<number>(synchronousKey(node)) ?? 0) > 0) group.obstacle = UNCONFIRMED;
+    else if (migrations.some((migration) => mayPrecede(migration, group))) group.obstacle = AFTER_MIGRATION;
+  const surveys = isFormat1 ? await linkNumbers(shapes, forEachChange) : null;
+  // Both sides went on from the same transaction id at the fork.
+  const xids = all.flatMap(({ transactions }) => transactions);
+  const writers = new Map<string, Set<Group>>();
+  await forEachChange((table, { row, winnerRow, winnerUpdates }, group, { winnerVersion }) => {
+    if (winnerUpdates !== null && winnerVersion !== undefined) xids.push(Number(winnerVersion));
+    const entities = [row, winnerRow].flatMap((values) => composites.get(table)?.(values) ?? []);
+    for (const key of entities.map((entity) => `${group.database} ${entity}`))
+      writers.set(key, (writers.get(key) ?? new Set<Group>()).add(group));
+  });
+  for (const groups of writers.values()) linkWriters(groups);
+  const winner = { firstXid: oldestOf(xids), position: winnerOf(journal.plan as RecoveryPlan).position, tables: {} };
+  for (const file of files) {
+    const tables = file.saved.tables.map((table) => ({ numbered: surveys?.get(table)?.candidates ?? [], ...table }));
+    file.saved = { ...file.saved, winner, tables };
+  }
 }

@@ -9,15 +9,16 @@ import { hasWaiters } from '../give-way.ts';
 import { RESERVE_FUNCTION } from '../sequences.ts';
 import { dollarQuoted, literal, TEXT_SETTINGS } from '../sql-text.ts';
 import { definitionStateOf } from '../tables.ts';
-import { WINNER_CHECK_TABLES } from './winner-checks.ts';
+import { MARKS } from './marks.ts';
+import { SET_UP_STATISTICS } from './winner-checks.ts';
 
 /** The SQLSTATEs with which the procedures end a subtransaction. */
 const [UNFIT, BUSY, ROLLED_BACK] = ['LC001', 'LC002', 'LC003'];
 const ATTEMPTS = 6;
 /** A client waits at most for one lock timeout and one interval between two looks for waiters. */
 const [LOCK_TIMEOUT, LOOK_INTERVAL] = ['40ms', '15ms'];
-/** The ledger begins with the id of the save. A byte for each group follows. */
-const ID_BYTES = 16;
+/** The ledger begins with the id of the save. A byte for each group follows. A second ledger has each group's transaction id. */
+const [ID_BYTES, XID_BYTES] = [16, 8];
 const LEDGER_COMMENT = 'lightcone recover: the saved transactions that were put back';
 
 const SETTINGS = {
@@ -56,6 +57,14 @@ BEGIN
   EXECUTE format('COMMENT ON LARGE OBJECT %s IS %L', ledger, '${LEDGER_COMMENT}');
   RETURN ledger;
 END $$;
+`;
+
+const xidLedgerSql = (save: string, creates: string): string => `pg_temp.lightcone_ledger(md5(${save}::text)::uuid, ${creates})`;
+
+/** The rows that an earlier run has put back are not the winner's. */
+const loadOwnSql = (id: string): string => `INSERT INTO pg_temp.lightcone_own
+  SELECT DISTINCT ('x' || encode(lo_get(ledger, start, ${XID_BYTES}), 'hex'))::bit(64)::bigint
+  FROM ${xidLedgerSql(literal(id), 'false')} ledger, generate_series(${ID_BYTES}, length(lo_get(ledger)) - 1, ${XID_BYTES}) start;
 `;
 
 /**
@@ -112,7 +121,7 @@ const eachChange = (verb: string): string => `FOR change IN SELECT * FROM pg_tem
   END LOOP;`;
 
 /** Returns why the group does not fit, or NULL. An error that says nothing about its rows, such as a full disk, is not caught. */
-const PUT_BACK = `CREATE FUNCTION pg_temp.lightcone_put_back(number int) RETURNS text LANGUAGE plpgsql AS $$
+const PUT_BACK = `CREATE FUNCTION pg_temp.lightcone_put_back(number int, xid_ledger oid) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE
   next_look timestamptz := clock_timestamp() + interval '${LOOK_INTERVAL}';
   used pg_temp.lightcone_tables[] := ARRAY(SELECT t FROM pg_temp.lightcone_tables t
@@ -122,7 +131,11 @@ DECLARE
   change record;
   table_number int;
   problem text;
+  own_xid bigint;
 BEGIN
+  -- Only a written row shows the id of this subtransaction.
+  UPDATE pg_temp.lightcone_groups SET state = NULL WHERE id = number RETURNING xmin::text INTO own_xid;
+  INSERT INTO pg_temp.lightcone_own VALUES (own_xid) ON CONFLICT DO NOTHING;
   FOREACH one IN ARRAY used LOOP
     table_number := one.id;
     IF one.obstacle IS NOT NULL THEN RAISE SQLSTATE '${UNFIT}' USING MESSAGE = one.obstacle; END IF;
@@ -140,6 +153,7 @@ BEGIN
   FOREACH one IN ARRAY used LOOP
     IF one.triggers_on IS NOT NULL THEN EXECUTE one.triggers_on; END IF;
   END LOOP;
+  PERFORM lo_put(xid_ledger, ${ID_BYTES} + ${XID_BYTES} * number, int8send(own_xid));
   RETURN NULL;
 EXCEPTION
   WHEN insufficient_privilege OR lock_not_available THEN RAISE;
@@ -150,7 +164,7 @@ EXCEPTION
 END $$;
 `;
 
-const DECIDE = `CREATE FUNCTION pg_temp.lightcone_decide(number int, ledger oid, is_dry boolean) RETURNS void LANGUAGE plpgsql AS $$
+const DECIDE = `CREATE FUNCTION pg_temp.lightcone_decide(number int, ledger oid, xid_ledger oid, is_dry boolean) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
   own pg_temp.lightcone_groups := (SELECT g FROM pg_temp.lightcone_groups g WHERE id = number);
   missing record;
@@ -159,15 +173,15 @@ BEGIN
     WHERE state IS NULL OR state NOT IN ('applied', 'earlier') ORDER BY state IS NOT DISTINCT FROM 'busy' LIMIT 1;
   IF lo_get(ledger, ${ID_BYTES} + number, 1) = decode('01', 'hex') THEN
     own.state := 'earlier';
+    own.reason := NULL;
+  ELSIF own.reason IS NOT NULL THEN
+    own.state := 'skipped';
   ELSIF missing.needed IS NOT NULL THEN
     own.state := coalesce(missing.state, 'skipped');
     own.reason := format('it needs group %s, which was not put back', missing.needed);
   ELSE
-    IF NOT is_dry THEN
-      PERFORM pg_temp.lightcone_scan(ARRAY(SELECT DISTINCT table_id FROM pg_temp.lightcone_changes WHERE group_id = number));
-    END IF;
     own.reason := CASE WHEN own.writes = (SELECT count(*) FROM pg_temp.lightcone_changes WHERE group_id = number)
-      THEN pg_temp.lightcone_put_back(number) ELSE 'some of its rows are missing from the file' END;
+      THEN pg_temp.lightcone_put_back(number, xid_ledger) ELSE 'some of its rows are missing from the file' END;
     own.state := CASE WHEN own.reason IS NULL THEN 'applied' ELSE 'skipped' END;
     IF own.reason IS NULL AND NOT is_dry THEN PERFORM lo_put(ledger, ${ID_BYTES} + number, decode('01', 'hex')); END IF;
   END IF;
@@ -176,7 +190,7 @@ END $$;
 `;
 
 /** A dry run tries a whole family, because a group needs the rows of others, and then rolls it back. Variables survive that. */
-const ATTEMPT = `CREATE FUNCTION pg_temp.lightcone_attempt(numbers int[], ledger oid, is_dry boolean) RETURNS boolean LANGUAGE plpgsql AS $$
+const ATTEMPT = `CREATE FUNCTION pg_temp.lightcone_attempt(numbers int[], ledger oid, xid_ledger oid, is_dry boolean) RETURNS boolean LANGUAGE plpgsql AS $$
 DECLARE
   next_look timestamptz := clock_timestamp() + interval '${LOOK_INTERVAL}';
   number int;
@@ -185,7 +199,7 @@ DECLARE
 BEGIN
   FOREACH number IN ARRAY numbers LOOP
     IF clock_timestamp() > next_look THEN next_look := pg_temp.lightcone_give_way(); END IF;
-    PERFORM pg_temp.lightcone_decide(number, ledger, is_dry);
+    PERFORM pg_temp.lightcone_decide(number, ledger, xid_ledger, is_dry);
   END LOOP;
   IF NOT is_dry THEN RETURN true; END IF;
   outcomes := ARRAY(SELECT g FROM pg_temp.lightcone_groups g WHERE id = ANY(numbers));
@@ -209,6 +223,8 @@ export const GAVE_WAY = 'it gave way to the clients of the winner each time';
 const REAPPLY = `CREATE PROCEDURE pg_temp.lightcone_reapply(save uuid, is_dry boolean) LANGUAGE plpgsql AS $$
 DECLARE
   ledger oid := pg_temp.lightcone_ledger(save, NOT is_dry);
+  xid_ledger oid := CASE WHEN NOT is_dry THEN ${xidLedgerSql('save', 'true')} END;
+  locked_table text;
   numbers int[];
   is_decided boolean;
 BEGIN
@@ -217,14 +233,17 @@ BEGIN
     set_config('synchronous_commit', 'off', false), set_config('lightcone.is_dry', is_dry::text, false);
   FOR numbers IN SELECT array_agg(id ORDER BY id) FROM pg_temp.lightcone_groups WHERE state IS NULL
       GROUP BY CASE WHEN is_dry THEN family ELSE id END ORDER BY min(id) LOOP
+    CALL pg_temp.lightcone_scan(locked_table);
+    EXIT WHEN locked_table IS NOT NULL;
     FOR attempt IN 1..${ATTEMPTS} LOOP
-      is_decided := pg_temp.lightcone_attempt(numbers, ledger, is_dry);
+      is_decided := pg_temp.lightcone_attempt(numbers, ledger, xid_ledger, is_dry);
       COMMIT;
       EXIT WHEN is_decided;
       PERFORM pg_sleep(0.02 * attempt);
     END LOOP;
     IF NOT is_decided THEN UPDATE pg_temp.lightcone_groups SET state = 'busy', reason = '${GAVE_WAY}' WHERE id = ANY(numbers); END IF;
   END LOOP;
+  UPDATE pg_temp.lightcone_groups SET state = 'busy', reason = format('a client of the winner keeps %s locked', locked_table) WHERE state IS NULL;
   RESET session_replication_role;
   RESET lock_timeout;
   RESET synchronous_commit;
@@ -245,6 +264,6 @@ END`)};\n`;
 /** Each part is sent on its own, so that the settings hold for what follows. */
 export const setUpSql = (database: string, id: string): readonly string[] => [
   settingsSql(),
-  guardSql(database, id) + TABLES + WINNER_CHECK_TABLES + RESERVE_FUNCTION,
-  LEDGER + SHARE_LEDGERS + GIVE_WAY + AWAIT_WRITERS + PUT_BACK + DECIDE + ATTEMPT + REAPPLY,
+  guardSql(database, id) + TABLES + MARKS + SET_UP_STATISTICS + RESERVE_FUNCTION,
+  LEDGER + SHARE_LEDGERS + GIVE_WAY + AWAIT_WRITERS + PUT_BACK + DECIDE + ATTEMPT + REAPPLY + loadOwnSql(id),
 ];

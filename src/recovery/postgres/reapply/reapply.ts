@@ -7,20 +7,29 @@ import { type RecoveryPlan, winnerOf } from '../../plan.ts';
 import type { ReapplyRequest, ReapplyState } from '../../saved-recovery.ts';
 import { refusal } from '../../situation.ts';
 import type { SavedWrites } from '../../step.ts';
-import { UNCONFIRMED } from '../acknowledgements.ts';
 import { GaveWay, givingWay } from '../give-way.ts';
-import { synchronousKey } from '../prevention.ts';
 import { advanceStatement } from '../sequences.ts';
 import { IS_FENCED, Server } from '../server.ts';
 import { isRefusal, type Session } from '../session.ts';
 import { literal } from '../sql-text.ts';
 import { sqlNameOf, type Table, tablesOf } from '../tables.ts';
-import { completeEarlierSave, type SavedFile } from './earlier-format.ts';
-import { GroupLinks } from './group-links.ts';
+import { completeEarlierSave } from './earlier-format.ts';
 import { GAVE_WAY, lockKeyOf, setUpSql } from './procedures.ts';
-import { GROUPS_FILE, GroupSql, type NamedRow, ROWS_FILE, type SavedDatabase, type SavedGroup, type SavedRow } from './saved-groups.ts';
-import { causeOf } from './skip-causes.ts';
+import { markRecentWrites } from './recent-writes.ts';
+import {
+  GROUPS_FILE,
+  GroupSql,
+  groupsIn,
+  type NamedRow,
+  ROWS_FILE,
+  type SavedDatabase,
+  type SavedFile,
+  type SavedGroup,
+  type SavedRow,
+} from './saved-groups.ts';
+import { causeOf, NEEDS_ELSEWHERE } from './skip-causes.ts';
 import { tableFunctions } from './table-functions.ts';
+import { STATISTICS_LAG_MS } from './winner-checks.ts';
 
 /** A batch ends with the first family after this many groups and writes. */
 const BATCH_SIZE = 2000;
@@ -28,10 +37,13 @@ const SENT_CHARACTERS = 1 << 20;
 /** How often the first undecided group may be cancelled for a client's sake. */
 const MOST_CANCELS = 5;
 const [PROGRESS_MS, PAUSE_MS] = [100, 100];
+const MOST_PASSES = 50;
+const LONG_CHAIN = 'it may end a long chain of dependencies, which the next run continues';
 const NO_SUCH_DATABASE = '3D000';
 
 const UNDECIDED = 'SELECT id, family FROM lightcone_groups WHERE state IS NULL ORDER BY id LIMIT 1';
 
+type Run = ReapplyRequest & { readonly startedMs: number };
 type Report = (group: SavedGroup, state: ReapplyState, reason: string | null) => void;
 
 async function retrying<T>(server: Server, session: Session, work: () => Promise<T>): Promise<T> {
@@ -46,7 +58,7 @@ async function retrying<T>(server: Server, session: Session, work: () => Promise
 
 /** Puts back the groups of one database of one loser. */
 class DatabaseReapply {
-  readonly #request: ReapplyRequest;
+  readonly #request: Run;
   readonly #server: Server;
   readonly #session: Session;
   readonly #saved: SavedDatabase;
@@ -54,7 +66,7 @@ class DatabaseReapply {
   #batch: SavedGroup[] = [];
   #sql = '';
 
-  constructor(request: ReapplyRequest, server: Server, session: Session, saved: SavedDatabase, report: Report) {
+  constructor(request: Run, server: Server, session: Session, saved: SavedDatabase, report: Report) {
     this.#request = request;
     this.#server = server;
     this.#session = session;
@@ -63,14 +75,19 @@ class DatabaseReapply {
   }
 
   async run(groups: AsyncIterable<SavedGroup>, rows: AsyncIterator<SavedRow>): Promise<void> {
-    const { database, id, tables, sequences } = this.#saved;
+    const { database, id, tables, sequences, winner: state } = this.#saved;
     // The server may still be at work for a command that was killed.
     while (!(await this.#session.holds(`pg_try_advisory_lock(${lockKeyOf(id)})`))) {
       this.#request.progress(`${database}: waiting for another session that is putting these transactions back`);
       await sleep(PAUSE_MS);
     }
     for (const sql of setUpSql(database, id)) await this.#session.rows(sql);
-    await retrying(this.#server, this.#session, async () => this.#session.rows(tableFunctions(tables, await tablesOf(this.#session))));
+    await retrying(this.#server, this.#session, async () =>
+      this.#session.rows(tableFunctions(tables, state, await tablesOf(this.#session))),
+    );
+    const progress = (): void => this.#request.progress(`${database}: looking for the winner's latest deletions`);
+    const hasWal = await markRecentWrites(this.#server, this.#session, state.position, progress);
+    while (!hasWal && performance.now() < this.#request.startedMs + STATISTICS_LAG_MS) await sleep(PAUSE_MS).then(progress);
     if (!this.#request.isDryRun) for (const sequence of sequences) await this.#session.rows(advanceStatement(sequence));
     const numbers = new Map(tables.map((table, i) => [sqlNameOf(table), i]));
     const loading = new GroupSql((sql) => {
@@ -178,19 +195,13 @@ async function readHeader(groupsPath: string): Promise<SavedFile> {
   const lines = linesIn<SavedDatabase>(groupsPath);
   const saved = (await lines.next()).value as SavedDatabase;
   await lines.return(undefined);
-  if (![1, 2].includes(saved.format))
-    throw new LightconeError('LC_FILE', `${groupsPath} has format ${saved.format}, not 1 or 2: update lightcone`);
+  if (![1, 2, 3].includes(saved.format))
+    throw new LightconeError('LC_FILE', `${groupsPath} has format ${saved.format}, not 1, 2 or 3: update lightcone`);
   return { saved, groupsPath, rowsPath: `${groupsPath.slice(0, -GROUPS_FILE.length)}${ROWS_FILE}` };
 }
 
-async function* groupsIn({ saved, groupsPath }: SavedFile, links: GroupLinks | null = null, pass = 0): AsyncGenerator<SavedGroup> {
-  const lines = linesIn<SavedGroup>(groupsPath);
-  await lines.next();
-  for await (const group of lines) yield links?.inPass(saved.database, group, pass) ?? group;
-}
-
 async function reapplyFile(
-  request: ReapplyRequest,
+  request: Run,
   server: Server,
   { saved, rowsPath }: SavedFile,
   groups: AsyncIterable<SavedGroup>,
@@ -210,59 +221,65 @@ async function reapplyFile(
   }
 }
 
-async function spansDatabases(files: readonly SavedFile[]): Promise<boolean> {
-  if (files.length < 2) return false;
-  for (const file of files) for await (const group of groupsIn(file)) if (group.needsElsewhere !== undefined) return true;
-  return false;
-}
-
-async function currentTables(server: Server, database: string): Promise<readonly Table[]> {
+async function currentTables(server: Server, database: string): Promise<ReadonlyMap<number, Table>> {
   const session = await openDatabase(server, database);
-  if (session === null) return [];
+  if (session === null) return new Map();
   try {
-    return [...(await retrying(server, session, () => tablesOf(session))).values()];
+    return await retrying(server, session, () => tablesOf(session));
   } finally {
     session.close();
   }
 }
 
-/** Returns null if the SQL procedures know all dependencies. */
-async function linkGroups(request: ReapplyRequest, server: Server, node: string, files: readonly SavedFile[]): Promise<GroupLinks | null> {
-  const isEarlierFormat = files.some(({ saved }) => saved.format === 1);
-  if (!isEarlierFormat && !(await spansDatabases(files))) return null;
-  const links = new GroupLinks();
-  for (const file of files) for await (const group of groupsIn(file)) links.add(file.saved.database, group);
-  if (isEarlierFormat) {
-    const wasSynchronous = (request.folder.journal.recall<number>(synchronousKey(node)) ?? 0) > 0;
-    if (wasSynchronous) for (const group of links.all) group.verdict = { state: 'skipped', reason: UNCONFIRMED };
-    await completeEarlierSave(files, links, (database) => currentTables(server, database), request.progress);
-  }
-  for (const file of files)
-    await reapplyFile({ ...request, isDryRun: true }, server, file, groupsIn(file), ({ group }, state) => {
-      links.get(file.saved.database, group).state = state;
+/**
+ * The SQL procedures follow only `needs`. A group with `needsElsewhere` is tried in a later pass over its file, once those transactions
+ * are back. Groups that need each other in this way are never tried.
+ */
+async function reapplyInPasses(request: Run, server: Server, node: string, files: readonly SavedFile[]): Promise<void> {
+  const back = new Set<number | undefined>();
+  const isReady = ({ needsElsewhere = [] }: SavedGroup): boolean => needsElsewhere.every((xid) => back.has(xid));
+  const waiting = new Map(files.map((file) => [file, new Map<number, Parameters<Report>>()]));
+  const isReleased = ([group, , reason]: Parameters<Report>): boolean => reason === NEEDS_ELSEWHERE && isReady(group);
+  const report = ({ saved: { database } }: SavedFile, ...[{ group, transactions, writes }, state, reason]: Parameters<Report>): void =>
+    request.report({
+      node,
+      database,
+      group,
+      transactions,
+      writes,
+      state,
+      reason,
+      cause: state === 'skipped' ? causeOf(reason ?? '') : undefined,
     });
-  links.propagate();
-  return links;
-}
-
-async function reapplySave(request: ReapplyRequest, server: Server, { node, files: paths }: SavedWrites): Promise<void> {
-  const files: SavedFile[] = [];
-  for (const { path } of paths) if (path.endsWith(GROUPS_FILE)) files.push(await readHeader(request.folder.files.path(path)));
-  const links = await linkGroups(request, server, node, files);
-  const passes = links?.schedule(request.isDryRun) ?? 1;
-  for (let pass = 0; pass < passes; pass++)
-    for (const file of files) {
-      const { database } = file.saved;
-      if (pass > 0 && !links?.all.some((group) => group.database === database && group.pass === pass)) continue;
-      await reapplyFile(request, server, file, groupsIn(file, links, pass), ({ group, transactions, writes }, ownState, ownReason) => {
-        const linked = links?.get(database, group);
-        if (linked !== undefined && linked.pass !== pass) return;
-        const { state, reason } = linked?.verdict ?? { state: ownState, reason: ownReason };
-        if (linked !== undefined) linked.state = state;
-        const cause = state === 'skipped' ? causeOf(reason ?? '') : undefined;
-        request.report({ node, database, group, transactions, writes, state, reason, cause });
+  for (let pass = 0; pass < MOST_PASSES; pass++)
+    for (const [file, open] of waiting) {
+      if (pass > 0 && ![...open.values()].some(isReleased)) continue;
+      const isDecided = ({ group }: SavedGroup): boolean => pass > 0 && !open.has(group);
+      const groups = async function* (): AsyncGenerator<SavedGroup> {
+        for await (const group of file.groups ?? groupsIn(file))
+          if (isDecided(group)) yield { ...group, isTried: back.has(group.transactions[0]) };
+          else yield isReady(group) ? group : { obstacle: NEEDS_ELSEWHERE, ...group };
+      };
+      await reapplyFile(request, server, file, groups(), (group, state, reason) => {
+        if (isDecided(group)) return;
+        const mayFollow = reason === NEEDS_ELSEWHERE || group.needs.some((needed) => open.has(needed));
+        if (state === 'skipped' && mayFollow) return void open.set(group.group, [group, state, reason]);
+        if (state === 'applied' || state === 'earlier') for (const xid of group.transactions) back.add(xid);
+        open.delete(group.group);
+        report(file, group, state, reason);
       });
     }
+  const isCutShort = [...waiting.values()].some((open) => [...open.values()].some(isReleased));
+  for (const [file, open] of waiting)
+    for (const [group, state, reason] of open.values()) report(file, group, isCutShort ? 'busy' : state, isCutShort ? LONG_CHAIN : reason);
+}
+
+async function reapplySave(request: Run, server: Server, { node, files: paths }: SavedWrites): Promise<void> {
+  const files: SavedFile[] = [];
+  for (const { path } of paths) if (path.endsWith(GROUPS_FILE)) files.push(await readHeader(request.folder.files.path(path)));
+  if (files.some(({ saved }) => saved.format < 3))
+    await completeEarlierSave(request, node, files, (database) => currentTables(server, database));
+  await reapplyInPasses(request, server, node, files);
 }
 
 export async function reapplyPostgres(request: ReapplyRequest): Promise<void> {
@@ -274,7 +291,8 @@ export async function reapplyPostgres(request: ReapplyRequest): Promise<void> {
   const server = new Server(chosen, timeoutMs);
   try {
     await checkServer(server, plan);
-    for (const save of request.saves) await reapplySave(request, server, save);
+    const run = { ...request, startedMs: performance.now() };
+    for (const save of request.saves) await reapplySave(run, server, save);
   } finally {
     server.close();
   }

@@ -1,16 +1,20 @@
 /** The lines of a database's saved files, and the SQL that loads them into the temporary tables of a reapply. */
+import { linesIn } from '../../json-lines.ts';
 import type { ChangeKind } from '../rows/classify.ts';
 import type { Sequence } from '../sequences.ts';
 import type { Row } from '../session.ts';
 import { literal } from '../sql-text.ts';
 import type { SavedTable } from './table-functions.ts';
+import type { WinnerState } from './winner-checks.ts';
 
 export const [ROWS_FILE, GROUPS_FILE, SQL_FILE] = ['.rows.jsonl', '.transactions.jsonl', '.reapply.sql'] as const;
 
 /** The first line of the file of transactions. */
 export interface SavedDatabase {
   /** In format 1, `needs` has no references without a foreign key, and the tables have neither `numbered` nor `activity`. */
-  readonly format: 1 | 2;
+  readonly format: 1 | 2 | 3;
+  /** Only format 3 stores it. */
+  readonly winner: WinnerState;
   /** It names this save in the winner's record of what was put back. */
   readonly id: string;
   readonly database: string;
@@ -35,6 +39,22 @@ export interface SavedGroup {
   readonly conflict: string | null;
   /** Whether a reapply tries it: it has no conflict, or only one with a constraint, which the winner may no longer have. */
   readonly isTried: boolean;
+  /** Not in the file: why this run skips it, unless an earlier run has put it back. */
+  readonly obstacle?: string;
+}
+
+export interface SavedFile {
+  saved: SavedDatabase;
+  readonly groupsPath: string;
+  readonly rowsPath: string;
+  /** Set for an earlier format, whose groups are completed in memory. */
+  groups?: readonly SavedGroup[];
+}
+
+export async function* groupsIn({ groupsPath }: SavedFile): AsyncGenerator<SavedGroup> {
+  const lines = linesIn<SavedGroup>(groupsPath);
+  await lines.next();
+  yield* lines;
 }
 
 export type NamedRow = { readonly [column: string]: string | null };
@@ -72,9 +92,11 @@ export class GroupSql {
     this.#write = write;
   }
 
-  group({ group, family, writes, needs }: SavedGroup): void {
+  group({ group, family, writes, needs, obstacle }: SavedGroup): void {
     this.flush();
-    this.#write(`INSERT INTO lightcone_groups VALUES (${group}, ${family}, ${writes}, '{${needs.join(',')}}');\n`);
+    this.#write(
+      `INSERT INTO lightcone_groups VALUES (${group}, ${family}, ${writes}, '{${needs.join(',')}}', NULL, ${literal(obstacle ?? null)});\n`,
+    );
   }
 
   change(group: number, table: number, newRow: Row | null, oldRow: Row | null, { winnerVersion, winnerPlace }: SavedRow): void {

@@ -6,6 +6,7 @@ import type { Table } from '../tables.ts';
 import { setUpSql } from './procedures.ts';
 import type { SavedDatabase } from './saved-groups.ts';
 import { tableFunctions } from './table-functions.ts';
+import { STATISTICS_LAG_MS } from './winner-checks.ts';
 
 const HEADER = `-- Transactions that only the losing side of a split brain had. \`lightcone recover reapply\` does the same, and has a dry run.
 -- Review them below "The saved transactions". To leave a group out, delete its line that begins with INSERT INTO lightcone_groups.
@@ -18,22 +19,20 @@ const HEADER = `-- Transactions that only the losing side of a split brain had. 
 /** A line break in a name must not end the comment. */
 export const commentSql = (text: string): string => `-- ${printable(text)}\n`;
 
-/** A session cannot see what became of a transaction in another database. */
-export const crossDatabaseSql = (group: number): string =>
-  `INSERT INTO lightcone_groups (id, state, reason) VALUES (${group}, 'skipped', 'it depends on another database: use lightcone recover reapply');\n`;
-
-export function beginningSql({ database, id, tables }: SavedDatabase, all: ReadonlyMap<number, Table>): string {
+export function beginningSql({ database, id, tables, winner }: SavedDatabase, all: ReadonlyMap<number, Table>): string {
   return [
     HEADER,
     ...setUpSql(database, id),
-    tableFunctions(tables, all),
+    tableFunctions(tables, winner, all),
     '\n-- The saved transactions. A change is: group, table, the new row, and the row that it replaces, with its xmin and, without a key, its ctid.\n',
     ...tables.map(({ schema, name, columns }, i) => commentSql(`Table ${i + 1}: ${schema}.${name} (${columns.join(', ')})`)),
   ].join('');
 }
 
 export const endingSql = ({ id, sequences }: SavedDatabase): string => `
-${sequences.map(advanceStatement).join('')}ANALYZE lightcone_groups, lightcone_changes;
+${sequences.map(advanceStatement).join('')}-- The statistics must show what other sessions have just deleted.
+DO $$ BEGIN PERFORM pg_sleep(CASE WHEN count(*) > 1 THEN ${STATISTICS_LAG_MS / 1000} ELSE 0.5 END) FROM pg_stat_activity WHERE datname = current_database(); END $$;
+ANALYZE lightcone_groups, lightcone_changes;
 CALL pg_temp.lightcone_reapply(${literal(id)}, false);
 DO $$ DECLARE one record; BEGIN
   FOR one IN SELECT * FROM pg_temp.lightcone_groups WHERE reason IS NOT NULL ORDER BY id LOOP

@@ -3,17 +3,23 @@
  * That also turns off foreign keys and deferrable constraints, which are triggers, so these are checked here, with the same locks.
  * Both functions take the new row and the old one as arrays of text, and the old one's `xmin` and `ctid`. They return why the change does not fit, or NULL.
  */
+
+import { Entities } from '../entities.ts';
+import { isInRangeSql, type NumberedColumn } from '../numbers/numbered-columns.ts';
+import { type Scope, scopeSql } from '../numbers/scopes.ts';
+import { LONGEST_SERIAL } from '../numbers/tokens.ts';
 import { collisionOf, indexValuesOf } from '../rows/constraints.ts';
 import { dollarQuoted, literal, quoted } from '../sql-text.ts';
 import { type Column, type ForeignKey, labelOf, layoutOf, sourceOf, sqlNameOf, type Table, type Uniqueness } from '../tables.ts';
-import { DELETED_BY_WINNER, RENAMED_BY_WINNER, SHARED_NUMBER } from './skip-causes.ts';
+import { entityScanSql, isMarkedSql, isWinnersSql, marksOfSavedRow, scanSql } from './marks.ts';
+import { DELETED_BY_WINNER, RENAMED_BY_WINNER, SAME_ENTITY, SHARED_NUMBER } from './skip-causes.ts';
 import {
   type CheckedTable,
+  hasLostRowsSql,
   lacksStatisticsSql,
   mayHaveDeletedSql,
   mayHaveRenamedSql,
-  takenKeys,
-  winnerChecksSql,
+  type WinnerState,
 } from './winner-checks.ts';
 
 /** A table as the saved files name it. Its rows have their values in the order of `columns`. */
@@ -23,6 +29,13 @@ export interface SavedTable extends CheckedTable {
   readonly columns: readonly string[];
   /** Of the loser's table, as `layoutOf` gives it. */
   readonly layout: string;
+  readonly numbered?: readonly NumberedColumn[];
+}
+
+interface Winner {
+  readonly tables: ReadonlyMap<number, Table>;
+  readonly entities: Entities;
+  readonly firstXid: number;
 }
 
 const [NEW, OLD] = ['$1', '$2'] as const;
@@ -34,12 +47,12 @@ class Unusable extends Error {}
 class TableSql {
   readonly #saved: SavedTable;
   readonly #table: Table;
-  readonly #all: ReadonlyMap<number, Table>;
+  readonly #winner: Winner;
 
-  constructor(saved: SavedTable, table: Table, all: ReadonlyMap<number, Table>) {
+  constructor(saved: SavedTable, table: Table, winner: Winner) {
     this.#saved = saved;
     this.#table = table;
-    this.#all = all;
+    this.#winner = winner;
   }
 
   #column(name: string): Column {
@@ -56,6 +69,10 @@ class TableSql {
 
   #typed(values: Values, name: string): string {
     return `${this.#text(values, name)}::${this.#column(name).type}`;
+  }
+
+  #typedRow(values: Values): string {
+    return `(SELECT ${this.#saved.columns.map((name) => `${this.#typed(values, name)} AS ${quoted(name)}`).join(', ')}) c`;
   }
 
   /** A record prints each value as its type does, so this compares exactly, also types without an equality. */
@@ -106,19 +123,21 @@ class TableSql {
   }
 
   #parentOf(key: ForeignKey): Table {
-    const parent = this.#all.get(key.parent);
+    const parent = this.#winner.tables.get(key.parent);
     if (parent === undefined || key.isTemporal) throw new Unusable(`the foreign key ${key.name} cannot be checked`);
     return parent;
   }
 
-  /** The lock keeps the parent until the commit. */
+  /** The lock keeps the parent unchanged until the commit. */
   #checkParent(key: ForeignKey): string {
     const own = key.columns.map((column) => column.own);
     const nulls = `num_nulls(${own.map((name) => this.#text(NEW, name)).join(', ')})`;
     const matches = key.columns.map((column) => `p.${quoted(column.parent)} ${column.operator} ${this.#typed(NEW, column.own)}`);
-    return `IF ${nulls} ${key.isFull ? `< ${own.length}` : '= 0'} AND ${this.#differs(own)} THEN
-    PERFORM FROM ${sourceOf(this.#parentOf(key))} p WHERE ${matches.join(' AND ')} FOR KEY SHARE OF p;
+    return `IF ${nulls} ${key.isFull ? `< ${own.length}` : '= 0'} THEN
+    SELECT ${isWinnersSql('p', this.#winner.firstXid)} INTO lightcone_is_winners
+      FROM ${sourceOf(this.#parentOf(key))} p WHERE ${matches.join(' AND ')} FOR SHARE OF p;
     IF NOT FOUND THEN RETURN ${literal(`a row refers to one that the winner does not have (${key.name})`)}; END IF;
+    IF lightcone_is_winners THEN RETURN ${literal(`${SAME_ENTITY} ${labelOf(this.#parentOf(key))}`)}; END IF;
   END IF;`;
   }
 
@@ -138,29 +157,50 @@ class TableSql {
 
   /** The row is among those that collide with it, unless an operator of the constraint says otherwise. */
   #checkDeferrable(index: Uniqueness): string {
-    const row = this.#saved.columns.map((name) => `${this.#typed(NEW, name)} AS ${quoted(name)}`);
     const colliding = `SELECT FROM ${sourceOf(this.#table)} w WHERE ${index.predicate} AND ${collisionOf(index)} LIMIT 2`;
     return `IF ${NEW} IS NOT NULL THEN
-    IF EXISTS (SELECT FROM (SELECT ${indexValuesOf(index)} FROM (SELECT ${row.join(', ')}) c WHERE ${index.predicate}) k
+    IF EXISTS (SELECT FROM (SELECT ${indexValuesOf(index)} FROM ${this.#typedRow(NEW)} WHERE ${index.predicate}) k
       WHERE (SELECT count(*) FROM (${colliding}) colliding) > (${collisionOf(index, (_, i) => `k.lightcone_${i}`)})::int)
     THEN RETURN ${literal(`another row of the winner has this value of ${index.name}`)}; END IF;
   END IF;`;
   }
 
-  /** The rules that no constraint enforces. `number` is that of the table. */
-  #checkIdentity(number: number): readonly string[] {
+  /** A number that no sequence gave out builds on the earlier numbers of its scope, so one shared number marks the whole scope. */
+  #numberMarks({ name, scopes = [{ name, length: 0 }] }: NumberedColumn, sqlOf: (name: string) => string): string {
+    const number = this.#table.sequences.some(({ column }) => column === name) ? sqlOf(name) : `${sqlOf(name)}::text COLLATE "C" ~ '[1-9]'`;
+    const markOf = (scope: Scope): string =>
+      `concat_ws(' ', ${literal(`number ${this.#table.oid}.${name} ${scope.name}`)}, ${scopeSql(number, LONGEST_SERIAL)}, ${scopeSql(sqlOf(scope.name), scope.length)})`;
+    return `ARRAY[${scopes.map(markOf).join(', ')}]`;
+  }
+
+  numberScans(): string {
+    const table = this.#table;
+    const queryOf = (column: NumberedColumn): string => `SELECT unnest(${this.#numberMarks(column, (name) => `t.${quoted(name)}`)})
+      FROM ${sourceOf(table)} t WHERE ${isInRangeSql(table, column)} AND ${isWinnersSql('t', this.#winner.firstXid)}`;
+    return (this.#saved.numbered ?? []).map((column) => scanSql(this.#winner.entities, table, queryOf(column))).join('');
+  }
+
+  #checkEntities(): string {
+    const marks = [NEW, OLD].map((values) => {
+      const texts = new Map(this.#saved.columns.map((name) => [name, this.#text(values, name)]));
+      const row = { texts, typed: this.#typedRow(values), isReplaced: values === OLD };
+      return `CASE WHEN ${values} IS NOT NULL THEN ARRAY[${marksOfSavedRow(this.#winner.entities, this.#table, row).join(', ')}]::text[] END`;
+    });
+    return `lightcone_source := pg_temp.lightcone_find(VARIADIC ${marks.join(' || ')} || pg_temp.lightcone_mentions(${NEW} || ${OLD}));
+  IF lightcone_source IS NOT NULL THEN RETURN ${literal(`${SAME_ENTITY} `)} || lightcone_source; END IF;`;
+  }
+
+  /** The rules that no constraint enforces. */
+  #checkIdentity(): readonly string[] {
     const revived = `IF ${OLD} IS NULL AND ${lacksStatisticsSql(this.#saved)}
   THEN RETURN ${literal(`${DELETED_BY_WINNER}, because this server's statistics do not reach back to the save`)}; END IF;
-  IF ${OLD} IS NULL AND ${mayHaveDeletedSql(this.#saved, this.#table.oid)} THEN RETURN ${literal(DELETED_BY_WINNER)}; END IF;
+  IF ${OLD} IS NULL AND ${mayHaveDeletedSql(this.#saved, this.#table)} THEN RETURN ${literal(DELETED_BY_WINNER)}; END IF;
   IF ${OLD} IS NULL AND ${mayHaveRenamedSql(this.#saved, this.#table)} THEN RETURN ${literal(RENAMED_BY_WINNER)}; END IF;`;
-    const taken = takenKeys(this.#saved, number, (name) => this.#text(NEW, name)).map(
-      ([{ name }, key]) => `IF ${this.#differs([name])} THEN
-    INSERT INTO pg_temp.lightcone_taken VALUES (${key}, true) ON CONFLICT DO NOTHING;
-    IF NOT FOUND THEN
-      PERFORM FROM pg_temp.lightcone_taken WHERE (table_id, numbering, value, scope) = (${key}) AND NOT is_put_back;
-      IF FOUND THEN RETURN ${literal(SHARED_NUMBER)}; END IF;
-    END IF;
-  END IF;`,
+    const taken = (this.#saved.numbered ?? []).map(
+      (
+        column,
+      ) => `IF ${this.#differs([column.name])} AND ${isMarkedSql(`VARIADIC ${this.#numberMarks(column, (name) => this.#text(NEW, name))}`)}
+  THEN RETURN ${literal(SHARED_NUMBER)}; END IF;`,
     );
     const serials = this.#table.sequences.filter(({ isPlain, column }) => isPlain && this.#saved.columns.includes(column));
     const reserved = serials.map(
@@ -170,22 +210,22 @@ class TableSql {
       }) => `IF ${this.#differs([column])} AND NOT pg_temp.lightcone_reserve(${oid}::oid, ${this.#text(NEW, column)}::numeric)
   THEN RETURN ${literal(`the winner would give this ${column} out again: advance or extend its sequence`)}; END IF;`,
     );
-    return [revived, ...taken, ...reserved];
+    return [revived, ...taken, this.#checkEntities(), ...reserved];
   }
 
-  check(number: number): string {
+  check(): string {
     const table = this.#table;
-    const referring = [...this.#all.values()].flatMap((child) =>
+    const referring = [...this.#winner.tables.values()].flatMap((child) =>
       child.foreignKeys
         .filter((key) => !key.isInherited && table.within.includes(key.parent))
         .map((key) => this.#checkChildren(child, key)),
     );
     const deferrable = table.unique.filter(({ isDeferrable }) => isDeferrable).map((index) => this.#checkDeferrable(index));
     return [
-      ...table.foreignKeys.map((key) => this.#checkParent(key)),
       ...referring,
       ...deferrable,
-      ...this.#checkIdentity(number),
+      ...this.#checkIdentity(),
+      ...table.foreignKeys.map((key) => this.#checkParent(key)),
       'RETURN NULL;',
     ].join('\n  ');
   }
@@ -193,7 +233,7 @@ class TableSql {
 
 const functionSql = (name: string, body: string): string =>
   `CREATE FUNCTION pg_temp.${name}(text[], text[], xid, tid) RETURNS text LANGUAGE plpgsql AS ${dollarQuoted(
-    `\n#variable_conflict use_column\nDECLARE lightcone_is_exact boolean;\nBEGIN\n  ${body}\nEND`,
+    `\n#variable_conflict use_column\nDECLARE lightcone_is_exact boolean; lightcone_is_winners boolean; lightcone_source text;\nBEGIN\n  ${body}\nEND`,
   )};\n`;
 
 /** `session_replication_role` does not stop these triggers. */
@@ -204,23 +244,20 @@ function switchingTriggers(table: Table, state: 'on' | 'off'): string {
   return literal(statements.length === 0 ? null : statements.join(' '));
 }
 
-function definitionOf(saved: SavedTable, number: number, all: ReadonlyMap<number, Table>, table: Table | undefined): string {
+function definitionOf(saved: SavedTable, number: number, winner: Winner, table: Table | undefined): string {
   const insert = (columns: string, values: readonly string[]): string =>
     `INSERT INTO pg_temp.lightcone_tables (id, name, ${columns}) VALUES (${[number, literal(`${saved.schema}.${saved.name}`), ...values].join(', ')});\n`;
   if (table === undefined || table.isPartitioned) return insert('obstacle', [literal('the winner has no such table')]);
   try {
-    const sql = new TableSql(saved, table, all);
-    const functions = functionSql(`lightcone_write_${number}`, sql.write()) + functionSql(`lightcone_check_${number}`, sql.check(number));
-    return `${functions}${winnerChecksSql(saved, table, number)}${insert(
-      'relation, definition_state, is_deferrable, triggers_off, triggers_on',
-      [
-        `format('%I.%I', ${literal(table.schema)}, ${literal(table.name)})`,
-        literal(table.definitionState),
-        String(table.unique.some(({ isDeferrable }) => isDeferrable)),
-        switchingTriggers(table, 'off'),
-        switchingTriggers(table, 'on'),
-      ],
-    )}`;
+    const sql = new TableSql(saved, table, winner);
+    const functions = functionSql(`lightcone_write_${number}`, sql.write()) + functionSql(`lightcone_check_${number}`, sql.check());
+    return `${functions}${sql.numberScans()}${insert('relation, definition_state, is_deferrable, triggers_off, triggers_on', [
+      `format('%I.%I', ${literal(table.schema)}, ${literal(table.name)})`,
+      literal(table.definitionState),
+      String(table.unique.some(({ isDeferrable }) => isDeferrable)),
+      switchingTriggers(table, 'off'),
+      switchingTriggers(table, 'on'),
+    ])}`;
   } catch (error) {
     if (!(error instanceof Unusable)) throw error;
     return insert('obstacle', [literal(error.message)]);
@@ -231,10 +268,12 @@ const dispatcher = (verb: string, numbers: readonly number[]): string =>
   `CREATE FUNCTION pg_temp.lightcone_${verb}(int, text[], text[], xid, tid) RETURNS text LANGUAGE plpgsql AS $$ BEGIN
 ${numbers.map((number) => `  IF $1 = ${number} THEN RETURN pg_temp.lightcone_${verb}_${number}($2, $3, $4, $5); END IF;\n`).join('')}END $$;\n`;
 
-/** The functions of the saved tables, which are numbered from 1. `all` are the winner's tables. */
-export function tableFunctions(saved: readonly SavedTable[], all: ReadonlyMap<number, Table>): string {
+/** The functions of the saved tables, which are numbered from 1, and the scans of `all` the winner's tables. */
+export function tableFunctions(saved: readonly SavedTable[], state: WinnerState, all: ReadonlyMap<number, Table>): string {
+  const winner = { tables: all, entities: new Entities(all), firstXid: state.firstXid };
+  const scans = [...all.values()].map((table) => entityScanSql(winner.entities, table, state.firstXid, hasLostRowsSql(state, table)));
   const byName = new Map([...all.values()].map((table) => [sqlNameOf(table), table]));
   const numbers = saved.map((_, i) => i + 1);
-  const definitions = saved.map((table, i) => definitionOf(table, i + 1, all, byName.get(sqlNameOf(table))));
-  return [...definitions, dispatcher('write', numbers), dispatcher('check', numbers)].join('');
+  const definitions = saved.map((table, i) => definitionOf(table, i + 1, winner, byName.get(sqlNameOf(table))));
+  return [...scans, ...definitions, dispatcher('write', numbers), dispatcher('check', numbers)].join('');
 }

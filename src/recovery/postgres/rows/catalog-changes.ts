@@ -1,6 +1,7 @@
 /** What the loser changed in the system catalogs: schemas, roles, privileges, large objects. These are named, and not saved as rows. */
 
 import { merged } from '../../merge.ts';
+import { CHANGES_CATALOG } from '../reapply/skip-causes.ts';
 import { RESCUER } from '../server.ts';
 import type { Row } from '../session.ts';
 import { INSERTED } from '../wal/file-history.ts';
@@ -16,8 +17,6 @@ export const CLASS_FILE = `CASE WHEN relisshared THEN 0 ELSE (SELECT oid FROM pg
 /** All catalogs but the statistics, each with whether this user may read it. */
 const CATALOGS = `SELECT relname, has_table_privilege(oid, 'SELECT'), ${CLASS_FILE} FROM pg_class
   WHERE relnamespace = 'pg_catalog'::regnamespace AND relkind = 'r' AND relname !~ '^pg_statistic(_ext_data)?$' AND ($1 OR NOT relisshared)`;
-
-const CHANGES_CATALOG = 'it also changed the schema, roles or large objects';
 
 /** VACUUM, ANALYZE and TRUNCATE change these, partly without a transaction. */
 const VOLATILE = `'{relpages,reltuples,relallvisible,relallfrozen,relfrozenxid,relminmxid,relfilenode,relhasindex,relhasrules,
@@ -60,14 +59,19 @@ export async function catalogChanges(comparison: Comparison, withShared: boolean
   const catalogs = await loser.session.rows(CATALOGS, [withShared]);
   const histories = await catalogHistories(comparison, catalogs, withShared);
   for (const [name, history] of histories) history.holdContested(name as string);
+  const hold = (writer: number, reason = CHANGES_CATALOG): void => {
+    transactions.hold(writer, reason);
+    // Only the last writer of a catalog's row is known. The root of its group is no later than the first writer.
+    transactions.firstMigration = Math.min(transactions.firstMigration, transactions.rootOf(writer));
+  };
   // ALTER TYPE ... USING converts the values, and may leave the column's definition as it was.
   const columns = histories.get('pg_attribute')?.loser.current;
   columns?.origins.forEach((tuple, origin) => {
-    if (origin !== INSERTED) transactions.hold(columns.writers.get(tuple) as number, CHANGES_CATALOG);
+    if (origin !== INSERTED) hold(columns.writers.get(tuple) as number);
   });
   const named = (readable: string): string[] => catalogs.filter((row) => row[1] === readable).map(([name]) => name as string);
   const holdAll = (catalog: unknown, reason: string): void => {
-    for (const writer of histories.get(catalog)?.writers ?? []) transactions.hold(writer, reason);
+    for (const writer of histories.get(catalog)?.writers ?? []) hold(writer, reason);
   };
   for (const name of named('f')) holdAll(name, `it wrote to ${name}, which this user may not read`);
   const [changed, unattributed] = [new Map<string, Set<string>>(), new Set<unknown>()];
@@ -78,7 +82,7 @@ export async function catalogChanges(comparison: Comparison, withShared: boolean
     if ((writer !== null) !== isOwn) return false;
     const transaction = writer ?? history.replacerOf(version);
     if (transaction === null) unattributed.add(catalog);
-    else transactions.hold(transaction, CHANGES_CATALOG);
+    else hold(transaction);
     return true;
   };
   const scan = scanOf(named('t'));

@@ -21,7 +21,7 @@ export interface Needs {
 
 export interface Resolved {
   readonly needs: Needs;
-  /** The changes that refer to a row that the winner no longer has. */
+  /** The changes that refer to a row that the winner has changed or deleted. */
   readonly orphans: readonly number[];
   /** Among changes that go together, the one with the lower rank is applied first. */
   rankOf(change: number): number;
@@ -35,16 +35,16 @@ export class ChangeGraph {
   /** By transaction, the transactions of other databases that it depends on. */
   readonly foreignDependencies = new Map<number, Set<number>>();
   readonly #rows = new NumberList(Float64Array);
-  /** Twice the place in `ORDER`, plus 1 if it provides a reference. */
-  readonly #flags = new NumberList(Uint8Array);
+  /** The place in `ORDER`. */
+  readonly #kinds = new NumberList(Uint8Array);
   readonly #references: Needs = { from: [], to: [] };
   readonly #successions: Needs = { from: [], to: [] };
   readonly #lacking = new Set<number>();
 
   /** Changes are numbered from 0. */
-  add(identity: string, kind: ChangeKind, writer: number, providesReference: boolean): void {
+  add(identity: string, kind: ChangeKind, writer: number): void {
     this.#rows.push(numberOf(identity));
-    this.#flags.push(2 * ORDER.indexOf(kind) + Number(providesReference));
+    this.#kinds.push(ORDER.indexOf(kind));
     this.writers.push(writer);
   }
 
@@ -72,7 +72,7 @@ export class ChangeGraph {
     this.#successions.to.push(numberOf(earlier));
   }
 
-  /** The loser has not changed this row, and the winner has deleted it or changed the values by which others refer to it. */
+  /** The loser has not changed this row, and the winner has changed or deleted it. */
   lacks(identity: string): void {
     this.#lacking.add(numberOf(identity));
   }
@@ -91,23 +91,23 @@ export class ChangeGraph {
   resolve(): Resolved {
     const changeOf = this.#index();
     const needs: Needs = { from: [], to: [] };
-    const link = ({ from, to }: Needs, counts: (change: number) => boolean): void => {
+    const link = ({ from, to }: Needs): void => {
       for (const [i, row] of from.entries()) {
         const [change, needed] = [changeOf(row), changeOf(to[i] as number)];
-        if (change === null || needed === null || !counts(needed)) continue;
+        if (change === null || needed === null) continue;
         needs.from.push(change);
         needs.to.push(needed);
       }
     };
-    link(this.#successions, () => true);
+    link(this.#successions);
     const count = this.#rows.length;
     const sequence = needs.from.length === 0 ? null : strongComponents(count, needs.from, needs.to).of;
-    link(this.#references, (parent) => this.#flags.at(parent) % 2 === 1);
+    link(this.#references);
     const { from, to } = this.#references;
     return {
       needs,
       orphans: to.flatMap((parent, i) => (this.#lacking.has(parent) ? (changeOf(from[i] as number) ?? []) : [])),
-      rankOf: (change) => (this.#flags.at(change) >> 1) * count + (sequence?.[change] ?? change),
+      rankOf: (change) => this.#kinds.at(change) * count + (sequence?.[change] ?? change),
     };
   }
 }

@@ -34,8 +34,6 @@ export interface Change {
   readonly writer: number | null;
   /** Whether the loser has given the key of `winnerRow` to another row. */
   readonly replacesRow: boolean;
-  /** Whether rows that refer to this one need the change. */
-  readonly providesReference: boolean;
 }
 
 export interface ComparedSide {

@@ -1,6 +1,5 @@
 /** Finds the changes that the winner's constraints would not allow. The winner evaluates its own indexes and operators, and only reads. */
 
-import { DELETED_BY_WINNER } from '../reapply/skip-causes.ts';
 import type { Row } from '../session.ts';
 import { quoted, recordText } from '../sql-text.ts';
 import {
@@ -93,23 +92,6 @@ async function checkUniqueness(comparison: Comparison, table: Table, changes: re
   }
 }
 
-/** A row that the winner has created and marked as deleted has left its partial index. An expression may fail on such a row. */
-async function checkSoftDeletions(comparison: Comparison, table: Table, changes: readonly Change[]): Promise<void> {
-  if (!historyOf(comparison, table.oid)?.winner.histories.some(({ updateCount }) => updateCount > 0)) return;
-  const isSafe = ({ column, expression }: Uniqueness['parts'][number]): boolean =>
-    column !== null || /^\(?(lower|upper)\(/.test(expression);
-  for (const index of table.unique.filter(
-    ({ predicate, isExclusion, parts }) => predicate !== 'true' && !isExclusion && parts.every(isSafe),
-  )) {
-    const query = `SELECT k.lightcone_n, w.ctid, w.xmin, ${identityOf(table, 'w')}
-      FROM (SELECT lightcone_n, ${indexValuesOf(index)} FROM ${candidates(table)} WHERE ${index.predicate}) k
-      JOIN ${sourceOf(table)} w ON (${index.predicate}) IS NOT TRUE AND ${collisionOf(index)}`;
-    const inserts = changes.filter(({ kind }) => kind === 'inserted');
-    for await (const [change, isNew] of inTheWay(comparison, table, query, inserts, 'row'))
-      if (isNew) [change.conflict, change.mayFitLater] = [DELETED_BY_WINNER, false];
-  }
-}
-
 const changesReference = (table: Table, { columns }: ForeignKey, change: Change): boolean =>
   change.kind === 'deleted' || columns.some(({ parent }) => differs(table, change, parent));
 
@@ -137,7 +119,6 @@ async function checkChildren(comparison: Comparison, table: Table, changes: read
 export async function checkConstraints(comparison: Comparison, table: Table, changes: readonly Change[]): Promise<void> {
   const open = changes.filter(({ conflict }) => conflict === null);
   await checkUniqueness(comparison, table, open);
-  await checkSoftDeletions(comparison, table, open);
   await checkChildren(comparison, table, open);
   if (hasNewRules(table, comparison.loser.tables.get(table.oid)))
     for (const change of open) if (change.row !== null) obstruct(change, 'the winner has given the table a new constraint or partition');

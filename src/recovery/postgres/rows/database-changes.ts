@@ -3,7 +3,9 @@
  * unless every file that it wrote is accounted for, so what the comparison does not understand is never put back in part.
  */
 
+import { Entities } from '../entities.ts';
 import { GaveWay, givingWay } from '../give-way.ts';
+import { IdentifierIndex } from '../numbers/identifier-index.ts';
 import { ColumnSurvey } from '../numbers/numbered-columns.ts';
 import { DELETED_BY_WINNER, RENAMED_BY_WINNER } from '../reapply/skip-causes.ts';
 import { isRefusal, type Session } from '../session.ts';
@@ -22,6 +24,9 @@ export class Disturbed extends Error {}
 /** The files whose writes need no saving, or are judged by `catalogChanges`. */
 const OTHER_FILES = `SELECT ${CLASS_FILE} FROM pg_class WHERE relkind IN ('t', 'm')
   OR relkind = 'r' AND relnamespace = 'pg_catalog'::regnamespace`;
+
+/** The tables in which migration tools record what they have run. */
+const MIGRATION_LOG = /^(?!.*lock$).*(migration|schema_?(history|version|info)|(alembic|db)_version|sequelizemeta|databasechangelog)/i;
 
 /** What the earlier attempts at a comparison have shown. */
 export interface Patience {
@@ -48,12 +53,16 @@ export class DatabaseChanges {
   /** By the number of a transaction, 1 if it is a member. */
   readonly #isMember: Uint8Array;
   readonly #changed = new Map<Table, ColumnSurvey>();
+  readonly #entities: Entities;
+  /** The entities that the loser wrote, and a writer of each. */
+  readonly #written = { entities: new IdentifierIndex(), writers: [] as number[] };
   /** The transaction that stands for all unknown ones. */
   #unknown: number | null = null;
 
   constructor(comparison: Comparison, spool: Spool, patience: Patience) {
     this.#comparison = comparison;
     this.#spool = spool;
+    this.#entities = new Entities(comparison.loser.tables);
     this.#patience = patience;
     this.#isMember = new Uint8Array(comparison.transactions.count);
   }
@@ -67,7 +76,6 @@ export class DatabaseChanges {
       gaps.push(`the catalogs (${failure})`);
       this.#hold(transactions.inDatabase(database), 'the catalogs could not be compared');
     }
-    if (gaps.some((gap) => /: pg_largeobject/.test(gap))) this.#holdOwnersOfLargeObjects();
     // A standby has no rows in unlogged tables, and refuses to read them.
     const isStandby = await loser.session.holds('pg_is_in_recovery()');
     for (const table of loser.tables.values()) {
@@ -159,16 +167,27 @@ export class DatabaseChanges {
     this.#spool.append(changes);
     const survey = this.#changed.get(table) ?? new ColumnSurvey(table);
     this.#changed.set(table, survey);
+    const entitiesOf = this.#entities.compositesIn(table);
     for (const change of changes) {
-      const { identity, kind, conflict, mayFitLater, writer, providesReference } = change;
+      const { identity, kind, conflict, mayFitLater, writer, row, winnerRow } = change;
       let number = writer ?? rewriter;
       // The `xmin` of a frozen row may be that of any transaction.
       if (number === undefined || !transactions.isIn(number, database)) number = this.#unknownTransaction();
       this.#isMember[number] = 1;
       survey.add(change, number);
-      graph.add(identity, kind, number, providesReference);
+      graph.add(identity, kind, number);
+      for (const entity of [row, winnerRow].flatMap(entitiesOf)) this.#joinWritersOf(entity, number);
+      // A migration that began with no change of the schema may have begun with any transaction.
+      if (number < transactions.firstMigration && MIGRATION_LOG.test(table.name)) transactions.firstMigration = 0;
       if (conflict !== null) transactions.hold(number, `${labelOf(table)}: ${conflict}`, !mayFitLater);
     }
+  }
+
+  /** Version 3 of a stream must not come back without version 2, so the writers of one entity go together. */
+  #joinWritersOf(entity: string, writer: number): void {
+    const { entities, writers } = this.#written;
+    entities.search([entity], (known) => this.#comparison.transactions.join(writers[known] as number, writer));
+    if (entities.add([entity], () => true)) writers.push(writer);
   }
 
   #unknownTransaction(): number {
@@ -198,16 +217,6 @@ export class DatabaseChanges {
         this.#hold(
           historyOf(this.#comparison, table.oid)?.writers ?? [],
           `${labelOf(table)}: it refers to ${labelOf(parent)}, which is held back`,
-        );
-  }
-
-  /** The winner lacks the loser's large objects, or has others under their oids. */
-  #holdOwnersOfLargeObjects(): void {
-    for (const table of this.#comparison.loser.tables.values())
-      if (table.columns.some(({ type }) => /^(oid|.*\.lo)(\[\])?$/.test(type)))
-        this.#hold(
-          historyOf(this.#comparison, table.oid)?.writers ?? [],
-          `${labelOf(table)}: it may refer to a large object that the loser changed`,
         );
   }
 

@@ -13,7 +13,7 @@ it('a group is held back exactly if it can reach a conflict, and comes after the
     fc.property(pairs, pairs, fc.uniqueArray(fc.nat(COUNT - 1), { maxLength: 2 }), (shared, references, conflicts) => {
       const [transactions, graph] = [new Transactions(), new ChangeGraph()];
       const all = Array.from({ length: COUNT }, (_, i) => transactions.add('5', [100 + i], 1));
-      for (const one of all) graph.add(identityOf(one), 'inserted', one, true);
+      for (const one of all) graph.add(identityOf(one), 'inserted', one);
       for (const [a, b] of shared) transactions.join(a, b);
       for (const [child, parent] of references) graph.refersTo(identityOf(child), identityOf(parent));
       for (const one of conflicts) transactions.hold(one, 'conflict');
@@ -44,7 +44,7 @@ it('a chain of 200,000 needs does not overflow the stack', () => {
   const [transactions, graph] = [new Transactions(), new ChangeGraph()];
   const all = Array.from({ length: 200_000 }, (_, i) => transactions.add('5', [100 + i], 1));
   for (const one of all) {
-    graph.add(identityOf(one), 'inserted', one, true);
+    graph.add(identityOf(one), 'inserted', one);
     graph.follows(identityOf(one), identityOf(one + 1));
   }
   expect([...(groupsOf(transactions, all, graph).next().value?.transactions ?? [])]).toEqual([all.length - 1]);

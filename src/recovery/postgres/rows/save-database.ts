@@ -10,15 +10,17 @@ import { confirmNumbered } from '../numbers/numbered-columns.ts';
 import { sharedRanges } from '../numbers/shared-ranges.ts';
 import { TableIdentifiers } from '../numbers/table-identifiers.ts';
 import { GROUPS_FILE, ROWS_FILE, type SavedDatabase, SQL_FILE } from '../reapply/saved-groups.ts';
+import { AFTER_MIGRATION } from '../reapply/skip-causes.ts';
 import { beginningSql, endingSql } from '../reapply/sql-file.ts';
 import type { SavedTable } from '../reapply/table-functions.ts';
-import { type Activity, readActivities } from '../reapply/winner-checks.ts';
+import { type Activity, readActivities, type WinnerState } from '../reapply/winner-checks.ts';
 import { type DrawnRange, type SequencePair, type SharedSequence, sequencePairs, sharedSequences } from '../sequences.ts';
 import type { Server } from '../server.ts';
-import { type Session, withSession } from '../session.ts';
+import { type Row, type Session, withSession } from '../session.ts';
 import { layoutOf, type Table, tablesOf } from '../tables.ts';
 import type { Histories } from '../wal/histories.ts';
 import { Transactions } from '../wal/transactions.ts';
+import { oldestOf } from '../wal/wal-records.ts';
 import { SHARED_CATALOG } from './catalog-changes.ts';
 import { type Comparison, historyOf } from './change.ts';
 import { ChangeGraph } from './change-graph.ts';
@@ -29,6 +31,7 @@ import { Spool } from './spool.ts';
 
 /** How often a comparison begins again for a table that the winner changes, and how often at all. */
 const [PATIENT_ATTEMPTS, MOST_ATTEMPTS] = [2, 12];
+const WINNER_START = `SELECT txid_snapshot_xmin(txid_current_snapshot()) % ${2 ** 32}, pg_current_wal_lsn() - '0/0'`;
 const DATABASE_OID = 'SELECT oid FROM pg_database WHERE datname = current_database()';
 
 interface ComparedDatabase extends LinkedDatabase {
@@ -81,6 +84,19 @@ async function begin(saving: Saving, database: string, own: Session, other: Sess
   return { database, loser, winner, histories, transactions, graph: new ChangeGraph(), progress: (text) => saving.context.progress(text) };
 }
 
+const filenodeOf = (table: Table | undefined): number => Number(table?.file.split('/')[1] ?? 0);
+
+/** The row of `WINNER_START` and the activities were read before the comparison's snapshot. */
+function winnerStateOf(comparison: Comparison, [oldestOpen, position]: Row, activities: ReadonlyMap<number, Activity>): WinnerState {
+  const committed = comparison.histories?.winner.transactions ?? new Transactions();
+  const xids = committed.inDatabase(comparison.database).flatMap((number) => committed.xidOf(number) ?? []);
+  const tables = [...comparison.winner.tables].map(([oid, table]) => [
+    oid,
+    historyOf(comparison, oid)?.hasWinnerLostRows === false ? { file: filenodeOf(table), activity: activities.get(oid) } : null,
+  ]);
+  return { firstXid: oldestOf([...xids, Number(oldestOpen)]), position: Number(position), tables: Object.fromEntries(tables) };
+}
+
 function savedTableOf(table: Table, other: Table | undefined): SavedTable {
   const columns = table.columns.map(({ name }) => name);
   return {
@@ -88,7 +104,7 @@ function savedTableOf(table: Table, other: Table | undefined): SavedTable {
     name: table.name,
     columns,
     layout: layoutOf(table, columns),
-    file: Number(other?.file.split('/')[1] ?? 0),
+    file: filenodeOf(other),
   };
 }
 
@@ -108,6 +124,7 @@ async function describe(
   { loser, winner }: Comparison,
   spooled: Spooled,
   activities: ReadonlyMap<number, Activity>,
+  state: WinnerState,
 ): Promise<Pick<ComparedDatabase, 'saved' | 'tables' | 'identifiers' | 'sharedNumbers'>> {
   const tables = [...spooled.tables.keys()];
   const pairs = await givingWay(winner.server, winner.session, () => sequencePairs(loser.session, winner.session));
@@ -127,7 +144,7 @@ async function describe(
     identifiers.set(table.oid, new TableIdentifiers(table, numbered, survey.changedRows));
   }
   return {
-    saved: { format: 2, id: randomUUID(), database: name, tables: savedTables, sequences },
+    saved: { format: 3, id: randomUUID(), database: name, winner: state, tables: savedTables, sequences },
     tables,
     identifiers,
     sharedNumbers: histories === null ? [] : sharedNumbersOf(saving, histories, pairs),
@@ -166,6 +183,7 @@ async function attemptSave(saving: Saving, name: string, own: Session, other: Se
   const spool = new Spool(saving.context.files.path(`${saving.folder}/${fileNameOf(name)}.spool`));
   try {
     const activities = await readActivities(other);
+    const [start = []] = await other.rows(WINNER_START);
     const comparison = await begin(saving, oid, own, other);
     const spooled = await new DatabaseChanges(comparison, spool, patience).compare(!saving.hasSharedCatalogs);
     for (const session of [own, other]) await session.rows('ROLLBACK');
@@ -173,7 +191,7 @@ async function attemptSave(saving: Saving, name: string, own: Session, other: Se
       const reason = saving.whyUnacknowledged(comparison.transactions, member);
       if (reason !== null) comparison.transactions.hold(member, reason);
     }
-    const description = await describe(saving, name, comparison, spooled, activities);
+    const description = await describe(saving, name, comparison, spooled, activities, winnerStateOf(comparison, start, activities));
     if (spooled.members.length + description.saved.sequences.length + description.sharedNumbers.length > 0)
       saving.pending.push({ ...description, comparison, spool, members: spooled.members });
     saving.gaps.push(...spooled.gaps.map((gap) => (SHARED_CATALOG.test(gap) ? gap : `${name}: ${gap}`)));
@@ -202,10 +220,12 @@ export async function compareDatabase(saving: Saving, name: string): Promise<voi
 }
 
 export async function saveDatabases(saving: Saving): Promise<void> {
-  if ((await saving.histories()) !== null) await linkTransactions(saving.pending);
-  else
-    for (const { comparison, members } of saving.pending)
-      for (const member of members) comparison.transactions.hold(member, 'the WAL became unreadable during the save');
+  const hasWal = (await saving.histories()) !== null;
+  for (const { comparison, members } of saving.pending)
+    for (const member of members)
+      if (!hasWal) comparison.transactions.hold(member, 'the WAL became unreadable during the save');
+      else if (member >= comparison.transactions.firstMigration) comparison.transactions.hold(member, AFTER_MIGRATION);
+  if (hasWal) await linkTransactions(saving.pending);
   for (const database of saving.pending) await writeFiles(saving, database);
 }
 
@@ -218,7 +238,7 @@ export async function saveUnreadDatabases(saving: Saving): Promise<void> {
   for (const oid of transactions.databases.filter((one) => one !== '0' && !saving.compared.has(one))) {
     const database = names.get(oid) ?? `dropped-${oid}`;
     const [path, reason] = [`${saving.folder}/${fileNameOf(database)}${GROUPS_FILE}`, `the database ${database} could not be compared`];
-    const saved: SavedDatabase = { format: 2, id: randomUUID(), database, tables: [], sequences: [], isUnread: true };
+    const saved: Omit<SavedDatabase, 'winner'> = { format: 3, id: randomUUID(), database, tables: [], sequences: [], isUnread: true };
     const all = Int32Array.from(transactions.inDatabase(oid));
     const hold = { reason, isFinal: true };
     const group = savedGroupOf({ number: 1, family: 1, transactions: all, changes: new Int32Array(), needs: [], hold }, transactions);

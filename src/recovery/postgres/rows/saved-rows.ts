@@ -4,7 +4,7 @@ import type { FileWriter } from '../../saved-files.ts';
 import type { ShownWrite } from '../../step.ts';
 import { SHOWN_WRITES, type Tally } from '../../tally.ts';
 import { GroupSql, type NamedRow, type SavedGroup, type SavedRow } from '../reapply/saved-groups.ts';
-import { commentSql, crossDatabaseSql } from '../reapply/sql-file.ts';
+import { commentSql } from '../reapply/sql-file.ts';
 import type { Row } from '../session.ts';
 import { type Column, labelOf, type Table } from '../tables.ts';
 import type { Transactions } from '../wal/transactions.ts';
@@ -14,6 +14,8 @@ import type { Spool, SpooledChange } from './spool.ts';
 
 const NAMED_TRANSACTIONS = 5;
 const PROGRESS_ROWS = 5000;
+/** The SQL file cannot see what became of a transaction in another database. */
+const OTHER_DATABASE = 'it depends on another database: use lightcone recover reapply';
 const HELD_WITH_OTHERS = 'its transaction is held back';
 
 /** A row of nulls for each table. Copying it is fast, and keeps a column that is named `__proto__`. */
@@ -112,7 +114,7 @@ export class GroupWriter {
     groups.write(`${JSON.stringify(saved)}\n`);
     const remark = reason === null ? '' : `. ${saved.isTried ? 'It did not fit when it was saved' : 'It is left out'}: ${reason}`;
     sql.write(`\n${commentSql(`${title}${remark}.`)}`);
-    if (saved.needsElsewhere !== undefined) sql.write(crossDatabaseSql(saved.group));
+    if (saved.needsElsewhere !== undefined) this.#sql.group({ ...saved, obstacle: OTHER_DATABASE });
     else if (saved.isTried) this.#sql.group(saved);
     this.tried += Number(saved.isTried);
     const [conflicting, others]: [SpooledChange[], SpooledChange[]] = [[], []];

@@ -5,13 +5,13 @@
 
 import { merged, type Pair } from '../../merge.ts';
 import type { Row, Session } from '../session.ts';
-import { columnsOf, hashOf, identityOf, labelOf, rowTextOf, sourceOf, type Table } from '../tables.ts';
+import { columnsOf, identityOf, labelOf, rowTextOf, sourceOf, type Table } from '../tables.ts';
 import type { Change, Comparison } from './change.ts';
 import { UNDECIDED, type Verdict } from './classify.ts';
 import { checkConstraints, joinOf } from './constraints.ts';
 import { type Scanned, scanned, type TableHistory } from './table-history.ts';
 
-const [IDENTITY, XMIN, HASH, CTID, BYTES, REFERENCED] = [0, 1, 2, 3, 4, 5];
+const [IDENTITY, XMIN, HASH, CTID, BYTES] = [0, 1, 2, 3, 4];
 const FETCHED_BYTES = 2 << 20;
 const FETCHED_ROWS = 2000;
 const LARGEST_ROW = 64 << 20;
@@ -22,13 +22,10 @@ const NOT_EXACT = "a value would change on its way through UTF-8, from the datab
 /** A table cannot be compared row by row. */
 export class NotComparable extends Error {}
 
-/** `OFFSET 0` makes the server build the text of a row only once. `referenced` are columns besides the key that other rows refer to. */
-const scanOf = (
-  table: Table,
-  referenced: readonly string[],
-): string => `SELECT identity, xid, md5(text), place, octet_length(text), referenced
-  FROM (SELECT ${identityOf(table, 't')}, t.xmin, t.ctid, ${rowTextOf(table, 't')}, ${referenced.length === 0 ? "''" : hashOf('t', referenced)}
-  FROM ${sourceOf(table)} t OFFSET 0) s(identity, xid, place, text, referenced) ORDER BY identity COLLATE "C"`;
+/** `OFFSET 0` makes the server build the text of a row only once. */
+const scanOf = (table: Table): string => `SELECT identity, xid, md5(text), place, octet_length(text)
+  FROM (SELECT ${identityOf(table, 't')}, t.xmin, t.ctid, ${rowTextOf(table, 't')}
+  FROM ${sourceOf(table)} t OFFSET 0) s(identity, xid, place, text) ORDER BY identity COLLATE "C"`;
 
 /** Some encodings have two spellings of one character. */
 const survivesEncoding = (table: Table): string => `CASE WHEN getdatabaseencoding() IN ('UTF8', 'SQL_ASCII') THEN true
@@ -50,9 +47,6 @@ async function fetched(session: Session, table: Table, rows: readonly Row[], mor
 }
 
 type Found = readonly [pair: Pair, verdict: Verdict, writer: number | null, isSameRow: boolean];
-
-/** Rows may still refer to one that a side has updated, if it has kept the values that they refer to. */
-const keepsReference = ([own, other]: Pair, isSameRow: boolean): boolean => isSameRow && own?.[REFERENCED] === other?.[REFERENCED];
 
 function* portionsOf(found: readonly Found[]): Generator<readonly Found[]> {
   let [from, bytes] = [0, 0];
@@ -78,7 +72,6 @@ export class TableChanges {
   /** From this transaction on, an insert may take the key of a row that the winner deleted. */
   readonly #mayReviveFrom: number;
   readonly #isReferenced: boolean;
-  readonly #referenced: readonly string[];
 
   constructor(comparison: Comparison, own: Table, other: Table | null, history: TableHistory | null, obstacle: string | null) {
     this.#comparison = comparison;
@@ -87,21 +80,17 @@ export class TableChanges {
     this.#history = history;
     this.#mayReviveFrom = own.key === null || history === null ? Number.POSITIVE_INFINITY : history.firstSharedDeletion();
     this.#obstacle = obstacle;
-    const keys = [...comparison.loser.tables.values()].flatMap(({ foreignKeys }) =>
-      foreignKeys.filter(({ parent }) => own.within.includes(parent)),
-    );
-    const columns = keys.flatMap((key) => key.columns.map(({ parent }) => parent));
-    this.#isReferenced = keys.length > 0;
-    this.#referenced = [...new Set(columns)].filter((name) => own.key?.includes(name) !== true);
+    const tables = [...comparison.loser.tables.values()];
+    this.#isReferenced = tables.some(({ foreignKeys }) => foreignKeys.some(({ parent }) => own.within.includes(parent)));
   }
 
   /** Throws NotComparable and ServerError. */
   async *read(): AsyncGenerator<readonly Change[]> {
     const { loser, winner, progress } = this.#comparison;
-    const winnerRows = winner.session.batches(this.#other === null ? NOTHING : scanOf(this.#other, this.#referenced));
+    const winnerRows = winner.session.batches(this.#other === null ? NOTHING : scanOf(this.#other));
     let count = 0;
     progress(`comparing ${labelOf(this.#own)}`);
-    for await (const pairs of merged(loser.session.batches(scanOf(this.#own, this.#referenced)), winnerRows)) {
+    for await (const pairs of merged(loser.session.batches(scanOf(this.#own)), winnerRows)) {
       count += pairs.length;
       const all = Math.max(count, this.#own.estimatedRows).toLocaleString('en');
       progress(`comparing ${labelOf(this.#own)}: ${count.toLocaleString('en')} of about ${all} rows`);
@@ -125,8 +114,7 @@ export class TableChanges {
     if (verdict !== null && verdict.conflict === null && other === null && (writer ?? 0) >= this.#mayReviveFrom)
       return [[pair, MAY_REVIVE, writer, false]];
     if (verdict !== null) return [[pair, verdict, writer ?? replacer, isSameRow]];
-    if (this.#isReferenced && own !== null && own.hash !== other?.hash && !keepsReference(pair, isSameRow))
-      this.#comparison.graph.lacks(pair[0]?.[IDENTITY] as string);
+    if (this.#isReferenced && own !== null && own.hash !== other?.hash) this.#comparison.graph.lacks(pair[0]?.[IDENTITY] as string);
     return [];
   }
 
@@ -164,7 +152,6 @@ export class TableChanges {
         winnerUpdates: this.#history?.winner.updatesOf(versionOf(other)) ?? null,
         writer,
         replacesRow: own !== null && other !== null && !isSameRow,
-        providesReference: own !== null && !keepsReference([own, other], isSameRow),
       };
     });
     if (this.#other !== null) await checkConstraints(this.#comparison, this.#other, changes);

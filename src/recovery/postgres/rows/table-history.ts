@@ -194,6 +194,12 @@ export class TableHistory {
     return isRewritten && this.#found.winnerVersions < histories.reduce((sum, { liveVersions }) => sum + liveVersions, 0);
   }
 
+  /** Whether the winner may have deleted any row, or changed its key. A rewrite may have been a TRUNCATE. */
+  get hasWinnerLostRows(): boolean {
+    const { deletedOldRows, deletedNewRows, indexChanges } = this.winner.current;
+    return this.winner.isRewritten || deletedOldRows + deletedNewRows > 0 || Object.values(indexChanges).includes(MAY_CHANGE_KEY);
+  }
+
   /** Whether a row that the winner created may have lost a unique value, which is then unknown. A rewrite makes new rows look old. */
   mayWinnerHaveRenamedNewRow(table: Table): boolean {
     const { histories } = this.winner;

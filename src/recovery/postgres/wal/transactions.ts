@@ -18,6 +18,8 @@ export const stronger = (a: Hold | null, b: Hold | null): Hold | null => (a === 
 export class Transactions {
   /** Transactions that the WAL lists as running after their commit record. `next` is the first to commit after that list. */
   readonly lingering: { readonly number: number; readonly next: number }[] = [];
+  /** The first transaction that may belong to a migration or another change of the catalogs. All from there on are held back. */
+  firstMigration = Number.POSITIVE_INFINITY;
   readonly #xids: number[] = [];
   readonly #timesMs: number[] = [];
   readonly #positions: number[] = [];

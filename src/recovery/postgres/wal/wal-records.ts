@@ -51,6 +51,7 @@ export interface WalListener {
 
 /** Whether one transaction id is older than another. They wrap around. */
 export const precedes = (a: number, b: number): boolean => ((a - b) | 0) < 0;
+export const oldestOf = (xids: readonly number[]): number => xids.reduce((a, b) => (precedes(a, b) ? a : b), xids[0] ?? 0);
 
 /** The log is not what was expected, so nothing may be concluded from it. */
 export class UnreadableWal extends Error {}

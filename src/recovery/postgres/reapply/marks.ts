@@ -1,0 +1,115 @@
+/**
+ * What the winner has done since the fork, in a form that a saved row can look up.
+ * 1. A scan of each table turns the rows that the winner wrote into marks, such as "accounts.id 7". Their `xmin` shows which rows these are.
+ * 2. Before a group commits, each of its rows looks for the marks of its own values. A match skips the group.
+ * 3. The winner's clients go on writing, so the scans are repeated between groups, for a quarter of the time.
+ */
+import { type Entities, type LeadingPart, leadingPartsOf } from '../entities.ts';
+import { isTimeType } from '../numbers/tokens.ts';
+import { literal, quoted } from '../sql-text.ts';
+import { labelOf, sourceOf, type Table } from '../tables.ts';
+
+/** A value of this length is taken to name the same entity in any column, also within the first characters of a text or document. */
+const [DISTINCTIVE_LENGTH, SEARCHED_LENGTH] = [8, 100_000];
+
+/**
+ * `lightcone_own` has the transactions that put this save's rows back. A scan that fails, as on a table that was dropped or may not be
+ * read, marks the table as having lost rows. Each scan commits, so that the locks do not add up.
+ */
+export const MARKS = String.raw`CREATE TEMP TABLE lightcone_marks (hash uuid PRIMARY KEY, source text);
+CREATE TEMP TABLE lightcone_scans (source text, query text, fallback text);
+CREATE TEMP TABLE lightcone_own (id bigint PRIMARY KEY);
+CREATE FUNCTION pg_temp.lightcone_hash(text) RETURNS uuid LANGUAGE sql AS 'SELECT md5(lower($1 COLLATE "default"))::uuid';
+CREATE FUNCTION pg_temp.lightcone_find(VARIADIC marks text[]) RETURNS text LANGUAGE plpgsql AS $$ BEGIN
+  RETURN (SELECT source FROM (SELECT pg_temp.lightcone_hash(unnest) FROM unnest(marks) OFFSET 0) m(wanted),
+    LATERAL (SELECT source FROM pg_temp.lightcone_marks WHERE hash = wanted OFFSET 0) found LIMIT 1);
+END $$;
+CREATE FUNCTION pg_temp.lightcone_mentions(texts text[]) RETURNS text[] LANGUAGE plpgsql AS $$ BEGIN
+  RETURN ARRAY(SELECT 'any ' || word FROM (SELECT DISTINCT left(unnest, ${SEARCHED_LENGTH}) FROM unnest(texts)) t(value), LATERAL (SELECT value
+      UNION ALL SELECT regexp_split_to_table(value, '[^[:alnum:]_@.-]+')
+      UNION ALL SELECT (regexp_matches(value, '\w{8}(?:-\w{4}){3}-\w{12}', 'g'))[1] WHERE length(value) > 36) words(word)
+    WHERE length(value) >= ${DISTINCTIVE_LENGTH} AND length(word) >= ${DISTINCTIVE_LENGTH});
+END $$;
+CREATE PROCEDURE pg_temp.lightcone_scan(INOUT locked_table text) LANGUAGE plpgsql AS $$
+DECLARE scan record; began timestamptz := clock_timestamp();
+BEGIN
+  IF began < current_setting('lightcone.next_scan')::timestamptz THEN RETURN; END IF;
+  FOR scan IN SELECT * FROM pg_temp.lightcone_scans LOOP
+    SET LOCAL lock_timeout = '5s';
+    BEGIN
+      EXECUTE format('INSERT INTO pg_temp.lightcone_marks SELECT pg_temp.lightcone_hash(mark), $1 FROM (%s) found(mark)
+        WHERE mark IS NOT NULL ON CONFLICT DO NOTHING', scan.query) USING scan.source;
+    EXCEPTION
+      WHEN lock_not_available OR deadlock_detected THEN locked_table := scan.source; RETURN;
+      WHEN syntax_error_or_access_rule_violation OR invalid_schema_name THEN
+        INSERT INTO pg_temp.lightcone_marks VALUES (pg_temp.lightcone_hash(scan.fallback), scan.source) ON CONFLICT DO NOTHING;
+    END;
+    COMMIT;
+  END LOOP;
+  PERFORM set_config('lightcone.next_scan', (clock_timestamp() + 3 * (clock_timestamp() - began))::text, false);
+END $$;
+SET lightcone.next_scan = '-infinity';
+`;
+
+export const isMarkedSql = (mark: string): string => `pg_temp.lightcone_find(${mark}) IS NOT NULL`;
+export const isNotOwnSql = (xid: string): string =>
+  `NOT EXISTS (SELECT FROM pg_temp.lightcone_own own WHERE own.id = ${xid}::text::bigint OFFSET 0)`;
+
+/** After a wraparound, a frozen row may seem new, which only holds more back. */
+export const isWinnersSql = (alias: string, firstXid: number): string => `age(${alias}.xmin) <= age('${Number(firstXid)}'::xid)
+  AND age(${alias}.xmin) >= (SELECT age((txid_snapshot_xmax(txid_current_snapshot()) % ${2 ** 32})::text::xid)) AND ${isNotOwnSql(`${alias}.xmin`)}`;
+
+const markSql = (domain: string, text: string): string => `${literal(`${domain} `)} || ${text}`;
+const textSql = (value: string): string => `CASE WHEN ${value} IS NOT NULL THEN concat(${value}) COLLATE "default" END`;
+const lossMark = (entities: Entities, { oid }: Table): string => literal(`lost rows ${entities.rootOf(oid)}`);
+
+/** An expression may fail on a row outside its partial index. */
+const expressionMarkSql = (entities: Entities, { oid }: Table, { expression, predicate }: LeadingPart): string =>
+  `CASE WHEN ${predicate} THEN ${markSql(entities.columnId(oid, expression), textSql(expression))} END`;
+
+function marksOfWinnerRow(entities: Entities, table: Table): readonly string[] {
+  const parts = leadingPartsOf(table);
+  const ofColumns = table.columns.flatMap(({ name, type }) => {
+    const text = textSql(`t.${quoted(name)}`);
+    const ofParents = entities.targetsOf(table, name).map((target) => markSql(`child of ${target}`, text));
+    if (!parts.some(({ column }) => column === name)) return ofParents;
+    const distinctive = isTimeType(type) ? [] : [`CASE WHEN length(${text}) >= ${DISTINCTIVE_LENGTH} THEN ${markSql('any', text)} END`];
+    return [...ofParents, ...distinctive, ...entities.domainsOf(table, name).map((domain) => markSql(domain, text))];
+  });
+  return [...ofColumns, ...parts.filter(({ column }) => column === null).map((part) => expressionMarkSql(entities, table, part))];
+}
+
+/** Registers a query that yields marks. */
+export const scanSql = (entities: Entities, table: Table, query: string): string =>
+  `INSERT INTO pg_temp.lightcone_scans VALUES (${literal(labelOf(table))}, ${literal(query)}, ${lossMark(entities, table)});\n`;
+
+/** `hasLostRows` is a condition. The values of a deleted row are unknown, so the mark is that of the whole table. */
+export function entityScanSql(entities: Entities, table: Table, firstXid: number, hasLostRows: string): string {
+  const marks = marksOfWinnerRow(entities, table);
+  if (table.isPartitioned || marks.length === 0) return '';
+  const written = `SELECT unnest(ARRAY[${marks.join(', ')}]) FROM ${sourceOf(table)} t WHERE ${isWinnersSql('t', firstXid)}`;
+  return scanSql(entities, table, `${written} UNION ALL SELECT ${lossMark(entities, table)} WHERE ${hasLostRows}`);
+}
+
+export interface SavedRowSql {
+  /** By column, the text of its value. */
+  readonly texts: ReadonlyMap<string, string>;
+  /** A subquery with the typed values. */
+  readonly typed: string;
+  /** The group updates or deletes this version. */
+  readonly isReplaced: boolean;
+}
+
+/** The marks that hold a saved row back, apart from those that `lightcone_mentions` gives. */
+export function marksOfSavedRow(entities: Entities, table: Table, { texts, typed, isReplaced }: SavedRowSql): readonly string[] {
+  const parts = leadingPartsOf(table);
+  const ofColumns = [...texts].flatMap(([name, text]) => [
+    ...entities.domainsOf(table, name).map((domain) => markSql(domain, text)),
+    ...entities.tablesNamedBy(table, name).map((parent) => `CASE WHEN ${text} IS NOT NULL THEN ${lossMark(entities, parent)} END`),
+    ...(isReplaced && parts.some(({ column }) => column === name) ? [markSql(`child of ${entities.columnId(table.oid, name)}`, text)] : []),
+  ]);
+  const expressions = parts
+    .filter(({ column }) => column === null)
+    .map((part) => `(SELECT ${expressionMarkSql(entities, table, part)} FROM ${typed})`);
+  return [...ofColumns, ...expressions, ...(parts.some(({ isComposite }) => isComposite) ? [lossMark(entities, table)] : [])];
+}

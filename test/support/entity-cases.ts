@@ -1,0 +1,93 @@
+/** Cases for the rule that `recover reapply` keeps two histories of one entity apart. Each case has a schema of its own. */
+
+export interface EntityCase {
+  readonly name: string;
+  readonly schema: string;
+  /** The loser's transactions that must stay out. `$id` is a UUID that only this case uses. */
+  readonly held: readonly string[];
+  /** The loser's transactions on another entity, which must come back. */
+  readonly back: readonly string[];
+  readonly winner: string;
+}
+
+const events = (key: string) => `CREATE TABLE events (stream text, version int, tenant int DEFAULT 0); CREATE UNIQUE INDEX ON events ${key};
+  INSERT INTO events VALUES ('a', 1), ('b', 1)`;
+const append = (stream: string, version: number) => `INSERT INTO events VALUES ('${stream}', ${version})`;
+const ACCOUNTS = "CREATE TABLE accounts (id int PRIMARY KEY, state text); INSERT INTO accounts VALUES (-1, 'open'), (-2, 'open')";
+const payouts = (column: string) => `${ACCOUNTS}; CREATE TABLE payouts (${column})`;
+const pay = (account: number | string) => `INSERT INTO payouts VALUES (${account})`;
+const close = (account: number) => `UPDATE accounts SET state = 'closed' WHERE id = ${account}`;
+const STREAM = { held: [append('a', 30), append('a', 31)], back: [append('b', 40), append('b', 41)], winner: append('a', 20) };
+const PAYOUT = { held: [pay(-1)], back: [pay(-2)], winner: close(-1) };
+
+export const ENTITY_CASES: readonly EntityCase[] = [
+  { name: 'a stream', schema: events('(stream, version)'), ...STREAM },
+  { name: 'a key that begins with the version', schema: events('(version, stream)'), ...STREAM },
+  { name: 'a key of three columns', schema: events('(stream, version, tenant)'), ...STREAM },
+  { name: 'a partial index', schema: events('(stream, version) WHERE tenant = 0'), ...STREAM },
+  { name: 'an expression', schema: events('(upper(stream), version)'), ...STREAM, back: [] },
+  { name: 'a deleted stream', schema: events('(stream, version)'), ...STREAM, back: [], winner: "DELETE FROM events WHERE stream = 'a'" },
+  {
+    name: 'a renamed stream',
+    schema: events('(stream, version)'),
+    ...STREAM,
+    back: [],
+    winner: "UPDATE events SET stream = 'c' WHERE stream = 'a'",
+  },
+  {
+    name: 'a stream in two partitions',
+    schema: `CREATE TABLE events (stream text, version int, PRIMARY KEY (stream, version)) PARTITION BY RANGE (version);
+      CREATE TABLE early PARTITION OF events FOR VALUES FROM (0) TO (25); CREATE TABLE late PARTITION OF events DEFAULT`,
+    ...STREAM,
+  },
+  {
+    name: 'a version after a version that is held back',
+    schema: `${events('(stream, version)')}; ${ACCOUNTS}`,
+    held: [`${append('a', 30)}; ${close(-1)}`, append('a', 31)],
+    back: STREAM.back,
+    winner: close(-1),
+  },
+  { name: 'a foreign key', schema: payouts('payer int REFERENCES accounts'), ...PAYOUT },
+  { name: 'a column that is named after a table', schema: payouts('"fromAccountId" bigint'), ...PAYOUT },
+  {
+    name: 'a deleted row without a foreign key',
+    schema: payouts('account_id int'),
+    ...PAYOUT,
+    back: [],
+    winner: 'DELETE FROM accounts WHERE id = -1',
+  },
+  {
+    name: 'a row with the same key in a third table',
+    schema: `${payouts('payer int REFERENCES accounts')}; CREATE TABLE closures (of int PRIMARY KEY REFERENCES accounts)`,
+    ...PAYOUT,
+    winner: 'INSERT INTO closures VALUES (-1)',
+  },
+  {
+    name: 'a parent with a new child',
+    schema: payouts('payer int REFERENCES accounts'),
+    held: [close(-1)],
+    back: [close(-2)],
+    winner: pay(-1),
+  },
+  {
+    name: 'a parent whose change is held back',
+    schema: payouts('payer int REFERENCES accounts'),
+    held: ["UPDATE accounts SET state = 'verified'", pay(-2)],
+    back: [],
+    winner: close(-1),
+  },
+  {
+    name: 'a UUID in a document',
+    schema: "CREATE TABLE wallets (id uuid PRIMARY KEY, state text); INSERT INTO wallets VALUES ('$id'); CREATE TABLE payouts (body jsonb)",
+    held: [pay(`'{"from": "wallet-$id"}'`)],
+    back: [pay(`'{"from": "elsewhere"}'`)],
+    winner: "UPDATE wallets SET state = 'closed'",
+  },
+  {
+    name: 'a row that was created and deleted',
+    schema: 'CREATE TABLE admins (name text PRIMARY KEY)',
+    held: ["INSERT INTO admins VALUES ('eve')"],
+    back: [],
+    winner: "INSERT INTO admins VALUES ('eve'); DELETE FROM admins",
+  },
+];
