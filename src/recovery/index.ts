@@ -2,7 +2,7 @@ export { type ClusterOptions, openCluster, recoverableForms, savedRecoveryAction
 export { applyPlan, stepsOf, undoOf, undoPlan } from './executor.ts';
 export { lackOfSpace } from './free-space.ts';
 export { type HostCommands, parseHostCommands } from './host-commands.ts';
-export type { Journal, JournalRecord } from './journal.ts';
+export { type Journal, type JournalRecord, LEFT_TO_DO } from './journal.ts';
 export { losersOf, planOf, type RecoveryPlan, winnerOf } from './plan.ts';
 export { lockFolder, type RecoveryFolder, recoveriesIn, savedRecoveryIn, siblingsOf } from './recovery-folder.ts';
 export type { ReapplyOutcome, ReapplyState, SkipCause } from './saved-recovery.ts';

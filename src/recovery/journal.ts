@@ -15,6 +15,8 @@ const VERSION = 1;
 
 /** The key of a fact whose value is a node: an irreversible step has begun, but has not touched the data of this one. */
 export const INTACT = 'data are intact';
+/** Begins the key of a fact whose value, unless null, is a task for a person after the recovery. */
+export const LEFT_TO_DO = 'left to do: ';
 
 export type JournalEvent =
   /** A later plan replaces an earlier one, after that was undone or the situation changed. */

@@ -14,8 +14,9 @@ export async function onHost(
   values: { readonly [name: string]: string } = {},
 ): Promise<void> {
   if ((await check().catch((error: unknown) => (error instanceof ServerError ? '' : Promise.reject(error)))) === true) return;
+  const user = printed.some(([program]) => program === 'systemctl') ? 'root' : 'the owner of its files';
   if (!context.hasHostCommand(node, action))
-    return await context.askOperator(`Run this on the host of ${node}, or what your service manager needs for it`, printed, check);
+    return await context.askOperator(`Run this on the host of ${node} as ${user}, or use your service manager`, printed, check);
   await context.runHostCommand(node, action, values);
   await context.until(`the command \`${action}\` has had its effect on ${node}`, check).catch((error: unknown) => {
     // A service manager may have started the server again, so the next run must not take the command for done.

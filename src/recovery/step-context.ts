@@ -120,9 +120,10 @@ export class JournalledContext implements StepContext {
     return this.#poll(what, check, this.#surroundings.waitMs ?? STALLED_MS);
   }
 
-  async askOperator(request: string, commands: readonly (readonly string[])[], check: Check): Promise<void> {
+  async askOperator(request: string, commands: readonly (readonly string[])[], check: Check, fallback?: string | null): Promise<void> {
     this.say(`Waiting for you. ${request}:`);
     for (const words of commands) this.say(`  $ ${commandText(words)}`);
+    if (fallback != null) this.say(fallback);
     await this.#poll('the commands above have been run', check, this.#surroundings.waitMs ?? Number.POSITIVE_INFINITY);
   }
 

@@ -99,8 +99,8 @@ export interface StepContext {
    * A ServerError counts as pending.
    */
   until(what: string, check: Check): Promise<void>;
-  /** Prints the commands, and polls until a person has run them. */
-  askOperator(request: string, commands: readonly (readonly string[])[], check: Check): Promise<void>;
+  /** Prints the commands and then `fallback`, and polls until a person has run them. */
+  askOperator(request: string, commands: readonly (readonly string[])[], check: Check, fallback?: string | null): Promise<void>;
   /** Whether the user's configuration has this command. */
   hasHostCommand(node: string, action: HostAction): boolean;
   /**

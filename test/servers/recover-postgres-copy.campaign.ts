@@ -105,10 +105,10 @@ describe.skipIf(missingPrograms().length > 0)('copies of a PostgreSQL loser (nee
     await loser.sql(CACHE);
     const { stop, start } = JSON.parse(readFileSync(stage.path('hosts.json'), 'utf8')).hosts[loser.node];
     stage.write('by-hand.json', JSON.stringify({ recover: 1, hosts: { [loser.node]: { stop, start } } }));
-    expect((await lightcone(`${applying} --hosts by-hand.json --have-copy --wait 2s`)).out).toContain('$ pg_rewind');
+    expect((await lightcone(`${applying} --hosts by-hand.json --have-copy --wait 2s`)).out).toContain('/pg_rewind -D');
     expect(savedFiles(folder, 'base.tar')).toEqual([]);
     expect((await lightcone(`${applying} --hosts by-hand.json --wait 5s`)).out).toMatch(
-      /started again[\s\S]+The full copy is in[\s\S]+\$ pg_rewind/,
+      /started again[\s\S]+The full copy is in[\s\S]+\$ \S+pg_rewind/,
     );
     const [rows = ''] = savedFiles(folder, '.copy');
     writeFileSync(rows, 'changed\n');

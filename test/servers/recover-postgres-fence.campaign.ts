@@ -22,7 +22,7 @@ describe.skipIf(missingPrograms().length > 0)('recover on PostgreSQL (needs Post
       );
     const before = files();
     const first = started(applying);
-    await stage.until('it waits for the stop', () => first.out().includes('$ pg_ctl stop'));
+    await stage.until('it waits for the stop', () => first.out().includes('/pg_ctl stop'));
     expect((await lightcone(applying)).err).toContain('another recovery is running');
     expect((await lightcone(`recover ${addresses} --apply --keep ${loser.node} --folder other`)).err).toContain(
       'another recovery, from 127.0.0.1',

@@ -42,7 +42,7 @@ const SHOP_CHANGES = {
   'orders_low 1 inserted': depends,
   'orders_low 2 inserted': null,
   'orders_low 3 inserted': depends,
-  'orders_low 4 inserted': null,
+  'orders_low 4 inserted': depends,
   'items 1 inserted': depends,
   'items 2 inserted': null,
   'rooms 1 inserted': 'another row of the winner has this value of rooms_during_excl',
@@ -298,7 +298,7 @@ describe.skipIf(missingFor('postgres').length > 0)('the saved rows (needs Postgr
     );
     const waiting = await lightcone(`${applying} --wait 1s`);
     expect(waiting.code, waiting.out + waiting.err).toBe(5);
-    expect(waiting.out).toMatch(/The full copy is in \S+full-copy[\s\S]+\$ pg_ctl stop/);
+    expect(waiting.out).toMatch(/The full copy is in \S+full-copy[\s\S]+\$ \S+pg_ctl stop/);
     const { code, out, err } = await lightcone(`${applying} --hosts hosts.json`);
     expect(code, out + err).toBe(0);
     const gaps = out.replace(/\s+/g, ' ');

@@ -137,7 +137,7 @@ describe.skipIf(missingFor('postgres').length > 0)(
       expect((await lightcone(split.applying)).err).toContain('would share the slot feed');
       await loser.set('primary_slot_name', '');
       const keptFolders = () => readdirSync(stage.folder).filter((name) => name.startsWith('lightcone-configuration'));
-      expect((await lightcone(`${split.applying} --wait 3s`)).out).toContain('$ pg_ctl stop');
+      expect((await lightcone(`${split.applying} --wait 3s`)).out).toContain('/pg_ctl stop');
       expect(keptFolders()).toHaveLength(1);
       expect((await lightcone(`recover ${split.addresses} --undo`)).code).toBe(0);
       expect(keptFolders()).toEqual([]);
@@ -211,8 +211,8 @@ describe.skipIf(missingFor('postgres').length > 0)(
       expect((await lightcone(applying)).err).toContain('cannot run a script in');
       writeHosts(split, [loser], WAYS.printed);
       const { out } = await lightcone(applying);
-      const [copy = '', rewind = '', start = ''] = [...out.matchAll(/(?:in its place:|^ +\$) (.*)/gm)].map(([, line]) => line);
-      const run = (line: string) => asOwner(`PATH=$(dirname "$1"):$PATH; ${line}`, postgresTool('pg_ctl'));
+      const [rewind = '', start = '', copy = ''] = [...out.matchAll(/(?:in its place:|^ +\$) (.*)/gm)].map(([, line]) => line);
+      const run = (line: string) => asOwner(line);
       for (const line of [copy, rewind]) expect(() => run(line)).toThrow('restore.sh');
       expect(readdirSync(loser.data)).not.toContain('backup_label');
       asOwner('mv "$1".gone/* "$2"', loser.data, stage.folder);

@@ -29,6 +29,7 @@ describe.skipIf(missingPrograms().length > 0)('recover on PostgreSQL (needs Post
       new RegExp(`${loser.node} +primary +1 +0/\\w+ +[\\d,]+ bytes[\\s\\S]+forked at LSN 0/\\w+[\\s\\S]+Proposal: keep ${winner.node}`),
     );
     expect(out.replace(/\s+/g, ' ')).toMatch(/has written the most log.* 1\. Fence .* IRREVERSIBLE.* --apply --keep \S+ --expect \w{8} $/);
+    expect(out.replace(/\s+/g, ' ')).toContain(`add the line ${winner.node}:*:postgres:PASSWORD to ~/.pgpass`);
     expect(existsSync(stage.path('lightcone-recovery'))).toBe(false);
 
     const refusal = async (line: string) => {
@@ -58,10 +59,13 @@ describe.skipIf(missingPrograms().length > 0)('recover on PostgreSQL (needs Post
   it('the printed commands work, and a server that comes back as a primary is fenced and saved again', async () => {
     const { loser, started, applying, rows } = await withAlice();
     const { code, out, err } = await obey(started(`${applying} --wait 60s`), (line) =>
-      line.startsWith('pg_rewind') ? line.replace(/ --write-recovery-conf.*/, '') : line.replace('/after-restore/', '/'),
+      line.includes('/pg_rewind ') ? line.replace(/ --write-recovery-conf.*/, '') : line.replace('/after-restore/', '/'),
     );
     expect(code, out + err).toBe(0);
-    expect(out).toMatch(/\$ pg_rewind [\s\S]+has come back as a primary[\s\S]+Fenced: [\s\S]+\$ pg_basebackup /);
+    expect(out).toMatch(
+      /\.pgpass[\s\S]+\$ \S+\/pg_rewind [\s\S]+Only if the rewind fails[\s\S]+has come back as a primary[\s\S]+Fenced: [\s\S]+\$ \S+\/pg_basebackup /,
+    );
+    expect(out.replace(/\s+/g, ' ')).toMatch(/What to do next.*has a superuser's password, in postgresql.auto.conf/);
     expect(rows()[0]).toMatchObject({ row: { name: 'alice' }, conflict: 'both sides inserted this key, with equal values' });
     expect(await loser.sql('SELECT pg_is_in_recovery()')).toBe('t');
   });

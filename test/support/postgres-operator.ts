@@ -1,16 +1,16 @@
 /** A person who runs the commands that `recover` prints, and reads what it has stored. */
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { expect } from 'vitest';
 import type { Started } from '../../src/cli/testing.ts';
-import { AS_OWNER, postgresTool } from '../../tools/drills/recover/postgres-scenes.ts';
+import { AS_OWNER } from '../../tools/drills/recover/postgres-scenes.ts';
 
 export const SECRET = 'not-for-print';
 
 /** Runs each command that the recovery prints, as its text says, until the recovery ends. */
 export async function obey(recovery: Started, change = (line: string) => line) {
-  const env = { ...process.env, PATH: `${dirname(postgresTool('psql'))}:${process.env.PATH}`, PGPASSWORD: SECRET };
+  const env = { ...process.env, PGPASSWORD: SECRET };
   let done = 0;
   const run = () => {
     const lines = [...recovery.out().matchAll(/^ +\$ (.*)\n/gm)].map(([, line = '']) => change(line));

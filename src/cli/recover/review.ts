@@ -4,6 +4,7 @@ import {
   type HeldTransaction,
   type Journal,
   type JournalRecord,
+  LEFT_TO_DO,
   type Prevention,
   printable,
   type RecoverableCluster,
@@ -47,7 +48,10 @@ export function savedSections({ journal, files }: RecoveryFolder): readonly Sect
   }));
   const copies = kept.flatMap((record) => (record.type === 'copied' ? [record.copy] : []));
   const mayReapply = savedRecoveryActions[journal.plan?.system ?? '']?.reapply !== undefined;
+  const taskKeys = journal.records.flatMap((record) => (record.type === 'fact' && record.key.startsWith(LEFT_TO_DO) ? [record.key] : []));
+  const tasks = [...new Set(taskKeys)].flatMap((key) => journal.recall<string | null>(key) ?? []);
   const next = [
+    ...tasks.map((task) => `Warning: ${printable(task)}.`),
     ...copies.map(
       ({ node, path }) =>
         `The verified copy of ${node} is ${files.path(path)}. To read it: ${command('open')}${copies.length > 1 ? ` ${node}` : ''}`,

@@ -4,6 +4,7 @@ import { isAnswering, type ReplicationGraph } from '../../monitor/index.ts';
 import type { HostCommands } from '../host-commands.ts';
 import { movedBy, type Side } from '../situation.ts';
 import type { Assessment } from '../step.ts';
+import { archiveAdvice } from './archive-advice.ts';
 import { inspectConfiguration } from './configuration/obstacles.ts';
 import { archiveObstacles } from './configuration/probes.ts';
 import { copyBytesOf, MAY_READ_WAL } from './copy/obtain-backup.ts';
@@ -103,24 +104,20 @@ export async function inspectSides(inspected: Inspected): Promise<Findings> {
     const others = sides.filter((side) => side !== winner);
     const resynced = others.flatMap(membersOf).map(serverAt);
     const configuration = await inspectConfiguration(resynced, serverAt(winner.node), inspected.hosts);
-    const archives = await Promise.all(
-      others.flatMap((side) => membersOf(side).map((node) => archiveObstacles(serverAt(node), side.epoch ?? 1, winner.epoch ?? 1))),
-    );
-    const folders = await Promise.all(
-      others.flatMap((side) =>
-        membersOf(side).map((node) =>
-          inspectFolders(serverAt(node), serverAt(winner.node), side.epoch === winner.epoch, inspected.hosts[node]),
-        ),
-      ),
-    );
-    obstaclesIfKept[winner.node] = [
+    const obstacles = [
       ...others.flatMap(({ node }) => ifLost.get(node) ?? []),
       ...(await winnerObstacles(serverAt(winner.node), resynced.length)),
       ...configuration.obstacles,
-      ...archives.flat(),
-      ...folders.flatMap(({ obstacles }) => obstacles),
     ];
-    notes.push(...configuration.notes, ...folders.flatMap((remarks) => remarks.notes));
+    notes.push(...configuration.notes);
+    for (const side of others)
+      for (const server of membersOf(side).map(serverAt)) {
+        const folders = await inspectFolders(server, serverAt(winner.node), side.epoch === winner.epoch, inspected.hosts[server.node]);
+        const advice = await archiveAdvice(server, side, winner);
+        obstacles.push(...(await archiveObstacles(server, side.epoch ?? 1, winner.epoch ?? 1)), ...folders.obstacles);
+        notes.push(...folders.notes, ...(advice === null ? [] : [`if ${winner.node} is kept, ${advice}`]));
+      }
+    obstaclesIfKept[winner.node] = obstacles;
     for (const other of others.filter((side) => !side.leads || sides.indexOf(side) > sides.indexOf(winner)))
       notes.push(...(await walNotes(inspected, other, winner)));
   }

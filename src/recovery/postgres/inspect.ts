@@ -19,7 +19,6 @@ interface Facts {
   readonly hasPatroni: boolean;
   readonly mayAlterSystem: boolean;
   readonly slots: string | null;
-  readonly restores: boolean;
   readonly blockingPrepared: string | null;
 }
 
@@ -27,7 +26,6 @@ const FACTS = `SELECT current_setting('server_version_num')::int AS version, ${I
   pg_has_role('pg_monitor', 'USAGE') AS "seesSessions", EXISTS (SELECT FROM pg_stat_activity WHERE application_name LIKE 'Patroni%') AS "hasPatroni",
   coalesce(current_setting('allow_alter_system', true), 'on') = 'on' AS "mayAlterSystem",
   (SELECT string_agg(slot_name || ' (' || slot_type || ')', ', ') FROM pg_replication_slots) AS slots,
-  current_setting('restore_command') <> '' AS restores,
   (SELECT string_agg(format('%L in %I', gid, database), ', ') FROM pg_prepared_xacts WHERE EXISTS (SELECT FROM pg_locks own, pg_locks other
     WHERE own.transactionid = transaction AND other.virtualtransaction = own.virtualtransaction AND own.granted
       AND other.locktype = 'relation' AND other.mode = 'AccessExclusiveLock')) AS "blockingPrepared"`;
@@ -76,7 +74,5 @@ export async function inspect(server: Server, patroni: Patroni | null): Promise<
   if (!(await installationOf(server)).canRewind)
     findings.notes.push(`if ${node} loses, it is copied anew, because pg_rewind needs wal_log_hints or data checksums`);
   if (facts.slots !== null) findings.notes.push(`if ${node} loses, its replication slots are gone: ${facts.slots}`);
-  if (facts.restores)
-    findings.notes.push(`${node} reads a WAL archive: if the higher timeline loses, move its .history file out of the archive first`);
   return findings;
 }

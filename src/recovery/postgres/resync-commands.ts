@@ -4,17 +4,17 @@ import { type KeptConfiguration, sourceOf } from './configuration/keep.ts';
 import { profileOf } from './configuration/profile.ts';
 import { restoreScriptOf } from './configuration/restore.ts';
 import { RESTORED_LINK } from './configuration/scripts.ts';
-import { type Installation, startCommand } from './installation.ts';
+import { type Installation, programOf, startCommand } from './installation.ts';
 import type { Server } from './server.ts';
 
 type Command = readonly string[];
 
 /** `pg_basebackup` needs empty folders, and would put each tablespace where the winner has it. */
-async function copyCommands(winner: Server, folder: string, kept: KeptConfiguration | null): Promise<readonly Command[]> {
-  const source = await sourceOf(winner);
+async function copyCommands(winner: Server, installation: Installation, kept: KeptConfiguration | null): Promise<readonly Command[]> {
+  const [{ folder }, program, source] = [installation, programOf(installation, 'pg_basebackup'), await sourceOf(winner)];
   const suffix = new Date().toISOString().replace(/\D/g, '').slice(0, 14);
   const moveAway = (path: string): Command => ['mv', '-T', path, `${path}.lost-${suffix}`];
-  const backup = (target: string): Command => ['pg_basebackup', '-d', source, '-D', target, '-c', 'fast', '--write-recovery-conf'];
+  const backup = (target: string): Command => [program, '-d', source, '-D', target, '-c', 'fast', '--write-recovery-conf'];
   const tablespaces = Object.entries(kept?.tablespaces ?? {});
   // The restore script moves the WAL into its folder, which may be a mount point that cannot be moved away.
   if (tablespaces.length === 0) return [backup(`${folder}.new`), moveAway(folder), ['mv', '-T', `${folder}.new`, folder]];
@@ -34,13 +34,22 @@ export const startIfRestored = (installation: Installation, kept: KeptConfigurat
 /** One line that ends at its first failure. It does not begin if the restore script is gone, because that file is its input. */
 export async function resyncCommand(
   winner: Server,
-  { folder }: Installation,
+  installation: Installation,
   kept: KeptConfiguration | null,
   isRewind: boolean,
 ): Promise<Command> {
   const [first = [], ...others] = isRewind
-    ? [['pg_rewind', '-D', folder, '--source-server', await sourceOf(winner), '--write-recovery-conf']]
-    : await copyCommands(winner, folder, kept);
+    ? [
+        [
+          programOf(installation, 'pg_rewind'),
+          '-D',
+          installation.folder,
+          '--source-server',
+          await sourceOf(winner),
+          '--write-recovery-conf',
+        ],
+      ]
+    : await copyCommands(winner, installation, kept);
   const rest = others.flatMap((command) => [AND_THEN, ...command]);
   if (kept === null) return [...first, ...rest];
   const script = restoreScriptOf(kept);

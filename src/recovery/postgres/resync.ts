@@ -9,7 +9,7 @@ import { type Pending, Redo, type Step, type StepContext } from '../step.ts';
 import { commandText } from '../step-context.ts';
 import { closedRoles, withRules } from './access-rules.ts';
 import { CHECK_STEP, hasStartedDiscard, mayDiscard, resyncKey } from './before-discard.ts';
-import { keptConfiguration } from './configuration/keep.ts';
+import { keptConfiguration, passwordAdvice } from './configuration/keep.ts';
 import { restoreBeforeStart } from './configuration/restore.ts';
 import { provideSlot } from './configuration/role.ts';
 import { fenceStep } from './fence.ts';
@@ -172,14 +172,13 @@ async function resynchronise(context: StepContext, resync: Resync): Promise<void
   if (!isDone && context.hasHostCommand(node, 'replace')) isDone = await context.runHostCommand(node, 'replace').then(() => true);
   if (isDone) context.remember(replacedKey(node), snapshot);
   if (isDone) return await start(context, resync, installation);
-  if (against === null) {
-    const copy = commandText(await resyncCommand(resync.winner, installation, kept, false));
-    context.say(`If the rewind below fails, as it does without the WAL of the last common checkpoint, run this in its place: ${copy}`);
-  }
+  const copy = commandText(await resyncCommand(resync.winner, installation, kept, false));
+  context.say(`First: ${await passwordAdvice(node, resync.winner)}.`);
   await context.askOperator(
     `Run this on the host of ${node}, as the owner of its files`,
     [await resyncCommand(resync.winner, installation, kept, against === null), startIfRestored(installation, kept)],
     check,
+    against === null ? `Only if the rewind fails, as without the WAL of the last common checkpoint, run this in its place: ${copy}` : null,
   );
 }
 

@@ -1,9 +1,11 @@
 /** The step that stops a server of a losing side, once all that it has is saved and copied. */
 
 import { isAnswering } from '../../monitor/index.ts';
+import { LEFT_TO_DO } from '../journal.ts';
 import { hasStopped, onHost } from '../on-host.ts';
 import { refusal } from '../situation.ts';
 import { Redo, ServerError, type Step, type StepContext } from '../step.ts';
+import { archiveAdvice } from './archive-advice.ts';
 import { resyncKey } from './before-discard.ts';
 import { dropKeptConfiguration, keepConfiguration, keptConfiguration } from './configuration/keep.ts';
 import { checkKeptAfterStop } from './configuration/restore.ts';
@@ -48,6 +50,7 @@ async function mayBeStopping(context: StepContext, { server: { node }, look }: R
   return !context.hasHostCommand(node, 'stop') || context.hasStartedHostCommand(node, 'stop') || (await hasStopped(look, node)) === true;
 }
 
+const archiveKey = (node: string): string => `${LEFT_TO_DO}archive of ${node}`;
 export const unwritableKey = (node: string): string => `files that pg_rewind cannot overwrite at ${node}`;
 export const lacksWalKey = (node: string): string => `WAL of the fork is missing at ${node}`;
 
@@ -76,6 +79,7 @@ async function checkBeforeStop(context: StepContext, resync: Resync): Promise<vo
     context.remember(installationKey(node), await installationOf(server));
     context.remember(lacksWalKey(node), await lacksWalOfFork(resync));
     context.remember(unwritableKey(node), await filesAgainstRewind(server, resync.winner));
+    context.remember(archiveKey(node), await archiveAdvice(server, side, resync.winnerSide));
     await keepConfiguration(context, resync);
   }
   const slots = await server.use((session) => session.value(LOGICAL_SLOTS));
@@ -107,6 +111,7 @@ async function stop(context: StepContext, resync: Resync): Promise<void> {
 }
 
 async function undoStop(context: StepContext, { server }: Resync): Promise<void> {
+  context.remember(archiveKey(server.node), null);
   await startAgain(context, server);
   await dropKeptConfiguration(context, server);
 }

@@ -40,6 +40,12 @@ export async function sourceOf(winner: Server): Promise<string> {
   return formatConninfo({ host, port, user: await winner.administrator(), dbname: 'postgres', ...encryption });
 }
 
+/** `pg_rewind` cannot ask for a password, and `--write-recovery-conf` stores a password unless it comes from a password file. */
+export async function passwordAdvice(node: string, winner: Server): Promise<string> {
+  const line = `${winner.address.host.replaceAll(':', '\\:')}:${winner.address.port}:*:${await winner.administrator()}:PASSWORD`;
+  return `if the resync needs a password, add the line ${line} to ~/.pgpass (mode 0600) of the user that runs ${node}. It must stay there if that server has no replication login of its own. A password that is typed or in PGPASSWORD would then stay in primary_conninfo of postgresql.auto.conf, which pg_monitor can read`;
+}
+
 /** The options that protect a connection, whoever logs in. */
 export const PROTECTION = /^(sslmode|sslrootcert|sslcrl|sslcrldir|ssl_m.._protocol_version|channel_binding|gssencmode)$/;
 
@@ -76,7 +82,6 @@ async function conninfoVariables(context: StepContext, own: Profile, winner: Ser
   const isOutdated = await isOutdatedLogin(conninfo, winner);
   if (isOutdated) context.say(`${winner.node} refuses the login in the primary_conninfo of ${own.node}.`);
   if (isOutdated || conninfo.size === 0) {
-    context.say(`${own.node} will replicate with the login of the resync, whose password may stay in its postgresql.auto.conf.`);
     const options = formatConninfo({
       ...optionsMatching(conninfo, PROTECTION),
       ...(standbyName === '' ? {} : { application_name: standbyName }),

@@ -4,6 +4,7 @@ import type { HostCommands } from '../../host-commands.ts';
 import { installationOf } from '../installation.ts';
 import { IS_SUPERUSER, type Server } from '../server.ts';
 import { leadsTo, listsStandby, parseConninfo } from './conninfo.ts';
+import { passwordAdvice } from './keep.ts';
 import { inspectReplication, type Remarks } from './probes.ts';
 import { type Profile, profileOf, settingOf } from './profile.ts';
 import { isOnThisHost } from './same-host.ts';
@@ -140,6 +141,7 @@ export async function inspectConfiguration(servers: readonly Server[], kept: Ser
       ...(await tablespaceObstacles(loser, commands)),
     );
     notes.push(...replication.notes, ...(await roleNotes(loser, winner.profile)));
+    notes.push(`if ${kept.node} is kept and ${await passwordAdvice(loser.server.node, kept)}`);
   }
   return { obstacles, notes };
 }

@@ -3,6 +3,7 @@ import type { HostCommands } from '../../host-commands.ts';
 import { ServerError } from '../../step.ts';
 import { IS_SUPERUSER, PROGRAM_FAILED, type Server } from '../server.ts';
 import { literal } from '../sql-text.ts';
+import { hex8 } from '../wal/wal-files.ts';
 import { type Conninfo, formatConninfo, leadsTo, optionsMatching, parseConninfo } from './conninfo.ts';
 import { currentSetting, isOutdatedLogin, PROTECTION } from './keep.ts';
 import { scriptStatement } from './scripts.ts';
@@ -85,7 +86,7 @@ export async function archiveObstacles(server: Server, timeline: number, winnerT
   if (timeline === winnerTimeline && (await currentSetting(server, 'archive_mode')) !== 'off')
     return [`${fault}, where the files of both sides have the same names: clear its restore_command until it follows`];
   if (!(await server.holds(IS_SUPERUSER))) return [];
-  const file = `${(winnerTimeline + 1).toString(16).toUpperCase().padStart(8, '0')}.history`;
+  const file = `${hex8(winnerTimeline + 1)}.history`;
   const restore = `replace(replace(replace(current_setting('restore_command'), '%f', '${file}'), '%p', '${RESTORED_HISTORY}'), '%r', repeat('0', 24))`;
   const hasFile = await scriptFails(server, LACKS_FILE, { restore });
   return hasFile ? [`${fault}: move ${file} out of the archive, or clear its restore_command`] : [];

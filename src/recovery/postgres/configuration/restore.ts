@@ -4,6 +4,7 @@
  */
 import { basename } from 'node:path';
 import { isFailedCommand } from '../../host-process.ts';
+import { LEFT_TO_DO } from '../../journal.ts';
 import { hasStopped, onHost } from '../../on-host.ts';
 import { refusal } from '../../situation.ts';
 import { ServerError, type Step, type StepContext } from '../../step.ts';
@@ -11,6 +12,7 @@ import { type Installation, installationKey, startAgain, stopCommand } from '../
 import type { Resync } from '../resync.ts';
 import { PROGRAM_FAILED, type Server } from '../server.ts';
 import { literal } from '../sql-text.ts';
+import { parseConninfo } from './conninfo.ts';
 import { currentSetting, type KeptConfiguration, keptConfiguration } from './keep.ts';
 import { profileOf, settingOf } from './profile.ts';
 import { followsInRole } from './role.ts';
@@ -91,9 +93,13 @@ async function restoreAfterStart(context: StepContext, { server, look }: Resync,
   }
 }
 
-/** The user's own commands decide the command line and the places of tablespaces. */
+/** The user's own commands decide the login, the command line and the places of tablespaces. */
 async function reportChanges(context: StepContext, server: Server, kept: KeptConfiguration): Promise<void> {
   const profile = await profileOf(server);
+  const login = parseConninfo(settingOf(profile, 'primary_conninfo'));
+  const warning = `the primary_conninfo of ${server.node} has a superuser's password, in postgresql.auto.conf and readable by pg_monitor: use a role that may only replicate`;
+  if (login.has('password') && (await server.holds(`rolsuper FROM pg_roles WHERE rolname = ${literal(login.get('user') ?? '')}`)))
+    context.remember(`${LEFT_TO_DO}login of ${server.node}`, warning);
   for (const [name, value] of Object.entries(kept.commandLine))
     if (settingOf(profile, name) !== value)
       context.say(`${server.node} had ${name} = ${literal(value)} on its command line, and was started without that.`);

@@ -29,6 +29,11 @@ export function archivePathsIn(command: string): readonly string[] {
   return [...new Set(paths)];
 }
 
+export async function archivePathsOf(session: Session): Promise<readonly string[]> {
+  const fromCommands = (await session.rows(COMMANDS)).flatMap(([command]) => archivePathsIn(command ?? ''));
+  return [...fromCommands, ...(await session.rows(MODULE_FOLDER)).map(([path]) => path as string)];
+}
+
 /** Returns null if the file is missing, is larger than `limit`, or may not be read. */
 async function readWholeFile(session: Session, path: string, limit: number): Promise<Buffer | null> {
   const chunks: Buffer[] = [];
@@ -65,9 +70,7 @@ export class WalArchive {
   /** Returns a whole segment or history file, or null if no folder has it. */
   async read(session: Session, name: string): Promise<Buffer | null> {
     if (this.#cached?.name === name) return this.#cached.bytes;
-    const fromCommands = (await session.rows(COMMANDS)).flatMap(([command]) => archivePathsIn(command ?? ''));
-    const fromModule = (await session.rows(MODULE_FOLDER)).map(([path]) => path as string);
-    for (const pattern of new Set([`${RESTORED_FOLDER}/%f`, ...fromCommands, ...fromModule])) {
+    for (const pattern of new Set([`${RESTORED_FOLDER}/%f`, ...(await archivePathsOf(session))])) {
       const path = pattern.replace(/%[f%]/g, (placeholder) => (placeholder === '%f' ? name : '%'));
       const stored = await readWholeFile(session, path, 2 * this.#segmentBytes);
       const bytes = stored && decompress(stored, this.#segmentBytes);

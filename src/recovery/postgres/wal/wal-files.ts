@@ -11,7 +11,7 @@ const NO_PRIVILEGE = '42501';
 const LAYOUT = `SELECT current_setting('server_version_num')::int AS version, current_setting('wal_block_size')::int AS "pageBytes",
   (SELECT setting::bigint FROM pg_settings WHERE name = 'wal_segment_size') AS "segmentBytes"`;
 
-const hex8 = (number: number): string => number.toString(16).toUpperCase().padStart(8, '0');
+export const hex8 = (number: number): string => number.toString(16).toUpperCase().padStart(8, '0');
 
 async function fileBytes(session: Session, name: string, offset: number, length: number): Promise<Buffer | null> {
   const text = await session
