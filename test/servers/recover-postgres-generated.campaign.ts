@@ -11,12 +11,13 @@ import { drawPostgresSettings } from '../support/drawn-postgres-settings.ts';
 import { runAsRole } from '../support/dump-postgres.ts';
 import { type Acknowledged, begin, faultsOf, runChore, validate, versionsIn } from '../support/ledger/ledger.ts';
 import { Payments } from '../support/ledger/payments.ts';
+import { Streams } from '../support/ledger/streams.ts';
 import { type Freedom, Workload } from '../support/ledger/workload.ts';
 import { connect, psql, splitPostgres } from '../support/split-postgres.ts';
 
 const [FORKS, SEEDS_OF_A_FORK] = [32, 10];
 const BEFORE_SAVE: Freedom = { reusesKeys: true, truncates: true };
-const AFTER_SAVE: Freedom = { reusesKeys: false, truncates: false };
+const AFTER_SAVE: Freedom = { reusesKeys: false, truncates: false, altersTables: true };
 const FIRST_XID = 5 * 2 ** 20;
 
 /** Freezes everything, and moves the counter of transaction ids. */
@@ -37,10 +38,15 @@ async function jump(server: PostgresServer, epoch: number, xid: number) {
 }
 
 /** With `wraps`, the transactions after the fork get the ids that the frozen rows have. */
-async function createSchemas(server: PostgresServer, seeds: readonly { workload: Workload; payments: Payments }[], wraps: boolean) {
+async function createSchemas(
+  server: PostgresServer,
+  seeds: readonly { workload: Workload; payments: Payments }[],
+  wraps: boolean,
+) {
   if (wraps) await jump(server, 0, FIRST_XID);
   await server.sql('CREATE ROLE shop; ALTER DATABASE postgres OWNER TO shop; ALTER TABLE t OWNER TO shop');
-  for (const { workload, payments } of seeds) await server.sql('SET ROLE shop', ...workload.setUp(), payments.setUp());
+  for (const { workload, payments } of seeds)
+    await server.sql('SET ROLE shop', ...workload.setUp(), payments.setUp());
   if (!wraps) return;
   for (const xid of [1500 * 2 ** 20, 3000 * 2 ** 20]) await jump(server, 0, xid);
   await jump(server, 1, FIRST_XID);
@@ -50,7 +56,7 @@ async function play(client: Client, workload: Workload, freedom: Freedom, ledger
   for (let i = 0; i < count; i++) {
     const acknowledged = await (await begin(client, workload, freedom))();
     if (acknowledged !== null) ledger.push(acknowledged);
-    if (workload.random.chance(0.12)) await runChore(client, workload);
+    if (workload.random.chance(0.12)) await runChore(client, workload, freedom);
   }
 }
 
@@ -68,6 +74,7 @@ async function writeOnBothSides(fork: number) {
   const seeds = Array.from({ length: SEEDS_OF_A_FORK }, (_, i) => ({
     workload: new Workload(1 + fork * SEEDS_OF_A_FORK + i),
     payments: new Payments(1 + fork * SEEDS_OF_A_FORK + i),
+    streams: new Streams(1 + fork * SEEDS_OF_A_FORK + i),
     base: new Set<string>(),
     old: [] as Acknowledged[],
     promoted: [] as Acknowledged[],
@@ -77,6 +84,8 @@ async function writeOnBothSides(fork: number) {
   const split = await splitPostgres(
     (server) => createSchemas(server, seeds, fork % 3 === 0),
     async (server) => {
+      // Before a wraparound, every stream would get an id that the winner uses again, and none could come back.
+      await server.sql('SET ROLE shop', ...seeds.map(({ streams }) => streams.setUp()));
       for (const seed of seeds) {
         const client = await connect(server);
         seed.base = await versionsIn(client, seed.workload.schema);
@@ -93,14 +102,29 @@ async function writeOnBothSides(fork: number) {
     const { workload } = seed;
     await play(old, workload, BEFORE_SAVE, seed.old, 3);
     seed.old.push(...[await seed.commitOpen()].filter((one) => one !== null));
-    await play(old, workload, BEFORE_SAVE, seed.old, keepsOldPrimary ? workload.random.below(12) : 25);
-    await play(promoted, workload, BEFORE_SAVE, seed.promoted, keepsOldPrimary ? 25 : workload.random.below(12));
+    await play(
+      old,
+      workload,
+      { ...BEFORE_SAVE, altersTables: keepsOldPrimary },
+      seed.old,
+      keepsOldPrimary ? workload.random.below(12) : 25,
+    );
+    await play(
+      promoted,
+      workload,
+      { ...BEFORE_SAVE, altersTables: !keepsOldPrimary },
+      seed.promoted,
+      keepsOldPrimary ? 25 : workload.random.below(12),
+    );
     await seed.payments.play(loser, 4, 8);
     await seed.payments.play(winner, 0, 2);
+    await seed.streams.play(loser, 'loser', 16);
+    await seed.streams.play(winner, 'winner', 2);
     const insert = await (await begin(loser, workload, BEFORE_SAVE, workload.loneInsert()))();
     seed[keepsOldPrimary ? 'promoted' : 'old'].push(insert as Acknowledged);
     if (!workload.rewrites) lone.add(insert);
   }
+  for (const { streams } of seeds) await streams.migrate(loser);
   const ledgers = seeds.map((seed) => ({
     ...seed,
     won: keepsOldPrimary ? seed.old : seed.promoted,
@@ -120,6 +144,7 @@ async function runFork(fork: number) {
   };
   await beside(succeeds(`${split.applying} --hosts hosts.json`));
   for (const { payments } of ledgers) await payments.play(winner, 0, 1);
+  for (const { streams } of ledgers) await streams.play(winner, 'winner', 2);
   await succeeds('recover reapply lightcone-recovery');
   for (const { workload, base, won } of ledgers)
     expect(faultsOf(base, won, await versionsIn(winner, workload.schema)), 'a dry run').toEqual([]);
@@ -143,7 +168,11 @@ describe.skipIf(missingFor('postgres').length > 0)('generated forks (needs Postg
         for (const xid of outcome.transactions) outcomes.set(xid, outcome);
       }
       const isBack = (one: Acknowledged | null) => ['applied', 'earlier'].includes(outcomes.get(one?.xid ?? 0)?.state ?? '');
-      for (const { workload, payments, base, won, lost } of ledgers) {
+      let eventsBack = 0;
+      for (const { workload, payments, streams, base, won, lost } of ledgers) {
+        const judged = await streams.judge(winner);
+        expect(judged.faults, workload.schema).toEqual([]);
+        eventsBack += judged.eventsBack;
         expect(await payments.misplaced(winner), workload.schema).toEqual([]);
         const unreported = lost.filter((one) => !isBack(one) && !outcomes.get(one.xid)?.reason);
         expect(unreported, workload.schema).toEqual([]);
@@ -151,6 +180,7 @@ describe.skipIf(missingFor('postgres').length > 0)('generated forks (needs Postg
         expect(await validate(winner, workload), workload.schema).toEqual([]);
       }
       // Holding everything back would pass the checks above.
+      expect(eventsBack).toBeGreaterThan(SEEDS_OF_A_FORK);
       const all = ledgers.flatMap(({ lost }) => lost);
       expect([...lone].filter((one) => !isBack(one)).map((one) => outcomes.get(one?.xid ?? 0))).toEqual([]);
       expect(all.filter(isBack).length / all.length).toBeGreaterThan(0.1);

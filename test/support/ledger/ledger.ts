@@ -57,9 +57,9 @@ export async function begin(client: Client, workload: Workload, freedom: Freedom
   };
 }
 
-export async function runChore(client: Client, workload: Workload) {
+export async function runChore(client: Client, workload: Workload, freedom: Freedom) {
   await client.query(`SET search_path = ${workload.schema}; SET lock_timeout = '20ms'`);
-  await client.query(workload.chore()).catch(failsAsExpected);
+  await client.query(workload.chore(freedom)).catch(failsAsExpected);
   await client.query('RESET lock_timeout');
 }
 

@@ -12,6 +12,8 @@ export interface Freedom {
   readonly reusesKeys: boolean;
   /** A snapshot does not show what a TRUNCATE removes, so it must not run beside other writers. */
   readonly truncates: boolean;
+  /** On the loser, a change of the schema would hold back all later seeds of the fork. */
+  readonly altersTables?: boolean;
 }
 
 export class Workload {
@@ -51,7 +53,7 @@ export class Workload {
         ${isPartitioned ? 'PARTITION BY RANGE (id); CREATE TABLE low PARTITION OF orders FOR VALUES FROM (0) TO (30); CREATE TABLE high PARTITION OF orders DEFAULT' : `; ALTER TABLE orders ADD UNIQUE (seat) ${deferrable()}`};
       CREATE TABLE tickets (id int GENERATED ${pick(['ALWAYS', 'BY DEFAULT'])} AS IDENTITY PRIMARY KEY, ${common},
         "order" int REFERENCES orders ON DELETE ${pick(['CASCADE', 'SET NULL'])} ON UPDATE CASCADE);
-      CREATE TABLE log (${common}); CREATE TABLE notes (${common}); ${TABLES.map(stamp).join(' ')}`,
+      ALTER TABLE tickets CLUSTER ON tickets_pkey; CREATE TABLE log (${common}); CREATE TABLE notes (${common}); ${TABLES.map(stamp).join(' ')}`,
       ...rows.map(
         (id) => `INSERT INTO users (id, uid, name) VALUES (${id}, 'u${id}', 'name${id}');
         INSERT INTO orders (id, uid, seat, buyer, buyer_uid) VALUES (${id}, 'o${id}', ${id}, ${id % 3 === 0 ? `${id}, 'u${id}'` : 'NULL, NULL'});
@@ -104,7 +106,7 @@ export class Workload {
   }
 
   /** Maintenance, which changes no row. */
-  chore(): string {
+  chore({ altersTables = false }: Freedom): string {
     const { pick, chance } = this.random;
     const table = pick(TABLES);
     if (this.rewrites && chance(0.5))
@@ -112,7 +114,7 @@ export class Workload {
         `VACUUM FULL ${table}`,
         `VACUUM (FULL, FREEZE) ${table}`,
         'CLUSTER tickets USING tickets_pkey',
-        'ALTER TABLE log ALTER n TYPE int USING n + 0',
+        altersTables ? 'ALTER TABLE log ALTER n TYPE int USING n + 0' : 'VACUUM FULL log',
       ]);
     return pick([`VACUUM ${table}`, `VACUUM FREEZE ${table}`, `ANALYZE ${table}`, `REINDEX TABLE ${table}`, 'CHECKPOINT']);
   }
