@@ -38,15 +38,10 @@ async function jump(server: PostgresServer, epoch: number, xid: number) {
 }
 
 /** With `wraps`, the transactions after the fork get the ids that the frozen rows have. */
-async function createSchemas(
-  server: PostgresServer,
-  seeds: readonly { workload: Workload; payments: Payments }[],
-  wraps: boolean,
-) {
+async function createSchemas(server: PostgresServer, seeds: readonly { workload: Workload; payments: Payments }[], wraps: boolean) {
   if (wraps) await jump(server, 0, FIRST_XID);
   await server.sql('CREATE ROLE shop; ALTER DATABASE postgres OWNER TO shop; ALTER TABLE t OWNER TO shop');
-  for (const { workload, payments } of seeds)
-    await server.sql('SET ROLE shop', ...workload.setUp(), payments.setUp());
+  for (const { workload, payments } of seeds) await server.sql('SET ROLE shop', ...workload.setUp(), payments.setUp());
   if (!wraps) return;
   for (const xid of [1500 * 2 ** 20, 3000 * 2 ** 20]) await jump(server, 0, xid);
   await jump(server, 1, FIRST_XID);

@@ -44,7 +44,8 @@ const SCHEMA = `${keyed.map((name) => `CREATE TABLE ${name} (id int PRIMARY KEY,
 const LOSER = [
   'DELETE FROM jobs; INSERT INTO credits VALUES (2, 10)',
   ...['locked', 'grown', 'narrowed', 'gone'].map((name) => `UPDATE ${name} SET v = 1.25`),
-  "UPDATE names SET name = 'ann'; INSERT INTO names VALUES (32, 'abe')",
+  "UPDATE names SET name = 'ann'",
+  "INSERT INTO names VALUES (32, 'abe')",
   "INSERT INTO seats VALUES (41, '12A')",
   Array.from({ length: 9 }, (_, i) => `UPDATE ranks SET rank = rank + 1 WHERE id = ${9 - i}`).join('; '),
   'CREATE TEMP TABLE scratch (id int) ON COMMIT DROP; UPDATE with_temp SET v = 1',
@@ -81,6 +82,7 @@ const expected = (locked: string, seats: string, applied: string) => [
   applied,
   `public.narrowed: ${REDEFINED}`,
   'public.gone: the winner has no such table',
+  'public.names: another row of the winner has this value of names_name_key',
   applied,
   seats,
   applied,
@@ -157,7 +159,7 @@ describe.skipIf(missingFor('postgres').length > 0)('recover reapply (needs Postg
 
     const dry = await lightcone('recover reapply lightcone-recovery');
     expect(dry.out).toMatch(
-      /^NOT put back: 25 of 32 [\s\S]+Dry run, nothing was changed: 7 transactions would be put back, 25 skipped[\s\S]+reapply lightcone-recovery --apply\n$/,
+      /^NOT put back: 26 of 33 [\s\S]+Dry run, nothing was changed: 7 transactions would be put back, 26 skipped[\s\S]+reapply lightcone-recovery --apply\n$/,
     );
     expect(outcomes('reapply-dry-run.jsonl')).toEqual(expected('applied', 'applied', 'applied'));
     expect(await winner.sql('SELECT concat(count(*), (SELECT count(*) FROM pg_largeobject_metadata)) FROM names WHERE id = 32')).toBe('00');
@@ -170,7 +172,7 @@ describe.skipIf(missingFor('postgres').length > 0)('recover reapply (needs Postg
     expect(outcomes('reapply.jsonl')).toEqual(expected(busy, busy, 'applied'));
     await client.query('COMMIT; DELETE FROM names');
     const again = await lightcone(`recover reapply ${folder} --apply --json`);
-    expect([again.code, JSON.parse(again.out).transactions]).toEqual([0, { applied: 1, earlier: 5, skipped: 26, busy: 0 }]);
+    expect([again.code, JSON.parse(again.out).transactions]).toEqual([0, { applied: 1, earlier: 5, skipped: 27, busy: 0 }]);
     expect(outcomes('reapply.jsonl')).toEqual(
       expected('applied', 'public.seats: another row of the winner has this value of seats_seat_key', 'earlier'),
     );

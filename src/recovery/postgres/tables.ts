@@ -56,8 +56,6 @@ export interface Table {
   readonly foreignKeys: readonly ForeignKey[];
   /** The sequences in the columns' defaults and identities. `isPlain`: the column has the bare number. */
   readonly sequences: readonly { readonly column: string; readonly oid: number; readonly isPlain: boolean }[];
-  /** The definitions of everything that may refuse a row. */
-  readonly rules: readonly string[];
   /** The triggers that fire even for replicated rows, each with the words that enable it so. */
   readonly stubbornTriggers: readonly { readonly name: string; readonly mode: string }[];
   /** The same for rules. */
@@ -124,11 +122,6 @@ const SEQUENCES = list(
     ) used(number, id, is_plain), pg_sequence, pg_attribute WHERE seqrelid = id AND attrelid = owner AND attnum = number) filled`,
 );
 
-const RULES = `ARRAY(SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = c.oid AND contype IN ('c', 'f', 'x')
-  UNION SELECT regexp_replace(pg_get_indexdef(indexrelid), '.*? USING ', '') FROM pg_index WHERE indrelid = c.oid AND indisunique
-  UNION SELECT attname || ' NOT NULL' FROM pg_attribute WHERE attrelid = c.oid AND attnotnull AND attnum > 0
-  UNION SELECT coalesce(pg_get_partition_constraintdef(c.oid), ''))`;
-
 const TRIGGERS = list(
   "json_build_object('name', tgname, 'mode', CASE tgenabled WHEN 'A' THEN 'ALWAYS' ELSE 'REPLICA' END)",
   "pg_trigger WHERE tgrelid = c.oid AND tgenabled IN ('A', 'R')",
@@ -150,7 +143,7 @@ const TABLES = `SELECT c.oid::bigint, nspname AS schema, relname AS name, relkin
   )} AS columns,
   coalesce(${keyOf('pg_partition_root(c.oid)')}, ${keyOf('c.oid')}) AS key, ${UNIQUE} AS unique, ${FOREIGN_KEYS} AS "foreignKeys",
   ${SEQUENCES} AS sequences,
-  ${RULES} AS rules, ${TRIGGERS} AS "stubbornTriggers", ${definitionStateOf('c.oid')} AS "definitionState",
+  ${TRIGGERS} AS "stubbornTriggers", ${definitionStateOf('c.oid')} AS "definitionState",
   (SELECT min(tgname) FROM pg_trigger WHERE tgrelid = c.oid AND tgconstraint <> 0 AND NOT tgisinternal AND tgenabled IN ('O', 'A')) AS "constraintTrigger",
   EXISTS (SELECT FROM pg_rewrite WHERE ev_class = c.oid AND ev_enabled IN ('A', 'R')) AS "hasStubbornRules"
 FROM pg_class c JOIN pg_namespace ON pg_namespace.oid = relnamespace
@@ -172,10 +165,6 @@ export const haveSameShape = (a: Table, b: Table): boolean => shapeOf(a) === sha
 /** What a saved row means: which table it is in, and which columns its values belong to. Further columns do not change it. */
 export const layoutOf = ({ oid, within, columns }: Table, names: readonly string[]): string =>
   JSON.stringify([oid, within, names.map((name) => columns.flatMap((one) => (one.name === name ? [one.number, one.type] : [])))]);
-
-/** Whether the winner's table may refuse a row that the loser's has accepted. */
-export const hasNewRules = (winner: Table, loser: Table | undefined): boolean =>
-  winner.rules.some((rule) => loser?.rules.includes(rule) !== true);
 
 /** The unique indexes whose values an update may take from a row. A key that is a UUID or comes from a sequence is taken to stay. */
 export function renamableIndexesOf({ unique, key, columns, sequences }: Table): readonly Uniqueness[] {

@@ -79,7 +79,7 @@ export async function linkTransactions(databases: readonly LinkedDatabase[]): Pr
     const { comparison } = database;
     const { transactions, graph } = comparison;
     await forEachChange(database, (table, change, writer) => {
-      if (transactions.holdOf(writer)?.isFinal === true) return;
+      if (transactions.holdOf(writer) !== null) return;
       const tokens = table.tokensIn(change);
       if (containsSharedNumber(sharedNumbers, tokens, writer)) return holdShared(comparison, change, writer);
       for (const [issuer, isShared] of references.issuersOf(table, change, tokens)) {

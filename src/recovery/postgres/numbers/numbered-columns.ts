@@ -66,7 +66,6 @@ function isGuarded({ unique, columns }: TableShape, name: string, hasSequence: b
 /** Collects the new values of one table. */
 export class ColumnSurvey {
   changedRows = 0;
-  hasCollision = false;
   readonly #table: TableShape;
   /** By column. Null: no new value has a number. */
   readonly #series = new Map<number, Series | null>();
@@ -83,9 +82,8 @@ export class ColumnSurvey {
     return this.#table.sequences.some(({ column }) => column === name);
   }
 
-  add({ kind, row, winnerRow, collidesWith }: RowChange, writer: number): void {
+  add({ kind, row, winnerRow }: RowChange, writer: number): void {
     this.changedRows++;
-    this.hasCollision ||= collidesWith !== null;
     for (const [column, known] of this.#series) {
       const value = row?.[column] ?? null;
       const serial = serialOf(value);

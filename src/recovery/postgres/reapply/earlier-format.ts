@@ -137,7 +137,8 @@ export async function completeEarlierSave(
   const isFormat1 = files.some(({ saved }) => saved.format === 1);
   const migrations = all.filter(({ conflict }) => conflict === CHANGES_CATALOG || conflict?.startsWith('pg_'));
   for (const group of all)
-    if (isFormat1 && (journal.recall<number>(synchronousKey(node)) ?? 0) > 0) group.obstacle = UNCONFIRMED;
+    if (group.conflict !== null) group.obstacle = group.conflict;
+    else if (isFormat1 && (journal.recall<number>(synchronousKey(node)) ?? 0) > 0) group.obstacle = UNCONFIRMED;
     else if (migrations.some((migration) => mayPrecede(migration, group))) group.obstacle = AFTER_MIGRATION;
   const surveys = isFormat1 ? await linkNumbers(shapes, forEachChange) : null;
   // Both sides went on from the same transaction id at the fork.

@@ -37,7 +37,7 @@ export interface SavedGroup {
   /** The ids of transactions in other databases whose identifiers the group contains. */
   readonly needsElsewhere?: readonly number[];
   readonly conflict: string | null;
-  /** Whether a reapply tries it: it has no conflict, or only one with a constraint, which the winner may no longer have. */
+  /** Whether a reapply tries it: it has no conflict. Earlier releases also tried a group in conflict with a constraint. */
   readonly isTried: boolean;
   /** Not in the file: why this run skips it, unless an earlier run has put it back. */
   readonly obstacle?: string;

@@ -21,8 +21,6 @@ export interface CheckedTable {
   /** The winner's `relfilenode`, in which the places of rows without a key are valid. */
   readonly file: number;
   readonly activity?: Activity | undefined;
-  /** A row that the winner created before the save has a unique value of a saved row. */
-  readonly hasCollision?: boolean;
 }
 
 /** The winner at the time of the save. */
@@ -77,7 +75,7 @@ const hasDeletedSql = (saved: CheckedTable, table: Table): string =>
   `(${hasMovedSql(saved, table, 'deleted')} OR pg_relation_filenode(${table.oid}) <> ${saved.activity === undefined ? table.oid : Number(saved.file)})`;
 
 export const mayHaveDeletedSql = (saved: CheckedTable, table: Table): string =>
-  `${saved.hasCollision === true ? 'true' : hasMovedSql(saved, table, 'inserted')} AND ${hasDeletedSql(saved, table)}`;
+  `${hasMovedSql(saved, table, 'inserted')} AND ${hasDeletedSql(saved, table)}`;
 
 export const mayHaveRenamedSql = (saved: CheckedTable, table: Table): string =>
   renamableIndexesOf(table).length === 0

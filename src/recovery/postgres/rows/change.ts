@@ -14,8 +14,6 @@ export interface Change {
   readonly identity: string;
   readonly kind: ChangeKind;
   conflict: string | null;
-  /** The conflict is with a constraint, and not with what the winner did to this row. */
-  mayFitLater: boolean;
   /** The loser's values, in the order of the columns. Null: it has no such row. */
   readonly row: Row | null;
   /** The winner's row with the same key. */

@@ -2,17 +2,7 @@
 
 import type { Row } from '../session.ts';
 import { quoted, recordText } from '../sql-text.ts';
-import {
-  columnsOf,
-  type ForeignKey,
-  hasNewRules,
-  identityOf,
-  labelOf,
-  sourceOf,
-  sqlNameOf,
-  type Table,
-  type Uniqueness,
-} from '../tables.ts';
+import { columnsOf, type ForeignKey, identityOf, labelOf, sourceOf, sqlNameOf, type Table, type Uniqueness } from '../tables.ts';
 import { type Change, type Comparison, historyOf } from './change.ts';
 import { scanned } from './table-history.ts';
 
@@ -68,11 +58,6 @@ async function* inTheWay(
     }
 }
 
-/** The winner may have removed the obstacle by the time of a reapply. */
-function obstruct(change: Change, reason: string): void {
-  if (change.conflict === null) [change.conflict, change.mayFitLater] = [reason, true];
-}
-
 /** A holder that the winner has not touched was deleted or changed by the loser, and that must come first. */
 async function checkUniqueness(comparison: Comparison, table: Table, changes: readonly Change[]): Promise<void> {
   for (const index of table.unique) {
@@ -84,20 +69,16 @@ async function checkUniqueness(comparison: Comparison, table: Table, changes: re
     for await (const [change, isNew, holder, values] of inTheWay(comparison, table, holdersQuery(table, index), open, 'row'))
       if (!isNew) comparison.graph.follows(change.identity, holder);
       else if (change.conflict === null) {
-        obstruct(change, `another row of the winner has this value of ${index.name}`);
+        change.conflict = `another row of the winner has this value of ${index.name}`;
         change.collidesWith = values;
-        // Both rows may stand for the same thing, which must not return when the winner renames or soft-deletes its row.
-        change.mayFitLater = index.predicate === 'true' && (index.isExclusion || change.kind !== 'inserted');
       }
   }
 }
 
-const changesReference = (table: Table, { columns }: ForeignKey, change: Change): boolean =>
-  change.kind === 'deleted' || columns.some(({ parent }) => differs(table, change, parent));
-
 /** Whether a change takes away the row that others refer to, or the values by which they do. */
 const takesAway = (table: Table, key: ForeignKey, change: Change): boolean =>
-  change.winnerRow !== null && (change.replacesRow || changesReference(table, key, change));
+  change.winnerRow !== null &&
+  (change.replacesRow || change.row === null || key.columns.some(({ parent }) => differs(table, change, parent)));
 
 /** A child that the winner has not touched was deleted or changed by the loser, and that must come first. */
 async function checkChildren(comparison: Comparison, table: Table, changes: readonly Change[]): Promise<void> {
@@ -109,9 +90,7 @@ async function checkChildren(comparison: Comparison, table: Table, changes: read
       const taking = changes.filter((change) => takesAway(table, key, change));
       for await (const [change, isNew, identity] of inTheWay(comparison, child, query, taking, 'winnerRow'))
         if (!isNew) comparison.graph.follows(change.identity, identity);
-        else if (changesReference(table, key, change)) obstruct(change, reason);
-        // No constraint would notice that the key now belongs to another row.
-        else [change.conflict, change.mayFitLater] = [reason, false];
+        else change.conflict ??= reason;
     }
 }
 
@@ -120,6 +99,4 @@ export async function checkConstraints(comparison: Comparison, table: Table, cha
   const open = changes.filter(({ conflict }) => conflict === null);
   await checkUniqueness(comparison, table, open);
   await checkChildren(comparison, table, open);
-  if (hasNewRules(table, comparison.loser.tables.get(table.oid)))
-    for (const change of open) if (change.row !== null) obstruct(change, 'the winner has given the table a new constraint or partition');
 }

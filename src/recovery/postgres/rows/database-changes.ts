@@ -169,7 +169,7 @@ export class DatabaseChanges {
     this.#changed.set(table, survey);
     const entitiesOf = this.#entities.compositesIn(table);
     for (const change of changes) {
-      const { identity, kind, conflict, mayFitLater, writer, row, winnerRow } = change;
+      const { identity, kind, conflict, writer, row, winnerRow } = change;
       let number = writer ?? rewriter;
       // The `xmin` of a frozen row may be that of any transaction.
       if (number === undefined || !transactions.isIn(number, database)) number = this.#unknownTransaction();
@@ -179,7 +179,7 @@ export class DatabaseChanges {
       for (const entity of [row, winnerRow].flatMap(entitiesOf)) this.#joinWritersOf(entity, number);
       // A migration that began with no change of the schema may have begun with any transaction.
       if (number < transactions.firstMigration && MIGRATION_LOG.test(table.name)) transactions.firstMigration = 0;
-      if (conflict !== null) transactions.hold(number, `${labelOf(table)}: ${conflict}`, !mayFitLater);
+      if (conflict !== null) transactions.hold(number, `${labelOf(table)}: ${conflict}`);
     }
   }
 

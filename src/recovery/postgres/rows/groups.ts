@@ -3,7 +3,7 @@
  * they wrote the same row, or if they need each other. A group comes after those that it needs, and is held back if one of them is.
  */
 
-import { type Hold, stronger, type Transactions } from '../wal/transactions.ts';
+import type { Transactions } from '../wal/transactions.ts';
 import type { ChangeGraph } from './change-graph.ts';
 import { adjacency, strongComponents } from './strong-components.ts';
 
@@ -17,7 +17,7 @@ export interface Group {
   /** In the order in which they can be applied. */
   readonly changes: Int32Array;
   readonly needs: readonly number[];
-  readonly hold: Hold | null;
+  readonly hold: string | null;
 }
 
 /** Returns the search for the items that belong to a group. */
@@ -63,17 +63,14 @@ export function* groupsOf(transactions: Transactions, members: readonly number[]
     (change) => groupOfSet(setOf(graph.writers.at(change))),
   );
   const neededBy = bucketed(count, Int32Array.from(to).map(groupOfSet), (_, edge) => groupOfSet(from[edge] as number));
-  /** 0: not held, 1: held for now, 2: held for good. */
-  const levels = new Uint8Array(count);
+  const isHeld = new Uint8Array(count);
   for (let group = 0, family = 0; group < count; group++) {
     if (families[order[group] as number] !== families[order[family] as number]) family = group;
     const needed = [...new Set(neededBy(group))].filter((other) => other !== group).sort((a, b) => a - b);
-    let hold: Hold | null = null;
-    for (const member of membersOf(group)) hold = stronger(hold, transactions.holdOf(member));
-    for (const other of needed)
-      if (levels[other] !== 0)
-        hold = stronger(hold, { reason: `it needs group ${other + 1}, which is held back`, isFinal: levels[other] === 2 });
-    levels[group] = hold === null ? 0 : 1 + Number(hold.isFinal);
+    let hold: string | null = null;
+    for (const member of membersOf(group)) hold ??= transactions.holdOf(member);
+    for (const other of needed) if (isHeld[other] === 1) hold ??= `it needs group ${other + 1}, which is held back`;
+    isHeld[group] = Number(hold !== null);
     yield {
       number: group + 1,
       family: family + 1,

@@ -140,7 +140,7 @@ async function describe(
   for (const [table, survey] of spooled.tables) {
     const numbered = await confirmNumbered(loser.session, table, survey);
     const activity = activities.get(table.oid);
-    savedTables.push({ ...savedTableOf(table, winner.tables.get(table.oid)), numbered, activity, hasCollision: survey.hasCollision });
+    savedTables.push({ ...savedTableOf(table, winner.tables.get(table.oid)), numbered, activity });
     identifiers.set(table.oid, new TableIdentifiers(table, numbered, survey.changedRows));
   }
   return {
@@ -237,15 +237,14 @@ export async function saveUnreadDatabases(saving: Saving): Promise<void> {
   );
   for (const oid of transactions.databases.filter((one) => one !== '0' && !saving.compared.has(one))) {
     const database = names.get(oid) ?? `dropped-${oid}`;
-    const [path, reason] = [`${saving.folder}/${fileNameOf(database)}${GROUPS_FILE}`, `the database ${database} could not be compared`];
+    const [path, hold] = [`${saving.folder}/${fileNameOf(database)}${GROUPS_FILE}`, `the database ${database} could not be compared`];
     const saved: Omit<SavedDatabase, 'winner'> = { format: 3, id: randomUUID(), database, tables: [], sequences: [], isUnread: true };
     const all = Int32Array.from(transactions.inDatabase(oid));
-    const hold = { reason, isFinal: true };
     const group = savedGroupOf({ number: 1, family: 1, transactions: all, changes: new Int32Array(), needs: [], hold }, transactions);
     await saving.context.files.writeText(path, `${JSON.stringify(saved)}\n${JSON.stringify(group)}\n`);
     saving.tally.countTransactions(group.transactions.length, () => ({
       title: titleOf(database, group),
-      reason,
+      reason: hold,
       writes: [],
       writeCount: 0,
     }));

@@ -59,8 +59,8 @@ export function savedGroupOf({ number, family, transactions: members, changes, n
     committedAt: timeMs === 0 ? null : new Date(timeMs).toISOString(),
     writes: changes.length,
     needs,
-    conflict: hold?.reason ?? null,
-    isTried: hold?.isFinal !== true,
+    conflict: hold,
+    isTried: hold === null,
   };
 }
 
@@ -112,7 +112,7 @@ export class GroupWriter {
     const saved = this.#describe(group);
     const [title, reason] = [titleOf(database, saved), saved.conflict];
     groups.write(`${JSON.stringify(saved)}\n`);
-    const remark = reason === null ? '' : `. ${saved.isTried ? 'It did not fit when it was saved' : 'It is left out'}: ${reason}`;
+    const remark = reason === null ? '' : `. It is left out: ${reason}`;
     sql.write(`\n${commentSql(`${title}${remark}.`)}`);
     if (saved.needsElsewhere !== undefined) this.#sql.group({ ...saved, obstacle: OTHER_DATABASE });
     else if (saved.isTried) this.#sql.group(saved);

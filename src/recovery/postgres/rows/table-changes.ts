@@ -142,7 +142,6 @@ export class TableChanges {
         identity,
         kind,
         conflict: this.#obstacle ?? conflict ?? (values?.[table.columns.length] === 'f' ? NOT_EXACT : null),
-        mayFitLater: false,
         row: values?.slice(0, table.columns.length) ?? null,
         winnerRow: otherRows.get(other?.[CTID]) ?? null,
         collidesWith: null,

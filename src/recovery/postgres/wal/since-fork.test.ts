@@ -7,7 +7,7 @@ const end = (since: SinceFork, xid: number, position: number, more = {}) =>
   since.ended({ xid, isCommit: true, subtransactions: [], dropped: [], timeMs: 1, ...more }, position);
 
 const rootsOf = ({ transactions }: SinceFork) => transactions.inDatabase('5').map((one) => transactions.xidOf(transactions.rootOf(one)));
-const holdsOf = ({ transactions }: SinceFork) => transactions.inDatabase('5').map((one) => transactions.holdOf(one)?.reason ?? null);
+const holdsOf = ({ transactions }: SinceFork) => transactions.inDatabase('5').map((one) => transactions.holdOf(one));
 
 it('every committed writer of a row joins its group, and one that aborted or committed before the fork does not', () => {
   const since = new SinceFork(FORK, null);

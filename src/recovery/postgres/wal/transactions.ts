@@ -3,17 +3,7 @@
  * are known, so those that wrote the same row are joined: they are put back together or not at all. It needs about 60 bytes for each.
  */
 
-/** Why transactions are not put back. */
-export interface Hold {
-  readonly reason: string;
-  /** False: a constraint of the winner was in the way, so `reapply` tries it all the same. */
-  readonly isFinal: boolean;
-}
-
 const PAGE_BITS = 12;
-
-/** The stronger of two holds, or else the first. */
-export const stronger = (a: Hold | null, b: Hold | null): Hold | null => (a === null || (!a.isFinal && b?.isFinal === true) ? b : a);
 
 export class Transactions {
   /** Transactions that the WAL lists as running after their commit record. `next` is the first to commit after that list. */
@@ -26,8 +16,8 @@ export class Transactions {
   readonly #databases: number[] = [];
   /** A disjoint-set forest. The root of a set is its first transaction. */
   readonly #parents: number[] = [];
-  readonly #holds: (Hold | null)[] = [];
-  readonly #distinctHolds = new Map<string, Hold>();
+  readonly #holds: (string | null)[] = [];
+  readonly #reasons = new Map<string, string>();
   readonly #byDatabase = new Map<string, number[]>();
   /** By id, also that of a subtransaction, the number plus one. */
   readonly #numbers = new Map<number, Uint32Array>();
@@ -102,15 +92,14 @@ export class Transactions {
     this.#parents[Math.max(first, second)] = Math.min(first, second);
   }
 
-  hold(number: number, reason: string, isFinal = true): void {
-    const key = `${isFinal} ${reason}`;
-    const hold = this.#distinctHolds.get(key) ?? { reason, isFinal };
-    this.#distinctHolds.set(key, hold);
-    this.#holds[number] = stronger(this.holdOf(number), hold);
+  /** The first reason stays. Equal reasons share their memory. */
+  hold(number: number, reason: string): void {
+    if (!this.#reasons.has(reason)) this.#reasons.set(reason, reason);
+    this.#holds[number] ??= this.#reasons.get(reason) as string;
   }
 
-  /** Only its own, and not that of a transaction that it is joined to. */
-  holdOf(number: number): Hold | null {
+  /** Why the transaction itself is not put back, apart from the transactions that it is joined to. */
+  holdOf(number: number): string | null {
     return this.#holds[number] ?? null;
   }
 }
