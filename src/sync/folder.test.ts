@@ -2,7 +2,8 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, stat
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { AddWinsSet, changeBytes, Replication } from '../crdt/index.ts';
+import { HybridClock } from '../clocks/index.ts';
+import { AddWinsSet, changeBytes, MessageLog, Replication } from '../crdt/index.ts';
 import { SavedReplica } from './index.ts';
 import { exchangeInFolder, fileStorage } from './node.ts';
 
@@ -100,4 +101,12 @@ it('the file of a replica stays within a multiple of its state, over many exchan
     largest = Math.max(largest, statSync(path).size);
   }
   expect(largest).toBeLessThan(7 * changeBytes(phone.data.state()).length);
+});
+
+it("a writer learns that its clock is ahead of the folder's, and its file is still written", async () => {
+  const folder = newFolder();
+  const log = new MessageLog('phone', new HybridClock({ now: () => Date.now() + 3_600_000 }));
+  log.add('hello');
+  expect(await exchangeInFolder(folder, new Replication(log, { name: 'phone' }), 'phone')).toMatchObject([{ code: 'LC_CLOCK' }]);
+  expect(readdirSync(folder)).toEqual(['phone.replica']);
 });

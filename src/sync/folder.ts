@@ -3,14 +3,15 @@
  * writes one file with all that it knows, and reads those of the others. The files hold whole states and no cursor points into
  * the folder, so it may be emptied or restored at any time.
  */
-import { readdir, readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { readdir, readFile, stat } from 'node:fs/promises';
+import { basename, join } from 'node:path';
 import { copyValue, digest, LightconeError, Reader, Writer } from '../core/index.ts';
 import { MAX_CHANGE_BYTES, messageBytes, messageFrom } from '../crdt/index.ts';
 import { type Connects, openLink, randomName } from './connects.ts';
 import { keepDamaged, replaceFile } from './durable-files.ts';
 import { deliver, storageError } from './errors.ts';
 import { knowledgeOf } from './exchange.ts';
+import { clockError } from './refusals.ts';
 
 const SUFFIX = '.replica';
 /** A text of 16 digits at the end of a file. */
@@ -64,9 +65,19 @@ function mergeFile(store: Connects, bytes: Uint8Array, lastChecksum: string | un
   }
 }
 
+/** A network drive dates a new file by its own clock, which is the only other clock that a writer can see. */
+async function checkClock(state: Uint8Array, path: string): Promise<readonly LightconeError[]> {
+  const message = messageFrom(state);
+  const written = await stat(path).catch(() => null);
+  const error = message.kind === 'change' && written !== null ? clockError(message.change, written.mtimeMs, "the folder's clock") : null;
+  const name = basename(path);
+  return error === null ? [] : [new LightconeError(error.code, `${name}: ${error.message}`, { name })];
+}
+
 /**
  * Merges the files in a folder, and writes this replica's state under the name `own`. Returns an error for each file that is damaged,
- * incomplete or unreadable, and still reads the others. Throws LC_FILE if the folder cannot be used, or the state is too large.
+ * incomplete, unreadable or ahead in time, and still reads the others.
+ * Throws LC_FILE if the folder cannot be used, or the state is too large.
  */
 export async function exchangeInFolder(folder: string, store: Connects, own: string): Promise<readonly LightconeError[]> {
   const refused: LightconeError[] = [];
@@ -94,9 +105,12 @@ export async function exchangeInFolder(folder: string, store: Connects, own: str
     const knowledge = await knowledgeOf(store);
     checkSize(knowledge, ownPath);
     const bytes = encodeFile(knowledge);
-    const { checksum } = decodeFile(bytes);
+    const { state, checksum } = decodeFile(bytes);
     // Copies of one replica may use the same name at the same time.
-    if (checksum !== ownChecksum) await replaceFile(ownPath, `${ownPath}.${randomName()}.new`, bytes);
+    if (checksum !== ownChecksum) {
+      await replaceFile(ownPath, `${ownPath}.${randomName()}.new`, bytes);
+      refused.push(...(await checkClock(state, ownPath)));
+    }
     checksums.set(ownPath, checksum);
     return refused;
   } catch (error) {

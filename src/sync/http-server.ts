@@ -4,6 +4,7 @@ import { LightconeError } from '../core/index.ts';
 import { checkAuthorization, checkOrigin, isListedOrigin, reportError, type ServerOptions, settingsOf } from './access.ts';
 import type { Connects } from './connects.ts';
 import { answerWithin } from './exchange.ts';
+import { isRefusal } from './refusals.ts';
 
 /** The body that a parser such as `express.raw()` has read. */
 function parsedBody(request: IncomingMessage, maxBytes: number): Uint8Array | null {
@@ -69,8 +70,7 @@ export async function answerHttp(
   } catch (error) {
     // The device hung up.
     if (request.errored !== null || request.readableAborted) return;
-    if (error instanceof LightconeError && ['LC_CODEC', 'LC_DELTA', 'LC_CLOCK', 'LC_VALUE'].includes(error.code))
-      return end(422, `${error.code}: ${error.message}`);
+    if (error instanceof LightconeError && isRefusal(error)) return end(422, `${error.code}: ${error.message}`);
     end(500, error instanceof LightconeError && 'isBodyRead' in error.data ? error.message : 'this replica cannot save changes');
     reportError(settings, error);
   }

@@ -4,6 +4,7 @@ import { joinBytes } from './chunks.ts';
 import type { Connects } from './connects.ts';
 import { describeError, redactUrls } from './errors.ts';
 import { exchange, withPartialAnswer } from './exchange.ts';
+import { CORRECT_CLOCK } from './refusals.ts';
 
 export interface HttpOptions {
   /** Additional HTTP headers, for example for a login. */
@@ -14,8 +15,9 @@ export interface HttpOptions {
 const HTTP_FIELDS: OptionFields<HttpOptions> = { headers: { otherNames: ['authorization', 'cookie'] }, signal: 'warn' };
 
 /**
- * Exchanges changes with a server that uses `answerHttp`. Throws LC_ENVIRONMENT if the server cannot be reached, and LC_DELTA if
- * it refuses. It is safe to try again. Errors show neither the login and query of the URL nor the values of `headers`.
+ * Exchanges changes with a server that uses `answerHttp`. Throws LC_ENVIRONMENT if the server cannot be reached, LC_CLOCK if
+ * the clocks are too far apart, and LC_DELTA for any other refusal. It is safe to try again.
+ * Errors show neither the login and query of the URL nor the values of `headers`.
  */
 export async function exchangeOverHttp(url: string, store: Connects, options: HttpOptions = {}): Promise<void> {
   checkFields('exchangeOverHttp', options, HTTP_FIELDS);
@@ -59,6 +61,8 @@ export async function exchangeOverHttp(url: string, store: Connects, options: Ht
     const body = joinBytes(parts);
     if (status >= 200 && status < 300) return body;
     const said = redact(new TextDecoder().decode(body.subarray(0, 16_384))).slice(0, 200);
+    if (status === 422 && said.startsWith('LC_CLOCK:'))
+      throw new LightconeError('LC_CLOCK', `${shown} answers ${status}: ${said}; ${CORRECT_CLOCK}`, { status });
     throw new LightconeError(status === 422 ? 'LC_DELTA' : 'LC_ENVIRONMENT', `${shown} answers ${status}: ${said}`, { status });
   });
 }

@@ -1,13 +1,14 @@
 /** One connection of a replica to one generation of a stream. It ends when something fails, or the generation does. */
 import type { ConsumerMessages, JsMsg } from '@nats-io/jetstream';
 import { LightconeError } from '../core/index.ts';
-import { changeFrom, type Heard, type Link, messageBytes, messageFrom, type ReplicationMessage } from '../crdt/index.ts';
+import { type Heard, type Link, messageBytes, messageFrom, type ReplicationMessage } from '../crdt/index.ts';
 import { type Connects, onLinkEnd, openLink } from './connects.ts';
 import { isCallbackError } from './errors.ts';
 import { knowledgeOf } from './exchange.ts';
 import { ABANDONED_MS, type Assembled, Assembler, pieceFrom, split } from './nats-pieces.ts';
 import { cursorOf, type Generation, type ReplicaStream, sequenceOf } from './nats-stream.ts';
 import { unref } from './pacing.ts';
+import { clockError } from './refusals.ts';
 import { sizeError } from './sizes.ts';
 
 /** A purge or an expiry sends no message, so the stream is inspected this often. */
@@ -18,23 +19,7 @@ const MAX_PENDING_BYTES = 1024 * 1024;
 const OVERSIZE_RETRY_MS = 30_000;
 /** Messages that the server may send ahead, each of up to 900 kB. It drops a connection for which 64 MiB are waiting. */
 const READ_AHEAD_MESSAGES = 32;
-/** How far ahead a time may be for readers whose `HybridClock` has the default `maxDriftMs`. */
-const MAX_DRIFT_MS = 60_000;
-
-/** The error for a state with a time that readers refuse if their clocks agree with the server's, or null. */
-function clockError(change: Uint8Array, serverMs: number): LightconeError | null {
-  const state = changeFrom(change);
-  if (!('entries' in state)) return null;
-  for (const list of state.entries.values())
-    for (const { payload } of list) {
-      // Registers and messages are stored as [ms, count, ...].
-      const ms = Array.isArray(payload) && payload.length > 2 ? payload[0] : null;
-      if (typeof ms !== 'number' || ms <= serverMs + MAX_DRIFT_MS) continue;
-      const problem = `a value's time is ${Math.round((ms - serverMs) / 1000)} s ahead of the NATS server`;
-      return new LightconeError('LC_CLOCK', `${problem}: correct the clock that is wrong, then call correctTimes`);
-    }
-  return null;
-}
+const CLOCK_NAME = 'the NATS server';
 
 export interface SessionOptions {
   readonly everyMessages: number;
@@ -61,6 +46,8 @@ export class NatsSession {
   #isReadOnly = false;
   /** The unread messages of compactions. They must not start another one, or a large state would be published for ever. */
   readonly #stateSeqs = new Set<number>();
+  /** The last change that this replica published had a time ahead of the server's. */
+  #isAhead = false;
   #isStopped = false;
   #failure: unknown = null;
 
@@ -206,10 +193,18 @@ export class NatsSession {
     let assembled: Assembled | null = null;
     try {
       assembled = this.#assembler.add(message.subject, pieceFrom(message.data), before, message.time.getTime());
+      if (assembled !== null && message.subject === this.#ownSubject) this.#checkOwnClock(assembled, message.time.getTime());
     } catch (error) {
       this.#options.onTrouble(error);
     }
     if (assembled !== null) this.#merge(assembled);
+  }
+
+  /** Reports only the first of successive changes that are ahead. */
+  #checkOwnClock({ change }: Assembled, serverMs: number): void {
+    const error = clockError(change, serverMs, CLOCK_NAME);
+    if (error !== null && !this.#isAhead) this.#options.onTrouble(error);
+    this.#isAhead = error !== null;
   }
 
   /** The cursor up to which everything was merged, or refused for good. */
@@ -239,7 +234,7 @@ export class NatsSession {
     const { lastMs } = await this.#stream.inspect();
     const seq = sequenceOf(this.#mergedUpTo());
     const state = (await knowledgeOf(this.#store)).map(messageFrom).filter((message) => message.kind === 'change');
-    const error = state.map(({ change }) => sizeError(change) ?? clockError(change, lastMs)).find((found) => found !== null);
+    const error = state.map(({ change }) => sizeError(change) ?? clockError(change, lastMs, CLOCK_NAME)).find((found) => found !== null);
     if (error !== undefined)
       return this.#options.onTrouble(new LightconeError(error.code, `${this.#stream.name} is not compacted: ${error.message}`, {}, error));
     if (state.length === 0 || this.#isReadOnly) return;

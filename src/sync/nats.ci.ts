@@ -186,4 +186,15 @@ describe.skipIf(binary === null).concurrent(`a stream of NATS${binary === null ?
     expect(logged).toHaveBeenCalledTimes(2);
     logged.mockRestore();
   });
+
+  it("a writer learns that its clock is ahead of the server's", async () => {
+    const log = new MessageLog('phone', new HybridClock({ now: () => Date.now() + 3_600_000 }));
+    log.add('hello');
+    const errors: Error[] = [];
+    const link = replicateOverNats(connection, 'own-clock', new Replication(log, { name: 'phone' }), {
+      onTrouble: (error) => errors.push(error),
+    });
+    await expect.poll(() => errors, patience).toMatchObject([{ code: 'LC_CLOCK' }]);
+    await link.close();
+  });
 });

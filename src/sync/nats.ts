@@ -7,9 +7,10 @@
 import type { NatsConnection } from '@nats-io/transport-node';
 import { checkFields, type OptionFields } from '../core/index.ts';
 import { type Connects, isClosedStore } from './connects.ts';
-import { callSafely } from './errors.ts';
+import { callSafely, logError } from './errors.ts';
 import { NatsSession } from './nats-session.ts';
 import { ReplicaStream } from './nats-stream.ts';
+import { isRefusal } from './refusals.ts';
 
 export interface NatsOptions {
   /** The number of messages after which one state replaces them. The default is 10,000. */
@@ -35,7 +36,7 @@ const MAX_PAYLOAD = 1_000_000;
 export function replicateOverNats(connection: NatsConnection, subject: string, store: Connects, options: NatsOptions = {}): NatsLink {
   checkFields('replicateOverNats', options, NATS_FIELDS);
   const { everyMessages = 10_000 } = options;
-  const onTrouble = (error: unknown): void => callSafely(options.onTrouble, error as Error);
+  const onTrouble = (error: unknown): void => callSafely(options.onTrouble ?? (isRefusal(error) ? logError : undefined), error as Error);
   let session: NatsSession | null = null;
   let wake = (): void => {};
   let isClosed = false;

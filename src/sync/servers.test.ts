@@ -260,3 +260,27 @@ it('a page of an origin that is listed by name may send cookies, and does so onc
   });
   await expect(exchangeOverHttp(`http://${host}`, replica('device').link)).resolves.toBeUndefined();
 });
+
+it.each(['ws', 'http'])('over %s, a device learns that its clock is ahead, and its edit arrives after the correction', async (scheme) => {
+  vi.spyOn(console, 'error').mockImplementation(() => {});
+  let nowMs = 9_000_000;
+  const device = new MessageLog('device', new HybridClock({ now: () => nowMs }));
+  const server = new MessageLog('server', new HybridClock({ now: () => 1_000_000 }));
+  const link = new Replication(device, { name: 'device' });
+  link.publish(device.add('hello'));
+  const url = `${scheme}://${(await serve(new Replication(server, { name: 'server' }))).host}`;
+  const errors: unknown[] = [];
+  const onRefused = (error: unknown): void => void errors.push(error);
+  const connect = (): Promise<unknown> => {
+    if (scheme === 'http') return exchangeOverHttp(url, link).catch(onRefused);
+    const socket = new WebSocket(url);
+    replicateOver(socket, link, onRefused);
+    return new Promise((resolve) => socket.addEventListener('close', resolve));
+  };
+  await connect();
+  expect(errors).toMatchObject([{ code: 'LC_CLOCK', message: expect.stringContaining('correctTimes') }]);
+  nowMs = 1_000_000;
+  link.publish(device.correctTimes());
+  void connect();
+  await expect.poll(() => server.size, patience).toBe(1);
+});

@@ -61,3 +61,17 @@ it('two stores come together over sockets that open late, close and open again; 
   await delivered();
   expect([a.value, b.value]).toEqual([7, 6]);
 });
+
+it.each([
+  [1007, 'LC_VALUE', ['LC_VALUE']],
+  [4007, 'LC_CODEC', ['LC_CODEC']],
+  [1007, 'LC_DISK_FULL', ['LC_ENVIRONMENT']],
+  [1007, 'LC_CLOSED', []],
+  [1000, 'LC_CLOCK', []],
+])('a peer that closes with %i and %s is reported as %j', (code, reason, expected) => {
+  const socket = new End();
+  const codes: string[] = [];
+  replicateOver(socket, new Replication<CounterChange>(new Counter('a'), { name: 'a' }), (error) => codes.push(error.code));
+  socket.dispatchEvent(Object.assign(new Event('close'), { code, reason }));
+  expect(codes).toEqual(expected);
+});

@@ -3,6 +3,7 @@ import { checkFields, LightconeError, type OptionFields } from '../core/index.ts
 import { type Connects, isClosedStore } from './connects.ts';
 import { callSafely, deliver, describeError, logError } from './errors.ts';
 import { unref } from './pacing.ts';
+import { refusalByPeer } from './refusals.ts';
 import { fitMessage, MIN_PIECE_BYTES } from './sizes.ts';
 import { SocketProtocol } from './socket-protocol.ts';
 import { ResumableLink } from './transfers.ts';
@@ -129,14 +130,15 @@ function loggedBug(cause: unknown): LightconeError {
   return error;
 }
 
-/** A size, version or type that no retry can change must not go unnoticed. */
-const isLasting = ({ data }: LightconeError): boolean => ['length', 'version', 'kind', 'own'].some((field) => field in data);
+/** A clock, size, version or type that no retry can change must not go unnoticed. */
+const isLasting = ({ code, data }: LightconeError): boolean =>
+  code === 'LC_CLOCK' || ['length', 'version', 'kind', 'own'].some((field) => field in data);
 
 function reportRefusalByPeer(event: object, onRefused: OnRefused | undefined): void {
   const { code, reason } = event as { readonly code?: number; readonly reason?: unknown };
-  if ((code !== REFUSED && code !== REFUSED_BY_BROWSER) || reason !== 'LC_DELTA') return;
-  const message = 'the other side refuses a change of this replica: check that both have the same type and version';
-  callSafely(onRefused ?? logError, new LightconeError('LC_DELTA', message));
+  if ((code !== REFUSED && code !== REFUSED_BY_BROWSER) || !/^LC_[A-Z_]+$/.test(String(reason))) return;
+  // A server that shuts down refuses nothing.
+  if (reason !== 'LC_CLOSED') callSafely(onRefused ?? logError, refusalByPeer(String(reason)));
 }
 
 /** The close code does not say in which direction the message went. */
