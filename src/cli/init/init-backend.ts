@@ -19,7 +19,7 @@ import { describeBackend, describeFailedBackend, describeRefusal, describeUntrie
 import { definitionSource, exampleOperations } from './definition-template.ts';
 import { WORKFLOW_OFFER } from './init-workflow.ts';
 import { recordingField, recordingFiles } from './recording-files.ts';
-import { describeRepairs } from './repair-advice.ts';
+import { describeRepairs, reportMissingLogin } from './repair-advice.ts';
 import { describeNextStep, describeTrial } from './trial-report.ts';
 import { chooseInstances, exploreWithProgress, generate, harOptionOf, type Job, originsOf } from './trial-steps.ts';
 import { fileExistsError, writeFiles } from './write-files.ts';
@@ -81,6 +81,7 @@ export async function initBackend(simulated: Job, backend: Backend, { isFenced, 
   const generated = await generate(job, backendFieldsOf(started.draft), started.exploration);
   const { exploration, code } = generated;
   const { draft, rehearsal } = await chooseInstances(job, started.draft, backendFieldsOf, generated);
+  reportMissingLogin(job, exploration);
   const hosts = originsOf(exploration, rehearsal);
   const operations = code ?? recordingField(DEFINITION, exploration.replay) ?? exampleOperations(exploration.workingRoute);
   writeFiles(

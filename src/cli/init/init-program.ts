@@ -26,7 +26,7 @@ import { OPERATIONS, operationsSource } from './definition-template.ts';
 import { fenceOptionOf, initBackend, onRealProcesses, whyNotRun } from './init-backend.ts';
 import { refusalOf, trySimulator, writeSimulated } from './init-simulated.ts';
 import { recordingField, recordingFiles, recordingPathOf } from './recording-files.ts';
-import { describeRepairs } from './repair-advice.ts';
+import { describeRepairs, reportMissingLogin } from './repair-advice.ts';
 import { programFiles } from './templates.ts';
 import { testFileFor } from './test-template.ts';
 import { describeNextStep, describeTrial } from './trial-report.ts';
@@ -153,6 +153,7 @@ async function addOperations(simulated: Job, isFenced: boolean): Promise<void> {
   if (explored.failure !== null) throw new LightconeError(explored.failure.code, redact(explored.failure.message));
   const { exploration, rehearsal, ...generated } = await generate(job, fields, explored);
   const code = generated.code ?? (countReplayed(exploration.replay) > 0 ? recordingField(OPERATIONS, exploration.replay) : null);
+  reportMissingLogin(job, exploration);
   const hosts = originsOf(exploration, rehearsal);
   if (code !== null)
     writeFiles('.', { [OPERATIONS]: operationsSource(verb, hosts, code), ...recordingFiles(OPERATIONS, exploration.replay) }, io);

@@ -17,7 +17,7 @@ import {
 import { definitionSource, exampleOperations } from './definition-template.ts';
 import { WORKFLOW_OFFER } from './init-workflow.ts';
 import { recordingField, recordingFiles } from './recording-files.ts';
-import { describeRepairs } from './repair-advice.ts';
+import { describeRepairs, reportMissingLogin } from './repair-advice.ts';
 import { fieldSource } from './source-text.ts';
 import { programFiles } from './templates.ts';
 import { testFileFor } from './test-template.ts';
@@ -65,6 +65,7 @@ export async function writeSimulated(job: Job, project: Project, trial: Simulate
   const { exploration } = trial;
   const code = trial.code ?? recordingField(DEFINITION, exploration.replay);
   const { draft, rehearsal } = await chooseInstances(job, trial.draft, fieldsOf, trial);
+  reportMissingLogin(job, exploration);
   const hosts = originsOf(exploration, rehearsal);
   const isKeyValue = draft.databases.length === 0 && !project.usesSqlite && (exploration.source ?? code) === null && hosts.length === 0;
   const text = isKeyValue

@@ -130,7 +130,7 @@ it.each([
   [
     'every write gets 401',
     DESCRIPTION.paths,
-    /POST \/orders, POST \/refunds got 401\. The requests probably lack a login.*logins-and-mail\.md/s,
+    /^No login was found that works: run `npx lightcone record`.*POST \/orders, POST \/refunds got 401\. The requests probably lack a login.*logins-and-mail\.md/s,
   ],
   ['the description has only reads', {}, /openapi\.json has no request that writes/],
   ['there is no description', null, /`operations` is only an example/],

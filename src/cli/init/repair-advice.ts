@@ -4,6 +4,7 @@ import { countReplayed, type Exploration, type Rehearsal } from '../../project/i
 import { PROGRAM } from '../shell/help.ts';
 import type { RunVerb } from './definition-template.ts';
 import { printable, type Row, rowsOf } from './trial-report.ts';
+import type { Job } from './trial-steps.ts';
 
 interface Advice {
   readonly text: string;
@@ -15,6 +16,13 @@ const MOST_REQUESTS = 3;
 const GENERATED = 'generated-operations.md';
 const BY_HAND = 'node-services.md#operations';
 const RECORD_ADVICE = `Next: ${PROGRAM} record (click through your application once, and its requests become the operations)`;
+
+/** Call it before anything else is reported: without a login, most other failures are only consequences. */
+export function reportMissingLogin({ io, redact }: Job, { workflow, replay }: Exploration): void {
+  const reason = workflow?.missingLogin ?? replay?.missingLogin;
+  const advice = `run \`${PROGRAM} record\`, and log in while it records`;
+  if (reason !== undefined) io.out(redact(printable(`No login was found that works: ${advice}. ${reason}`)));
+}
 
 function adviceFor(status: number | null): Advice {
   if (status === 401)

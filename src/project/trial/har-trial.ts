@@ -27,6 +27,8 @@ export interface HarReplay {
   readonly recording: Recording;
   readonly requests: readonly ReplayedRequest[];
   readonly notes: readonly string[];
+  /** Why the requests have no login although they need one, as a sentence. */
+  readonly missingLogin?: string;
 }
 
 type Failures = { readonly [name: string]: string };
@@ -130,6 +132,11 @@ export class HarTrial {
     }
     for (const scheme of missingAccounts.some(({ index }) => fails(index)) ? [] : schemes.slice(1))
       if (settings.scheme === undefined && best.requests.some(({ failure }) => DENIED.test(failure ?? ''))) await tryOther({ scheme });
-    return best;
+    const denied = best.requests.filter(({ failure }) => DENIED.test(failure ?? ''));
+    const login = best.requests.find(({ name }) =>
+      missingAccounts.some(({ index }) => fails(index) && name === best.recording.entries[index]?.name),
+    );
+    const failed = login ?? (denied.length >= countReplayed(best) ? denied[0] : undefined);
+    return failed === undefined ? best : { ...best, missingLogin: `The recorded ${failed.request} was refused.` };
   }
 }

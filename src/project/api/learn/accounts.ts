@@ -31,6 +31,8 @@ export class Accounts {
   idPath: Path | null = null;
   /** `SPARE` is only a second session of `USER`, as the seeds have no other login. */
   isSpareShared = false;
+  /** Why no account has logged in, as sentences. Null if one has, or if no route logs in. */
+  loginFailure: string | null = null;
   readonly #trial: Trial;
   readonly #database: Database;
   #isSpareCreated = false;
@@ -239,9 +241,7 @@ export class Accounts {
     const failure = [...this.exchanges.values()].find(({ answer }) => !answer.ok)?.answer;
     const why = failure === undefined ? '' : ` (${failure.status ?? 'no answer'}: ${summarize(failure)})`;
     if (mayLogIn)
-      trial.notes.push(
-        `No account could register or log in${why}. Set ${LOGIN_VARIABLE} and ${PASSWORD_VARIABLE} to a login that your seeds make, and run init again.`,
-      );
+      this.loginFailure = `No account could register or log in${why}. Set ${LOGIN_VARIABLE} and ${PASSWORD_VARIABLE} to a login that your seeds make, and run init again.`;
   }
 
   /** Makes `SPARE`, and `OTHER` if it is missing, with a request that creates an account of this identity. */

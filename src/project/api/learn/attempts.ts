@@ -45,7 +45,7 @@ export async function attempt(trial: Trial, draft: Draft, options: AttemptOption
   })();
   const nextActor = async (): Promise<Actor | null> => (await actors.next()).value ?? null;
   // The routes of one description may have different prefixes.
-  const basePaths = [...new Set([trial.basePath, ...listBasePaths(trial.source)])];
+  const basePaths = [...new Set([...draft.basePaths, trial.basePath, ...listBasePaths(trial.source)])];
   let actor = (await nextActor()) ?? { root: null };
   let telling: Exchange | undefined;
   let isGuessing = false;
@@ -53,7 +53,10 @@ export async function attempt(trial: Trial, draft: Draft, options: AttemptOption
   /** The first actor that was not denied. */
   let admitted: Actor | null = null;
   for (let count = 0; count < maxRequests && basePaths.length > 0; count++) {
-    const exchange = await trial.send(draft.build(basePaths[0] as string, actor), account);
+    const exchange = await trial.send(
+      draft.build(basePaths[0] as string, actor, (name) => trial.interpreter.hasCookie(name)),
+      account,
+    );
     const { answer } = exchange;
     if (answer.ok) return exchange;
     if (isUnknownRoute(answer)) {

@@ -37,7 +37,7 @@ async function keepBest(trial: Trial, candidates: readonly string[], probes: rea
 export async function findBasePath(trial: Trial): Promise<string> {
   const isPlain = (endpoint: Endpoint): boolean => !hasPathParameter(endpoint) && !resetsService(endpoint) && !usesOtherProvider(endpoint);
   const plain = trial.source.endpoints.filter(
-    (endpoint) => isPlain(endpoint) && endpoint.path !== '/' && !/health|status/.test(endpoint.path),
+    (endpoint) => isPlain(endpoint) && !endpoint.basePaths?.length && endpoint.path !== '/' && !/health|status/.test(endpoint.path),
   );
   const reads = plain.filter((endpoint) => endpoint.method === 'GET' && !concernsAccount(endpoint));
   // An empty body crashes some services, so it is sent only if the reads leave a doubt.

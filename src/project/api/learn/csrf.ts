@@ -57,7 +57,13 @@ export async function learnCsrfSteps(trial: Trial): Promise<Step[]> {
     (one) => one.method === 'GET' && !hasPathParameter(one) && !concernsAccount(one) && !resetsService(one),
   );
   const described = [...reads.filter(({ path }) => isCsrfName(path)), ...source.endpoints.filter(isLogin), ...reads.slice(0, 3)];
-  const paths = [...described.map(({ path }) => basePath + path), '/', `${basePath}/csrf-token`, `${basePath}/csrf`, '/login'];
+  const paths = [
+    ...described.map(({ path, basePaths }) => (basePaths?.[0] ?? basePath) + path),
+    '/',
+    `${basePath}/csrf-token`,
+    `${basePath}/csrf`,
+    '/login',
+  ];
   for (const path of new Set(paths)) {
     const call: Call = { actor: reference(ACCOUNT), method: 'GET', target: text(path), headers: [], body: null };
     const answer = await trial.interpreter.send(call, trial.createScope());

@@ -1,16 +1,17 @@
 /** A request in the making: each field has several possible values, and the service's refusals choose among them. */
 
 import { flatten, isPasswordName, splitWords } from '../../../route-words/index.ts';
-import type { Encoding, Endpoint, Property, Shape } from '../source/source.ts';
+import type { Encoding, Endpoint, Parameter, Property, Shape } from '../source/source.ts';
 import { apply, type Expression, ID, listExpressions, literal, ROUND, reference, text } from '../workflow/expressions.ts';
 import type { Answer } from '../workflow/interpreter.ts';
+import { type NamedValue, serializeForm, serializeParameters } from '../workflow/serialize.ts';
 import type { Call } from '../workflow/workflow.ts';
 import { type Complaint, correctShape, findMissingHeader, forbidsField, isConflict, readComplaints } from './complaints.ts';
 import { concernsAccount, isGraphql, pathWords } from './roles.ts';
 import { exampleOf, guessType, isEmailField, isUsernameField, proposeValues, type ValueContext } from './values.ts';
 
 export interface FieldInfo extends Property {
-  readonly place: 'path' | 'query' | 'header' | 'body';
+  readonly place: Parameter['place'] | 'body';
   /** The name of the object that holds it, or empty. */
   readonly holder: string;
 }
@@ -35,12 +36,12 @@ interface Field extends FieldInfo {
   linkCount: number | null;
   values: readonly Expression[];
   choice: number;
-  /** The properties of an object, or the one item of an array. */
+  /** The properties of an object, the items of a tuple, or the one item of an array. */
   children: Field[];
 }
 
 const MAX_FIELDS = 200;
-const MAX_ITEMS = 5;
+const MAX_ITEMS = 20;
 const SET_BY_SERVICE = /^(id|uuid|v|(created|updated|deleted|modified)(at|on|by|date)?|parent(id)?)$/;
 
 const FILE_NAME = /\b(file|image|avatar|photo|picture|attachment|document|logo|cover)s?\b/;
@@ -58,9 +59,15 @@ export class Draft {
   readonly #parameters: Field[] = [];
   #body: Field | null = null;
   #encoding: Encoding;
+  #mediaType: string | undefined;
   #fieldCount = 0;
   /** The changes to try when a refusal names no field. Each returns whether it changed anything. */
-  readonly #variations = [() => this.#includeOptional(true), () => this.#includeOptional(false), () => this.#useExamples()];
+  readonly #variations = [
+    () => this.#includeOptional(true),
+    () => this.#includeOptional(false),
+    () => this.#useExamples(),
+    () => this.#usePlainBody(),
+  ];
 
   private constructor(endpoint: Endpoint, link: Linker) {
     this.#endpoint = endpoint;
@@ -68,6 +75,11 @@ export class Draft {
     const isUpdate = endpoint.method === 'PUT' || endpoint.method === 'PATCH' || / (update|edit) /.test(pathWords(endpoint));
     this.#context = { key: isUpdate ? ID : ROUND, isUpdate };
     this.#encoding = endpoint.body?.encoding ?? 'json';
+    this.#mediaType = endpoint.body?.mediaType;
+  }
+
+  get basePaths(): readonly string[] {
+    return this.#endpoint.basePaths ?? [];
   }
 
   static async create(endpoint: Endpoint, link: Linker): Promise<Draft> {
@@ -84,7 +96,8 @@ export class Draft {
   }
 
   async #createBody(shape: Shape): Promise<Field> {
-    const known: Shape = shape.type === 'array' || shape.type === 'object' ? shape : { type: 'object' };
+    const mayBeScalar = this.#encoding === 'raw' || (this.#encoding === 'json' && shape.type !== 'unknown');
+    const known: Shape = mayBeScalar || shape.type === 'array' || shape.type === 'object' ? shape : { type: 'object' };
     this.#body = await this.#createField({ name: '', shape: known, required: true, place: 'body', holder: '' }, true);
     return this.#body;
   }
@@ -126,7 +139,11 @@ export class Draft {
     const type = shape.type === 'unknown' && place === 'body' ? guessType(name) : shape.type;
     field.children = [];
     field.choice = 0;
-    if (type === 'array' && place === 'body') {
+    if (type === 'array' && shape.prefixItems !== undefined) {
+      const length = Math.max(shape.prefixItems.length, Math.min(shape.min ?? 0, MAX_ITEMS));
+      for (const item of Array.from({ length }, (_, i) => shape.prefixItems?.[i] ?? shape.items).slice(0, shape.max))
+        field.children.push(await this.#createField({ ...field, shape: item ?? { type: 'string' }, required: true }, true));
+    } else if (type === 'array') {
       const item = {
         ...field,
         shape: shape.items ?? { type: 'unknown' as const, choices: shape.choices },
@@ -147,7 +164,7 @@ export class Draft {
     } else {
       const links = shape.choices === undefined && type !== 'boolean' && type !== 'file' ? await this.#link(field) : null;
       field.linkCount = links?.length ?? null;
-      const madeUp = proposeValues(name, type === 'array' ? (shape.items ?? { type: 'string' }) : shape, this.#context);
+      const madeUp = proposeValues(name, shape, this.#context);
       const example = exampleOf(shape);
       const forLink = [...(example === undefined ? [] : [literal(example)]), literal(type === 'string' ? '1' : 1), ...madeUp.slice(0, 1)];
       field.values = links === null ? madeUp : [...links, ...(isPasswordName(name) ? [] : forLink)];
@@ -171,11 +188,15 @@ export class Draft {
   #valueOf(field: Field): Expression {
     if (field.values.length > 0) return field.values[field.choice] as Expression;
     const sent = field.children.filter(({ isIncluded }) => isIncluded);
+    if (field.shape.prefixItems !== undefined) return { kind: 'list', items: sent.map((item) => this.#valueOf(item)) };
     if (field.shape.type !== 'object') return { kind: 'list', items: sent.flatMap((item) => this.#listItems(item, field.shape.min ?? 1)) };
-    const isFlat = field === this.#body && this.#encoding !== 'json';
-    const encode = (child: Field) =>
-      isFlat && (child.shape.items ?? child.shape).type === 'object' ? apply('json', this.#valueOf(child)) : this.#valueOf(child);
-    return { kind: 'object', fields: sent.map((child) => [child.name, encode(child)]) };
+    if (field === this.#body && (this.#encoding === 'form' || this.#encoding === 'multipart'))
+      return serializeForm(sent.map((child) => this.#withValue(child)));
+    return { kind: 'object', fields: sent.map((child) => [child.name, this.#valueOf(child)]) };
+  }
+
+  #withValue(field: Field): NamedValue {
+    return { name: field.name, value: this.#valueOf(field), serialization: field.serialization };
   }
 
   /** The items of an array that needs at least `min`. They differ as far as there are values. */
@@ -184,31 +205,32 @@ export class Draft {
     return Array.from({ length: count }, (_, index) => item.values[item.choice + index] ?? this.#valueOf(item));
   }
 
-  #buildTarget(basePath: string): Expression {
-    const encode = (value: Expression, isQuery: boolean): Expression => {
-      if (value.kind === 'literal') return literal(encodeURIComponent(String(value.value).replace(/\p{Surrogate}/gu, '')));
-      if (value.kind === 'text') return text(...value.parts.map((part) => encode(part, isQuery)));
-      const isToken = value.kind === 'reference' && /token|email/i.test(`${value.root} ${value.path.at(-1)}`);
-      return isToken ? apply('encodeURIComponent', value) : value;
+  #buildBody(): Pick<Call, 'body' | 'headers'> {
+    if (this.#body === null) return { body: null, headers: [] };
+    const value = this.#valueOf(this.#body);
+    // A client sends a string as it is.
+    const isJsonScalar = this.#encoding === 'json' && this.#body.values.length > 0;
+    const mediaType = this.#mediaType ?? (isJsonScalar ? 'application/json' : undefined);
+    return {
+      body: isJsonScalar ? { encoding: 'raw', value: apply('json', value) } : { encoding: this.#encoding, value },
+      headers: mediaType === undefined ? [] : [['content-type', literal(mediaType)]],
     };
-    const path = this.#endpoint.path.split(/(\{[^{}]+\})/).map((piece) => {
-      const field = this.#parameters.find(({ name, place }) => place === 'path' && `{${name}}` === piece);
-      return field === undefined ? piece : encode(this.#valueOf(field), false);
-    });
-    const query = this.#parameters
-      .filter(({ place, isIncluded }) => place === 'query' && isIncluded)
-      .map((field, index) => text(index === 0 ? '?' : '&', encode(literal(field.name), true), '=', encode(this.#valueOf(field), true)));
-    return text(basePath, ...path, ...query);
   }
 
-  build(basePath: string, actor: Actor): Call {
-    const headers = this.#parameters.filter(({ place, isIncluded }) => place === 'header' && isIncluded);
+  /** A cookie that the service sets itself, such as a session, is left to the client. */
+  build(basePath: string, actor: Actor, isSetByService: (cookie: string) => boolean = () => false): Call {
+    const parameters = this.#parameters.flatMap((field) => {
+      const { name, place, isIncluded } = field;
+      return !isIncluded || place === 'body' || (place === 'cookie' && isSetByService(name)) ? [] : { ...this.#withValue(field), place };
+    });
+    const { target, headers } = serializeParameters(this.#endpoint.path, parameters);
+    const content = this.#buildBody();
     return {
       actor: actor.root === null ? null : reference(actor.root),
       method: this.#endpoint.method,
-      target: this.#buildTarget(basePath),
-      headers: [...headers.map((field) => [field.name, this.#valueOf(field)] as const), ...(actor.headers ?? [])],
-      body: this.#body === null ? null : { encoding: this.#encoding, value: this.#valueOf(this.#body) },
+      target: text(basePath, target),
+      headers: [...headers, ...content.headers, ...(actor.headers ?? [])],
+      body: content.body,
       ...(isGraphql(this.#endpoint) && { isGraphql: true }),
     };
   }
@@ -247,6 +269,18 @@ export class Draft {
       if (field.place === 'body' && field.linkCount === null) await this.#include(field);
     }
     return fields.length > 0;
+  }
+
+  /** For a description that is wrong about the media type or the styles of the body. */
+  async #usePlainBody(): Promise<boolean> {
+    if (this.#body === null) return false;
+    const { shape, values, children } = this.#body;
+    if (this.#mediaType === undefined && values.length === 0 && !children.some(({ serialization }) => serialization)) return false;
+    this.#mediaType = undefined;
+    if (this.#encoding === 'raw') this.#encoding = 'json';
+    const properties = shape.properties?.map((property) => ({ ...property, serialization: undefined }));
+    await this.#createBody(values.length > 0 ? { type: 'object' } : { ...shape, properties });
+    return true;
   }
 
   /** Adds a field that the source does not describe. */
@@ -342,6 +376,7 @@ export class Draft {
   }
 
   async #changeEncoding({ text: message }: Answer): Promise<boolean> {
+    if (this.#encoding !== 'multipart' && (await this.#usePlainBody())) return true;
     const wanted = /multipart|file/i.test(message) ? 'multipart' : this.#encoding === 'json' ? 'form' : 'json';
     if (wanted === this.#encoding || this.#endpoint.method === 'GET' || this.#body?.shape.type === 'array') return false;
     this.#encoding = wanted;

@@ -130,6 +130,17 @@ function listNotes(trial: Trial, fixtures: readonly Fixture[], report: readonly 
   ];
 }
 
+function explainMissingLogin({ accounts }: Learner, report: readonly OperationReport[]): string | undefined {
+  if (accounts.loginFailure !== null) return accounts.loginFailure;
+  const denied = report.find(({ status }) => status === 401 || (status === 403 && accounts.session === null));
+  if (denied === undefined) return undefined;
+  const refusal = `${denied.method} ${denied.path} got ${denied.status}`;
+  if (accounts.session === null) return `${refusal}, and neither the description nor the source names a route that logs in.`;
+  const ofAccounts = [...accounts.exchanges.keys()].map(({ name }) => name);
+  const isAccepted = report.some(({ name, writes, succeeded }) => writes && succeeded && !ofAccounts.includes(name));
+  return isAccepted ? undefined : `${refusal}, although an account had logged in.`;
+}
+
 async function assembleWorkflow(trial: Trial, learner: Learner): Promise<Workflow> {
   const { source } = trial;
   const toOperation = (endpoint: Endpoint): Operation[] => {
@@ -170,6 +181,7 @@ async function assembleWorkflow(trial: Trial, learner: Learner): Promise<Workflo
     operations,
     omitted,
     report: described,
+    missingLogin: explainMissingLogin(learner, report),
     notes: listNotes(trial, fixtures, report),
   };
 }

@@ -36,10 +36,10 @@ const USUAL_HEADERS: readonly TokenHeader[] = [
 ];
 const MAX_PROBES = 8;
 
-export const createRead = (trial: Trial, { path }: Endpoint): Call => ({
+export const createRead = (trial: Trial, { path, basePaths }: Endpoint): Call => ({
   actor: SELF,
   method: 'GET',
-  target: text(trial.basePath + path),
+  target: text((basePaths?.[0] ?? trial.basePath) + path),
   headers: [],
   body: null,
 });

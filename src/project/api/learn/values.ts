@@ -78,9 +78,26 @@ function fitLength(stem: string, suffix: Expression, { min = 0, max = MAX_PADDIN
   return max <= KEY_DIGITS ? literal(padded.slice(0, max)) : text(padded.slice(0, max - KEY_DIGITS), suffix);
 }
 
+/** The multiple that is nearest above `value`, or else the highest within the bounds. */
+function roundToMultiple(value: number, { type, multipleOf, max = Number.POSITIVE_INFINITY }: Shape): number {
+  if (multipleOf === undefined) return value;
+  const exact = (number: number): number => Number(number.toPrecision(15));
+  let step = multipleOf;
+  for (let count = 2; type === 'integer' && !Number.isInteger(step) && count <= 1000; count++) step = exact(count * multipleOf);
+  return exact(Math.min(Math.ceil(exact(value / step)), Math.floor(exact(max / step))) * step);
+}
+
+/** The files of the described media types come first. */
+function proposeFiles({ format = '' }: Shape): Expression[] {
+  const isDescribed = (extension: string): number => Number(format.includes(extension === 'csv' ? 'text/' : extension));
+  return ['png', 'csv', 'pdf']
+    .sort((a, b) => isDescribed(b) - isDescribed(a))
+    .map((extension) => apply('file', literal(`sample.${extension}`)));
+}
+
 function proposeNumbers(name: string, shape: Shape, { key, isUpdate }: ValueContext): Expression[] {
   const { min = Number.NEGATIVE_INFINITY, max = Number.POSITIVE_INFINITY } = shape;
-  const clamp = (value: number): number => Math.min(max, Math.max(min, value));
+  const clamp = (value: number): number => roundToMultiple(Math.min(max, Math.max(min, value)), shape);
   const flat = flatten(name);
   const usual = /year$/.test(flat) ? 2024 : /^age$/.test(flat) ? 30 : /stock|capacity|balance|price|limit|seats|max/.test(flat) ? 100 : 1;
   const example = Number(exampleOf(shape));
@@ -88,6 +105,7 @@ function proposeNumbers(name: string, shape: Shape, { key, isUpdate }: ValueCont
   const fixed = [...(isLimit ? [SMALL_SUPPLY] : []), ...(example > 0 || example < 0 ? [example] : []), usual, 10, 0, 1000].map((value) =>
     literal(clamp(value)),
   );
+  if (!Number.isInteger(1 / (shape.multipleOf ?? 1))) return fixed;
   const varies = isUpdate && min <= 1 && max === Number.POSITIVE_INFINITY && /price|amount|cost|salary/.test(flat);
   return varies ? [key, ...fixed] : [...fixed.slice(0, 2), key, ...fixed.slice(2)];
 }
@@ -165,7 +183,7 @@ export function proposeValues(name: string, shape: Shape, context: ValueContext)
     return [...new Set(choices)].slice(0, 4).map(literal);
   }
   const type = shape.type === 'unknown' ? guessType(name) : shape.type;
-  if (type === 'file') return ['sample.png', 'sample.csv', 'sample.pdf'].map((file) => apply('file', literal(file)));
+  if (type === 'file') return proposeFiles(shape);
   if (type === 'boolean') return example === false && !context.isUpdate ? [literal(false), literal(true)] : [literal(true), literal(false)];
   if (type === 'number' || type === 'integer') return proposeNumbers(name, shape, context);
   if (type === 'object') return [literal({})];

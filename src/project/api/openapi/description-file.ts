@@ -1,9 +1,9 @@
 /** Finds and reads an OpenAPI file. */
 import { basename, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { isObject, LightconeError, parseJson } from '../../../core/index.ts';
+import { LightconeError, parseJson } from '../../../core/index.ts';
 import { fileError, readInputFile } from '../../../input-file/index.ts';
-import type { Fields } from '../source/json.ts';
+import { type Fields, listObjects } from '../source/json.ts';
 import { listProjectFiles, readForSearch } from '../source/project-files.ts';
 import type { ApiSource } from '../source/source.ts';
 import { describeApi, isDescription, MAX_DESCRIPTION_BYTES } from './document.ts';
@@ -35,12 +35,7 @@ function parseFile(path: string, libraries: Libraries): unknown {
   }
 }
 
-/** The objects with a `$ref`. YAML aliases can make the document cyclic. */
-function listReferences(document: unknown): { $ref?: string }[] {
-  const objects = new Set<unknown>([document]);
-  for (const object of objects) for (const value of Object.values(object ?? {})) if (typeof value === 'object') objects.add(value);
-  return [...objects].filter((object): object is { $ref: string } => isObject(object) && typeof object.$ref === 'string');
-}
+const listReferences = (document: unknown): { $ref?: string }[] => listObjects(document).filter(({ $ref }) => typeof $ref === 'string');
 
 const isLocalFile = (reference: string): boolean => !/^([a-z][a-z0-9+.-]*:|[\\/]{2}|#)/i.test(reference);
 

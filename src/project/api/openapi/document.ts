@@ -1,73 +1,39 @@
 /** From an OpenAPI document to its endpoints. Whatever does not follow the specification is read as far as it makes sense. */
-import { isObject, parseJson } from '../../../core/index.ts';
+import { isObject } from '../../../core/index.ts';
 import { nameEndpoints } from '../../../route-words/index.ts';
 import { asArray, asObject, asString, type Fields } from '../source/json.ts';
-import { withExample } from '../source/shapes.ts';
-import { type ApiSource, type Encoding, type Endpoint, METHODS, type Parameter, type TokenHeader } from '../source/source.ts';
+import { type ApiSource, type Endpoint, METHODS, type Parameter, type TokenHeader } from '../source/source.ts';
 import type { Libraries } from './libraries.ts';
+import { markCollectionFormats, readParameters } from './parameters.ts';
+import { readBody } from './request-body.ts';
 import { SchemaReader } from './schemas.ts';
 
 export const MAX_DESCRIPTION_BYTES = 20_000_000;
 
-const ENCODINGS: readonly (readonly [Encoding, RegExp])[] = [
-  ['json', /json|\*\/\*/],
-  ['multipart', /multipart/],
-  ['form', /urlencoded/],
-];
+const OTHER_METHODS = ['head', 'options', 'trace', 'query'];
 
 export const isDescription = (document: unknown): document is Fields =>
   isObject(document) && (document.openapi ?? document.swagger) !== undefined && isObject(document.paths);
-
-function readExample(holder: Fields, schemas: SchemaReader): unknown {
-  return holder.example ?? schemas.resolve(Object.values(asObject(holder.examples))[0]).value;
-}
-
-function readBody(operation: Fields, parameters: readonly Fields[], schemas: SchemaReader): Endpoint['body'] {
-  const content = Object.entries(asObject(schemas.resolve(operation.requestBody).content));
-  const bodies = ENCODINGS.flatMap(([encoding, pattern]) => {
-    const media = content.find(([type]) => pattern.test(type));
-    if (media === undefined) return [];
-    const example = readExample(asObject(media[1]), schemas);
-    const shape = withExample(schemas.read(asObject(media[1]).schema), typeof example === 'string' ? parseJson(example) : example);
-    return { encoding, shape };
-  });
-  const hasFile = ({ shape }: (typeof bodies)[number]) =>
-    shape.properties?.some((field) => (field.shape.items ?? field.shape).type === 'file');
-  const body = bodies.find((candidate) => candidate.encoding === 'multipart' && hasFile(candidate)) ?? bodies[0];
-  if (body !== undefined) return hasFile(body) ? { ...body, encoding: 'multipart' } : body;
-  // Many documents of version 3 still describe the body as version 2 did.
-  const legacy = parameters.find((parameter) => parameter.in === 'body');
-  return legacy === undefined ? null : { encoding: 'json', shape: schemas.read(legacy.schema) };
-}
-
-function readParameters(path: string, declared: readonly Fields[], schemas: SchemaReader): Parameter[] {
-  const parameters = new Map<string, Parameter>();
-  const inPath = [...path.matchAll(/\{([^{}]+)\}/g)].map(([, name]) => name as string);
-  for (const name of inPath) parameters.set(`path ${name}`, { name, place: 'path', required: true, shape: { type: 'unknown' } });
-  for (const parameter of declared) {
-    const name = asString(parameter.name);
-    const place = inPath.includes(name) ? 'path' : parameter.in;
-    if (name === '' || (place !== 'query' && place !== 'header' && !inPath.includes(name))) continue;
-    if (place === 'header' && (/^(authorization|content-type|accept|cookie)$/i.test(name) || !/^[\w-]+$/.test(name))) continue;
-    const shape = withExample(schemas.read(parameter.schema ?? parameter), readExample(parameter, schemas));
-    const required = place === 'path' || parameter.required === true;
-    parameters.set(`${place} ${name}`, { name, place: place as Parameter['place'], required, shape });
-  }
-  return [...parameters.values()];
-}
 
 function readEndpoints(document: Fields, schemas: SchemaReader): Endpoint[] {
   return Object.entries(asObject(document.paths)).flatMap(([written, value]) => {
     const item = schemas.resolve(value);
     const path = `/${written.replace(/[?#].*/s, '').replace(/^\/+/, '')}`.replace(/\/:(\w+)/g, '/{$1}');
+    for (const method of [...OTHER_METHODS.filter((name) => name in item), ...Object.keys(asObject(item.additionalOperations))]) {
+      schemas.omissions.operation = `${method.toUpperCase()} ${path}`;
+      schemas.omissions.add(`a method other than ${METHODS.join(', ')}`);
+    }
     return METHODS.flatMap((method) => {
       if (!isObject(item[method.toLowerCase()])) return [];
       const operation = schemas.resolve(item[method.toLowerCase()]);
       const declared = [...asArray(item.parameters), ...asArray(operation.parameters)].map((parameter) => schemas.resolve(parameter));
+      schemas.omissions.operation = `${method} ${path}`;
+      if (method === 'GET' && operation.requestBody !== undefined) schemas.omissions.add('the body of a GET request');
       return {
         name: asString(operation.operationId),
         method,
         path,
+        basePaths: [...readBasePaths(operation), ...readBasePaths(item)],
         summary: asString(operation.summary),
         parameters: readParameters(path, declared, schemas),
         body: method === 'GET' ? null : readBody(operation, declared, schemas),
@@ -77,8 +43,8 @@ function readEndpoints(document: Fields, schemas: SchemaReader): Endpoint[] {
 }
 
 /** Only the path of a server's address is used: requests go to the simulated service. */
-function readBasePaths(document: Fields): string[] {
-  return asArray(document.servers).map((server) => {
+function readBasePaths({ servers }: Fields): string[] {
+  return asArray(servers).map((server) => {
     const { url, variables } = asObject(server);
     const filled = asString(url).replace(/\$?\{+([^{}]*)\}+/g, (_, name) => String(asObject(asObject(variables)[name]).default ?? ''));
     return filled.replace(/^([a-z]*:?\/\/)?[^/]*/i, '').replace(/\/+$/, '');
@@ -99,6 +65,7 @@ const carriesLogin = ({ name, place }: Parameter): boolean =>
 
 export function describeApi(given: Fields, location: string, libraries: Libraries): ApiSource {
   const isVersion2 = given.openapi === undefined;
+  if (isVersion2) markCollectionFormats(given);
   const document = isVersion2 ? libraries.upgradeFromVersion2({ ...given, swagger: '2.0' }) : given;
   const schemas = new SchemaReader(document, libraries);
   const described = nameEndpoints(readEndpoints(document, schemas));
@@ -111,5 +78,5 @@ export function describeApi(given: Fields, location: string, libraries: Librarie
   const unresolved = [...schemas.unresolved];
   const examples = unresolved.slice(0, 3).map((reference) => JSON.stringify(reference));
   const notes = unresolved.length === 0 ? [] : [`References that lead nowhere or to the network were left out: ${examples.join(', ')}.`];
-  return { location, basePaths: [...new Set(basePaths)], tokenHeaders, endpoints, notes };
+  return { location, basePaths: [...new Set(basePaths)], tokenHeaders, endpoints, notes: [...notes, ...schemas.omissions.describe()] };
 }

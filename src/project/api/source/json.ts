@@ -41,3 +41,10 @@ export function listMembers(root: unknown): Member[] {
 /** The strings and numbers in a value, the shallowest first. */
 export const listScalars = (root: unknown): Member<string | number>[] =>
   listMembers(root).filter((member): member is Member<string | number> => ['string', 'number'].includes(typeof member.value));
+
+/** Every object in a document, at any depth. YAML aliases can make the document cyclic. */
+export function listObjects(document: unknown): Fields[] {
+  const objects = new Set<unknown>([document]);
+  for (const object of objects) for (const value of Object.values(object ?? {})) if (typeof value === 'object') objects.add(value);
+  return [...objects].filter(isObject);
+}

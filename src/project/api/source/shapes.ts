@@ -10,6 +10,8 @@ export function withExample(shape: Shape, example: unknown, depth = 0): Shape {
   if (example === undefined || example === null || depth > MAX_DEPTH) return shape;
   if (Array.isArray(example)) {
     if (shape.type !== 'array' && shape.type !== 'unknown') return withExample(shape, example[0], depth + 1);
+    if (shape.prefixItems !== undefined)
+      return { ...shape, prefixItems: shape.prefixItems.map((item, i) => withExample(item, example[i], depth + 1)) };
     const items = withExample(shape.items ?? { type: 'unknown' }, example[0], depth + 1);
     return { ...shape, type: 'array', items, example: example.length === 0 ? [] : undefined };
   }

@@ -97,9 +97,8 @@ const refusesInBody = ({ isGraphql }: Call, body: Fields): boolean =>
   body.success === false || (isGraphql === true && body.errors !== undefined);
 
 function encodeBody({ encoding }: NonNullable<Call['body']>, value: unknown): unknown {
-  if (encoding === 'json') return value;
-  if (encoding === 'form') return new URLSearchParams(value as Record<string, string>);
-  const form = new FormData();
+  if (encoding === 'json' || encoding === 'raw') return value;
+  const form = encoding === 'form' ? new URLSearchParams() : new FormData();
   for (const [name, field] of Object.entries(asObject(value))) for (const item of [field].flat()) form.append(name, item as string);
   return form;
 }
@@ -114,6 +113,7 @@ export class Interpreter {
   /** A request has got past a 429 by waiting. */
   isRateLimited = false;
   #restartWaits = 60;
+  readonly #clients: Client[] = [];
 
   constructor(service: LiveService) {
     this.service = service;
@@ -125,6 +125,11 @@ export class Interpreter {
     this.state = {};
     this.pairs.clear();
     this.waitedMs = 0;
+  }
+
+  /** Whether the service has given this cookie to some account. */
+  hasCookie(name: string): boolean {
+    return this.#clients.some((client) => client.cookie(name) !== undefined);
   }
 
   sleep(ms: number): Promise<void> {
@@ -268,7 +273,8 @@ export class Interpreter {
       case 'set':
         return this.#assign(step.into, this.evaluate(step.value, scope), scope);
       case 'client':
-        return this.#assign({ ...step.account, path: [...step.account.path, 'client'] }, createClient(), scope);
+        this.#clients.push(createClient());
+        return this.#assign({ ...step.account, path: [...step.account.path, 'client'] }, this.#clients.at(-1), scope);
       case 'header': {
         const client = asObject(this.evaluate(step.account, scope)).client as Client;
         client.headers[step.name] = String(this.evaluate(step.value, scope));

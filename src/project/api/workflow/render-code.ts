@@ -101,18 +101,21 @@ export function render(expression: Expression, place: Place): string {
   }
 }
 
+function renderBody({ encoding, value }: NonNullable<Call['body']>, place: Place): string {
+  const code = render(value, place);
+  if (encoding === 'json' || encoding === 'raw') return code;
+  if (encoding === 'multipart') return `${use(place, 'multipart')}(${code})`;
+  const repeatsField = value.kind === 'object' && value.fields.some(([, field]) => field.kind === 'list');
+  return `new URLSearchParams(${repeatsField ? `${use(place, 'multipart')}(${code})` : code})`;
+}
+
 /** Code that resolves to the response. */
 export function renderCall({ actor, method, target, headers, body }: Call, outer: Place): string {
   const place = { ...outer, actor };
   const client = actor === null ? `${use(place, 'createClient')}()` : `${render(actor, outer)}.client`;
   const url = renderTemplate(target.kind === 'text' ? target.parts : [target], place, `\${${use(place, 'url')}}`);
   const values = [url];
-  if (body !== null) {
-    const value = render(body.value, place);
-    const encoded = { json: value, form: `new URLSearchParams(${value})`, multipart: `multipart(${value})` };
-    if (body.encoding === 'multipart') use(place, 'multipart');
-    values.push(encoded[body.encoding]);
-  }
+  if (body !== null) values.push(renderBody(body, place));
   if (headers.length > 0 && body === null && method !== 'GET') values.push('undefined');
   if (headers.length > 0) values.push(`{ headers: ${render({ kind: 'object', fields: headers }, place)} }`);
   return `${client}.${method.toLowerCase()}(${values.join(', ')})`;

@@ -78,6 +78,8 @@ export interface Workflow {
   /** The last request of each writing operation that is not included, for the user to correct. */
   readonly omitted: readonly (Operation & { readonly reason: string })[];
   readonly report: readonly OperationReport[];
+  /** Why the requests have no login although they need one, as sentences. */
+  readonly missingLogin?: string | undefined;
   /** What the user should know, as sentences. */
   readonly notes: readonly string[];
 }
