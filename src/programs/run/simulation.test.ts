@@ -87,7 +87,12 @@ describe('what is not simulated says so, whatever the program makes of the error
     ['a blocking wait on shared memory (Atomics.wait)', 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)'],
     ['UDP between nodes', "(await import('node:dgram')).createSocket('udp4').bind(Number(process.env.PORT))"],
     ['TLS', "(await import('node:tls')).connect(1, '127.0.0.1')"],
-    ['TLS', "(await import('node:http2')).createSecureServer()"],
+    ['TLS', "(await import('node:http2')).createSecureServer().listen(1)"],
+    ['TLS', "(await import('node:tls')).createServer().emit('connection', request.socket)"],
+    ['TLS', "new (await import('node:tls')).TLSSocket().connect(1)"],
+    ['TLS', "new (await import('node:tls')).TLSSocket(new (await import('node:stream')).PassThrough()).write('a')"],
+    ['TLS', "new (await import('node:tls')).TLSSocket(new (await import('node:stream')).PassThrough().end('a'), { isServer: true })"],
+    ['key encapsulation of node:crypto', "(await import('node:crypto')).encapsulate()"],
     ['random primes of node:crypto', "(await import('node:crypto')).generatePrimeSync(8)"],
     ['files (symlink)', "(await import('node:fs')).symlinkSync('a', 'b')"],
     ['files (cp, openAsBlob)', "(await import('node:fs')).cpSync('a', 'b')"],
@@ -108,6 +113,20 @@ describe('what is not simulated says so, whatever the program makes of the error
   it.each([
     ['reading a file that is there', "(await import('node:fs')).readFileSync(new URL('calm.mjs', import.meta.url), 'utf8');"],
     ['a slow hash without a callback', "(await import('node:crypto')).scryptSync('a', 'b', 8, { N: 2 });"],
+    [
+      'a TLS socket or server that is never used',
+      `const tls = await import('node:tls');
+      const socket = new tls.TLSSocket(new (await import('node:stream')).PassThrough());
+      if (!socket.encrypted || socket._handle._parentWrap.constructor.name !== 'JSStreamSocket') throw new Error('no TLS socket');
+      socket.destroy();
+      tls.createServer();
+      (await import('node:http2')).createSecureServer();`,
+    ],
+    [
+      'a native client that is never called',
+      "const m = {}; process.dlopen(m, '/node_modules/libpq/a.node'); class A extends m.exports.PQ {}",
+    ],
+    ['a probe for ML-KEM', "for (const size of [512, 768, 1024]) (await import('node:crypto')).generateKeyPairSync('ml-kem-' + size);"],
     ['compression without a callback', "(await import('node:zlib')).gzipSync('a');"],
     [
       'a form with a file',

@@ -1,8 +1,9 @@
-/** Native addons with sockets of their own would reach real servers, past the simulated network. They are refused before they load. */
+/** Native addons with sockets of their own would reach real servers, past the simulated network. They never load, and are refused when used. */
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { adapterFor } from '../modules/replaced-addons.ts';
-import { type Life, refuse } from '../process/life.ts';
+import type { Life } from '../process/life.ts';
+import { refuseOnUse } from '../process/refuse-on-use.ts';
 import { whileSimulated } from '../process/replace.ts';
 
 const USE_JAVASCRIPT = 'use a driver that is written in JavaScript';
@@ -18,7 +19,7 @@ const CONNECTS = /\0_?(connect|PQconnect\w+|mysql_real_connect|SQLDriverConnectW
 
 const inspected = new WeakSet<Life>();
 
-/** The process may load no addon that can connect, whether or not it is known. */
+/** The process may use no addon that can connect, whether or not it is known. */
 export const inspectAddonsOf = (life: Life): void => void inspected.add(life);
 
 export function refuseNativeClients(): void {
@@ -28,7 +29,8 @@ export function refuseNativeClients(): void {
     if (adapterFor(path) !== undefined) return original(...args);
     const known = KNOWN_CLIENTS.find(([pattern]) => pattern.test(path))?.[1];
     const instead = known ?? (inspected.has(life.root) && CONNECTS.test(readFileSync(path, 'latin1')) ? USE_JAVASCRIPT : undefined);
-    if (instead !== undefined) throw refuse(life.name, `a native addon that opens real connections (${basename(path)})`, instead);
-    return original(...args);
+    if (instead === undefined) return original(...args);
+    const exports = refuseOnUse(life, `a native addon that opens real connections (${basename(path)})`, instead);
+    return void Object.assign(args[0] as object, { exports });
   });
 }

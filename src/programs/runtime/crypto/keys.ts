@@ -12,12 +12,15 @@ export interface KeyParameters {
   readonly namedCurve?: string | undefined;
 }
 
-/** The PKCS #8 encoding up to the private bytes, and their number (RFC 8410). */
+/** The PKCS #8 encoding up to the private bytes, and their number (RFC 8410). A key of ML-KEM is its seed. */
 const OCTET_KEYS: { readonly [type: string]: readonly [prefix: string, size: number] } = {
   ed25519: ['302e020100300506032b657004220420', 32],
   x25519: ['302e020100300506032b656e04220420', 32],
   ed448: ['3047020100300506032b6571043b0439', 57],
   x448: ['3046020100300506032b656f043a0438', 56],
+  'ml-kem-512': ['3054020100300b060960864801650304040104428040', 64],
+  'ml-kem-768': ['3054020100300b060960864801650304040204428040', 64],
+  'ml-kem-1024': ['3054020100300b060960864801650304040304428040', 64],
 };
 
 const encode = (value: bigint): string => bytesOf(value).toString('base64url');

@@ -8,6 +8,7 @@ import { addressOfName } from '../container/dns.ts';
 import { type Life, refuse } from '../process/life.ts';
 import { whileSimulated } from '../process/replace.ts';
 import { hostOf, TcpHandle } from './tcp-handle.ts';
+import { initializeUnusedSocket, refuseTlsServers, USE_HTTP } from './unused-tls.ts';
 
 /** The way out for HTTP/2 between nodes. */
 export const WITHOUT_TLS = 'use `http2.createServer` and http:// between the nodes, or the insecure credentials of gRPC';
@@ -115,8 +116,9 @@ function construct(plain: net.Socket, handle: TcpHandle): net.Socket {
 
 export function simulateTls(): void {
   whileSimulated(tls, 'connect', connect);
-  whileSimulated(tls, 'TLSSocket', (_life, args, _self, original) => {
+  refuseTlsServers(tls, 'createServer', USE_HTTP);
+  whileSimulated(tls, 'TLSSocket', (life, args, self) => {
     const handle = upgradableHandle(args[0]);
-    return handle === null ? original(...args) : construct(args[0] as net.Socket, handle);
+    return handle === null ? initializeUnusedSocket(life, self as net.Socket, args[0]) : construct(args[0] as net.Socket, handle);
   });
 }

@@ -5,7 +5,6 @@
 import { AsyncResource, createHook, type HookCallbacks } from 'node:async_hooks';
 import nodeCrypto from 'node:crypto';
 import nodeModule from 'node:module';
-import tls from 'node:tls';
 import v8 from 'node:v8';
 import { addonBeganWork } from '../modules/addon-work.ts';
 import { current, refuse } from './life.ts';
@@ -16,7 +15,7 @@ const SWITCH_OFF = 'switch it off by a variable in the `env` of the program';
 
 function refuseModules(): void {
   refuseWhileSimulated(globalThis, ['EventSource'], 'an EventSource', 'use `fetch` or a WebSocket');
-  refuseWhileSimulated(tls, ['createServer'], 'TLS', 'use http:// between the nodes');
+  refuseWhileSimulated(nodeCrypto, ['encapsulate'], 'key encapsulation of node:crypto', 'use ECDH in the test');
   refuseWhileSimulated(nodeCrypto, ['generatePrime', 'generatePrimeSync'], 'random primes of node:crypto', 'use fixed ones');
 }
 

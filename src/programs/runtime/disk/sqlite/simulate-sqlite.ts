@@ -12,6 +12,7 @@ import { guardAddon } from '../../modules/callbacks.ts';
 import { loadAddon } from '../../modules/load-addon.ts';
 import { adapterFor } from '../../modules/replaced-addons.ts';
 import { current, type Life, markSimulated, outside, perLife, refuse } from '../../process/life.ts';
+import { refuseOnUse } from '../../process/refuse-on-use.ts';
 import { refuseWhileSimulated, whileSimulated } from '../../process/replace.ts';
 import { fileSystemOf, onHost } from '../file-system.ts';
 import { type Connection, DatabaseFile } from './database-file.ts';
@@ -264,8 +265,10 @@ export function simulateSqlite(): void {
       return;
     }
     const name = addonName(path);
-    if (/[\\/@](sqlite3|libsql|duckdb|lmdb|classic-level|rocksdb)\b/.test(name) && !/better-sqlite3/.test(name))
-      throw refuse(life.name, `the native database ${basename(path)}`, 'use node:sqlite or better-sqlite3');
+    if (/[\\/@](sqlite3|libsql|duckdb|lmdb|classic-level|rocksdb)\b/.test(name) && !/better-sqlite3/.test(name)) {
+      module.exports = refuseOnUse(life, `the native database ${basename(path)}`, 'use node:sqlite or better-sqlite3');
+      return;
+    }
     // Many addons create a thread-safe function as they load, and never call the service with it. That is not refused.
     outside(() => markSimulated(() => loadAddon((into, file) => original(into, file, ...args.slice(2)), module, path)));
     if (/better[-_]sqlite3/.test(name)) simulateBetterSqlite(module.exports as Addon);

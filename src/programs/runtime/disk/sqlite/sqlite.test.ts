@@ -181,7 +181,10 @@ describe('what would leave the simulation is refused', () => {
     ['locking_mode=EXCLUSIVE of SQLite', "db.exec('PRAGMA main.locking_mode = EXCLUSIVE')"],
     ['a backup by SQLite', "sqlite.backup(db, 'x.db')"],
     ['an extension of SQLite', "open('b.db', { allowExtension: true }).loadExtension('x')"],
-    ['the native database node_sqlite3.node', "process.dlopen({ exports: {} }, '/modules/sqlite3/node_sqlite3.node')"],
+    [
+      'the native database node_sqlite3.node',
+      "const m = {}; process.dlopen(m, '/modules/sqlite3/node_sqlite3.node'); new m.exports.Database()",
+    ],
     ['a shared cache of SQLite', "new DatabaseSync('file:x?mode=memory&cache=shared')"],
   ])('%s', async (what, code) => {
     const run = told((tell) => tell(`${begin('')} try { ${code} } catch {}`));

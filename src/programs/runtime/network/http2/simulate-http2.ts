@@ -2,8 +2,9 @@
 import http2 from 'node:http2';
 import { promisify } from 'node:util';
 import { current, type Life } from '../../process/life.ts';
-import { refuseWhileSimulated, whileSimulated } from '../../process/replace.ts';
+import { whileSimulated } from '../../process/replace.ts';
 import { WITHOUT_TLS } from '../tls.ts';
+import { refuseTlsServers } from '../unused-tls.ts';
 import { createHttp2Module, type Environment, type Http2Module } from './node-module.ts';
 
 /** Less than an immediate takes. */
@@ -39,5 +40,5 @@ export function simulateHttp2(): void {
   const { connect: connectAnywhere } = http2;
   const connect = (...args: readonly unknown[]): unknown => Reflect.apply(connectAnywhere, undefined, args);
   Reflect.set(http2, 'connect', Object.defineProperty(connect, promisify.custom, { value: promised.connect }));
-  refuseWhileSimulated(http2, ['createSecureServer'], 'TLS', WITHOUT_TLS);
+  refuseTlsServers(http2, 'createSecureServer', WITHOUT_TLS);
 }

@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
 import { type Life, outside, refuse } from '../../../process/life.ts';
+import { refuseOnUse } from '../../../process/refuse-on-use.ts';
 import { failure, firstKeyword, isFailure, openDatabase, Prepared, RESULT_CODES, type Row, toJavaScript, type Value } from './prepared.ts';
 
 interface DatabaseHandle {
@@ -144,7 +145,7 @@ function openLocal(life: Life, path: string, encryptionKey: string | undefined):
 
 export function createLibsqlAddon(life: Life, addonPath: string): object {
   const { version } = JSON.parse(outside(() => readFileSync(join(dirname(addonPath), 'package.json'), 'utf8'))) as { version: string };
-  if (!/^0\.(3\.(1[89]|2\d)|[45]\.\d+)\b/.test(version)) throw refuse(life.name, `libsql ${version}`, 'use a version from 0.3.18 to 0.5');
+  if (!/^0\.(3\.(1[89]|2\d)|[45]\.\d+)\b/.test(version)) return refuseOnUse(life, `libsql ${version}`, 'use a version from 0.3.18 to 0.5');
   const timing = version.startsWith('0.5.') ? ({ duration: 0 } as const) : null;
   function compile<T>({ database }: DatabaseHandle, sql: string, work: () => T): T {
     if (!database.isOpen) throw new TypeError('The database connection is not open');
