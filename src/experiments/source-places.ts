@@ -68,7 +68,7 @@ export class SourcePlaces {
   #mapOf(path: string) {
     if (!this.#maps.has(path)) {
       try {
-        const found = /\.[cm]?ts$/.test(path) ? { text: this.#mapOfTypeScript(path), folder: null } : builtMap(path);
+        const found = /\.([cm]?ts|[jt]sx)$/.test(path) ? { text: this.#mapOfTypeScript(path), folder: null } : builtMap(path);
         this.#maps.set(path, found?.text ? { map: new SourceMap(JSON.parse(found.text)), folder: found.folder } : null);
       } catch {
         // A file that is gone, or a map that is broken. The line of the file that ran is still right.

@@ -1,2 +1,2 @@
 /** Dependencies that load when they are first used. */
-export { bson, htmlParser, surroundLoads, toughCookie, transformTypeScript } from './lazy-packages.ts';
+export { bson, esbuild, htmlParser, surroundLoads, toughCookie, transformTypeScript } from './lazy-packages.ts';

@@ -2,6 +2,7 @@
 import { createRequire } from 'node:module';
 import type * as Amaro from 'amaro';
 import type { BSON } from 'bson';
+import type * as Esbuild from 'esbuild-wasm';
 import type * as HtmlParser from 'htmlparser2';
 import type * as ToughCookie from 'tough-cookie';
 
@@ -26,6 +27,8 @@ const amaro = lazyPackage<typeof Amaro>('amaro');
 
 /** `transformSync` of amaro, which strips or compiles TypeScript. */
 export const transformTypeScript: typeof Amaro.transformSync = (source, options) => amaro().transformSync(source, options);
+
+export const esbuild: () => typeof Esbuild = lazyPackage('esbuild-wasm');
 
 export const toughCookie: () => typeof ToughCookie = lazyPackage('tough-cookie');
 

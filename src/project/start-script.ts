@@ -40,7 +40,7 @@ const RUNNER = /^(node|nodemon|node-dev|tsx|ts-node(-dev|-esm)?|tsnd|babel-node|
 const PREFIX = /^(cross-env|env|exec|--)$/;
 const DEEPEST = 8;
 
-const isCode = (name: string): boolean => /\.[cm]?[jt]s$/.test(name);
+const isCode = (name: string): boolean => /\.[cm]?[jt]sx?$/.test(name);
 
 /** Only a shell knows its value. */
 const needsShell = (word: string): boolean => /[$`<>]/.test(word);

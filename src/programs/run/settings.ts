@@ -12,6 +12,7 @@ const AS_IN_EARLIER_RELEASES = {
   production: false,
   tcpResets: false,
   relativeStacks: false,
+  compilesAsTsx: false,
   acceptsMail: false,
   containerVariables: false,
   databaseRoutes: false,

@@ -25,6 +25,7 @@ import { effects, isGeneralFault, type ProgramFault, programFaults } from '../fa
 import { forgetDenials } from '../runtime/container/denials.ts';
 import { forgetSharedState } from '../runtime/container/untested.ts';
 import { diskOf, removeDisks } from '../runtime/disk/disks.ts';
+import { detectTsxInThisRun } from '../runtime/modules/tsx-process.ts';
 import { Kernel } from '../runtime/network/kernel.ts';
 import { createConnectionQueues, type Segment } from '../runtime/network/segment.ts';
 import { releaseRun } from '../runtime/process/after-run.ts';
@@ -138,6 +139,7 @@ function beginRun({ program, run, backends, releases }: Deployment, parts: RunPa
   const { settings } = run;
   setFirstDate(run.clocks, parts.world.plan.faults);
   if (settings.relativeStacks) shortenStackPaths((instancesOf(program, 1)[0] as Instance).entry, releases?.previous.folders);
+  if (settings.compilesAsTsx) detectTsxInThisRun();
   if (settings.databaseRoutes) run.routes.push(...createDatabaseRoutes(program));
   if (settings.acceptsMail) run.routes.push(...createMailRoutes(program.mailHosts ?? [], { store: run.mail, state: run.state }));
   run.tap = tapOf(parts.observer);
@@ -184,6 +186,7 @@ export function deployed(program: CheckedService): DeployedSubject {
       timeoutMs: TIMEOUT_MS,
       tcpResets: true,
       relativeStacks: true,
+      compilesAsTsx: true,
       acceptsMail: true,
       containerVariables: true,
       ...(program.databases.length > 0 && { databaseRoutes: true }),

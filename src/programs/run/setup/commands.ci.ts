@@ -65,7 +65,7 @@ describe('a command in the setup', () => {
     ['(node fails.js) > /dev/null || tool a\\\n  b', 'a,b;'],
     ['npm run nested --if-present', 'nested;'],
     ['set -e; false && tool a; set +e; false; tool b', 'b;'],
-    ['tsx --tsconfig x.json seed.ts && ts-node -T -r tsconfig-paths/register seed', 'tsts'],
+    ['tsx --tsconfig package.json seed.ts && ts-node -T -r tsconfig-paths/register seed', 'tsts'],
     ['(cd sub && ./run.sh) && tool', `${fileURLToPath(folder)}subsh;;`],
   ])('runs as in a script of package.json: %s', async (command, calls) => {
     expect(await callsAfter({ command })).toBe(calls);
@@ -110,10 +110,17 @@ describe('a command in the setup', () => {
   it.each([
     ['libquery_engine-debian.so.node', '', 'give Prisma a driver adapter'],
     ['client.node', '\0connect\0', 'use a driver that is written in JavaScript'],
-  ])('cannot load an addon with sockets of its own: %s', async (name, content, wayOut) => {
+  ])('cannot call an addon with sockets of its own: %s', async (name, content, wayOut) => {
     file(name, content);
-    file(`${name}.js`, `require('./${name}');`);
+    file(`${name}.js`, `require('./${name}').connect();`);
     await expect(callsAfter({ command: `node ${name}.js` })).rejects.toThrow(`Next step: ${wayOut}`);
+  });
+
+  it('that names tsx is compiled as by tsx, and needs the tsconfig that it names', async () => {
+    file('computed.cjs', 'Object.assign(exports, { run() {} });');
+    file('interop.ts', "import { run } from './computed.cjs'; run();");
+    expect(await callsAfter({ command: 'tsx interop.ts && tool next' })).toBe('next;');
+    await expect(callsAfter({ command: 'tsx --tsconfig none.json interop.ts' })).rejects.toThrow('none.json, cannot be read');
   });
 
   it('that never exits is ended, and the next one runs', async () => {

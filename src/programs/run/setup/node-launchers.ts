@@ -4,6 +4,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { isFile } from '../../../optional-files/index.ts';
 import { fileSystemOf } from '../../runtime/disk/file-system.ts';
+import { tsconfigOptionIn } from '../../runtime/modules/tsx-process.ts';
 import { resolveInProject } from '../../runtime/modules/typescript-project.ts';
 import type { Life } from '../../runtime/process/life.ts';
 import { parseNodeOptions } from '../../runtime/start/node-options.ts';
@@ -117,9 +118,17 @@ function* runTypeScript(args: readonly string[], shell: Shell): Work {
   return yield* runNode([...kept, ...left], shell);
 }
 
-const TYPESCRIPT_RUNNERS = ['tsx', 'ts-node', 'ts-node-esm', 'ts-node-script', 'ts-node-transpile-only', 'esno', 'esr', 'jiti', 'swc-node'];
+function runTsx(args: readonly string[], shell: Shell): Work {
+  const config = tsconfigOptionIn(args);
+  const env = config === undefined ? shell.env : { ...shell.env, TSX_TSCONFIG_PATH: config };
+  return runTypeScript(['--import=tsx', ...args], { ...shell, env });
+}
+
+const TYPESCRIPT_RUNNERS = ['ts-node', 'ts-node-esm', 'ts-node-script', 'ts-node-transpile-only', 'esr', 'jiti', 'swc-node'];
 
 export const nodeLaunchers: { readonly [name: string]: Launcher } = {
   node: runNode,
+  tsx: runTsx,
+  esno: runTsx,
   ...Object.fromEntries(TYPESCRIPT_RUNNERS.map((name) => [name, runTypeScript])),
 };

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { withoutPulse } from '../../../core/index.ts';
 import { readLog } from '../cache/results.ts';
-import type { Compiled } from './typescript-project.ts';
+import type { Compiled } from './esbuild-compiler.ts';
 
 interface Babel {
   transformSync(code: string, options: object): { readonly code?: string } | null;

@@ -9,6 +9,7 @@ import { fileSystemOf } from '../disk/file-system.ts';
 import { current, type Life, outside } from '../process/life.ts';
 import { requireInternal } from '../process/node-builtins.ts';
 import { hasHadModuleHooks } from './module-hooks.ts';
+import { cachePrefixOf } from './tsx-process.ts';
 import { isProjectFile } from './typescript-project.ts';
 
 interface CommonJsModule {
@@ -75,7 +76,7 @@ function remember(life: Life, request: string, parent: CommonJsModule, url: stri
   const file = files.get(url) ?? { resolved: { url, filename }, source: sourceOf(module, filename) };
   files.set(url, file);
   const searched = /^\.\.?(\/|$)|^\//.test(request) ? null : [...(parent.paths ?? [])];
-  requests.set(parent.path, (requests.get(parent.path) ?? new Map()).set(request, { file, searched }));
+  requests.set(parent.path, (requests.get(parent.path) ?? new Map()).set(cachePrefixOf(life) + request, { file, searched }));
 }
 
 /** `beforeLoad` stands in for the hook that Node.js does not call when it is given the source. */
@@ -99,7 +100,7 @@ export function reuseRequires(beforeLoad: (url: string) => void): void {
     const life = current();
     if (life === null || !parent || parent.id !== parent.filename || options !== undefined || !resolvesAsUsual(life))
       return load.call(this, request, parent, isMain, options);
-    const known = requests.get(parent.path)?.get(request);
+    const known = requests.get(parent.path)?.get(cachePrefixOf(life) + request);
     if (known !== undefined && (known.searched === null || isSameList(known.searched, parent.paths))) {
       const { resolved, source } = known.file;
       const cached = loader._cache[resolved.filename];

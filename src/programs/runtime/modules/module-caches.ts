@@ -10,6 +10,7 @@ import { fileSystemOf } from '../disk/file-system.ts';
 import { current, type Life, onSwitch, outside, perLife } from '../process/life.ts';
 import { hasModuleHooks } from './module-hooks.ts';
 import { findNodeLoaders, type NodeLoaders, type Resolved } from './node-loader.ts';
+import { cachePrefixOf } from './tsx-process.ts';
 
 const commonJs = nodeModule as unknown as { _cache: { [path: string]: unknown } };
 
@@ -44,14 +45,15 @@ function separateResolutions({ ResolveCache: { prototype } }: NodeLoaders): void
   prototype.get = function (request, parentUrl) {
     const life = current();
     if (life === null) return get.call(this, request, parentUrl);
-    const shared = sharedResolutions.get(parentUrl)?.get(request);
-    return shared !== undefined && isShared(life, shared) ? shared : ownResolutionsOf(life).get(parentUrl)?.get(request);
+    const key = cachePrefixOf(life) + request;
+    const shared = sharedResolutions.get(parentUrl)?.get(key);
+    return shared !== undefined && isShared(life, shared) ? shared : ownResolutionsOf(life).get(parentUrl)?.get(key);
   };
   prototype.set = function (request, parentUrl, result) {
     const life = current();
     if (life === null) return set.call(this, request, parentUrl, result);
     const resolutions = isShared(life, result) ? sharedResolutions : ownResolutionsOf(life);
-    resolutions.set(parentUrl, (resolutions.get(parentUrl) ?? new Map()).set(request, result));
+    resolutions.set(parentUrl, (resolutions.get(parentUrl) ?? new Map()).set(cachePrefixOf(life) + request, result));
     return this;
   };
 }

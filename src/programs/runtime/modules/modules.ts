@@ -4,7 +4,7 @@
  */
 
 import * as nodeCluster from 'node:cluster';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import nodeModule from 'node:module';
 import * as nodeProcess from 'node:process';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -20,7 +20,16 @@ import { forgetRequires, reuseRequires } from './known-requires.ts';
 import { isThreadStream, THREAD_STREAM } from './log-transports.ts';
 import { forgetResolutions, separateModuleCaches } from './module-caches.ts';
 import { exposeKeyExpansion, isBcryptJs, memoizeBcryptJs } from './password-hashes.ts';
-import { compileTypeScript, forgetProjects, isProjectFile, resolveInProject } from './typescript-project.ts';
+import { cachePrefixOf, tsxOf } from './tsx-process.ts';
+import {
+  compileAsTsx,
+  compileTypeScript,
+  forgetProjects,
+  isProjectFile,
+  NEEDS_COMPILER,
+  resolveAsTsx,
+  resolveInProject,
+} from './typescript-project.ts';
 
 interface Loaded {
   readonly format?: string | null | undefined;
@@ -61,9 +70,18 @@ function jsonAsModule(text: string): string {
   return [`const data = JSON.parse(${JSON.stringify(json)});`, 'export default data;', ...fields].join('\n');
 }
 
+/** Null for a file that Node.js runs as it is. */
+function compile(life: Life, path: string): Loaded | null {
+  const tsx = tsxOf(life);
+  const compiled = tsx === undefined ? null : compileAsTsx(path, tsx);
+  if (compiled !== null || !isProjectFile(path)) return compiled;
+  if (NEEDS_COMPILER.test(path)) return compileTypeScript(path, readFileSync(path, 'utf8'));
+  return path.endsWith('.js') ? compileWithBabel(path) : null;
+}
+
 /** A `require` is told no format, which an `import` needs. */
 function textOf(life: Life, url: string, isRequired: boolean, read: () => Loaded): Loaded {
-  const key = isRequired ? `required ${url}` : url;
+  const key = cachePrefixOf(life) + (isRequired ? `required ${url}` : url);
   const path = fileURLToPath(url);
   // A file of the host is the same for all lives, unlike one that the node has written.
   const shared = outside(() => fileSystemOf(life).disk.read(path)) === path;
@@ -71,9 +89,7 @@ function textOf(life: Life, url: string, isRequired: boolean, read: () => Loaded
   if (known !== undefined) return known;
   let loaded: Loaded;
   if (isThreadStream(path)) loaded = { format: 'commonjs', source: THREAD_STREAM };
-  else if (shared && isProjectFile(path) && /\.[cm]?ts$/.test(path))
-    loaded = outside(() => compileTypeScript(path, readFileSync(path, 'utf8')));
-  else loaded = (shared && isProjectFile(path) && path.endsWith('.js') ? outside(() => compileWithBabel(path)) : null) ?? read();
+  else loaded = (shared ? outside(() => compile(life, path)) : null) ?? read();
   if (loaded.format === 'module-typescript')
     loaded = { format: 'module', source: transformTypeScript(String(loaded.source), { mode: 'strip-only' }).code };
   if (loaded.format === 'module') {
@@ -86,27 +102,33 @@ function textOf(life: Life, url: string, isRequired: boolean, read: () => Loaded
 }
 
 /** The file of the project that is meant by an import for which Node.js has thrown `error`, or null. */
-function findSource(specifier: string, importer: string, error: unknown): string | null {
+function findSource(specifier: string, importer: string, error: unknown, isTsx: boolean): string | null {
   // An ORM loads the project's models by their absolute paths, without the extension.
   const isOfProject = isProjectFile(importer) || (specifier.startsWith('/') && isProjectFile(specifier));
   const found = isOfProject ? resolveInProject(specifier, importer) : null;
   // The `imports` of package.json, and frameworks that load a project's files by URL, name the `.js` file of a TypeScript source.
-  const url = String((error as { readonly url?: unknown }).url);
-  const source = /^file:.*\.[cm]?js(\?|$)/.test(url) ? fileURLToPath(url).replace(/js$/, 'ts') : null;
-  return found ?? (source !== null && isProjectFile(source) && existsSync(source) ? source : null);
+  const { url, message } = error as { readonly url?: unknown; readonly message?: string };
+  const ofImport = (isTsx ? /^file:/ : /^file:.*\.[cm]?js(\?|$)/).test(String(url)) ? fileURLToPath(String(url)) : undefined;
+  // An error of `require` has the path only in its message.
+  const missing = ofImport ?? (isTsx ? /^Cannot find module '(\/.*?)'/.exec(message ?? '')?.[1] : undefined);
+  return found ?? (missing !== undefined && (isTsx || isProjectFile(missing)) ? resolveInProject(missing, importer) : null);
 }
 
-/** Node.js goes first, so that what it can resolve means what it always did. */
+/** Except with tsx, Node.js goes first, so that what it can resolve means what it always did. */
 function resolveAsProject<Found>(
   specifier: string,
   parentUrl: string | undefined,
   next: () => Found,
 ): Found | { url: string; shortCircuit: true } {
+  const life = current();
+  if (life === null || !parentUrl?.startsWith('file:')) return next();
+  const tsx = tsxOf(life);
+  const preferred = tsx && outside(() => resolveAsTsx(specifier, fileURLToPath(parentUrl), tsx));
+  if (preferred) return { url: pathToFileURL(preferred).href, shortCircuit: true };
   try {
     return next();
   } catch (error) {
-    const importer = current() !== null && parentUrl?.startsWith('file:') ? fileURLToPath(parentUrl) : null;
-    const path = importer === null ? null : outside(() => findSource(specifier, importer, error));
+    const path = outside(() => findSource(specifier, fileURLToPath(parentUrl), error, tsx !== undefined));
     if (path === null) throw error;
     return { url: pathToFileURL(path).href, shortCircuit: true };
   }

@@ -45,8 +45,8 @@ function argumentsOf(config: string, { script, version }: Compiler, folder: stri
 function readOutputs(config: string, folder: string): Outputs {
   const outputs = new Map([[config, { text: readFileSync(config, 'utf8'), output: '' }]]);
   for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((one) => /\.[cm]?js$/.test(one))) {
-    const path = join(parse(config).root, name.replace(/js$/, 'ts'));
-    if (existsSync(path)) outputs.set(path, { text: readFileSync(path, 'utf8'), output: readFileSync(join(folder, name), 'utf8') });
+    const path = ['ts', 'tsx'].map((extension) => join(parse(config).root, name.replace(/js$/, extension))).find((one) => existsSync(one));
+    if (path !== undefined) outputs.set(path, { text: readFileSync(path, 'utf8'), output: readFileSync(join(folder, name), 'utf8') });
   }
   return outputs;
 }

@@ -2,6 +2,7 @@ import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
 import { simulateProgram } from '../../index.ts';
+import { runScript, serving } from '../../testing/scripts.ts';
 import { createFolder, folder } from '../../testing.ts';
 
 afterAll(createFolder());
@@ -100,6 +101,45 @@ it("JavaScript with imports in a CommonJS package is compiled by the project's B
 it('a package finds the functions of node:util that Node.js 20 had', async () => {
   const files = { 'node_modules/old/index.js': "module.exports = String(require('util').isRegExp(/a/));" };
   expect(await answerOf('removed', "import answer from 'old';", files)).toBe('true');
+});
+
+const JSX = { compilerOptions: { jsx: 'react', jsxFactory: 'h', paths: { '@/*': ['./src/*'] } } };
+
+it.each([{}, { type: 'module' }, { scripts: { dev: 'tsx watch src/main' } }])(
+  'an alias leads to a .tsx file in the package %j',
+  async (manifest) => {
+    const files = {
+      'package.json': manifest,
+      'tsconfig.json': JSX,
+      'src/view.tsx': 'const h = (tag: string) => tag; export default <p />;',
+    };
+    expect(await answerOf(`jsx-${Object.keys(manifest)}`, "import answer from '@/view';", files)).toBe('p');
+  },
+);
+
+it('a service that a script starts with tsx has its interop, its order of resolution and its tsconfig', async () => {
+  const main = `import { computed } from 'old'; import config from 'config'; import { kind } from './both.js';
+    let answer = ''; const __dirname = typeof import.meta.url;
+    import('./config').then((late) => { answer = [computed, config, kind, late.default, __dirname].join(); });`;
+  const answer = await answerOf('tsx', main, {
+    'package.json': { scripts: { start: 'tsx --tsconfig=other.json src/main.ts' } },
+    'other.json': { compilerOptions: { baseUrl: 'src' } },
+    'node_modules/old/index.js': 'Object.assign(exports, { computed: 1 });',
+    'node_modules/config/index.js': '',
+    'src/config.ts': "export default 'own';",
+    'src/both.ts': "export const kind = 'source';",
+    'src/both.js': "exports.kind = 'stale';",
+  });
+  expect(answer).toBe('1,own,source,own,string');
+});
+
+it('a plan that an earlier release saved does not compile as tsx', async () => {
+  const entry = new URL('saved.ts', folder);
+  writeFileSync(entry, `export {}; (async () => { ${serving('return typeof module;')} })();`);
+  const program = { services: { api: { entry, execArgv: ['--import', 'tsx'] } } };
+  const answerWith = async (compilesAsTsx: boolean) =>
+    (await runScript(program, { durationMs: 2000, settings: { compilesAsTsx } })).answers[0];
+  expect([await answerWith(true), await answerWith(false)]).toEqual(['object', 'undefined']);
 });
 
 it('decorators without a compiler are refused with a way forward', async () => {

@@ -7,6 +7,7 @@ import { LightconeError } from '../../../core/index.ts';
 import { workingDirectoryOf } from '../container/working-directory.ts';
 import { load } from '../modules/load.ts';
 import { isTypeScriptLoader, registerAsyncHooks } from '../modules/module-hooks.ts';
+import { detectTsx } from '../modules/tsx-process.ts';
 import { type Life, outside, refuse, stopRun } from '../process/life.ts';
 import { canBeSimulated, type NodeOption, parseNodeOptions, splitNodeOptions } from './node-options.ts';
 import { describeUnknownOption } from './unknown-options.ts';
@@ -34,6 +35,7 @@ export async function launch(life: Life, execArgv: readonly string[], entry: str
   const options = [...fromEnvironment, ...optionsIn(execArgv)];
   const other = options.find((option) => !canBeSimulated(option));
   if (other !== undefined) throw refuse(life.name, `the option ${other.name} of node`, 'leave it out of `execArgv` and NODE_OPTIONS');
+  detectTsx(life, options);
   const parentURL = pathToFileURL(join(workingDirectoryOf(life), '[start]')).href;
   for (const specifier of valuesOf(options, '--require')) createRequire(parentURL)(specifier);
   for (const specifier of valuesOf(options, '--loader')) registerAsyncHooks(life, specifier, { parentURL });
