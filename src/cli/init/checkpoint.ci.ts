@@ -124,7 +124,7 @@ it.each(['SIGTERM', 'SIGKILL'] as const)('a command that gets %s in a trial run 
 
 it('init takes nothing from a start whose compiler was interrupted', async () => {
   leaveProject();
-  enterProject({ scripts: { start: 'tsx server.ts' } }, [
+  enterProject({ scripts: { start: 'ts-node server.ts' } }, [
     ['server.ts', `const mark = (_: unknown) => undefined;\n@mark\nclass Shop {}\n${SERVER}`],
     ['tsconfig.json', { compilerOptions: { module: 'commonjs', experimentalDecorators: true, emitDecoratorMetadata: true } }],
     ['node_modules/typescript/package.json', { version: '5.9.0', bin: { tsc: 'tsc.js' } }],

@@ -3,8 +3,9 @@ import { createRequire } from 'node:module';
 import { dirname, extname, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { TsConfigJson } from 'get-tsconfig';
-import { withoutPulse } from '../../../core/index.ts';
+import { LightconeError, withoutPulse } from '../../../core/index.ts';
 import { esbuild } from '../../../lazy-packages/index.ts';
+import { stopRun } from '../process/life.ts';
 
 type Esbuild = ReturnType<typeof esbuild>;
 type Options = NonNullable<Parameters<Esbuild['transformSync']>[1]>;
@@ -62,6 +63,9 @@ export function compileWithEsbuild(path: string, text: string, format: Compiled[
     const source = code.replace(LOWERED_IMPORT, ({ length }) => 'Promise.resolve((__importCompiled('.padEnd(length));
     return { format, source: source === code ? code : source + IMPORT_HELPER, map };
   } catch (error) {
+    // A signal to the command's process group ends the process of esbuild too, which is no mistake of the project.
+    if (/The service (was stopped|is no longer running)(?!: spawn)/.test(String(error)))
+      throw stopRun(new LightconeError('LC_INTERRUPTED', 'interrupted while TypeScript was being compiled'));
     const message = firstMessageOf(error);
     throw message?.location ? new SyntaxError(`${relative('.', path)}:${message.location.line}: ${message.text}`) : error;
   }
