@@ -10,6 +10,8 @@ export { BUDGET_LIMIT_FIELDS, type BudgetLimits, defaultLimits, parseBudget, sta
 export { type BankBounds, bank, bankWith } from './invariants/bank.ts';
 export { type SetBounds, setFull, setWith } from './invariants/set-full.ts';
 export { type QueueBounds, totalQueue, totalQueueWith } from './invariants/total-queue.ts';
+export { componentsOf } from './isolation/components.ts';
+export { DependencyGraph } from './isolation/graph.ts';
 export { checkIsolation, type IsolationOptions, isolation, isolationAt } from './isolation/isolation.ts';
 export { type IsolationLevel, isolationLevelNamed, isolationLevels } from './isolation/levels.ts';
 export {

@@ -1,5 +1,5 @@
 /** A server from a local binary that works in a scratch folder, for opening a saved copy. */
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createReadStream, mkdtempSync, rmSync } from 'node:fs';
 import { open } from 'node:fs/promises';
@@ -11,7 +11,7 @@ import { LightconeError } from '../core/index.ts';
 import { diskError, OWNER_ONLY, onDisk } from './saved-files.ts';
 
 export const LOOPBACK = '127.0.0.1';
-const KEPT_OUTPUT = 4000;
+const KEPT_OUTPUT = 64 * 1024;
 const POLL_MS = 30;
 
 /** Returns the port. Throws LC_ENVIRONMENT if it cannot be used. */
@@ -30,6 +30,9 @@ export async function freePort(wanted: number | undefined): Promise<number> {
   return port;
 }
 
+/** A process with `input` answers it on its standard output, which is dropped. */
+type StartOptions = Pick<SpawnOptions, 'env' | 'uid' | 'gid'> & { readonly input?: string };
+
 export class LocalProcess {
   /** The end of what it has printed. */
   output = '';
@@ -39,8 +42,9 @@ export class LocalProcess {
   readonly #child: ChildProcess;
 
   /** It inherits no variables, because etcd would take its settings from them. */
-  constructor(program: string, args: readonly string[], cwd: string, env: NodeJS.ProcessEnv) {
-    this.#child = spawn(program, args, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] });
+  constructor(program: string, args: readonly string[], cwd: string, { input, ...options }: StartOptions) {
+    this.#child = spawn(program, args, { cwd, env: {}, ...options, stdio: ['pipe', input === undefined ? 'pipe' : 'ignore', 'pipe'] });
+    this.#child.stdin?.on('error', () => undefined).end(input);
     const keep = (text: string): void => {
       this.output = `${this.output}${text}`.slice(-KEPT_OUTPUT);
     };
@@ -64,11 +68,18 @@ export class LocalProcess {
       if (await holds()) return true;
       waiting();
     }
+    // Ctrl-C also ends the process, which is then no failure.
+    waiting();
     return false;
   }
 
-  async kill(): Promise<void> {
-    this.#child.kill('SIGKILL');
+  async succeeds(waiting: () => void): Promise<boolean> {
+    await this.until(async () => false, waiting);
+    return (await this.ended) === 0;
+  }
+
+  async kill(signal: NodeJS.Signals): Promise<void> {
+    this.#child.kill(signal);
     await this.ended;
   }
 }
@@ -98,14 +109,14 @@ export class Scratch {
     }
   }
 
-  start(program: string, args: readonly string[], environment: NodeJS.ProcessEnv = {}): LocalProcess {
-    const started = new LocalProcess(program, args, this.folder, environment);
+  start(program: string, args: readonly string[], options: StartOptions = {}): LocalProcess {
+    const started = new LocalProcess(program, args, this.folder, options);
     this.#processes.push(started);
     return started;
   }
 
-  async remove(): Promise<void> {
-    await Promise.all(this.#processes.map((one) => one.kill()));
+  async remove(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
+    await Promise.all(this.#processes.map((one) => one.kill(signal)));
     rmSync(this.folder, { recursive: true, force: true });
   }
 }

@@ -25,20 +25,6 @@ export async function onHost(
   });
 }
 
-/**
- * Runs a check that needs the server, before an action after which the server no longer answers. After a resume, a server that does
- * not answer is accepted only if the check has passed for the same `version` of what it checks.
- */
-export async function checkOnce(context: StepContext, key: string, version: string, check: () => Promise<void>): Promise<void> {
-  try {
-    await check();
-  } catch (error) {
-    if (error instanceof ServerError && context.recall(key) === version) return;
-    throw error;
-  }
-  context.remember(key, version);
-}
-
 /** Only a refused connection shows that a server has stopped. One that is shutting down, or is cut off, may still use its files. */
 export async function hasStopped(look: () => Promise<ReplicationGraph>, node: string): Promise<true | string> {
   const view = (await look()).servers.find((server) => server.node === node)?.view;

@@ -49,12 +49,10 @@ export async function openEtcdCopy({ folder, copy, port: wanted, environment, pr
   };
   try {
     const port = await listenOnLoopback(proxy.server, wanted);
-    const restore = scratch.start(restorer, ['snapshot', 'restore', folder.files.path(copy.path), ...MEMBER], { ETCDCTL_API: '3' });
-    await restore.until(
-      async () => false,
-      () => progress('making a scratch copy'),
-    );
-    if ((await restore.ended) !== 0) throw failure(restorer, restore);
+    const restore = scratch.start(restorer, ['snapshot', 'restore', folder.files.path(copy.path), ...MEMBER], {
+      env: { ETCDCTL_API: '3' },
+    });
+    if (!(await restore.succeeds(() => progress('making a scratch copy')))) throw failure(restorer, restore);
     const server = scratch.start(etcd, [...MEMBER, ...LISTENERS.split(' ')]);
     const isReady = await server.until(
       () => answers(join(scratch.folder, CLIENTS)),

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LightconeError } from '../../core/index.ts';
 import { object, type ReplicationGraph } from '../../monitor/index.ts';
 import { INTACT } from '../journal.ts';
-import { checkOnce, hasStopped, onHost } from '../on-host.ts';
+import { hasStopped, onHost } from '../on-host.ts';
 import { refusal } from '../situation.ts';
 import { type Pending, Redo, ServerError, type Step, type StepContext } from '../step.ts';
 import { isCopied } from './copy.ts';
@@ -63,7 +63,12 @@ async function checkSaved(context: StepContext, replacement: Replacement): Promi
   const { member, isHead } = replacement;
   checkCopied(context, replacement);
   const version = String(context.recall(`save of ${member.node}`));
-  if (isHead) await checkOnce(context, `removal of ${member.node}`, version, () => checkUnchanged(context, member));
+  if (!isHead) return;
+  // A removed member no longer answers. After a resume, that is accepted only if the check has passed for the same save.
+  await checkUnchanged(context, member).catch((error: unknown) => {
+    if (!(error instanceof ServerError) || context.recall(`removal of ${member.node}`) !== version) throw error;
+  });
+  context.remember(`removal of ${member.node}`, version);
 }
 
 async function stop(context: StepContext, replacement: Replacement): Promise<void> {

@@ -2,18 +2,14 @@
  * The sides of an etcd cluster, as a pure function of the graph. Raft has one leader, so there are two ways to get two truths. After
  * `--force-new-cluster`, two groups with one cluster id elect their own leaders. Within one group, a member may have other data.
  */
+import { groupBy } from '../../core/index.ts';
 import { type AnsweringServer, listed, type ReplicationGraph } from '../../monitor/index.ts';
 import { membersOf, refusal, type Side } from '../situation.ts';
 
 /** Sides with equal `history` share one log. */
 export const sharesLog = (a: Side, b: Side): boolean => a.history === b.history;
 
-function groupsBy(
-  members: readonly AnsweringServer[],
-  keyOf: (member: AnsweringServer) => unknown,
-): readonly (readonly AnsweringServer[])[] {
-  return [...new Set(members.map(keyOf))].map((key) => members.filter((member) => keyOf(member) === key));
-}
+const groupsBy = <T>(items: readonly T[], keyOf: (item: T) => unknown): readonly (readonly T[])[] => [...groupBy(items, keyOf).values()];
 
 const leaderOf = ({ node, role, upstream }: AnsweringServer): string | null => (role === 'primary' ? node : (upstream?.node ?? null));
 

@@ -1,9 +1,9 @@
 /** A restore follows the newest timeline of its archive (findNewestTimeLine in timeline.c), even if a recovery has discarded that timeline. */
 import { dirname } from 'node:path/posix';
 import type { Side } from '../situation.ts';
+import { hex8 } from './copy/wal-check.ts';
 import type { Server } from './server.ts';
 import { archivePathsOf } from './wal/wal-archive.ts';
-import { hex8 } from './wal/wal-files.ts';
 
 const HAS_ARCHIVE = `current_setting('archive_mode') <> 'off' OR current_setting('restore_command') <> ''
   OR EXISTS (SELECT FROM pg_stat_replication WHERE application_name ~ 'receive_?wal|wal-g')`;

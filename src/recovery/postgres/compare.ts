@@ -7,10 +7,11 @@ import { merged } from '../merge.ts';
 import { refusal } from '../situation.ts';
 import type { StepContext } from '../step.ts';
 import { GaveWay, givingWay } from './give-way.ts';
+import { winnerTables } from './rows/save-database.ts';
 import { DATABASES } from './save.ts';
 import type { Server } from './server.ts';
 import { isRefusal, type Session, withSession } from './session.ts';
-import { labelOf, rowTextOf, sourceOf, type Table, tablesOf } from './tables.ts';
+import { labelOf, rowTextOf, sourceOf, type Table } from './tables.ts';
 
 /** A concurrent schema change, or a conflict with the standby's replay, fails a comparison once. */
 const ATTEMPTS = 3;
@@ -41,14 +42,6 @@ interface Outcome {
 
 const DIFFERS = 'differs';
 
-/** Reading the definitions of tables locks them, until the savepoint is rolled back. */
-async function tablesAt(winner: Server, session: Session): Promise<readonly Table[]> {
-  await session.rows('SAVEPOINT catalog');
-  const tables = await givingWay(winner, session, () => tablesOf(session));
-  await session.rows('ROLLBACK TO catalog');
-  return [...tables.values()];
-}
-
 /** Whether an error leaves a table uncompared, and the servers usable. */
 const isRetryable = (error: unknown): error is Error => error instanceof GaveWay || isRefusal(error);
 
@@ -69,7 +62,7 @@ async function compareOnce(
   return await withSession(winner.open(database), async (other) => {
     await other.rows('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY');
     const oldest = (await other.value('SELECT txid_snapshot_xmin(txid_current_snapshot())')) as string;
-    const all = await tablesAt(winner, other);
+    const all = [...(await winnerTables(winner, other)).values()];
     const tables = all.filter(({ oid, isPartitioned, isUnlogged }) => !isPartitioned && !isUnlogged && (only?.failures.has(oid) ?? true));
     const position = tables.length === 0 ? 0 : await winner.flushedPosition();
     await context.until(`${standby.node} has caught up`, async () => {

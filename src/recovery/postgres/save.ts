@@ -20,7 +20,6 @@ export interface SaveResult {
   /** The loser's snapshot before the save. Any commit changes it. */
   readonly snapshot: string;
   readonly position: number;
-  readonly hasGaps: boolean;
   /** Whether both sides have their WAL back to the fork, which `pg_rewind` and the replay after it need. */
   readonly hasWal: boolean;
   /** Absent in a save of an earlier release, which did not record whole transactions. */
@@ -126,7 +125,6 @@ async function save(context: StepContext, loser: Party, winner: Party): Promise<
     folder: saving.folder,
     snapshot,
     position,
-    hasGaps: gaps.length > 0,
     hasWal: history.isInPgWal,
     hasTransactions: true,
   };

@@ -90,7 +90,11 @@ export class Server {
 
   /** Whether a command of the server's shell exits with 0. It needs a superuser. */
   succeeds(command: string): Promise<boolean> {
-    return this.run([`COPY (SELECT WHERE false) TO PROGRAM ${literal(command)}`]).then(
+    return this.programSucceeds(`COPY (SELECT WHERE false) TO PROGRAM ${literal(command)}`);
+  }
+
+  programSucceeds(copyStatement: string): Promise<boolean> {
+    return this.run([copyStatement]).then(
       () => true,
       (error: unknown) => (error instanceof ServerError && error.reason === PROGRAM_FAILED ? false : Promise.reject(error)),
     );

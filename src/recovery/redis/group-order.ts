@@ -1,36 +1,23 @@
-/** Orders groups so that each follows those that it needs, and merges those that need each other (Tarjan 1972, without recursion). */
+/** Orders groups so that each follows those that it needs, and merges those that need each other. */
+import { getOrCreate } from '../../core/index.ts';
+import { strongComponents } from '../graphs.ts';
 import type { Group } from './groups.ts';
 import { NEEDS_HELD_ID } from './reasons.ts';
 import { MOST_KEYS } from './staged-group.ts';
 
-function* findComponents(groups: readonly Group[]): Generator<Group[]> {
-  const positions = new Map<Group, number>();
-  const stack: Group[] = [];
-  const path: { readonly position: number; readonly needs: Iterator<Group>; lowest: number }[] = [];
-  const enter = (group: Group): void => {
-    positions.set(group, stack.length);
-    path.push({ position: stack.length, needs: (group.needs ?? []).values(), lowest: stack.length });
-    stack.push(group);
-  };
-  for (const root of groups) {
-    if (!positions.has(root)) enter(root);
-    for (let frame = path.at(-1); frame !== undefined; frame = path.at(-1)) {
-      const next = frame.needs.next();
-      if (next.done !== true) {
-        const position = positions.get(next.value);
-        if (position === undefined) enter(next.value);
-        else frame.lowest = Math.min(frame.lowest, position);
-        continue;
-      }
-      path.pop();
-      const parent = path.at(-1);
-      if (parent !== undefined) parent.lowest = Math.min(parent.lowest, frame.lowest);
-      if (frame.lowest < frame.position) continue;
-      const component = stack.splice(frame.position);
-      for (const group of component) positions.set(group, Number.POSITIVE_INFINITY);
-      yield component;
+function findComponents(roots: readonly Group[]): readonly Group[][] {
+  const nodes = new Map(roots.map((group, i) => [group, i]));
+  const [from, to]: [number[], number[]] = [[], []];
+  // A map's iterator also visits the needed groups that are added meanwhile.
+  for (const [group, node] of nodes)
+    for (const needed of group.needs ?? []) {
+      from.push(node);
+      to.push(getOrCreate(nodes, needed, () => nodes.size));
     }
-  }
+  const { of, count } = strongComponents(nodes.size, from, to);
+  const components = Array.from({ length: count }, (): Group[] => []);
+  for (const [group, node] of nodes) components[of[node] as number]?.push(group);
+  return components;
 }
 
 /** Also holds back each group that needs a held group, or for which `findReason` has a reason. Groups that are merged get the same number. */

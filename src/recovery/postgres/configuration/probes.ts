@@ -1,9 +1,8 @@
 /** Tries on a losing server's host what it will do as a standby: log in at the winner, and ask its WAL archive for a newer timeline. */
 import type { HostCommands } from '../../host-commands.ts';
-import { ServerError } from '../../step.ts';
-import { IS_SUPERUSER, PROGRAM_FAILED, type Server } from '../server.ts';
+import { hex8 } from '../copy/wal-check.ts';
+import { IS_SUPERUSER, type Server } from '../server.ts';
 import { literal } from '../sql-text.ts';
-import { hex8 } from '../wal/wal-files.ts';
 import { type Conninfo, formatConninfo, leadsTo, optionsMatching, parseConninfo } from './conninfo.ts';
 import { currentSetting, isOutdatedLogin, PROTECTION } from './keep.ts';
 import { scriptStatement } from './scripts.ts';
@@ -12,12 +11,6 @@ export interface Remarks {
   readonly obstacles: readonly string[];
   readonly notes: readonly string[];
 }
-
-const scriptFails = (server: Server, script: string, variables: { readonly [name: string]: string }): Promise<boolean> =>
-  server.run([scriptStatement(script, variables)]).then(
-    () => false,
-    (error: unknown) => (error instanceof ServerError && error.reason === PROGRAM_FAILED ? true : Promise.reject(error)),
-  );
 
 /** It succeeds if the login has the outcome `expected`. */
 const LOG_IN = `outcome=admitted
@@ -64,7 +57,7 @@ export async function inspectReplication(server: Server, winner: Server, { rewin
   if (keepsLogin && own.has('sslpassword')) return unverified('its key needs a password');
   const variables = await loginVariables(own, keepsLogin, winner);
   const hasOutcome = async (expected: string): Promise<boolean> =>
-    !(await scriptFails(server, LOG_IN, { ...variables, expected: literal(expected) }));
+    await server.programSucceeds(scriptStatement(LOG_IN, { ...variables, expected: literal(expected) }));
   if (await hasOutcome('unknown')) return unverified('psql on its host is missing, or gets no connection to the winner');
   if (!(await hasOutcome('refused'))) return { obstacles: [], notes: [] };
   const obstacle = keepsLogin
@@ -88,6 +81,6 @@ export async function archiveObstacles(server: Server, timeline: number, winnerT
   if (!(await server.holds(IS_SUPERUSER))) return [];
   const file = `${hex8(winnerTimeline + 1)}.history`;
   const restore = `replace(replace(replace(current_setting('restore_command'), '%f', '${file}'), '%p', '${RESTORED_HISTORY}'), '%r', repeat('0', 24))`;
-  const hasFile = await scriptFails(server, LACKS_FILE, { restore });
+  const hasFile = !(await server.programSucceeds(scriptStatement(LACKS_FILE, { restore })));
   return hasFile ? [`${fault}: move ${file} out of the archive, or clear its restore_command`] : [];
 }

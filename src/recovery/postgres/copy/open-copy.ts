@@ -4,14 +4,14 @@
  * read unlogged tables, so they become logged ones in the scratch copy.
  */
 import { randomBytes } from 'node:crypto';
-import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { LightconeError } from '../../../core/index.ts';
 import { FENCE_DATABASE } from '../../../monitor/index.ts';
 import { shellWord } from '../../../report/index.ts';
 import { lackOfSpace } from '../../free-space.ts';
-import { freePort, LOOPBACK } from '../../local-server.ts';
+import { freePort, LOOPBACK, type LocalProcess, Scratch } from '../../local-server.ts';
 import { OWNER_ONLY, onDisk } from '../../saved-files.ts';
 import type { OpenedCopy, OpenRequest } from '../../saved-recovery.ts';
 import { refusal } from '../../situation.ts';
@@ -21,7 +21,6 @@ import { literal, TEXT_SETTINGS } from '../sql-text.ts';
 import { BadCopy } from './bad-copy.ts';
 import { CONTENTS, type Contents, type UnloggedData } from './contents.ts';
 import { findServer, serverOwner } from './local-programs.ts';
-import { PostgresProcess } from './postgres-process.ts';
 import { UnpackedCopy } from './unpack.ts';
 
 const READER = 'lightcone_reader';
@@ -67,82 +66,59 @@ function loading({ encoding, tables, sequences }: UnloggedData, root: string): r
   ];
 }
 
-class Opening {
-  readonly #program: string;
-  readonly #owner = serverOwner();
-  readonly #scratch: UnpackedCopy;
-  readonly #progress: OpenRequest['progress'];
-  #server: PostgresProcess | null = null;
+/** The errors in a server's log, each with its detail. */
+const errorsOf = ({ output }: LocalProcess): readonly string[] =>
+  [...output.matchAll(/^(?:ERROR|FATAL|PANIC): +(.*(?:\nDETAIL: .*)?)/gm)].map(([, text = '']) => text.replace(/\nDETAIL: +/, '; '));
+const failureOf = (server: LocalProcess): string => errorsOf(server).at(-1) ?? server.lastLine;
 
-  constructor(program: string, progress: OpenRequest['progress']) {
-    this.#program = program;
-    this.#progress = progress;
-    const root = onDisk(tmpdir(), () => mkdtempSync(join(tmpdir(), 'lightcone-copy-')));
-    // The server's user must pass through it.
-    if (this.#owner !== null) chmodSync(root, 0o711);
-    this.#scratch = new UnpackedCopy(root, this.#owner);
-  }
+type Served = Omit<OpenedCopy, 'close'>;
 
-  #start(args: readonly string[], input?: string): PostgresProcess {
-    this.#server = new PostgresProcess(this.#program, args, this.#scratch.root, this.#owner, input);
-    return this.#server;
-  }
-
+async function serve(place: Scratch, program: string, save: string, contents: Contents, request: OpenRequest): Promise<Served> {
+  const owner = serverOwner();
+  // The server's user must pass through the folder.
+  if (owner !== null) chmodSync(place.folder, 0o711);
+  const scratch = new UnpackedCopy(place.folder, owner);
+  const env = { ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('PG'))), LC_ALL: 'C' };
+  const settings = Object.entries(TEXT_SETTINGS).map(([name, value]) => `SET ${name} = ${literal(value)}`);
   /** Returns the errors of single statements. */
-  async #runAlone(database: string, statements: readonly string[], what: string): Promise<readonly string[]> {
-    const settings = Object.entries(TEXT_SETTINGS).map(([name, value]) => `SET ${name} = ${literal(value)}`);
-    const server = this.#start(['--single', '-D', this.#scratch.data, '--', database], `${[...settings, ...statements].join('\n')}\n`);
-    await server.until(
-      () => false,
-      () => this.#progress(what),
-    );
-    if ((await server.ended) !== 0)
-      throw new LightconeError('LC_ENVIRONMENT', printable(`PostgreSQL fails while ${what}: ${server.failure}`));
-    return server.errors;
+  const runAlone = async (database: string, statements: readonly string[], what: string): Promise<readonly string[]> => {
+    const input = `${[...settings, ...statements].join('\n')}\n`;
+    const single = place.start(program, ['--single', '-D', scratch.data, '--', database], { ...owner, env, input });
+    if (await single.succeeds(() => request.progress(what))) return errorsOf(single);
+    throw new LightconeError('LC_ENVIRONMENT', printable(`PostgreSQL fails while ${what}: ${failureOf(single)}`));
+  };
+  const password = randomBytes(24).toString('base64url');
+  await scratch.unpack(save, () => request.progress('unpacking the copy'));
+  scratch.write('postgresql.conf', configuration(contents));
+  scratch.write('pg_hba.conf', `host all ${READER} ${LOOPBACK}/32 scram-sha-256\n`);
+  scratch.write('pg_ident.conf', '');
+  const [error] = await runAlone(FENCE_DATABASE, unfencing(password), "replaying the copy's WAL");
+  if (error !== undefined) throw new LightconeError('LC_ENVIRONMENT', printable(`the copy's user cannot be created: ${error}`));
+  const unloaded: string[] = [];
+  for (const data of contents.unlogged) {
+    const errors = await runAlone(data.database, loading(data, scratch.root), `loading the unlogged tables of ${data.database}`);
+    unloaded.push(...errors.map((text) => printable(`Unlogged data of ${data.database} are missing here, and only in ${save}: ${text}`)));
   }
-
-  async open(save: string, contents: Contents, wantedPort: number | undefined): Promise<OpenedCopy> {
-    const scratch = this.#scratch;
-    const password = randomBytes(24).toString('base64url');
-    await scratch.unpack(save, () => this.#progress('unpacking the copy'));
-    scratch.write('postgresql.conf', configuration(contents));
-    scratch.write('pg_hba.conf', `host all ${READER} ${LOOPBACK}/32 scram-sha-256\n`);
-    scratch.write('pg_ident.conf', '');
-    const [error] = await this.#runAlone(FENCE_DATABASE, unfencing(password), "replaying the copy's WAL");
-    if (error !== undefined) throw new LightconeError('LC_ENVIRONMENT', printable(`the copy's user cannot be created: ${error}`));
-    const unloaded: string[] = [];
-    for (const data of contents.unlogged) {
-      const errors = await this.#runAlone(data.database, loading(data, scratch.root), `loading the unlogged tables of ${data.database}`);
-      unloaded.push(...errors.map((text) => printable(`Unlogged data of ${data.database} are missing here, and only in ${save}: ${text}`)));
-    }
-    // A standby's start would replace each relation that has one with its empty init fork.
-    for (const path of scratch.initForks) rmSync(path, { force: true });
-    scratch.write('standby.signal', '');
-    const port = await freePort(wantedPort);
-    const server = this.#start(['-D', scratch.data, '-p', String(port)]);
-    await server.until(
-      () => server.isReady,
-      () => this.#progress('starting PostgreSQL'),
-    );
-    const failure = (): string => printable(`PostgreSQL has ended: ${server.failure}`);
-    if (!server.isRunning) throw new LightconeError('LC_ENVIRONMENT', failure());
-    const passwordFile = join(scratch.root, 'pgpass');
-    onDisk(passwordFile, () => writeFileSync(passwordFile, `${LOOPBACK}:${port}:*:${READER}:${password}\n`, { mode: OWNER_ONLY }));
-    const lines = [
-      `PGPASSFILE=${shellWord(passwordFile)} psql postgres://${READER}@${LOOPBACK}:${port}/postgres`,
-      'That file has the password, and only you can read it. The variable PGPASSWORD must not be set.',
-      ...(contents.unlogged.length === 0 ? [] : ['Unlogged tables have their rows, and appear as logged ones.']),
-    ];
-    return { lines: [...lines, ...unloaded], ended: server.ended.then(failure), close: () => this.close() };
-  }
-
-  async close(): Promise<void> {
-    await this.#server?.stop();
-    rmSync(this.#scratch.root, { recursive: true, force: true });
-  }
+  // A standby's start would replace each relation that has one with its empty init fork.
+  for (const path of scratch.initForks) rmSync(path, { force: true });
+  scratch.write('standby.signal', '');
+  const port = await freePort(request.port);
+  const server = place.start(program, ['-D', scratch.data, '-p', String(port)], { ...owner, env });
+  const isReady = async (): Promise<boolean> => /ready to accept read.only connections/.test(server.output);
+  const failure = (): string => printable(`PostgreSQL has ended: ${failureOf(server)}`);
+  if (!(await server.until(isReady, () => request.progress('starting PostgreSQL')))) throw new LightconeError('LC_ENVIRONMENT', failure());
+  const passwordFile = join(scratch.root, 'pgpass');
+  onDisk(passwordFile, () => writeFileSync(passwordFile, `${LOOPBACK}:${port}:*:${READER}:${password}\n`, { mode: OWNER_ONLY }));
+  const lines = [
+    `PGPASSFILE=${shellWord(passwordFile)} psql postgres://${READER}@${LOOPBACK}:${port}/postgres`,
+    'That file has the password, and only you can read it. The variable PGPASSWORD must not be set.',
+    ...(contents.unlogged.length === 0 ? [] : ['Unlogged tables have their rows, and appear as logged ones.']),
+  ];
+  return { lines: [...lines, ...unloaded], ended: server.ended.then(failure) };
 }
 
-export async function openCopy({ folder, copy, port, environment, progress }: OpenRequest): Promise<OpenedCopy> {
+export async function openCopy(request: OpenRequest): Promise<OpenedCopy> {
+  const { folder, copy, port, environment } = request;
   const save = folder.files.path(dirname(copy.path));
   const contents = JSON.parse(readFileSync(join(save, CONTENTS), 'utf8')) as Contents;
   if (contents.format !== 1) throw refusal(`${join(save, CONTENTS)} has the format ${contents.format}, not 1: update lightcone`);
@@ -157,11 +133,13 @@ export async function openCopy({ folder, copy, port, environment, progress }: Op
   if (lack !== null)
     throw new LightconeError('LC_DISK_FULL', `opening the copy needs ${lack}: free some space, or set TMPDIR to another folder`);
   await freePort(port);
-  const opening = new Opening(program, progress);
+  const scratch = new Scratch();
+  // Unlike SIGKILL, an immediate shutdown also ends the server's other processes.
+  const close = (): Promise<void> => scratch.remove('SIGQUIT');
   try {
-    return await opening.open(save, contents, port);
+    return { ...(await serve(scratch, program, save, contents, request)), close };
   } catch (error) {
-    await opening.close();
+    await close();
     throw error instanceof BadCopy ? refusal(`the copy in ${save} cannot be unpacked, because ${error.message}`) : error;
   }
 }

@@ -15,7 +15,7 @@ const [RECORD_HEADER, PREVIOUS_AT, INFO_AT, MANAGER_AT, CRC_AT] = [24, 8, 16, 17
 const [LONG_HEADER, OVERWRITES_CONTINUATION] = [0x2, 0x8];
 const [XLOG, SWITCH, TABLESPACE, CREATE] = [0, 0x40, 5, 0x00];
 
-const hex8 = (number: number): string => number.toString(16).toUpperCase().padStart(8, '0');
+export const hex8 = (number: number): string => number.toString(16).toUpperCase().padStart(8, '0');
 
 /** The name of the file with this position. */
 export function walFileName(timeline: number, position: number, { segmentBytes }: WalSizes): string {

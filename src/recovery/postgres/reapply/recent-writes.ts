@@ -26,9 +26,6 @@ export async function markRecentWrites(server: Server, session: Session, savedAt
     ended({ xid, isCommit, subtransactions }, position) {
       if (!isCommit || position < savedAt) for (const id of [xid, ...subtransactions]) byXid.delete(id);
     },
-    withdrawn() {},
-    created() {},
-    running() {},
   };
   try {
     const end = await server.flushedPosition();

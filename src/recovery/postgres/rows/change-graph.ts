@@ -3,9 +3,9 @@
  * user 7, and a unique value can be taken only after it was freed. The rows themselves are in a file, and this needs about 15 bytes for each.
  */
 import { partitionPoint } from '../../../core/index.ts';
+import { strongComponents } from '../../graphs.ts';
 import { NumberList } from '../number-list.ts';
 import type { ChangeKind } from './classify.ts';
-import { strongComponents } from './strong-components.ts';
 
 /** A deletion or an update may free a unique value that an insert takes. */
 const ORDER: readonly ChangeKind[] = ['deleted', 'updated', 'inserted', 'undecided'];

@@ -3,9 +3,9 @@
  * they wrote the same row, or if they need each other. A group comes after those that it needs, and is held back if one of them is.
  */
 
+import { bucketed, strongComponents } from '../../graphs.ts';
 import type { Transactions } from '../wal/transactions.ts';
 import type { ChangeGraph } from './change-graph.ts';
-import { adjacency, strongComponents } from './strong-components.ts';
 
 export interface Group {
   /** From 1, in the order of a reapply. */
@@ -18,12 +18,6 @@ export interface Group {
   readonly changes: Int32Array;
   readonly needs: readonly number[];
   readonly hold: string | null;
-}
-
-/** Returns the search for the items that belong to a group. */
-function bucketed(groups: number, items: Int32Array, groupOf: (item: number, i: number) => number): (group: number) => Int32Array {
-  const { starts, targets } = adjacency(groups, items.map(groupOf), items);
-  return (group) => targets.subarray(starts[group], starts[group + 1]);
 }
 
 /** Sorting copies the items twice, and most lists are in order already. */

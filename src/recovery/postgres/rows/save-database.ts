@@ -62,7 +62,7 @@ export interface Saving {
 }
 
 /** Reading the definition of a partition locks it, until the savepoint is rolled back. */
-async function winnerTables(server: Server, session: Session): Promise<ReadonlyMap<number, Table>> {
+export async function winnerTables(server: Server, session: Session): Promise<ReadonlyMap<number, Table>> {
   return await givingWay(server, session, async () => {
     await session.rows('SAVEPOINT part');
     const tables = await tablesOf(session);

@@ -1,4 +1,5 @@
 /** Reads a server's WAL files over its SQL connection, from `pg_wal` or else from its archive. */
+import { hex8, walFileName } from '../copy/wal-check.ts';
 import type { Server } from '../server.ts';
 import { isRefusal, type Session } from '../session.ts';
 import { positionOf } from '../sql-text.ts';
@@ -10,8 +11,6 @@ const NO_PRIVILEGE = '42501';
 
 const LAYOUT = `SELECT current_setting('server_version_num')::int AS version, current_setting('wal_block_size')::int AS "pageBytes",
   (SELECT setting::bigint FROM pg_settings WHERE name = 'wal_segment_size') AS "segmentBytes"`;
-
-export const hex8 = (number: number): string => number.toString(16).toUpperCase().padStart(8, '0');
 
 async function fileBytes(session: Session, name: string, offset: number, length: number): Promise<Buffer | null> {
   const text = await session
@@ -69,8 +68,7 @@ export class WalFiles {
     const { segmentBytes } = this.layout;
     const segment = Math.floor(from / segmentBytes);
     const timeline = this.#timelines.find(({ endsAt }) => endsAt >= (segment + 1) * segmentBytes)?.id ?? 0;
-    const perId = 2 ** 32 / segmentBytes;
-    const name = hex8(timeline) + hex8(Math.floor(segment / perId)) + hex8(segment % perId);
+    const name = walFileName(timeline, from, this.layout);
     const offset = from % segmentBytes;
     const bytes = await fileBytes(session, name, offset, length);
     if (bytes !== null) return bytes;

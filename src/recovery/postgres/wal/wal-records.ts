@@ -41,12 +41,12 @@ export interface WalListener {
   /** A sequence has reserved its numbers up to `value`, or was set to it. */
   sequenceLogged?(file: string, value: bigint, position: number): void;
   /** INSERT ON CONFLICT has lost a race, and takes its row back. */
-  withdrawn(xid: number, file: string, tuple: number): void;
+  withdrawn?(xid: number, file: string, tuple: number): void;
   /** A table has got a new file, as by VACUUM FULL or TRUNCATE. Rows that are copied into it have no records. `xid` may be 0. */
-  created(xid: number, file: string, position: number): void;
+  created?(xid: number, file: string, position: number): void;
   ended(end: TransactionEnd, position: number): void;
   /** Every transaction before `nextXid` has ended, but for these. */
-  running(xids: readonly number[], nextXid: number, position: number): void;
+  running?(xids: readonly number[], nextXid: number, position: number): void;
 }
 
 /** Whether one transaction id is older than another. They wrap around. */
@@ -127,7 +127,7 @@ function reportTuples(record: Buffer, xid: number, version: number, listener: Wa
     const marked = record.readUInt8(main + 6) & KEYS_UPDATED_BIT ? MAY_CHANGE_KEY : MAY_CHANGE_INDEX;
     const indexChange = operation === HOT_UPDATE ? KEEPS_INDEXES : marked;
     listener.written(xid, file, tupleAt(source.block, offset(4)), tupleAt(block, offset(12)), indexChange);
-  } else if (record.readUInt8(main + 7) & IS_WITHDRAWN) listener.withdrawn(xid, file, tupleAt(block, offset(4)));
+  } else if (record.readUInt8(main + 7) & IS_WITHDRAWN) listener.withdrawn?.(xid, file, tupleAt(block, offset(4)));
   else listener.written(xid, file, tupleAt(block, offset(4)), 0);
 }
 
@@ -167,11 +167,11 @@ function report(record: Buffer, position: number, version: number, listener: Wal
   } else if (manager === STORAGE && operation === CREATE) {
     const { main } = bodyOf(record, version);
     // The main fork has the number 0.
-    if (record.readUInt32LE(main + 12) === 0) listener.created(xid, fileAt(record, main), position);
+    if (record.readUInt32LE(main + 12) === 0) listener.created?.(xid, fileAt(record, main), position);
   } else if (manager === STANDBY && operation === RUNNING_XACTS) {
     const { main } = bodyOf(record, version);
     const xids = Array.from({ length: record.readUInt32LE(main) }, (_, i) => record.readUInt32LE(main + 24 + 4 * i));
-    listener.running(xids, record.readUInt32LE(main + 12), position);
+    listener.running?.(xids, record.readUInt32LE(main + 12), position);
   } else if (manager === SEQUENCE) {
     const { main } = bodyOf(record, version);
     const tuple = main + FILE_NAME_BYTES;

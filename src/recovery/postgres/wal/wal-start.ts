@@ -23,10 +23,6 @@ class RunningLists implements WalListener {
     if (this.#newest === null || precedes(this.#newest, xid)) this.#newest = xid;
   }
 
-  withdrawn(): void {}
-
-  created(): void {}
-
   ended({ xid }: { readonly xid: number }): void {
     this.written(xid);
     this.#ended.add(xid);
