@@ -29,7 +29,9 @@ describe.skipIf(redisProgram === null)('restarts after a recovery of Redis (need
     expect(code, out + err).toBe(0);
     expect(await readFiles(loser, winner)).toEqual(before);
     expect(out).toMatch(new RegExp(`before ${nodeOf(winner)} restarts.*LOSE ITS DATA`));
-    for (const [, path = '', added = ''] of out.matchAll(/remove every replicaof and slaveof from (\S+),(?:.*add `(.*)`)?/g))
+    const [steps = '', result] = out.split('What to do next');
+    expect(result).toContain(`Warning: before ${nodeOf(winner)} restarts`);
+    for (const [, path = '', added = ''] of steps.matchAll(/remove every replicaof and slaveof from (\S+),(?:.*add `(.*)`)?/g))
       writeFileSync(path, `${readFileSync(path, 'utf8').replace(/^replicaof .*/m, '')}\n${added}`);
     await restart(winner, loser);
     expect([(await winner.info()).role, (await loser.info()).master_port]).toEqual(['master', `${winner.port}`]);
@@ -43,6 +45,17 @@ describe.skipIf(redisProgram === null)('restarts after a recovery of Redis (need
     await winner.isLinked();
     await fork();
     expect((await recover('--apply')).err).toMatch(/nothing was changed.*--replicaof on its command line/);
+  });
+
+  it('a configuration file that two servers share is an obstacle', async () => {
+    const { loser, winner, fork, recover } = await redisPair('set-proc-title no');
+    const path = await pathOf(loser);
+    await winner.kill();
+    const options = ['--port', `${winner.port}`, '--replicaof', '127.0.0.1', `${loser.port}`];
+    await stageOfTest().start('second', redisProgram as string, [path, ...options]);
+    await winner.isLinked();
+    await fork();
+    expect((await recover('--apply')).err).toMatch(/nothing was changed.*may share its configuration file/);
   });
 
   it('a winner that has always been the primary keeps its file, and a rewritten loser starts', async () => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { describeMigration, findEntities } from './entities.ts';
+import { describeMigration, findEntities, findEntitiesOfWrite } from './entities.ts';
 
 it.each([
   ['7', ['account:7', 'account:007:v2', 'account:7:2', 'account-7-v2', 'events:{7}:2', 'v2:account:7', 'account7']],
@@ -9,6 +9,10 @@ it.each([
   ['', ['motto']],
 ])('the entity %j is found in the keys %j', (entities, keys) => {
   for (const key of keys) expect(findEntities(key).join(' '), key).toBe(entities);
+});
+
+it('a name is found behind a prefix, and as the member of a collection', () => {
+  for (const names of [['bank:account:ann'], ['blocked', 'ann']]) expect(findEntitiesOfWrite(names)).toContain('ann');
 });
 
 it('the version of the data marks a migration, and the version of a record does not', () => {

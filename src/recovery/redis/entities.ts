@@ -17,6 +17,13 @@ export function findEntities(key: string): readonly string[] {
   return isNamed ? [...ids, ...findWords(second).slice(0, 1)] : ids;
 }
 
+/** A prefix may push a name back, as in `bank:account:ann`. A key without an entity may have it in a member, as in `SADD blocked ann`. */
+export function findEntitiesOfWrite([key = '', ...members]: readonly string[]): readonly string[] {
+  const segments = key.split(':').filter((segment) => !/^v\d+$/i.test(segment));
+  const further = findIdsInKey(segments.join(':')).length > 0 ? [] : segments.slice(2).concat(segments.length > 1 ? [] : members);
+  return [...[key, ...members].flatMap(findEntities), ...further.flatMap((name) => findWords(name).slice(0, 1))];
+}
+
 /** The name of a key. The fields and members of a key without an id are names too, as in `HSET accounts 7 closed`. */
 export function listNames(command: Command, key: Buffer): readonly string[] {
   const name = key.toString('latin1');

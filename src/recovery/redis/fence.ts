@@ -23,15 +23,16 @@ export async function refusesWrites(server: Server): Promise<true | string> {
   }
 }
 
+/** INFO has this field only while writes need replicas. Without it, the defaults have the same effect as the real settings. */
+export const hasUnreadableMinimum = async (server: Server): Promise<boolean> =>
+  (await server.setting(REPLICAS)) === undefined && (await server.info()).min_slaves_good_slaves !== undefined;
+
 export async function unfence(server: Server, context: StepContext): Promise<void> {
   const earlier = context.recall<typeof DEFAULTS>(keyOf(server));
   if (earlier === undefined) return;
   const commands = Object.entries(earlier).map(([name, value]) => ['CONFIG', 'SET', name, value]);
   await server.asAdministrator(context, commands, async () => {
-    const replicas = await server.setting(REPLICAS);
-    // INFO has this field only while writes need replicas.
-    const isFenced =
-      replicas === undefined ? (await server.info()).min_slaves_good_slaves !== undefined : replicas === String(FENCE_REPLICAS);
+    const isFenced = (await server.setting(REPLICAS)) === String(FENCE_REPLICAS) || (await hasUnreadableMinimum(server));
     return !isFenced || 'it is still fenced';
   });
 }
@@ -43,8 +44,7 @@ export const fenceStep = (server: Server): Step => ({
   async run(context) {
     if (context.recall(keyOf(server)) === undefined) {
       const [replicas = DEFAULTS[REPLICAS], lag = DEFAULTS[LAG]] = [await server.setting(REPLICAS), await server.setting(LAG)];
-      // INFO has this field only while writes need replicas. Without it, the defaults have the same effect as the real settings.
-      if ((await server.setting(REPLICAS)) === undefined && (await server.info()).min_slaves_good_slaves !== undefined)
+      if (await hasUnreadableMinimum(server))
         throw refusal(`this user cannot read min-replicas-to-write of ${server.node}, to restore it later: allow it CONFIG GET`);
       context.remember(keyOf(server), { [REPLICAS]: replicas === String(FENCE_REPLICAS) ? '0' : replicas, [LAG]: lag });
     }

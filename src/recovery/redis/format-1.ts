@@ -1,8 +1,7 @@
 /** Adds what a save in format 1 did not record: the ids that link its groups, and whether a client of the loser waited for replicas. */
-import { createReadStream } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { redisServersAt } from '../../monitor/index.ts';
+import { linesIn } from '../json-lines.ts';
 import type { ReapplyRequest } from '../saved-recovery.ts';
 import { ServerError } from '../step.ts';
 import type { Transaction } from './commands.ts';
@@ -25,8 +24,7 @@ const WAITS_UNKNOWN = `${UNACKNOWLEDGED}: an earlier release saved it, and the s
 async function* readTransactions(path: string): AsyncGenerator<Transaction> {
   let writes: Transaction[number][] = [];
   let number = 1;
-  for await (const text of createInterface({ input: createReadStream(path, 'latin1') })) {
-    const { transaction, database, command } = JSON.parse(Buffer.from(text, 'latin1').toString()) as Line;
+  for await (const { transaction, database, command } of linesIn<Line>(path)) {
     if (transaction !== number) {
       yield writes;
       writes = [];

@@ -4,6 +4,7 @@ import { movedBy, type Side } from '../situation.ts';
 import type { Assessment } from '../step.ts';
 import { findIncompatibilities, findReplicationPort } from './compatibility.ts';
 import { findRewriteRisk, mayHaveUnstoredRole } from './config-file.ts';
+import { hasUnreadableMinimum } from './fence.ts';
 import { isInBacklog } from './replication-link.ts';
 import { lacksPasswordFor } from './resync.ts';
 import { grantFor, missingRights, TO_COMPARE, TO_LOCK, TO_READ_STREAM } from './rights.ts';
@@ -28,6 +29,8 @@ class Findings {
   readonly obstacles = new Set<string>();
   readonly notes = new Set<string>();
   readonly #survey: Survey;
+  /** The host and the configuration file of each server that was examined. */
+  readonly #files: string[] = [];
 
   constructor(survey: Survey) {
     this.#survey = survey;
@@ -74,6 +77,7 @@ class Findings {
   async examine(server: Server, isHead: boolean): Promise<void> {
     const { node } = server;
     const info = await server.info();
+    this.#files.push(`${server.address.host} ${info.config_file}`);
     const found = [
       ...(info.slave_read_only === '0' ? [(await surplusOf(server, [])) ?? ''] : []),
       ...(isHead && info.role !== 'master'
@@ -93,6 +97,9 @@ class Findings {
     const { roles, sentinels } = this.#survey;
     const risk = roles === 'operator' ? 'you gave --manual-roles' : await findRewriteRisk(server);
     if (risk === null) {
+      const file = `${server.address.host} ${(await server.info()).config_file}`;
+      if (this.#files.filter((other) => other === file).length > 1)
+        return [`${server.node} may share its configuration file: ${STORE_ROLES_YOURSELF}`];
       const hasPassword = (await server.setting('requirepass')) || (await server.setting('masterauth'));
       const passwords = hasPassword ? '; its passwords will stay there in plain text, and the file may become readable by all' : '';
       this.notes.add(`if ${winner.node} is kept, ${server.node} rewrites ${(await server.info()).config_file}${passwords}`);
@@ -156,16 +163,9 @@ class Findings {
   }
 
   async #fenceObstacles(loser: Server): Promise<readonly string[]> {
-    const isUnknown =
-      (await loser.setting('min-slaves-to-write')) === undefined && (await loser.info()).min_slaves_good_slaves !== undefined;
-    return [
-      ...(await this.#require(loser, 'prove the fence by a refused write', ['DEL k'])),
-      ...(isUnknown
-        ? [
-            `this user cannot read min-replicas-to-write of ${loser.node}, to restore it after the fence: ${grantFor(loser, [READ_SETTINGS])}`,
-          ]
-        : []),
-    ];
+    const unreadable = `this user cannot read min-replicas-to-write of ${loser.node}, to restore it after the fence: ${grantFor(loser, [READ_SETTINGS])}`;
+    const denied = await this.#require(loser, 'prove the fence by a refused write', ['DEL k']);
+    return (await hasUnreadableMinimum(loser)) ? [...denied, unreadable] : denied;
   }
 
   async obstaclesIfKept(kept: Side): Promise<readonly string[]> {

@@ -39,8 +39,7 @@ export async function fullCopy(
 ): Promise<readonly [id: string, offset: number]> {
   // For a replica that names no version, Valkey 9 writes an old format, which cannot hold the deadlines of hash fields.
   const version = /^\d+\.\d+\.\d+/.exec((await server.info()).valkey_version ?? '')?.[0];
-  const link = await Link.open(server);
-  try {
+  return await Link.use(server, async (link) => {
     await link.ask(CAPABILITIES);
     if (version !== undefined && Number.parseInt(version, 10) >= 8) await link.ask(['REPLCONF', 'version', version]);
     const [, id = '', offset] = (await link.ask(['PSYNC', '?', '-1'], waiting)).split(' ');
@@ -57,7 +56,5 @@ export async function fullCopy(
       take(bytes.subarray(0, bytes.length - held.length));
     }
     return [id, Number(offset)];
-  } finally {
-    link.close();
-  }
+  });
 }

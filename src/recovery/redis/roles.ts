@@ -1,11 +1,13 @@
 /** Stores the roles of the servers in their configuration files, or tells the operator which line to change. */
 import { FENCE_REPLICAS } from '../../monitor/index.ts';
+import { LEFT_TO_DO } from '../journal.ts';
 import { refusal } from '../situation.ts';
 import { ServerError, type Step, type StepContext } from '../step.ts';
 import { findRewriteRisk, mayHaveUnstoredRole } from './config-file.ts';
 import { isDenied, type Server } from './server.ts';
 
 export const STORE_ROLES_YOURSELF = 'add --manual-roles, and give each server its new role yourself before it restarts';
+const rewriteKey = ({ node }: Server): string => `rewrote the file of ${node}`;
 
 /** What gives a server its role after a restart. */
 export type RoleSource = 'file' | 'sentinel' | 'operator';
@@ -21,13 +23,12 @@ export async function describeEdit(server: Server, primary: string | null): Prom
 
 /** Returns why the file was not rewritten, or null. */
 export async function rewriteIfSafe(context: StepContext, server: Server): Promise<string | null> {
-  const key = `rewrote the file of ${server.node}`;
   try {
     // After a restart, the default user that an earlier step has stored would look like a risk.
-    const risk = context.recall(key) === true ? null : await findRewriteRisk(server);
+    const risk = context.recall(rewriteKey(server)) === true ? null : await findRewriteRisk(server);
     if (risk !== null) return risk;
     await server.call('CONFIG', 'REWRITE');
-    context.remember(key, true);
+    context.remember(rewriteKey(server), true);
     return null;
   } catch (error) {
     if (isDenied(error)) return 'this user may not run CONFIG REWRITE';
@@ -42,7 +43,10 @@ export async function persistRole(context: StepContext, server: Server, roles: R
   const problem = `role of ${server.node} is not stored, because ${failure}`;
   if (roles === 'file') throw refusal(`the ${problem}: correct that, or ${STORE_ROLES_YOURSELF}`);
   const { role, master_host, master_port } = await server.info();
-  context.say(`The ${problem}. TO DO: ${await describeEdit(server, role === 'master' ? null : `${master_host} ${master_port}`)}.`);
+  const edit = await describeEdit(server, role === 'master' ? null : `${master_host} ${master_port}`);
+  const fence = context.recall(rewriteKey(server)) === true ? `. Also remove any \`min-replicas-to-write ${FENCE_REPLICAS}\`` : '';
+  context.say(`The ${problem}. TO DO: ${edit}${fence}.`);
+  context.remember(`${LEFT_TO_DO}role of ${server.node}`, edit + fence);
 }
 
 /** Only a rewrite shows that a file is writable. The winner's role is stored before any server depends on it. */

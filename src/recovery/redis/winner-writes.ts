@@ -1,7 +1,7 @@
 /** Follows the winner's backlog, to learn which keys and entities it has written. Values cannot show a key that was created and deleted again. */
 import { hash } from 'node:crypto';
 import { type Command, transactionsIn } from './commands.ts';
-import { describeMigration, findEntities, listNames } from './entities.ts';
+import { describeMigration, findEntitiesOfWrite, listNames } from './entities.ts';
 import { namesIn } from './groups.ts';
 import { ANY_NUMBER, isNumber } from './identifiers.ts';
 import { KeyFinder, type Place } from './keys.ts';
@@ -82,13 +82,14 @@ export class WinnerWrites {
     return shared === undefined ? null : `${SAME_ENTITY}: ${JSON.stringify(shared)}`;
   }
 
-  #noteEntities(command: Command, key: Buffer): void {
+  #noteEntities(command: Command, key: Buffer, added: string[]): void {
     const names = listNames(command, key);
     if (names[0]?.startsWith('lightcone:')) return;
     this.sweeping ??= describeMigration(names);
-    for (const entity of names.flatMap(findEntities)) {
+    const found = findEntitiesOfWrite(names);
+    for (const entity of found.some(isNumber) ? [...found, ANY_NUMBER] : found) {
+      if (!this.#entities.has(entity)) added.push(entity);
       this.#entities.add(entity);
-      if (isNumber(entity)) this.#entities.add(ANY_NUMBER);
     }
   }
 
@@ -101,7 +102,7 @@ export class WinnerWrites {
 
   async catchUp(progress: () => void): Promise<void> {
     const written: Checkpoint['written'][number][] = [];
-    const knownEntities = this.#entities.size;
+    const entities: string[] = [];
     const info = await this.#winner.info();
     let { database } = this.position;
     const pieces = backlog(this.#winner, this.position.id, this.position.offset, offsetOf(info));
@@ -116,7 +117,7 @@ export class WinnerWrites {
           const places = await this.#finder.placesOf(write);
           if (places === null) this.sweeping ??= namesIn(transaction);
           for (const place of places ?? []) {
-            if (!isReapplied) this.#noteEntities(write.command, place.key);
+            if (!isReapplied) this.#noteEntities(write.command, place.key, entities);
             const keyHash = hashOfKey(place.key);
             if (this.#note(keyHash, place.database)) written.push([keyHash, place.database]);
           }
@@ -131,13 +132,7 @@ export class WinnerWrites {
     this.position = { id: info.master_replid ?? '', offset: offsetOf(info), database };
     this.#readAtMs = performance.now();
     this.#bytesUntilDue = Number(info.repl_backlog_size) * BACKLOG_SHARE;
-    if (!this.hasGap)
-      this.onCheckpoint?.({
-        position: this.position,
-        sweeping: this.sweeping,
-        written,
-        entities: [...this.#entities].slice(knownEntities),
-      });
+    if (!this.hasGap) this.onCheckpoint?.({ position: this.position, sweeping: this.sweeping, written, entities });
   }
 
   async catchUpIfDue(progress: () => void, sentBytes = 0): Promise<void> {
