@@ -2,7 +2,7 @@
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createReadStream, mkdtempSync, rmSync } from 'node:fs';
-import { open } from 'node:fs/promises';
+import { appendFile } from 'node:fs/promises';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -93,16 +93,11 @@ export class Scratch {
   async copyIn(source: string, name: string, ending: Buffer, progress: () => void): Promise<void> {
     const path = join(this.folder, name);
     try {
-      const file = await open(path, 'w', OWNER_ONLY);
-      try {
-        for await (const piece of createReadStream(source, { highWaterMark: 1 << 20 })) {
-          await file.appendFile(piece as Buffer);
-          progress();
-        }
-        await file.appendFile(ending);
-      } finally {
-        await file.close();
+      for await (const piece of createReadStream(source, { highWaterMark: 1 << 20 })) {
+        await appendFile(path, piece as Buffer, { mode: OWNER_ONLY });
+        progress();
       }
+      await appendFile(path, ending);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw diskError(error, path);
       throw new LightconeError('LC_DISK_FULL', `${tmpdir()} has no space for a scratch copy: set TMPDIR to a folder that has`);

@@ -67,14 +67,28 @@ describe.skipIf(missingFor('postgres').length > 0)('the discarded history (needs
     expect([await rowsOf(split.winner, 'schema_migrations'), await rowsOf(split.winner, 't')]).toEqual([null, null]);
   });
 
-  it('the SQL file waits for the statistics of a session that has just deleted a row', async () => {
-    const split = await splitPostgres(['CREATE TABLE admins (name text PRIMARY KEY)']);
-    await split.loser.sql("INSERT INTO admins VALUES ('eve')", "INSERT INTO t VALUES ('back')");
+  it("after the winner's migration, no row comes back to a table that it may have converted", async () => {
+    const split = await splitPostgres(['CREATE TABLE schema_migrations (version text); CREATE TABLE prices AS SELECT 5 AS amount']);
+    await split.loser.sql('INSERT INTO prices VALUES (9)', "INSERT INTO t VALUES ('back')");
+    await split.winner.sql('UPDATE prices SET amount = 100 * amount', "INSERT INTO schema_migrations VALUES ('cents')");
+    await recover(split);
+    await reapply(split);
+    expect([await rowsOf(split.winner, 'prices'), await rowsOf(split.winner, 't')]).toEqual(['(500)', '(back)']);
+  });
+
+  it('the SQL file waits for the statistics of a session that has just deleted a row or changed a key', async () => {
+    const split = await splitPostgres([
+      'CREATE TABLE admins (name text PRIMARY KEY)',
+      "CREATE TABLE users (name text PRIMARY KEY); INSERT INTO users VALUES ('ann'); CREATE TABLE grants (user_name text)",
+    ]);
+    await split.loser.sql("INSERT INTO admins VALUES ('eve')", "INSERT INTO t VALUES ('back')", "INSERT INTO grants VALUES ('ann')");
     await recover(split);
     const client = await connect(split.winner);
-    for (const sql of ["INSERT INTO admins VALUES ('eve')", 'DELETE FROM admins']) await client.query(sql);
+    for (const sql of ["INSERT INTO admins VALUES ('eve')", 'DELETE FROM admins', "UPDATE users SET name = 'gone'"])
+      await client.query(sql);
     expect(await psql(split.winner, split.reapplySql()[0]?.path)).toMatchObject({ code: 0 });
     expect([await rowsOf(split.winner, 'admins'), await rowsOf(split.winner, 't')]).toEqual([null, '(back)']);
+    expect(await rowsOf(split.winner, 'grants')).toBeNull();
   });
 
   it('a save of format 2 gets the rules for entities and migrations', async () => {

@@ -77,6 +77,20 @@ export const ENTITY_CASES: readonly EntityCase[] = [
     winner: close(-1),
   },
   {
+    name: 'a table whose name ends in -ys',
+    schema: `${payouts('api_key_id int')}; ALTER TABLE accounts RENAME TO api_keys`,
+    ...PAYOUT,
+    winner: close(-1).replace('accounts', 'api_keys'),
+  },
+  {
+    name: 'a detached partition',
+    schema: `CREATE TABLE accounts (id int PRIMARY KEY) PARTITION BY LIST (id); CREATE TABLE old PARTITION OF accounts DEFAULT;
+      INSERT INTO accounts VALUES (-1); CREATE TABLE payouts (account_id int)`,
+    held: [pay(-1)],
+    back: [],
+    winner: 'ALTER TABLE accounts DETACH PARTITION old',
+  },
+  {
     name: 'a UUID in a document',
     schema: "CREATE TABLE wallets (id uuid PRIMARY KEY, state text); INSERT INTO wallets VALUES ('$id'); CREATE TABLE payouts (body jsonb)",
     held: [pay(`'{"from": "wallet-$id"}'`)],

@@ -1,6 +1,5 @@
 /** Groups the saved keys of etcd by the revision that wrote them last, for the review. A deleted key has no revision, and stands alone. */
-import { createReadStream } from 'node:fs';
-import { createInterface } from 'node:readline';
+import { linesIn } from '../json-lines.ts';
 import type { ShownWrite } from '../step.ts';
 import { SHOWN_WRITES, type Tally } from '../tally.ts';
 
@@ -59,8 +58,7 @@ export class Revisions {
       .sort(([a], [b]) => Number(a < 0) - Number(b < 0) || Math.abs(a) - Math.abs(b));
     const examples = new Map(held.slice(0, EXAMPLES).map(([number]) => [number, [] as ShownWrite[]]));
     let line = 0;
-    for await (const text of held.length === 0 ? [] : createInterface({ input: createReadStream(path) })) {
-      const saved = JSON.parse(text) as SavedKey;
+    for await (const saved of held.length === 0 ? [] : linesIn<SavedKey>(path)) {
       const writes = examples.get(Revisions.#numberOf(saved, line++));
       writes?.push(shownWrite(saved));
       writes?.sort((a, b) => Number(a.conflict === null) - Number(b.conflict === null)).splice(SHOWN_WRITES);

@@ -24,17 +24,19 @@ export function leadingPartsOf(table: Table): readonly LeadingPart[] {
 const wordsOf = (name: string): readonly string[] =>
   name
     .split(/[^\p{L}]+|(?<=\p{Ll})(?=\p{Lu})/u)
-    .map((word) => word.toLowerCase().replace(/(ies|y|[es]*)(id)?$/, ''))
+    .map((word) => word.toLowerCase().replace(/(?<=.)(id|[iesy])+$|^id$/, ''))
     .filter((word) => word !== '');
 
 export class Entities {
   readonly #tables: ReadonlyMap<number, Table>;
   readonly #byLastWord: ReadonlyMap<string | undefined, readonly Table[]>;
+  readonly #bySchemaAndWord: ReadonlyMap<string, readonly Table[]>;
 
   constructor(tables: ReadonlyMap<number, Table>) {
     this.#tables = tables;
     const roots = [...tables.values()].filter(({ within }) => within.length === 1);
     this.#byLastWord = groupBy(roots, ({ name }) => wordsOf(name).at(-1));
+    this.#bySchemaAndWord = groupBy(roots, ({ schema, name }) => `${schema}.${wordsOf(name).at(-1)}`);
   }
 
   /** The oid of a table, or of the topmost table of which it is a partition. */
@@ -49,9 +51,10 @@ export class Entities {
 
   /** The other tables that a column without a foreign key is named after, in its own schema if that has any. */
   tablesNamedBy(table: Table, column: string): readonly Table[] {
-    const named = isForeignKey(table, column) ? [] : wordsOf(column).flatMap((word) => this.#byLastWord.get(word) ?? []);
-    const near = named.filter(({ schema }) => schema === table.schema);
-    return (near.length > 0 ? near : named).filter(({ oid }) => !table.within.includes(oid));
+    const named = wordsOf(column).flatMap(
+      (word) => this.#bySchemaAndWord.get(`${table.schema}.${word}`) ?? this.#byLastWord.get(word) ?? [],
+    );
+    return isForeignKey(table, column) ? [] : named.filter(({ oid }) => !table.within.includes(oid));
   }
 
   /** The ids of the columns that a column refers to. */

@@ -158,6 +158,10 @@ export const sqlNameOf = ({ schema, name }: Pick<Table, 'schema' | 'name'>): str
 export const sourceOf = (table: Table): string => `${table.isPartitioned ? '' : 'ONLY '}${sqlNameOf(table)}`;
 export const labelOf = ({ schema, name }: Table): string => `${schema}.${name}`;
 
+/** Whether the table is named like those in which migration tools record what they have run. */
+export const isMigrationLog = ({ name }: Table): boolean =>
+  /^(?!.*lock$).*(migration|schema_?(history|version|info)|(alembic|db)_version|sequelizemeta|databasechangelog)/i.test(name);
+
 const shapeOf = ({ schema, name, columns, key, isUnlogged, within }: Table): string =>
   JSON.stringify([schema, name, columns, key, isUnlogged, within]);
 export const haveSameShape = (a: Table, b: Table): boolean => shapeOf(a) === shapeOf(b);

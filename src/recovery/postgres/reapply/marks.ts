@@ -7,7 +7,7 @@
 import { type Entities, type LeadingPart, leadingPartsOf } from '../entities.ts';
 import { isTimeType } from '../numbers/tokens.ts';
 import { literal, quoted } from '../sql-text.ts';
-import { labelOf, sourceOf, type Table } from '../tables.ts';
+import { isMigrationLog, labelOf, sqlNameOf, type Table } from '../tables.ts';
 
 /** A value of this length is taken to name the same entity in any column, also within the first characters of a text or document. */
 const [DISTINCTIVE_LENGTH, SEARCHED_LENGTH] = [8, 100_000];
@@ -55,12 +55,14 @@ export const isMarkedSql = (mark: string): string => `pg_temp.lightcone_find(${m
 export const isNotOwnSql = (xid: string): string =>
   `NOT EXISTS (SELECT FROM pg_temp.lightcone_own own WHERE own.id = ${xid}::text::bigint OFFSET 0)`;
 
-/** After a wraparound, a frozen row may seem new, which only holds more back. */
-export const isWinnersSql = (alias: string, firstXid: number): string => `age(${alias}.xmin) <= age('${Number(firstXid)}'::xid)
-  AND age(${alias}.xmin) >= (SELECT age((txid_snapshot_xmax(txid_current_snapshot()) % ${2 ** 32})::text::xid)) AND ${isNotOwnSql(`${alias}.xmin`)}`;
+/** A transaction that began after this one has a negative age. After a wraparound, a frozen row may seem new, which only holds more back. */
+export const isWinnersSql = (alias: string, firstXid: number): string =>
+  `age(${alias}.xmin) BETWEEN -10000000 AND age('${Number(firstXid)}'::xid) AND ${isNotOwnSql(`${alias}.xmin`)}`;
 
 const markSql = (domain: string, text: string): string => `${literal(`${domain} `)} || ${text}`;
 const textSql = (value: string): string => `CASE WHEN ${value} IS NOT NULL THEN concat(${value}) COLLATE "default" END`;
+const MIGRATED = "'migrated'";
+const writeMark = (entities: Entities, { oid }: Table): string => literal(`wrote ${entities.rootOf(oid)}`);
 const lossMark = (entities: Entities, { oid }: Table): string => literal(`lost rows ${entities.rootOf(oid)}`);
 
 /** An expression may fail on a row outside its partial index. */
@@ -85,10 +87,9 @@ export const scanSql = (entities: Entities, table: Table, query: string): string
 
 /** `hasLostRows` is a condition. The values of a deleted row are unknown, so the mark is that of the whole table. */
 export function entityScanSql(entities: Entities, table: Table, firstXid: number, hasLostRows: string): string {
-  const marks = marksOfWinnerRow(entities, table);
-  if (table.isPartitioned || marks.length === 0) return '';
-  const written = `SELECT unnest(ARRAY[${marks.join(', ')}]) FROM ${sourceOf(table)} t WHERE ${isWinnersSql('t', firstXid)}`;
-  return scanSql(entities, table, `${written} UNION ALL SELECT ${lossMark(entities, table)} WHERE ${hasLostRows}`);
+  const marks = [isMigrationLog(table) ? MIGRATED : writeMark(entities, table), ...marksOfWinnerRow(entities, table)];
+  const written = `SELECT unnest(ARRAY[${marks.join(', ')}]) FROM ONLY ${sqlNameOf(table)} t WHERE ${isWinnersSql('t', firstXid)}`;
+  return scanSql(entities, table, `${written} UNION SELECT ${lossMark(entities, table)} WHERE ${hasLostRows}`);
 }
 
 export interface SavedRowSql {
@@ -111,5 +112,7 @@ export function marksOfSavedRow(entities: Entities, table: Table, { texts, typed
   const expressions = parts
     .filter(({ column }) => column === null)
     .map((part) => `(SELECT ${expressionMarkSql(entities, table, part)} FROM ${typed})`);
-  return [...ofColumns, ...expressions, ...(parts.some(({ isComposite }) => isComposite) ? [lossMark(entities, table)] : [])];
+  // A migration on the winner may have converted the rows of any table that the winner wrote.
+  const converted = `CASE WHEN ${isMarkedSql(MIGRATED)} THEN ${writeMark(entities, table)} END`;
+  return [...ofColumns, ...expressions, converted, ...(parts.some(({ isComposite }) => isComposite) ? [lossMark(entities, table)] : [])];
 }

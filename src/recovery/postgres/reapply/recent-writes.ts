@@ -5,6 +5,7 @@ import { WalFiles } from '../wal/wal-files.ts';
 import { KEEPS_INDEXES, MAY_CHANGE_KEY, UnreadableWal, type WalListener, WalReader } from '../wal/wal-records.ts';
 import { isNotOwnSql } from './marks.ts';
 
+export const WHOLE_WAL = 'read all WAL since the save';
 const MOST_BYTES = 1 << 26;
 const TIMELINE = "SELECT ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int";
 const INSERT_MARKS = `INSERT INTO pg_temp.lightcone_marks SELECT DISTINCT pg_temp.lightcone_hash(mark), 'the WAL'
@@ -33,6 +34,7 @@ export async function markRecentWrites(server: Server, session: Session, savedAt
     const segmentOf = (position: number): number => position - (position % files.layout.segmentBytes);
     const from = await files.oldestKept(segmentOf(Math.max(savedAt, end - MOST_BYTES)), segmentOf(end - 1));
     await files.feed(new WalReader(files.layout, from, listener), end, progress);
+    if (from <= savedAt) byXid.set(-1, new Set([WHOLE_WAL]));
     const xids = [...byXid].flatMap(([xid, marks]) => Array.from(marks, () => xid));
     await session.rows(INSERT_MARKS, [xids, [...byXid.values()].flatMap((marks) => [...marks])]);
     return from <= savedAt;

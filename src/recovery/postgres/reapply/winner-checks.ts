@@ -6,6 +6,7 @@ import type { Session } from '../session.ts';
 import { literal } from '../sql-text.ts';
 import { renamableIndexesOf, type Table } from '../tables.ts';
 import { isMarkedSql } from './marks.ts';
+import { WHOLE_WAL } from './recent-writes.ts';
 
 /** The winner's counters of rows, just before the save. */
 export interface Activity {
@@ -31,6 +32,8 @@ export interface WinnerState {
   readonly position: number;
   /** By the oid of a table. Null: the winner had deleted a row since the fork, or changed a key. */
   readonly tables: { readonly [oid: number]: CheckedTable | null };
+  /** By the oid of a partitioned table, the partitions that either side had. */
+  readonly partitions?: { readonly [oid: number]: readonly number[] };
 }
 
 const EPOCH = `(SELECT concat(extract(epoch FROM stats_reset), ' ', extract(epoch FROM pg_stat_get_db_stat_reset_time(d.oid)))
@@ -83,9 +86,12 @@ export const mayHaveRenamedSql = (saved: CheckedTable, table: Table): string =>
     : `${hasMovedSql(saved, table, 'inserted')} AND ${hasMovedSql(saved, table, 'reindexed')}`;
 
 /** Whether the winner may have deleted any row since the fork, or changed its key. */
-export function hasLostRowsSql({ tables }: WinnerState, table: Table): string {
+export function hasLostRowsSql({ tables, partitions = {} }: WinnerState, table: Table): string {
+  const earlier = literal(`{${partitions[table.oid] ?? ''}}`);
+  if (table.isPartitioned) return `NOT ${earlier} <@ ARRAY(SELECT relid::oid FROM pg_partition_tree(${table.oid}))`;
   const saved = tables[table.oid];
   if (saved === null) return 'true';
   const state = saved ?? { file: table.oid };
-  return `${hasDeletedSql(state, table)} OR ${lacksStatisticsSql(state)} OR ${isMarkedSql(literal(`rekeyed ${table.file}`))}`;
+  return `${hasDeletedSql(state, table)} OR ${lacksStatisticsSql(state)} OR ${isMarkedSql(literal(`rekeyed ${table.file}`))}
+    OR ${renamableIndexesOf(table).length > 0} AND NOT ${isMarkedSql(literal(WHOLE_WAL))} AND ${hasMovedSql(state, table, 'reindexed')}`;
 }

@@ -6,11 +6,8 @@ export interface Version {
   readonly hash: string;
   /** Whether this side wrote it after the fork. */
   readonly isNew: boolean;
-  /** Whether it was written by updating a row that both sides had. Null: it may have been. */
-  readonly isUpdate: boolean | null;
-}
-
-export interface PlacedVersion extends Version {
+  /** Whether it was written by updating a row that both sides had. */
+  readonly isUpdate: boolean;
   /** Whether the other side has updated or deleted the row from before the fork that this is, or descends from. */
   readonly isContested: boolean;
 }
@@ -41,9 +38,9 @@ function onBothSides(loser: Version, winner: Version): Verdict | null {
 }
 
 /** For a table that neither side has rewritten. A change of a key is a deletion and an insert. Null: the loser did not change the row. */
-export function classifyByPlace(loser: PlacedVersion | null, winner: PlacedVersion | null): Verdict | null {
+export function classifyByPlace(loser: Version | null, winner: Version | null): Verdict | null {
   // A row from before the fork that the other side lacks must have been changed there.
-  const isUnexplained = (version: PlacedVersion | null, other: PlacedVersion | null): boolean =>
+  const isUnexplained = (version: Version | null, other: Version | null): boolean =>
     version?.isNew === false && !version.isContested && other?.isNew !== false;
   if (isUnexplained(loser, winner) || isUnexplained(winner, loser)) return UNDECIDED;
   // Also a row that has its old values again must not have been written by the winner by the time of a reapply.
@@ -56,15 +53,10 @@ export function classifyByPlace(loser: PlacedVersion | null, winner: PlacedVersi
 }
 
 /** For a table whose rows have changed their places on one side. Null: the loser did not change the row. */
-export function classifyRewritten(loser: Version | null, winner: Version | null): Verdict | null {
+export function classifyRewritten(loser: Version | null, winner: Version | null, mayHaveDeleted: boolean): Verdict | null {
   if (loser !== null && winner !== null) return onBothSides(loser, winner);
-  if (loser?.isNew === true && loser.isUpdate === null)
-    return { kind: 'undecided', conflict: 'the loser inserted this row, or updated one that the winner deleted' };
-  if (loser?.isNew === true)
-    return loser.isUpdate ? { kind: 'updated', conflict: 'the winner deleted this row, or the update changed its key' } : INSERTED;
-  if (winner === null) return null;
-  if (!winner.isNew) return DELETED;
-  if (winner.isUpdate === null)
-    return { kind: 'undecided', conflict: 'the winner inserted this row, or updated one that the loser deleted' };
-  return winner.isUpdate ? WINNER_UPDATED : null;
+  if (loser !== null)
+    return loser.isNew ? { kind: 'inserted', conflict: 'the loser inserted this row, or updated one that the winner deleted' } : null;
+  if (winner?.isNew === true && !mayHaveDeleted) return null;
+  return winner?.isNew ? { kind: 'undecided', conflict: 'the winner inserted this row, or updated one that the loser deleted' } : DELETED;
 }

@@ -7,9 +7,8 @@ import { Entities } from '../entities.ts';
 import { GaveWay, givingWay } from '../give-way.ts';
 import { IdentifierIndex } from '../numbers/identifier-index.ts';
 import { ColumnSurvey } from '../numbers/numbered-columns.ts';
-import { DELETED_BY_WINNER, RENAMED_BY_WINNER } from '../reapply/skip-causes.ts';
 import { isRefusal, type Session } from '../session.ts';
-import { haveSameShape, labelOf, sourceOf, type Table } from '../tables.ts';
+import { haveSameShape, isMigrationLog, labelOf, sourceOf, type Table } from '../tables.ts';
 import { databaseOf } from '../wal/since-fork.ts';
 import { CLASS_FILE, catalogChanges } from './catalog-changes.ts';
 import { type Change, type Comparison, historyOf } from './change.ts';
@@ -24,9 +23,6 @@ export class Disturbed extends Error {}
 /** The files whose writes need no saving, or are judged by `catalogChanges`. */
 const OTHER_FILES = `SELECT ${CLASS_FILE} FROM pg_class WHERE relkind IN ('t', 'm')
   OR relkind = 'r' AND relnamespace = 'pg_catalog'::regnamespace`;
-
-/** The tables in which migration tools record what they have run. */
-const MIGRATION_LOG = /^(?!.*lock$).*(migration|schema_?(history|version|info)|(alembic|db)_version|sequelizemeta|databasechangelog)/i;
 
 /** What the earlier attempts at a comparison have shown. */
 export interface Patience {
@@ -151,8 +147,8 @@ export class DatabaseChanges {
     const uncontested = shared === null ? 0 : history.holdContested(labelOf(table));
     const doubt = failure ?? obstacle ?? (isUndecided ? UNEXPLAINED : history.doubt(uncontested));
     this.#judgeWriters(table, history, writers, doubt);
-    if (history.hasWinnerDeletedNewRow) this.#hold(inserters, `${labelOf(table)}: ${DELETED_BY_WINNER}`);
-    else if (history.mayWinnerHaveRenamedNewRow(other ?? table)) this.#hold(inserters, `${labelOf(table)}: ${RENAMED_BY_WINNER}`);
+    const risk = history.revivalRisk(other ?? table);
+    if (risk !== null) this.#hold(inserters, `${labelOf(table)}: ${risk}`);
     history.holdLockConflicts(labelOf(table));
     for (const { locks } of history.loser.histories)
       for (const { transaction, writer } of locks) if (writer !== undefined) comparison.graph.dependsOn(transaction, writer);
@@ -178,7 +174,7 @@ export class DatabaseChanges {
       graph.add(identity, kind, number);
       for (const entity of [row, winnerRow].flatMap(entitiesOf)) this.#joinWritersOf(entity, number);
       // A migration that began with no change of the schema may have begun with any transaction.
-      if (number < transactions.firstMigration && MIGRATION_LOG.test(table.name)) transactions.firstMigration = 0;
+      if (number < transactions.firstMigration && isMigrationLog(table)) transactions.firstMigration = 0;
       if (conflict !== null) transactions.hold(number, `${labelOf(table)}: ${conflict}`);
     }
   }
@@ -200,11 +196,8 @@ export class DatabaseChanges {
   }
 
   #judgeWriters(table: Table, history: TableHistory, writers: readonly number[], doubt: string | null): void {
-    const { transactions, histories, winner } = this.#comparison;
-    for (const writer of writers) {
-      this.#isMember[writer] = 1;
-      if (history.isRewritten) transactions.join(writer, writers[0] as number);
-    }
+    const { histories, winner } = this.#comparison;
+    for (const writer of writers) this.#isMember[writer] = 1;
     if (doubt !== null) this.#hold(writers, `${labelOf(table)}: ${doubt}`);
     if (history.hasUnknownRewriter && winner.tables.has(table.oid))
       this.#hold([...writers, ...(histories?.loser.droppers ?? [])], `${labelOf(table)}: the transaction that rewrote it is not known`);

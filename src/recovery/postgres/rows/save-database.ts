@@ -94,7 +94,10 @@ function winnerStateOf(comparison: Comparison, [oldestOpen, position]: Row, acti
     oid,
     historyOf(comparison, oid)?.hasWinnerLostRows === false ? { file: filenodeOf(table), activity: activities.get(oid) } : null,
   ]);
-  return { firstXid: oldestOf([...xids, Number(oldestOpen)]), position: Number(position), tables: Object.fromEntries(tables) };
+  const partitions: { [oid: number]: number[] } = {};
+  for (const { oid, within } of [...comparison.loser.tables.values(), ...comparison.winner.tables.values()])
+    for (const above of within) if (above !== oid) partitions[above] = (partitions[above] ?? []).concat(oid);
+  return { firstXid: oldestOf([...xids, Number(oldestOpen)]), position: Number(position), tables: Object.fromEntries(tables), partitions };
 }
 
 function savedTableOf(table: Table, other: Table | undefined): SavedTable {

@@ -1,15 +1,16 @@
 /**
  * The history of one table on both sides. As long as neither side has rewritten it, a row version from before the fork has the same
  * place on both, and the WAL says exactly who wrote which row. After a rewrite, only `xmin` is left for the copied rows, and a frozen
- * row may have any `xmin`. Then all transactions that wrote the table go together, and what is in doubt is a conflict.
+ * row may have any `xmin`. Then all transactions that wrote the table are held back.
  */
 
+import { DELETED_BY_WINNER, RENAMED_BY_WINNER } from '../reapply/skip-causes.ts';
 import { renamableIndexesOf, type Table } from '../tables.ts';
 import { type FileHistory, INSERTED } from '../wal/file-history.ts';
 import type { Histories } from '../wal/histories.ts';
 import type { SinceFork } from '../wal/since-fork.ts';
 import { MAY_CHANGE_INDEX, MAY_CHANGE_KEY, tupleAt } from '../wal/wal-records.ts';
-import { classifyByPlace, classifyRewritten, type Verdict } from './classify.ts';
+import { classifyByPlace, classifyRewritten, type Verdict, type Version } from './classify.ts';
 
 export const UNEXPLAINED = 'its rows differ in a way that the WAL does not explain';
 
@@ -31,8 +32,6 @@ class Lineage {
   readonly current: FileHistory;
   readonly files: readonly string[];
   readonly isRewritten: boolean;
-  readonly replacedOldRows: number;
-  readonly deletedOldRows: number;
   readonly histories: readonly FileHistory[];
   readonly #since: SinceFork;
 
@@ -41,10 +40,7 @@ class Lineage {
     this.current = since.historyOf(file);
     this.files = since.ancestorsOf(file);
     this.isRewritten = isRewritten;
-    const histories = this.files.map((one) => since.historyOf(one));
-    this.histories = histories;
-    this.replacedOldRows = histories.reduce((sum, { replacedOldRows }) => sum + replacedOldRows, 0);
-    this.deletedOldRows = histories.reduce((sum, { deletedOldRows }) => sum + deletedOldRows, 0);
+    this.histories = this.files.map((one) => since.historyOf(one));
   }
 
   /** How often the row was updated since the fork. A rewrite loses the count, so the table's average is added. Null: it was not written. */
@@ -72,7 +68,7 @@ export class TableHistory {
   readonly isRewritten: boolean;
   readonly #histories: Histories;
   /** What the scan has found, to compare with what the WAL says. */
-  readonly #found = { newVersions: 0, winnerVersions: 0, replaced: 0, deleted: 0 };
+  readonly #found = { newVersions: 0, replaced: 0 };
 
   /** `otherFile` is null if the winner has no such table. */
   constructor(histories: Histories, ownFile: string, otherFile: string | null) {
@@ -105,7 +101,6 @@ export class TableHistory {
 
   /** Whether two versions are known to be one row, and not two that have the same key. */
   isSameRow(own: Scanned, other: Scanned): boolean {
-    if (this.isRewritten) return this.loser.writerOf(own) === null && this.winner.writerOf(other) === null;
     const origin = this.loser.current.origins.get(own.tuple) ?? own.tuple;
     return origin !== INSERTED && origin === (this.winner.current.origins.get(other.tuple) ?? other.tuple);
   }
@@ -113,41 +108,22 @@ export class TableHistory {
   /** It must be called once for each key. Null: the loser has not changed the row. */
   classify(own: Scanned | null, other: Scanned | null): Verdict | null {
     if (own !== null && this.loser.current.writers.get(own.tuple) !== undefined) this.#found.newVersions++;
-    if (other !== null && this.winner.writerOf(other) !== null) this.#found.winnerVersions++;
-    const verdict = this.isRewritten ? this.#classifyRewritten(own, other) : this.#classifyByPlace(own, other);
-    if (verdict?.kind === 'deleted') this.#found.deleted++;
-    return verdict;
-  }
-
-  #classifyByPlace(own: Scanned | null, other: Scanned | null): Verdict | null {
-    const version = (row: Scanned | null, side: FileHistory, opposite: FileHistory) => {
-      if (row === null) return null;
-      const origin = side.origins.get(row.tuple);
-      const isContested = opposite.replacers.get(origin ?? row.tuple) !== undefined;
-      return { hash: row.hash, isNew: origin !== undefined, isUpdate: origin !== undefined && origin !== INSERTED, isContested };
-    };
-    const [a, b] = [version(own, this.loser.current, this.winner.current), version(other, this.winner.current, this.loser.current)];
-    if (b?.isNew === false && b.isContested) this.#found.replaced++;
-    return classifyByPlace(a, b);
-  }
-
-  #classifyRewritten(own: Scanned | null, other: Scanned | null): Verdict | null {
-    const version = (row: Scanned | null, side: Lineage, isDoubtful: boolean) => {
+    const version = (row: Scanned | null, side: Lineage, opposite: Lineage): Version | null => {
       if (row === null) return null;
       const origin = side.current.origins.get(row.tuple);
-      const isUpdate = origin === undefined ? (isDoubtful ? null : false) : origin !== INSERTED;
-      return { hash: row.hash, isNew: side.writerOf(row) !== null, isUpdate };
+      const [isNew, isContested] = [side.writerOf(row) !== null, opposite.current.replacers.get(origin ?? row.tuple) !== undefined];
+      return { hash: row.hash, isNew, isUpdate: origin !== undefined && origin !== INSERTED, isContested };
     };
-    return classifyRewritten(
-      version(own, this.loser, this.winner.isRewritten || this.winner.replacedOldRows > 0),
-      version(other, this.winner, this.loser.isRewritten || this.loser.deletedOldRows > 0),
-    );
+    const [a, b] = [version(own, this.loser, this.winner), version(other, this.winner, this.loser)];
+    if (b?.isNew === false && b.isContested) this.#found.replaced++;
+    return this.isRewritten
+      ? classifyRewritten(a, b, this.loser.isRewritten || this.loser.current.deletedOldRows > 0)
+      : classifyByPlace(a, b);
   }
 
   /** The loser's first transaction that deleted a row which the winner deleted too. Neither side still shows that row's key. */
   firstSharedDeletion(): number {
     let first = Number.POSITIVE_INFINITY;
-    if (this.isRewritten) return first;
     this.loser.current.deleters.forEach((tuple, transaction) => {
       if (this.winner.current.deleters.get(tuple) !== undefined) first = Math.min(first, transaction);
     });
@@ -171,14 +147,13 @@ export class TableHistory {
     const { loser, winner } = this.#histories;
     const hold = (transaction: number): void =>
       loser.transactions.hold(transaction, `${name}: one side locked a row that the other side locked or changed`);
-    const isWinnerActive = this.winner.replacedOldRows > 0 || this.winner.histories.some(({ locks }) => locks.length > 0);
     for (const file of this.loser.files) {
       const [own, other] = [loser.historyOf(file), winner.historyOf(file)];
       for (const { transaction, origin, isExclusive } of own.locks) {
         if (origin === INSERTED) continue;
         const mode = other.lockModes.get(origin);
         const isContested = other.replacers.get(origin) !== undefined || mode === 1 || (mode === 0 && isExclusive);
-        if (this.isRewritten ? isWinnerActive : isContested) hold(transaction);
+        if (this.isRewritten || isContested) hold(transaction);
       }
       other.lockModes.forEach((origin) => {
         const replacer = own.replacers.get(origin);
@@ -187,41 +162,25 @@ export class TableHistory {
     }
   }
 
-  /** After every key was classified: whether a row that the winner created is gone, by DELETE or by TRUNCATE. Its values are unknown. */
-  get hasWinnerDeletedNewRow(): boolean {
-    const { histories, isRewritten } = this.winner;
-    if (histories.some(({ deletedNewRows }) => deletedNewRows > 0)) return true;
-    return isRewritten && this.#found.winnerVersions < histories.reduce((sum, { liveVersions }) => sum + liveVersions, 0);
-  }
-
   /** Whether the winner may have deleted any row, or changed its key. A rewrite may have been a TRUNCATE. */
   get hasWinnerLostRows(): boolean {
     const { deletedOldRows, deletedNewRows, indexChanges } = this.winner.current;
     return this.winner.isRewritten || deletedOldRows + deletedNewRows > 0 || Object.values(indexChanges).includes(MAY_CHANGE_KEY);
   }
 
-  /** Whether a row that the winner created may have lost a unique value, which is then unknown. A rewrite makes new rows look old. */
-  mayWinnerHaveRenamedNewRow(table: Table): boolean {
-    const { histories } = this.winner;
+  /** Why the loser's inserts may bring back a row that the winner created, and whose former values are unknown. */
+  revivalRisk(table: Table): string | null {
+    const { deletedNewRows, indexChanges } = this.winner.current;
+    if (deletedNewRows > 0) return DELETED_BY_WINNER;
     const indexes = renamableIndexesOf(table);
-    if (indexes.length === 0) return false;
     const areKeys = indexes.every(({ predicate, parts }) => predicate === 'true' && parts.every(({ column }) => column !== null));
-    const least = areKeys ? MAY_CHANGE_KEY : MAY_CHANGE_INDEX;
-    const hasCopiedNewRows = histories.slice(1).some(({ hasInserts }) => hasInserts);
-    return histories.some(({ indexChanges: { newRows, oldRows } }) => newRows >= least || (hasCopiedNewRows && oldRows >= least));
+    return indexes.length > 0 && indexChanges.newRows >= (areKeys ? MAY_CHANGE_KEY : MAY_CHANGE_INDEX) ? RENAMED_BY_WINNER : null;
   }
 
   /** After every key was classified: why none of the table's transactions may be put back, or null. */
   doubt(uncontested: number): string | null {
-    const { newVersions, replaced, deleted } = this.#found;
+    const { newVersions, replaced } = this.#found;
     if (newVersions !== this.loser.current.liveVersions || (!this.isRewritten && replaced < uncontested)) return UNEXPLAINED;
-    if (!this.isRewritten) return null;
-    const { loser, winner } = this;
-    if (!loser.isRewritten && deleted > loser.replacedOldRows) return UNEXPLAINED;
-    // A rewrite may have been a TRUNCATE.
-    const loserMayHaveDeleted = loser.isRewritten || loser.deletedOldRows > 0;
-    const winnerMayHaveToo = winner.deletedOldRows > 0 || (winner.isRewritten && (loser.isRewritten || deleted < loser.deletedOldRows));
-    if (!loserMayHaveDeleted || !winnerMayHaveToo) return null;
-    return 'the table was rewritten, and both sides may have deleted the same row';
+    return this.isRewritten ? 'a side has rewritten or truncated the table' : null;
   }
 }

@@ -59,8 +59,6 @@ export class FileHistory {
   deletedNewRows = 0;
   /** The greatest change of indexes by an update, of rows that were inserted after the fork and of old rows. */
   readonly indexChanges = { newRows: KEEPS_INDEXES, oldRows: KEEPS_INDEXES };
-  hasInserts = false;
-  replacedOldRows = 0;
   deletedOldRows = 0;
   /** The new versions that have not been updated or deleted. */
   liveVersions = 0;
@@ -82,15 +80,11 @@ export class FileHistory {
     const origin = earlier === undefined ? replaced : (this.origins.get(replaced) as number);
     const age = origin === INSERTED ? 'newRows' : 'oldRows';
     this.indexChanges[age] = Math.max(this.indexChanges[age], indexChange);
-    this.hasInserts ||= replaced === 0;
     // An update often locks its row first. The write then stands for the lock.
     const lock = this.locks.at(-1);
     if (replaced !== 0 && lock?.transaction === transaction && lock.origin === origin && lock.writer === earlier) this.locks.pop();
     if (earlier !== undefined) this.liveVersions--;
-    else if (replaced !== 0) {
-      this.replacers.set(replaced, transaction);
-      this.replacedOldRows++;
-    }
+    else if (replaced !== 0) this.replacers.set(replaced, transaction);
     if (tuple !== 0) {
       this.origins.set(tuple, origin);
       this.writers.set(tuple, transaction);
