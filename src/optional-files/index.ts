@@ -1,5 +1,8 @@
 /** Reads files and folders that may be missing or forbidden. None of these functions throws. */
-import { type Dirent, readdirSync, readFileSync, type Stats, statSync } from 'node:fs';
+import { closeSync, type Dirent, opendirSync, openSync, readdirSync, readFileSync, type Stats, statSync } from 'node:fs';
+import { decodeSavedText } from './saved-text.ts';
+
+export { decodeSavedText };
 
 /** Follows links. */
 export function statOf(path: string): Stats | undefined {
@@ -38,4 +41,37 @@ export function readText(path: string, maxBytes?: number): string | undefined {
   } catch {
     return undefined;
   }
+}
+
+/** Like `readText`, for a file that a person has saved in any usual encoding. */
+export function readSavedText(path: string, maxBytes: number): string | undefined {
+  try {
+    const stats = statSync(path);
+    return stats.isFile() && stats.size <= maxBytes ? decodeSavedText(readFileSync(path)) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Whether this user may read the file, or list and enter the folder. */
+export function isReadable(path: string): boolean {
+  try {
+    const stats = statSync(path);
+    // Opening a pipe would disturb its writer.
+    if (stats.isFile()) closeSync(openSync(path, 'r'));
+    else if (stats.isDirectory()) opendirSync(`${path}/.`).closeSync();
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** The files below a folder, and the folders that cannot be read, as paths from it. Hidden entries and `node_modules` are left out. */
+export function leavesBelow(folder: string): readonly string[] {
+  return namesIn(folder)
+    .filter((name) => !name.startsWith('.') && name !== 'node_modules')
+    .flatMap((name) => {
+      const path = `${folder}/${name}`;
+      return isFolder(path) && isReadable(path) ? leavesBelow(path).map((leaf) => `${name}/${leaf}`) : name;
+    });
 }

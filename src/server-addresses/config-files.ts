@@ -3,7 +3,7 @@
  * line: a setting belongs to the lines above it that are indented less, to its section, and to the name of its file.
  */
 import { basename, join } from 'node:path';
-import { entriesOf, readText } from '../optional-files/index.ts';
+import { entriesOf, readSavedText } from '../optional-files/index.ts';
 import {
   type Address,
   addressInText,
@@ -175,7 +175,7 @@ export function parseConfiguration(text: string, path: string): Configuration {
 /** `folders` are those in which services and setup steps start. */
 export function readConfiguration(folders: readonly string[]): Configuration {
   const paths = [...new Set([...new Set(folders)].flatMap(configFilesIn))].slice(0, MOST_FILES);
-  const files = paths.map((path) => parseConfiguration(readText(path, MAX_FILE_BYTES) ?? '', path));
+  const files = paths.map((path) => parseConfiguration(readSavedText(path, MAX_FILE_BYTES) ?? '', path));
   return {
     addresses: files.flatMap(({ addresses }) => addresses),
     defaults: Object.assign({}, ...files.map(({ defaults }) => defaults).reverse()),

@@ -28,7 +28,9 @@ async function runCommand(deployment: Deployment, step: Launch, signal: AbortSig
   const lines = output.take();
   if (ending === 0) return null;
   const what = isLate ? `it has not ended after ${LONGEST_STEP_MINUTES} minutes` : `it has ended with ${describeEnding(ending)}`;
-  return `${what}; correct that step, or add what it lacks to \`env\` or to an earlier step.${describeOutput(lines)}`;
+  const mysql = deployment.servers.get('mysql')?.label;
+  const standIn = mysql?.startsWith('MariaDB') ? ` ${mysql} stands in for MySQL, and rejects some of its statements.` : '';
+  return `${what}; correct that step, or add what it lacks to \`env\` or to an earlier step.${standIn}${describeOutput(lines)}`;
 }
 
 /** Rejects with LC_FILE. */

@@ -131,11 +131,11 @@ function runSetup(pending: PendingSetup): SetupResult {
   const traffic = new Traffic();
   const steps = new Steps(program, setup, traffic);
   const failure = simulateSteps(pending, steps, traffic);
-  if (failure !== null) throw setupError(program.name, setup, steps, failure);
+  if (failure !== null) throw setupError(program, setup, steps, failure);
   if (traffic.mayReadOnServer) readLog()?.noteUnknownReads('a database server');
   const files: KeptFiles = setup.isSingle ? new Map() : takeKeptFiles(diskOf(SETUP_NODE));
   const hasConnected = program.databases.some((name) => traffic.ports.has(databases[name].port));
-  if (!hasConnected && files.size === 0 && setup.steps.length > 0) throw setupError(program.name, setup, steps, steps.withoutEffect());
+  if (!hasConnected && files.size === 0 && setup.steps.length > 0) throw setupError(program, setup, steps, steps.withoutEffect());
   const kept = sqliteFilesIn(files).map((path) => `each instance begins with a copy of ${shortPath(path)}`);
   return { snapshots: takeSnapshots(pending, traffic.ports), files, lines: [...steps.lines, ...kept] };
 }

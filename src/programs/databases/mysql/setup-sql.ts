@@ -7,6 +7,7 @@ import { maskSql, type SqlFile } from '../sql-files/sql-file.ts';
 type Mysql2 = typeof import('mysql2/promise');
 
 const IN_TRANSACTION = 1;
+const DATABASE_EXISTS = 1007;
 const NOT_UTF8 = '; the file is not UTF-8, so save it as that, or name its encoding with SET NAMES';
 const DELIMITER = /^[ \t]*delimiter[ \t]+(\S+)[ \t]*\r?$/im;
 const PLAIN_COMMENTS = new RegExp(`^(?:\\s|${PLAIN_COMMENT.source})*`);
@@ -67,6 +68,12 @@ async function createDefiners(connection: Connection): Promise<void> {
   }
 }
 
+/** MariaDB rejects some statements that MySQL accepts, and most of its errors do not say which server it is. */
+async function describeStandIn(connection: Connection): Promise<string> {
+  const [rows] = await connection.query<RowDataPacket[]>("SHOW VARIABLES LIKE 'version'").catch(() => []);
+  return String(rows?.[0]?.Value).includes('MariaDB') ? ' (on MariaDB, which stands in for MySQL)' : '';
+}
+
 /** Runs each file in a new session, and names the file and line of an error. */
 export async function runSqlFiles(files: readonly SqlFile[], url: string, mysql2: Mysql2): Promise<void> {
   for (const { path, sql: decoded, bytes } of files) {
@@ -74,8 +81,12 @@ export async function runSqlFiles(files: readonly SqlFile[], url: string, mysql2
     const connection = await mysql2.createConnection({ uri: url, multipleStatements: true });
     try {
       for (const { sql, line } of statementsOf(text))
-        await connection.query(sql).catch((error: Error) => {
-          throw new Error(`${path}:${line}: ${error.message}${bytes === undefined ? '' : NOT_UTF8}`, { cause: error });
+        await connection.query(sql).catch(async (error: Error & { readonly errno?: number }) => {
+          // `servers` may have named it.
+          if (error.errno === DATABASE_EXISTS && !maskSql(sql, 'mysql').includes(';')) return;
+          throw new Error(`${path}:${line}: ${error.message}${await describeStandIn(connection)}${bytes === undefined ? '' : NOT_UTF8}`, {
+            cause: error,
+          });
         });
       const [{ serverStatus }] = await connection.query<ResultSetHeader>('DO 0');
       if (serverStatus & IN_TRANSACTION) throw new Error(`${path}: it ends within a transaction, which would be rolled back: add a COMMIT`);

@@ -14,6 +14,10 @@ interface CopyConnection {
 /** A statement cannot run in a transaction, or uses a value that the same transaction has added to an enum. */
 const NEEDS_OWN_TRANSACTION = ['25001', '2D000', '55P04'];
 const DUPLICATE_DATABASE = '42P04';
+const DUPLICATE_OBJECT = '42710';
+const OBJECT_IN_USE = '55006';
+const CREATES_DATABASE = /^\s*create\s+database\s+("[^"]+"|\w+)/im;
+const CHANGES_SERVER = /(^|;)\s*((create|drop)\s+database|drop\s+role\s+(if\s+exists\s+)?postgres)\b/i;
 
 const codeOf = (error: unknown): string => String((error as { readonly code?: string }).code);
 const missingRole = (error: unknown): string | undefined => /^role "(.+)" does not exist$/.exec((error as Error).message)?.[1];
@@ -72,21 +76,39 @@ function failureOf({ path, sql }: SqlFile, error: unknown): Error {
   });
 }
 
+/**
+ * A first-start script or the output of pg_dumpall expects an empty server. This one has `postgres` and the names of `servers`
+ * already, and may lack the locales of the original.
+ */
+async function sendStatement(pg: Pg, client: Client, statement: SqlFile): Promise<void> {
+  const wasInTransaction = client.getTransactionStatus() === 'T';
+  try {
+    await sendCreatingRoles(pg, client, statement);
+  } catch (error) {
+    const [code, masked] = [codeOf(error), maskSql(statement.sql, 'postgres').trim()];
+    const exists = code === DUPLICATE_DATABASE || (code === DUPLICATE_OBJECT && /^create\s+(role|user)\b/i.test(masked));
+    const dropsOwn = code === OBJECT_IN_USE && /^drop\s+(database|role|user)\b/i.test(masked);
+    if ((exists || dropsOwn) && !wasInTransaction) return;
+    const plain = CREATES_DATABASE.exec(statement.sql.trim())?.[0];
+    if (plain === undefined || plain === statement.sql || !/locale/i.test((error as Error).message)) throw failureOf(statement, error);
+    await sendStatement(pg, client, { ...statement, sql: plain });
+  }
+}
+
 /** As one query. If that cannot be one transaction, statement by statement, as psql and the tools' `no transaction` modes do. */
 async function sendFile(pg: Pg, client: Client, file: SqlFile): Promise<void> {
   const wasInTransaction = client.getTransactionStatus() === 'T';
-  try {
-    return await sendCreatingRoles(pg, client, file);
-  } catch (error) {
-    const isRepeatable = !wasInTransaction && !commits(file.sql);
-    if (!isRepeatable || ![...NEEDS_OWN_TRANSACTION, DUPLICATE_DATABASE].includes(codeOf(error))) throw failureOf(file, error);
+  if (!CHANGES_SERVER.test(maskSql(file.sql, 'postgres'))) {
+    try {
+      return await sendCreatingRoles(pg, client, file);
+    } catch (error) {
+      const isRepeatable = !wasInTransaction && !commits(file.sql);
+      const hasRole = codeOf(error) === DUPLICATE_OBJECT && (error as Error).message.startsWith('role ');
+      if (!isRepeatable || !(hasRole || NEEDS_OWN_TRANSACTION.includes(codeOf(error)))) throw failureOf(file, error);
+    }
+    await client.query('ROLLBACK');
   }
-  await client.query('ROLLBACK');
-  for (const statement of statementsOf(file))
-    await sendCreatingRoles(pg, client, statement).catch((error: unknown) => {
-      // `servers` may have named it.
-      if (codeOf(error) !== DUPLICATE_DATABASE) throw failureOf(statement, error);
-    });
+  for (const statement of statementsOf(file)) await sendStatement(pg, client, statement);
 }
 
 async function runSession(pg: Pg, url: string, parts: readonly SqlFile[]): Promise<void> {

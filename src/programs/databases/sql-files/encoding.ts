@@ -1,6 +1,6 @@
 /** Turns the bytes of a SQL file into text. An encoding is taken from the file itself, and never guessed. */
 import { isUtf8 } from 'node:buffer';
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { type Dialect, isComment, lineAt, replaceParts, unreadable } from './sql-file.ts';
 
@@ -40,8 +40,10 @@ function utf16Of([first, second]: Buffer): 'utf-16le' | 'utf-16be' | null {
 
 function readContent(path: string): Buffer {
   try {
+    const { size } = statSync(path);
+    if (size > MAX_BYTES)
+      throw new Error(`it has ${size} bytes, and the limit is ${MAX_BYTES}; dump only the schema and the rows that the test needs`);
     const content = readFileSync(path);
-    if (content.length > MAX_BYTES) throw new Error(`it has more than ${MAX_BYTES} bytes`);
     return /\.gz$/i.test(path) ? gunzipSync(content, { maxOutputLength: MAX_BYTES }) : content;
   } catch (error) {
     throw unreadable(path, null, `the file cannot be read: ${(error as Error).message}`);

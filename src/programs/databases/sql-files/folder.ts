@@ -1,6 +1,8 @@
 /** Which files of a folder are migrations, and in which order their tool runs them. */
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { isFolder, isReadable, leavesBelow } from '../../../optional-files/index.ts';
 import { flywayOrderOf } from './flyway.ts';
 import { unreadable } from './sql-file.ts';
 
@@ -93,11 +95,10 @@ function undoes(name: string, all: readonly string[]): boolean {
 
 /** Throws LC_FILE. */
 export function listMigrations(folder: string): FolderOfMigrations {
-  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    .filter(
-      (name) => !/(^|\/)(\.|node_modules\/)/.test(name) && statSync(join(folder, name), { throwIfNoEntry: false })?.isDirectory() !== true,
-    )
-    .sort(compare);
+  if (!isReadable(folder)) throw unreadable(folder, null, 'the folder cannot be read: change its permissions, or name another');
+  const leaves = leavesBelow(folder).toSorted(compare);
+  const forbidden = leaves.filter((name) => isFolder(join(folder, name)));
+  const names = leaves.filter((name) => !forbidden.includes(name));
   const sql = names.filter((name) => SQL_FILE.test(name));
   const down = sql.filter((name) => undoes(name, sql));
   const up = sql.filter((name) => !down.includes(name));
@@ -112,6 +113,7 @@ export function listMigrations(folder: string): FolderOfMigrations {
     order,
     hasSections: listed === undefined && !isPrisma,
     skipped: [
+      { names: forbidden, kind: 'folder', reason: ' that cannot be read' },
       { names: down.filter((name) => !chosen.includes(name)), kind: 'down file' },
       {
         names: up.filter((name) => !chosen.includes(name)),

@@ -48,3 +48,19 @@ it.skipIf(threadedServers[0].lacks !== null)('an error of syntax says that Maria
   const setup = file('arrow.sql', 'CREATE TABLE t (j json, KEY ((CAST(j AS UNSIGNED ARRAY))));');
   await expect(rowsAfter('mysql', setup, 'DO 0')).rejects.toThrow('Next step: MariaDB stands in for MySQL');
 });
+
+it('PostgreSQL takes the output of pg_dumpall --clean from a server with another locale', async () => {
+  const lines = [
+    'DROP DATABASE IF EXISTS shop; DROP ROLE IF EXISTS postgres;',
+    "CREATE ROLE postgres; ALTER ROLE postgres WITH SUPERUSER LOGIN PASSWORD 'other';",
+    "CREATE DATABASE shop WITH TEMPLATE = template0 LOCALE = 'xx_XX.utf8';",
+    '\\connect shop',
+    'CREATE TABLE t AS SELECT 1 AS n;',
+  ];
+  expect(await rowsAfter('postgres', file('all.sql', lines.join('\n')), 'SELECT n FROM t', 'shop')).toEqual([{ n: 1 }]);
+});
+
+it.skipIf(threadedServers[0].lacks !== null)('a script may create a listed database, and its failure names MariaDB', async () => {
+  const script = file('mysql-only.sql', 'CREATE DATABASE shop; USE shop;\nSELECT UUID_TO_BIN(UUID());');
+  await expect(rowsAfter('mysql', script, 'SELECT 1', 'shop')).rejects.toThrow(/:2: .*UUID_TO_BIN.*on MariaDB/);
+});

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -177,4 +177,12 @@ describe('a file for MySQL', () => {
     );
     expect(['5.5.5-10.11.19-MariaDB', '11.4.5-MariaDB'].map((name) => knowsMysqlCollations(Buffer.from(name)))).toEqual([false, true]);
   });
+});
+
+it('an oversized SQL file is refused by its size', () => {
+  const path = join(root, 'large.sql');
+  writeFileSync(path, '');
+  // Node.js cannot read so large a file at once, so only a check before the read gives this message.
+  truncateSync(path, 3e9);
+  expect(() => readMigrations(path, 'postgres')).toThrow('it has 3000000000 bytes, and the limit is');
 });

@@ -1,6 +1,8 @@
 /** Finds the schema, the migrations, the URL and the seed command of a project that uses Prisma. No code of the project runs for it. */
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { leavesBelow } from '../../../optional-files/index.ts';
 import type { Dialect } from '../../databases/migrations.ts';
 import { packageAt } from './package-managers.ts';
 import { CommandError, type Shell } from './work.ts';
@@ -55,9 +57,7 @@ function urlIn(expression: string, { env }: Shell): string | undefined {
 }
 
 export function schemaFilesAt(path: string): PrismaProject['schemaFiles'] {
-  const names = statSync(path).isDirectory()
-    ? readdirSync(path, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.prisma'))
-    : [''];
+  const names = statSync(path).isDirectory() ? leavesBelow(path).filter((name) => name.endsWith('.prisma')) : [''];
   return names.sort().map((name) => ({ path: join(path, name), content: readFileSync(join(path, name), 'utf8') }));
 }
 

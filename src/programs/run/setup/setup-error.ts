@@ -7,10 +7,11 @@ import { CommandError, type Failure } from './work.ts';
 
 const FOR_SQL = 'correct that statement, or add the step that it depends on before this one';
 const FOR_CODE = 'if it lacks a setting, a table or a server, add that to `env`, to an earlier step or to `databases` in the definition';
+const FOR_MYSQL = '. MariaDB stands in for MySQL here, and rejects some of its statements';
 const FOR_CHILD_PROCESS = "make that program a step of its own, as { command: '...' }, or name its SQL files";
 
 export function setupError<Addresses>(
-  name: string,
+  { name, databases }: { readonly name: string; readonly databases: readonly string[] },
   { steps }: Setup<Addresses>,
   { current, lines }: Steps,
   failure: Failure,
@@ -30,7 +31,7 @@ export function setupError<Addresses>(
     reason: describeError(problem ?? reason, false),
     log,
     nextStep: reason instanceof CommandError ? reason.nextStep : startsProcess ? FOR_CHILD_PROCESS : (wayOut ?? failure.nextStep),
-    fallback: step?.kind === 'sql' ? FOR_SQL : FOR_CODE,
+    fallback: step?.kind === 'sql' ? FOR_SQL : FOR_CODE + (databases.includes('mysql') ? FOR_MYSQL : ''),
     data: { ...(isRefusal && reason.data), ...data },
   });
 }
