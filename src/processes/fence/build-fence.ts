@@ -72,6 +72,7 @@ export class Fence {
       this.#mount('--rbind', source, path);
     }
     this.#replaceRunFolder();
+    for (const path of this.#layout.readOnlyFiles) this.#makeReadOnly(path);
     if (resolverFile !== undefined) this.#replaceFile(resolverFile, 'nameserver 127.0.0.1\n');
     // Other sources of names ask daemons outside the fence.
     const sources = attempt(() => readFileSync('/etc/nsswitch.conf', 'utf8')) ?? '';
@@ -113,6 +114,17 @@ export class Fence {
 
   #mount(...args: readonly string[]): void {
     execFileSync(this.#layout.tools.mount, ['--no-mtab', ...args], { stdio: 'pipe' });
+  }
+
+  #makeReadOnly(path: string): void {
+    if (!existsSync(path)) return;
+    try {
+      this.#mount('--bind', path, path);
+      this.#mount('-o', 'remount,bind,ro', path);
+    } catch (error) {
+      // Its owner may have removed it meanwhile.
+      if (existsSync(path)) throw error;
+    }
   }
 
   #replaceFile(path: string, content: string): void {

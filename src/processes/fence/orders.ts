@@ -15,6 +15,7 @@ export interface FenceLayout {
   /** Folders that stay visible although they are below /run. */
   readonly keptFolders: readonly string[];
   readonly privateFolders: readonly PrivateFolder[];
+  readonly readOnlyFiles: readonly string[];
   /** Host names that get no address. */
   readonly unknownNames: readonly string[];
 }

@@ -9,6 +9,8 @@ const LONGEST_LINE = 300;
 /** How Node.js, Python, Java, Go, PHP and Ruby name the error that ends a process. */
 const ERROR_LINE =
   /^(?:[\w.]*(?:Error|Exception)\b|error: |Exception in thread|panic:|(?:PHP )?Fatal error)|\(\w+(?:::\w+)*(?:Error|Exception)\)$/;
+const SQLITE_ADVICE =
+  '\nYour own SQLite files are read-only in the fence. Let the service use PostgreSQL or MySQL, or a file in $DATA_DIR.';
 
 export class Output {
   readonly path: string;
@@ -46,7 +48,8 @@ export function describeOutput(lines: readonly string[]): string {
   if (lines.length === 0) return '\nIt printed nothing.';
   const last = lines.slice(-SHOWN_LINES).map((line) => oneLine(line, LONGEST_LINE));
   const error = errorIn(lines);
-  return `\nIts last lines:${[...(error === undefined || last.includes(error) ? [] : [error, '...']), ...last].map((line) => `\n  ${line}`).join('')}`;
+  const advice = lines.some((line) => /readonly database|SQLITE_READONLY/.test(line)) ? SQLITE_ADVICE : '';
+  return `${advice}\nIts last lines:${[...(error === undefined || last.includes(error) ? [] : [error, '...']), ...last].map((line) => `\n  ${line}`).join('')}`;
 }
 
 export const describeEnding = (ending: number | string): string =>

@@ -90,6 +90,7 @@ export class Wiring {
       certificate,
       keptFolders,
       privateFolders,
+      readOnlyFiles: (program.sqliteFiles ?? []).flatMap((path) => [path, `${path}-wal`, `${path}-journal`]),
       unknownNames,
     });
     const listen = async (port: number, onConnection: (socket: Socket) => void): Promise<Endpoint | undefined> => {
