@@ -14,7 +14,7 @@ export {
   type ServiceDefinition,
 } from './definition/definition.ts';
 export { refuseDefinition } from './definition/deployment.ts';
-export { expandVariables, readEnvFile, type Variables } from './definition/env-file.ts';
+export { expandVariables, readEnvFiles, type Variables } from './definition/env-file.ts';
 export { loadedVariables, variablesOfFile } from './definition/loaded-variables.ts';
 export {
   type CheckContext,
@@ -43,7 +43,7 @@ export {
 export { type PublicNames, publicNamesOf } from './definition/secrets/public-names.ts';
 export { forPrinting, type Redactor, redactError, redactorOfSecrets, redactValue } from './definition/secrets/redactor.ts';
 export { isSecretVariable, secretsOfVariable } from './definition/secrets/secret-values.ts';
-export { envFileOptionsOf, packageFolderOf, type StartCommand } from './definition/start-fields.ts';
+export { envFileOptionsOf, packageFolderOf, preloadedFilesOf, type StartCommand } from './definition/start-fields.ts';
 export { type ExplainedRun, explainRun } from './explanation/explain-run.ts';
 export { effectLines, type FaultCoverage } from './faults/fault-coverage.ts';
 export { allProgramFaults, defaultFaults, type ProgramFault, programFaults } from './faults/kinds.ts';

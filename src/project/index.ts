@@ -2,13 +2,16 @@ export { type RenderedWorkflow, renderWorkflow } from './api/workflow/render-wor
 export { withoutSecrets } from './api/workflow/without-secrets.ts';
 export { type Backend, type GivenCommands, readBackend, readNodeBackend } from './backends/backend.ts';
 export { type CiSetup, type CiStep, findCiSetup } from './ci-setup.ts';
+export { findUnreadable } from './files.ts';
 export { type Project, readProject } from './project.ts';
 export { realProgramOf, type TranslatedProgram } from './real/real-program.ts';
+export { envPathsOf } from './settings/env-choices.ts';
 export { findSourceVariables } from './settings/source-variables.ts';
 export type { Start } from './start-script.ts';
 export { readApiKnowledge } from './trial/api-knowledge.ts';
 export { type BackendDraft, backendFieldsOf, firstBackendDraft } from './trial/backend-draft.ts';
 export { findBackendStart, lacksDependencies } from './trial/backend-repairs.ts';
+export { repairDefinition } from './trial/definition-repairs.ts';
 export {
   type BaseDraft,
   DEFINITION,

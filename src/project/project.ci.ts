@@ -16,7 +16,14 @@ it('init finds the services, databases, migrations and variables of a project', 
     serve: 'node -r ./tracing.js dist/api',
     'start:worker': 'tsx src/jobs.ts',
   };
-  const files = ['scripts/banner.js', 'tracing.js', 'dist/api.js', 'src/api.ts', 'src/jobs.ts', 'prisma/migrations/1/migration.sql'];
+  const files = [
+    'scripts/banner.js',
+    'tracing.js',
+    'dist/api.js',
+    'src/api.ts',
+    'src/jobs.ts',
+    ['prisma/migrations/1/migration.sql', 'SELECT 1'] as const,
+  ];
   const project = projectWith({ scripts, dependencies: { pg: '8', bullmq: '6', kafkajs: '2' } }, files);
   expect(project).toMatchObject({
     service: { entry: 'src/api.ts', env: { NODE_ENV: 'production' } },
@@ -64,7 +71,7 @@ const MEMBERS = [
   ['apps/api/package.json', { name: '@shop/api', scripts: { start: 'node -r ./trace.js main.js' }, dependencies: { '@shop/db': '*' } }],
   ['apps/mail-worker/package.json', { name: 'mail', scripts: { start: 'node main.js' }, dependencies: { bullmq: '6' } }],
   ['packages/db/package.json', { name: '@shop/db', dependencies: { pg: '8' } }],
-  ...['apps/api/main.js', 'apps/api/trace.js', 'apps/mail-worker/main.js', 'packages/db/migrations/1.sql'],
+  ...['apps/api/main.js', 'apps/api/trace.js', 'apps/mail-worker/main.js', ['packages/db/migrations/1.sql', 'SELECT 1'] as const],
 ] as const;
 const OLD = ['apps/old/package.json', { scripts: { start: 'next start' } }] as const;
 const PATTERNS = ['apps/*', 'packages/*'];
@@ -121,10 +128,14 @@ it.each([
   [{ knex: '3' }, ['knexfile.js'], ['knex migrate:latest']],
   [{ 'sequelize-cli': '6' }, [], ['sequelize-cli db:migrate']],
   [{ '@adonisjs/lucid': '21' }, [], ['node ace migration:run --force']],
-  [{ prisma: '7' }, ['prisma/migrations/1/migration.sql'], ['prisma migrate deploy', 'prisma db push', 'prisma/migrations']],
+  [
+    { prisma: '7' },
+    [['prisma/migrations/1/migration.sql', 'SELECT 1'] as const],
+    ['prisma migrate deploy', 'prisma db push', 'prisma/migrations'],
+  ],
   [
     {},
-    [['drizzle.config.ts', "export default { out: './db/steps' }"], 'db/steps/0.sql'],
+    [['drizzle.config.ts', "export default { out: './db/steps' }"], ['db/steps/0.sql', 'SELECT 1'] as const],
     ['drizzle-kit migrate', 'drizzle-kit push --force', 'db/steps'],
   ],
 ] as const)('init knows the migration command of a project without a script: %j', (tools, files, expected) => {
@@ -156,4 +167,20 @@ it('init takes the database of Prisma from its schema, and notices a missing dri
 it('init recognises clients by their names, but not their types or mocks', () => {
   const dependencies = { '@fastify/mysql': '5', '@keyv/redis': '4', '@types/pg': '8', 'mongodb-memory-server': '10', openpgp: '6' };
   expect(projectWith({ dependencies }, []).databases).toEqual(['redis', 'mysql']);
+});
+
+it.each([
+  [
+    { 'migration:up': 'node migrate.js up', 'migration:latest': 'node migrate.js latest' },
+    {},
+    ['npm run migration:latest', 'npm run migration:up'],
+  ],
+  [{ migrate: 'knex migrate:up --knexfile db.js' }, {}, ['knex migrate:latest --knexfile db.js']],
+  [{ 'schema:update': 'kysely-codegen --out-file db.ts' }, {}, []],
+  [{ 'schema:update': 'mikro-orm schema:update --run' }, {}, ['npm run schema:update']],
+  [{ setup: 'node prepare.js' }, { 'prepare.js': "query('CREATE TABLE t ()')" }, ['npm run setup']],
+  [{ setup: 'npm install && cp .env.example .env && node db.js' }, {}, []],
+  [{}, { 'schema.sql': '-- to do\n', 'store/schema.sql': 'CREATE TABLE t ()', database: 'a plain file' }, ['store/schema.sql']],
+])('init finds what creates the tables with the scripts %j', (scripts, files, expected) => {
+  expect(commandsOf(projectWith({ scripts, dependencies: { pg: '8' } }, Object.entries(files)).schemas)).toEqual(expected);
 });

@@ -1,11 +1,12 @@
 /** What `init program` learns from the files of a project: its services, databases, settings and migrations. */
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
+import { namesIn } from '../optional-files/index.ts';
 import { type DatabaseKind, databaseKinds, isClientOf, isSql, kindNamedIn } from './database-kinds.ts';
 import { filesIn, sourceFilesIn, textOfFile } from './files.ts';
 import { findMigrations, type Migrations } from './migrations.ts';
 import { findServices, type Services } from './services.ts';
-import { type EnvFile, findEnvFiles } from './settings/env-files.ts';
+import { type EnvChoice, findEnvChoices } from './settings/env-choices.ts';
 import { followScript } from './start-script.ts';
 import { findWorkspace, type Package, readPackage, uses, withLocalDependencies } from './workspaces.ts';
 
@@ -22,7 +23,7 @@ export interface Project extends Services, Migrations {
   readonly hasOpenApiPackage: boolean;
   readonly usesGrpc: boolean;
   /** Alternatives, the best first. */
-  readonly envFiles: readonly EnvFile[];
+  readonly envChoices: readonly EnvChoice[];
   /** The dependencies that need something which is not simulated. */
   readonly unsupported: readonly string[];
   /** Prisma would connect through its native engine. */
@@ -65,7 +66,7 @@ export function readProject(given?: string): Project {
     ...findMigrations(workspace, [...packages.map(withDependencies), readPackage(workspace.root)], databases.some(isSql)),
     startCommand: followScript(workspace, own, 'start')?.words.slice(0, 2).join(' ') ?? null,
     folders,
-    servicesBelow: existsSync('package.json') ? [] : readdirSync('.').filter((name) => readPackage(name).scripts?.start !== undefined),
+    servicesBelow: existsSync('package.json') ? [] : namesIn('.').filter((name) => readPackage(name).scripts?.start !== undefined),
     databases,
     usesSqlite:
       providers.includes('sqlite') ||
@@ -73,7 +74,7 @@ export function readProject(given?: string): Project {
       (databases.length === 0 && importsSqlite(folders[0] as string)),
     hasOpenApiPackage: dependencies.some((name) => /swagger|openapi|redoc|^@scalar\//.test(name)),
     usesGrpc: inProduction.some((name) => /^(@grpc\/grpc-js|nice-grpc|@connectrpc\/connect)$/.test(name)),
-    envFiles: findEnvFiles(folders),
+    envChoices: findEnvChoices(folders, services.service),
     unsupported: UNSUPPORTED.filter((name) => inProduction.includes(name)),
     lacksPrismaAdapter: dependencies.includes('@prisma/client') && !dependencies.some((name) => name.startsWith('@prisma/adapter-')),
     testRunner: (['vitest', 'jest'] as const).find((name) => uses(own, name)) ?? 'node',

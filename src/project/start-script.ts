@@ -5,6 +5,7 @@ import { isTypeScriptLoader, namesFile, parseNodeOptions, splitNodeOptions } fro
 import {
   parseDotenvCommand,
   parseManagerCommand,
+  parseOptions,
   parseScript,
   type ShellCommand,
   splitAssignments,
@@ -88,10 +89,17 @@ function unwrap(workspace: Workspace, command: FinalCommand, depth: number): Fin
   if (name === 'NODE_OPTIONS') return next({ options: [...command.options, ...splitNodeOptions(value)] });
   if (name !== undefined) return next({ env: { ...command.env, [name]: value } });
   if (PREFIX.test(first)) return next({});
-  if (/^dotenvx?$/.test(first) && words.includes('--')) {
-    const { files, words: started } = parseDotenvCommand(first, words);
-    // Here the first file wins, and in node the last.
-    return next({ words: started, options: [...command.options, ...files.toReversed().map((file) => `--env-file-if-exists=${file}`)] });
+  const load = (files: readonly string[], started: readonly string[]): FinalCommand =>
+    next({ words: started, options: [...command.options, ...files.map((file) => `--env-file-if-exists=${file}`)] });
+  if (/^dotenv(x|-cli)?$/.test(first)) {
+    const { files, overrides, words: started } = parseDotenvCommand(first, words);
+    // Unless it overrides, the first file wins here. In node the last file does.
+    return load(overrides ? files : files.toReversed(), started);
+  }
+  if (first === 'env-cmd') {
+    const { valuesOf, command: started } = parseOptions(words, /^(-[fe]|--file|--environments)$/);
+    const [file = '.env'] = valuesOf('-f', '--file');
+    if (valuesOf('-e', '--environments').length === 0 && !/\.(json|[cm]?js)$/.test(file)) return load([file], started);
   }
   return /^(npm|npx|pnpm|yarn)$/.test(first) && depth < DEEPEST ? followManager(workspace, command, depth) : command;
 }

@@ -13,13 +13,13 @@ export function leaveProject(): void {
   project = null;
 }
 
-/** Makes a project the working directory. A file is empty, or a name with its text or its JSON. Null: there is no package.json. */
+/** Makes a project the working directory. A file is empty, or a name with its text, its bytes or its JSON. Null: there is no package.json. */
 export function enterProject(manifest: object | null, files: readonly (string | readonly [string, unknown])[]): void {
   project = mkdtempSync(join(tmpdir(), 'lightcone-init-'));
   process.chdir(project);
   if (manifest !== null) writeFileSync('package.json', JSON.stringify(manifest));
   for (const [file, content] of files.map((one) => (typeof one === 'string' ? ([one, ''] as const) : one))) {
     mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(file, typeof content === 'string' ? content : JSON.stringify(content));
+    writeFileSync(file, typeof content === 'string' || Buffer.isBuffer(content) ? content : JSON.stringify(content));
   }
 }

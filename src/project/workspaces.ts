@@ -1,7 +1,10 @@
 /** The packages of a project: the one in the working directory, and those of its npm, pnpm or yarn workspace. */
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { dirname, join, relative, resolve, sep } from 'node:path';
+
+import { existsSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 import { parse } from 'yaml';
+import { entriesOf, isFolder } from '../optional-files/index.ts';
+import { pathFrom, textOfFile } from './files.ts';
 
 export type Names = { readonly [name: string]: string };
 
@@ -28,13 +31,13 @@ export interface Workspace {
 /** A file that is absent or damaged says nothing. */
 function readData<T>(path: string, read: (text: string) => unknown): Partial<T> {
   try {
-    return (read(readFileSync(path, 'utf8')) as T | null) ?? {};
+    return (read(textOfFile(path)) as T | null) ?? {};
   } catch {
     return {};
   }
 }
 
-const fromHere = (path: string): string => relative('.', path).replaceAll(sep, '/') || '.';
+const fromHere = (path: string): string => pathFrom('.', path);
 
 export const readPackage = (folder: string): Package => ({
   ...readData<Manifest>(join(folder, 'package.json'), JSON.parse),
@@ -43,11 +46,11 @@ export const readPackage = (folder: string): Package => ({
 
 /** The folders that match the segments of a pattern with `*` and `**`. Node.js 20 has no `fs.glob`. */
 function foldersAt(folder: string, [segment, ...rest]: readonly string[]): readonly string[] {
-  if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) return [];
+  if (!isFolder(folder)) return [];
   if (segment === undefined) return [join(folder)];
   if (!segment.includes('*')) return foldersAt(join(folder, segment), rest);
   const pattern = new RegExp(`^${segment.replace(/[^\w*]/g, '\\$&').replace(/\*+/g, '.*')}$`);
-  const children = readdirSync(folder, { withFileTypes: true })
+  const children = entriesOf(folder)
     .filter((entry) => entry.isDirectory() && !/^\.|^node_modules$/.test(entry.name) && pattern.test(entry.name))
     .map(({ name }) => join(folder, name));
   if (segment !== '**') return children.flatMap((child) => foldersAt(child, rest));

@@ -56,7 +56,7 @@ function pathsIn(value: unknown, field = ''): readonly string[] {
   if (value instanceof URL) return value.protocol === 'file:' ? [resolve(fileURLToPath(value))] : [];
   if (Array.isArray(value)) return value.flatMap((item) => pathsIn(item, field));
   if (typeof value === 'object' && value !== null) return Object.entries(value).flatMap(([name, item]) => pathsIn(item, name));
-  const isPath = typeof value === 'string' && ['entry', 'cwd', 'envFile', 'setup'].includes(field);
+  const isPath = typeof value === 'string' && ['entry', 'cwd', 'envFile', 'envFiles', 'setup'].includes(field);
   return isPath ? [resolve(fileURLToPath(definitionUrl()), '..', value)] : [];
 }
 

@@ -69,10 +69,26 @@ export function definitionSource(verb: RunVerb, fields: Fields, origins: readonl
   return moduleSource(verb, DEFINITION, { ...workflow, imports: [...workflow.imports, 'defaultFaults'] }, text + FAULTS);
 }
 
+/** The source of a field with a repair on top. `own` is the user's value, and `path` is the expression for its parent. */
+function changeSource(name: string, change: unknown, own: unknown, path: string): string {
+  if (own === undefined || typeof change !== 'object' || Array.isArray(change)) return fieldSource(name, change, '  ');
+  const [key, value] = /^[a-z]\w*$/i.test(name) ? [name, `${path}.${name}`] : [quote(name), `${path}[${quote(name)}]`];
+  const inner = Object.entries(change as Fields)
+    .map(([field, item]) => changeSource(field, item, Object(own)[field], value))
+    .join(', ');
+  return typeof own === 'function' ? `${key}: (...args) => ({ ...${value}(...args), ${inner} })` : `${key}: { ...${value}, ${inner} }`;
+}
+
+/** The lines that apply the repairs of a trial to the user's own fields. */
+export const changesSource = (changes: Fields, own: Fields): string =>
+  Object.entries(changes)
+    .map(([name, change]) => `  ${changeSource(name, change, own[name], 'program')},\n`)
+    .join('');
+
 /** A definition that takes all but the operations from the user's own. */
-export function operationsSource(verb: RunVerb, origins: readonly string[], workflow: RenderedWorkflow): string {
+export function operationsSource(verb: RunVerb, origins: readonly string[], workflow: RenderedWorkflow, changes = ''): string {
   const imports = `import program from ${quote('./program.mjs')};\n\nconst { prepare, operations, check, recording, ...deployment } = program;\n`;
-  return moduleSource(verb, OPERATIONS, workflow, `  ...deployment,\n${hostsSource(origins, ['...program.hosts'])}`, imports);
+  return moduleSource(verb, OPERATIONS, workflow, `  ...deployment,\n${changes}${hostsSource(origins, ['...program.hosts'])}`, imports);
 }
 
 /** A module with the generated code alone, which can be loaded before any file is written. */

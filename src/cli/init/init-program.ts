@@ -7,12 +7,15 @@ import {
   countReplayed,
   createSimulatedRunner,
   DEFINITION,
+  envPathsOf,
   type Fields,
+  findSourceVariables,
   type Project,
   readApiKnowledge,
   readBackend,
   readNodeBackend,
   readProject,
+  repairDefinition,
   unreplacedSettingsOf,
 } from '../../project/index.ts';
 import { importGuarded } from '../check/import-guard.ts';
@@ -22,14 +25,14 @@ import { counted } from '../shell/report.ts';
 import { registerUserHooks } from '../shell/user-module.ts';
 import type { Io } from '../shell/verb.ts';
 import { Checkpoint, removeCheckpoint } from './checkpoint.ts';
-import { OPERATIONS, operationsSource } from './definition-template.ts';
+import { changesSource, OPERATIONS, operationsSource } from './definition-template.ts';
 import { fenceOptionOf, initBackend, onRealProcesses, whyNotRun } from './init-backend.ts';
 import { refusalOf, trySimulator, writeSimulated } from './init-simulated.ts';
 import { recordingField, recordingFiles, recordingPathOf } from './recording-files.ts';
 import { describeRepairs, reportMissingLogin } from './repair-advice.ts';
 import { programFiles } from './templates.ts';
 import { testFileFor } from './test-template.ts';
-import { describeNextStep, describeTrial } from './trial-report.ts';
+import { describeNextStep, describeTrial, describeUnreadable } from './trial-report.ts';
 import { exploreWithProgress, generate, hasCommand, type Job, originsOf, verbOf } from './trial-steps.ts';
 import { writeFiles } from './write-files.ts';
 
@@ -62,11 +65,20 @@ function openCheckpoint(args: Arguments, { environment }: Io, folders: readonly 
   return new Checkpoint({ folders: ['.', ...folders], named, outputs: [target, recordingPathOf(target), ...tests], environment }, flags);
 }
 
-async function createJob(args: Arguments, io: Io, folders: readonly string[], target = DEFINITION): Promise<Job> {
+type Sources = Pick<Project, 'folders' | 'envChoices'>;
+
+/** The files whose secrets no output may show. */
+export const secretFilesOf = ({ folders, envChoices }: Sources): readonly string[] => [
+  ...folders.flatMap(envFilesAround),
+  ...envChoices.flatMap(envPathsOf),
+];
+
+async function createJob(args: Arguments, io: Io, sources: readonly Sources[], target = DEFINITION): Promise<Job> {
+  const folders = sources.flatMap((source) => source.folders);
   const checkpoint = openCheckpoint(args, io, folders, target);
   if (checkpoint.size > 0) io.err(`Going on after an interruption, with ${counted(checkpoint.size, 'finished trial run')}.`);
   await registerUserHooks();
-  const redact = createRedactor(folders.flatMap(envFilesAround));
+  const redact = createRedactor(sources.flatMap(secretFilesOf));
   const api = await readApiKnowledge(folders, { openapi: args.text('openapi'), har: args.text('har') });
   for (const problem of api.problems) io.out(redact(problem));
   return { runner: createSimulatedRunner(), api, checkpoint, io, redact };
@@ -95,15 +107,17 @@ async function writeProgram(args: Arguments, io: Io): Promise<void> {
   const hasSource = args.has('openapi') || args.has('har');
   const isFenced = !args.has('no-fence');
   const project = readProject(given);
+  for (const line of describeUnreadable(project.folders)) io.out(line);
   const { service, startCommand } = project;
   const start = async (backend: Backend, refusal?: string): Promise<void> =>
-    initBackend(await createJob(args, io, backend.folders), backend, { isFenced, refusal });
+    initBackend(await createJob(args, io, [backend]), backend, { isFenced, refusal });
   const readOther = (): Backend | null => {
     const backend = given !== undefined || isNodeService(project) ? null : readBackend(commands);
     return backend?.name === null && (service ?? startCommand) !== null ? null : backend;
   };
   if (args.has('operations') || (hasSource && !hasCommands && existsSync(DEFINITION))) {
-    await addOperations(await createJob(args, io, [...project.folders, ...(readOther()?.folders ?? [])], OPERATIONS), isFenced);
+    const backend = readOther();
+    await addOperations(await createJob(args, io, [project, backend ?? []].flat(), OPERATIONS), backend ?? project, isFenced);
     return;
   }
   const other = readOther();
@@ -113,7 +127,7 @@ async function writeProgram(args: Arguments, io: Io): Promise<void> {
     await start(real, service === null ? `the start script runs \`${startCommand}\`, which names no file that exists` : NO_STANDALONE);
   else if (service === null) writeExample(project, hasSource || hasCommands, io);
   else {
-    const job = await createJob(args, io, project.folders);
+    const job = await createJob(args, io, [project]);
     const trial = await trySimulator(job, project, service);
     const refusal = refusalOf(trial.exploration, project);
     if (refusal === null || real === null || real.embedded !== undefined) await writeSimulated(job, project, trial);
@@ -140,23 +154,33 @@ function writeExample({ databases, testRunner, servicesBelow }: Project, wantsSe
 }
 
 /** For a definition that the user has corrected. */
-async function addOperations(simulated: Job, isFenced: boolean): Promise<void> {
+async function addOperations(simulated: Job, project: Project | Backend, isFenced: boolean): Promise<void> {
   const { io, redact } = simulated;
   const definition = await importGuarded(DEFINITION, (exported) => hasCommand(Object(exported)));
-  const { prepare: _prepare, operations: _operations, check: _check, ...fields } = Object(definition) as Fields;
-  const obstacle = hasCommand(fields) ? whyNotRun(isFenced) : null;
+  const { prepare: _prepare, operations: _operations, check: _check, ...own } = Object(definition) as Fields;
+  const obstacle = hasCommand(own) ? whyNotRun(isFenced) : null;
   if (obstacle !== null) throw new LightconeError('LC_ENVIRONMENT', obstacle);
-  const job = hasCommand(fields) ? onRealProcesses(simulated, isFenced) : simulated;
+  const job = hasCommand(own) ? onRealProcesses(simulated, isFenced) : simulated;
   const verb = verbOf(job);
-  if (verb === 'check' && !isFenced) for (const line of unreplacedSettingsOf(fields)) io.err(redact(`No fence, and not replaced: ${line}`));
-  const explored = await exploreWithProgress(job, fields, 1);
+  const unreplaced = verb === 'check' && !isFenced ? unreplacedSettingsOf(own) : [];
+  // A migration that the user has not chosen must not risk a real database.
+  const schemas = unreplaced.length === 0 ? project.schemas : [];
+  for (const line of unreplaced) io.err(redact(`No fence, and not replaced: ${line}`));
+  const source = 'source' in project ? project.source : findSourceVariables(project.folders[0] ?? '.');
+  let attempts = 0;
+  const repaired = await repairDefinition(own, { ...project, schemas }, source, (each, added) =>
+    exploreWithProgress(job, each, ++attempts, added),
+  );
+  const { fields, exploration: explored } = repaired;
+  const changes = changesSource(repaired.changes, own);
+  if (changes !== '') io.out(redact(`The trial made these repairs, on top of ${DEFINITION}:\n${changes}`));
   if (explored.failure !== null) throw new LightconeError(explored.failure.code, redact(explored.failure.message));
   const { exploration, rehearsal, ...generated } = await generate(job, fields, explored);
   const code = generated.code ?? (countReplayed(exploration.replay) > 0 ? recordingField(OPERATIONS, exploration.replay) : null);
   reportMissingLogin(job, exploration);
   const hosts = originsOf(exploration, rehearsal);
   if (code !== null)
-    writeFiles('.', { [OPERATIONS]: operationsSource(verb, hosts, code), ...recordingFiles(OPERATIONS, exploration.replay) }, io);
+    writeFiles('.', { [OPERATIONS]: operationsSource(verb, hosts, code, changes), ...recordingFiles(OPERATIONS, exploration.replay) }, io);
   io.out(redact(describeTrial(verb, exploration, rehearsal, hosts).join('\n')));
   const repairs = describeRepairs(verb, code === null ? DEFINITION : OPERATIONS, exploration, rehearsal);
   io.out(

@@ -30,9 +30,9 @@ export interface SimulatedTrial extends Generated {
 }
 
 /** The example's definition, for a service without a database or a description. */
-function keyValueSource({ service, envFile, env }: Draft): string {
+function keyValueSource({ service, envChoice, env }: Draft): string {
   const fieldsIn = (fields: Fields): readonly string[] => Object.entries(fields).map(([name, value]) => fieldSource(name, value, '  '));
-  const all = startFieldsOf(service, envFile);
+  const all = startFieldsOf(service, envChoice);
   const { cwd: _, ...withoutFolder } = all;
   // On real processes each node works in its own folder, unless the start needs another.
   const start = service.folder === '.' && service.execArgv.length === 0 ? withoutFolder : all;

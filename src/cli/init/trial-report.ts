@@ -6,6 +6,8 @@ import {
   type Draft,
   describeStep,
   type Exploration,
+  envPathsOf,
+  findUnreadable,
   type HarReplay,
   type Project,
   type Rehearsal,
@@ -21,13 +23,22 @@ const PRISMA_ADVICE =
 const GRPC_ADVICE =
   'No operations are generated for gRPC or Connect. See docs/guides/grpc.md in the package lightcone for how to write them.';
 
+const MOST_NAMED = 5;
+
+/** Returns no line if everything in the project can be read. */
+export function describeUnreadable(folders: readonly string[]): readonly string[] {
+  const paths = findUnreadable(folders);
+  const more = paths.length > MOST_NAMED ? ` and ${paths.length - MOST_NAMED} more` : '';
+  return paths.length === 0 ? [] : [printable(`Skipped, because permission is denied: ${paths.slice(0, MOST_NAMED).join(', ')}${more}.`)];
+}
+
 export function describeSettings(draft: BaseDraft): readonly string[] {
-  const { envFile, compose, databases } = draft;
-  const sources = [envFile?.path ?? [], compose?.path ?? []].flat();
+  const { envChoice, compose, databases } = draft;
+  const sources = [envPathsOf(envChoice), compose?.path ?? []].flat();
   const steps = stepsOf(draft).map(describeStep);
   return [
     sources.length === 0 ? [] : `Settings: ${sources.join(' and ')}.`,
-    draft.unreadable.map((path) => `Not read: ${path}, which is not valid YAML.`),
+    draft.composeNotes.map(printable),
     databases.length === 0 ? [] : `Databases: ${databases.join(', ')}.`,
     steps.length === 0 ? [] : `Setup: ${steps.join(', then ')}.`,
     draft.notes,

@@ -68,12 +68,13 @@ async function runStep<Result>(job: Job, step: Step<Result>): Promise<Result> {
   return result;
 }
 
-export async function exploreWithProgress(job: Job, fields: Fields, attempt: number): Promise<Exploration> {
+/** `changes` tell apart the fields that differ only within a function. */
+export async function exploreWithProgress(job: Job, fields: Fields, attempt: number, changes: Fields = {}): Promise<Exploration> {
   const { api, runner } = job;
   let live: Exploration | undefined;
   const exploration = await runStep(job, {
     label: `start ${attempt}`,
-    inputs: ['explore', fields],
+    inputs: ['explore', fields, changes],
     async run() {
       live = await explore(fields, api, runner);
       const { assembleAgain: _, ...data } = live;

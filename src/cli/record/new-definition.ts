@@ -1,7 +1,8 @@
 /** Writes the definition of a project that has none, for `lightcone record`. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { LightconeError } from '../../core/index.ts';
-import { createRedactor, envFilesAround } from '../../programs/index.ts';
+import { createRedactor } from '../../programs/index.ts';
 import {
   type Backend,
   backendFieldsOf,
@@ -18,7 +19,8 @@ import {
 import { adviceFor, describeBackend } from '../init/backend-report.ts';
 import { definitionSource } from '../init/definition-template.ts';
 import { obstacleOf } from '../init/init-backend.ts';
-import { isNodeService } from '../init/init-program.ts';
+import { isNodeService, secretFilesOf } from '../init/init-program.ts';
+import { describeUnreadable } from '../init/trial-report.ts';
 import { writeFiles } from '../init/write-files.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';
@@ -65,7 +67,8 @@ export async function writeDefinition(args: Arguments, io: Io): Promise<NewDefin
     throw usageError(
       `this project keeps its data in ${embedded.name}, so a recording would write to your own data, and nothing was run. ${embedded.advice}. Then run this command again`,
     );
-  const redact = createRedactor(backend.folders.flatMap(envFilesAround));
+  const redact = createRedactor(secretFilesOf(backend));
+  for (const line of describeUnreadable(backend.folders)) io.out(line);
   const untried = backendFieldsOf(firstBackendDraft(backend));
   const obstacle = obstacleOf(backend, untried, isFenced);
   if (obstacle !== null) {

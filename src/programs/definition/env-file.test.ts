@@ -50,3 +50,7 @@ it.each([
   [`\\${reference('B')}`, reference('B')],
   ['$2b$10$B', '$2b$10$B'],
 ])('%s is expanded to %s', (text, value) => expect(read(`B=b\nA=${text}`).A).toBe(value));
+
+it('a line in Windows-1252 is read beside lines in UTF-8', () => {
+  expect(read(Buffer.concat([Buffer.from('# für\rA=é\r', 'latin1'), Buffer.from('B=ü\r')]))).toEqual({ A: 'é', B: 'ü' });
+});

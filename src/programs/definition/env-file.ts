@@ -1,7 +1,7 @@
 /** Reads a file of environment variables as dotenv and dotenv-expand do. */
 import { readFileSync, statSync } from 'node:fs';
 import { LightconeError } from '../../core/index.ts';
-import { decodeText } from '../../trace/index.ts';
+import { decodeSavedText } from '../../optional-files/index.ts';
 
 export type Variables = { readonly [name: string]: string };
 
@@ -15,7 +15,7 @@ const ASSIGNMENT =
 
 /** `parseEnv` of Node.js differs: it cuts a value at an inner quote, and takes the next line for a value that is only a space. */
 function parseDotenv(text: string): Variables {
-  const entries = Array.from(text.replace(/\r\n?/g, '\n').matchAll(ASSIGNMENT), ([, name = '', written = '']) => {
+  const entries = Array.from(text.matchAll(ASSIGNMENT), ([, name = '', written = '']) => {
     const value = written.trim().replace(/^(['"`])(.*)\1$/s, '$2');
     return [name, written.startsWith('"') ? value.replaceAll('\\n', '\n').replaceAll('\\r', '\r') : value];
   });
@@ -49,13 +49,18 @@ export function expandVariables(text: string, valueFor: (name: string) => string
 }
 
 /** The variables of the file as they are written. Throws LC_FILE. */
-export const readDotenv = (path: string): Variables => parseDotenv(decodeText(readFileSync(path), path));
+export const readDotenv = (path: string): Variables => parseDotenv(decodeSavedText(readFileSync(path)));
 
-/** The variables of the file. In `${NAME}`, those of `environment` come first. Throws LC_FILE. */
-export function readEnvFile(path: string, environment: Partial<Variables> = {}, syntax: ReferenceSyntax = 'braces'): Variables {
-  const tooLarge = (): Error => new LightconeError('LC_FILE', `${path} is too large for an env file (limit ${MAX_BYTES} bytes)`, { path });
-  if (statSync(path).size > MAX_BYTES) throw tooLarge();
-  const written = new Map(Object.entries(readDotenv(path)));
+/** The variables of the files, of which a later one wins. In `${NAME}`, those of `environment` come first. Throws LC_FILE. */
+export function readEnvFiles(
+  paths: readonly string[],
+  environment: Partial<Variables> = {},
+  syntax: ReferenceSyntax = 'braces',
+): Variables {
+  const tooLarge = (path = paths.join(' with ')): Error =>
+    new LightconeError('LC_FILE', `${path} is too large for an env file (limit ${MAX_BYTES} bytes)`, { path });
+  for (const path of paths) if (statSync(path).size > MAX_BYTES) throw tooLarge(path);
+  const written = new Map(paths.flatMap((path) => Object.entries(readDotenv(path))));
   const expanded = new Map<string, string>();
   const expand = (name: string): string | undefined => {
     const text = written.get(name);
@@ -70,6 +75,11 @@ export function readEnvFile(path: string, environment: Partial<Variables> = {}, 
   return Object.fromEntries([...written.keys()].map((name) => [name, expand(name) ?? '']));
 }
 
-/** `environment`, completed from the file if there is one. */
-export const withEnvFile = (path: string | undefined, environment: Variables): Variables =>
-  path === undefined ? environment : { ...readEnvFile(path, environment), ...environment };
+export const readEnvFile = (path: string, environment?: Partial<Variables>, syntax?: ReferenceSyntax): Variables =>
+  readEnvFiles([path], environment, syntax);
+
+/** `environment`, completed from the files. */
+export const withEnvFiles = (paths: readonly string[], environment: Variables): Variables => ({
+  ...readEnvFiles(paths, environment),
+  ...environment,
+});

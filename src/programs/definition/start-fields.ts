@@ -18,6 +18,8 @@ export interface StartFields {
   readonly cwd?: string | URL;
   /** A file of variables, such as `.env.example`. The service gets those that are not set otherwise, and finds the file as its `.env`. */
   readonly envFile?: string | URL;
+  /** Further files of variables, as in Compose's `env_file`. A later file wins, and each wins over `envFile`. */
+  readonly envFiles?: readonly (string | URL)[];
 }
 
 export interface StartCommand {
@@ -27,11 +29,19 @@ export interface StartCommand {
   readonly cwd: string | null;
   /** An absolute path. */
   readonly envFile?: string;
+  /** Absolute paths. */
+  readonly envFiles?: readonly string[];
   /** The `command` of the service, which has no entry then. */
   readonly line?: string;
 }
 
-export const START_FIELDS: OptionFields<StartFields> = { execArgv: 'refuse', args: 'refuse', cwd: 'refuse', envFile: 'refuse' };
+export const START_FIELDS: OptionFields<StartFields> = {
+  execArgv: 'refuse',
+  args: 'refuse',
+  cwd: 'refuse',
+  envFile: 'refuse',
+  envFiles: 'refuse',
+};
 export const PLAIN_START: StartCommand = { execArgv: [], args: [], cwd: null };
 
 /** Throws LC_USAGE or LC_FILE. `path` is what stands before the names of the fields in a message. */
@@ -49,17 +59,25 @@ export function checkedCommand(given: { readonly [field: string]: unknown }, pat
     throw invalid('execArgv', `must be options of node with their values, such as ['--import', './a.js'], not ${JSON.stringify(wrong)}`);
   const unknown = describeUnknownOption(options);
   if (unknown !== null) throw invalid('execArgv', unknown);
-  const [cwd = null, envFile] = (['cwd', 'envFile'] as const).map((field) => {
-    const [value, kind] = [given[field], field === 'cwd' ? 'folder' : 'file'];
-    if (value === undefined) return undefined;
+  const locate = (field: string, value: unknown): string => {
+    const kind = field === 'cwd' ? 'folder' : 'file';
     if (typeof value !== 'string' && !(value instanceof URL && value.protocol === 'file:'))
       throw invalid(field, `must be the path of a ${kind}, not ${JSON.stringify(value)}`);
     const place = String(value).startsWith('file:') ? fileURLToPath(value) : resolve(fileURLToPath(new URL('.', base)), String(value));
     if (!existsSync(place) || statSync(place).isDirectory() !== (kind === 'folder'))
       throw invalid(field, `${String(value)} is not a ${kind}: create it, or name another`, 'LC_FILE');
     return realpathSync(place);
-  });
-  return { execArgv, args, cwd, ...(envFile !== undefined && { envFile }) };
+  };
+  const { cwd, envFile, envFiles } = given;
+  if (envFiles !== undefined && !Array.isArray(envFiles))
+    throw invalid('envFiles', `must be a list of paths, not ${JSON.stringify(envFiles)}`);
+  return {
+    execArgv,
+    args,
+    cwd: cwd === undefined ? null : locate('cwd', cwd),
+    ...(envFile !== undefined && { envFile: locate('envFile', envFile) }),
+    ...(envFiles !== undefined && { envFiles: envFiles.map((file) => locate('envFiles', file)) }),
+  };
 }
 
 /** The folder of the definition, or its parent if that folder is named `lightcone`. */
@@ -83,6 +101,10 @@ export function checkedShellCommand(given: { readonly [field: string]: unknown }
 }
 
 export const nodeOptionsOf = ({ execArgv }: StartCommand): readonly NodeOption[] => parseNodeOptions(execArgv).options;
+
+/** The files of `envFile` and `envFiles`. A later file wins. */
+export const preloadedFilesOf = ({ envFile, envFiles = [] }: StartCommand = PLAIN_START): readonly string[] =>
+  [envFile ?? [], envFiles].flat();
 
 /** The options such as `--env-file=.env`, which a script of `setup` gets too. */
 export const envFileOptionsOf = (command: StartCommand): readonly string[] =>

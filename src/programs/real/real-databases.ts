@@ -1,4 +1,5 @@
 /** The databases of a program on real processes: the servers that the simulated ones stand for. */
+
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -10,9 +11,11 @@ import { type DatabaseName, databases, sqlTargetOf } from '../databases/database
 import { HOST } from '../databases/listening.ts';
 import type { SqlFile } from '../databases/migrations.ts';
 import type { CheckedService, DatabaseAddresses } from '../definition/definition.ts';
+import { envFilesOf } from '../definition/secrets/env-secrets.ts';
 import { envFileOptionsOf, PLAIN_START, startFolderOf } from '../definition/start-fields.ts';
 import { describeError, failureError } from '../run/failures/failure-report.ts';
 import { lastLines } from '../run/failures/process-log.ts';
+import { setupGuardOption } from './setup-guard.ts';
 
 const SETUP_MS = 600_000;
 
@@ -46,11 +49,12 @@ const COMMAND_ADVICE = 'use `simulate`, or name the SQL files of that step';
 
 /** Runs the `setup` of a program, if it has one. A script gets `env`. Throws LC_FILE, or LC_USAGE for a command. */
 export async function setUpDatabases(
-  { name, databases: names, setupSteps: setup, entry, command = PLAIN_START }: CheckedService,
+  program: CheckedService,
   addresses: DatabaseAddresses,
   env: { readonly [name: string]: string },
   { directory, signal }: StartContext,
 ): Promise<void> {
+  const { name, databases: names, setupSteps: setup, entry, command = PLAIN_START } = program;
   for (const [index, step] of (setup?.steps ?? []).entries()) {
     if (step.kind === 'command' || names.length === 0) {
       const what = `\`check\` does not run the \`setup\` step ${step.label}, since a real process could reach a real database`;
@@ -61,9 +65,13 @@ export async function setUpDatabases(
       else if (step.kind === 'sql') await runSqlFiles(step.files, names, addresses);
       else {
         const cwd = startFolderOf(entry, command) ?? directory;
+        const guard = setupGuardOption(
+          envFilesOf(program),
+          names.map((each) => addressIn(addresses, each).port),
+        );
         const options = {
           cwd,
-          env: { ...process.env, ...env },
+          env: { ...process.env, ...env, NODE_OPTIONS: `${guard} ${env.NODE_OPTIONS ?? process.env.NODE_OPTIONS ?? ''}` },
           signal,
           timeout: SETUP_MS,
           maxBuffer: Number.POSITIVE_INFINITY,

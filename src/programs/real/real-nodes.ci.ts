@@ -1,4 +1,6 @@
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
@@ -76,4 +78,18 @@ describe('a program on real processes', () => {
   ])('is refused in words: one %s', async (_, file, source, more, sentence) => {
     await expect(check(file, source, more)).rejects.toThrow(sentence);
   });
+});
+
+it('a setup script that reads the env file itself cannot connect to the database in it', async ({ onTestFinished }) => {
+  const own = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+  onTestFinished(() => void own.close());
+  await once(own, 'listening');
+  const { port } = own.address() as AddressInfo;
+  writeFileSync(new URL('.env', folder), `REDIS_HOST=127.0.0.1\nREDIS_PORT=${port}`);
+  const seed = `const { REDIS_HOST, REDIS_PORT } = require('util').parseEnv(require('fs').readFileSync('.env', 'utf8'));
+require('net').connect(REDIS_PORT, REDIS_HOST);`;
+  writeFileSync(new URL('seed.cjs', folder), seed);
+  await expect(check('seeded.mjs', store(), { cwd: '.', databases: ['redis'], setup: './seed.cjs' })).rejects.toThrow(
+    `the connection to ${port} was refused`,
+  );
 });

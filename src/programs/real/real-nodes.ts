@@ -21,11 +21,11 @@ import type {
 import { databaseVariables } from '../databases/addresses.ts';
 import { accepts, HOST, listens } from '../databases/listening.ts';
 import { type CheckedProgram, checkedProgram, type DatabaseAddresses, type NodeAddress } from '../definition/definition.ts';
-import { type Variables, withEnvFile } from '../definition/env-file.ts';
+import { type Variables, withEnvFiles } from '../definition/env-file.ts';
 import { loadedVariables } from '../definition/loaded-variables.ts';
 import { envFilesOf } from '../definition/secrets/env-secrets.ts';
 
-import { PLAIN_START, startFolderOf } from '../definition/start-fields.ts';
+import { PLAIN_START, preloadedFilesOf, startFolderOf } from '../definition/start-fields.ts';
 import { variablesOfEnv } from '../run/environment.ts';
 import { carriedOut, noteRequests } from '../run/operation.ts';
 import { realTimeOf, setUpDatabases, startDatabases } from './real-databases.ts';
@@ -175,7 +175,7 @@ class RealNodes implements RunningSystem {
     const { env, command, databases } = this.#program;
     const all = [...this.#places.values()].map((place) => place.address);
     const own = variablesOfEnv(env, address, all, this.#databases);
-    const variables = withEnvFile(command?.envFile, {
+    const variables = withEnvFiles(preloadedFilesOf(command), {
       HOSTNAME: node,
       PORT: String(port),
       DATA_DIR: address.folder,

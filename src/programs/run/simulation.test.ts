@@ -160,7 +160,7 @@ describe('a definition is checked', () => {
     [null, 'LC_USAGE: p.ts: its default export must be a program made with defineProgram (lightcone/programs)'],
     [
       { ...program, seed: 3 },
-      'LC_USAGE: p.ts: the field "seed" would be ignored: the fields are name, entry, nodes, port, databases, replicas, servers, engine, setup, env, allowUncaught, execArgv, args, cwd, envFile, faults, model, write, read',
+      'LC_USAGE: p.ts: the field "seed" would be ignored: the fields are name, entry, nodes, port, databases, replicas, servers, engine, setup, env, allowUncaught, execArgv, args, cwd, envFile, envFiles, faults, model, write, read',
     ],
     [{ ...program, entry: 3 }, 'LC_USAGE: p.ts: `entry` must be the path of a module'],
     [{ ...program, read: undefined }, 'LC_USAGE: p.ts: `read` must be a function'],

@@ -4,8 +4,8 @@ import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CheckedService } from '../definition/definition.ts';
 import { type Instance, PORT } from '../definition/deployment.ts';
-import { readEnvFile } from '../definition/env-file.ts';
-import { PLAIN_START, startFolderOf } from '../definition/start-fields.ts';
+import { readEnvFiles } from '../definition/env-file.ts';
+import { PLAIN_START, preloadedFilesOf, startFolderOf } from '../definition/start-fields.ts';
 import { refuseFatalDenial } from '../runtime/container/denials.ts';
 import { setWorkingDirectory, workingDirectoryOf } from '../runtime/container/working-directory.ts';
 import { fileSystemOf } from '../runtime/disk/file-system.ts';
@@ -27,7 +27,7 @@ export function prepareEnvironment(life: Life, { entry, command = PLAIN_START }:
   const { envFile } = command;
   if (envFile !== undefined) fileSystemOf(life).files.alias(join(workingDirectoryOf(life), '.env'), envFile);
   loadEnvFiles(command.execArgv);
-  const variables = envFile === undefined ? {} : outside(() => readEnvFile(envFile, life.env));
+  const variables = outside(() => readEnvFiles(preloadedFilesOf(command), life.env));
   for (const [name, value] of Object.entries(variables)) process.env[name] ??= value;
 }
 

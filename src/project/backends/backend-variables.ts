@@ -6,6 +6,8 @@ const SOURCE = /\.(py|rb|php|go|java|kt|exs?|rs|cs)$|^(application.*\.(propertie
 /** The forms of Python, Ruby, PHP, Go and Java that give no default value. */
 const READ =
   /(?:environ\[|ENV\[|(?:ENV\.fetch|environ\.get|[gG]etenv|\benv(?:\.\w+)?|\bconfig)\()\s*['"]([A-Z][A-Z0-9_]+)['"]\s*[\])](?!\s*(?:or\b|\|\||\?|\{|do\b|[!=]=))/g;
+/** As in `getenv('A') ? intval(getenv('A')) : 25`. */
+const CONDITIONAL_READ = /getenv\([^)\n]*\)[^?\n]{0,20}\?.*/g;
 const PLACEHOLDER_OF_SPRING = /\$\{([A-Z][A-Z0-9_]+)\}/g;
 /** A field of pydantic's settings is read from the variable of that name, in any case. */
 const FIELD_OF_PYDANTIC = /^ {4}(\w+): [\w.[\]]+$/gm;
@@ -19,7 +21,8 @@ export function findBackendVariables(folder: string): SourceVariables {
     for (const [word] of text.matchAll(/\b[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+\b/g)) possible.add(word);
     // Laravel's own settings read dozens of variables that may stay unset.
     if (!/(^|\/)config\/\w+\.php$/i.test(path))
-      for (const [, name = ''] of text.matchAll(isSpring ? PLACEHOLDER_OF_SPRING : READ)) withoutDefault.add(name);
+      for (const [, name = ''] of text.replace(CONDITIONAL_READ, '').matchAll(isSpring ? PLACEHOLDER_OF_SPRING : READ))
+        withoutDefault.add(name);
     if (text.includes('(BaseSettings)'))
       for (const [, name = ''] of text.matchAll(FIELD_OF_PYDANTIC)) withoutDefault.add(name.toUpperCase());
   }

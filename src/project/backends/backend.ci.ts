@@ -75,7 +75,7 @@ it('FastAPI in a subfolder gets the scheme of its own URL, and no part of the lo
     folder: 'backend',
     command: 'python3 -m uvicorn app.main:api --host 127.0.0.1 --port $PORT',
     migrate: 'python3 -m alembic upgrade head',
-    envFile: { path: '.env' },
+    envChoice: { preloaded: ['.env'] },
   });
   expect(draft.env).toEqual({ DATABASE_URL: 'postgresql+asyncpg://app:password@localhost:5432/shop' });
 });
@@ -126,7 +126,7 @@ it('Go runs the package of its server, on the port in its source, after its SQL 
     'go.mod': 'require (\n github.com/lib/pq v1\n github.com/go-sql-driver/mysql v1 // indirect\n)',
     'cmd/admin/main.go': 'package main\nfunc main() {}',
     'cmd/api/main.go': 'package main\nfunc main() { http.ListenAndServe(":4000", nil) }',
-    'migrations/1_init.up.sql': '',
+    'migrations/1_init.up.sql': 'SELECT 1',
   };
   expect(read(files)).toMatchObject({ command: 'go run ./cmd/api', port: 4000, migrate: 'migrations', databases: ['postgres'] });
 });

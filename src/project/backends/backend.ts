@@ -1,13 +1,13 @@
 /** What `init program` learns from the files of a backend in any language. Nothing is run. */
 import { posix } from 'node:path';
 import { entriesOf } from '../../optional-files/index.ts';
-import { readEnvFile, type Variables } from '../../programs/index.ts';
+import type { Variables } from '../../programs/index.ts';
 import type { DatabaseKind } from '../database-kinds.ts';
 import type { Migrations, SetupStep } from '../migrations.ts';
 import type { Project } from '../project.ts';
-import { findCompose } from '../settings/compose.ts';
+import { findCompose } from '../settings/compose/compose.ts';
 import { findConnections } from '../settings/connections.ts';
-import { type EnvFile, findEnvFiles } from '../settings/env-files.ts';
+import { type EnvChoice, findEnvChoices, NO_ENV_FILES, readEnvChoice } from '../settings/env-choices.ts';
 import { findSourceVariables, type SourceVariables } from '../settings/source-variables.ts';
 import { findBackendVariables } from './backend-variables.ts';
 import { hasMainDatabase } from './clients.ts';
@@ -51,7 +51,7 @@ export interface Backend extends Migrations, Pick<Stack, 'name' | 'install' | 'm
   readonly databases: readonly DatabaseKind[];
   readonly embedded: EmbeddedDatabase | undefined;
   /** Alternatives, the best first. */
-  readonly envFiles: readonly EnvFile[];
+  readonly envChoices: readonly EnvChoice[];
   /** The variables that its framework needs. */
   readonly env: Variables;
   readonly urlSchemes: NonNullable<Stack['urlSchemes']>;
@@ -62,7 +62,7 @@ export interface Backend extends Migrations, Pick<Stack, 'name' | 'install' | 'm
 interface Place {
   readonly folder: string;
   readonly folders: readonly string[];
-  readonly envFiles: readonly EnvFile[];
+  readonly envChoices: readonly EnvChoice[];
   /** Those of the compose file and the env file. They only guide the reader, and are never written. */
   readonly variables: Variables;
   readonly declared: readonly DeclaredCommand[];
@@ -76,13 +76,13 @@ const MOST_WORKERS = 2;
 
 function readPlace(folder: string): Place {
   const folders = [...new Set([folder, '.'])];
-  const envFiles = findEnvFiles(folders);
-  const ofFile = envFiles[0] === undefined ? {} : readEnvFile(envFiles[0].path);
+  const envChoices = findEnvChoices(folders);
+  const ofFile = readEnvChoice(envChoices[0] ?? NO_ENV_FILES);
   const { compose } = findCompose(folders, ofFile);
   return {
     folder,
     folders,
-    envFiles,
+    envChoices,
     variables: { ...compose?.variables, ...ofFile },
     declared: findDeclaredCommands(folder, compose),
     containers: compose?.databases.map(({ kind }) => kind) ?? [],
@@ -135,7 +135,7 @@ function embeddedOf({ variables }: Place, { embedded, env = {} }: Stack): Embedd
 }
 
 function combine(place: Place, stack: Stack, given: GivenCommands, source: SourceVariables): Backend | null {
-  const { folder, folders, envFiles, declared, containers } = place;
+  const { folder, folders, envChoices, declared, containers } = place;
   const adapt = stack.adapt ?? ((command: string): string => command);
   // The user's own commands run where the user has typed them.
   const here = (command: string): string => (folder === '.' ? command : `cd ${posix.relative(folder, '.')} && ${command}`);
@@ -164,7 +164,7 @@ function combine(place: Place, stack: Stack, given: GivenCommands, source: Sourc
     seeds: [...stepsOf('seeds'), ...(stack.seeds ?? [])],
     databases: [...new Set([...stack.databases, ...containers.filter((kind) => isSilent || kind === 'redis')])],
     embedded: embeddedOf(place, stack),
-    envFiles,
+    envChoices,
     env: stack.env ?? {},
     urlSchemes: stack.urlSchemes ?? {},
     source,
@@ -185,7 +185,7 @@ export function readNodeBackend(project: Project, given: GivenCommands = {}): Ba
   const [found, stack] = [readPlace(folder), readNode(folder, project)];
   // The scripts of package.json say best how the rest starts.
   const declared = found.declared.filter(({ role }) => role === 'worker' && stack.worker === undefined);
-  const place = { ...found, folders: project.folders, envFiles: project.envFiles, declared };
+  const place = { ...found, folders: project.folders, envChoices: project.envChoices, declared };
   // Without a package.json, only the sources name the clients.
   const { databases } = has(folder, 'package.json') ? stack : readOther(folder, place.variables);
   return combine(place, { ...stack, databases }, given, findSourceVariables(folder));

@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import { parseJson } from '../../core/index.ts';
 import { textOfFile } from '../files.ts';
-import type { BuiltService, Compose, ComposeCommand } from '../settings/compose.ts';
+import type { BuiltService, Compose, ComposeCommand } from '../settings/compose/compose.ts';
 import { type CommandLine, readCommandLine } from './command-lines.ts';
 import { quoteWord, textIn, withoutComments } from './stacks/stack.ts';
 

@@ -5,7 +5,7 @@ import type { DatabaseKind, Place } from '../../processes/index.ts';
 import {
   type DatabaseAddresses,
   databaseVariables,
-  readEnvFile,
+  readEnvFiles,
   type ServiceDefinition,
   type Variables,
   variablesOfEnv,
@@ -55,15 +55,15 @@ export interface EnvironmentSources {
   readonly inherited: Variables;
   /** What the process may load by itself. */
   readonly loaded: Variables;
-  readonly envFile: string | undefined;
+  readonly envFiles: readonly string[];
   /** The `env` of the program, of the service and of a setup step. */
   readonly envs: readonly ServiceDefinition['env'][];
 }
 
-export function environmentAt(place: Place, { cwd, databases, inherited, loaded, envFile, envs }: EnvironmentSources): Variables {
+export function environmentAt(place: Place, { cwd, databases, inherited, loaded, envFiles, envs }: EnvironmentSources): Variables {
   const defined = envs.map((env) => variablesOfEnv(env, place.self, place.all, place.databases as DatabaseAddresses));
   const set: Variables = Object.assign(lightconeVariables(place, databases), ...defined);
-  const fromFile = envFile === undefined ? {} : readEnvFile(envFile, set);
+  const fromFile = readEnvFiles(envFiles, set);
   const merged = Object.entries({ ...inherited, ...fromFile, ...set }).filter(([, value]) => value !== undefined && value !== null);
   const variables = Object.fromEntries(merged.map(([name, value]) => [name, String(value)]));
   const replaced = place.isFenced

@@ -1,7 +1,8 @@
 /** What the project's own settings say about its servers: the environment, env files, compose files and configuration files. */
+
 import { relative } from 'node:path';
 import type { DatabaseKind, RealDatabase } from '../../processes/index.ts';
-import { foldersUpFrom, loadedVariables, type Variables, variablesOfFile } from '../../programs/index.ts';
+import { loadedVariables, type Variables, variablesOfFile } from '../../programs/index.ts';
 import {
   type Address,
   type AddressInFile,
@@ -11,7 +12,8 @@ import {
   resolveKind,
   usualPortOf,
 } from '../../server-addresses/index.ts';
-import { findCompose } from '../settings/compose.ts';
+import { findCompose } from '../settings/compose/compose.ts';
+import type { LoadedFiles } from '../settings/env-loaders.ts';
 
 export interface OwnSettings {
   /** From all sources. */
@@ -26,7 +28,7 @@ export interface OwnSettings {
 export function readOwnSettings(folders: readonly string[], envFiles: readonly string[], environment: Variables): OwnSettings {
   const configuration = readConfiguration(folders);
   const loaded: Variables = { ...configuration.defaults, ...loadedVariables(envFiles, environment) };
-  const { compose } = findCompose(folders.flatMap(foldersUpFrom), { ...loaded, ...environment });
+  const { compose } = findCompose(folders, { ...loaded, ...environment });
   const published = (compose?.databases ?? []).flatMap(({ kind, publishedPorts }) =>
     publishedPorts.map((port) => ({ kind, port, host: undefined, socket: undefined, needsTls: false })),
   );
@@ -98,4 +100,22 @@ export function describeUnreplaced(
     return `${variable} has no port beside it: a service that does not read ${missingPort} reaches the usual port of this machine`;
   });
   return [...inFiles, ...withoutPort];
+}
+
+const TEST_FOLDER = /(^|\/)(tests?|spec|fixtures|testdata)\//;
+
+/** One line for each way to the user's own data that only the fence closes. */
+export function describeUnguarded(
+  { loaded }: OwnSettings,
+  ofCode: readonly LoadedFiles[],
+  sqliteFiles: readonly string[],
+): readonly string[] {
+  const overriders = findAddresses(loaded).length === 0 ? [] : ofCode.flatMap((files) => files.overriders);
+  return [
+    ...overriders.map((path) => `${relative('.', path)} lets an env file override the replaced addresses`),
+    ...sqliteFiles
+      .map((path) => relative('.', path))
+      .filter((path) => !TEST_FOLDER.test(path))
+      .map((path) => `${path} is an SQLite database that the service could change`),
+  ];
 }

@@ -1,5 +1,7 @@
 /** Turns a user's definition into the program that the runner of real processes takes. */
+
 import { resolve } from 'node:path';
+import { isFile } from '../../optional-files/index.ts';
 import type { Command, Launch, RealDatabase, RealProgram, RealService, RealSetupStep, Stub } from '../../processes/index.ts';
 import {
   type CheckedOperations,
@@ -13,7 +15,8 @@ import {
   type ProgramFault,
   packageFolderOf,
   parseAddress,
-  readEnvFile,
+  preloadedFilesOf,
+  readEnvFiles,
   refuseDefinition,
   runSqlFiles,
   type ServiceDefinition,
@@ -21,10 +24,12 @@ import {
   type Variables,
 } from '../../programs/index.ts';
 import { type Address, findAddresses } from '../../server-addresses/index.ts';
+import { findLoadedFiles } from '../settings/env-loaders.ts';
 import { environmentAt, inheritedVariables } from './environment.ts';
 import { nodeCommand } from './node-command.ts';
-import { describeUnreplaced, mongodbLogin, readOwnSettings, routesTo } from './own-settings.ts';
+import { describeUnguarded, describeUnreplaced, mongodbLogin, readOwnSettings, routesTo } from './own-settings.ts';
 import { serverUrlsOf } from './server-urls.ts';
+import { findSqliteFiles } from './sqlite-files.ts';
 import { usualPortOfService } from './usual-port.ts';
 
 export interface RealProgramOptions {
@@ -128,8 +133,8 @@ function checkFixedPorts(services: readonly Service[], source: string): void {
 }
 
 /** The variables that the definition gives before any address is known. */
-const staticVariablesOf = (program: CheckedOperations, { env, start: { envFile } }: Service): Variables => {
-  const sources = [envFile === undefined ? {} : readEnvFile(envFile), ...[program.env, env].filter((each) => typeof each === 'object')];
+const staticVariablesOf = (program: CheckedOperations, { env, start }: Service): Variables => {
+  const sources = [readEnvFiles(preloadedFilesOf(start)), ...[program.env, env].filter((each) => typeof each === 'object')];
   return Object.fromEntries(sources.flatMap(Object.entries).map(([name, value]) => [name, String(value)]));
 };
 
@@ -225,19 +230,34 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
 
   const setupFolders = (setupSteps?.steps ?? []).flatMap((step) => (step.kind === 'command' ? (step.cwd ?? []) : []));
   const folders = [...services.map(({ start }) => start.cwd), ...setupFolders];
-  const envFiles = [...new Set([...folders.flatMap(envFilesAround), ...envFilesOf(program)])];
+  const ofCode = [...new Set(folders)].map((folder) => findLoadedFiles(folder));
+  const envFiles = [
+    ...new Set([
+      ...folders.flatMap(envFilesAround),
+      ...envFilesOf(program),
+      ...ofCode.flatMap(({ paths }) => paths.filter(isFile).map((path) => resolve(path))),
+    ]),
+  ];
   const inherited = inheritedVariables(process.env);
   const settings = readOwnSettings(folders, envFiles, inherited);
   const { loaded } = settings;
   const defined = services.map((service) => staticVariablesOf(program, service));
   const variables: Variables = Object.assign({}, inherited, ...defined);
   const addresses = [...defined.flatMap(findAddresses), ...settings.addresses];
+  const sqliteFiles = findSqliteFiles(folders, { ...loaded, ...variables });
   const reserved = [...RESERVED_PORTS, ...[...checkedHosts, ...services].flatMap(({ port }) => port ?? [])];
 
-  const launchOf: LaunchOf = ({ start: { envFile }, env: own }, command, env) => ({
+  const launchOf: LaunchOf = ({ start, env: own }, command, env) => ({
     command,
     environment: (place) =>
-      environmentAt(place, { cwd: command.cwd, databases, inherited, loaded, envFile, envs: [program.env, own, env] }),
+      environmentAt(place, {
+        cwd: command.cwd,
+        databases,
+        inherited,
+        loaded,
+        envFiles: preloadedFilesOf(start),
+        envs: [program.env, own, env],
+      }),
   });
   const realServiceOf = (service: Service): RealService => {
     const { name, entry, start, port } = service;
@@ -253,7 +273,10 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
     setup: setupOf(program, services[0] as Service, launchOf, source),
     faults: given.faults,
     notTested: [...simulatedOnly(program), ...instances.notTested],
-    unreplaced: isFenced ? [] : describeUnreplaced(settings, variables, databases),
+    unreplaced: isFenced
+      ? []
+      : [...describeUnreplaced(settings, variables, databases), ...describeUnguarded(settings, ofCode, sqliteFiles)],
+    sqliteFiles,
     envFiles,
     usualPort: usualPortOfService(realServiceOf(services[0] as Service).command, { ...loaded, ...variables }),
     client: tests && clientOf(tests.command, resolve(path, '..', tests.cwd)),

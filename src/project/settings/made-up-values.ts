@@ -6,12 +6,11 @@ import { type DatabaseKind, kindNamedIn, usualPortOf } from '../database-kinds.t
 export const MADE_UP_SECRET = 'made-up-for-the-simulation-00000';
 const DATABASE_NAME = 'app';
 
-const PLACEHOLDER = /^$|<.*>|^\[.*\]$|\{\{.*\}\}|(^|[/:@])(your|enter|insert|put)[-_ ]|^(x{3,}|\*{3,}|\.{3}|_{2}.*_{2}|todo|tbd)$/i;
-const ABOUT_MAIL = /MAIL|SMTP/;
+const ABOUT_MAIL = /MAIL(ER)?(_|$)|SMTP/;
 const ABOUT_DATABASE = /(^|_)(DB|DATABASE|SQL|TYPEORM|SEQUELIZE)(_|$)|^DATABASE/;
 const DURATION = /EXPIR|TTL|LIFETIME|MAX_?AGE|DURATION|TIMEOUT|WINDOW|INTERVAL/;
 const OWN_SECRET =
-  /(JWT|SESSION|COOKIE|TOKEN|AUTH|APP|ENCRYPTION|SIGNING|CSRF)\w*(SECRET|_KEY)|(COOKIE|SESSION|JWT)_PASS|^SECRET(_KEY)?$|^(JWT|PEPPER)$/;
+  /(JWT|SESSION|COOKIE|TOKEN|AUTH|ENCRYPTION|SIGNING|CSRF)\w*(SECRET|_KEY)|(COOKIE|SESSION|JWT)_PASS|^APP_(SECRET|KEY)|^SECRET(_KEY)?$|^(JWT|PEPPER)$/;
 const KEY_OF_PAIR = /(^|(JWT|TOKEN|RSA|AUTH)\w*)(PRIVATE|PUBLIC)_KEY(_B(ASE)?64)?$/;
 const NEEDS_ACCOUNT = /CLIENT|OAUTH|API_KEY|WEBHOOK/;
 
@@ -19,8 +18,12 @@ const NEEDS_ACCOUNT = /CLIENT|OAUTH|API_KEY|WEBHOOK/;
 const databaseOf = (name: string, main: DatabaseKind | undefined): DatabaseKind | undefined =>
   kindNamedIn(name) ?? (ABOUT_DATABASE.test(name) ? main : undefined);
 
-export function isPlaceholder(name: string, value: string): boolean {
-  return PLACEHOLDER.test(value) || (/(^|_)PORT$/.test(name) && !/^\d+$/.test(value));
+/** Whether the value is blank, or has a syntax that no driver accepts. Any other value stays until the service fails with it. */
+export function isUnusable(name: string, value: string): boolean {
+  if (/(^|_)PORT$/.test(name)) return !/^\d+$/.test(value);
+  if (/HOST(NAME)?$|(DB|DATABASE)(_?NAME)?$/.test(name)) return /^$|[<>{}]/.test(value);
+  if (/UR[LI]$/.test(name)) return !/[:=./]|^localhost$/.test(value) || /[<>{}]/.test(value);
+  return value === '';
 }
 
 /** Whether a service can hardly start or log anybody in without the variable. Others may switch on a feature, so they stay blank. */

@@ -1,7 +1,9 @@
 /** It changes the working directory, and so it needs its own process. */
+
 import { afterEach, expect, it } from 'vitest';
 import { readProject } from '../project.ts';
 import { enterProject, leaveProject } from '../testing.ts';
+import { NO_ENV_FILES } from './env-choices.ts';
 import { MADE_UP_SECRET } from './made-up-values.ts';
 import { readSettings, type Settings } from './settings.ts';
 import { findSourceVariables } from './source-variables.ts';
@@ -10,8 +12,8 @@ afterEach(leaveProject);
 
 function settingsOf(clients: readonly string[], files: { readonly [path: string]: string }): Settings {
   enterProject({ dependencies: Object.fromEntries(clients.map((name) => [name, '*'])) }, Object.entries(files));
-  const { folders, databases, envFiles } = readProject();
-  return readSettings({ folders, databases, envFile: envFiles[0] ?? null, source: findSourceVariables('.') });
+  const { folders, databases, envChoices } = readProject();
+  return readSettings({ folders, databases, envChoice: envChoices[0] ?? NO_ENV_FILES, source: findSourceVariables('.') });
 }
 
 const reference = (text: string): string => `$${'{'}${text}}`;
@@ -88,16 +90,18 @@ it('a compose file gives variables, published ports and the scripts of the first
 });
 
 it("only addresses and names are taken from a developer's own env file", () => {
-  const { env, servers, envFile } = settingsOf(['mysql2'], {
+  const { env, servers, envChoice } = settingsOf(['mysql2'], {
     '.env': 'DB_URL="mysql://app:p@ss/w:rd@db.internal:3310/shop?ssl=true"\nSIGNING=hunter2hunter2',
     '.env.example': 'DB_URL=',
     'compose.yaml': `services: { api: { build: ., environment: { OTHER_NAME: '${reference('SIGNING')}' } } }`,
   });
-  expect([envFile?.path, env, servers]).toEqual(['.env', {}, { mysql: { addresses: ['db.internal:3310'], databases: ['shop'] } }]);
+  expect([...envChoice.preloaded, env, servers]).toEqual(['.env', {}, { mysql: { addresses: ['db.internal:3310'], databases: ['shop'] } }]);
 });
 
 it('a compose file that is not YAML is named', () => {
-  expect(settingsOf(['pg'], { 'compose.yaml': 'services: [' }).unreadable).toEqual(['compose.yaml']);
+  expect(settingsOf(['pg'], { 'compose.yaml': 'services: [' }).composeNotes).toEqual([
+    'Not read: compose.yaml, which is not valid YAML (line 1).',
+  ]);
 });
 
 it('the scripts of the first start are ordered by their names in the container, and variables are replaced as Compose does', () => {

@@ -1,10 +1,13 @@
 /** Combines the env file, the compose file and the source of a project into the settings that its services start with. */
-import { isSecretVariable, readEnvFile, type Variables } from '../../programs/index.ts';
+
+import { isSecretVariable, readEnvFiles, type Variables } from '../../programs/index.ts';
+import { readConfiguration } from '../../server-addresses/index.ts';
 import { type DatabaseKind, usualPortOf } from '../database-kinds.ts';
-import { type Compose, findCompose } from './compose.ts';
+import { type Compose, findCompose } from './compose/compose.ts';
 import { type Connection, findConnections } from './connections.ts';
-import type { EnvFile } from './env-files.ts';
-import { isEssential, isOwnSecret, isPlaceholder, longerLifetime, madeUpValue } from './made-up-values.ts';
+import { type EnvChoice, envPathsOf, hasOwnFile, readEnvChoice } from './env-choices.ts';
+import { isExample } from './env-files.ts';
+import { isEssential, isOwnSecret, isUnusable, longerLifetime, madeUpValue } from './made-up-values.ts';
 import { findReadmeVariables } from './readme.ts';
 import type { SourceVariables } from './source-variables.ts';
 
@@ -15,8 +18,8 @@ export interface Server {
 }
 
 export interface Settings {
-  readonly envFile: EnvFile | null;
-  /** The variables of `envFile`. Those of a developer's own file are never written anywhere. */
+  readonly envChoice: EnvChoice;
+  /** The variables of its files. Those of a developer's own file are never written anywhere. */
   readonly fileVariables: Variables;
   /** What the definition sets beside them. */
   readonly env: Variables;
@@ -25,22 +28,22 @@ export interface Settings {
   readonly databaseName: string | undefined;
   readonly servers: { readonly [kind in DatabaseKind]?: Server };
   readonly compose: Compose | null;
-  /** The compose files that are not valid YAML. */
-  readonly unreadable: readonly string[];
+  /** What was not understood in the compose files. */
+  readonly composeNotes: readonly string[];
 }
 
 export interface SettingsSource {
   readonly folders: readonly string[];
   /** The databases for which the project has a client. */
   readonly databases: readonly DatabaseKind[];
-  readonly envFile: EnvFile | null;
+  readonly envChoice: EnvChoice;
   readonly source: SourceVariables;
 }
 
 /** Lightcone sets these for each instance. */
 const SET_BY_LIGHTCONE = /^(PORT|HOSTNAME|DATA_DIR|NODE_OPTIONS)$/;
 /** It sets these too, but a service that rejects their form needs others. */
-const DATABASE_URLS = /^(DATABASE|REDIS|MYSQL|MONGODB)_URL$/;
+export const DATABASE_URLS = /^(DATABASE|REDIS|MYSQL|MONGODB)_URL$/;
 /** Their values look like secrets, and only name a part of the project. */
 const NAMES_CODE = /^(DJANGO_SETTINGS_MODULE|FLASK_APP|PYTHONPATH|SPRING_PROFILES_ACTIVE|(DB|SQL|DATABASE)_ENGINE)$/;
 const RATE_LIMIT = /(RATE_?LIMIT|THROTTLE)\w*(MAX|LIMIT|POINTS|REQUESTS|ATTEMPTS)$|^RATE_?LIMIT$/;
@@ -53,6 +56,12 @@ function chooseDatabases(clients: readonly DatabaseKind[], ...named: readonly (r
   const chosen = named.map((kinds) => clients.filter((kind) => kind !== 'redis' && kinds.includes(kind))).find(({ length }) => length > 0);
   return clients.filter((kind) => kind === 'redis' || (chosen?.includes(kind) ?? true));
 }
+
+/** The main databases whose addresses are written in a configuration file, such as `config.json`. */
+const configuredDatabasesIn = (folders: readonly string[]): readonly DatabaseKind[] =>
+  readConfiguration(folders.slice(0, 1)).addresses.flatMap(({ kind, variable, path }) =>
+    variable === undefined && !/\.[cm]?[jt]s$/.test(path) && (kind === 'postgres' || kind === 'mysql' || kind === 'mongodb') ? kind : [],
+  );
 
 /** A compose file or a README may hold real secrets too, so they are replaced. */
 function withoutSecrets(variables: Variables, main: DatabaseKind | undefined): Variables {
@@ -78,34 +87,51 @@ function serverOf(kind: DatabaseKind, connections: readonly Connection[], compos
   return { ...(addresses.length > 0 && { addresses: [...new Set(addresses)] }), ...(needsNames && { databases: names }) };
 }
 
-/** Throws LC_FILE if the env file cannot be read. */
-export function readSettings({ folders, databases: clients, envFile, source }: SettingsSource): Settings {
-  const fileVariables = envFile === null ? {} : readEnvFile(envFile.path);
-  const { compose, unreadable } = findCompose(folders, fileVariables);
+/** The `environment` of the compose service, without anything that it takes from a developer's own files. */
+function publicVariablesOf(compose: Compose | null, { folders, envChoice }: SettingsSource, fileVariables: Variables): Variables {
+  const { compose: found } = findCompose(folders, hasOwnFile(envChoice) ? {} : fileVariables, { readsOwnFiles: false });
+  const overridesFile = (name: string, value: string): boolean =>
+    envChoice.isFromCompose === true &&
+    value === compose?.variables[name] &&
+    value !== fileVariables[name] &&
+    !isSecretVariable(name, value);
+  return Object.fromEntries(
+    Object.entries(found?.variables ?? {}).filter(([name, value]) => !fileVariables[name] || overridesFile(name, value)),
+  );
+}
+
+/** Throws LC_FILE if an env file cannot be read. */
+export function readSettings(given: SettingsSource): Settings {
+  const { folders, databases: clients, envChoice, source } = given;
+  const fileVariables = readEnvChoice(envChoice);
+  const { compose, notes: composeNotes } = findCompose(folders, fileVariables);
   const kindsIn = (variables: Variables): readonly (DatabaseKind | undefined)[] => findConnections(variables).map(({ kind }) => kind);
   const containers = compose?.databases.map(({ kind }) => kind) ?? [];
-  const ofReadme = envFile === null ? findReadmeVariables(folders) : {};
-  const databases = chooseDatabases(clients, kindsIn(fileVariables), kindsIn({ ...ofReadme, ...compose?.variables }), containers);
+  const hasFiles = envPathsOf(envChoice).length > 0;
+  const configured = hasFiles ? [] : configuredDatabasesIn(folders);
+  // Variables usually override a configuration file, so made-up ones could break settings that work.
+  const hasOwnSettings = hasOwnFile(envChoice) || configured.length > 0;
+  const hasNoSettings = !hasFiles && !hasOwnSettings;
+  const ofReadme = hasNoSettings ? findReadmeVariables(folders) : {};
+  const databases = chooseDatabases(
+    clients,
+    kindsIn(fileVariables),
+    configured,
+    kindsIn({ ...ofReadme, ...compose?.variables }),
+    containers,
+  );
   const main = mainDatabaseOf(databases);
-  // With a developer's own file, the compose file could repeat its secrets under other names.
-  const isOwn = envFile?.isExample === false;
-  const ofCompose = withoutSecrets({ ...ofReadme, ...(isOwn ? findCompose(folders, {}).compose : compose)?.variables }, main);
-  const named = findConnections({ ...ofCompose, ...fileVariables }).filter(({ kind }) => (kind ?? main) === main);
-  const databaseName = named.map(({ name = '' }) => name).find((name) => /^[\w-]+$/.test(name) && !isPlaceholder('', name));
-  const env: { [name: string]: string } = {};
-  for (const [name, value] of Object.entries(ofCompose))
-    if (value !== '' && !fileVariables[name] && (envFile === null || (!isOwn && isEssential(name, main)))) env[name] = value;
-  const names = isOwn
-    ? []
-    : new Set([
-        ...Object.keys(fileVariables),
-        ...Object.keys(ofCompose).filter((name) => envFile === null || name in env),
-        ...(envFile === null ? source.withoutDefault : []),
-      ]);
-  for (const name of names) {
-    const value = env[name] ?? fileVariables[name] ?? '';
-    if (isPlaceholder(name, value) && isEssential(name, main)) env[name] = madeUpValue(name, main, databaseName);
-  }
+  const ofCompose = withoutSecrets({ ...ofReadme, ...publicVariablesOf(compose, given, fileVariables) }, main);
+  const named = findConnections({ ...fileVariables, ...ofCompose }).filter(({ kind }) => (kind ?? main) === main);
+  const databaseName = named.map(({ name = '' }) => name).find((name) => /^[\w-]+$/.test(name));
+  const takesAll = hasNoSettings || envChoice.isFromCompose === true;
+  const isWanted = (name: string): boolean => takesAll || (!hasOwnSettings && isEssential(name, main));
+  const env = Object.fromEntries(Object.entries(ofCompose).filter(([name, value]) => value !== '' && isWanted(name)));
+  const ofExamples = readEnvFiles(envPathsOf(envChoice).filter(isExample));
+  const names = [...Object.keys(ofExamples), ...Object.keys(ofCompose).filter(isWanted), ...(hasNoSettings ? source.withoutDefault : [])];
+  for (const name of names)
+    if (isUnusable(name, env[name] ?? fileVariables[name] ?? '') && isEssential(name, main))
+      env[name] = madeUpValue(name, main, databaseName);
   // An example often lacks a key that the source reads.
   for (const name of source.withoutDefault)
     if (isOwnSecret(name) && !(env[name] ?? fileVariables[name])) env[name] = madeUpValue(name, main);
@@ -123,13 +149,13 @@ export function readSettings({ folders, databases: clients, envFile, source }: S
     })
     .filter(([, server]) => Object.keys(server).length > 0);
   return {
-    envFile,
+    envChoice,
     fileVariables,
     env: Object.fromEntries(Object.entries(env).filter(([name]) => !isSetByLightcone(name) && !DATABASE_URLS.test(name))),
     databases,
     databaseName,
     servers: Object.fromEntries(servers),
     compose,
-    unreadable,
+    composeNotes,
   };
 }

@@ -1,10 +1,20 @@
 /** The definition of a backend on real processes while `init program` works on it. */
-import { pathToFileURL } from 'node:url';
+
 import type { Variables } from '../../programs/index.ts';
 import type { Backend, BackendStart } from '../backends/backend.ts';
 import { kindNamedIn, usualPortOf } from '../database-kinds.ts';
+import type { EnvChoice } from '../settings/env-choices.ts';
 import { mainDatabaseOf, type Settings } from '../settings/settings.ts';
-import { type BaseDraft, chooseSettings, commonFieldsOf, type Fields, folderUrl, initScriptsOf, isInitScript } from './draft.ts';
+import {
+  type BaseDraft,
+  chooseSettings,
+  commonFieldsOf,
+  envFileFieldsOf,
+  type Fields,
+  folderUrl,
+  initScriptsOf,
+  isInitScript,
+} from './draft.ts';
 
 export interface BackendDraft extends BaseDraft {
   /** Where the commands run. */
@@ -32,9 +42,9 @@ export function withStart(draft: Omit<BackendDraft, 'start'>, start: BackendStar
 }
 
 /** Throws LC_FILE if the env file cannot be read. */
-export function firstBackendDraft(backend: Backend): BackendDraft {
+export function firstBackendDraft(backend: Backend, given?: EnvChoice): BackendDraft {
   const { folder, starts, workers, schema, seeds } = backend;
-  const settings = chooseSettings(backend, backend.source, undefined);
+  const settings = chooseSettings(backend, backend.source, given);
   const { initScripts, notes } = initScriptsOf(settings);
   const draft = {
     ...settings,
@@ -55,11 +65,11 @@ export const workerNameOf = (index: number): string => (index === 0 ? 'worker' :
 
 /** The definition, without `hosts` and the operations. The trial runs these fields, and the same fields are written. */
 export function backendFieldsOf(draft: BackendDraft): Fields {
-  const { folder, start, workers, envFile, port, nodes } = draft;
+  const { folder, start, workers, envChoice, port, nodes } = draft;
   const serviceOf = (command: string): Fields => ({
     command,
     cwd: folderUrl(folder),
-    ...(envFile !== null && { envFile: pathToFileURL(envFile.path) }),
+    ...envFileFieldsOf(envChoice),
   });
   return {
     services: {

@@ -1,6 +1,8 @@
 /** What to try after the start or the setup of a backend on real processes has failed. */
+
 import type { Backend } from '../backends/backend.ts';
-import { type BackendDraft, backendFieldsOf, withStart, workerNameOf } from './backend-draft.ts';
+import { readEnvChoice } from '../settings/env-choices.ts';
+import { type BackendDraft, backendFieldsOf, firstBackendDraft, withStart, workerNameOf } from './backend-draft.ts';
 import type { Exploration, Failure } from './exploration.ts';
 import { type Attempt, searchStart } from './find-start.ts';
 import {
@@ -11,6 +13,9 @@ import {
   firstLine,
   leaveOutStep,
   type Repair,
+  removeGuesses,
+  replaceQuotedValues,
+  replaceSuspectValues,
   setNamedVariables,
   setupImprovementsOf,
   withNote,
@@ -19,7 +24,7 @@ import {
 type BackendCase = Case<BackendDraft> & { readonly project: Backend };
 
 /** Each start takes real time. */
-const MOST_ATTEMPTS = 8;
+const MOST_ATTEMPTS = 12;
 /** What shells, Python, Node.js, Bundler, Composer, Go, Maven and Gradle say if something is not installed. */
 const NOT_INSTALLED =
   /: (command )?not found|No module named|Couldn't import Django|Cannot find (module|package)|GemNotFound|Could not find .* in (locally installed gems|any of the sources)|cannot load such file|vendor\/autoload\.php|GOPROXY=off|missing go\.sum entry|offline mode|UnknownHostException|(wget|curl): Failed to fetch/;
@@ -60,11 +65,34 @@ function useOneInstance({ draft, failure }: BackendCase): readonly Repair<Backen
   return [{ draft: withNote({ ...draft, nodes: 1 }, note), keptAfter: 'another-error' }];
 }
 
+const useOwnSettings = ({ draft, project }: BackendCase): readonly Repair<BackendDraft>[] => removeGuesses(draft, project.env);
+
+function useAnotherEnvFile({ draft, project }: BackendCase): readonly Repair<BackendDraft>[] {
+  // Only the first choice was checked for settings that select SQLite.
+  const others = project.envChoices.filter(
+    (choice) => choice !== draft.envChoice && !/sqlite/i.test(Object.values(readEnvChoice(choice)).join()),
+  );
+  return others.map((choice) => ({ draft: withStart(firstBackendDraft(project, choice), draft.start), keptAfter: 'next-phase' }));
+}
+
 /** Those that answer the error come before the guesses. No variable installs a dependency. */
 function repairsOf(failed: BackendCase): readonly Repair<BackendDraft>[] {
   const repairs = lacksDependencies(failed.failure)
     ? [changeSetup, useAnotherStart, leaveOutWorker, leaveOutStep]
-    : [useOneInstance, addDatabase, setNamedVariables, changeSetup, leaveOutWorker, fillBlankVariables, useAnotherStart, leaveOutStep];
+    : [
+        useOneInstance,
+        addDatabase,
+        setNamedVariables,
+        changeSetup,
+        leaveOutWorker,
+        useOwnSettings,
+        replaceQuotedValues,
+        fillBlankVariables,
+        useAnotherStart,
+        replaceSuspectValues,
+        leaveOutStep,
+        useAnotherEnvFile,
+      ];
   return repairs.flatMap((repair) => repair(failed));
 }
 

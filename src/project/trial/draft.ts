@@ -1,12 +1,15 @@
 /** A definition while `init program` works on it: how the services start, without the operations. */
-import { existsSync, statSync } from 'node:fs';
+
 import { posix } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { parseNodeOptions, type Variables } from '../../programs/index.ts';
-import { filesIn } from '../files.ts';
+import type { Variables } from '../../programs/index.ts';
+import { isReadableFile } from '../files.ts';
 import type { SetupStep } from '../migrations.ts';
 import type { Project } from '../project.ts';
-import type { EnvFile } from '../settings/env-files.ts';
+import { findCompose } from '../settings/compose/compose.ts';
+import { type EnvChoice, filesOfStart, hasOwnFile, NO_ENV_FILES, withoutEnvOptions } from '../settings/env-choices.ts';
+import { isExample } from '../settings/env-files.ts';
+import { withNamesOfScripts } from '../settings/script-names.ts';
 import { mainDatabaseOf, readSettings, type Settings } from '../settings/settings.ts';
 import type { SourceVariables } from '../settings/source-variables.ts';
 import type { Start } from '../start-script.ts';
@@ -33,15 +36,14 @@ export interface Draft extends BaseDraft {
 
 /** The files that the containers of the chosen databases would run at their first start. */
 function initFilesOf({ compose, databases }: Settings): readonly string[] {
-  const mounted = compose?.databases.filter(({ kind }) => databases.includes(kind)).flatMap(({ initScripts }) => initScripts) ?? [];
-  return mounted.flatMap((path) => (statSync(path).isDirectory() ? filesIn(path).map((name) => posix.join(path, name)) : path));
+  return [...new Set(compose?.databases.filter(({ kind }) => databases.includes(kind)).flatMap(({ initScripts }) => initScripts))];
 }
 
 export function initScriptsOf(settings: Settings): Pick<BaseDraft, 'initScripts' | 'notes'> {
   const files = initFilesOf(settings);
-  const skipped = files.filter((path) => /\.(sh|js|gz|xz|zst)$/i.test(path));
+  const skipped = files.filter((path) => !/\.(sql|sql\.gz|md|gitkeep)$/i.test(path));
   return {
-    initScripts: files.filter((path) => /\.sql$/i.test(path)).map((path) => ({ path })),
+    initScripts: files.filter((path) => /\.sql(\.gz)?$/i.test(path)).map((path) => ({ path })),
     notes: skipped.map((path) => `Left out of \`setup\`: ${path} of the compose file, which is no SQL file.`),
   };
 }
@@ -49,47 +51,36 @@ export function initScriptsOf(settings: Settings): Pick<BaseDraft, 'initScripts'
 export const isInitScript = (step: SetupStep, initScripts: readonly SetupStep[]): boolean =>
   'path' in step && initScripts.some((script) => 'path' in script && script.path.startsWith(step.path));
 
-/** `envFile` stands in for the env files that a fresh clone lacks. */
-function withoutAbsentEnvFiles(start: Start, envFile: EnvFile | null): Start {
-  const isAbsent = (name: string, value: string | null): boolean =>
-    name === '--env-file' && !existsSync(posix.resolve(start.folder, value ?? ''));
-  const { options } = parseNodeOptions(start.execArgv);
-  const kept = options.filter(
-    ({ name, value }) => !isAbsent(name, value) && !(envFile !== null && name.startsWith('--env-file') && value === '.env'),
-  );
-  return { ...start, execArgv: kept.flatMap(({ name, value }) => (value === null ? name : [name, value])) };
-}
-
 /** Of several examples for different databases, the one that suits the main compose file comes first. */
 export function chooseSettings(
-  { folders, databases, envFiles }: Pick<Project, 'folders' | 'databases' | 'envFiles'>,
+  { folders, databases, envChoices }: Pick<Project, 'folders' | 'databases' | 'envChoices'>,
   source: SourceVariables,
-  given: EnvFile | undefined,
+  given: EnvChoice | undefined,
 ): Settings {
-  const settingsOf = (envFile: EnvFile | null): Settings => readSettings({ folders, databases, envFile, source });
-  const suitsCompose = ({ compose, databases: chosen }: Settings): boolean =>
+  const settingsOf = (envChoice: EnvChoice): Settings => readSettings({ folders, databases, envChoice, source });
+  const { compose } = findCompose(folders, {});
+  const suitsCompose = ({ databases: chosen }: Settings): boolean =>
     compose?.databases.some(({ kind }) => kind === mainDatabaseOf(chosen)) === true;
-  const first = settingsOf(given ?? envFiles[0] ?? null);
-  if (given !== undefined || first.envFile?.isExample !== true || suitsCompose(first)) return first;
+  const first = settingsOf(given ?? envChoices[0] ?? NO_ENV_FILES);
+  if (given !== undefined || hasOwnFile(first.envChoice) || suitsCompose(first)) return first;
   return (
-    envFiles
-      .filter(({ isExample }) => isExample)
+    envChoices
+      .filter((choice) => !hasOwnFile(choice))
       .map(settingsOf)
       .find(suitsCompose) ?? first
   );
 }
 
 /** Throws LC_FILE if the env file cannot be read. */
-export function firstDraft(project: Project, service: Start, source: SourceVariables, given?: EnvFile): Draft {
+export function firstDraft(project: Project, service: Start, source: SourceVariables, given?: EnvChoice): Draft {
   const settings = chooseSettings(project, source, given);
-  const { envFile } = settings;
   const hasDatabase = settings.databases.length > 0 || project.usesSqlite;
   const { initScripts, notes } = initScriptsOf(settings);
   return {
     ...settings,
     env: { ...settings.env, ...service.env },
-    service: withoutAbsentEnvFiles(service, envFile),
-    worker: project.worker && withoutAbsentEnvFiles(project.worker, envFile),
+    service,
+    worker: project.worker,
     // Each instance would have its own data.
     nodes: settings.databases.every((kind) => kind === 'redis') && (project.usesSqlite || !hasDatabase) ? 1 : 2,
     initScripts,
@@ -115,11 +106,28 @@ export const definitionUrl = (): URL => pathToFileURL(DEFINITION);
 export const folderUrl = (folder: string): URL => pathToFileURL(`${folder}/`);
 const isEmpty = (value: object): boolean => Object.keys(value).length === 0;
 
-export function startFieldsOf({ entry, folder, execArgv, args }: Start, envFile: EnvFile | null): Fields {
+/** A single file, or the example that the others complete, also serves as the service's `.env`. */
+export function envFileFieldsOf({ preloaded, selfLoaded }: EnvChoice): Fields {
+  const envFiles = preloaded.map((path) => pathToFileURL(path));
+  const [first = ''] = preloaded;
+  const hidesDotenv = posix.basename(first) !== '.env' && isReadableFile(posix.join(first, '../.env'));
+  const isDotenv = selfLoaded.length === 0 && (isExample(first) || (preloaded.length === 1 && !hidesDotenv));
+  const envFile = isDotenv ? envFiles.shift() : undefined;
+  return { ...(envFile !== undefined && { envFile }), ...(envFiles.length > 0 && { envFiles }) };
+}
+
+/** A worker gets the env files of the service, unless its own command names some. */
+export function workerFieldsOf(worker: Start, ofService: EnvChoice): Fields {
+  const preloaded = filesOfStart(worker).filter(isReadableFile);
+  return startFieldsOf(worker, preloaded.length === 0 ? ofService : { ...ofService, preloaded });
+}
+
+export function startFieldsOf(start: Start, envChoice: EnvChoice): Fields {
+  const { entry, folder, execArgv, args } = withoutEnvOptions(start, envChoice);
   return {
     entry: pathToFileURL(entry),
     cwd: folderUrl(folder),
-    ...(envFile !== null && { envFile: pathToFileURL(envFile.path) }),
+    ...envFileFieldsOf(envChoice),
     ...(execArgv.length > 0 && { execArgv }),
     ...(args.length > 0 && { args }),
   };
@@ -134,7 +142,11 @@ const envField = (variables: Variables): Fields => (isEmpty(variables) ? {} : { 
 
 /** The fields after `services`. */
 export function commonFieldsOf(draft: BaseDraft, serviceFolder: string): Fields {
-  const { databases, servers, env } = draft;
+  const { databases, env } = draft;
+  const servers = withNamesOfScripts(
+    draft,
+    stepsOf(draft).flatMap((step) => ('path' in step ? step.path : [])),
+  );
   const setup = stepsOf(draft).map((step) => stepField(step, serviceFolder));
   return {
     ...(databases.length > 0 && { databases }),
@@ -146,11 +158,11 @@ export function commonFieldsOf(draft: BaseDraft, serviceFolder: string): Fields 
 
 /** The definition, without `hosts` and the operations. The trial runs these fields, and the same fields are written. */
 export function fieldsOf(draft: Draft): Fields {
-  const { service, worker, envFile, nodes, port } = draft;
+  const { service, worker, envChoice, nodes, port } = draft;
   return {
     services: {
-      api: { ...startFieldsOf(service, envFile), ...(port !== undefined && { port }), nodes },
-      ...(worker !== null && { worker: { ...startFieldsOf(worker, envFile), ...envField(worker.env), nodes } }),
+      api: { ...startFieldsOf(service, envChoice), ...(port !== undefined && { port }), nodes },
+      ...(worker !== null && { worker: { ...workerFieldsOf(worker, envChoice), ...envField(worker.env), nodes } }),
     },
     ...commonFieldsOf(draft, service.folder),
   };

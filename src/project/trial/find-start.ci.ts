@@ -59,3 +59,26 @@ it('init leaves out a worker that uses something which is not simulated', async 
   const draft = await repairWithoutMessages({ 'start:worker': 'node jobs.js' }, files);
   expect([draft.worker, draft.notes]).toEqual([null, ['Left out: the reworded']]);
 });
+
+it('init replaces the value with which the service fails, and keeps a placeholder that works', async () => {
+  const files = {
+    'server.js': `new URL(process.env.SHOP_URL); ${LISTEN}`,
+    '.env.example': 'SHOP_URL=hier.eintragen\nJWT_SECRET=your-secret',
+  };
+  expect((await repairWithoutMessages({}, files)).env).toEqual({ SHOP_URL: 'http://localhost:8080' });
+});
+
+it('init removes its made-up variables if the service starts only without them', async () => {
+  const files = { 'server.js': `if (process.env.SMTP_HOST) throw new Error('no mail'); ${LISTEN}` };
+  expect((await repairWithoutMessages({}, files)).env).toEqual({});
+});
+
+it('a service starts with the variables of several env files, of which the later wins', async () => {
+  const files = {
+    'server.js': `require('node:assert').equal(process.env.A + process.env.B, '13'); ${LISTEN}`,
+    'compose.yaml': 'services: { api: { build: ., env_file: [vars/one, vars/two] } }',
+    'vars/one': 'A=1\nB=2',
+    'vars/two': 'B=3',
+  };
+  expect((await repairWithoutMessages({}, files)).env).toEqual({});
+});

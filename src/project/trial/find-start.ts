@@ -29,7 +29,7 @@ interface Strategy<D extends BaseDraft> {
   improvementsOf(draft: D, exploration: Exploration): readonly D[];
 }
 
-const MOST_ATTEMPTS = 16;
+const MOST_ATTEMPTS = 20;
 /** No change of the definition installs a server or another Node.js. */
 const OF_THIS_MACHINE = /^LC_(ENVIRONMENT|RUNTIME)$/;
 

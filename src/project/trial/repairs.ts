@@ -1,13 +1,13 @@
 /** What to try after a start or a setup has failed: the changes that a developer would make after reading the error. */
 import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
-import { DATA_FOLDER } from '../../programs/index.ts';
+import { DATA_FOLDER, type Variables } from '../../programs/index.ts';
 import { type DatabaseKind, databaseKinds, kindAtPort } from '../database-kinds.ts';
 import { sourceFilesIn, textOfFile } from '../files.ts';
 import type { Migrations } from '../migrations.ts';
 import type { Project } from '../project.ts';
-import { isPlaceholder, MADE_UP_SECRET, madeUpValue } from '../settings/made-up-values.ts';
-import { isSetByLightcone, mainDatabaseOf } from '../settings/settings.ts';
+import { isUnusable, MADE_UP_SECRET, madeUpValue } from '../settings/made-up-values.ts';
+import { DATABASE_URLS, isSetByLightcone, mainDatabaseOf } from '../settings/settings.ts';
 import type { SourceVariables } from '../settings/source-variables.ts';
 import { type BaseDraft, type Draft, describeStep, firstDraft, stepsOf } from './draft.ts';
 import type { Exploration, Failure } from './exploration.ts';
@@ -31,14 +31,24 @@ export interface Case<D extends BaseDraft> {
 type NodeCase = Case<Draft> & { readonly project: Project };
 
 const ACCOUNT_OF_THIRD_PARTY = /(KEY|SECRET|_ID|SID|TOKEN|CALLBACK\w*|BUCKET\w*|REGION|DOMAIN)$/i;
+/** A URL, a number or a duration, a mail address, a PEM key with or without Base64, a Twilio account, a boolean and a log level. */
+const FORMS = [
+  /^[\w+:]+:\/\/[^\s<>]+$/,
+  /^\d/,
+  /\w@\w/,
+  /^(-----|LS0t)[\s\S]{100}/,
+  /^AC/,
+  /^(true|false|[01]|yes|no|on|off)$/i,
+  /^(trace|debug|info|warn|error)/i,
+];
+const MOST_QUOTED = 2;
 const EXISTS_ALREADY = /already exists|duplicate (column|key name)/i;
 
 export const withNote = <D extends BaseDraft>(draft: D, note: string): D => ({ ...draft, notes: [...draft.notes, note] });
 export const firstLine = ({ message, printed }: Failure): string =>
   (printed === undefined ? (message.split('\n', 1)[0] as string) : `it printed: ${printed}`).slice(0, 300);
 /** Lightcone sets the URLs of the databases itself. */
-const hasValue = (draft: BaseDraft, name: string): boolean =>
-  /^(DATABASE|REDIS|MYSQL|MONGODB)_URL$/.test(name) || !isPlaceholder(name, currentValue(draft, name));
+const hasValue = (draft: BaseDraft, name: string): boolean => DATABASE_URLS.test(name) || !isUnusable(name, currentValue(draft, name));
 const currentValue = ({ env, fileVariables }: BaseDraft, name: string): string => env[name] ?? fileVariables[name] ?? '';
 
 function withValues<D extends BaseDraft>(draft: D, values: readonly (readonly [name: string, value: string])[]): D {
@@ -84,7 +94,54 @@ export function fillBlankVariables<D extends BaseDraft>({ draft, source }: Pick<
   ];
 }
 
-function useItsPort({ draft, failure: { port } }: NodeCase): readonly Repair[] {
+/** Replaces values of the env files, and tells the user. A variable of an unknown kind becomes blank, which usually switches its feature off. */
+function withReplacements<D extends BaseDraft>(draft: D, names: readonly string[]): D {
+  const values = names
+    .map((name) => [name, madeUpValue(name, mainDatabaseOf(draft.databases), draft.databaseName).replace(/^example$/, '')] as const)
+    .filter(([name, value]) => value !== currentValue(draft, name));
+  const note = `Replaced in \`env\`, because the service failed with the given values: ${values.map(([name]) => name).join(', ')}.`;
+  return values.length === 0 ? draft : withNote(withValues(draft, values), note);
+}
+
+const replaceableNamesOf = (draft: BaseDraft): readonly string[] =>
+  Object.keys({ ...draft.fileVariables, ...draft.env }).filter(
+    (name) => currentValue(draft, name) !== '' && !isSetByLightcone(name) && !DATABASE_URLS.test(name),
+  );
+
+/** Replaces a value that the error quotes. */
+export function replaceQuotedValues<D extends BaseDraft>({ draft, failure }: Case<D>): readonly Repair<D>[] {
+  const wordsOf = (text: string): string =>
+    ` ${text
+      .split(/[\s'"`:,()]+|\.(?!\S)/)
+      .filter(Boolean)
+      .join(' ')} `;
+  const errors = wordsOf(
+    failure.message
+      .split('\n')
+      .filter((line) => /error|exception|invalid|input:/i.test(line))
+      .join(' '),
+  );
+  return replaceableNamesOf(draft)
+    .filter((name) => /\D{3}/.test(currentValue(draft, name)) && errors.includes(wordsOf(currentValue(draft, name))))
+    .slice(0, MOST_QUOTED)
+    .map((name) => ({ draft: withReplacements(draft, [name]), keptAfter: 'another-error' }));
+}
+
+/** For an error that names nothing: replaces the values that lack the form which their names suggest, and then the keys as well. */
+export function replaceSuspectValues<D extends BaseDraft>({ draft }: Pick<Case<D>, 'draft'>): readonly Repair<D>[] {
+  const proposed = (name: string): string => madeUpValue(name, mainDatabaseOf(draft.databases));
+  const names = replaceableNamesOf(draft);
+  const malformed = names.filter((name) => FORMS.find((form) => form.test(proposed(name)))?.test(currentValue(draft, name)) === false);
+  const keys = names.filter((name) => proposed(name) === MADE_UP_SECRET && /(KEY|SECRET|TOKEN)$/i.test(name) && !(name in draft.env));
+  return [malformed, [...malformed, ...keys]].map((some) => ({ draft: withReplacements(draft, some), keptAfter: 'next-phase' }));
+}
+
+/** The guessed variables may themselves be the cause. `required` are those of the start script or the framework. */
+export const removeGuesses = <D extends BaseDraft>(draft: D, required: Variables): readonly Repair<D>[] => [
+  { draft: { ...draft, env: required }, keptAfter: 'next-phase' },
+];
+
+function useItsPort<D extends BaseDraft>({ draft, failure: { port } }: Case<D>): readonly Repair<D>[] {
   return port === undefined ? [] : [{ draft: { ...draft, port }, keptAfter: 'another-error' }];
 }
 
@@ -95,7 +152,7 @@ export function addDatabase<D extends BaseDraft>({ draft, failure }: Case<D>): r
   return [{ draft: { ...draft, databases }, keptAfter: 'another-error' }];
 }
 
-function addServerSetting({ draft, failure: { setting } }: NodeCase): readonly Repair[] {
+function addServerSetting<D extends BaseDraft>({ draft, failure: { setting } }: Case<D>): readonly Repair<D>[] {
   if (setting === undefined) return [];
   const { field, names } = setting;
   const kind = setting.server as DatabaseKind;
@@ -104,7 +161,7 @@ function addServerSetting({ draft, failure: { setting } }: NodeCase): readonly R
 }
 
 /** The developer's own SQLite file must not be the start of a run, and its folder may not exist. */
-function moveDataFiles({ draft, failure }: NodeCase): readonly Repair[] {
+export function moveDataFiles<D extends BaseDraft>({ draft, failure }: Case<D>): readonly Repair<D>[] {
   const values = Object.entries(draft.fileVariables).flatMap(([name, value]) => {
     const [, scheme = '', file] = /^(file:|sqlite:)?(?:.*\/)?([\w.-]+\.(?:db|sqlite3?))$/.exec(value) ?? [];
     const isCause = file !== undefined && (failure.message.includes(file) || /SQLITE_CANTOPEN|open database/.test(failure.message));
@@ -164,14 +221,14 @@ function useAnotherEntry({ draft, failure }: NodeCase): readonly Repair[] {
   return others.slice(0, 2).map((path) => ({ draft: { ...draft, service: { ...draft.service, entry: path } }, keptAfter: 'success' }));
 }
 
-function useDevelopmentMode({ draft }: NodeCase): readonly Repair[] {
+export function useDevelopmentMode<D extends BaseDraft>({ draft }: Case<D>): readonly Repair<D>[] {
   if (currentValue(draft, 'NODE_ENV') === 'development') return [];
   return [{ draft: withValues(draft, [['NODE_ENV', 'development']]), keptAfter: 'next-phase' }];
 }
 
 function useAnotherEnvFile({ draft, project, source }: NodeCase): readonly Repair[] {
-  const others = project.envFiles.filter((file) => file.path !== draft.envFile?.path);
-  return others.map((file) => ({ draft: firstDraft(project, draft.service, source, file), keptAfter: 'next-phase' }));
+  const others = project.envChoices.filter((choice) => choice !== draft.envChoice);
+  return others.map((choice) => ({ draft: firstDraft(project, draft.service, source, choice), keptAfter: 'next-phase' }));
 }
 
 /** Those that answer the error come before the guesses. */
@@ -180,7 +237,10 @@ const REPAIRS = [
   moveDataFiles,
   setNamedVariables,
   changeSetup,
+  ({ draft }: NodeCase) => removeGuesses(draft, draft.service.env),
+  replaceQuotedValues,
   fillBlankVariables,
+  replaceSuspectValues,
   useDevelopmentMode,
   useAnotherEntry,
   useBuiltEntry,
@@ -195,7 +255,8 @@ export function* repairsOf(failed: NodeCase): Generator<Repair> {
 }
 
 /** The change that the simulator's own error names, if there is one. */
-export const certainRepairOf = (failed: NodeCase): Draft | undefined => [...useItsPort(failed), ...addServerSetting(failed)][0]?.draft;
+export const certainRepairOf = <D extends BaseDraft>(failed: Case<D>): D | undefined =>
+  [...useItsPort(failed), ...addServerSetting(failed)][0]?.draft;
 
 /** For a service that starts, but has no tables, or answers most writes with errors of its own. `between` come after the migrations. */
 export function setupImprovementsOf<D extends BaseDraft>(
@@ -217,7 +278,9 @@ export function setupImprovementsOf<D extends BaseDraft>(
   return [
     ...schemas.map((schema) => ({ ...draft, schema })),
     ...between,
-    ...(isBroken ? fillBlankVariables({ draft, source: files.source }).map((repair) => repair.draft) : []),
+    ...(isBroken
+      ? [...fillBlankVariables({ draft, source: files.source }), ...replaceSuspectValues({ draft })].map((repair) => repair.draft)
+      : []),
   ];
 }
 

@@ -1,8 +1,10 @@
 /** The two runners behind the trial of `init program`: the simulator, and real processes. */
+
 import { isDeepStrictEqual } from 'node:util';
+import { LightconeError } from '../../core/index.ts';
 import { type RealProgram, type RealTrial, type RunOptions, tryOperationsOnProcesses, tryProcesses } from '../../processes/index.ts';
 import { type PrepareContext, stubAnswerOf, type TrialPreparation, tryOperations, tryProgram } from '../../programs/index.ts';
-import { realProgramOf } from '../real/real-program.ts';
+import { realProgramOf, type TranslatedProgram } from '../real/real-program.ts';
 import { DEFINITION, definitionUrl, type Fields } from './draft.ts';
 
 /** An error of the definition or of the run is part of the result. */
@@ -48,13 +50,19 @@ export const unreplacedSettingsOf = (fields: Fields): readonly string[] =>
   realProgramOf({ ...withoutRecording(fields), ...NO_OPERATIONS }, DEFINITION, definitionUrl(), { isFenced: false }).unreplaced;
 
 export function createRealRunner(options: RunOptions, databaseUrls: readonly string[] = []): TrialRunner {
+  /** The user has been told of those of the first trial. A repair must add none. */
+  let knownRisks: readonly string[] | undefined;
   async function run<T>(fields: Fields, trial: (program: RealProgram) => Promise<RealTrial<T>>): Promise<TrialResult<T>> {
-    let program: RealProgram;
+    let program: TranslatedProgram;
     try {
       program = realProgramOf(withoutRecording(fields), DEFINITION, definitionUrl(), { isFenced: options.isFenced, databaseUrls });
     } catch (error) {
       return { error, origins: [] };
     }
+    knownRisks ??= program.unreplaced;
+    const risk = program.unreplaced.find((line) => !knownRisks?.includes(line));
+    if (risk !== undefined)
+      return { error: new LightconeError('LC_USAGE', `without the fence, this trial was not run: ${risk}`), origins: [] };
     return trial({ ...program, anyHost: ({ url }) => Response.json(stubAnswerOf(new URL(url).origin)) });
   }
   return {

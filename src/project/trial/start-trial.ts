@@ -4,7 +4,7 @@ import type { Backend } from '../backends/backend.ts';
 import type { Project } from '../project.ts';
 import { type BackendDraft, backendFieldsOf, firstBackendDraft } from './backend-draft.ts';
 import { findBackendStart } from './backend-repairs.ts';
-import { type Fields, startFieldsOf } from './draft.ts';
+import { type Fields, startFieldsOf, workerFieldsOf } from './draft.ts';
 import { type Exploration, failureOf, hasTablesIn, NO_LISTENER } from './exploration.ts';
 import type { TrialRunner } from './runners.ts';
 
@@ -38,11 +38,11 @@ async function tryStart(fields: Fields, runner: TrialRunner): Promise<Exploratio
 
 /** The same definition with `entry` in the place of `command`, which the simulator can run too. Null if there is no such module. */
 function withEntries(draft: BackendDraft, { service, worker }: Project): Fields | null {
-  const { envFile, port, nodes, workers } = draft;
+  const { envChoice, port, nodes, workers } = draft;
   if (service === null || !existsSync(service.entry) || service.entry.includes('.next/') || (workers.length > 0 && worker === null))
     return null;
-  const web = { ...startFieldsOf(service, envFile), ...(port !== undefined && { port }), nodes };
-  const others = worker === null || workers.length === 0 ? {} : { worker: { ...startFieldsOf(worker, envFile), port: null } };
+  const web = { ...startFieldsOf(service, envChoice), ...(port !== undefined && { port }), nodes };
+  const others = worker === null || workers.length === 0 ? {} : { worker: { ...workerFieldsOf(worker, envChoice), port: null } };
   return { ...backendFieldsOf(draft), services: { web, ...others } };
 }
 

@@ -11,7 +11,7 @@ import { unlogged } from '../../runtime/cache/results.ts';
 import { outside } from '../../runtime/process/life.ts';
 import type { CheckedService } from '../definition.ts';
 import { readDotenv, readEnvFile, type Variables } from '../env-file.ts';
-import { nodeOptionsOf, PLAIN_START, startFolderOf } from '../start-fields.ts';
+import { nodeOptionsOf, PLAIN_START, preloadedFilesOf, startFolderOf } from '../start-fields.ts';
 import { type PublicNames, publicNamesOf } from './public-names.ts';
 import { type Redactor, redactorOfSecrets } from './redactor.ts';
 import { isSecretVariable, secretsOfVariable } from './secret-values.ts';
@@ -120,7 +120,7 @@ export function envFilesOf(program: CheckedService): readonly string[] {
     const named = [
       ...nodeOptionsOf(command).flatMap(({ name, value }) => (name.startsWith('--env-file') && value !== null ? [value] : [])),
       ...command.args.flatMap((word) => /^dotenv_config_path=(.+)/.exec(word)?.[1] ?? []),
-      ...(command.envFile === undefined ? [] : [command.envFile]),
+      ...preloadedFilesOf(command),
     ];
     return [...named.map((path) => resolve(folder, path)), ...[folder, dirname(fileURLToPath(entry))].flatMap(envFilesAround)];
   });

@@ -152,6 +152,7 @@ class Translation {
       execArgv: this.#execArgv(service, cwd),
       args: command.args.map((word) => this.#text(word)),
       envFile: command.envFile === undefined ? undefined : this.#fileOrCurrent(command.envFile),
+      envFiles: command.envFiles?.map((path) => this.#fileOrCurrent(path)),
       env: this.env(given.env),
     };
   }

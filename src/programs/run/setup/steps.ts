@@ -6,9 +6,9 @@ import { databaseAddressesOf } from '../../databases/addresses.ts';
 import { sqlTargetOf } from '../../databases/databases.ts';
 import type { CheckedService, DatabaseAddresses } from '../../definition/definition.ts';
 import type { Instance } from '../../definition/deployment.ts';
-import { withEnvFile } from '../../definition/env-file.ts';
+import { withEnvFiles } from '../../definition/env-file.ts';
 import type { CheckedStep, CommandStep, Setup } from '../../definition/setup.ts';
-import { nodeOptionsOf, PLAIN_START, startFolderOf } from '../../definition/start-fields.ts';
+import { nodeOptionsOf, PLAIN_START, preloadedFilesOf, startFolderOf } from '../../definition/start-fields.ts';
 import { load } from '../../runtime/modules/load.ts';
 import type { Life } from '../../runtime/process/life.ts';
 import { CONTAINER_VARIABLES, environmentOf } from '../environment.ts';
@@ -99,7 +99,7 @@ export class Steps {
       const path = resolve(folder, value ?? '');
       return name === '--env-file' || (name === '--env-file-if-exists' && existsSync(path)) ? [parseEnv(readFileSync(path, 'utf8'))] : [];
     });
-    const env = { ...withEnvFile(command.envFile, Object.assign({}, ...envFiles, this.#env)), ...step.env };
+    const env = { ...withEnvFiles(preloadedFilesOf(command), Object.assign({}, ...envFiles, this.#env)), ...step.env };
     return yield* runScript(step.command, {
       program: this.#program,
       cwd: step.cwd ?? folder,

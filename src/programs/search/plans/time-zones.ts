@@ -1,6 +1,8 @@
 /** The time zones of a program that has no planner to see them in a first start: a key-value service, or that of a scenario. */
+
 import type { CheckedService } from '../../definition/definition.ts';
-import { readEnvFile } from '../../definition/env-file.ts';
+import { readEnvFiles } from '../../definition/env-file.ts';
+import { preloadedFilesOf } from '../../definition/start-fields.ts';
 import type { FaultTargets } from '../../faults/fault-kind.ts';
 import { CALENDAR } from '../../faults/kinds/calendar.ts';
 import { environmentOf } from '../../run/environment.ts';
@@ -13,7 +15,7 @@ export function targetsWithTimeZones(program: CheckedService, nodes: number, kin
   if (!kinds.includes(CALENDAR)) return targets;
   const timeZones = instancesOf(program, nodes).map(({ command }, i) => {
     const env = environmentOf(program, i + 1, nodes);
-    return env.TZ ?? (command?.envFile === undefined ? undefined : readEnvFile(command.envFile, env).TZ);
+    return env.TZ ?? readEnvFiles(preloadedFilesOf(command), env).TZ;
   });
   return { ...targets, timeZones };
 }

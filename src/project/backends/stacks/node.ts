@@ -1,6 +1,8 @@
 /** A Node.js project on real processes, where Next.js and any start script can run as they do in production. */
+
 import { posix } from 'node:path';
 import type { Project } from '../../project.ts';
+import { NO_ENV_FILES, withoutEnvOptions } from '../../settings/env-choices.ts';
 import type { Start } from '../../start-script.ts';
 import { readPackage, uses } from '../../workspaces.ts';
 import { hasMainDatabase } from '../clients.ts';
@@ -11,7 +13,9 @@ const ADVICE = 'Let it use PostgreSQL or MySQL, with the address from the variab
 /** Returns undefined for an entry that needs a loader or a build. */
 function nodeCommandOf(start: Start | null, folder: string): string | undefined {
   if (start === null || start.folder !== folder || !/(?<!\.[cm]?ts)$/.test(start.entry) || !has('.', start.entry)) return undefined;
-  return ['node', ...start.execArgv, posix.relative(folder, start.entry), ...start.args].map(quoteWord).join(' ');
+  return ['node', ...withoutEnvOptions(start, NO_ENV_FILES).execArgv, posix.relative(folder, start.entry), ...start.args]
+    .map(quoteWord)
+    .join(' ');
 }
 
 /** `folder` is that of the service. */

@@ -26,6 +26,7 @@ export function readOther(folder: string, variables: Variables): Stack {
     starts: [],
     schemas: findSqlFiles(folder),
     databases,
-    embedded: /sqlite/i.test(text) ? { name: 'SQLite', isCertain: !hasMainDatabase(databases), advice: ADVICE } : undefined,
+    // Many products mention SQLite beside their servers. The fence protects its files.
+    embedded: /sqlite/i.test(text) && !hasMainDatabase(databases) ? { name: 'SQLite', isCertain: true, advice: ADVICE } : undefined,
   };
 }

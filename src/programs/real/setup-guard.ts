@@ -1,0 +1,23 @@
+/**
+ * Keeps a script of `setup` from the developer's own databases where there is no fence. The script gets replaced addresses, but it may
+ * read an env file past them, as with dotenv's `override`. This guards against accidents in Node.js, and does not see native drivers.
+ */
+import { databaseKinds, findAddresses, usualPortOf } from '../../server-addresses/index.ts';
+import { variablesOfFile } from '../definition/loaded-variables.ts';
+
+const guardSource = (ports: readonly number[]): string => `
+import { Socket } from 'node:net';
+const { connect } = Socket.prototype;
+Socket.prototype.connect = function (...args) {
+  const [first] = args.flat();
+  const target = typeof first === 'object' ? (first.path ?? first.port) : first;
+  if (!${JSON.stringify(ports)}.includes(Number(target)) && !/(PGSQL|mysql|redis|mongo)[^/]*$/.test(target)) return connect.apply(this, args);
+  throw new Error('the connection to ' + target + ' was refused, because it may reach your own database: take the address from the environment');
+};`;
+
+/** The option of Node.js that refuses the usual ports of databases and those in the env files, except the `allowed` ports. */
+export function setupGuardOption(envFiles: readonly string[], allowed: readonly number[]): string {
+  const named = envFiles.flatMap((path) => findAddresses(variablesOfFile(path, {}))).flatMap(({ port }) => port ?? []);
+  const ports = [...databaseKinds.map(usualPortOf), ...named].filter((port) => !allowed.includes(port));
+  return `--import=data:text/javascript,${encodeURIComponent(guardSource(ports))}`;
+}
