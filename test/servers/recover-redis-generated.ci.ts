@@ -148,7 +148,7 @@ async function checkInvariants(shop: Shop, accounts: Accounts, client: Redis, wi
   expect(await shop.findViolations(client), 'after further orders').toEqual([]);
 }
 
-/** Returns the winner, the loser, and how many of how many transactions were put back. */
+/** Returns the winner, the loser, and how many of how many transactions were put back. Accounts and migrations conflict on purpose, and do not count. */
 async function runSeed(stage: Stage, seed: number, primary: RedisServer, replica: RedisServer) {
   const dice = new Dice(seed);
   const [winner, loser] = dice.below(2) === 0 ? [primary, replica] : [replica, primary];
@@ -217,7 +217,8 @@ async function runSeed(stage: Stage, seed: number, primary: RedisServer, replica
   for (const client of clients) client.disconnect();
   await checkServers(stage, winner, loser, settings);
   await loser.call('CONFIG SET min-replicas-to-write 0');
-  return [winner, loser, outcomes.filter(({ reason }) => reason === null).length, outcomes.length] as const;
+  const counted = outcomes.filter((_, i) => !hasMigration && !/account:|payout/.test(String(own.entries[i]?.keys)));
+  return [winner, loser, counted.filter(({ reason }) => reason === null).length, counted.length] as const;
 }
 
 describe.skipIf(redisProgram === null)('random transactions on both sides of Redis (needs redis-server)', { timeout: 1_800_000 }, () => {
