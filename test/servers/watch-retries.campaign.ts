@@ -9,14 +9,22 @@ import { condaBinary, mariadb } from '../../tools/further-servers.ts';
 import { stageOfTest } from '../support/split-postgres.ts';
 
 const PATIENCE = { timeout: 25_000, interval: 500 };
+const STALLED = /no commit ends/;
+const DEGRADED = /keep waiting for a lock/;
 const LIMIT = { timeout: 240_000 };
 
 /** MariaDB's core package has the server, but cannot create a data directory. */
 const isInstalled = (flavour: Flavour): boolean =>
   serverBinary(flavour) !== null && (flavour === 'mysql' || findBinary({ ...mariadb, binary: 'my_print_defaults' }) !== null);
 
-/** Eight clients repeat `blocked`. That must be a stall until `commit` runs. */
-async function expectStall(addresses: string[], blocked: () => Promise<unknown>, commit: () => Promise<unknown>): Promise<void> {
+/** Clients repeat `blocked`. The verdict must be `alone`, and `besideCommits` once `commit` runs. */
+async function expectStall(
+  addresses: string[],
+  blocked: () => Promise<unknown>,
+  commit: () => Promise<unknown>,
+  alone: RegExp,
+  besideCommits = DEGRADED,
+): Promise<void> {
   const { look, close } = watchedSystem(addresses).asking(addresses, { environment: { MYSQL_PWD: PASSWORD, MONGODB_PASSWORD: PASSWORD } });
   const verdict = async (): Promise<string> => findTruth(await look(10_000)).sentence;
   let isRunning = true;
@@ -25,8 +33,8 @@ async function expectStall(addresses: string[], blocked: () => Promise<unknown>,
     while (isRunning) await blocked().catch(() => null);
   });
   try {
-    await expect.poll(verdict, PATIENCE).toMatch(/no commit ends/);
-    await expect.poll(() => commit().then(verdict), PATIENCE).toMatch(/^One truth/);
+    await expect.poll(verdict, PATIENCE).toMatch(alone);
+    await expect.poll(() => commit().then(verdict), PATIENCE).toMatch(besideCommits);
   } finally {
     isRunning = false;
     await Promise.all([...clients, close?.()]);
@@ -44,6 +52,7 @@ for (const flavour of ['mysql', 'mariadb'] as const)
         [server.address()],
         () => server.sql(`UPDATE app.${table} SET v = 3`),
         () => server.sql(INSERT),
+        table === 'a' ? STALLED : DEGRADED,
       );
   });
 
@@ -59,9 +68,9 @@ it.skipIf(condaBinary('mongodb') === null)('retries behind a document or a colle
   await locked.updateOne({}, { $inc: { v: 1 } }, { session });
   const addresses = servers.map(({ host }) => `mongodb://watcher@${host}`);
   const commit = () => free.insertOne({});
-  await expectStall(addresses, () => locked.updateOne({}, { $inc: { v: 1 } }, { maxTimeMS: 1000 }), commit);
+  await expectStall(addresses, () => locked.updateOne({}, { $inc: { v: 1 } }, { maxTimeMS: 1000 }), commit, DEGRADED, /^One truth/);
   const drop = locked.drop().catch(() => false);
-  await expectStall(addresses, () => locked.insertOne({}, { maxTimeMS: 1000 }), commit);
+  await expectStall(addresses, () => locked.insertOne({}, { maxTimeMS: 1000 }), commit, STALLED);
   await session.abortTransaction();
   await drop;
 });

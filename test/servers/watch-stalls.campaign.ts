@@ -28,10 +28,24 @@ describe.skipIf(missingPrograms().length > 0)('watch (needs PostgreSQL)', { time
     };
     void repeat("UPDATE t SET v = 'c'; SELECT pg_sleep(100)");
     await server.until("EXISTS (SELECT FROM pg_stat_activity WHERE wait_event = 'PgSleep')");
-    for (let i = 0; i < 8; i++) void repeat(`SET lock_timeout = ${900 + 130 * i}; ${statement}`);
+    for (let i = 0; i < 20; i++) void repeat(`SET lock_timeout = ${900 + 50 * i}; ${statement}`);
     await expect.poll(verdict, PATIENCE).toMatch(/no commit ends/);
     await server.sql("INSERT INTO t VALUES ('d')");
     expect(await verdict()).toMatch(/^One truth/);
+  });
+
+  it.for([
+    ['three sessions that wait for one row on a quiet server', 'SELECT FROM t FOR UPDATE', 3, 'SELECT'],
+    ['many writers that wait for a row beside a heartbeat', 'SELECT FROM t FOR UPDATE', 12, 'INSERT INTO heartbeat VALUES (1)'],
+    ['many writers that wait for a table beside a heartbeat', 'LOCK t', 12, 'INSERT INTO heartbeat VALUES (1)'],
+  ] as const)('%s make the cluster degraded', async ([, lock, writers, beforePoll]) => {
+    const server = await PostgresServer.primary(stageOfTest());
+    await server.sql("INSERT INTO t VALUES ('a'); CREATE TABLE heartbeat (n int)");
+    const verdict = watch(server);
+    server.runInBackground(`BEGIN; ${lock}; SELECT pg_sleep(100)`);
+    await server.until("EXISTS (SELECT FROM pg_stat_activity WHERE wait_event = 'PgSleep')");
+    for (let i = 0; i < writers; i++) server.runInBackground("UPDATE t SET v = 'b'");
+    await expect.poll(() => server.sql(beforePoll).then(verdict), PATIENCE).toMatch(/^\S+ has writers that keep waiting for a lock/);
   });
 
   it("a watcher that shares the application's role may be the only role admitted", async () => {

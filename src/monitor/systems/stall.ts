@@ -2,15 +2,21 @@
  * Detects writes that wait while the server completes none. A single poll cannot tell a stall from a busy server, so writes
  * must be seen waiting in every poll for several seconds, with no progress in between.
  */
-import type { Answer } from '../polling/view.ts';
+import type { Answer, ReportedFault } from '../polling/view.ts';
 
 const STALL_MS = 4000;
 
 /** Fewer writers than this, waiting for an application's lock, are ordinary contention. */
 export const PILE_UP = 3;
 
-/** `suspected`: writes wait, and only later polls can show whether the server makes progress. */
-export type Stall = 'none' | 'suspected' | 'confirmed';
+/** Waiting for a row says little about other writes, until the waiters would fill a typical connection pool. */
+const ROW_PILE_UP = 10;
+
+/**
+ * - `suspected`: writes wait, and only later polls can show whether the server makes progress.
+ * - `partial`: writers keep waiting for a lock, but other writes commit, or could.
+ */
+export type Stall = 'none' | 'suspected' | 'partial' | 'confirmed';
 
 export class StallDetector {
   readonly #minimumWaiters: number;
@@ -38,7 +44,28 @@ export const anyWaiters = (length: number): readonly string[] => Array.from({ le
 
 export function worstStall(...stalls: readonly Stall[]): Stall {
   if (stalls.includes('confirmed')) return 'confirmed';
+  if (stalls.includes('partial')) return 'partial';
   return stalls.includes('suspected') ? 'suspected' : 'none';
+}
+
+/** Judges the writers that wait for an application's locks. Commits elsewhere, such as a heartbeat, do not help them. */
+export class LockWaitDetector {
+  readonly #tables = new StallDetector(PILE_UP);
+  readonly #all = new StallDetector(ROW_PILE_UP);
+  readonly #withoutCommits = new StallDetector(PILE_UP);
+  readonly #lasting = new StallDetector(PILE_UP);
+
+  /** `rowWaiters` identifies each statement, because a busy row always has a queue, which is healthy while it moves. */
+  observe(tableWaiters: number, rowWaiters: readonly string[], progress: string, nowMs: number): Stall {
+    const all = anyWaiters(tableWaiters + rowWaiters.length);
+    const identified = [...anyWaiters(tableWaiters), ...rowWaiters.map((waiter) => `row ${waiter}`)];
+    const partial = worstStall(this.#withoutCommits.observe(all, progress, nowMs), this.#lasting.observe(identified, '', nowMs));
+    return worstStall(
+      this.#tables.observe(anyWaiters(tableWaiters), progress, nowMs),
+      this.#all.observe(all, progress, nowMs),
+      partial === 'confirmed' ? 'partial' : partial,
+    );
+  }
 }
 
 /**
@@ -49,6 +76,9 @@ export function withStall(answer: Answer, stall: Stall, hint: string): Answer {
   const shouldCommit = answer.role === 'primary' && answer.heldBack === null && answer.commit?.can !== 'no';
   if (stall === 'none' || !shouldCommit || answer.membership === 'subscriber') return answer;
   if (stall === 'suspected') return { ...answer, mayBeStalled: true };
-  const reason = `has writes that wait while no commit ends (${hint})`;
-  return { ...answer, faults: [...(answer.faults ?? []), { state: 'cannot-write', reason }] };
+  const fault: ReportedFault =
+    stall === 'partial'
+      ? { state: 'degraded', reason: `has writers that keep waiting for a lock (${hint})` }
+      : { state: 'cannot-write', reason: `has writes that wait while no commit ends (${hint})` };
+  return { ...answer, faults: [...(answer.faults ?? []), fault] };
 }

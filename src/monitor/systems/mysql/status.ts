@@ -42,6 +42,8 @@ export interface MysqlStatus {
   readonly slowWriters?: readonly SlowWriter[];
   /** The number of writes that wait for a locked table or row, however briefly. */
   readonly blockedWriters?: number;
+  /** How many of these wait for a row. A queue that moves is not counted. */
+  readonly rowWaiters?: number;
   readonly replicas: readonly { readonly serverId: number; readonly address: string | null }[] | null;
   /** The statements that failed for another reason than a privilege. */
   readonly unread?: readonly SkippedComparison[];
@@ -75,7 +77,7 @@ const SLOW_WRITERS = `SELECT ID AS id, STATE AS state, ${beginsWith('commit|xa c
 WHERE COMMAND IN ('Query', 'Execute') AND USER <> 'system user' AND TIME >= 2
   AND ${beginsWith('insert|update|delete|replace|load|call|commit|xa commit')}`;
 /** A short wait for a row counts only if all lock holders are old: workers that poll an empty queue take turns without writing. */
-const BLOCKED_WRITERS = `SELECT count(*) AS blocked FROM information_schema.PROCESSLIST
+const BLOCKED_WRITERS = `SELECT count(*) AS blocked, sum(trx_state = 'LOCK WAIT') AS on_rows FROM information_schema.PROCESSLIST
 LEFT JOIN information_schema.INNODB_TRX ON trx_mysql_thread_id = ID
 WHERE USER <> 'system user' AND ${beginsWith('insert|update|delete|replace|load|call')}
   AND (STATE LIKE 'Waiting for % metadata lock' OR trx_state = 'LOCK WAIT' AND (TIME >= 2 OR trx_wait_started - INTERVAL 2 SECOND >=
@@ -166,6 +168,7 @@ export async function readMysqlStatus(session: Pick<MysqlSession, 'query'>): Pro
       isCommit: Number(commits) === 1,
     })),
     blockedWriters: Number(lockWaits?.[0]?.blocked ?? 0),
+    rowWaiters: Number(lockWaits?.[0]?.on_rows ?? 0),
     unread,
     replicas:
       replicas?.map(({ server_id: id, host, port }) => ({ serverId: Number(id), address: host ? addressOf(host, port ?? '') : null })) ??

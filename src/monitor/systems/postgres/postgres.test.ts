@@ -143,7 +143,7 @@ it.each<[string, string, number, (second: number) => Partial<Status>, boolean]>(
   ['a writer in an unknown wait event', 'Future:Event', 1, (second) => ({ position: second }), true],
   ['two writers behind a row lock', 'Lock:transactionid', 2, () => ({}), false],
   ['three writers behind a table lock', 'Lock:relation', 3, () => ({}), true],
-  ['a hot row whose writers commit', 'Lock:tuple', 9, (second) => ({ ended: second }), false],
+  ['ten writers behind a row lock', 'Lock:tuple', 10, () => ({}), true],
   ['a parallel bulk load', 'Lock:extend', 9, (second) => ({ position: second * 2 ** 20 }), false],
   ['long scans', 'IO:DataFileRead', 9, () => ({}), false],
   ['a parallel query', 'IPC:ExecuteGather', 1, () => ({}), false],
@@ -202,5 +202,13 @@ it('quoted standby names are parsed whatever characters they contain', () => {
     const names = Array.from({ length: 1 + (seed % 4) }, () => Array.from({ length: 4 }, () => random.pick([...'a1 ,()"-'])).join(''));
     const list = names.map((name) => `"${name.replaceAll('"', '""')}"`).join(', ');
     expect(parseStandbyNames(random.pick([list, `ANY 1 (${list})`, `2(${list})`])), `seed ${seed}`).toEqual(names);
+  }
+});
+
+it('the queue of a hot row is no stall while its writers commit', () => {
+  const progress = new WriterProgress();
+  for (let second = 0; second < 10; second++) {
+    const waitingWriters = Array.from({ length: 20 }, (_, i) => ({ statement: `${i} ${second}`, wait: 'Lock:tuple', isCommit: false }));
+    expect(progress.observe(status({ waitingWriters, ended: second }), 1000 * second)).toBe('suspected');
   }
 });
