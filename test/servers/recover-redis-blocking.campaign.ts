@@ -20,7 +20,8 @@ describe.skipIf(redisProgram === null)('recover beside the clients of a Redis wi
     for (let from = 0; from < ELEMENTS; from += 10_000) await own.eval(FILL, 0, from);
     await own.set('string', Buffer.alloc(30 << 20, 'x'));
     await own.pipeline().xgroup('CREATE', 'stream', 'g', 0).xreadgroup('GROUP', 'g', 'c', 'COUNT', 2000, 'STREAMS', 'stream', '>').exec();
-    const names = Array.from({ length: 5000 }, (_, i) => `small:${i}`);
+    // A key with the number 1 would depend on the large groups, which store that number.
+    const names = Array.from({ length: 5000 }, (_, i) => `small:${10_000 + i}`);
     const fields = Array.from({ length: 60 }, (_, i) => [`f${i}`, 'v'.repeat(70)]).flat();
     for (const name of names)
       await own
@@ -48,6 +49,6 @@ describe.skipIf(redisProgram === null)('recover beside the clients of a Redis wi
     expect(longestUs, name).toBeLessThan(LONGEST_US);
     const lengths = await other.pipeline().zcard('zset').scard('set').hlen('hash').llen('list').xlen('stream').exec();
     expect(lengths?.map(([, length]) => length)).toEqual(Array(5).fill(ELEMENTS + 1));
-    expect([await other.exists('deleted'), await other.hget('small:4999', 'new'), await other.keys('*:staged*')]).toEqual([0, '1', []]);
+    expect([await other.exists('deleted'), await other.hget('small:14999', 'new'), await other.keys('*:staged*')]).toEqual([0, '1', []]);
   });
 });

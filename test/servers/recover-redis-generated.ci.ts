@@ -41,6 +41,10 @@ const LOGINS = [
   ...CHOICES.masteruser.map((user) => `user ${user} on >secret +psync +replconf +ping`),
 ];
 
+async function drawSettings(server: RedisServer, dice: Dice) {
+  for (const [name, values] of Object.entries(CHOICES)) await server.call(`CONFIG SET ${name} ${dice.pick(values)}`);
+}
+
 async function settingsOf(server: RedisServer) {
   const { replicaof: _new, slaveof: _old, ...settings } = redisFields(await server.call('CONFIG GET *'));
   return { ...settings, users: await server.call('ACL USERS') };
@@ -158,8 +162,7 @@ async function runSeed(stage: Stage, seed: number, primary: RedisServer, replica
   const write = async (ledger: Ledger, count: number) => {
     for (let i = 0; i < count; i++) await ledger.run(randomPlan(dice, hasFieldDeadlines));
   };
-  for (const server of [winner, loser])
-    for (const [name, values] of Object.entries(CHOICES)) await server.call(`CONFIG SET ${name} ${dice.pick(values)}`);
+  for (const server of [winner, loser]) await drawSettings(server, dice);
   const shop = new Shop(dice);
   await primary.call('FLUSHALL');
   await shop.open(clients[primary === loser ? 0 : 1]);
