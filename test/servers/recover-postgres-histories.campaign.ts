@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { savedFiles } from '../../tools/drills/recover/scene.ts';
-import type { PostgresServer } from '../../tools/drills/table/postgres-servers.ts';
+import { PASSWORD, type PostgresServer } from '../../tools/drills/table/postgres-servers.ts';
 import { missingFor } from '../../tools/drills/table/programs.ts';
 import { asOwner } from '../support/drawn-postgres-settings.ts';
 import { connect, psql, splitPostgres } from '../support/split-postgres.ts';
@@ -89,6 +89,17 @@ describe.skipIf(missingFor('postgres').length > 0)('the discarded history (needs
     expect(await psql(split.winner, split.reapplySql()[0]?.path)).toMatchObject({ code: 0 });
     expect([await rowsOf(split.winner, 'admins'), await rowsOf(split.winner, 't')]).toEqual([null, '(back)']);
     expect(await rowsOf(split.winner, 'grants')).toBeNull();
+  });
+
+  it('a document with a UUID stays out once the winner has deleted a row with such a key', async () => {
+    const split = await splitPostgres(['CREATE TABLE wallets (id uuid PRIMARY KEY); INSERT INTO wallets SELECT gen_random_uuid()']);
+    await split.loser.sql("INSERT INTO t SELECT json_build_object('from', id) FROM wallets", "INSERT INTO t VALUES ('back')");
+    await split.winner.sql('DELETE FROM wallets');
+    await recover(split);
+    const denied = await split.started(`recover reapply lightcone-recovery ${split.winner.address()}`, { PGPASSWORD: PASSWORD }).ended;
+    expect(denied).toMatchObject({ code: 2, err: expect.stringMatching(/permission denied.*a superuser's address/s) });
+    expect(await reapply(split)).toContain('Set back every consumer');
+    expect(await rowsOf(split.winner, 't')).toBe('(back)');
   });
 
   it('a save of format 2 gets the rules for entities and migrations', async () => {

@@ -41,7 +41,7 @@ const SHOP_CHANGES = {
   'users 205 inserted': null,
   'orders_low 1 inserted': depends,
   'orders_low 2 inserted': null,
-  'orders_low 3 inserted': depends,
+  'orders_low 3 inserted': null,
   'orders_low 44 inserted': depends,
   'items 1 inserted': depends,
   'items 2 inserted': null,
@@ -116,7 +116,7 @@ describe.skipIf(missingFor('postgres').length > 0)('the saved rows (needs Postgr
     expect(users).toBe('1 loser,3 later,101 ,202 ,205 ');
     expect(await winner.sql("SELECT string_agg(twice::text, ',') FROM audit")).toBe('4');
     await winner.sql('DELETE FROM audit');
-    expect((await psql(winner, reapplySql()[0]?.path)).out).toMatch(/earlier \| +10\n skipped \| +1\n/);
+    expect((await psql(winner, reapplySql()[0]?.path)).out).toMatch(/earlier \| +10\n skipped \| +2\n/);
     expect(await winner.sql('SELECT count(*) FROM audit')).toBe('0');
     expect((await psql(winner, reapplySql()[0]?.path, 'template1')).err).toContain('this file is for the database postgres');
   });
@@ -140,7 +140,7 @@ describe.skipIf(missingFor('postgres').length > 0)('the saved rows (needs Postgr
     const applicable = rows().flatMap(({ table, conflict, row, winner: other }) =>
       conflict === null ? [`${table} ${(row ?? other)?.id}`] : [],
     );
-    expect(applicable.sort()).toEqual(['codes 3', 'later 1', 'log 1', 'logged 77', 'uses 3']);
+    expect(applicable.sort()).toEqual(['codes 3', 'later 1', 'log 1', 'logged 77', 'uses 2', 'uses 3']);
     expect(await psql(winner, reapplySql()[0]?.path)).toMatchObject({ code: 0 });
     const rowsOf = (table: string) => `(SELECT string_agg(t::text, '' ORDER BY id) FROM ${table} t)`;
     expect(await winner.sql(`SELECT concat_ws(' ', ${['accounts', 'uses', 'keys', 'events', 'later'].map(rowsOf).join()})`)).toBe(

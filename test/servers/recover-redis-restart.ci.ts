@@ -80,7 +80,9 @@ describe.skipIf(redisProgram === null)('restarts after a recovery of Redis (need
     expect(watched.out).toMatch(/^Split brain/m);
     const refusal = (await recover(`${addresses} --apply --wait 10s`)).err;
     expect(refusal).toMatch(/nothing was changed, because the Sentinel \S+ does not know/);
-    execSync(/`(.*)`/.exec(refusal)?.[1] as string, { env: { ...process.env, REDISCLI_AUTH: SENTINEL_PASSWORD } });
+    execSync(/`(redis-cli .*)`/.exec((await recover(addresses)).out)?.[1] as string, {
+      env: { ...process.env, REDISCLI_AUTH: SENTINEL_PASSWORD },
+    });
     const { code, out, err } = await recover(`${addresses} --apply`);
     expect(code, out + err).toBe(0);
     await restart(winner, loser, ...sentinels);

@@ -91,6 +91,27 @@ export const ENTITY_CASES: readonly EntityCase[] = [
     winner: 'ALTER TABLE accounts DETACH PARTITION old',
   },
   {
+    name: 'a parent with a deleted child',
+    schema: `${payouts('payer int REFERENCES accounts')}; ${pay(-1)}`,
+    held: [close(-1)],
+    back: [],
+    winner: 'DELETE FROM payouts',
+  },
+  {
+    name: 'an exclusion constraint, inheritance and a trailing zero',
+    schema: `CREATE TABLE events (id numeric, version int, EXCLUDE (id WITH =, version WITH =));
+      CREATE TABLE late (LIKE events INCLUDING ALL) INHERITS (events)`,
+    held: ['INSERT INTO events VALUES (-1.0, 30)'],
+    back: ['INSERT INTO events VALUES (-2, 40)'],
+    winner: 'INSERT INTO late VALUES (-1, 20)',
+  },
+  {
+    name: 'a refreshed view, which is no migration',
+    schema: `${payouts('payer int REFERENCES accounts')}; CREATE MATERIALIZED VIEW states AS TABLE accounts`,
+    ...PAYOUT,
+    held: ['REFRESH MATERIALIZED VIEW states'],
+  },
+  {
     name: 'a UUID in a document',
     schema: "CREATE TABLE wallets (id uuid PRIMARY KEY, state text); INSERT INTO wallets VALUES ('$id'); CREATE TABLE payouts (body jsonb)",
     held: [pay(`'{"from": "wallet-$id"}'`)],

@@ -35,11 +35,15 @@ async function verifiedSaves({ journal, files }: RecoveryFolder, progress: (text
   return records.map(({ saved }) => saved);
 }
 
+const OLD_POSITIONS =
+  'The writes came back with their old ids and times. Set back every consumer that reads on from a position, such as a projection of events.';
+
 function printReport(totals: ReapplyTotals, gaps: readonly string[], report: string, args: Arguments, io: Io): void {
   const isDryRun = !args.has('apply');
   const sections: readonly Section[] = [
     { title: 'Not put back', lines: totals.examples },
     { title: 'Only in the full copy', lines: gaps.map((gap) => printable(`${gap}.`)) },
+    { title: 'What to do next', lines: isDryRun || totals.transactions.applied === 0 ? [] : [OLD_POSITIONS] },
   ];
   const lines = totals.headline(isDryRun, gaps.length).split('\n');
   const { applied } = totals.transactions;

@@ -44,7 +44,11 @@ export const sectionsAsText = (headline: string, sections: readonly Section[], w
   [
     wrapped(headline, '', width),
     ...sections.map(({ title, table, lines = [] }) =>
-      [title, ...(table === undefined ? [] : tableLines(table)), ...lines.map((line) => wrapped(line, '  ', width))].join('\n'),
+      [
+        title,
+        ...(table === undefined ? [] : tableLines(table)),
+        ...lines.map((line) => (line.includes('`redis-cli ') ? `  ${line}` : wrapped(line, '  ', width))),
+      ].join('\n'),
     ),
   ].join('\n\n');
 

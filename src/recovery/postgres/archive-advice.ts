@@ -13,7 +13,7 @@ function remedyFor(timeline: number, winner: string, winnerTimeline: number): st
   if (timeline < winnerTimeline)
     return `check that ${winner} writes to this archive too, and that ${hex8(winnerTimeline)}.history is there`;
   const discarded = Array.from({ length: timeline - winnerTimeline }, (_, i) => hex8(winnerTimeline + 1 + i));
-  return `move ${discarded.map((name) => `${name}.history and all other files ${name}*`).join(', ')} out of the archive, or begin a new archive. Until then, restore with recovery_target_timeline = '${winnerTimeline}'`;
+  return `move ${discarded.map((name) => `${name}.history and all other files ${name}*`).join(', ')} out of the archive (or begin a new archive), and out of that server's pg_wal. Until then, restore with recovery_target_timeline = '${winnerTimeline}'`;
 }
 
 /** `server` belongs to the side `loser`. Returns null if it has no archive. */

@@ -9,13 +9,13 @@ import type { Table, Uniqueness } from './tables.ts';
 
 export type LeadingPart = Uniqueness['parts'][number] & { readonly predicate: string; readonly isComposite: boolean };
 
-/** The first part of each unique key. In a key such as `(version, stream)`, the first text or UUID leads too. */
+/** The first part of each unique key or exclusion constraint. In a key such as `(version, stream)`, the first text or UUID leads too. */
 export function leadingPartsOf(table: Table): readonly LeadingPart[] {
   const isText = (name: string | null): boolean =>
     table.columns.some((column) => column.name === name && /uuid|text|char/.test(column.type));
-  return table.unique.flatMap(({ parts, predicate, isExclusion }) => {
+  return table.unique.flatMap(({ parts, predicate }) => {
     const text = isForeignKey(table, parts[0]?.column ?? '') ? 0 : parts.findIndex(({ column }) => isText(column));
-    const leading = isExclusion ? [] : parts.filter((_, i) => i === 0 || i === text);
+    const leading = parts.filter((_, i) => i === 0 || i === text);
     return leading.map((part) => ({ ...part, predicate, isComposite: parts.length > 1 }));
   });
 }
@@ -39,14 +39,9 @@ export class Entities {
     this.#bySchemaAndWord = groupBy(roots, ({ schema, name }) => `${schema}.${wordsOf(name).at(-1)}`);
   }
 
-  /** The oid of a table, or of the topmost table of which it is a partition. */
-  rootOf(oid: number): number {
-    return this.#tables.get(oid)?.within.find((above) => this.#tables.get(above)?.within.length === 1) ?? oid;
-  }
-
   /** Names a column or an expression alike in all partitions. */
   columnId(oid: number, column: string): string {
-    return `${this.rootOf(oid)}.${column}`;
+    return `${this.#tables.get(oid)?.root}.${column}`;
   }
 
   /** The other tables that a column without a foreign key is named after, in its own schema if that has any. */
@@ -80,6 +75,7 @@ export class Entities {
     const places = parts.map(
       ({ column }) => [this.columnId(table.oid, column ?? ''), table.columns.findIndex(({ name }) => name === column)] as const,
     );
-    return (row) => places.flatMap(([id, i]) => (row === null || row[i] === null ? [] : [`${id} ${row[i]?.toLowerCase() ?? ''}`]));
+    return (row) =>
+      places.flatMap(([id, i]) => (row === null || row[i] === null ? [] : [`${id} ${row[i]?.toLowerCase().replace(/\.0+$/, '') ?? ''}`]));
   }
 }

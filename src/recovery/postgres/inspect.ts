@@ -53,16 +53,10 @@ async function inspectLogin(server: Server, { isSuperuser, seesSessions }: Facts
 export async function inspect(server: Server, patroni: Patroni | null): Promise<Findings> {
   const { node } = server;
   const facts = (await server.use((session) => session.objects<Facts>(FACTS)))[0] as Facts;
-  if (facts.version < 130_000)
-    return { obstacles: [`${node} is older than PostgreSQL 13: recover it by hand`], notes: [], isReadable: false };
+  const unsupported = (text: string): Findings => ({ obstacles: [`${node} is ${text}`], notes: [], isReadable: false });
+  if (facts.version < 130_000) return unsupported('older than PostgreSQL 13: recover it by hand');
   if (facts.version >= 190_000)
-    return {
-      obstacles: [
-        `${node} is newer than PostgreSQL 18, the last version whose WAL and settings are known: update lightcone, or recover it by hand`,
-      ],
-      notes: [],
-      isReadable: false,
-    };
+    return unsupported('newer than PostgreSQL 18, the last known version: update lightcone, or recover it by hand');
   const findings: Findings = { obstacles: [], notes: [], isReadable: facts.seesSessions };
   if (!facts.mayAlterSystem) findings.obstacles.push(`the fence needs ALTER SYSTEM: turn allow_alter_system on at ${node}`);
   if (facts.blockingPrepared !== null)

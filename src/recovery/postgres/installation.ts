@@ -12,6 +12,8 @@ export interface Installation {
   readonly canRewind: boolean;
   /** The folder of the server's programs, which Debian and Red Hat keep off the `PATH`. */
   readonly programs?: string | null;
+  /** After a crash, `pg_rewind` starts the server. From version 15, it can be told of a configuration outside the data folder. */
+  readonly rewindOptions?: readonly string[];
 }
 
 /** A service manager may have given these in ways that `pg_settings` does not show as the command line. */
@@ -34,6 +36,7 @@ export async function installationOf(server: Server): Promise<Installation> {
     folder: settingOf(profile, 'data_directory') || 'DATA_FOLDER',
     options: options.join(' '),
     canRewind: (isOn('wal_log_hints') || isOn('data_checksums')) && isOn('full_page_writes'),
+    rewindOptions: Number(settingOf(profile, 'server_version_num')) < 150_000 ? [] : [`--config-file=${settingOf(profile, 'config_file')}`],
     programs: await server.use(async (session) => session.value((await session.holds(IS_SUPERUSER)) ? PROGRAMS : DEBIAN_PROGRAMS)),
   };
 }

@@ -38,17 +38,9 @@ export async function resyncCommand(
   kept: KeptConfiguration | null,
   isRewind: boolean,
 ): Promise<Command> {
+  const rewind = [programOf(installation, 'pg_rewind'), '-D', installation.folder, ...(installation.rewindOptions ?? [])];
   const [first = [], ...others] = isRewind
-    ? [
-        [
-          programOf(installation, 'pg_rewind'),
-          '-D',
-          installation.folder,
-          '--source-server',
-          await sourceOf(winner),
-          '--write-recovery-conf',
-        ],
-      ]
+    ? [[...rewind, '--source-server', await sourceOf(winner), '--write-recovery-conf']]
     : await copyCommands(winner, installation, kept);
   const rest = others.flatMap((command) => [AND_THEN, ...command]);
   if (kept === null) return [...first, ...rest];

@@ -48,6 +48,8 @@ export interface Table {
   readonly file: string;
   /** Itself, and the partitioned tables above it. */
   readonly within: readonly number[];
+  /** The topmost table of which it is a partition or from which it inherits, or else itself. */
+  readonly root: number;
   readonly estimatedRows: number;
   readonly columns: readonly Column[];
   /** The primary key, or else a unique index without nulls. A partition has the key of its root. */
@@ -135,6 +137,8 @@ export const definitionStateOf = (oid: string): string => `md5(concat(${oid}::oi
 const TABLES = `SELECT c.oid::bigint, nspname AS schema, relname AS name, relkind = 'p' AS "isPartitioned", relpersistence = 'u' AS "isUnlogged",
   (SELECT oid FROM pg_database WHERE datname = current_database()) || '/' || relfilenode AS file,
   ARRAY(SELECT c.oid::bigint UNION SELECT relid::oid::bigint FROM pg_partition_ancestors(c.oid) ORDER BY 1) AS within,
+  (WITH RECURSIVE above(id) AS (SELECT c.oid UNION SELECT inhparent FROM pg_inherits, above WHERE inhrelid = id)
+    SELECT min(id::bigint) FROM above WHERE NOT EXISTS (SELECT FROM pg_inherits WHERE inhrelid = id)) AS root,
   greatest(reltuples, 0)::bigint AS "estimatedRows",
   ${list(
     `json_build_object('number', attnum, 'name', attname, 'type', format_type(atttypid, atttypmod), 'isGenerated', attgenerated <> '',

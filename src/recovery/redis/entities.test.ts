@@ -3,7 +3,7 @@ import { describeMigration, findEntities, findEntitiesOfWrite } from './entities
 
 it.each([
   ['7', ['account:7', 'account:007:v2', 'account:7:2', 'account-7-v2', 'events:{7}:2', 'v2:account:7', 'account7']],
-  ['ann', ['account:ann', 'account:Ann:v2', 'account/ann/v2', 'ann:v2', 'account:ann:closed']],
+  ['ann', ['account:ann', 'account:Ann:v2', 'account/ann/v2', 'ann:v2', 'account:ann:closed', '{ann}:state']],
   ['2 ann', ['account:ann:2']],
   ['0c1d42ab00424e42', ['shop:account:0c1d42ab00424e42:3']],
   ['', ['motto']],

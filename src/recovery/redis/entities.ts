@@ -6,7 +6,7 @@ const MIGRATION_MARKER = /migrat|backfill|^schema$|schema.?(v|rev|\d)|^([a-z]+[:
 
 /**
  * The names of the entity that a key belongs to: its first id, and a second segment that precedes the id. That gives 7 for
- * `account:7:v2`, and `ann` for `account:ann:v2`.
+ * `account:7:v2`, and `ann` for `account:ann:v2`. A hash tag, as in `{ann}:state`, names the entity by itself.
  */
 export function findEntities(key: string): readonly string[] {
   const segments = key.split(key.includes(':') ? /:+/ : /[/|.#_-]+/);
@@ -14,6 +14,8 @@ export function findEntities(key: string): readonly string[] {
   const unversioned = key.replace(/[^a-z0-9]v\d+$/i, '');
   const ids = [...findIdsInKey(unversioned), ...findNumbersInName(unversioned)].slice(0, 1);
   const isNamed = segments.length > 1 && ids.every(isNumber) && findIds(`${first}:${second}`).length === 0;
+  const tag = /\{(.+?)\}/.exec(key)?.[1];
+  if (tag !== undefined && ids.length === 0) return findWords(tag).slice(-1);
   return isNamed ? [...ids, ...findWords(second).slice(0, 1)] : ids;
 }
 

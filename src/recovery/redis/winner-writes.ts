@@ -79,7 +79,7 @@ export class WinnerWrites {
   /** Returns why a group with these references is held back, or null. */
   findSharedEntity(references: Iterable<string>): string | null {
     const shared = [...references].find((name) => this.#entities.has(name));
-    return shared === undefined ? null : `${SAME_ENTITY}: ${JSON.stringify(shared)}`;
+    return shared === undefined ? null : `${SAME_ENTITY}: ${JSON.stringify(Buffer.from(shared, 'latin1').toString())}`;
   }
 
   #noteEntities(command: Command, key: Buffer, added: string[]): void {

@@ -5,21 +5,24 @@
  * 3. The winner's clients go on writing, so the scans are repeated between groups, for a quarter of the time.
  */
 import { type Entities, type LeadingPart, leadingPartsOf } from '../entities.ts';
+import { isForeignKey } from '../numbers/table-identifiers.ts';
 import { isTimeType } from '../numbers/tokens.ts';
 import { literal, quoted } from '../sql-text.ts';
 import { isMigrationLog, labelOf, sqlNameOf, type Table } from '../tables.ts';
 
 /** A value of this length is taken to name the same entity in any column, also within the first characters of a text or document. */
 const [DISTINCTIVE_LENGTH, SEARCHED_LENGTH] = [8, 100_000];
+const UUID = String.raw`'\w{8}(?:-\w{4}){3}-\w{12}'`;
 
 /**
  * `lightcone_own` has the transactions that put this save's rows back. A scan that fails, as on a table that was dropped or may not be
  * read, marks the table as having lost rows. Each scan commits, so that the locks do not add up.
  */
-export const MARKS = String.raw`CREATE TEMP TABLE lightcone_marks (hash uuid PRIMARY KEY, source text);
+export const MARKS = `CREATE TEMP TABLE lightcone_marks (hash uuid PRIMARY KEY, source text);
 CREATE TEMP TABLE lightcone_scans (source text, query text, fallback text);
 CREATE TEMP TABLE lightcone_own (id bigint PRIMARY KEY);
-CREATE FUNCTION pg_temp.lightcone_hash(text) RETURNS uuid LANGUAGE sql AS 'SELECT md5(lower($1 COLLATE "default"))::uuid';
+CREATE FUNCTION pg_temp.lightcone_hash(text) RETURNS uuid LANGUAGE sql AS $$
+  SELECT md5(lower(CASE WHEN $1 LIKE '%.0%' THEN regexp_replace($1, '[.]0+$', '') ELSE $1 END COLLATE "default"))::uuid $$;
 CREATE FUNCTION pg_temp.lightcone_find(VARIADIC marks text[]) RETURNS text LANGUAGE plpgsql AS $$ BEGIN
   RETURN (SELECT source FROM (SELECT pg_temp.lightcone_hash(unnest) FROM unnest(marks) OFFSET 0) m(wanted),
     LATERAL (SELECT source FROM pg_temp.lightcone_marks WHERE hash = wanted OFFSET 0) found LIMIT 1);
@@ -27,7 +30,7 @@ END $$;
 CREATE FUNCTION pg_temp.lightcone_mentions(texts text[]) RETURNS text[] LANGUAGE plpgsql AS $$ BEGIN
   RETURN ARRAY(SELECT 'any ' || word FROM (SELECT DISTINCT left(unnest, ${SEARCHED_LENGTH}) FROM unnest(texts)) t(value), LATERAL (SELECT value
       UNION ALL SELECT regexp_split_to_table(value, '[^[:alnum:]_@.-]+')
-      UNION ALL SELECT (regexp_matches(value, '\w{8}(?:-\w{4}){3}-\w{12}', 'g'))[1] WHERE length(value) > 36) words(word)
+      UNION ALL SELECT (regexp_matches(value, ${UUID}, 'g'))[1] WHERE length(value) > 36) words(word)
     WHERE length(value) >= ${DISTINCTIVE_LENGTH} AND length(word) >= ${DISTINCTIVE_LENGTH});
 END $$;
 CREATE PROCEDURE pg_temp.lightcone_scan(INOUT locked_table text) LANGUAGE plpgsql AS $$
@@ -61,9 +64,9 @@ export const isWinnersSql = (alias: string, firstXid: number): string =>
 
 const markSql = (domain: string, text: string): string => `${literal(`${domain} `)} || ${text}`;
 const textSql = (value: string): string => `CASE WHEN ${value} IS NOT NULL THEN concat(${value}) COLLATE "default" END`;
-const MIGRATED = "'migrated'";
-const writeMark = (entities: Entities, { oid }: Table): string => literal(`wrote ${entities.rootOf(oid)}`);
-const lossMark = (entities: Entities, { oid }: Table): string => literal(`lost rows ${entities.rootOf(oid)}`);
+const [MIGRATED, LOST_UUID] = ["'migrated'", "'lost a UUID'"];
+const writeMark = ({ root }: Table): string => literal(`wrote ${root}`);
+const lossMark = ({ root }: Table): string => literal(`lost rows ${root}`);
 
 /** An expression may fail on a row outside its partial index. */
 const expressionMarkSql = (entities: Entities, { oid }: Table, { expression, predicate }: LeadingPart): string =>
@@ -82,14 +85,18 @@ function marksOfWinnerRow(entities: Entities, table: Table): readonly string[] {
 }
 
 /** Registers a query that yields marks. */
-export const scanSql = (entities: Entities, table: Table, query: string): string =>
-  `INSERT INTO pg_temp.lightcone_scans VALUES (${literal(labelOf(table))}, ${literal(query)}, ${lossMark(entities, table)});\n`;
+export const scanSql = (table: Table, query: string): string =>
+  `INSERT INTO pg_temp.lightcone_scans VALUES (${literal(labelOf(table))}, ${literal(query)}, ${lossMark(table)});\n`;
 
-/** `hasLostRows` is a condition. The values of a deleted row are unknown, so the mark is that of the whole table. */
+/** `hasLostRows` is a condition. The values of a deleted row are unknown, so its marks stand for the whole table. */
 export function entityScanSql(entities: Entities, table: Table, firstXid: number, hasLostRows: string): string {
-  const marks = [isMigrationLog(table) ? MIGRATED : writeMark(entities, table), ...marksOfWinnerRow(entities, table)];
+  const marks = [isMigrationLog(table) ? MIGRATED : writeMark(table), ...marksOfWinnerRow(entities, table)];
   const written = `SELECT unnest(ARRAY[${marks.join(', ')}]) FROM ONLY ${sqlNameOf(table)} t WHERE ${isWinnersSql('t', firstXid)}`;
-  return scanSql(entities, table, `${written} UNION SELECT ${lossMark(entities, table)} WHERE ${hasLostRows}`);
+  const losses = table.columns.flatMap(({ name, type }) => [
+    ...entities.targetsOf(table, name).map((target) => literal(`lost child of ${target}`)),
+    ...(type === 'uuid' && table.key?.[0] === name && !isForeignKey(table, name) ? [LOST_UUID] : []),
+  ]);
+  return scanSql(table, `${written} UNION SELECT unnest(ARRAY[${[lossMark(table), ...losses].join(', ')}]) WHERE ${hasLostRows}`);
 }
 
 export interface SavedRowSql {
@@ -104,15 +111,20 @@ export interface SavedRowSql {
 /** The marks that hold a saved row back, apart from those that `lightcone_mentions` gives. */
 export function marksOfSavedRow(entities: Entities, table: Table, { texts, typed, isReplaced }: SavedRowSql): readonly string[] {
   const parts = leadingPartsOf(table);
+  const byRole = (name: string, text: string): readonly string[] => {
+    const child = `child of ${entities.columnId(table.oid, name)}`;
+    if (parts.some(({ column }) => column === name)) return isReplaced ? [markSql(child, text), literal(`lost ${child}`)] : [];
+    return isForeignKey(table, name) ? [] : [`CASE WHEN left(${text}, ${SEARCHED_LENGTH}) ~ ${UUID} THEN ${LOST_UUID} END`];
+  };
   const ofColumns = [...texts].flatMap(([name, text]) => [
     ...entities.domainsOf(table, name).map((domain) => markSql(domain, text)),
-    ...entities.tablesNamedBy(table, name).map((parent) => `CASE WHEN ${text} IS NOT NULL THEN ${lossMark(entities, parent)} END`),
-    ...(isReplaced && parts.some(({ column }) => column === name) ? [markSql(`child of ${entities.columnId(table.oid, name)}`, text)] : []),
+    ...entities.tablesNamedBy(table, name).map((parent) => `CASE WHEN ${text} IS NOT NULL THEN ${lossMark(parent)} END`),
+    ...byRole(name, text),
   ]);
   const expressions = parts
     .filter(({ column }) => column === null)
     .map((part) => `(SELECT ${expressionMarkSql(entities, table, part)} FROM ${typed})`);
   // A migration on the winner may have converted the rows of any table that the winner wrote.
-  const converted = `CASE WHEN ${isMarkedSql(MIGRATED)} THEN ${writeMark(entities, table)} END`;
-  return [...ofColumns, ...expressions, converted, ...(parts.some(({ isComposite }) => isComposite) ? [lossMark(entities, table)] : [])];
+  const converted = `CASE WHEN ${isMarkedSql(MIGRATED)} THEN ${writeMark(table)} END`;
+  return [...ofColumns, ...expressions, converted, ...(parts.some(({ isComposite }) => isComposite) ? [lossMark(table)] : [])];
 }

@@ -171,7 +171,7 @@ class DatabaseReapply {
   }
 }
 
-/** Throws LC_RECOVERY unless the server is a primary of the recovered cluster, and this user may turn off triggers. */
+/** Throws LC_RECOVERY unless the server is a primary of the recovered cluster, and ServerError unless this user may turn off triggers. */
 async function checkServer(server: Server, plan: RecoveryPlan): Promise<void> {
   const { node } = server;
   await server.use(async (session) => {
@@ -179,12 +179,7 @@ async function checkServer(server: Server, plan: RecoveryPlan): Promise<void> {
       throw refusal(`${node} is a standby or is fenced: write the address of the primary after the folder`);
     if ((await session.value('SELECT system_identifier FROM pg_control_system()')) !== winnerOf(plan).history.split(' ')[0])
       throw refusal(`${node} is a server of another cluster, by its identifier: write the address of the primary after the folder`);
-    await session.rows("SELECT set_config('session_replication_role', 'replica', true)").catch((error: unknown) => {
-      if (!isRefusal(error) || error.reason !== '42501') throw error;
-      throw refusal(
-        `this user may not turn off triggers at ${node} (session_replication_role): write a superuser's address after the folder`,
-      );
-    });
+    await session.rows("SELECT set_config('session_replication_role', 'replica', true)");
   });
 }
 
@@ -223,12 +218,7 @@ async function reapplyFile(
 
 async function currentTables(server: Server, database: string): Promise<ReadonlyMap<number, Table>> {
   const session = await openDatabase(server, database);
-  if (session === null) return new Map();
-  try {
-    return await retrying(server, session, () => tablesOf(session));
-  } finally {
-    session.close();
-  }
+  return session === null ? new Map() : await retrying(server, session, () => tablesOf(session)).finally(() => session.close());
 }
 
 /**
@@ -293,6 +283,9 @@ export async function reapplyPostgres(request: ReapplyRequest): Promise<void> {
     await checkServer(server, plan);
     const run = { ...request, startedMs: performance.now() };
     for (const save of request.saves) await reapplySave(run, server, save);
+  } catch (error) {
+    if (!isRefusal(error) || error.reason !== '42501') throw error;
+    throw refusal(`${error.message}: grant that right, or write a superuser's address after the folder; the same command then goes on`);
   } finally {
     server.close();
   }

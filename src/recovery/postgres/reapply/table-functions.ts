@@ -177,7 +177,7 @@ class TableSql {
     const table = this.#table;
     const queryOf = (column: NumberedColumn): string => `SELECT unnest(${this.#numberMarks(column, (name) => `t.${quoted(name)}`)})
       FROM ${sourceOf(table)} t WHERE ${isInRangeSql(table, column)} AND ${isWinnersSql('t', this.#winner.firstXid)}`;
-    return (this.#saved.numbered ?? []).map((column) => scanSql(this.#winner.entities, table, queryOf(column))).join('');
+    return (this.#saved.numbered ?? []).map((column) => scanSql(table, queryOf(column))).join('');
   }
 
   #checkEntities(): string {

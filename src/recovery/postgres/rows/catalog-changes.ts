@@ -18,19 +18,21 @@ export const CLASS_FILE = `CASE WHEN relisshared THEN 0 ELSE (SELECT oid FROM pg
 const CATALOGS = `SELECT relname, has_table_privilege(oid, 'SELECT'), ${CLASS_FILE} FROM pg_class
   WHERE relnamespace = 'pg_catalog'::regnamespace AND relkind = 'r' AND relname !~ '^pg_statistic(_ext_data)?$' AND ($1 OR NOT relisshared)`;
 
-/** VACUUM, ANALYZE and TRUNCATE change these, partly without a transaction. */
+/** VACUUM, ANALYZE, TRUNCATE and REFRESH change these, partly without a transaction. */
 const VOLATILE = `'{relpages,reltuples,relallvisible,relallfrozen,relfrozenxid,relminmxid,relfilenode,relhasindex,relhasrules,
-  relhastriggers,relhassubclass,datfrozenxid,datminmxid,dathasloginevt,indcheckxmin}'::text[]`;
+  relhastriggers,relhassubclass,datfrozenxid,datminmxid,dathasloginevt,indcheckxmin,reltoastrelid}'::text[]`;
 
 const NAME =
   "coalesce(fields ->> 'relname', fields ->> 'proname', fields ->> 'rolname', fields ->> 'datname', fields ->> 'nspname', fields ->> 'conname', fields ->> 'tgname', fields ->> 'attname', fields ->> 'typname', fields ->> 'enumlabel')";
 
-/** The schemas of temporary tables stay when their session has ended. The rescuer's role is no change either. */
+/** The schemas of temporary tables stay when their session has ended. The rescuer's role and TOAST tables are no changes either. */
 const scanOf = (
   catalogs: readonly string[],
 ): string => `SELECT * FROM (SELECT md5(catalog || fields::text), xid, catalog, ${NAME}, place FROM (${catalogs
   .map((name) => `SELECT '${name}', xmin, ctid, to_jsonb(c) - ${VOLATILE} FROM ${name} c`)
-  .join(' UNION ALL ')} OFFSET 0) entries(catalog, xid, place, fields)) hashed(hash, xid, catalog, name, place)
+  .join(' UNION ALL ')} OFFSET 0) entries(catalog, xid, place, fields)
+  WHERE coalesce(fields ->> 'attrelid', fields ->> 'indrelid', fields ->> 'objid', CASE catalog WHEN 'pg_class' THEN fields ->> 'oid' END, '0')::oid
+    NOT IN (SELECT oid FROM pg_class WHERE relnamespace = 'pg_toast'::regnamespace)) hashed(hash, xid, catalog, name, place)
   WHERE coalesce(name, '') !~ '^(pg_(toast_)?temp_[0-9]+|${RESCUER})$' ORDER BY hash COLLATE "C"`;
 
 /** A text that is about the whole server, and not about the database in which it was found. */

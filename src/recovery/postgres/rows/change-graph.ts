@@ -21,8 +21,6 @@ export interface Needs {
 
 export interface Resolved {
   readonly needs: Needs;
-  /** The changes that refer to a row that the winner has changed or deleted. */
-  readonly orphans: readonly number[];
   /** Among changes that go together, the one with the lower rank is applied first. */
   rankOf(change: number): number;
 }
@@ -39,7 +37,6 @@ export class ChangeGraph {
   readonly #kinds = new NumberList(Uint8Array);
   readonly #references: Needs = { from: [], to: [] };
   readonly #successions: Needs = { from: [], to: [] };
-  readonly #lacking = new Set<number>();
 
   /** Changes are numbered from 0. */
   add(identity: string, kind: ChangeKind, writer: number): void {
@@ -72,11 +69,6 @@ export class ChangeGraph {
     this.#successions.to.push(numberOf(earlier));
   }
 
-  /** The loser has not changed this row, and the winner has changed or deleted it. */
-  lacks(identity: string): void {
-    this.#lacking.add(numberOf(identity));
-  }
-
   /** Returns the search for the change of a row. */
   #index(): (row: number) => number | null {
     const rows = this.#rows.view;
@@ -103,11 +95,6 @@ export class ChangeGraph {
     const count = this.#rows.length;
     const sequence = needs.from.length === 0 ? null : strongComponents(count, needs.from, needs.to).of;
     link(this.#references);
-    const { from, to } = this.#references;
-    return {
-      needs,
-      orphans: to.flatMap((parent, i) => (this.#lacking.has(parent) ? (changeOf(from[i] as number) ?? []) : [])),
-      rankOf: (change) => this.#kinds.at(change) * count + (sequence?.[change] ?? change),
-    };
+    return { needs, rankOf: (change) => this.#kinds.at(change) * count + (sequence?.[change] ?? change) };
   }
 }

@@ -26,8 +26,7 @@ const sortedBy = (items: Int32Array, rankOf: (item: number) => number): Int32Arr
 
 /** `members`: the database's transactions that count, in ascending order. The writers of all changes are among them. */
 export function* groupsOf(transactions: Transactions, members: readonly number[], graph: ChangeGraph): Generator<Group> {
-  const { needs, orphans, rankOf } = graph.resolve();
-  for (const change of orphans) transactions.hold(graph.writers.at(change), 'it refers to a row that the winner has changed or deleted');
+  const { needs, rankOf } = graph.resolve();
   const setOfRoot = new Int32Array(transactions.count).fill(-1);
   let sets = 0;
   for (const member of members) if (setOfRoot[transactions.rootOf(member)] === -1) setOfRoot[transactions.rootOf(member)] = sets++;

@@ -100,17 +100,6 @@ function winnerStateOf(comparison: Comparison, [oldestOpen, position]: Row, acti
   return { firstXid: oldestOf([...xids, Number(oldestOpen)]), position: Number(position), tables: Object.fromEntries(tables), partitions };
 }
 
-function savedTableOf(table: Table, other: Table | undefined): SavedTable {
-  const columns = table.columns.map(({ name }) => name);
-  return {
-    schema: table.schema,
-    name: table.name,
-    columns,
-    layout: layoutOf(table, columns),
-    file: filenodeOf(other),
-  };
-}
-
 function sharedNumbersOf(saving: Saving, histories: Histories, pairs: readonly SequencePair[]): readonly SharedNumbers[] {
   return pairs.flatMap(([own, other]) => {
     const loser = { state: own, log: histories.loser.sequenceLogOf(own.file), wasPromoted: histories.wasPromoted.loser };
@@ -143,7 +132,8 @@ async function describe(
   for (const [table, survey] of spooled.tables) {
     const numbered = await confirmNumbered(loser.session, table, survey);
     const activity = activities.get(table.oid);
-    savedTables.push({ ...savedTableOf(table, winner.tables.get(table.oid)), numbered, activity });
+    const [columns, file] = [table.columns.map((column) => column.name), filenodeOf(winner.tables.get(table.oid))];
+    savedTables.push({ schema: table.schema, name: table.name, columns, layout: layoutOf(table, columns), file, numbered, activity });
     identifiers.set(table.oid, new TableIdentifiers(table, numbered, survey.changedRows));
   }
   return {

@@ -71,7 +71,6 @@ export class TableChanges {
   readonly #history: TableHistory | null;
   /** From this transaction on, an insert may take the key of a row that the winner deleted. */
   readonly #mayReviveFrom: number;
-  readonly #isReferenced: boolean;
 
   constructor(comparison: Comparison, own: Table, other: Table | null, history: TableHistory | null, obstacle: string | null) {
     this.#comparison = comparison;
@@ -80,8 +79,6 @@ export class TableChanges {
     this.#history = history;
     this.#mayReviveFrom = own.key === null || history === null ? Number.POSITIVE_INFINITY : history.firstSharedDeletion();
     this.#obstacle = obstacle;
-    const tables = [...comparison.loser.tables.values()];
-    this.#isReferenced = tables.some(({ foreignKeys }) => foreignKeys.some(({ parent }) => own.within.includes(parent)));
   }
 
   /** Throws NotComparable and ServerError. */
@@ -113,9 +110,7 @@ export class TableChanges {
     const isSameRow = own !== null && other !== null && history.isSameRow(own, other);
     if (verdict !== null && verdict.conflict === null && other === null && (writer ?? 0) >= this.#mayReviveFrom)
       return [[pair, MAY_REVIVE, writer, false]];
-    if (verdict !== null) return [[pair, verdict, writer ?? replacer, isSameRow]];
-    if (this.#isReferenced && own !== null && own.hash !== other?.hash) this.#comparison.graph.lacks(pair[0]?.[IDENTITY] as string);
-    return [];
+    return verdict === null ? [] : [[pair, verdict, writer ?? replacer, isSameRow]];
   }
 
   async #changes(group: readonly Found[]): Promise<readonly Change[]> {

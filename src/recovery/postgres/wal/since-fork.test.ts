@@ -23,7 +23,7 @@ it('every committed writer of a row joins its group, and one that aborted or com
   since.written(13, FILE, 2, 0);
   end(since, 13, FORK + 3);
   expect(rootsOf(since)).toEqual([10, 11, 11]);
-  expect(since.historyOf(FILE)).toMatchObject({ liveVersions: 1, replacedOldRows: 1, deletedOldRows: 1 });
+  expect(since.historyOf(FILE)).toMatchObject({ liveVersions: 1, deletedOldRows: 1 });
 });
 
 it('the writes of a transaction and its savepoints are taken in the order of the log', () => {
@@ -31,7 +31,7 @@ it('the writes of a transaction and its savepoints are taken in the order of the
   since.written(11, FILE, 0, 1);
   since.written(10, FILE, 1, 2);
   end(since, 10, FORK, { subtransactions: [11] });
-  expect(since.historyOf(FILE)).toMatchObject({ liveVersions: 1, replacedOldRows: 0 });
+  expect([since.historyOf(FILE).liveVersions, since.historyOf(FILE).replacers.get(1)]).toEqual([1, undefined]);
 });
 
 it('a row that INSERT ON CONFLICT took back does not hide the row that got its place', () => {
