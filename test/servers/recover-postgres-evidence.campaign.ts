@@ -4,11 +4,11 @@ import { commandsFor } from '../../tools/drills/recover/postgres-scenes.ts';
 import { missingFor } from '../../tools/drills/table/programs.ts';
 import { connect, splitPostgres } from '../support/split-postgres.ts';
 
-/** The constraint stands in for a client during the real run: it refuses order 501, and takes invoice 701. */
+/** The constraint stands in for a client during the real run: it refuses order 501, and takes invoice 701 under another transaction id. */
 const LIVE_WINNER = `CREATE TABLE invoices (no int); INSERT INTO invoices VALUES (700);
   CREATE FUNCTION client(id int) RETURNS boolean LANGUAGE plpgsql AS $$ BEGIN
     IF current_setting('lightcone.is_dry', true) IS DISTINCT FROM 'false' THEN RETURN true; END IF;
-    INSERT INTO public.invoices VALUES (701);
+    BEGIN INSERT INTO public.invoices VALUES (701); EXCEPTION WHEN unique_violation THEN RAISE; END;
     PERFORM pg_sleep(1);
     RETURN id <> 501;
   END $$;

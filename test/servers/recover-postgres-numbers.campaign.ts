@@ -86,7 +86,7 @@ const CASES: readonly (readonly [sql: string, outcome: string])[] = [
   ['SELECT FROM rooms WHERE id = 13 FOR SHARE', 'back'],
   ['INSERT INTO stays VALUES (14)', 'conflict'],
   ["INSERT INTO revoked VALUES ('ann')", 'deleted-by-winner'],
-  ["INSERT INTO truncated VALUES ('bob')", 'deleted-by-winner'],
+  ["INSERT INTO truncated VALUES ('bob')", 'conflict'],
   ["INSERT INTO revoked_late VALUES ('eve')", 'deleted-by-winner'],
   ["DELETE FROM churned; INSERT INTO churned VALUES ('max')", 'back'],
   [refer('n', "nextval('pooled') - 20"), 'shared-number'],
