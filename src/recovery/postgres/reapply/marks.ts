@@ -12,6 +12,7 @@ import { isMigrationLog, labelOf, sqlNameOf, type Table } from '../tables.ts';
 
 /** A value of this length is taken to name the same entity in any column, also within the first characters of a text or document. */
 const [DISTINCTIVE_LENGTH, SEARCHED_LENGTH] = [8, 100_000];
+const PLAN_ONCE = 'SET plan_cache_mode = force_generic_plan';
 const UUID = String.raw`'\w{8}(?:-\w{4}){3}-\w{12}'`;
 
 /**
@@ -23,11 +24,11 @@ CREATE TEMP TABLE lightcone_scans (source text, query text, fallback text);
 CREATE TEMP TABLE lightcone_own (id bigint PRIMARY KEY);
 CREATE FUNCTION pg_temp.lightcone_hash(text) RETURNS uuid LANGUAGE sql AS $$
   SELECT md5(lower(CASE WHEN $1 LIKE '%.0%' THEN regexp_replace($1, '[.]0+$', '') ELSE $1 END COLLATE "default"))::uuid $$;
-CREATE FUNCTION pg_temp.lightcone_find(VARIADIC marks text[]) RETURNS text LANGUAGE plpgsql AS $$ BEGIN
+CREATE FUNCTION pg_temp.lightcone_find(VARIADIC marks text[]) RETURNS text LANGUAGE plpgsql ${PLAN_ONCE} AS $$ BEGIN
   RETURN (SELECT source FROM (SELECT pg_temp.lightcone_hash(unnest) FROM unnest(marks) OFFSET 0) m(wanted),
     LATERAL (SELECT source FROM pg_temp.lightcone_marks WHERE hash = wanted OFFSET 0) found LIMIT 1);
 END $$;
-CREATE FUNCTION pg_temp.lightcone_mentions(texts text[]) RETURNS text[] LANGUAGE plpgsql AS $$ BEGIN
+CREATE FUNCTION pg_temp.lightcone_mentions(texts text[]) RETURNS text[] LANGUAGE plpgsql ${PLAN_ONCE} AS $$ BEGIN
   RETURN ARRAY(SELECT 'any ' || word FROM (SELECT DISTINCT left(unnest, ${SEARCHED_LENGTH}) FROM unnest(texts)) t(value), LATERAL (SELECT value
       UNION ALL SELECT regexp_split_to_table(value, '[^[:alnum:]_@.-]+')
       UNION ALL SELECT (regexp_matches(value, ${UUID}, 'g'))[1] WHERE length(value) > 36) words(word)
