@@ -221,7 +221,7 @@ export const recoverVerb: Verb = {
       name: 'acknowledged',
       kind: 'flag',
       summary:
-        'with `reapply`, for a Redis recovery of release 034662f3: you vouch that the saved writes were acknowledged to their clients',
+        'with `reapply`, for a Redis recovery of an older release: you vouch that the saved writes were acknowledged to their clients',
     },
     {
       name: 'undo',
