@@ -1,5 +1,5 @@
 /** Stands in for a native object that is not simulated. A package can import it and pass its members around, and no native code runs. */
-import { type Life, refuse } from './life.ts';
+import { type Life, refuse } from '../process/life.ts';
 
 /** Module loaders and `await` look for these on any value. */
 const PROBED = ['__esModule', 'default', 'then', 'module.exports'];
