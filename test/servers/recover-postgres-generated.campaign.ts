@@ -17,7 +17,7 @@ import { connect, psql, splitPostgres } from '../support/split-postgres.ts';
 
 const [FORKS, SEEDS_OF_A_FORK] = [32, 10];
 const BEFORE_SAVE: Freedom = { reusesKeys: true, truncates: true };
-const AFTER_SAVE: Freedom = { reusesKeys: false, truncates: false, altersTables: true };
+const AFTER_SAVE: Freedom = { reusesKeys: false, truncates: false, isWinner: true };
 const FIRST_XID = 5 * 2 ** 20;
 
 /** Freezes everything, and moves the counter of transaction ids. */
@@ -95,19 +95,13 @@ async function writeOnBothSides(fork: number) {
   const lone = new Set<Acknowledged | null>();
   for (const seed of seeds) {
     const { workload } = seed;
-    await play(old, workload, BEFORE_SAVE, seed.old, 3);
+    await play(old, workload, { ...BEFORE_SAVE, isWinner: keepsOldPrimary }, seed.old, 3);
     seed.old.push(...[await seed.commitOpen()].filter((one) => one !== null));
-    await play(
-      old,
-      workload,
-      { ...BEFORE_SAVE, altersTables: keepsOldPrimary },
-      seed.old,
-      keepsOldPrimary ? workload.random.below(12) : 25,
-    );
+    await play(old, workload, { ...BEFORE_SAVE, isWinner: keepsOldPrimary }, seed.old, keepsOldPrimary ? workload.random.below(12) : 25);
     await play(
       promoted,
       workload,
-      { ...BEFORE_SAVE, altersTables: !keepsOldPrimary },
+      { ...BEFORE_SAVE, isWinner: !keepsOldPrimary },
       seed.promoted,
       keepsOldPrimary ? 25 : workload.random.below(12),
     );

@@ -12,8 +12,8 @@ export interface Freedom {
   readonly reusesKeys: boolean;
   /** A snapshot does not show what a TRUNCATE removes, so it must not run beside other writers. */
   readonly truncates: boolean;
-  /** On the loser, a change of the schema would hold back all later seeds of the fork. */
-  readonly altersTables?: boolean;
+  /** Only the winner alters tables. On the loser, that would hold back all later seeds of the fork. */
+  readonly isWinner?: boolean;
 }
 
 export class Workload {
@@ -22,11 +22,14 @@ export class Workload {
   readonly rewrites: boolean;
   /** A deferred foreign key lets a transaction put another row under a key that is referred to. */
   readonly defersReferences: boolean;
+  /** A deletion on the winner holds back most writes of a schema, so the winner deletes in only half of the seeds. */
+  readonly #winnerDeletes: boolean;
   #names = 0;
 
   constructor(seed: number) {
     this.schema = `seed${seed}`;
     this.random = prng(seed);
+    this.#winnerDeletes = seed % 2 === 0;
     this.rewrites = seed % 3 === 0;
     this.defersReferences = this.random.chance(0.3);
   }
@@ -68,7 +71,7 @@ export class Workload {
   }
 
   /** It may fail, or change nothing. */
-  statement({ reusesKeys, truncates }: Freedom): string {
+  statement({ reusesKeys, truncates, isWinner }: Freedom): string {
     const { below, pick, chance } = this.random;
     const key = () => 1 + below(chance(0.7) ? OLD_KEYS : ALL_KEYS);
     const newKey = () => (reusesKeys && chance(0.15) ? key() : OLD_KEYS + 1 + below(ALL_KEYS - OLD_KEYS));
@@ -84,7 +87,7 @@ export class Workload {
     const some = (from: string) => `(SELECT uid FROM ${from} ORDER BY md5(uid || ${below(1000)}) LIMIT 1)`;
     const big = "(SELECT string_agg(md5(g::text), '') FROM generate_series(1, 300) g)";
     if (this.rewrites && truncates && chance(0.02)) return `TRUNCATE ${pick(['log', 'tickets'])}`;
-    return pick([
+    const statements = [
       `INSERT INTO users (id, uid, name) VALUES (${newKey()}, ${uid}, ${name})`,
       `INSERT INTO users (id, uid, big) VALUES (${newKey()}, ${uid}, ${big}) ON CONFLICT (id) DO UPDATE SET n = users.n + 1`,
       `INSERT INTO orders (id, uid, seat, buyer, buyer_uid) VALUES (${newKey()}, ${uid}, ${below(2 * ALL_KEYS)}, (${buyer}), ${buyerUid})`,
@@ -102,11 +105,12 @@ export class Workload {
       `DELETE FROM ${table} WHERE id = ${id}${reusesKeys ? `; INSERT INTO ${table} (id, uid) VALUES (${id}, ${uid})` : ''}`,
       pick([`DELETE FROM log WHERE uid = ${some('log')}`, `UPDATE log SET n = n + 1 WHERE uid = ${some('log')}`]),
       pick([`DELETE FROM tickets WHERE uid = ${some('tickets')}`, `UPDATE tickets SET n = n + 1 WHERE uid = ${some('tickets')}`]),
-    ]);
+    ];
+    return pick(isWinner && !this.#winnerDeletes ? statements.filter((sql) => !/^DELETE|SET id/.test(sql)) : statements);
   }
 
   /** Maintenance, which changes no row. */
-  chore({ altersTables = false }: Freedom): string {
+  chore({ isWinner = false }: Freedom): string {
     const { pick, chance } = this.random;
     const table = pick(TABLES);
     if (this.rewrites && chance(0.5))
@@ -114,7 +118,7 @@ export class Workload {
         `VACUUM FULL ${table}`,
         `VACUUM (FULL, FREEZE) ${table}`,
         'CLUSTER tickets USING tickets_pkey',
-        altersTables ? 'ALTER TABLE log ALTER n TYPE int USING n + 0' : 'VACUUM FULL log',
+        isWinner ? 'ALTER TABLE log ALTER n TYPE int USING n + 0' : 'VACUUM FULL log',
       ]);
     return pick([`VACUUM ${table}`, `VACUUM FREEZE ${table}`, `ANALYZE ${table}`, `REINDEX TABLE ${table}`, 'CHECKPOINT']);
   }
