@@ -160,7 +160,10 @@ describe.skipIf(binary === null).concurrent(`a stream of NATS${binary === null ?
     await reading.close();
   });
 
-  it('delivers a change from the future once the clock allows it, although the callbacks throw', async ({ expect }) => {
+  // The start of another test would clear the calls of the spy.
+  it('delivers a change from the future once the clock allows it, although the callbacks throw', { concurrent: false }, async ({
+    expect,
+  }) => {
     const logged = vi.spyOn(console, 'error').mockImplementation(() => {});
     let nowMs = 1_000_000;
     const [ahead, behind] = [

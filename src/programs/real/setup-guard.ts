@@ -12,8 +12,10 @@ Socket.prototype.connect = function (...args) {
   const [first] = args.flat();
   const target = typeof first === 'object' ? (first.path ?? first.port) : first;
   if (!${JSON.stringify(ports)}.includes(Number(target)) && !/(PGSQL|mysql|redis|mongo)[^/]*$/.test(target)) return connect.apply(this, args);
-  throw new Error('the connection to ' + target + ' was refused, because it may reach your own database: take the address from the environment');
-};`;
+  const error = new Error('the connection to ' + target + ' was refused, because it may reach your own database: take the address from the environment');
+  return this.destroy(Object.assign(error, { code: 'ECONNREFUSED' }));
+};
+//# sourceURL=lightcone-setup-guard`;
 
 /** The option of Node.js that refuses the usual ports of databases and those in the env files, except the `allowed` ports. */
 export function setupGuardOption(envFiles: readonly string[], allowed: readonly number[]): string {

@@ -1,10 +1,9 @@
 /** Native addons with sockets of their own would reach real servers, past the simulated network. They never load, and are refused when used. */
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
-import { refuseOnUse } from '../modules/refuse-on-use.ts';
 import { adapterFor } from '../modules/replaced-addons.ts';
 import type { Life } from '../process/life.ts';
-import { whileSimulated } from '../process/replace.ts';
+import { refuseOnUse, whileSimulated } from '../process/replace.ts';
 
 const USE_JAVASCRIPT = 'use a driver that is written in JavaScript';
 

@@ -1,10 +1,9 @@
 /** TLS sockets and servers that are not simulated. Some packages create them as they load, so only their use is refused. */
 import net from 'node:net';
 import { Duplex } from 'node:stream';
-import { refuseOnUse } from '../modules/refuse-on-use.ts';
 import { type Life, refuse } from '../process/life.ts';
 import { requireInternal } from '../process/node-builtins.ts';
-import { whileSimulated } from '../process/replace.ts';
+import { refuseOnUse, whileSimulated } from '../process/replace.ts';
 
 export const USE_HTTP = 'use http:// between the nodes';
 

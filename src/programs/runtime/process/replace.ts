@@ -62,3 +62,24 @@ export function separateListeners(shared: EventEmitter, emitterOf: (life: Life) 
       return result === events ? shared : result;
     });
 }
+
+/** Module loaders and `await` look for these on any value. */
+const PROBED = ['__esModule', 'default', 'then', 'module.exports'];
+
+/**
+ * Stands in for a native object that is not simulated, so that a package can import it and pass its members around. Each member is a
+ * stand-in too. To call, construct or enumerate a stand-in, or to convert it to a primitive, ends the run.
+ */
+export function refuseOnUse(life: Life, what: string, instead: string): object {
+  function refuseUse(): never {
+    throw refuse(life.name, what, instead);
+  }
+  return new Proxy(refuseUse, {
+    ownKeys: refuseUse,
+    get(target, key) {
+      if (key === Symbol.toPrimitive) return refuseUse;
+      if (typeof key === 'string' && !(key in target) && !PROBED.includes(key)) Reflect.set(target, key, refuseOnUse(life, what, instead));
+      return Reflect.get(target, key);
+    },
+  });
+}

@@ -5,8 +5,8 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
-import { refuseOnUse } from '../../../modules/refuse-on-use.ts';
 import { type Life, outside, refuse } from '../../../process/life.ts';
+import { refuseOnUse } from '../../../process/replace.ts';
 import { failure, firstKeyword, isFailure, openDatabase, Prepared, RESULT_CODES, type Row, toJavaScript, type Value } from './prepared.ts';
 
 interface DatabaseHandle {
