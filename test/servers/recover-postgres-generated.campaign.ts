@@ -19,7 +19,6 @@ const [FORKS, SEEDS_OF_A_FORK] = [32, 10];
 const BEFORE_SAVE: Freedom = { reusesKeys: true, truncates: true };
 const AFTER_SAVE: Freedom = { reusesKeys: false, truncates: false, isWinner: true };
 const FIRST_XID = 5 * 2 ** 20;
-const wrapsAround = (fork: number) => fork % 3 === 0;
 
 /** Freezes everything, and moves the counter of transaction ids. */
 async function jump(server: PostgresServer, epoch: number, xid: number) {
@@ -78,7 +77,7 @@ async function writeOnBothSides(fork: number) {
   }));
   const keepsOldPrimary = fork % 4 >= 2;
   const split = await splitPostgres(
-    (server) => createSchemas(server, seeds, wrapsAround(fork)),
+    (server) => createSchemas(server, seeds, fork % 3 === 0),
     async (server) => {
       // Before a wraparound, every stream would get an id that the winner uses again, and none could come back.
       await server.sql('SET ROLE shop', ...seeds.map(({ streams }) => streams.setUp()));
@@ -173,8 +172,8 @@ describe.skipIf(missingFor('postgres').length > 0)('generated forks (needs Postg
       expect(eventsBack).toBeGreaterThan(SEEDS_OF_A_FORK);
       const all = ledgers.flatMap(({ lost }) => lost);
       expect([...lone].filter((one) => !isBack(one)).map((one) => outcomes.get(one?.xid ?? 0))).toEqual([]);
-      // After the wraparound, the old rows have ids that the winner uses again, so `reapply` must take them all for the winner's.
-      expect(all.filter(isBack).length).toBeGreaterThan(wrapsAround(fork) ? lone.size : 0.1 * all.length);
+      // Both sides work on the same few entities, so most transactions must stay out. `bench/reapply.ts` measures the share.
+      expect(all.filter(isBack).length).toBeGreaterThan(lone.size);
       expect(all.filter(isBack).length).toBeLessThan(all.length);
       expect(await configurationFaults()).toEqual([]);
     },
