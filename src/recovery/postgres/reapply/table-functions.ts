@@ -174,10 +174,9 @@ class TableSql {
   }
 
   numberScans(): string {
-    const table = this.#table;
     const queryOf = (column: NumberedColumn): string => `SELECT unnest(${this.#numberMarks(column, (name) => `t.${quoted(name)}`)})
-      FROM ${sourceOf(table)} t WHERE ${isInRangeSql(table, column)} AND ${isWinnersSql('t', this.#winner.firstXid)}`;
-    return (this.#saved.numbered ?? []).map((column) => scanSql(table, queryOf(column))).join('');
+      FROM ${sourceOf(this.#table)} t WHERE ${isInRangeSql(this.#table, column)} AND ${isWinnersSql('t', this.#winner.firstXid)}`;
+    return (this.#saved.numbered ?? []).map((column) => scanSql(this.#table, queryOf(column))).join('');
   }
 
   #checkEntities(): string {

@@ -85,13 +85,15 @@ export const mayHaveRenamedSql = (saved: CheckedTable, table: Table): string =>
     ? 'false'
     : `${hasMovedSql(saved, table, 'inserted')} AND ${hasMovedSql(saved, table, 'reindexed')}`;
 
-/** Whether the winner may have deleted any row since the fork, or changed its key. */
+/** Whether the winner may have deleted any row since the fork, or changed its key. Only the WAL shows a changed integer key. */
 export function hasLostRowsSql({ tables, partitions = {} }: WinnerState, table: Table): string {
   const earlier = literal(`{${partitions[table.oid] ?? ''}}`);
   if (table.isPartitioned) return `NOT ${earlier} <@ ARRAY(SELECT relid::oid FROM pg_partition_tree(${table.oid}))`;
   const saved = tables[table.oid];
   if (saved === null) return 'true';
   const state = saved ?? { file: table.oid };
+  const integers = table.columns.flatMap(({ name, type }) => (/^(smallint|integer|bigint)$/.test(type) ? name : []));
+  const hasNames = renamableIndexesOf(table).some(({ parts }) => !integers.includes(parts[0]?.column ?? ''));
   return `${hasDeletedSql(state, table)} OR ${lacksStatisticsSql(state)} OR ${isMarkedSql(literal(`rekeyed ${table.file}`))}
-    OR ${renamableIndexesOf(table).length > 0} AND NOT ${isMarkedSql(literal(WHOLE_WAL))} AND ${hasMovedSql(state, table, 'reindexed')}`;
+    OR ${hasNames} AND NOT ${isMarkedSql(literal(WHOLE_WAL))} AND ${hasMovedSql(state, table, 'reindexed')}`;
 }
