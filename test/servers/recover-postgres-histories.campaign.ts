@@ -25,7 +25,7 @@ async function archiveNow(server: PostgresServer) {
 }
 
 describe.skipIf(missingFor('postgres').length > 0)('the discarded history (needs PostgreSQL)', { timeout: 300_000 }, () => {
-  it("the plan, the result and the review name the archive, and after their step a restore has the winner's history", async () => {
+  it("recover names the WAL files to remove from the archive, and a restore without them has the winner's history", async () => {
     let backup = null as unknown as PostgresServer;
     const setUp = async (server: PostgresServer) => {
       asOwner('mkdir "$1.archive"', server.data);

@@ -98,7 +98,7 @@ describe.skipIf(redisProgram === null)('doubts of recover on Redis (needs redis-
     expect(unwrapped(result)).toContain(`before 127.0.0.1:${winner.port} restarts, remove every replicaof`);
   });
 
-  it('a role that this user may not store is an obstacle', async () => {
+  it('recover refuses if its user may not run CONFIG REWRITE', async () => {
     const { own, fork, recover } = await redisPair();
     await fork();
     await own.acl('SETUSER', 'default', '-config|rewrite');

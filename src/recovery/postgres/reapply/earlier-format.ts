@@ -92,7 +92,7 @@ async function linkNumbers(
   return surveys;
 }
 
-/** Each writer of an entity needs the writer before it. Where that order is in doubt, none is put back. */
+/** Makes each group that wrote an entity depend on the previous such group. An unknown order adds a cycle, which holds them all back. */
 function linkWriters(writers: ReadonlySet<Group>): void {
   const ordered = [...writers].sort((a, b) => (a.committedAt ?? '').localeCompare(b.committedAt ?? ''));
   for (const [i, later] of ordered.slice(1).entries()) {
