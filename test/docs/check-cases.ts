@@ -77,14 +77,14 @@ export const checkCases: readonly CheckCase[] = [
     finding: /a job ran twice/,
   },
   {
-    page: 'docs/guides/logins-and-mail.md',
+    page: 'docs/reference/logins-and-mail.md',
     marker: 'has no receipt',
     fields: `${API}, ${posting('order', 'id')}`,
     ...withAndWithoutFix({ 'server.js': 'test/docs/guide-services/receipts.js' }),
     finding: /an order has no receipt/,
   },
   {
-    page: 'docs/guides/mysql-and-mongodb.md',
+    page: 'docs/reference/service-databases.md',
     marker: 'stock < ?',
     ...withAndWithoutFix(
       { 'server.js': 'test/docs/guide-services/mysql-shop.js' },

@@ -8,13 +8,13 @@ import type { Job } from './trial-steps.ts';
 
 interface Advice {
   readonly text: string;
-  /** Its file in docs/guides. */
+  /** The page that explains it, as a path from docs. */
   readonly guide: string;
 }
 
 const MOST_REQUESTS = 3;
-const GENERATED = 'generated-operations.md';
-const BY_HAND = 'node-services.md#operations';
+const GENERATED = 'reference/generated-operations.md';
+const BY_HAND = 'reference/definition.md#operations';
 const RECORD_ADVICE = `Next: ${PROGRAM} record (click through your application once, and its requests become the operations)`;
 
 /** Call it before anything else is reported: without a login, most other failures are only consequences. */
@@ -28,12 +28,12 @@ function adviceFor(status: number | null): Advice {
   if (status === 401)
     return {
       text: 'The requests probably lack a login. Log in within `prepare`, and send them with that client or token.',
-      guide: 'logins-and-mail.md',
+      guide: 'reference/logins-and-mail.md',
     };
   if (status === 403)
     return {
       text: 'The requests probably lack a login, a role or a CSRF token. Log in within `prepare`, with an account that may write.',
-      guide: 'logins-and-mail.md',
+      guide: 'reference/logins-and-mail.md',
     };
   if (status === 404 || status === 405)
     return {
@@ -44,7 +44,7 @@ function adviceFor(status: number | null): Advice {
   if (status !== null && status >= 500)
     return {
       text: 'The service probably lacks a table or a setting. Check `setup`, `env` and the stubs in `hosts`.',
-      guide: 'your-repository.md',
+      guide: 'guides/your-repository.md',
     };
   if (status !== null && status >= 400)
     return { text: 'The service probably refuses the values. Correct the bodies as its answers say.', guide: GENERATED };
@@ -87,7 +87,7 @@ export function describeRepairs(
   if (writes.some(({ isOk, isIncluded }) => isOk && isIncluded)) return null;
   const failed = writes.filter(({ isOk }) => !isOk);
   const advice = failed.length === 0 ? [adviceWithoutWrites(exploration)] : describeFailures(failed);
-  const guides = [...new Set(advice.map(({ guide }) => `docs/guides/${guide}`))];
+  const guides = [...new Set(advice.map(({ guide }) => `docs/${guide}`))];
   return [
     'No operation changes anything yet, so a search could find no race.',
     ...advice.map(({ text }) => `  ${text}`),

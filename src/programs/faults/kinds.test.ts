@@ -12,14 +12,14 @@ const targets = {
   hosts: ['pay.example'],
   clusters: [{ database: 'postgres', members, sentinels: [], synchronous: 0 }],
 } as const;
-const readGuide = (name: string) => readFileSync(new URL(`../../../docs/guides/${name}.md`, import.meta.url), 'utf8');
+const readPage = (name: string) => readFileSync(new URL(`../../../docs/reference/${name}.md`, import.meta.url), 'utf8');
 
 it('no two kinds have an effect of the same name', () => {
   expect(Object.values(kinds).flatMap((kind) => Object.keys(kind.effects))).toEqual([...effects.keys()]);
 });
 
-it.each(allProgramFaults)('a guide has a row for %s, and some seed can have it', (kind) => {
-  const firstCells = (readGuide('service-faults') + readGuide('replicas')).match(/^\|[^|]*/gm)?.join();
+it.each(allProgramFaults)('the reference has a row for %s, and some seed can have it', (kind) => {
+  const firstCells = (readPage('service-faults') + readPage('database-replicas')).match(/^\|[^|]*/gm)?.join();
   expect(firstCells).toContain(`\`${kind}\``);
   const isInTheme = turnOfSeed(1, [kind], targets).faults !== null;
   expect(isInTheme || definitionOf(kind).addToSeed !== undefined).toBe(true);

@@ -356,7 +356,7 @@ describe.skipIf(binary === null)(`beside a real Redis${binary === null ? ' (not 
 });
 
 it('the guide lists every command', () => {
-  const guide = readFileSync(new URL('../../../../../docs/guides/databases-of-services.md', import.meta.url), 'utf8');
+  const guide = readFileSync(new URL('../../../../../docs/reference/service-databases.md', import.meta.url), 'utf8');
   const redis = guide.split(/^### /m).find((section) => section.startsWith('The stand-in for Redis')) ?? '';
   const table = redis.match(/^\| .*`[A-Z]+`.*\|$/gm) ?? [];
   expect(table.flatMap((row) => row.match(/(?<=`)[A-Z]+(?=`)/g) ?? []).sort()).toEqual([...all, 'LOAD'].sort());
