@@ -1,4 +1,4 @@
-/** The pages of `docs/formulas` and the guide to quorums: their code returns what they show. */
+/** The pages of `docs/formulas` and the page on quorums: their code returns what they show. */
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { root } from '../../tools/modules.ts';
 
 const folder = join(root, 'docs/formulas');
 const formulas = readdirSync(folder).filter((file) => file !== 'README.md');
-const pages = [...formulas.map((file) => join(folder, file)), join(root, 'docs/guides/quorums.md')];
+const pages = [...formulas.map((file) => join(folder, file)), join(root, 'docs/reference/quorums.md')];
 
 /** One block of code; each line with a comment behind it is compared with the comment. */
 function checked(page: string): string {

@@ -1,7 +1,7 @@
 /**
  * The behaviours of a Byzantine server, as text in schedules. Behaviours are joined by `+`, and each may have limits:
  * `equivocate(to=n2|n3)+withhold(types=commit;epochs=2-4)`. Because the text is data, it replays exactly, and shrinking
- * can remove behaviours, receivers and epochs. docs/guides/liars.md describes each behaviour.
+ * can remove behaviours, receivers and epochs. docs/reference/byzantine-nodes.md describes each behaviour.
  */
 import { LightconeError } from '../../core/index.ts';
 
