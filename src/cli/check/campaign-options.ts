@@ -26,7 +26,7 @@ export const campaignOptions: readonly Option[] = [
     value: 'K',
     min: 1,
     max: 64,
-    summary: 'number of runs at the same time; default: 1; with `operations`: number of workers; default: up to 4 in a long search',
+    summary: 'number of runs at the same time; default: 1',
   },
   {
     name: 'campaign',

@@ -78,7 +78,7 @@ test('--html writes one page and never overwrites one', async () => {
 test.each([
   [
     [],
-    'LC_USAGE: check needs a system (etcd, redis-sentinel, postgres, zookeeper, nats, rabbitmq, lightcone, ./my-system.ts), or a recorded history (a file)\n',
+    'LC_USAGE: check needs a program (`lightcone record` writes lightcone/program.mjs), a system (etcd, redis-sentinel, postgres, zookeeper, nats, rabbitmq, lightcone, ./my-system.ts), or a recorded history (a file)\n',
   ],
   [['etdc'], 'LC_USAGE: there is no system "etdc"; did you mean etcd?\n'],
   [

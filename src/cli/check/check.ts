@@ -1,4 +1,4 @@
-/** `lightcone check` checks whether a real system or a recorded history keeps its promise. */
+/** `lightcone check` finds races in a service on real processes, or checks whether a real system or a recorded history keeps its promise. */
 import { isolationLevels, modelCheckers, models } from '../../checkers/index.ts';
 import { hasOwnOperations, isProgram } from '../../programs/index.ts';
 import { timeUnits, traceFormats } from '../../trace/index.ts';
@@ -13,16 +13,16 @@ import { checkRecorded } from './check-history.ts';
 import { checkOnce, listScenarios } from './check-system.ts';
 import { importGuarded } from './import-guard.ts';
 import { canHaveOnlyLoopback, inLoopbackNetwork, inOwnNetwork, needsLoopbackNetwork, needsOwnNetwork } from './own-network.ts';
-import { programOptions, refuseProgramOptions } from './program/options.ts';
+import { programOptions, refuseProgramOptions, reinterpretedOptions } from './program/options.ts';
 import { isHistory, systemIn, systemOf, systemsInWords } from './system-module.ts';
 
-const ofSystem: readonly Option[] = [
+const ofRun: readonly Option[] = [
   { name: 'scenario', kind: 'text', value: 'NAME|FILE', summary: 'a scenario of the system, or a YAML file; `list` shows the scenarios' },
   {
     name: 'time',
     kind: 'text',
     value: 'TIME',
-    summary: 'how long the clients work, e.g. 5m; default: 20s, or the time in the scenario file; with `operations`: the same as --until',
+    summary: 'how long the clients work, e.g. 5m; default: 20s, or the time in the scenario file',
   },
   {
     name: 'nodes',
@@ -30,7 +30,7 @@ const ofSystem: readonly Option[] = [
     value: 'N',
     min: 1,
     max: 64,
-    summary: 'size of the cluster; default: 3, or with `operations` 2 instances of the first service',
+    summary: 'size of the cluster; default: 3',
   },
   { name: 'seed', kind: 'integer', value: 'N', summary: 'determines the operations and their times; default: 1' },
   { name: 'clients', kind: 'integer', value: 'N', min: 1, max: 10_000, summary: 'number of concurrent clients' },
@@ -45,10 +45,9 @@ const ofSystem: readonly Option[] = [
     summary: 'how nodes are connected: through TCP proxies, or in network namespaces (needs Linux and nftables; partitions and loss only)',
     default: 'proxy',
   },
-  ...campaignOptions,
-  ...attachOptions,
-  ...programOptions,
 ];
+
+const ofSystem: readonly Option[] = [...ofRun, ...campaignOptions, ...attachOptions, ...programOptions];
 
 const ofHistory: readonly Option[] = [
   { name: 'history', kind: 'text', value: 'FILE', summary: 'check the recorded history in FILE; - reads standard input' },
@@ -90,6 +89,20 @@ const ofHistory: readonly Option[] = [
   { name: 'initial', kind: 'text', value: 'JSON', summary: 'initial value of every key; default: the value in the history, or null' },
 ];
 
+const budgetOption: Option = {
+  name: 'budget',
+  kind: 'text',
+  value: 'LIMITS',
+  default: '30s,512MiB',
+  summary: 'limits of the checker: time, memory, steps=N, joined by commas, e.g. 5m,4GB',
+};
+
+const ofReport: readonly Option[] = [
+  { name: 'json', kind: 'flag', summary: 'print the report as JSON' },
+  { name: 'junit', kind: 'text', value: 'FILE', summary: 'write a JUnit report to a new file; not with --runs' },
+  { name: 'html', kind: 'text', value: 'FILE', summary: 'write an HTML report to a new file; not with --runs' },
+];
+
 const NO_NAMESPACE =
   'This system allows no network namespace: the addresses in variables are replaced, but any other address in the project leads to the real server.';
 
@@ -98,38 +111,37 @@ export const check: Verb = {
   positionals: [
     {
       name: 'system',
+      label: 'program|system|history',
       required: false,
       summary:
-        'etcd, redis-sentinel, postgres, zookeeper, nats, rabbitmq or lightcone; or a file: your own system or program, or a recorded history',
+        'the file that defines your service (lightcone/program.mjs); a system: etcd, redis-sentinel, postgres, zookeeper, nats, rabbitmq, lightcone, or a file with your own; or a recorded history',
     },
   ],
   options: [
     ...ofSystem.map((option) => ({ ...option, excludes: [...(option.excludes ?? []), ...ofHistory.map(({ name }) => name)] })),
     ...ofHistory,
-    {
-      name: 'budget',
-      kind: 'text',
-      value: 'LIMITS',
-      default: '30s,512MiB',
-      summary: 'limits of the checker: time, memory, steps=N, joined by commas, e.g. 5m,4GB',
-    },
-    { name: 'json', kind: 'flag', summary: 'print the report as JSON' },
-    { name: 'junit', kind: 'text', value: 'FILE', summary: 'write a JUnit report to a new file' },
-    { name: 'html', kind: 'text', value: 'FILE', summary: 'write an HTML report to a new file' },
+    budgetOption,
+    ...ofReport,
+  ],
+  optionGroups: [
+    { heading: 'For services with `operations` or a recording', options: [...programOptions, ...reinterpretedOptions] },
+    { heading: 'For systems and key-value programs', options: ofRun },
+    { heading: 'For many runs of a system', options: campaignOptions },
+    { heading: 'For a system that is already running', options: attachOptions },
+    { heading: 'For histories', options: ofHistory },
+    { heading: 'For systems and histories', options: [budgetOption] },
+    { heading: 'For all', options: ofReport },
   ],
   examples: [
+    ['check lightcone/program.mjs', 'finds races in your backend; `lightcone record` or `lightcone init program` writes the file'],
+    ['check lightcone/program.mjs --only race:pay+pay:orders', 'checks your fix of the finding with that name'],
+    ['check lightcone/program.mjs --database postgres://me@localhost', 'uses a temporary database on your server'],
     ['check etcd --time 20s', 'tests three etcd nodes in two partitions'],
-    ['check ./program.mjs', 'finds races in your backend, in any language; `lightcone init program` writes the file'],
-    [
-      'check ./program.mjs --database postgres://me@localhost:5433',
-      'uses a temporary database on your server instead of starting a server',
-    ],
     ['check ./my-system.ts --scenario list', 'lists the scenarios of your own system; `lightcone init` writes an example'],
     ['check etcd --runs 20 --parallel 2', 'runs 20 tests, each with its own seed and faults, and shrinks those that fail'],
     ['check etcd --attach 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379', 'tests a running cluster without any faults'],
     ['check history.edn', 'checks a Jepsen history'],
     ['check --history history.edn --model list-append --level serializable', 'checks transactions at an isolation level'],
-    ['check --history history.edn --html report.html', 'writes a page with a timeline, the faults and the counterexample'],
     ['check --history trace.jsonl --budget 5m,4GB --junit report.xml', 'allows more time and memory, and writes a report for CI'],
   ],
   run,
@@ -140,7 +152,10 @@ async function run(args: Arguments, io: Io): Promise<number> {
   const history = args.text('history');
   if (history !== undefined && name !== undefined) throw usageError('a system and --history do not go together: leave one out');
   if (history !== undefined) return checkRecorded(history, args, io);
-  if (name === undefined) throw usageError(`check needs a system (${systemsInWords()}), or a recorded history (a file)`);
+  if (name === undefined)
+    throw usageError(
+      `check needs a program (\`lightcone record\` writes lightcone/program.mjs), a system (${systemsInWords()}), or a recorded history (a file)`,
+    );
   if (isHistory(name)) {
     const option = ofSystem.find((one) => one.default === undefined && args.has(one.name));
     if (option !== undefined) throw usageError(`--${option.name} is for systems; ${name} is read as a recorded history`);

@@ -2,11 +2,11 @@
 import type { Option } from '../shell/verb.ts';
 
 export const pullRequestOptions: readonly Option[] = [
-  { name: 'sarif', kind: 'text', value: 'FILE', summary: 'for programs: write the findings as SARIF, for code scanning' },
+  { name: 'sarif', kind: 'text', value: 'FILE', summary: 'write the findings as SARIF, for code scanning' },
   {
     name: 'write-test',
     kind: 'text',
     value: 'FILE',
-    summary: 'for programs: write a regression test for each finding, for your test runner (.js, .ts) or the shell (.sh)',
+    summary: 'write a regression test for each finding, for your test runner (.js, .ts) or the shell (.sh)',
   },
 ];

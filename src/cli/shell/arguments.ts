@@ -116,13 +116,11 @@ function checkTogether(verb: Verb, values: ReadonlyMap<string, readonly string[]
 }
 
 function checkPositionals(verb: Verb, given: readonly string[]): void {
-  verb.positionals.forEach(({ name, required, choices, orModule }, i) => {
+  verb.positionals.forEach(({ name, label = name, required, choices, orModule }, i) => {
     const word = given[i];
     if (word === undefined) {
-      if (required)
-        throw usageError(
-          `${verb.name} needs ${/^[aeiou]/i.test(name) ? 'an' : 'a'} ${name}${choices === undefined ? '' : `: ${choices.join(', ')}`}`,
-        );
+      const kinds = label.split('|').map((kind) => `${/^[aeiou]/i.test(kind) ? 'an' : 'a'} ${kind}`);
+      if (required) throw usageError(`${verb.name} needs ${kinds.join(' or ')}${choices === undefined ? '' : `: ${choices.join(', ')}`}`);
       return;
     }
     if (choices !== undefined && !choices.includes(word) && !(orModule === true && isModule(word))) {

@@ -5,23 +5,21 @@ import type { ListedVerb, Option, Verb } from './verb.ts';
 
 export const PROGRAM = 'npx lightcone';
 
+const FIRST_STEPS = [
+  [`${PROGRAM} record`, 'records your clicks'],
+  [`${PROGRAM} check lightcone/program.mjs`, 'finds races, and proposes fixes'],
+] as const;
+
 /** The first steps, shown by `lightcone` without arguments. */
 export const nextCommands = (width: number): string =>
   [
     wrapped(
-      'Lightcone tests replicated systems: it simulates them, breaks them on purpose, and checks their answers. Begin with:',
+      'Lightcone finds races in your backend, and tests replicated systems under faults. Begin in the folder of your project:',
       '',
       width,
     ),
     '',
-    inColumns(
-      [
-        [`${PROGRAM} demo`, 'finds a known bug and explains it (10 s)'],
-        [`${PROGRAM} validate`, 'tests a cluster of five nodes in network partitions'],
-        [`${PROGRAM} --help`, 'lists all commands'],
-      ],
-      width,
-    ),
+    inColumns([...FIRST_STEPS, [`${PROGRAM} --help`, 'lists all commands']], width),
   ].join('\n');
 
 const exitText = [
@@ -47,10 +45,13 @@ export const generalHelp = (verbs: readonly ListedVerb[], width: number): string
   [
     `Usage: ${PROGRAM} <command> [options]`,
     '',
+    'Begin in the folder of your backend:',
+    inColumns(FIRST_STEPS, width),
+    '',
     ...commandGroups(verbs, width),
     wrapped(`Options and examples: ${PROGRAM} help COMMAND`, '', width),
     wrapped(`Exit codes: ${exitText}.`, '', width),
-    'Every run prints its seed and the command that repeats it.',
+    'Every failure comes with the command that repeats its test.',
   ].join('\n');
 
 function optionRow(option: Option): [string, string] {
@@ -62,17 +63,28 @@ function optionRow(option: Option): [string, string] {
   return [`--${name}${kind === 'flag' ? '' : ` ${value ?? 'VALUE'}`}`, `${what}${bounds}${listed}${otherwise}`];
 }
 
+/** The options under their headings, with one column width for all groups. */
+function optionLines({ options, optionGroups = [{ heading: 'Options', options }] }: Verb, width: number): string[] {
+  const longest = Math.max(...options.map((option) => optionRow(option)[0].length));
+  return optionGroups.flatMap((group, i) => {
+    const rows = group.options.map(optionRow);
+    if (i === optionGroups.length - 1) rows.push(['--help', 'show this text']);
+    const aligned = rows.map(([usage, summary]) => [usage.padEnd(longest), summary] as const);
+    return ['', wrapped(`${group.heading}:`, '', width), inColumns(aligned, width)];
+  });
+}
+
 export function verbHelp(verb: Verb, width: number): string {
   const places = verb.positionals.map(
-    ({ name, required, repeats }) => `${required ? `<${name}>` : `[${name}]`}${repeats === true ? '...' : ''}`,
+    ({ name, label = name, required, repeats }) => `${required ? `<${label}>` : `[${label}]`}${repeats === true ? '...' : ''}`,
   );
   const lines = [`Usage: ${[PROGRAM, verb.name, ...places, '[options]'].join(' ')}`, '', wrapped(verb.summary, '', width)];
-  const arguments_ = verb.positionals.map(({ name, summary, choices }): [string, string] => [
-    name,
+  const arguments_ = verb.positionals.map(({ name, label = name, summary, choices }): [string, string] => [
+    label,
     `${summary}${choices === undefined ? '' : `: ${choices.join(', ')}`}`,
   ]);
   if (arguments_.length > 0) lines.push('', inColumns(arguments_, width));
-  lines.push('', inColumns([...verb.options.map(optionRow), ['--help', 'show this text']], width));
+  lines.push(...optionLines(verb, width));
   if (verb.examples.length > 0)
     lines.push(
       '',

@@ -6,14 +6,18 @@ const BUILD = 'Run the store, groups and event stores';
 const LEARN = 'Learn';
 
 export const listed = {
+  record: { name: 'record', group: TEST, summary: 'Record your clicks or your tests as the operations of a search for races.' },
+  check: {
+    name: 'check',
+    group: TEST,
+    summary: 'Find races in your backend, in any language, on real processes. Also test real clusters under faults, or a recorded history.',
+  },
   simulate: {
     name: 'simulate',
     group: TEST,
     summary: 'Search your Node.js service or a protocol for rare bugs, in simulated time. Every failure repeats.',
   },
-  check: { name: 'check', group: TEST, summary: 'Test real servers under real faults, or a recorded history.' },
   validate: { name: 'validate', group: TEST, summary: 'Run seven standard tests on a protocol, a system or your cluster.' },
-  record: { name: 'record', group: SET_UP, summary: 'Record your clicks or your tests as the operations of a search for races.' },
   init: { name: 'init', group: SET_UP, summary: 'Write a test for your service, system or protocol, or an exercise.' },
   doctor: { name: 'doctor', group: SET_UP, summary: 'Show what can be tested on this machine, and what is missing.' },
   worker: { name: 'worker', group: SET_UP, summary: 'Run part of a search or campaign on this machine, from a work queue.' },

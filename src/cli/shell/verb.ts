@@ -21,8 +21,16 @@ export interface Option {
   readonly repeats?: boolean;
 }
 
+/** Options that apply to the same kinds of target. An option whose meaning depends on the target is in several groups. */
+export interface OptionGroup {
+  readonly heading: string;
+  readonly options: readonly Option[];
+}
+
 export interface Positional {
   readonly name: string;
+  /** What the help shows in place of the name, if the argument may be of several kinds. */
+  readonly label?: string;
   readonly required: boolean;
   readonly choices?: readonly string[];
   /** The user may give a module of their own instead of one of the choices. */
@@ -49,6 +57,8 @@ export interface VerbEntry extends ListedVerb {
 export interface Verb extends ListedVerb {
   readonly positionals: readonly Positional[];
   readonly options: readonly Option[];
+  /** How the help arranges the options. The default is one list. */
+  readonly optionGroups?: readonly OptionGroup[];
   /** Commands to copy, each with its effect. */
   readonly examples: readonly (readonly [command: string, what: string])[];
   /**

@@ -3,10 +3,10 @@ import { listed } from './listed.ts';
 import type { Verb, VerbEntry } from './verb.ts';
 
 export const verbs: readonly VerbEntry[] = [
-  { ...listed.simulate, load: async () => (await import('../simulate/simulate.ts')).simulateVerb },
-  { ...listed.check, load: async () => (await import('../check/check.ts')).check },
-  { ...listed.validate, load: async () => (await import('../validate/validate.ts')).validateVerb },
   { ...listed.record, load: async () => (await import('../record/record.ts')).recordVerb },
+  { ...listed.check, load: async () => (await import('../check/check.ts')).check },
+  { ...listed.simulate, load: async () => (await import('../simulate/simulate.ts')).simulateVerb },
+  { ...listed.validate, load: async () => (await import('../validate/validate.ts')).validateVerb },
   { ...listed.init, load: async () => (await import('../init/init.ts')).initVerb },
   { ...listed.doctor, load: async () => (await import('../doctor/doctor.ts')).doctorVerb },
   { ...listed.worker, load: async () => (await import('../worker/queue-worker.ts')).workerVerb },

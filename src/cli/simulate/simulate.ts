@@ -18,7 +18,6 @@ import {
   namesFaults,
   simulate,
 } from '../../simulation/index.ts';
-import { pullRequestOptions } from '../pull-request/options.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';
 import { listed } from '../shell/listed.ts';
@@ -28,17 +27,17 @@ import { rerunCommand } from '../shell/rerun.ts';
 import { noteViolation } from '../shell/supervision/pulses.ts';
 import { defaultExportOf, isModule } from '../shell/user-module.ts';
 import type { Io, Verb } from '../shell/verb.ts';
-import { COVERAGE_LIMIT_MS, faultsAsked, refuseOptionsOfOperations } from './program-options.ts';
+import { faultsAsked, refuseOptionsOfOperations } from './program-options.ts';
 import { protocolNames } from './protocol-names.ts';
 import { searchProtocol } from './protocol-threads.ts';
 import type { CalledProtocol } from './protocols.ts';
-import { DEFAULT_LIMIT_MS, LAST_SEED, seedsAsked, untilMs } from './seeds-asked.ts';
+import { seedsAsked, untilMs } from './seeds-asked.ts';
 import { exerciseOptions, simulateExercise } from './simulate-exercise.ts';
 import { exploreProtocolOnce } from './simulate-explore.ts';
+import { simulateOptionGroups, simulateOptions } from './simulate-options.ts';
 import { simulateProgram } from './simulate-program.ts';
 import { announceSearch, failureJson, reportSearched, saveFailure, showFailure } from './simulate-report.ts';
 
-const onlyForPrograms = allProgramFaults.filter((kind) => !faultKinds.some((other) => other === kind));
 const DEFAULT_SEEDS = huntBudget.seeds;
 
 function listMutants(protocol: CalledProtocol, io: Io, json: boolean): number {
@@ -176,7 +175,7 @@ async function run(args: Arguments, io: Io): Promise<number> {
   return simulateProgram(
     name,
     exported,
-    { ...seedsAsked(args, PROGRAM_SEEDS), faults: faultsAsked(args.text('faults'), [...faultKinds, ...onlyForPrograms]) },
+    { ...seedsAsked(args, PROGRAM_SEEDS), faults: faultsAsked(args.text('faults'), [...new Set([...faultKinds, ...allProgramFaults])]) },
     args,
     io,
   );
@@ -203,100 +202,22 @@ export const simulateVerb: Verb = {
   positionals: [
     {
       name: 'protocol',
+      label: 'program|protocol',
       required: true,
       choices: protocolNames,
       orModule: true,
-      summary: 'the file of your program or protocol (./program.mjs), or the name of a protocol',
+      summary: 'the file that defines your service (lightcone/program.mjs) or your protocol, or a built-in protocol',
     },
   ],
-  options: [
-    { name: 'nodes', kind: 'integer', value: 'N', min: 1, max: 15, summary: 'number of servers; default: chosen by each seed' },
-    {
-      name: 'liars',
-      kind: 'integer',
-      value: 'N',
-      min: 0,
-      max: 15,
-      summary: 'number of Byzantine servers; default: up to as many as the protocol tolerates',
-    },
-    {
-      name: 'seeds',
-      kind: 'integer',
-      value: 'N',
-      min: 1,
-      max: 1_000_000_000,
-      summary: `number of seeds to run, from --seed or 1 upwards; default: as many as fit into ${DEFAULT_LIMIT_MS / 1000} s, at most ${DEFAULT_SEEDS} (key-value programs: ${PROGRAM_SEEDS}); a program with \`operations\` runs until it is covered, for at most ${COVERAGE_LIMIT_MS / 60_000} minutes`,
-    },
-    { name: 'seed', kind: 'integer', value: 'S', max: LAST_SEED, summary: 'first seed; the only one, unless --seeds or --until is given' },
-    {
-      name: 'faults',
-      kind: 'text',
-      value: 'KINDS',
-      summary: `all (every kind that applies), none, or a list joined by commas: ${faultKinds.join(', ')}; for programs also ${onlyForPrograms.join(', ')}`,
-      default: 'all, but for a program the faults of its definition',
-    },
-    {
-      name: 'upgrade-from',
-      kind: 'text',
-      value: 'REF|FOLDER',
-      summary: 'for programs: roll the working tree out over this previous release, a git ref or a folder',
-    },
-    { name: 'mutant', kind: 'text', value: 'ID', summary: 'add a known bug to the protocol; `list` shows the bugs' },
-    { name: 'black-box', kind: 'flag', summary: "check only what clients see, not the protocol's invariants" },
-    {
-      name: 'until',
-      kind: 'text',
-      value: 'WHEN',
-      summary: 'run for a time, e.g. 10m, until a `violation`, or until a program is `covered`',
-    },
-    { name: 'keep-going', kind: 'flag', summary: 'for programs: go on after a finding, and list all of them; default: on without `check`' },
-    { name: 'no-remedies', kind: 'flag', summary: 'for programs: propose remedies without trying them' },
-    { name: 'no-keep-going', kind: 'flag', excludes: ['keep-going'], summary: 'for programs: stop at the first finding' },
-    { name: 'strict', kind: 'flag', summary: 'for programs: report what would be listed under "To review" as findings' },
-    {
-      name: 'only',
-      kind: 'text',
-      value: 'NAME',
-      excludes: ['seed', 'seeds', 'shard'],
-      summary: 'for programs: repeat one finding or item to review of the comparison with serial runs, or check its fix; runs no seeds',
-    },
-    {
-      name: 'parallel',
-      kind: 'integer',
-      value: 'K',
-      min: 1,
-      max: 256,
-      summary: 'number of seeds or experiments at the same time; default: one for each core',
-    },
-    { name: 'shard', kind: 'text', value: 'I/N', summary: 'run the I-th of N equal parts of --seeds, e.g. 2/4, in one of N jobs of CI' },
-    {
-      name: 'queue',
-      kind: 'text',
-      value: 'URL',
-      excludes: ['parallel', 'scenario'],
-      summary: 'for programs: let workers run the seeds and the comparison, e.g. nats://host:4222; see `lightcone help worker`',
-    },
-    { name: 'verbose', kind: 'flag', summary: 'for programs: show the whole run of each finding, and the faults of a pass' },
-    { name: 'jitter', kind: 'flag', summary: 'for programs: run each seed twice, once slowed down, and compare the results' },
-    { name: 'explore', kind: 'flag', summary: 'search all runs of small clusters, then random ones; stops after --until, or 30s' },
-    { name: 'scenario', kind: 'text', value: 'FILE', summary: 'run a scenario (YAML or JSON), or repeat a run from --save' },
-    { name: 'save', kind: 'text', value: 'FILE', summary: 'write the shrunk failing run; --scenario repeats it' },
-    { name: 'html', kind: 'text', value: 'FILE', summary: 'write the shrunk failing run, or the scenario, as an HTML page' },
-    { name: 'junit', kind: 'text', value: 'FILE', summary: 'for programs: write JUnit XML, with a test case for each finding' },
-    ...pullRequestOptions,
-    { name: 'json', kind: 'flag', summary: 'print the result as JSON' },
-  ],
+  options: simulateOptions,
+  optionGroups: simulateOptionGroups,
   examples: [
-    ['simulate raft --seeds 1000', 'runs a thousand seeds'],
-    ['simulate raft --seed 5000 --until 10m', 'runs new seeds for ten minutes'],
-    ['simulate raft --mutant list', 'lists the known bugs'],
-    ['simulate raft --mutant ack-before-persist', 'finds one of them'],
-    ['simulate raft --explore --nodes 3', 'searches all runs of a small cluster'],
-    ['simulate raft --nodes 3 --liars 1', 'adds a Byzantine node, which Raft does not tolerate'],
-    ['simulate ./program.mjs', 'tests your Node.js service; `lightcone init program` writes the file'],
-    ['simulate ./program.mjs --upgrade-from main', 'tests whether it is safe to roll out over the release on main'],
-    ['simulate ./program.mjs --queue nats://10.0.0.5:4222', 'spreads the search over the machines that run `lightcone worker`'],
+    ['simulate lightcone/program.mjs', 'tests your Node.js service; `lightcone init program` writes the file'],
+    ['simulate lightcone/program.mjs --upgrade-from main', 'tests whether it is safe to roll out over the release on main'],
+    ['simulate lightcone/program.mjs --queue nats://10.0.0.5:4222', 'spreads the search over the machines that run `lightcone worker`'],
     ['simulate ./my-protocol.ts', 'tests a protocol of your own; `lightcone init protocol` writes the file'],
+    ['simulate raft --mutant ack-before-persist', 'finds a known bug'],
+    ['simulate raft --explore --nodes 3', 'searches all runs of a small cluster'],
     ['simulate 2pc --faults kill,partition', 'tests two-phase commit with crashes and partitions'],
   ],
   run,

@@ -19,37 +19,52 @@ export const programOptions: readonly Option[] = [
     name: 'faults',
     kind: 'text',
     value: 'KINDS',
-    summary: 'with `operations`: all, none, or a list such as kill,reset; default: the faults of the definition',
+    summary:
+      'all, none, or a list such as kill,reset; only killed processes and lost answers are injected; default: the faults of the definition',
   },
   {
     name: 'until',
     kind: 'text',
     value: 'WHEN',
     excludes: ['time'],
-    summary: `with \`operations\`: stop after a time, e.g. 10m, at a \`violation\`, or when all is \`covered\`; default: ${DEFAULT_LIMIT_MS / 60_000}m`,
+    summary: `stop after a time, e.g. 10m, at a \`violation\`, or when all is \`covered\`; default: ${DEFAULT_LIMIT_MS / 60_000}m`,
   },
-  { name: 'keep-going', kind: 'flag', summary: 'with `operations`: go on after a finding, and list all of them; default: on' },
-  { name: 'no-keep-going', kind: 'flag', excludes: ['keep-going'], summary: 'with `operations`: stop at the first finding' },
-  { name: 'no-remedies', kind: 'flag', summary: 'with `operations`: propose remedies without trying them' },
-  { name: 'strict', kind: 'flag', summary: 'with `operations`: report what would be listed under "To review" as findings' },
-  { name: 'only', kind: 'text', value: 'NAME', summary: 'with `operations`: repeat one finding or item to review, or check its fix' },
-  { name: 'verbose', kind: 'flag', summary: 'with `operations`: show the whole timeline of each finding' },
+  { name: 'keep-going', kind: 'flag', summary: 'go on after a finding, and list all of them; default: on, unless --until is `violation`' },
+  { name: 'no-keep-going', kind: 'flag', excludes: ['keep-going'], summary: 'stop at the first finding' },
+  { name: 'no-remedies', kind: 'flag', summary: 'propose remedies without trying them' },
+  { name: 'strict', kind: 'flag', summary: 'report what would be listed under "To review" as findings' },
+  { name: 'only', kind: 'text', value: 'NAME', summary: 'repeat one finding or item to review, or check its fix' },
+  { name: 'verbose', kind: 'flag', summary: 'show the whole timeline of each finding' },
   {
     name: 'database',
     kind: 'text',
     value: 'URL',
     repeats: true,
-    summary: 'with `operations`: make a temporary database on this server instead of starting a server; once for each kind',
+    summary: 'make a temporary database on this server instead of starting a server; once for each kind',
   },
   {
     name: 'no-fence',
     kind: 'flag',
-    summary: 'for programs: run without namespaces, so that the services can reach your real servers',
+    summary: 'run without namespaces, so that the services can reach your real servers; also for key-value programs',
   },
   ...pullRequestOptions,
 ];
 
-const SHARED_OPTIONS = ['time', 'nodes', 'parallel', 'json', 'junit', 'html'];
+/** Options of systems that a program with `operations` takes too, with the meaning that they have there. */
+export const reinterpretedOptions: readonly Option[] = [
+  { name: 'time', kind: 'text', value: 'TIME', summary: 'the same as --until TIME' },
+  {
+    name: 'nodes',
+    kind: 'integer',
+    value: 'N',
+    min: 1,
+    max: MOST_INSTANCES,
+    summary: 'number of instances of the first service; default: as the definition says, or 2',
+  },
+  { name: 'parallel', kind: 'integer', value: 'K', min: 1, max: 64, summary: 'number of workers; default: up to 4 in a long search' },
+];
+
+const SHARED_OPTIONS = [...reinterpretedOptions.map(({ name }) => name), 'json', 'junit', 'html'];
 
 /** Throws LC_USAGE. `name` is a system, or a key-value program, which takes only `--no-fence`. */
 export function refuseProgramOptions(args: Arguments, name: string, isKeyValueProgram: boolean): void {
