@@ -1,6 +1,7 @@
 /** Writes `dist`: the chunks of code, and a declaration for each source file. Takes out what is stale, so that it is not published. */
 import { existsSync, globSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { tagInternalDeclarations } from './api/internal-names.ts';
 import { writeChunks } from './chunks/write.ts';
 import { root } from './modules.ts';
 import { command } from './suite.ts';
@@ -13,5 +14,6 @@ function pruneDeclarations(): void {
 
 const { status } = command('tsc', ['-b']);
 pruneDeclarations();
+if (status === 0) tagInternalDeclarations(join(root, 'dist'));
 await writeChunks();
 process.exitCode = status ?? 1;

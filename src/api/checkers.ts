@@ -19,6 +19,7 @@ export {
   checkIsolation,
   checkLinearizability,
   checkOperations,
+  /** @deprecated Internal. */
   claimsOf,
   convergence,
   convergenceWithin,
@@ -33,6 +34,7 @@ export {
   type IsolationOptions,
   isolation,
   isolationAt,
+  /** @deprecated Internal. */
   isolationLevelNamed,
   isolationLevels,
   type JudgedModel,
@@ -47,9 +49,11 @@ export {
   modelCheckers,
   modelNamed,
   modelOf,
+  /** @deprecated Internal. */
   modelShownBy,
   models,
   type OperationsResult,
+  /** @deprecated Internal. */
   offendingRow,
   type QueueBounds,
   type RecordedOperation,
@@ -67,11 +71,14 @@ export {
   splitBrain,
   staleness,
   stalenessWithin,
+  /** @deprecated Internal. */
   TIME_OVER,
+  /** @deprecated Internal. */
   tested,
   totalQueue,
   totalQueueWith,
   unlimitedBudget,
+  /** @deprecated Internal. */
   untested,
   type Verdict,
 } from '../checkers/index.ts';

@@ -3,6 +3,7 @@ export {
   type ApplyIndication,
   type BeliefKind,
   beliefKinds,
+  /** @deprecated Internal. */
   beliefSource,
   type ClockInput,
   type Command,
@@ -13,6 +14,7 @@ export {
   compose,
   contentHash,
   decodeValue,
+  /** @deprecated Internal. */
   dictionary,
   digest,
   type Effects,
@@ -23,6 +25,7 @@ export {
   equalValues,
   errorKinds,
   exitCodes,
+  /** @deprecated Internal. */
   Fifo,
   type HostClock,
   type HostDriver,
@@ -43,17 +46,21 @@ export {
   type ModuleMessage,
   type ModuleRecord,
   type Modules,
+  /** @deprecated Internal. */
   mix32,
+  /** @deprecated Internal. */
   moduleBelief,
   type Node,
   NodeHost,
   type NodeId,
+  /** @deprecated Internal. */
   nearest,
   type OrderingIndication,
   type Outcome,
   type PersistedInput,
   type Proof,
   type Protocol,
+  /** @deprecated Internal. */
   plainCopy,
   Random,
   Reader,
@@ -64,6 +71,7 @@ export {
   type RequestInput,
   type RequestMode,
   type RestoreIndication,
+  /** @deprecated Internal. */
   RollingHash,
   type Schema,
   type Sha256,
@@ -75,6 +83,7 @@ export {
   type TimerInput,
   type Token,
   type TypeOf,
+  /** @deprecated Internal. */
   useSha256,
   type Value,
   type VerifiedInput,

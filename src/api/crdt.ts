@@ -42,6 +42,7 @@ export {
   type ReplicationMessage,
   type ReplicationOptions,
   type Resolver,
+  /** @deprecated Internal. */
   refuseOther,
   type Sibling,
   type StateLattice,

@@ -22,6 +22,7 @@ export {
   MAC_BYTES,
   NodeEngine,
   NodeKey,
+  /** @deprecated Internal. */
   NUMBER_BYTES,
   nodeKeyOf,
   type ProofEffects,
@@ -31,6 +32,7 @@ export {
   SessionKey,
   SIGNATURE_BYTES,
   saveNodeKey,
+  /** @deprecated Internal. */
   useNativeHash,
   WebEngine,
 } from '../crypto/index.ts';

@@ -1,2 +1,8 @@
 /** The entry point `lightcone/documents`. */
-export { type DocumentKind, placeInText, readDocument, textOf } from '../documents/index.ts';
+export {
+  type DocumentKind,
+  /** @deprecated Internal. */
+  placeInText,
+  readDocument,
+  textOf,
+} from '../documents/index.ts';

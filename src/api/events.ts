@@ -25,6 +25,7 @@ export {
   type MergeRules,
   memoryEventStore,
   type OpenOptions,
+  /** @deprecated Internal. */
   openEngine,
   openEventStore,
   type Place,

@@ -8,6 +8,7 @@ export {
   type AlertRule,
   type AlertSilence,
   type Answer,
+  /** @deprecated Internal. */
   addressForms,
   type CanaryOperation,
   type ClusterHealth,
@@ -19,8 +20,10 @@ export {
   createMonitor,
   type Detector,
   type EtcdAddress,
+  /** @deprecated Internal. */
   EVERY_MS,
   type Extract,
+  /** @deprecated Internal. */
   etcdWords,
   type Finding,
   type FiringAlert,
@@ -28,6 +31,7 @@ export {
   type Gap,
   grafanaDashboard,
   type HttpAddress,
+  /** @deprecated Internal. */
   hasAnswered,
   httpReceiver,
   incidentScenario,
@@ -37,7 +41,9 @@ export {
   type Limits,
   type Listener,
   type LocalServer,
+  /** @deprecated Internal. */
   linkFrom,
+  /** @deprecated Internal. */
   localServers,
   logLines,
   lookAtEtcd,
@@ -66,7 +72,9 @@ export {
   parsePostgresAddress,
   parseServerAddress,
   parseWatch,
+  /** @deprecated Internal. */
   patroniFields,
+  /** @deprecated Internal. */
   postgresWords,
   prometheusRules,
   type QuorumHealth,
@@ -77,20 +85,26 @@ export {
   type Recording,
   type Runbook,
   readRecording,
+  /** @deprecated Internal. */
   receiverKinds,
   rulesWith,
+  /** @deprecated Internal. */
   runbookText,
   type ServerAddress,
   type Severity,
   type Silence,
+  /** @deprecated Internal. */
   STALE_MS,
   Staleness,
   type State,
+  /** @deprecated Internal. */
   StatusTable,
   type Suspicion,
   startWatchServer,
+  /** @deprecated Internal. */
   statusStatements,
   type Threshold,
+  /** @deprecated Internal. */
   TIMEOUT_MS,
   type TlsSettings,
   type Trouble,
@@ -102,7 +116,9 @@ export {
   type WatchServer,
   type WatchServerOptions,
   type Words,
+  /** @deprecated Internal. */
   watchedSystem,
+  /** @deprecated Internal. */
   watchReference,
   watchSchema,
 } from '../monitor/index.ts';

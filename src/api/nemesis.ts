@@ -6,12 +6,15 @@ export {
   type CarriedOut,
   type CarryOutOptions,
   carryOut,
+  /** @deprecated Internal. */
   clockLibrary,
   type DrawOptions,
   drawSchedule,
   type FaultEvent,
   type FaultTool,
+  /** @deprecated Internal. */
   faultTools,
+  /** @deprecated Internal. */
   insideNamespace,
   type LinkCondition,
   type LinkFaultKind,
@@ -22,12 +25,16 @@ export {
   loopbackPorts,
   type ManagedProcess,
   managedProcesses,
+  /** @deprecated Internal. */
   NAMESPACE_NETWORK,
   type NamespaceNetwork,
   type NamespaceOptions,
+  /** @deprecated Internal. */
   namespaceCommand,
+  /** @deprecated Internal. */
   namespaceLacks,
   namespaceNetwork,
+  /** @deprecated Internal. */
   nodeOfOwner,
   type OpenLink,
   type Ports,
@@ -36,11 +43,14 @@ export {
   type ProcessesOptions,
   type ProxyLinks,
   type ProxyOptions,
+  /** @deprecated Internal. */
   programPath,
   proxyLinks,
   type Reaped,
   type RunProcesses,
+  /** @deprecated Internal. */
   reapLeftovers,
+  /** @deprecated Internal. */
   refuseUnsupported,
   type ScheduleResult,
   type SocketOwners,
@@ -48,6 +58,7 @@ export {
   type SystemHooks,
   supportedFaults,
   type Unsupported,
+  /** @deprecated Internal. */
   unsupported,
   whyNoNamespaces,
 } from '../nemesis/index.ts';

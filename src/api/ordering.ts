@@ -11,8 +11,11 @@ export {
   ConfigurationHistory,
   clientTimers,
   defaultReplicaConfig,
+  /** @deprecated Internal. */
   encodeAsker,
+  /** @deprecated Internal. */
   encodeReads,
+  /** @deprecated Internal. */
   equalAnswers,
   type InForceFrom,
   type Journal,

@@ -37,6 +37,7 @@ export {
   leaderPlaces,
   leastLatency,
   leastLoad,
+  /** @deprecated Internal. */
   ledFrom,
   losses,
   type MessageTime,
@@ -57,6 +58,7 @@ export {
   pairs,
   parsePlan,
   placementAdvice,
+  /** @deprecated Internal. */
   planReference,
   planSchema,
   publishedTimes,

@@ -1,6 +1,7 @@
 /** The entry point `lightcone/programs`. */
 export {
   type CheckContext,
+  /** @deprecated Internal. */
   type CheckedProgram,
   type CheckProgramOptions,
   type Client,
@@ -9,11 +10,15 @@ export {
   createClient,
   defaultFaults,
   defineProgram,
+  /** @deprecated Internal. */
   drawProgramPlan,
   type HostRequest,
   type HostStub,
+  /** @deprecated Internal. */
   hasStayedInUtc,
+  /** @deprecated Internal. */
   inTurn,
+  /** @deprecated Internal. */
   isProgram,
   type Mail,
   type Mailbox,
@@ -21,10 +26,12 @@ export {
   type OperationContext,
   type OperationResult,
   type OperationsDefinition,
+  /** @deprecated Internal. */
   PROGRAM_SEEDS,
   type PrepareContext,
   type ProgramDefinition,
   programFaults,
+  /** @deprecated Internal. */
   programSystem,
   type RunOptions,
   type RunSeeds,
@@ -37,5 +44,6 @@ export {
   seedsInThisThread,
   simulatedProgram,
   simulateProgram,
+  /** @deprecated Internal. */
   smallFailure,
 } from '../programs/index.ts';

@@ -1,2 +1,6 @@
 /** The entry point `lightcone/report`. */
-export { type PageName, pageTemplate } from '../report/node/index.ts';
+export {
+  type PageName,
+  /** @deprecated Internal. */
+  pageTemplate,
+} from '../report/node/index.ts';

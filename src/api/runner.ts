@@ -4,8 +4,11 @@ export { type SimulatedPlacement, simulatedPlans, simulatePlacement } from '../c
 export { type BudgetLimits, defaultLimits, parseBudget, startBudget } from '../checkers/index.ts';
 export type {
   BeliefSegment,
+  /** @deprecated Internal. */
   ColumnCoding,
+  /** @deprecated Internal. */
   ColumnName,
+  /** @deprecated Internal. */
   ColumnPart,
   FaultBite,
   LogLine,
@@ -19,10 +22,13 @@ export type {
 } from '../report/index.ts';
 export {
   type CheckOutcome,
+  /** @deprecated Internal. */
   countsOf,
   type DiagramEvent,
+  /** @deprecated Internal. */
   escapeXml,
   exitCodeOf,
+  /** @deprecated Internal. */
   faultInWords,
   type HistoryCounts,
   type HistoryReport,
@@ -37,6 +43,7 @@ export {
 export { htmlReport } from '../report/node/index.ts';
 export {
   type Attachment,
+  /** @deprecated Internal. */
   attachableFaults,
   Campaign,
   type CampaignOptions,
@@ -51,43 +58,60 @@ export {
   Clients,
   type ClientsOptions,
   type ClusterUnderTest,
+  /** @deprecated Internal. */
   callersOf,
+  /** @deprecated Internal. */
   campaignExit,
+  /** @deprecated Internal. */
   campaignId,
   campaignJson,
   campaignMarkdown,
   campaignReport,
   campaignText,
+  /** @deprecated Internal. */
   checkFits,
   checkHistory,
+  /** @deprecated Internal. */
   checksFor,
+  /** @deprecated Internal. */
   commandOfTest,
+  /** @deprecated Internal. */
   dropData,
   type FailureSize,
   type FaultHappening,
+  /** @deprecated Internal. */
   failsOften,
   failureDocument,
+  /** @deprecated Internal. */
   figuresOf,
   historyDocument,
   type JudgedRun,
   type JudgeOptions,
+  /** @deprecated Internal. */
   joinResults,
   judgeRun,
+  /** @deprecated Internal. */
   keepFrom,
   type Launcher,
+  /** @deprecated Internal. */
   lockCampaign,
   type Machinery,
+  /** @deprecated Internal. */
   makeRegressions,
   makeSmall,
+  /** @deprecated Internal. */
   moduleHash,
   type Nemesis,
   namespaceNemesis,
+  /** @deprecated Internal. */
   ownVersions,
+  /** @deprecated Internal. */
   placeInScenarioFile,
   type QueueAddress,
   QueueLauncher,
   type QueueLauncherOptions,
   type QueueWorkerOptions,
+  /** @deprecated Internal. */
   queueAddress,
   Recorder,
   type Regression,
@@ -102,7 +126,9 @@ export {
   readReport,
   readScenario,
   readScenarioFile,
+  /** @deprecated Internal. */
   refuseOther,
+  /** @deprecated Internal. */
   runName,
   runOnSystem,
   type ScheduleContext,
@@ -117,18 +143,22 @@ export {
   type SystemReport,
   type SystemRun,
   type SystemRunOptions,
+  /** @deprecated Internal. */
   sameModule,
   scenarioDocument,
+  /** @deprecated Internal. */
   scenarioOfRun,
   scenarioYaml,
   search,
   shrinkSchedule,
   simulatorTarget,
   spread,
+  /** @deprecated Internal. */
   survivable,
   systemReportHtml,
   systemReportJson,
   systemReportText,
+  /** @deprecated Internal. */
   systemToken,
   type TestResult,
   type TestVerdict,
@@ -137,10 +167,12 @@ export {
   type ValidationReport,
   type ValidationTarget,
   validate,
+  /** @deprecated Internal. */
   validationExit,
   validationJson,
   type WorkerSystem,
   workAtQueue,
+  /** @deprecated Internal. */
   worstTestVerdict,
 } from '../runner/index.ts';
 export type { JudgedScenario } from '../simulation/index.ts';

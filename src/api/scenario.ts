@@ -16,13 +16,17 @@ export {
   faultKinds,
   faultTargets,
   generators,
+  /** @deprecated Internal. */
   isResolved,
+  /** @deprecated Internal. */
   isSymbolic,
   type JsonSchema,
   type Link,
   type LinkTarget,
   leaderAware,
+  /** @deprecated Internal. */
   linkEnds,
+  /** @deprecated Internal. */
   momentaryFaults,
   type NodeSpec,
   type PartitionShape,
@@ -37,16 +41,21 @@ export {
   type Scenario,
   type ScenarioInput,
   type SymbolicTarget,
+  /** @deprecated Internal. */
   scenarioReference,
   scenarioSchema,
+  /** @deprecated Internal. */
   schemaFields,
+  /** @deprecated Internal. */
   show,
   smallerSchedules,
   symbolicTargets,
   type Target,
   type TargetResolver,
+  /** @deprecated Internal. */
   targetResolver,
   uniform,
+  /** @deprecated Internal. */
   Validator,
   type WorkloadSpec,
   writersFall,

@@ -6,6 +6,7 @@ export {
   type Behaviour,
   Beliefs,
   type Broken,
+  /** @deprecated Internal. */
   behaviourMeanings,
   behaviours,
   type CampaignOptions,
@@ -14,7 +15,9 @@ export {
   type ComparedProtocol,
   type Coverage,
   campaign,
+  /** @deprecated Internal. */
   checkedBehaviours,
+  /** @deprecated Internal. */
   comparedTimes,
   type Director,
   type Distances,
@@ -33,9 +36,11 @@ export {
   exploreProtocol,
   type Failure,
   type Finding,
+  /** @deprecated Internal. */
   failsAlike,
   type Goal,
   generalGoals,
+  /** @deprecated Internal. */
   goalsOf,
   type Hearsay,
   HearsayModel,
@@ -43,15 +48,19 @@ export {
   type Hunt,
   type HuntBudget,
   hunt,
+  /** @deprecated Internal. */
   huntBudget,
   Invariants,
   isBivalent,
+  /** @deprecated Internal. */
   isProtocol,
   type Judgement,
   type Kept,
   type KnownBug,
   keepUndecided,
+  /** @deprecated Internal. */
   LEAST_STEPS,
+  /** @deprecated Internal. */
   LIAR_STEPS,
   LiarNode,
   type Lies,
@@ -90,6 +99,7 @@ export {
   type RunControls,
   type RunOptions,
   type RunResult,
+  /** @deprecated Internal. */
   renamedReceivers,
   replayOf,
   type Saying,
@@ -116,6 +126,8 @@ export {
   WorldModel,
   type WorldOptions,
   walk,
+  /** @deprecated Internal. */
   withLeasesAndVersions,
+  /** @deprecated Internal. */
   withoutLeases,
 } from '../simulation/index.ts';

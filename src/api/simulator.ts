@@ -126,6 +126,7 @@ export {
   AsynchronousRun,
   type Behaviour,
   type Beliefs,
+  /** @deprecated Internal. */
   behaviourMeanings,
   behaviours,
   type CampaignOptions,
@@ -133,7 +134,9 @@ export {
   type Catch,
   type ComparedProtocol,
   campaign,
+  /** @deprecated Internal. */
   checkedBehaviours,
+  /** @deprecated Internal. */
   comparedTimes,
   type Director,
   type Distances,
@@ -147,21 +150,26 @@ export {
   exploreProtocol,
   type Failure,
   type Finding,
+  /** @deprecated Internal. */
   failsAlike,
   failureStory,
   type Goal,
+  /** @deprecated Internal. */
   goalsOf,
   HearsayModel,
   type Hunt,
   type HuntBudget,
   hunt,
+  /** @deprecated Internal. */
   huntBudget,
   Invariants,
   isBivalent,
   type Kept,
   type KnownBug,
   keepUndecided,
+  /** @deprecated Internal. */
   LEAST_STEPS,
+  /** @deprecated Internal. */
   LIAR_STEPS,
   type LivenessPlan,
   type Model,
@@ -185,6 +193,7 @@ export {
   type RunControls,
   type RunOptions,
   type RunResult,
+  /** @deprecated Internal. */
   renamedReceivers,
   replayOf,
   type Settings,

@@ -3,18 +3,27 @@ export {
   type Answer,
   type AttachContext,
   type AttachedSystem,
+  /** @deprecated Internal. */
   askEtcd,
+  /** @deprecated Internal. */
   askEtcdDigest,
+  /** @deprecated Internal. */
   askPostgres,
+  /** @deprecated Internal. */
   askRedis,
+  /** @deprecated Internal. */
   askZooKeeper,
   Broken,
+  /** @deprecated Internal. */
   binariesOf,
   type CanaryServer,
   type Capabilities,
   type ClientOptions,
+  /** @deprecated Internal. */
   canaryClient,
+  /** @deprecated Internal. */
   canarySystems,
+  /** @deprecated Internal. */
   causeInLog,
   type Destination,
   type Diagnosis,
@@ -27,6 +36,7 @@ export {
   HttpExchange,
   type ObservedBelief,
   parseEndpoints,
+  /** @deprecated Internal. */
   prepareCanary,
   type Requirement,
   type RunningSystem,

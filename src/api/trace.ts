@@ -5,12 +5,16 @@ export {
   buildView,
   canonicalText,
   checkValue,
+  /** @deprecated Internal. */
   decodeText,
   defaultLimits,
   detectFormat,
+  /** @deprecated Internal. */
   EdnError,
+  /** @deprecated Internal. */
   EdnParser,
   type EventRecord,
+  /** @deprecated Internal. */
   epochInWords,
   FAIL,
   type FaultRecord,
@@ -20,11 +24,14 @@ export {
   HistoryBuilder,
   type HistoryBuilderOptions,
   INFO,
+  /** @deprecated Internal. */
   Interner,
+  /** @deprecated Internal. */
   MAX_SEQ,
   type MessageRecord,
   NEVER,
   NONE,
+  /** @deprecated Internal. */
   NotAValue,
   type NoteRecord,
   OK,
@@ -33,8 +40,10 @@ export {
   type ReadOptions,
   RecordReader,
   type RecordType,
+  /** @deprecated Internal. */
   readableFormats,
   readTrace,
+  /** @deprecated Internal. */
   showInput,
   type TimeUnit,
   TRACE_VERSION,

@@ -1,6 +1,9 @@
 /** The entry point `lightcone/workloads`. */
 
-export { FINAL_QUESTIONS } from '../trace/index.ts';
+export {
+  /** @deprecated Internal. */
+  FINAL_QUESTIONS,
+} from '../trace/index.ts';
 export {
   type Asking,
   type Completion,

@@ -25,6 +25,7 @@ import { sessions } from './sessions.ts';
 import { splitBrain } from './split-brain.ts';
 import { staleness } from './staleness.ts';
 
+/** The built-in checkers, by name. */
 export const checkers = {
   linearizability,
   'split-brain': splitBrain,

@@ -28,6 +28,10 @@ it('every name of the root entry has an example that imports it', () => {
   expect(lacking.map(({ name }) => name)).toEqual([]);
 });
 
+it('the example of defineProgram has a database and operations', () => {
+  expect(rootNames.find(({ name }) => name === 'defineProgram')?.example).toMatch(/databases: .*operations: /s);
+});
+
 it('the examples compile under --strict', () => {
   for (const { name, example } of rootNames) writeFileSync(join(folder, `${name}.ts`), example ?? '');
   const compilerOptions = { strict: true, noEmit: true, skipLibCheck: true, target: 'ES2023', module: 'NodeNext', types: ['node'] };

@@ -1,4 +1,4 @@
-/** The API reference: the names of the root entry, and every other name that the README, a guide or a formula imports. */
+/** The API reference: the names of the root entry, and every other name that the README or the manual imports. */
 import { readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { allFiles } from '../../test/tidy/source.ts';
@@ -12,7 +12,9 @@ interface Use {
 }
 
 function usesInPages(): Use[] {
-  const pages = allFiles().filter((path) => /^(README|docs\/(guides|formulas)\/.*)\.md$/.test(path));
+  const pages = allFiles().filter(
+    (path) => /^(README|docs\/tutorial|docs\/(guides|formulas|reference)\/.*)\.md$/.test(path) && path !== 'docs/reference/api.md',
+  );
   return pages
     .sort()
     .flatMap((page) =>
@@ -53,8 +55,8 @@ its modules. Like \`lightcone/programs\`, it also raises Vitest's default timeou
 
 When you bundle for Node.js, mark \`pg\`, \`ws\`, \`highs\` and \`@nats-io/*\` as external. The testing tools start files of the package, so do not bundle those.
 
-This page lists the root entry and the names that the guides import. The entry points export more, with comments that your editor
-shows. Every exported name stays in later releases. \`npm run docs\` generates this page from the source.`;
+This page lists the root entry and the names that the manual imports. The entry points export more, with comments that your editor
+shows. It strikes out the internal ones as deprecated. Every exported name stays in later releases. \`npm run docs\` generates this page from the source.`;
 
 export function apiPage(): string {
   const uses = usesInPages();

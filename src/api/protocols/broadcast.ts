@@ -28,6 +28,7 @@ export {
   HighestCard,
   highestCardProtocol,
   NO_CARD,
+  /** @deprecated Internal. */
   noRecord,
   type OralConfig,
   type OralGame,

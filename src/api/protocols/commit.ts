@@ -1,6 +1,7 @@
 /** The entry point `lightcone/protocols/commit`. */
 export {
   type Accepted,
+  /** @deprecated Internal. */
   AcceptorBook,
   type AcceptorRecord,
   type BrokenPromise,

@@ -19,6 +19,7 @@ export {
   type Fork,
   GENESIS,
   type Header,
+  /** @deprecated Internal. */
   knowsFormat,
   MOST_BLOCKS,
   makeTransaction,

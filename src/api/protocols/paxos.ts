@@ -23,6 +23,7 @@ export {
   type PaxosRecord,
   Progress,
   paxosProtocol,
+  /** @deprecated Internal. */
   quorumProblem,
   quorumsFor,
   quorumValue,

@@ -30,6 +30,7 @@ export {
   NULL_BATCH,
   NULL_DIGEST,
   newViewContent,
+  /** @deprecated Internal. */
   noRoom,
   Pbft,
   PbftClient,
@@ -65,6 +66,7 @@ export {
   type TakenCheckpoint,
   type TransferredIndication,
   timers,
+  /** @deprecated Internal. */
   unwrapped,
   type ViewChange,
   Votes,

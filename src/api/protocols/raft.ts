@@ -13,6 +13,7 @@ export {
   enterJoint,
   entryKinds,
   Group,
+  /** @deprecated Internal. */
   Inflights,
   isChange,
   isJoint,
@@ -33,12 +34,14 @@ export {
   type ProgressState,
   quorumIndex,
   Raft,
+  /** @deprecated Internal. */
   RaftClock,
   type RaftConfig,
   type RaftEffects,
   RaftInvariants,
   RaftLog,
   type RaftMessage,
+  /** @deprecated Internal. */
   RaftOutbox,
   type RaftRecord,
   type RaftWrite,

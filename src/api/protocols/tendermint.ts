@@ -35,12 +35,14 @@ export {
   renderMessage,
   requestContent,
   rotated,
+  /** @deprecated Internal. */
   ScriptedRounds,
   type SignedCommand,
   type Snapshot,
   type Statement,
   type StatementType,
   type Step,
+  /** @deprecated Internal. */
   saysSame,
   snapshotHash,
   Tendermint,

@@ -112,8 +112,9 @@ export interface ProgramDefinition extends ServiceDefinition {
 }
 
 /**
- * Describes a Node.js service for `checkProgram` and `lightcone simulate`: how it starts, which faults it must survive, and how
- * clients use it: with your own `operations` and `check`, or with `model`, `write` and `read`. The definition is validated when it is used.
+ * Describes a service: how it starts, which databases it has, and what its clients do. `lightcone check` runs it on real processes,
+ * while `lightcone simulate` and `checkProgram` simulate it. Overlapping `operations` are compared with serial runs, so an invariant
+ * (`check`) is optional. The definition is validated when it is used.
  *
  * @example
  * ```ts
@@ -121,11 +122,12 @@ export interface ProgramDefinition extends ServiceDefinition {
  *
  * export default defineProgram({
  *   entry: new URL('./server.js', import.meta.url),
- *   nodes: 3,
- *   faults: ['partition', 'kill'],
- *   model: 'kv',
- *   write: (url, key, value) => fetch(`${url}/kv/${key}`, { method: 'PUT', body: JSON.stringify(value) }),
- *   read: async (url, key) => (await fetch(`${url}/kv/${key}`)).json(),
+ *   databases: ['postgres'],
+ *   setup: new URL('./schema.sql', import.meta.url),
+ *   operations: {
+ *     order: ({ url, round }) => fetch(`${url}/orders/${round}`, { method: 'PUT' }),
+ *     pay: ({ url, round }) => fetch(`${url}/orders/${round}/pay`, { method: 'POST' }),
+ *   },
  * });
  * ```
  */
