@@ -55,10 +55,15 @@ function engine(content: Value, note: string): Figure[] {
     const fast = proof === 'authenticator' ? 5 : 1;
     const made = one.sign(content, proof);
     if (!two.verify(1, content, made, proof)) throw new Error('a proof that is not believed is not worth measuring');
+    const article = proof === 'signature' ? 'a' : 'an';
     const what = proof === 'signature' ? 'signature' : 'authenticator (3 MACs)';
     figures.push(
-      { metric: `engine: make a ${what}, ${note}`, value: rate(6000 * fast, () => one.sign(content, proof)), unit: '/s' },
-      { metric: `engine: check a ${proof}, ${note}`, value: rate(3000 * fast, () => two.verify(1, content, made, proof)), unit: '/s' },
+      { metric: `engine: make ${article} ${what}, ${note}`, value: rate(6000 * fast, () => one.sign(content, proof)), unit: '/s' },
+      {
+        metric: `engine: check ${article} ${proof}, ${note}`,
+        value: rate(3000 * fast, () => two.verify(1, content, made, proof)),
+        unit: '/s',
+      },
     );
   }
   return figures;

@@ -20,7 +20,8 @@ interface Measurement {
   readonly note?: string;
 }
 
-export type Figure = Measurement & { readonly isHeadline?: true } & (
+export type Figure = Measurement &
+  (
     | { readonly unit: string; readonly bar?: undefined }
     /** What the value is held against: `>= 2.3`, `<= 25`, `= 288`. */
     | { readonly unit: UnitWithBar; readonly bar: string }

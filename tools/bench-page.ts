@@ -1,27 +1,14 @@
-/** Generates bench/README.md from the records of the benchmarks. */
-import { BASELINE, FASTER, type Figure, NO_SLOWER } from '../bench/measure.ts';
+/** Generates bench/README.md from the records of the benchmarks: the headline figures, and every bar that is not met. */
+import { BASELINE, FASTER, NO_SLOWER } from '../bench/measure.ts';
+import { HEADLINES, type Headline } from './bench-headlines.ts';
 import { type BenchRecord, type Origin, type Row, rowOfFigure, rowOfTiming } from './bench-record.ts';
 
-const INTRODUCTION = `# Benchmarks
-
-## CPU time for each found bug
-
-The simulator and a stress test on real processes search for the same [publicly reported bugs](#real-bugs) in npm packages.
-**The bugs were chosen among those that Lightcone can simulate,** so these figures do not say what share of all bugs it finds.
-`;
-
-const HEADLINE_METHOD = `* The cost of a side is all its CPU time, including that of its misses, divided by the bugs that it found.
-  It covers only the bugs that both sides have searched for. The simulator's time includes shrinking and explaining the failure.
-* The stress test injects no faults. It stops after the CPU time that the simulator used on that bug (at least 10 s), so a longer stress test
-  might find more, and each of its misses would cost more.
-* The simulator's results of commit 06b96769 and before can lack the time of its database servers, which is a quarter of the whole
-  in the checkout example. They then understate its cost, and the time that the stress test was given.
-* The costs are not those of first tries: some faults were designed for these bugs. A bug is *blind* if it was committed before the simulator
-  first searched for it. The first tries say best what to expect of further bugs.
-* False alarms: at the first try, the search without \`check\` reported a finding in 9 of 62 [correct, model-written services](../docs/guides/serial-comparison.md#how-often-it-is-right).
-  The figures of [the zoo](#zoo) are better, because the comparison was developed with its services.
-* A whole run takes hours, so the results are from several commits. Each names the commit of its run, or of the first record that had it.
-`;
+const LIMITS = `* **The public bugs were chosen among those that Lightcone can simulate,** so their figures do not say what share of all bugs it finds.
+  The first tries say best what to expect of further bugs. The costs were measured later, and some faults were designed for these bugs.
+* On the bugs that both find, the stress test is about four times cheaper. The simulator's recorded time can also lack that of its database servers,
+  which is a quarter of the whole in the checkout example.
+* A model wrote and labelled the services of the zoo, and the comparison was developed with them. At the first try, the search reported
+  a finding in 9 of 62 correct services.`;
 
 const USAGE = `## Running the benchmarks
 
@@ -30,7 +17,7 @@ npm run bench -- --against ${BASELINE} raft trace
 \`\`\`
 
 Without names, all benchmarks run. Each writes \`records/NAME.json\` and this page. The exit code is 4 if a bar is missed, 3 if one is not
-measured, and 5 if a benchmark fails. The methods of \`many-operations\`, \`real-bugs\` and \`zoo\` are in the repository, in the \`README.md\` of their folders in \`bench\`.
+measured, and 5 if a benchmark fails.
 
 | option | |
 |---|---|
@@ -40,50 +27,82 @@ measured, and 5 if a benchmark fails. The methods of \`many-operations\`, \`real
 
 ## Bars of time
 
-Machines differ, so each bar of time is a ratio within one run: to a peer, to the same work without Lightcone, or to release ${BASELINE}.
+A *bar* is the target of a figure. Machines differ, so each bar of time is a ratio within one run: to a peer, to the same work without Lightcone, or to release ${BASELINE}.
 
 * A *timing* is compared with that release. \`--against\` exports, installs and builds the commit once, in \`$XDG_CACHE_HOME/lightcone/against\`
   (by default in \`~/.cache\`). Both sides then run this checkout's benchmarks and workloads, in alternating processes.
 * The ratio is this checkout's time divided by the release's time, also for a rate, so less is better. Each side counts with its best round.
 * Two runs of the same code differ by up to 15 %. So \`${NO_SLOWER}\` means "no slower". On a shared machine a single round can differ by
   half, so repeat a surprising ratio with more \`--rounds\`. A bar that asks for a gain has no such allowance, and is at most
-  \`${FASTER}\`. For short latencies, a row names the difference below which the ratio counts as 1.
+  \`${FASTER}\`. For short latencies, a difference below the timing's resolution is shown as "within noise", and counts as no change.
 * A timing is *not measured* without \`--against\`, if the other commit cannot run it, or if the two sides did different work. It then never meets its bar.`;
 
-const originOf = ({ date, commit, machine }: Origin): string =>
-  `${date.slice(0, 10)}, commit ${commit}, ${machine.cpu} (${machine.cores} cores), Node.js ${machine.node}`;
+const hardwareOf = ({ machine }: Origin): string => `${machine.cpu}, ${machine.cores} cores, Node.js ${machine.node}`;
 
-const titleOf = ({ metric, note }: Row): string => (note === '' ? metric : `${metric}<br>${note}`);
-
-const figureTable = (figures: readonly Figure[]): string[] => [
-  '| metric | value | bar | |',
-  '|---|---:|---|---|',
-  ...figures.map(rowOfFigure).map((row) => `| ${titleOf(row)} | ${row.value} | ${row.bar} | ${row.verdict} |`),
-];
-
-const timingTable = (rows: readonly Row[]): string[] => [
-  `| timing | value | ${BASELINE} | ratio of time | bar | |`,
-  '|---|---:|---:|---:|---|---|',
-  ...rows.map((row) => `| ${titleOf(row)} | ${row.value} | ${row.reference} | ${row.ratio} | ${row.bar} | ${row.verdict} |`),
-];
-
-function timingSection(comparison: NonNullable<BenchRecord['comparison']>): string[] {
-  const hasRun = comparison.timings.some(({ value }) => value !== null);
-  return [...(hasRun ? ['', originOf(comparison)] : []), '', ...timingTable(comparison.timings.map(rowOfTiming))];
-}
-
-function section(record: BenchRecord): string[] {
-  const { name, comparison } = record;
-  const figures = record.figures.filter(({ isHeadline }) => isHeadline !== true);
+function headlineTable(records: readonly BenchRecord[], headlines: readonly Headline[]): string[] {
+  const machines: string[] = [];
+  const rows = headlines.map(({ benchmark, title, result, method }) => {
+    const record = records.find(({ name }) => name === benchmark);
+    if (record === undefined) throw new Error(`the headline "${title}" needs a record of ${benchmark}`);
+    const text = result((metric) => {
+      const figure = record.figures.find((each) => each.metric === metric);
+      // A benchmark leaves out the figures whose peer or server is missing.
+      if (figure === undefined || figure.value === null) return { value: 'not measured', note: 'not measured', number: Number.NaN };
+      const { value, note, verdict } = rowOfFigure(figure);
+      const mark = verdict === 'MISSED' ? ' (**misses its target**)' : '';
+      return { value: value + mark, note: note + mark, number: figure.value };
+    });
+    if (!machines.includes(hardwareOf(record))) machines.push(hardwareOf(record));
+    return `| ${title} | ${text} | ${method} | \`${benchmark}\` | ${machines.indexOf(hardwareOf(record)) + 1} |`;
+  });
   return [
+    '| what | result | method | benchmark | machine |',
+    '|---|---|---|---|---|',
+    ...rows,
     '',
-    `## ${name}`,
-    ...(figures.length === 0 ? [] : ['', originOf(record), '', ...figureTable(figures)]),
-    ...(comparison === undefined ? [] : timingSection(comparison)),
+    ...machines.map((hardware, i) => `Machine ${i + 1}: ${hardware}.`),
   ];
 }
 
-export function benchPage(records: readonly BenchRecord[]): string {
-  const headline = figureTable(records.flatMap(({ figures }) => figures.filter(({ isHeadline }) => isHeadline)));
-  return `${[INTRODUCTION, ...headline, '', HEADLINE_METHOD, USAGE, ...records.flatMap(section)].join('\n')}\n`;
+function resultOf({ verdict, value, reference, ratio }: Row): string {
+  if (verdict === 'not measured') return verdict;
+  return reference === '' ? value : `${ratio} (${value} against ${reference})`;
+}
+
+function missedTargets(records: readonly BenchRecord[]): string[] {
+  const targets = records.flatMap(({ name, figures, comparison }) =>
+    [...figures.map(rowOfFigure), ...(comparison?.timings ?? []).map(rowOfTiming)]
+      .filter(({ bar }) => bar !== '')
+      .map((row) => ({ name, ...row })),
+  );
+  const unmet = targets.filter(({ verdict }) => verdict !== 'met');
+  return [
+    `Of ${targets.length} targets, these ${unmet.length} are missed or not measured. A result with "against" is [a ratio of time to an older release](#bars-of-time).`,
+    '',
+    '| benchmark | metric | result | target |',
+    '|---|---|---|---|',
+    ...unmet.map((row) => `| \`${row.name}\` | ${row.metric} | ${resultOf(row)} | ${row.bar} |`),
+  ];
+}
+
+const recordList = (records: readonly BenchRecord[]): string[] => [
+  'In the repository, `bench/records` has a file `NAME.json` for each benchmark, with all its figures, their notes, the date, the commit and the machine.',
+  "The method is at the top of the benchmark's source file, or in `bench/real-bugs/README.md`, `bench/zoo/README.md` and `bench/many-operations/README.md`.",
+  '',
+  `The benchmarks are ${records.map(({ name }) => `\`${name}\``).join(', ')}.`,
+];
+
+export function benchPage(records: readonly BenchRecord[], headlines: readonly Headline[] = HEADLINES): string {
+  const parts = [
+    '# Benchmarks',
+    '## Headline figures',
+    headlineTable(records, headlines).join('\n'),
+    LIMITS,
+    '## Missed targets',
+    missedTargets(records).join('\n'),
+    '## Records',
+    recordList(records).join('\n'),
+    USAGE,
+  ];
+  return `${parts.join('\n\n')}\n`;
 }

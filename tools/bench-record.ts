@@ -66,12 +66,19 @@ export function rowOfFigure({ metric, value, unit, bar, note = '' }: Figure): Ro
   return { metric, value: quantity(value, unit), reference: '', ratio: '', ...judge(value, bar), note };
 }
 
-export function rowOfTiming({ metric, value, unit, reference, ratio, bar, note = '' }: ComparedTiming): Row {
+/** A difference below the resolution is judged as the ratio 1, which is not the ratio of the two values. */
+function ratioText({ value, reference, ratio }: ComparedTiming): string {
+  if (ratio === undefined) return '';
+  return ratio === 1 && value !== reference ? 'within noise' : `${ratio.toFixed(3)}x`;
+}
+
+export function rowOfTiming(timing: ComparedTiming): Row {
+  const { metric, value, unit, reference, ratio, bar, note = '' } = timing;
   return {
     metric,
     value: quantity(value, unit),
     reference: reference === undefined ? '' : number(reference),
-    ratio: ratio === undefined ? '' : `${ratio.toFixed(3)}x`,
+    ratio: ratioText(timing),
     ...judge(ratio ?? null, bar),
     note,
   };

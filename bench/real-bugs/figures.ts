@@ -82,7 +82,6 @@ function fixedFigure(rows: readonly Row[]): Figure {
     unit: 'versions',
     bar: `= ${rows.length}`,
     note: `${failures}; ${open}; ${commitsOf(rows.map(({ fixed }) => fixed))}`,
-    isHeadline: true,
   };
 }
 
@@ -105,7 +104,7 @@ function costFigure(metric: string, pairs: readonly Pair[], side: 'simulator' | 
       : [`${(secondsOf(byBoth) / byBoth.length).toFixed(1)} CPU s for each of the ${byBoth.length} that both found`]),
     commitsOf(pairs.map((pair) => pair[side])),
   ].join('; ');
-  return { metric, value: found.length === 0 ? null : Math.round((10 * total) / found.length) / 10, unit: 'CPU s', note, isHeadline: true };
+  return { metric, value: found.length === 0 ? null : Math.round((10 * total) / found.length) / 10, unit: 'CPU s', note };
 }
 
 function stressFigures(rows: readonly Row[]): Figure[] {

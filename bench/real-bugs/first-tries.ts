@@ -24,7 +24,7 @@ const WITHOUT_CHECK: readonly FirstTry[] = [
 function figureOf(metric: string, tries: readonly FirstTry[]): Figure {
   const sum = (field: 'found' | 'of'): number => tries.reduce((total, each) => total + each[field], 0);
   const note = tries.map(({ group, found, of }) => `${found} of ${of} ${group}`).join('; ');
-  return { metric, value: sum('found'), unit: `of ${sum('of')}`, note, isHeadline: true };
+  return { metric, value: sum('found'), unit: `of ${sum('of')}`, note };
 }
 
 export const firstTryFigures: readonly Figure[] = [

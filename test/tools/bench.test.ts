@@ -62,13 +62,28 @@ describe('benchmark records', () => {
     expect(table([rowOfFigure(figure(1_234_567, '>= 2000000'))])).toEqual(['states  1,234,567 states  >= 2,000,000  MISSED']);
     const machine = { cpu: 'a CPU', cores: 2, memoryGiB: 8, platform: 'linux-x64', node: 'v24.0.0' };
     const origin = { date: '2026-01-02T03:04:05Z', commit: 'abc', machine };
-    const figures: Figure[] = [figure(5, '>= 4'), figure(3, '>= 4'), { metric: 'a found bug', value: 7, unit: 'CPU s', isHeadline: true }];
+    const figures: Figure[] = [figure(5, '>= 4'), figure(3, '>= 4'), { metric: 'a found bug', value: 7, unit: 'CPU s' }];
     const timings = [{ ...timing(3), reference: 2, ratio: 1.5 }, timing(1)];
-    const page = benchPage([{ name: 'explorer', ...origin, figures, comparison: { ...origin, commit: 'def', timings } }]);
-    expect(page).toContain('2026-01-02, commit abc, a CPU (2 cores), Node.js v24.0.0');
-    expect(page).toContain('| states | 5 states | >= 4 | met |\n| states | 3 states | >= 4 | MISSED |\n\n2026-01-02, commit def');
-    expect(page).toContain('| start | 3 s | 2 | 1.500x | <= 1.15 | MISSED |\n| start | 1 s |  |  | <= 1.15 | not measured |');
-    expect(page.split('## Running')[0]).toContain('| a found bug | 7 CPU s |');
+    const page = benchPage(
+      [{ name: 'explorer', ...origin, figures, comparison: { ...origin, commit: 'def', timings } }],
+      [{ benchmark: 'explorer', title: 'a found bug', method: 'one run', result: (find) => find('a found bug').value }],
+    );
+    const [headlines, missed] = page.split('## Missed targets');
+    expect(headlines).toContain('| a found bug | 7 CPU s | one run | `explorer` | 1 |\n\nMachine 1: a CPU, 2 cores, Node.js v24.0.0.');
+    expect(missed?.match(/^\| `explorer`.*/gm)).toEqual([
+      '| `explorer` | states | 3 states | >= 4 |',
+      '| `explorer` | start | 1.500x (3 s against 2) | <= 1.15 |',
+      '| `explorer` | start | not measured | <= 1.15 |',
+    ]);
+  });
+
+  it('the records have every figure that a headline names', () => {
+    expect(benchPage(newestRecords()).split('## Missed targets')[0]).not.toContain('not measured');
+  });
+
+  it('a difference below the resolution is not shown as a ratio of 1', () => {
+    const compared = compareTimings([[timing(2.975, { resolution: 20 })]], [[timing(2.087)]]);
+    expect(compared.map(rowOfTiming)).toMatchObject([{ ratio: 'within noise', verdict: 'met' }]);
   });
 });
 
