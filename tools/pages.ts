@@ -107,9 +107,4 @@ export const pages: { readonly [path: string]: (before: string) => string } = {
 };
 
 /** The pages that take seconds to generate. slow-pages.ci.ts checks them; `npm test` checks the others. */
-export const slowPages: readonly string[] = [
-  'ARCHITECTURE.md',
-  'docs/reference/comparison.md',
-  'docs/reference/raft-paper.md',
-  'docs/guides/stores-without-a-leader.md',
-];
+export const slowPages: readonly string[] = ['ARCHITECTURE.md', 'docs/reference/comparison.md', 'docs/guides/stores-without-a-leader.md'];

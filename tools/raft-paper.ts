@@ -1,6 +1,6 @@
 /**
  * Which mutant breaks which claim of the paper: every case is run against every mutant.
- * The page docs/reference/raft-paper.md is made from the result.
+ * The page docs/reference/raft-paper.md summarises the cases and the mutants.
  */
 
 import { type Mutant, raftMutants } from '../src/catalog/index.ts';
@@ -11,8 +11,6 @@ import { themes } from '../test/protocols/raft-paper/cases.ts';
 import { type Implementation, Lab } from '../test/protocols/raft-paper/lab.ts';
 
 export interface PaperRow {
-  readonly theme: string;
-  readonly file: string;
   readonly paper: PaperCase;
   /** Ids of the mutants that make the case fail. */
   readonly brokenBy: readonly string[];
@@ -36,58 +34,48 @@ function breaks(mutant: Mutant, paper: PaperCase): boolean {
 }
 
 export const paperRows = (): readonly PaperRow[] =>
-  themes.flatMap(({ name, file, cases }) =>
+  themes.flatMap(({ cases }) =>
     cases.map((paper) => ({
-      theme: name,
-      file,
       paper,
       brokenBy: raftMutants.filter((mutant) => breaks(mutant, paper)).map(({ id }) => id),
     })),
   );
 
-const SHOWN = 4;
+/** The sections that the cases cite, each once. In a citation such as "thesis 4.1, 6.4", a bare number continues the source before it. */
+function sectionsOf(cases: readonly PaperCase[]): string {
+  const cited = cases.flatMap(({ section }) =>
+    section
+      .replace(/ \(.*\)/, '')
+      .replace(/(Raft|thesis) [\d.]+, (?=\d)/, '$&$1 ')
+      .split(', '),
+  );
+  return [...new Set(cited)].sort((a, b) => a.localeCompare(b, 'en', { numeric: true })).join(', ');
+}
 
 export function raftPaperPage(): string {
-  const rows = paperRows();
-  const count = (id: string): number => rows.filter(({ brokenBy }) => brokenBy.includes(id)).length;
-  // The mutants that break fewest claims say most about a claim.
-  const telling = (ids: readonly string[]): string => {
-    const sorted = [...ids].sort((a, b) => count(a) - count(b) || (a < b ? -1 : 1));
-    const shown = sorted.slice(0, SHOWN).map((id) => `\`${id}\``);
-    return shown.join(', ') + (sorted.length > SHOWN ? ` and ${sorted.length - SHOWN} more` : '');
-  };
-  const tables = themes.flatMap(({ name, file }) => [
-    `## ${name}`,
-    '',
-    `Cases in \`test/protocols/raft-paper/${file}\`.`,
-    '',
-    '| section | claim | broken by |',
-    '|---|---|---|',
-    ...rows
-      .filter(({ theme }) => theme === name)
-      .map(({ paper, brokenBy }) => `| ${paper.section} | ${paper.claim} | ${telling(brokenBy)} |`),
-    '',
-  ]);
   return [
     '# The Raft paper, claim by claim',
     '',
-    'Each claim is one test, whose title is the claim with its section. Every claim is broken by at least one mutant, and every mutant',
-    'breaks at least one claim. *Raft* is the extended version of the paper by Ongaro and Ousterhout, *thesis* is the dissertation of',
-    'Ongaro, and *README* stands for further guarantees of `src/protocols/raft/README.md`. `npm run docs` generates this page.',
+    `Each of ${themes.flatMap(({ cases }) => cases).length} claims is one test, whose title is the claim with its section. In a checkout,`,
+    '`npx vitest run test/protocols/raft-paper --reporter verbose` runs and lists them. `npm run docs` generates this page.',
     '',
-    `${rows.length} claims, ${raftMutants.length} mutants. Run them: \`npx vitest run test/protocols/raft-paper\`.`,
+    '*Raft* is the extended version of the paper by Ongaro and Ousterhout, *thesis* is the dissertation of',
+    'Ongaro, and *README* stands for further guarantees of `src/protocols/raft/README.md`.',
     '',
-    ...tables,
+    '| topic | claims | sections | file in `test/protocols/raft-paper` |',
+    '|---|---|---|---|',
+    ...themes.map(({ name, file, cases }) => `| ${name} | ${cases.length} | ${sectionsOf(cases)} | \`${file}\` |`),
+    '',
     '## Mutants',
     '',
-    'Each mutant overrides one decision. *Found* says whether the default search of the simulator finds it. If not, the column says why no',
-    'run of a whole group can show it.',
+    `Each of ${raftMutants.length} mutants overrides one decision, and \`lightcone simulate raft --mutant list\` describes them. Every claim is broken by at least`,
+    'one mutant, and every mutant breaks at least one claim; `test/protocols/raft-paper/mutants.campaign.ts` checks both.',
     '',
-    '| mutant | what it does | claims broken | found |',
-    '|---|---|---|---|',
-    ...raftMutants.map(
-      ({ id, about, harmless }) => `| \`${id}\` | ${about} | ${count(id)} | ${harmless === undefined ? 'yes' : `no: ${harmless}`} |`,
-    ),
+    'The default search of the simulator finds all mutants but these, which no run of a whole group can show:',
+    '',
+    '| mutant | what it does | why no run shows it |',
+    '|---|---|---|',
+    ...raftMutants.flatMap(({ id, about, harmless }) => (harmless === undefined ? [] : [`| \`${id}\` | ${about} | ${harmless} |`])),
     '',
   ].join('\n');
 }

@@ -6,11 +6,18 @@ import { definiteCodes, type System, systems } from '../src/systems/index.ts';
 const everyVerb = await Promise.all(verbs.map(loaded));
 
 export function commandsPage(): string {
-  const parts = everyVerb.flatMap((verb) => [`## lightcone ${verb.name}`, '', '```text', verbHelp(verb, 80), '```', '']);
+  const parts = everyVerb.flatMap((verb) => [
+    `## lightcone ${verb.name}`,
+    '',
+    '```text',
+    verbHelp(verb, 80).replace(/\n {2}--help .*/, ''),
+    '```',
+    '',
+  ]);
   return [
     '# Commands',
     '',
-    'The output of `lightcone help COMMAND`. `npm run docs` generates this page from `src/cli`.',
+    'The output of `lightcone help COMMAND`, which `--help` after a command prints too. `npm run docs` generates this page from `src/cli`.',
     'The index says [when to use `simulate`, `check` or `validate`](../README.md#simulate-check-or-validate).',
     '',
     ...parts,

@@ -5,7 +5,7 @@ import { drills } from './drills.ts';
 import { recoveryDrillsNamed, runRecoveryDrills } from './recover/recovery-drills.ts';
 import type { DrillRow } from './table/row.ts';
 import { runRow } from './table/run-row.ts';
-import { drillTable } from './table/table.ts';
+import { drillList, drillTable } from './table/table.ts';
 
 function named(name: string): Drill {
   const drill = Object.hasOwn(drills, name) ? drills[name] : undefined;
@@ -13,7 +13,7 @@ function named(name: string): Drill {
   const listed = Object.entries(drills).map(([each, { about }]) => `${each} (${about})`);
   throw new LightconeError(
     'LC_USAGE',
-    `there is no drill ${JSON.stringify(name)}; there are those of the tables in docs/testing/drills.md, and ${listed.join(', ')}`,
+    `there is no drill ${JSON.stringify(name)}; there are those of \`npm run drill -- list\` and of docs/testing/drills.md, and ${listed.join(', ')}`,
     { name },
   );
 }
@@ -56,7 +56,8 @@ async function runRows(rows: readonly DrillRow[]): Promise<number> {
 try {
   const rows = rowsNamed(process.argv.slice(2));
   const recoveries = recoveryDrillsNamed(process.argv.slice(2));
-  if (recoveries.length > 0) process.exitCode = await runRecoveryDrills(recoveries);
+  if (process.argv[2] === 'list') console.log(drillList().join('\n'));
+  else if (recoveries.length > 0) process.exitCode = await runRecoveryDrills(recoveries);
   else process.exitCode = rows.length > 0 ? await runRows(rows) : await carriedOut(named(process.argv[2] ?? ''));
 } catch (error) {
   if (!(error instanceof LightconeError)) throw error;

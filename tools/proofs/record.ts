@@ -137,17 +137,14 @@ export function proofTable(): string {
   const lines = record.rows.flatMap((kept) => {
     const row = rows.find((one) => nameOf(one) === kept.row);
     if (row === undefined) return [];
-    const seconds = spread(kept.runs.map((run) => Math.round(run.seconds)));
     const acknowledged = spread(kept.runs.map((run) => run.acknowledged));
-    return [
-      `| \`${commandOf(row)}\` | ${row.about} | ${outcomeOf(row, kept.runs)} | ${acknowledged} | ${seenIn(kept.runs)} | ${seconds} |`,
-    ];
+    return [`| \`${commandOf(row)}\` | ${row.about} | ${outcomeOf(row, kept.runs)} | ${acknowledged} | ${seenIn(kept.runs)} |`];
   });
   return [
     `${machines.join('; ')}; ${dates[0] ?? ''} to ${dates.at(-1) ?? ''}; ${versions}.`,
     '',
-    '| `npx lightcone check ...` | what happens | runs | acknowledged | seen | seconds |',
-    '|---|---|---|---|---|---|',
+    '| `npx lightcone check ...` | what happens | runs | acknowledged | seen |',
+    '|---|---|---|---|---|',
     ...lines,
   ].join('\n');
 }

@@ -24,13 +24,19 @@ export const drillTable: readonly SystemDrills[] = [
 ];
 
 function expectation({ expected }: DrillRow): string {
-  if ('quiet' in expected) return `${expected.quiet} | for ${expected.forMs / 1000} s`;
-  return `\`${expected.alert}\` (${expected.severity}) | within ${expected.withinMs / 1000} s`;
+  if ('quiet' in expected) return `${expected.quiet} for ${expected.forMs / 1000} s`;
+  return `${expected.alert} (${expected.severity}) within ${expected.withinMs / 1000} s`;
 }
 
+/** One line for each drill. */
+export const drillList = (): string[] =>
+  drillTable.flatMap(({ rows }) => rows.map((row) => `${row.name}: ${row.situation}; expects ${expectation(row)}`));
+
+/** The alerts that the drills of each system test. */
 export function drillTableText(): string {
-  const rows = drillTable.flatMap(({ system, rows: own }) =>
-    own.map((row) => `| ${system} | ${row.situation} | ${expectation(row)} | \`${row.name}\` |`),
-  );
-  return ['| system | situation | result | time | drill |', '|---|---|---|---|---|', ...rows].join('\n');
+  const lines = drillTable.map(({ system, rows }) => {
+    const alerts = rows.flatMap(({ expected }) => ('quiet' in expected ? [] : [`\`${expected.alert}\``]));
+    return `| ${system} | ${alerts.length} | ${[...new Set(alerts)].sort().join(', ')} | ${rows.length - alerts.length} |`;
+  });
+  return ['| system | faults | alerts that they must raise | harmless situations |', '|---|---|---|---|', ...lines].join('\n');
 }
