@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
 import { readBackend } from './backends/backend.ts';
 import { has } from './backends/stacks/stack.ts';
-import { findWorkspace, readPackage, uses } from './workspaces.ts';
+import { findWorkspace, type Package, readPackage, uses } from './workspaces.ts';
 
 export interface CiStep {
   readonly name?: string;
@@ -36,6 +36,17 @@ function toolStepsFor(install: string, folder: string): readonly CiStep[] {
 /** The developer's virtual environment is not in the repository. */
 const withVirtualEnvironment = (install: string): string => install.replace(/^(\S+)\/bin\/pip /, 'python3 -m venv $1 && $&');
 
+/** The folder of the Python environment that the command `install` fills. */
+const virtualEnvironmentOf = (install: string): string | undefined =>
+  /\b(uv|poetry) /.test(install) ? '.venv' : /(\S+)\/bin\/pip /.exec(install)?.[1];
+
+/** Whether the package takes Lightcone from a path that a runner does not have. `folder` is as in `findCiSetup`. */
+function installsFromOutside(home: Package, folder: string): boolean {
+  const source = String({ ...home.dependencies, ...home.devDependencies }.lightcone);
+  const [, path] = /^(?:(?:git\+)?file:|link:|(?=[./]))(.+)/.exec(source) ?? [];
+  return path !== undefined && (posix.isAbsolute(path) || posix.join(folder, home.folder, path).startsWith('../'));
+}
+
 /** `folder` is the working directory, from the root of the repository. With `hasCommand`, the service may be in any language. */
 export function findCiSetup(folder: string, hasCommand: boolean): CiSetup {
   const runIn = (within: string, run: string): CiStep => {
@@ -51,9 +62,14 @@ export function findCiSetup(folder: string, hasCommand: boolean): CiSetup {
   if (backend?.install !== undefined) {
     steps.push(...toolStepsFor(backend.install, posix.join(folder, backend.folder)));
     steps.push(runIn(backend.folder, withVirtualEnvironment(backend.install)));
+    // A definition that was written without the environment says `python3` or `gunicorn`, without a path.
+    const environment = virtualEnvironmentOf(backend.install);
+    if (environment !== undefined) steps.push(runIn(backend.folder, `echo "$PWD/${environment}/bin" >> "$GITHUB_PATH"`));
   } else if (hasCommand) missing.push('Add the steps that install and build your service: it has no network during the search.');
-  if (![own, readPackage(root)].some((home) => uses(home, 'lightcone')))
-    missing.push('Add Lightcone to the devDependencies of package.json, so that the job installs it.');
+  const home = [own, readPackage(root)].find((candidate) => uses(candidate, 'lightcone'));
+  if (home === undefined) missing.push('Add Lightcone to the devDependencies of package.json, so that the job installs it.');
+  else if (installsFromOutside(home, folder))
+    missing.push('Lightcone is installed from outside the repository. Commit its tarball and install that, so that the job finds it.');
   if (existsSync('.env')) missing.push('If .env is not in the repository, add a step that writes it with test values.');
   return { steps, missing };
 }

@@ -39,6 +39,38 @@ it.for(projects)('the workflow $name installs what its project needs, and action
 });
 
 it.each([
+  ['requirements.txt', '.venv'],
+  ['uv.lock', '.venv'],
+  ['poetry.lock', '.venv'],
+  ['venv/bin/python', 'venv'],
+])('with %s, the job finds the commands of a definition in %s', async (file, environment) => {
+  const root = createRepository({
+    'lightcone/program.mjs': "export default { command: 'flask run', operations: {} };",
+    'app.py': 'from flask import Flask\napp = Flask(__name__)',
+    [file]: 'flask',
+  });
+  workIn(root);
+  await runInProcess('init program --workflow');
+  const workflow = readFileSync(join(root, '.github/workflows/lightcone-races.yml'), 'utf8');
+  expect(workflow).toContain(`- run: echo "$PWD/${environment}/bin" >> "$GITHUB_PATH"\n`);
+});
+
+it.each([
+  ['git+file:///home/ada/lightcone', true],
+  ['file:/home/ada/lightcone-0.1.0.tgz', true],
+  ['file:../../lightcone-0.1.0.tgz', true],
+  ['file:../lightcone-0.1.0.tgz', false],
+  ['file:lightcone-0.1.0.tgz', false],
+  ['git+https://git.example/lightcone', false],
+  ['^0.1.0', false],
+])('Lightcone from %s is reported as outside the repository: %s', async (lightcone, isOutside) => {
+  const manifest = JSON.stringify({ devDependencies: { lightcone } });
+  workIn(join(createRepository({ 'api/lightcone/program.mjs': NODE_PROGRAM, 'api/package.json': manifest }), 'api'));
+  const { code, out } = await runInProcess('init program --workflow');
+  expect([code, out.includes('outside the repository')]).toEqual([0, isOutside]);
+});
+
+it.each([
   [{}, 'needs a definition'],
   [{ 'lightcone/program.mjs': 'export default {}' }, 'exports no program'],
   [{ 'lightcone/program.mjs': NODE_PROGRAM, '.github/workflows/lightcone-races.yml': 'mine' }, 'nothing is overwritten'],
