@@ -1,4 +1,4 @@
-/** Members as real processes on real disks: the time to the first write, fail-over after `kill -9`, and a small tmpfs. */
+/** Members as real processes on real disks: the time to the first write, fail-over after `kill -9`, and a small tmpfs. It needs idle cores. */
 import { type ChildProcess, execFileSync, fork, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
