@@ -5,7 +5,7 @@ import { root } from './modules.ts';
 import { pages } from './pages.ts';
 import { renewed } from './transcripts.ts';
 
-for (const [path, make] of Object.entries({ ...pages, 'README.md': renewed, 'docs/guides/first-bug.md': renewed })) {
+for (const [path, make] of Object.entries({ ...pages, 'docs/guides/first-bug.md': renewed })) {
   const file = join(root, path);
   const before = readPage(file);
   const after = make(before);

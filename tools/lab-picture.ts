@@ -1,4 +1,4 @@
-/** `npm run lab:picture`: takes the picture of the playground that the README shows. Needs `chromium`. */
+/** `npm run lab:picture`: takes the picture of the playground that its guide shows. Needs `chromium`. */
 import { join } from 'node:path';
 import { labSite, serveSite } from '../src/report/node/index.ts';
 import { Browser } from '../web/browser.ts';

@@ -7,6 +7,7 @@ import { pages, slowPages } from '../../tools/pages.ts';
 import { allFiles } from '../tidy/source.ts';
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
+const countWords = (path: string): number => read(path).trim().split(/\s+/).length;
 const prose = allFiles().filter((path) => path.endsWith('.md'));
 const { scripts } = JSON.parse(read('package.json')) as { scripts: { [name: string]: string } };
 
@@ -68,7 +69,7 @@ describe('the prose is true', () => {
 describe('the manual', () => {
   it('has no guide of more than 2,000 words, with its code and tables, as `wc -w` counts them', () => {
     const guides = prose.filter((path) => path.startsWith('docs/guides/'));
-    const lengths = guides.map((path) => ({ path, words: read(path).trim().split(/\s+/).length }));
+    const lengths = guides.map((path) => ({ path, words: countWords(path) }));
     expect(guides.length).toBeGreaterThan(30);
     expect(lengths.filter(({ words }) => words > 2000)).toEqual([]);
   });
@@ -79,13 +80,19 @@ describe('the manual', () => {
     expect(manual.filter((path) => !index.includes(`](${path.slice('docs/'.length)})`))).toEqual([]);
   });
 
-  it('leads from each guide to services to the next step of the index', () => {
-    const steps = [...read('docs/README.md').matchAll(/^\| (\d+) \| \[[^\]]+\]\(guides\/([\w-]+\.md)\)/gm)];
-    const guides = steps.map(([, , guide]) => guide);
-    const nextOf = (guide?: string) => /^\*\*Next:\*\* \[[^\]]+\]\(([\w-]+\.md)\)/m.exec(read(`docs/guides/${guide}`))?.[1];
-    expect(guides.length).toBeGreaterThan(20);
-    expect(steps.map(([, number]) => Number(number))).toEqual(guides.map((_, i) => i + 1));
-    expect(guides.slice(0, -1).map(nextOf)).toEqual(guides.slice(1));
+  it.each([
+    ['README.md', 1000],
+    ['docs/tutorial.md', 1200],
+    ['docs/guides/', 50_000],
+  ])('keeps %s within %i words', (start, limit) => {
+    const words = prose.filter((path) => path.startsWith(start)).reduce((sum, path) => sum + countWords(path), 0);
+    expect(words).toBeGreaterThan(0);
+    expect(words).toBeLessThanOrEqual(limit);
+  });
+
+  it("shows the tutorial's service as it is", () => {
+    const [, shown = 'no code'] = /```python\n([^`]+)```/.exec(read('docs/tutorial.md')) ?? [];
+    expect(read('examples/gift-cards/shop/views.py')).toContain(shown);
   });
 
   it('leaves the earlier releases of Lightcone to the upgrade notes', () => {

@@ -1,6 +1,6 @@
-/** Every TypeScript snippet of the guides compiles under --strict, alone or as a continuation of its guide's earlier snippets. */
+/** Every TypeScript snippet of the manual compiles under --strict, alone or as a continuation of its page's earlier snippets. */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { root } from '../../tools/modules.ts';
@@ -28,12 +28,13 @@ function programOf(guide: string): string {
   return `${blocks.join('')}${'}'.repeat((parts.length - 1) / 2)}\n${[...imports.values()].join('\n')}\nexport {};\n`;
 }
 
-it('the snippets of the guides compile under --strict', () => {
-  const guides = join(root, 'docs', 'guides');
+it('the snippets of the guides and the reference compile under --strict', () => {
+  // api-reference.ci.ts compiles the examples of the API page.
+  const pages = globSync('docs/{guides,reference}/*.md', { cwd: root }).filter((path) => !path.endsWith('/api.md'));
   mkdirSync(join(root, '.lightcone'), { recursive: true });
   const folder = mkdtempSync(join(root, '.lightcone', 'snippets-'));
   try {
-    const programs = readdirSync(guides).map((name) => [name, programOf(readFileSync(join(guides, name), 'utf8'))] as const);
+    const programs = pages.map((path) => [path.replaceAll('/', '-'), programOf(readFileSync(join(root, path), 'utf8'))] as const);
     for (const [name, program] of programs) writeFileSync(join(folder, `${name}.ts`), program);
     expect(programs.filter(([, program]) => program.includes('lightcone/')).length).toBeGreaterThanOrEqual(10);
     const compilerOptions = {

@@ -1,25 +1,29 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { loaded, parseArguments, verbs } from '../../src/cli/index.ts';
+import { root } from '../../tools/modules.ts';
 import { shownCommands } from './shown-commands.ts';
 import { isRunnable, shownResults } from './shown-results.ts';
 
-describe('every command that the README, the guides and the examples show', () => {
-  it.each(shownCommands)('$page: $words is understood', async ({ words: [name = '', ...rest] }) => {
-    const verb = verbs.find((each) => each.name === name);
-    if (verb === undefined) throw new Error(`there is no verb ${name}`);
-    expect(parseArguments(await loaded(verb), rest)).toBeDefined();
-  });
+async function expectUnderstood([name = '', ...rest]: readonly string[]): Promise<void> {
+  const verb = verbs.find((each) => each.name === name);
+  if (verb === undefined) throw new Error(`there is no verb ${name}`);
+  expect(parseArguments(await loaded(verb), rest)).toBeDefined();
+}
+
+describe('every command that the README, the manual and the examples show', () => {
+  it.each(shownCommands)('$page: $words is understood', ({ words }) => expectUnderstood(words));
 
   it('has an expected result in shown-results.ts, which has no other commands', () => {
     const runnable = new Set(shownCommands.filter(({ words }) => isRunnable(words)).map(({ words }) => words.join(' ')));
     expect(Object.keys(shownResults).sort()).toEqual([...runnable].sort());
   });
 
-  it('runs in CI if the README shows it', () => {
-    const inReadme = shownCommands.filter(({ page }) => page === 'README.md').map(({ words }) => words.join(' '));
-    expect(inReadme).not.toEqual([]);
-    expect(inReadme.filter((command) => shownResults[command]?.ci === false)).toEqual([]);
-  });
+  it.each([...readFileSync(join(root, 'README.md'), 'utf8').matchAll(/^npx lightcone ([^#\n]+)/gm)].map(([, typed = '']) => typed.trim()))(
+    "the README's `%s` is understood",
+    (typed) => expectUnderstood(typed.split(' ')),
+  );
 
   it('are more than a few', () => expect(shownCommands.length).toBeGreaterThan(15));
 });

@@ -1,4 +1,4 @@
-/** For tests: the commands that the README, the guides and the examples show, as somebody would type them in a fresh clone. */
+/** For tests: the commands that the README, the manual and the examples show, as somebody would type them in a fresh clone. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../../tools/modules.ts';
@@ -11,7 +11,7 @@ export interface ShownCommand {
 }
 
 const pages = allFiles().filter((path) =>
-  /^(README\.md|docs\/(guides\/.*|testing\/.*|troubleshooting)\.md|examples\/.*README\.md)$/.test(path),
+  /^(README\.md|docs\/(guides\/.*|reference\/(?!commands\.).*|testing\/.*|troubleshooting)\.md|examples\/.*README\.md)$/.test(path),
 );
 
 export const shownCommands: readonly ShownCommand[] = pages.flatMap((page) => {

@@ -1,26 +1,15 @@
-import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { pathToFileURL } from 'node:url';
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { root } from '../../tools/modules.ts';
+import { command } from '../support/installed-package.ts';
+import { canFollowTutorial, followTutorial, tutorialFromGit } from '../support/tutorial.ts';
 
-it('npm installs the last commit from a git address, built', () => {
-  const home = mkdtempSync(join(tmpdir(), 'lightcone-git-'));
-  const environment = Object.fromEntries(
-    Object.entries(process.env).filter(([name]) => !/^(npm_|INIT_CWD|VITEST|LIGHTCONE_|NODE_ENV)/.test(name)),
-  );
-  const run = (program: string, ...args: readonly string[]): readonly [number | null, string] => {
-    const env = { ...environment, PATH: `${dirname(process.execPath)}:${environment.PATH ?? ''}` };
-    const { status, stdout } = spawnSync(program, args, { cwd: home, encoding: 'utf8', env, stdio: ['ignore', 'pipe', 'inherit'] });
-    return [status, stdout];
-  };
-  try {
-    writeFileSync(join(home, 'package.json'), '{ "private": true }');
-    expect(run('npm', 'install', '--no-audit', '--no-fund', `git+${pathToFileURL(root)}`)[0]).toBe(0);
-    expect(run('npx', '--no', 'lightcone', 'validate', '--nodes', '3')).toEqual([0, expect.stringContaining('0 FAIL')]);
-  } finally {
-    rmSync(home, { recursive: true, force: true });
-  }
+it.skipIf(!canFollowTutorial())('the last commit installs from a git address, and runs the tutorial (needs Django and PostgreSQL)', () => {
+  // The clone gets another owner, so it must not share its files with this repository.
+  const project = followTutorial(tutorialFromGit(), (checkout) => execFileSync('git', ['clone', '-q', '--no-hardlinks', root, checkout]));
+  expect(readFileSync(join(project, 'package.json'), 'utf8')).toContain('"lightcone": "git+file:');
+  const validated = command('npx', ['--no', 'lightcone', 'validate', '--nodes', '3'], project);
+  expect(validated).toMatchObject({ code: 0, out: expect.stringContaining('0 FAIL') });
 });
