@@ -26,11 +26,13 @@ function nodeInstallOf(root: string): string {
 }
 
 /** The runner has Python, PHP and Java. It lacks Bundler, Python's package managers and the latest Go. */
-function toolStepsFor(install: string, folder: string): readonly CiStep[] {
-  const [manager] = /\b(uv|poetry|pipenv|pdm)\b/.exec(install) ?? [];
+function toolStepsFor(install: string, folder: string, hasRubyVersion: boolean): readonly CiStep[] {
+  const [manager] = /\b(uv|poetry)\b/.exec(install) ?? [];
   if (manager !== undefined) return [{ run: `pipx install ${manager}` }];
   if (install.startsWith('go ')) return [{ uses: 'actions/setup-go@v6', with: { 'go-version-file': posix.join(folder, 'go.mod') } }];
-  return install.startsWith('bundle ') ? [{ uses: 'ruby/setup-ruby@v1', with: { 'working-directory': folder } }] : [];
+  if (!install.startsWith('bundle ')) return [];
+  // The action fails without a version. `ruby` means the latest stable version.
+  return [{ uses: 'ruby/setup-ruby@v1', with: { 'working-directory': folder, ...(!hasRubyVersion && { 'ruby-version': 'ruby' }) } }];
 }
 
 /** The developer's virtual environment is not in the repository. */
@@ -60,7 +62,8 @@ export function findCiSetup(folder: string, hasCommand: boolean): CiSetup {
   if (own.scripts?.build !== undefined) steps.push(runIn('.', 'npm run build'));
   const backend = hasCommand ? readBackend({}) : null;
   if (backend?.install !== undefined) {
-    steps.push(...toolStepsFor(backend.install, posix.join(folder, backend.folder)));
+    const hasRubyVersion = ['.ruby-version', '.tool-versions', 'mise.toml'].some((name) => has(backend.folder, name));
+    steps.push(...toolStepsFor(backend.install, posix.join(folder, backend.folder), hasRubyVersion));
     steps.push(runIn(backend.folder, withVirtualEnvironment(backend.install)));
     // A definition that was written without the environment says `python3` or `gunicorn`, without a path.
     const environment = virtualEnvironmentOf(backend.install);

@@ -38,20 +38,26 @@ it.for(projects)('the workflow $name installs what its project needs, and action
   else expect(spawnSync(actionlint, [path], { encoding: 'utf8' })).toMatchObject({ status: 0, stdout: '' });
 });
 
+async function workflowOfBackend(files: Record<string, string>): Promise<string> {
+  const root = createRepository({ 'lightcone/program.mjs': "export default { command: 'serve', operations: {} };", ...files });
+  workIn(root);
+  await runInProcess('init program --workflow');
+  return readFileSync(join(root, '.github/workflows/lightcone-races.yml'), 'utf8');
+}
+
+it('the job names a version of Ruby only if the project has no file for it', async () => {
+  const files = { Gemfile: "gem 'rails'", 'config/application.rb': 'class App < Rails::Application; end', 'bin/rails': '' };
+  expect(await workflowOfBackend(files)).toContain('ruby-version: ruby\n');
+  expect(await workflowOfBackend({ ...files, '.ruby-version': '3.3' })).toMatch(/setup-ruby(?!.*ruby-version)/s);
+});
+
 it.each([
   ['requirements.txt', '.venv'],
   ['uv.lock', '.venv'],
   ['poetry.lock', '.venv'],
   ['venv/bin/python', 'venv'],
 ])('with %s, the job finds the commands of a definition in %s', async (file, environment) => {
-  const root = createRepository({
-    'lightcone/program.mjs': "export default { command: 'flask run', operations: {} };",
-    'app.py': 'from flask import Flask\napp = Flask(__name__)',
-    [file]: 'flask',
-  });
-  workIn(root);
-  await runInProcess('init program --workflow');
-  const workflow = readFileSync(join(root, '.github/workflows/lightcone-races.yml'), 'utf8');
+  const workflow = await workflowOfBackend({ 'app.py': 'from flask import Flask\napp = Flask(__name__)', [file]: 'flask' });
   expect(workflow).toContain(`- run: echo "$PWD/${environment}/bin" >> "$GITHUB_PATH"\n`);
 });
 
