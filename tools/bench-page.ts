@@ -7,8 +7,8 @@ const LIMITS = `* **The public bugs were chosen among those that Lightcone can s
   The first tries say best what to expect of further bugs. The costs were measured later, and some faults were designed for these bugs.
 * On the bugs that both find, the stress test is about four times cheaper. The simulator's recorded time can also lack that of its database servers,
   which is a quarter of the whole in the checkout example.
-* A model wrote and labelled the services of the zoo, and the comparison was developed with them. At the first try, the search reported
-  a finding in 9 of 62 correct services.`;
+* A model wrote and labelled the services of the zoo, and the comparison was developed with them.
+  [The first tries](../docs/testing/first-tries.md) had more misses and false alarms.`;
 
 const USAGE = `## Running the benchmarks
 

@@ -18,7 +18,7 @@ export function commandsPage(): string {
     '# Commands',
     '',
     'The output of `lightcone help COMMAND`, which `--help` after a command prints too. `npm run docs` generates this page from `src/cli`.',
-    'The index says [when to use `simulate`, `check` or `validate`](../README.md#simulate-check-or-validate).',
+    'A guide says [when to use `simulate`, `check` or `validate`](../guides/choosing.md).',
     '',
     ...parts,
   ].join('\n');
