@@ -283,6 +283,8 @@ export interface Outcome {
   readonly heldMs: number;
   /** Another call could not end while the first was held. */
   readonly wasBlocked: boolean;
+  /** On real processes: that call had the same login, and waited for the lock of its session. `possible`: it waited before its first step, for an unknown reason. */
+  readonly loginLock?: 'seen' | 'possible' | undefined;
   readonly crashes: readonly Crash[];
   /** Present for a schedule of the kind `redelivery`. */
   readonly redelivery?: {

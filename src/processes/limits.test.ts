@@ -27,3 +27,29 @@ it('an operation that works on only some workers gives no pass', () => {
   limits.ofOtherSessions = [limitsAfter('serial', 500).ofSession];
   expect(limits.gaps).toEqual([expect.stringContaining('buy succeeded on one worker and only failed on another')]);
 });
+
+function overlap(limits: Limits, label: string, loginLock?: Outcome['loginLock']): void {
+  const calls = label.split('+').map((operation, instance) => ({ id: instance + 1, operation, instance }));
+  limits.observe(
+    { calls, schedule: { kind: 'overlap' } } as unknown as Experiment,
+    { answers: [], hit: {}, loginLock } as unknown as Outcome,
+  );
+}
+
+it('an operation behind the lock of its login gives no pass until it has overlapped with another login', () => {
+  const limits = limitsAfter('serial', 200);
+  overlap(limits, 'buy+buy', 'seen');
+  overlap(limits, 'buy+buy');
+  expect(limits.gaps).toEqual([expect.stringContaining('buy never overlapped with another request')]);
+  overlap(limits, 'buy+buy2');
+  expect(limits.gaps).toEqual([]);
+  expect(limits.notTested).toContainEqual(expect.stringContaining('races of two users in buy+buy,'));
+});
+
+it('an unexplained wait counts only if it comes in every overlap of the pair', () => {
+  const limits = limitsAfter('serial', 200);
+  overlap(limits, 'buy+buy', 'possible');
+  expect(limits.gaps).toHaveLength(1);
+  overlap(limits, 'buy+buy');
+  expect(limits.gaps).toEqual([]);
+});

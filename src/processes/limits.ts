@@ -8,6 +8,7 @@ import type { Session } from './run/session.ts';
 
 const MOST_NAMED = 3;
 const LONGEST_ERROR = 300;
+const ONE_LOGIN = 'because the service runs the requests of one login in turn';
 
 const isSqliteFile = (path: string): boolean => /\.(sqlite3?|db)$/.test(path) && !path.startsWith('/usr/');
 
@@ -25,6 +26,10 @@ const NAME_SETS = [
   // The pairs whose calls were to overlap, and those of which a call has ever been held.
   'overlappedPairs',
   'heldPairs',
+  // The pairs in which a call has waited for the lock of a login, or may have, and those in which a call on another instance has moved during a hold.
+  'lockedPairs',
+  'stalledPairs',
+  'movedPairs',
   // The operations that have ever succeeded, and those that got a server error or no answer in a serial run.
   'succeeded',
   'failed',
@@ -55,6 +60,16 @@ function joinNames(sessions: readonly SessionLimits[]): NameSets {
   return Object.fromEntries(NAME_SETS.map((key) => [key, unionOf(key)])) as NameSets;
 }
 
+/** The pairs that the lock of their login has kept apart, and the operations that are in no other pair. */
+function findKeptApart(names: NameSets): { readonly pairs: readonly string[]; readonly operations: readonly string[] } {
+  const { heldPairs, lockedPairs, stalledPairs, movedPairs } = names;
+  const isKeptApart = (label: string): boolean => lockedPairs.has(label) || (stalledPairs.has(label) && !movedPairs.has(label));
+  const operationsOf = (labels: readonly string[]): Set<string> => new Set(labels.flatMap((label) => label.split('+')));
+  const pairs = [...heldPairs].filter(isKeptApart);
+  const overlapped = operationsOf([...heldPairs].filter((label) => !isKeptApart(label)));
+  return { pairs, operations: [...operationsOf(pairs)].filter((operation) => !overlapped.has(operation)) };
+}
+
 export class Limits {
   ofOtherSessions: readonly SessionLimits[] = [];
   readonly #session: Session;
@@ -65,6 +80,9 @@ export class Limits {
   readonly #seen = {
     overlappedPairs: new Set<string>(),
     heldPairs: new Set<string>(),
+    lockedPairs: new Set<string>(),
+    stalledPairs: new Set<string>(),
+    movedPairs: new Set<string>(),
     succeeded: new Set<string>(),
     failed: new Set<string>(),
   };
@@ -87,7 +105,7 @@ export class Limits {
   }
 
   observe(experiment: Experiment, outcome: Outcome): void {
-    const [{ calls, schedule }, { hit }] = [experiment, outcome];
+    const [{ calls, schedule }, { hit, loginLock }] = [experiment, outcome];
     this.#observeErrors(experiment, outcome);
     this.#isRateLimited ||= outcome.answers.some(({ status }) => status === 429);
     for (const { id, operation } of calls) {
@@ -96,9 +114,16 @@ export class Limits {
       else if (schedule.kind === 'serial' && (answer?.status ?? 500) >= 500) this.#seen.failed.add(operation);
     }
     if (schedule.kind !== 'overlap' || calls.length !== 2) return;
-    const label = calls.map(({ operation }) => operation).sort();
-    this.#seen.overlappedPairs.add(label.join('+'));
-    if (hit !== null) this.#seen.heldPairs.add(label.join('+'));
+    const label = calls
+      .map(({ operation }) => operation)
+      .sort()
+      .join('+');
+    this.#seen.overlappedPairs.add(label);
+    if (hit === null) return;
+    this.#seen.heldPairs.add(label);
+    if (loginLock === 'seen') this.#seen.lockedPairs.add(label);
+    else if (loginLock === 'possible') this.#seen.stalledPairs.add(label);
+    else if (calls[0]?.instance !== calls[1]?.instance) this.#seen.movedPairs.add(label);
   }
 
   get ofSession(): SessionLimits {
@@ -129,12 +154,16 @@ export class Limits {
     const { sqliteFiles, overlappedPairs, heldPairs, unreadablePeers, succeeded } = joinNames(sessions);
     const neverHeld = [...overlappedPairs].filter((label) => !heldPairs.has(label));
     const uneven = [...succeeded].filter((name) => sessions.some(({ names }) => names.failed.has(name) && !names.succeeded.has(name)));
+    const alone = findKeptApart(joinNames(sessions)).operations;
     const isSerial = this.#runner.servesInTurn && this.#runner.frontCount === 1;
     return [
       ...(this.#session.deployment.isDiskFull ? ['the temporary folder is full: name a larger one in TMPDIR'] : []),
       ...(isSerial ? ['no requests overlapped, because the only instance serves one at a time: give it two `nodes`, or more workers'] : []),
       ...(neverHeld.length > 0
         ? [`the requests of ${listed(neverHeld)} never overlapped, because their statements differ from run to run`]
+        : []),
+      ...(alone.length > 0
+        ? [`${listed(alone)} never overlapped with another request, ${ONE_LOGIN}: record the same actions with a second login`]
         : []),
       ...(sqliteFiles.size > 0 ? [`the services keep data in SQLite (${listed(sqliteFiles)}), which only \`simulate\` compares`] : []),
       ...[...unreadablePeers].map((peer) => `some traffic to ${peer} could not be read, and its connections were closed`),
@@ -149,7 +178,9 @@ export class Limits {
     const refused = sessions.reduce((sum, each) => sum + each.refusedConnections, 0);
     const restless = sessions.reduce((sum, each) => sum + each.restlessWaits, 0);
     const hasSucceeded = (operation: string): boolean => sessions.some(({ errors }) => errors.get(operation) === null);
+    const keptApart = findKeptApart(joinNames(sessions)).pairs;
     const lines = [
+      keptApart.length > 0 && `races of two users in ${listed(keptApart)}, ${ONE_LOGIN}`,
       ...[...new Map(sessions.flatMap(({ errors }) => [...errors]))].map(
         ([operation, error]) => !hasSucceeded(operation) && `what follows the error that the service printed for ${operation}: ${error}`,
       ),

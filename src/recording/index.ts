@@ -23,3 +23,4 @@ export { entriesToKeep } from './replay/plan.ts';
 export { requestBodyOf, responseOf, sendRequest } from './replay/send.ts';
 export { type Role, Roles } from './roles.ts';
 export { serverActionsIn } from './values/answer-values.ts';
+export { looksGenerated } from './values/place.ts';

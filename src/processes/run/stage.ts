@@ -16,6 +16,7 @@ import {
 import { sendTo } from '../network/http-messages.ts';
 import type { Tap } from '../network/tap.ts';
 import type { Caller } from './caller.ts';
+import { findLoginLock, type LoginWait, observeWait } from './login-lock.ts';
 import type { Session } from './session.ts';
 
 /** The judge puts the length of a hold into its serial runs, and reuses those only if it is the same. */
@@ -44,6 +45,7 @@ export class RealStage implements Stage {
   readonly #experiment: Experiment;
   readonly #observations: Observations;
   readonly #callers = new Map<number, Caller>();
+  #loginWait: LoginWait | null = null;
 
   constructor(session: Session, experiment: Experiment, timing: Timing, observations: Observations) {
     this.#session = session;
@@ -93,6 +95,9 @@ export class RealStage implements Stage {
 
   async until(condition: () => boolean, limitMs?: number): Promise<boolean> {
     if (await this.#session.waiting.until(condition, limitMs)) return true;
+    const [held, waiting] = this.#experiment.calls.map(({ id }) => this.#callers.get(id));
+    if (this.#experiment.schedule.kind === 'overlap' && this.instances.heldCount > 0 && held !== undefined && waiting?.answer === null)
+      this.#loginWait ??= observeWait(held, waiting, this.instances);
     if (this.instances.heldCount > 0 && this.instances.awaitingLinks.length === 0) await this.#findOutWhyNothingMoves();
     return condition();
   }
@@ -188,6 +193,7 @@ export class RealStage implements Stage {
     const outcome: Outcome = {
       ...group,
       ...(tap.patcher && { patchReport: tap.patcher.takeReport() }),
+      ...(this.#loginWait && calls[1] && { loginLock: findLoginLock(this.#loginWait, calls[1].id, steps) }),
       heldMs,
       prefixAnswers,
       probeAnswers,
