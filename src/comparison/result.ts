@@ -60,7 +60,7 @@ export interface ComparisonResult<Finding = ComparisonFinding> {
   /** With the accepted items. */
   readonly review?: readonly ReviewItem[];
   /** Present if the finding of `only` is fixed: its operations work, and none of their `orders` gave any finding. */
-  readonly gone?: { readonly name: string; readonly orders: number };
+  readonly gone?: { readonly name: string; readonly orders: number } | undefined;
   readonly coverage: ComparisonCoverage;
   /** What was not reached because the comparison ended early, such as `3 of 10 pairs`. Empty if it is complete. */
   readonly left: readonly string[];

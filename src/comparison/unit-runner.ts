@@ -35,7 +35,7 @@ const ABILITY_WORDS = {
 const PAIR_LIMITS = {
   'no-state': ', whose requests succeed together in no state of the recording',
   'one-instance': ' on two instances, because only the first has the logins or files of the replay',
-  'many-steps': ` at the less likely of their statements, of which more than ${MOST_POINTS} conflict`,
+  'many-steps': ` at all of their conflicting statements; only the ${MOST_POINTS} likeliest were held`,
 } as const;
 
 /** What is known of the unit that is being tried. */

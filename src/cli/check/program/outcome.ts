@@ -40,7 +40,8 @@ export function judgeResult(
     unconfirmed: [],
     accepted: list.accepted,
     acceptedNotSeen: notReached.length === 0 && gaps.length === 0 && !isNarrowed && error === undefined ? list.acceptedNotSeen : [],
-    comparison,
+    // The comparison does not know the gaps that only real processes have.
+    comparison: comparison !== undefined && gaps.length > 0 ? { ...comparison, gone: undefined } : comparison,
     left,
     error,
     result: conclude(list.isEmpty ? 'pass' : 'violation', { gaps, limits: [...(comparison?.notTested ?? []), ...notTested] }),
