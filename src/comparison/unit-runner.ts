@@ -35,7 +35,7 @@ const ABILITY_WORDS = {
 const PAIR_LIMITS = {
   'no-state': ', whose requests succeed together in no state of the recording',
   'one-instance': ' on two instances, because only the first has the logins or files of the replay',
-  'many-steps': ` at all of their conflicting statements; only the ${MOST_POINTS} likeliest were held`,
+  'many-steps': ` at every conflicting statement: there are more than ${MOST_POINTS}, so only the likeliest were held`,
 } as const;
 
 /** What is known of the unit that is being tried. */
@@ -52,6 +52,9 @@ interface UnitState {
   readonly postponed: Objection[];
   /** The user has asked for one of its findings. */
   readonly isNamed?: boolean | undefined;
+  /** It stops as soon as the lock of a login keeps its calls apart, and is then `isBehindLogin`. */
+  readonly stopsAtLoginLock?: boolean;
+  isBehindLogin?: boolean;
 }
 
 const newState = ({ label, isNamed }: Pick<Unit, 'label' | 'isNamed'>, mayExamine = () => true): UnitState => ({
@@ -198,12 +201,12 @@ export class UnitRunner {
     if (!this.hasToStop && !this.skips(unit)) yield* this.guarded(this.#tryUnit(state, unit.cases({ ...this.#contextOf(state), isEarly })));
   }
 
-  /** The unit is done unless it has `postponed` objections. */
-  *compare(unit: Unit, mayExamine?: () => boolean): Work<UnitState> {
-    const state = newState(unit, mayExamine);
+  /** The unit is done unless it has `postponed` objections, or `isBehindLogin`. */
+  *compare(unit: Unit, mayExamine?: () => boolean, stopsAtLoginLock = false): Work<UnitState> {
+    const state = { ...newState(unit, mayExamine), stopsAtLoginLock };
     if (this.hasToStop || this.#isDone(unit)) return state;
     yield* this.#run(unit, state, false);
-    if (state.postponed.length > 0) return state;
+    if (state.postponed.length > 0 || state.isBehindLogin === true) return state;
     this.#compared.add(keyOfUnit(unit));
     this.done[unit.kind]++;
     return state;
@@ -284,7 +287,7 @@ export class UnitRunner {
         state.hasLeftOutCases ||= hasFinding;
         return hasFinding;
       },
-      isOver: () => this.hasToStop,
+      isOver: () => this.hasToStop || state.isBehindLogin === true,
       attempt: (experiment) => this.#attempt(state, experiment),
     };
   }
@@ -308,7 +311,7 @@ export class UnitRunner {
   }
 
   *#attempt(state: UnitState, experiment: Experiment): Work<Outcome | null> {
-    if (this.hasToStop || (state.hasFinding && !mayShowAnotherCause(experiment))) return null;
+    if (this.hasToStop || state.isBehindLogin === true || (state.hasFinding && !mayShowAnotherCause(experiment))) return null;
     const needed = abilityNeededBy(experiment);
     if (needed !== null && !this.#runner.abilities.includes(needed)) {
       const limit = `${state.label} ${ABILITY_WORDS[needed]}, which this runner cannot arrange`;
@@ -326,7 +329,8 @@ export class UnitRunner {
       else if (!state.lesser.some((other) => isAlike(other, objection))) state.lesser.push(objection);
     }
     yield* this.#examineCrashes();
-    return this.hasToStop ? null : outcome;
+    state.isBehindLogin = state.stopsAtLoginLock === true && outcome.loginLock === 'seen';
+    return this.hasToStop || state.isBehindLogin ? null : outcome;
   }
 
   *#examine(state: UnitState, objection: Objection): Work<void> {

@@ -163,7 +163,9 @@ export class Limits {
         ? [`the requests of ${listed(neverHeld)} never overlapped, because their statements differ from run to run`]
         : []),
       ...(alone.length > 0
-        ? [`${listed(alone)} never overlapped with another request, ${ONE_LOGIN}: record the same actions with a second login`]
+        ? [
+            `${listed(alone)} never overlapped with another request, ${ONE_LOGIN}: record the same actions with a second login if you have not, and let the search finish`,
+          ]
         : []),
       ...(sqliteFiles.size > 0 ? [`the services keep data in SQLite (${listed(sqliteFiles)}), which only \`simulate\` compares`] : []),
       ...[...unreadablePeers].map((peer) => `some traffic to ${peer} could not be read, and its connections were closed`),

@@ -15,7 +15,7 @@ export {
 export { variablesOfAccount } from './foreign/accounts.ts';
 export { type ForeignHar, type LocalSettings, readForeignHar } from './foreign/foreign-har.ts';
 export { formatHar, MOST_BYTES, MOST_ENTRIES, readHar, writeHar } from './har.ts';
-export { isReading, nameOfRequest, routeOf } from './names.ts';
+export { isReading, nameOfRequest, routeOf, selectorsOf } from './names.ts';
 export { type EnvValues, fillEnvValues, hideEnvValues } from './placeholders.ts';
 export { RecordedProgram } from './recorded-program.ts';
 export { operationResultOf, refusalOf } from './refusals.ts';

@@ -1,15 +1,16 @@
 /** Readable names for requests: from the GraphQL operation, the procedure, the action of a form, or else the route. */
 import { parseJson, percentDecode } from '../core/index.ts';
-import { camelCase, isActionWord, nameFromPath, singular, splitPath, splitWords } from '../route-words/index.ts';
+import { camelCase, isActionWord, isSecretName, nameFromPath, singular, splitPath, splitWords } from '../route-words/index.ts';
 import { isSafeMethod } from '../traffic/index.ts';
 import { headerOf, pathnameOf, type RequestMessage } from './entry.ts';
-import { isVariable } from './values/place.ts';
+import { isVariable, looksGenerated } from './values/place.ts';
 import { fieldsOf } from './values/request-values.ts';
 
 const GRAPHQL = /(?:^\s*|\b(?:mutation|query)\b\s*(\w*)[^{]{0,2000})\{\s*(?:\w+\s*:\s*)?(\w+)\s*(?:[({}@,]|\s\w)/;
 const ACTION_FIELDS = ['action', '_action', '@action', 'intent', 'cmd', 'do', 'op'];
 const NEEDS_NO_PARENT = /\/((api|admin|auth|v\d+)\/\w+|(log|sign)(in|out|up)|register)$/;
 const MOST_WORDS = 6;
+const MOST_SELECTORS = 2;
 
 type Fields = ReadonlyMap<string, string>;
 
@@ -71,6 +72,16 @@ function nameOfRoute(method: string, path: string): string {
     method === 'POST' ? { method: path.endsWith('{}') ? 'PUT' : method, path: path.replace(/(?<=s)\/new$/, '') } : { method, path };
   const name = nameFromPath(route, 0, false);
   return splitWords(name).length > 1 || NEEDS_NO_PARENT.test(path) ? name : nameFromPath(route, 1, false);
+}
+
+/** The fields that tell requests to one path apart, such as `table=alias`: plain words in the query, and the action of a form. */
+export function selectorsOf(request: RequestMessage): readonly string[] {
+  const query = new URLSearchParams(request.path.slice(pathnameOf(request.path).length));
+  const isSelector = (name: string): boolean => query.has(name) || /(^|_)(action|operation)$/.test(name);
+  return [...fieldsOf(request)]
+    .filter(([name, value]) => isSelector(name) && !isSecretName(name) && /^[a-z_/-]{1,20}$/.test(value) && !looksGenerated(value))
+    .slice(0, MOST_SELECTORS)
+    .map(([name, value]) => `${name}=${value}`);
 }
 
 /** Requests of the same kind get the same name. */

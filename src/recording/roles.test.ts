@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Effect, Entry } from './entry.ts';
-import { nameOfRequest } from './names.ts';
+import { nameOfRequest, selectorsOf } from './names.ts';
 import { RecordedProgram } from './recorded-program.ts';
 import { refusalOf } from './refusals.ts';
 import { answerOf, entryOf, requestOf } from './testing.ts';
@@ -8,6 +8,14 @@ import { answerOf, entryOf, requestOf } from './testing.ts';
 const programOf = (entries: readonly Entry[], takenNames: readonly string[] = []) =>
   new RecordedProgram({ entries, notTested: [] }, { takenNames, isSkipped: (name) => name === 'createLike' });
 const namesOf = (...given: Parameters<typeof programOf>) => programOf(...given).operations.map(({ name }) => name);
+
+it.each([
+  ['POST /edit.php?table=alias&id=7', 'address=sales', ['table=alias']],
+  ['POST /', 'qa_operation=vote&text=hello', ['qa_operation=vote']],
+  ['GET /enter?password=letmein&token=abcdef&code=x7Kq92LmPz', '', []],
+])('%s with the form "%s" is told apart by %j', (line, form, selectors) => {
+  expect(selectorsOf(requestOf(line, form))).toEqual(selectors);
+});
 
 describe('the name of a request', () => {
   it.each([

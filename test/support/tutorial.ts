@@ -51,6 +51,7 @@ export function followTutorial(page: string, fillCheckout: (folder: string) => v
     HOME: home,
     // Debian's Django is installed for Debian's Python.
     PATH: `/usr/bin:${environment.PATH}`,
+    npm_config_offline: String(page.includes('\nnpm install --save-dev ./')),
     npm_config_audit: 'false',
     npm_config_update_notifier: 'false',
   };

@@ -1,5 +1,5 @@
 /** What `lightcone record` prints while it records. */
-import { describeRequest, type Entry, type RecordedMail, type Role, Roles, refusalOf } from '../../recording/index.ts';
+import { describeRequest, type Entry, type RecordedMail, type Role, Roles, refusalOf, selectorsOf } from '../../recording/index.ts';
 import { oneLine } from '../../report/index.ts';
 import type { RecordJob } from './job.ts';
 
@@ -36,7 +36,8 @@ export class LiveLog {
     const changed = places.slice(0, MOST_PLACES).join(', ') + (places.length > MOST_PLACES ? ', ...' : '');
     const result = role.isRefused ? `refused with ${refusalOf(request, response)?.reason}` : String(response.status);
     const change = places.length > 0 ? `, changed ${changed}` : role.isRefused || isOperation ? '' : ', changed no data';
-    this.#print(`  ${isOperation ? role.name : '-'}  ${describeRequest(request)}  ${result}${change}`);
+    const described = [describeRequest(request), ...selectorsOf(request)].join(' ');
+    this.#print(`  ${isOperation ? role.name : '-'}  ${described}  ${result}${change}`);
     if (error !== undefined) this.#print(`      the service printed: ${error}`);
   }
 

@@ -36,6 +36,8 @@ function* holdCases(context: CaseContext, group: Experiment, held: Trial, other:
     const outcome = yield* context.attempt(overlapAt(context, group, step, [a, b], [other]));
     if (outcome === null) return overtaken;
     points.learn(step, outcome);
+    // A third call would have the same login, and wait too.
+    if (outcome.loginLock === 'seen') continue;
     if (!outcome.wasBlocked) overtaken++;
     const meetsLock = outcome.wasBlocked || (isOk(other) && outcome.answers.some(({ id, ok }) => id === b.id && !ok));
     const countIn = ({ steps }: Outcome): number => steps.filter(({ signature }) => signature === step.signature).length;

@@ -1,7 +1,7 @@
 /** The order of the search in a program with many operations, on a model of a database. */
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../core/index.ts';
-import type { Experiment, ExperimentRequest, ExperimentWorker } from '../../experiments/index.ts';
+import type { Experiment, ExperimentReply, ExperimentRequest, ExperimentWorker } from '../../experiments/index.ts';
 import { type Handler, ModelRunner } from '../testing.ts';
 
 /** Correct operations, each on its own table. */
@@ -224,4 +224,29 @@ describe('several workers', () => {
     const broken = Promise.resolve({ carryOut: () => Promise.reject(new Error('the disk is full')) });
     await expect(new ModelRunner({ deposit }).newComparison().runInParallel([broken], () => true)).rejects.toThrow('the disk is full');
   });
+});
+
+it('a pair that waits for the lock of its login is finished after the other pairs', async () => {
+  const addTwice = (table: string): Handler =>
+    function* () {
+      for (const row of [1, 2]) {
+        yield ['SELECT', table, row];
+        yield ['ADD', table, row, 1];
+      }
+    };
+  const held: string[] = [];
+  class RunnerWithLogin extends ModelRunner {
+    override carryOut(request: ExperimentRequest): ExperimentReply {
+      const [reply, { schedule, calls }] = [super.carryOut(request), request.experiment];
+      if (schedule.kind !== 'overlap' || reply.outcome === null) return reply;
+      held.push(calls.map(({ operation }) => operation).join('+'));
+      return held.at(-1) === 'locked+locked' ? { ...reply, outcome: { ...reply.outcome, wasBlocked: true, loginLock: 'seen' } } : reply;
+    }
+  }
+  const runner = new RunnerWithLogin({ locked: addTwice('a'), free: addTwice('b') });
+  const { left } = await runner.compare();
+  expect([held.at(-1), left]).toEqual(['locked+locked', []]);
+  expect(held).toContain('free+free');
+  // Any other lock is tried with a third call and a second hold.
+  expect(runner.requests.filter(({ experiment: { schedule } }) => schedule.kind === 'overlap' && schedule.holdsAgain)).toEqual([]);
 });

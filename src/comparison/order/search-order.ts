@@ -5,6 +5,7 @@
  * 2. The likely races between two operations follow.
  * 3. The survey learns the rest: limits, at which the likely races are tried again, and further starting states.
  * 4. Each unit gets all its experiments. Those that have run before are not run again.
+ * 5. The units whose calls wait for the lock of their common login come last. They can race only outside that lock.
  *
  * A likely race that the judge objects to only brings its unit forward. Findings are thus named as in the order of the units.
  */
@@ -26,7 +27,18 @@ import { comparesRaces, listUnits, operationsNamedBy, pairUnit, type Unit, type 
 import { Agenda, type Task } from './agenda.ts';
 import { LIKELIHOOD, type LikelyRace, LikelyRaces } from './likely-races.ts';
 
-const STAGE = { start: 0, handWritten: 1, recorded: 2, afterRecording: 3, likelyPairs: 4, likelyLimits: 5, limits: 6, states: 7, units: 8 };
+const STAGE = {
+  start: 0,
+  handWritten: 1,
+  recorded: 2,
+  afterRecording: 3,
+  likelyPairs: 4,
+  likelyLimits: 5,
+  limits: 6,
+  states: 7,
+  units: 8,
+  behindLogin: 9,
+};
 
 /** `survey` overlaps nothing, and `likely` leaves the units to the caller. */
 export type Extent = 'survey' | 'likely' | 'all';
@@ -279,7 +291,9 @@ export class SearchOrder {
 
   /** A unit that meets an objection before its turn runs again in its turn, from the remembered outcomes. */
   *#compare(task: Task, unit: Unit): Work<void> {
-    const { postponed } = yield* this.#runner.compare(unit, () => this.#mayExamine(task));
-    if (postponed.length > 0) this.#add(task.stage, (again) => this.#compare(again, unit), true, task.place);
+    const mayComeLast = this.#extent === 'all' && task.stage < STAGE.behindLogin && this.#survey.starts.recorded?.isForwardOnly !== true;
+    const { postponed, isBehindLogin } = yield* this.#runner.compare(unit, () => this.#mayExamine(task), mayComeLast);
+    if (isBehindLogin === true) this.#add(STAGE.behindLogin, (again) => this.#compare(again, unit));
+    else if (postponed.length > 0) this.#add(task.stage, (again) => this.#compare(again, unit), true, task.place);
   }
 }
