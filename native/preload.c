@@ -19,8 +19,7 @@ __attribute__((constructor)) static void begin(void) { join_world(); }
 
 static void note_clock_read(void) {}
 
-/* A server that finds there that the processor's clock is steady reads it directly, and not the simulated one. */
-static FILE *describe_processor(IGNORED const char *path) { return errno = ENOENT, NULL; }
+static const char *fixed_text_of(IGNORED const char *path) { return NULL; }
 
 /* ---- Turns ---- */
 

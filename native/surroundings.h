@@ -7,7 +7,7 @@
 
 /* Each library defines these. */
 static void note_clock_read(void);
-static FILE *describe_processor(const char *path);
+static const char *fixed_text_of(const char *path);
 
 /* ---- Time. No dlsym here: jemalloc reads the clock before the loader is ready. ---- */
 
@@ -89,8 +89,16 @@ int open(const char *path, int flags, ...) {
 
 int open64(const char *path, int flags, ...) __attribute__((alias("open")));
 
+static FILE *open_text(const char *text) {
+  int fd = memfd_create("text", MFD_CLOEXEC);
+  return pwrite(fd, text, strlen(text), 0) < 0 ? NULL : fdopen(fd, "r");
+}
+
 FILE *fopen(const char *path, const char *mode) {
-  if (!strcmp(path, "/proc/cpuinfo") || strstr(path, "/system/clocksource/")) return describe_processor(path);
+  const char *text = fixed_text_of(path);
+  if (text) return open_text(text);
+  /* A server that finds there that the processor's clock is steady reads it directly, and not the simulated one. */
+  if (!strcmp(path, "/proc/cpuinfo") || strstr(path, "/system/clocksource/")) return errno = ENOENT, NULL;
   return is_random_device(path) ? fdopen(open_random_device(), "r") : REAL(fopen)(path, mode);
 }
 

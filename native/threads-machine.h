@@ -4,12 +4,17 @@
 #include <sys/times.h>
 #include <ucontext.h>
 
-/* MongoDB divides by the number of processors that it finds there. */
-static FILE *describe_processor(const char *path) {
-  static const char text[] = "processor\t: 0\nphysical id\t: 0\ncore id\t: 0\n\n";
-  if (strcmp(path, "/proc/cpuinfo") != 0) return errno = ENOENT, NULL;
-  int fd = memfd_create("cpuinfo", MFD_CLOEXEC);
-  return pwrite(fd, text, sizeof text - 1, 0) < 0 ? NULL : fdopen(fd, "r");
+/*
+ * The text of a file that describes the machine, or NULL for any other file. The real texts change, and their lengths would move the
+ * server's later allocations. MongoDB's hash tables are ordered by their addresses, which shows in the results of $group.
+ */
+static const char *fixed_text_of(const char *path) {
+  /* MongoDB divides by the number of processors that it finds there. */
+  if (!strcmp(path, "/proc/cpuinfo")) return "processor\t: 0\nphysical id\t: 0\ncore id\t: 0\n\n";
+  if (!strcmp(path, "/proc/self/stat"))
+    return "5000000 (server) S 1 1 1 0 -1 0 0 0 0 0 0 0 0 0 20 0 1 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 17 0 0 0 0 0 0 0 0 0 0 0 0 0 0\n";
+  if (!strcmp(path, "/proc/diskstats") || !strcmp(path, "/proc/self/mountinfo")) return "";
+  return NULL;
 }
 
 /* While it starts, MariaDB measures its clocks, by reading each until it has moved several times. */

@@ -1,5 +1,5 @@
 /** With MariaDB and MongoDB too, a seed gives the same bytes in every process. `REPETITION_SEEDS` sets how many are compared. */
-import { execFile, spawn } from 'node:child_process';
+import { execFile, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -48,6 +48,21 @@ for (const seed of seeds) {
 console.log(JSON.stringify(runs));`;
 
 type Runs = { readonly [seed: string]: { readonly hash: string; readonly acknowledged: number } };
+
+it('MongoDB gives the same bytes with another mount table and other process ids', ({ skip }) => {
+  const [, { env, lacks }] = threadedServers;
+  const namespaces = ['--pid', '--fork', '--mount-proc'];
+  if (lacks !== null) skip(lacks);
+  if (spawnSync('unshare', [...namespaces, 'true']).status !== 0) skip('this user cannot make namespaces');
+  writeFileSync(new URL('service.mjs', folder), `${CLIENTS.mongodb}\n${SERVER}`);
+  writeFileSync(new URL('runs.mjs', folder), RUNS);
+  const command = [process.execPath, fileURLToPath(new URL('runs.mjs', folder)), 'mongodb', 'null', '26', '78'];
+  const run = (options: readonly string[]): Runs =>
+    JSON.parse(execFileSync('unshare', [...options, ...command], { env: { ...process.env, ...env }, encoding: 'utf8' }));
+  const outside = run([]);
+  expect(outside[26]?.acknowledged).toBeGreaterThan(2);
+  expect(run(namespaces)).toEqual(outside);
+});
 
 it.for([
   ...threadedServers.map((server) => ({ ...server, count: SEEDS, replicas: null })),
