@@ -5,7 +5,6 @@
  * 2. The likely races between two operations follow.
  * 3. The survey learns the rest: limits, at which the likely races are tried again, and further starting states.
  * 4. Each unit gets all its experiments. Those that have run before are not run again.
- * 5. The units whose calls wait for the lock of their common login come last. They can race only outside that lock.
  *
  * A likely race that the judge objects to only brings its unit forward. Findings are thus named as in the order of the units.
  */
@@ -289,7 +288,10 @@ export class SearchOrder {
       if (this.#extent === 'all') this.#addFor(unit.label.split('+', 1).join(), STAGE.units, (task) => this.#compare(task, unit));
   }
 
-  /** A unit that meets an objection before its turn runs again in its turn, from the remembered outcomes. */
+  /**
+   * A unit that meets an objection before its turn runs again in its turn, from the remembered outcomes.
+   * A unit whose calls wait for the lock of their common login is finished last, because they can race only outside that lock.
+   */
   *#compare(task: Task, unit: Unit): Work<void> {
     const mayComeLast = this.#extent === 'all' && task.stage < STAGE.behindLogin && this.#survey.starts.recorded?.isForwardOnly !== true;
     const { postponed, isBehindLogin } = yield* this.#runner.compare(unit, () => this.#mayExamine(task), mayComeLast);
