@@ -1,7 +1,7 @@
 /** The order of the search in a program with many operations, on a model of a database. */
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../core/index.ts';
-import type { Experiment, ExperimentReply, ExperimentRequest, ExperimentWorker } from '../../experiments/index.ts';
+import type { Experiment, ExperimentRequest, ExperimentWorker } from '../../experiments/index.ts';
 import { type Handler, ModelRunner } from '../testing.ts';
 
 /** Correct operations, each on its own table. */
@@ -235,15 +235,14 @@ it('a pair that waits for the lock of its login is finished after the other pair
       }
     };
   const held: string[] = [];
-  class RunnerWithLogin extends ModelRunner {
-    override carryOut(request: ExperimentRequest): ExperimentReply {
-      const [reply, { schedule, calls }] = [super.carryOut(request), request.experiment];
-      if (schedule.kind !== 'overlap' || reply.outcome === null) return reply;
-      held.push(calls.map(({ operation }) => operation).join('+'));
-      return held.at(-1) === 'locked+locked' ? { ...reply, outcome: { ...reply.outcome, wasBlocked: true, loginLock: 'seen' } } : reply;
-    }
-  }
-  const runner = new RunnerWithLogin({ locked: addTwice('a'), free: addTwice('b') });
+  const runner = new ModelRunner({ locked: addTwice('a'), free: addTwice('b') });
+  const carryOut = runner.carryOut.bind(runner);
+  runner.carryOut = (request) => {
+    const [reply, { schedule, calls }] = [carryOut(request), request.experiment];
+    if (schedule.kind !== 'overlap' || reply.outcome === null) return reply;
+    held.push(calls.map(({ operation }) => operation).join('+'));
+    return held.at(-1) === 'locked+locked' ? { ...reply, outcome: { ...reply.outcome, wasBlocked: true, loginLock: 'seen' } } : reply;
+  };
   const { left } = await runner.compare();
   expect([held.at(-1), left]).toEqual(['locked+locked', []]);
   expect(held).toContain('free+free');

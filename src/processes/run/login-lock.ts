@@ -44,7 +44,7 @@ export function observeWait(held: Caller, waiting: Caller, tap: Tap): LoginWait 
 const isSessionStore = (place: string): boolean => /(?<![a-z])(php)?sess(ions?)?(?![a-z])/i.test(place);
 const writesOtherData = ({ writes }: ServiceStep): boolean => !writes.every(isSessionStore);
 
-/** `callId` is that of the call that has waited. */
+/** Decides whether a session lock made the call `callId` wait. Returns undefined if nothing points to such a lock. */
 export function findLoginLock(wait: LoginWait, callId: number, steps: readonly ServiceStep[]): Outcome['loginLock'] {
   if (wait.hasSessionFile) return 'seen';
   const isOfCall = ({ call, kind }: ServiceStep): boolean => call === String(callId) && kind !== 'begin';
