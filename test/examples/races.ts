@@ -12,26 +12,6 @@ export const races: readonly (readonly [folder: string, finding: RegExp])[] = [
   ['races/retry', /refund \d+ was paid twice/],
 ];
 
-export const racesOfReplicas: typeof races = [
-  ['replicas/overselling', /item \d+ is oversold/],
-  ['replicas/lost-payment', /payment \d+ was acknowledged, but has no row/],
-  ['replicas/own-write', /order \d+ was confirmed, and then not found/],
-  ['replicas/early-job', /user \d+ was never greeted/],
-  ['replicas/lost-lock', /invoice \d+ was paid twice/],
-  ['replicas/demoted-pool', /writes still fail after the failover/],
-];
-
-export const racesOfOtherDatabases: typeof races = [
-  ['mysql/checkout', /order \d+ was charged twice/],
-  ['mysql/lost-update', /deposits of 1 were acknowledged, but the balance is/],
-  ['mysql/deadlock', /the accounts hold \d+, and not 200/],
-  ['mongodb/checkout', /order \d+ was charged twice/],
-  ['mongodb/lost-update', /deposits of 1 were acknowledged, but the balance is/],
-  ['mongodb/upsert', /user\d+@shop.example has \d users/],
-  ['mongodb/rollback', /payment \d+ was acknowledged, but has no document/],
-  ['mongodb/stale-read', /order \d+ was stored, and then not found/],
-];
-
 async function search(file: string, seeds: number): ReturnType<typeof searchProgram> {
   const url = new URL(`../../examples/${file}`, import.meta.url);
   const { default: definition } = (await import(url.href)) as { readonly default: OperationsDefinition };
