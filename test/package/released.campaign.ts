@@ -1,4 +1,4 @@
-/** The programs of the first version that run a service for three seconds. Their verdicts need a machine that is not busy. */
+/** The programs of the first version that run a service. A stale read must occur within three seconds, so this file needs idle cores. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
