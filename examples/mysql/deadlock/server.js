@@ -5,12 +5,14 @@
 import { FIXED, serve } from '../../serve.js';
 import { transaction } from '../db.js';
 
+/** A repeated attempt can be the victim of another deadlock. */
 async function onDeadlockAgain(work) {
-  try {
-    return await work();
-  } catch (error) {
-    if (error.code !== 'ER_LOCK_DEADLOCK') throw error;
-    return await work();
+  for (;;) {
+    try {
+      return await work();
+    } catch (error) {
+      if (error.code !== 'ER_LOCK_DEADLOCK') throw error;
+    }
   }
 }
 
