@@ -2,7 +2,7 @@
  * Judges what a service did after the database had ended one of its statements to resolve a deadlock.
  *
  * 1. Within an operation, the same request has to send the work again, and its client must get no server error.
- * 2. Other work, such as a job, has to commit the same statement with the same values later.
+ * 2. Other work, such as a job or a request that its client gave up, has to commit the same statement with the same values later.
  * 3. Anything else has failed, unless a fault or the end of the run may have kept the service from trying again.
  */
 import type { NodeId } from '../../../core/index.ts';
@@ -26,6 +26,8 @@ export interface Moment {
   readonly sender: Sender;
   /** The node whose request the sender served. */
   readonly client: NodeId | undefined;
+  /** When the connection of that request was accepted, if known. */
+  readonly acceptedUs: number | undefined;
   readonly isDuringFault: boolean;
   readonly isDuringFirstStart: boolean;
   readonly isDuringRollout: boolean;
@@ -104,12 +106,22 @@ function isRetriedInBackground(victim: Statement, { statements, operations }: Ru
   return !isOfOtherRequest && (committed.length === 1 || !followsNewOperation) ? true : null;
 }
 
+const wasGivenUp = ({ result }: EndedOperation): boolean => result.error !== null && !result.error.startsWith('HTTP_');
+
+/** The operation that waited for the statement. A client goes on to its next operation while the work of earlier requests may still run. */
+function operationOf(victim: Statement, { operations }: RunRecord): EndedOperation | undefined {
+  const { client, acceptedUs = 0 } = victim.sent.context;
+  const ofClient = operations.filter((each) => each.client === client);
+  const beganUs = (workOf(victim)[0] as Statement).sent.atUs;
+  const mayBeGivenUp = ofClient.filter(wasGivenUp).some(({ result }) => result.endMs * 1000 > acceptedUs && result.endMs * 1000 <= beganUs);
+  if (mayBeGivenUp) return undefined;
+  return ofClient.find(({ result }) => result.startMs * 1000 <= beganUs && result.endMs * 1000 >= answeredUs(victim));
+}
+
 export function aftermathOf(victim: Statement, record: RunRecord): Aftermath {
   const { client, sender } = victim.sent.context;
   const fromUs = answeredUs(victim);
-  const operation = record.operations.find(
-    (each) => each.client === client && each.result.startMs * 1000 <= victim.sent.atUs && each.result.endMs * 1000 >= fromUs,
-  );
+  const operation = operationOf(victim, record);
   const toUs = operation === undefined ? fromUs + RETRY_US : operation.result.endMs * 1000;
   const later = record.statements.filter(
     ({ sent: { atUs, context } }) =>
@@ -124,6 +136,8 @@ export function aftermathOf(victim: Statement, record: RunRecord): Aftermath {
     victim.answer?.context.isDuringFault === true ||
     record.disturbancesUs.some((atUs) => atUs >= victim.sent.atUs && atUs <= toUs) ||
     (mayFeelEarlierFault && record.disturbancesUs.some((atUs) => atUs <= toUs));
-  const isUnclear = isRetried === null || isDisturbed || !record.isComplete || toUs > record.endUs;
+  // An earlier request on the same connection may have left a job, which tried again after this operation had ended.
+  const mayBeRetriedJob = operation !== undefined && !hasFailed(operation) && isRetriedInBackground(victim, record) === true;
+  const isUnclear = isRetried === null || mayBeRetriedJob || isDisturbed || !record.isComplete || toUs > record.endUs;
   return { ending: isUnclear ? 'unclear' : 'failed', operation };
 }

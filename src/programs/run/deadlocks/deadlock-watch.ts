@@ -54,6 +54,7 @@ export class DeadlockWatch {
     return {
       sender,
       client: currentFlow()?.client,
+      acceptedUs: currentFlow()?.acceptedUs,
       isDuringFault: production?.supervisor.hasTrouble === true,
       isDuringFirstStart: production?.supervisor.haveAllBeenUp === false,
       isDuringRollout: rollout !== null && (!rollout.isOver || instanceIds.some((id) => rollout.releaseOf(id) !== rollout.releaseOf(1))),

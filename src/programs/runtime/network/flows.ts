@@ -13,6 +13,8 @@ interface Written {
 export interface Flow {
   /** The node whose connection the code serves, also behind a timer. Absent for work that the process began itself. */
   readonly client?: number | undefined;
+  /** When the server accepted that connection. */
+  readonly acceptedUs?: number | undefined;
   /** What `Life.watchTimer` has said of the timers that led to this code. */
   readonly timers?: readonly object[] | undefined;
 }

@@ -180,8 +180,8 @@ export class TcpHandle implements Holder, Acceptor {
     client.#port = this.#port;
     connection.end = socket ?? client;
     // Node.js runs all requests of a connection as it ran this.
-    const announce = (): void =>
-      inFlow(() => void (this.#closed ? client.reset() : this.onconnection?.(0, client)), { client: connection.peer });
+    const flow = { client: connection.peer, acceptedUs: life.nowUs };
+    const announce = (): void => inFlow(() => void (this.#closed ? client.reset() : this.onconnection?.(0, client)), flow);
     if (life.parent === null && waiting === undefined) announce();
     else life.post(0, announce);
   }

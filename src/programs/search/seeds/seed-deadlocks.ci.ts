@@ -116,4 +116,21 @@ describe('a deadlock in a seed', { timeout: 120_000 }, () => {
     const { run } = await runScript(definition, { callsMs: [10_000, 10_000], faults, settings: { failsAtDeadlocks: ['failed'] } });
     expect([run.violation, deadlocksIn(run.coverage)]).toMatchObject([null, [{ ending: 'unclear' }]]);
   });
+
+  // The transfers begin at 13 s and deadlock from 13.2 to 14.2 s, while the next operations of their clients are running.
+  it.each([
+    ['a request that timed out', 'retried', 'await sleep(3000).then(() => retrying(request.url, 3000))', 12_700],
+    ['a request that timed out', 'failed', 'await sleep(3000).then(() => transfer(request.url))', 12_700],
+    ['a job of an earlier request', 'retried', 'void sleep(3000).then(() => retrying(request.url, 3000))', 13_100],
+    ['a job that begins during that operation', 'unclear', 'void sleep(3000).then(() => retrying(request.url, 3000))', 12_700],
+  ])("is not blamed on the client's next operation: %s ends as %s", async (_, ending, work, nextMs) => {
+    const call = ({ url, id }: OperationContext) => fetch(`${url}/${['orders/stock/1', 'stock/orders/2'][id - 1] ?? 'wait'}`);
+    const handle = `const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+      if (request.url === '/wait') await sleep(1800); else ${work}`;
+    const definition = definitionOf(handle, { operations: { call }, timeoutMs: 2000, settleMs: 15_000 });
+    const callsMs = [...Array(6).fill(10_000), nextMs, nextMs];
+    const { run } = await runScript(definition, { callsMs, durationMs: 40_000, settings: { failsAtDeadlocks: [ending] } });
+    expect(run.violation?.facts).toMatchObject({ ending });
+    if (ending === 'failed') expect(run.violation?.message).not.toContain('was acknowledged');
+  });
 });
