@@ -31,10 +31,11 @@ async function check(
   return judgeRun(run, made, system, { rerun: '' });
 }
 
-/** Keeps what it has in its folder, which is also where it works. */
-const lasting = `import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+/** Stores values in `DATA_DIR`, which is also its working directory. Without the rename, a kill during a write would empty the file. */
+const lasting = `import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 ${store(
-  "const name = request.url.slice(1); if (request.method === 'PUT') writeFileSync(process.env.DATA_DIR + '/' + name, body);" +
+  "const name = request.url.slice(1); const path = process.env.DATA_DIR + '/' + name;" +
+    " if (request.method === 'PUT') { writeFileSync(path + '.new', body); renameSync(path + '.new', path); }" +
     " else return response.end(existsSync(name) ? readFileSync(name, 'utf8') : '');",
 )}`;
 
