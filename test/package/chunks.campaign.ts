@@ -88,7 +88,7 @@ it("threads run the seeds, and the report names the line of a service's timer", 
 
 it("a refusal names the service's package", () => {
   write({
-    'node_modules/caller/index.js': "exports.call = () => require('node:tls').createServer();",
+    'node_modules/caller/index.js': "exports.call = () => require('node:crypto').generatePrimeSync(8);",
     'refused.mjs': "import { call } from 'caller'; call();",
     'refusal.mjs': `const { simulateProgram } = await import(process.argv[2]);
       await simulateProgram({ entry: './refused.mjs', nodes: 1 }, async () => {}).catch((error) => console.log(error.message));`,
