@@ -11,7 +11,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { freePeerUrl, until } from '../../src/store/member/testing.ts';
 import { methods } from '../../src/store/messages/index.ts';
 import type { ServerConfig } from '../../src/store/server/index.ts';
-import { RawClient } from '../../src/store/server/testing.ts';
+import { heapOptions, RawClient } from '../../src/store/server/testing.ts';
 import type { Order, Report } from './loaded-member.ts';
 
 const PATIENCE_MS = 300_000;
@@ -31,7 +31,7 @@ class LoadedMember {
 
   async start(): Promise<void> {
     this.#child = fork(join(import.meta.dirname, 'loaded-member.ts'), [JSON.stringify(this.config)], {
-      execArgv: ['--max-old-space-size=3072'],
+      execArgv: heapOptions(3072),
     });
     this.#child.on('message', (report: Report) => {
       this.report = report;

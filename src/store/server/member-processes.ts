@@ -26,6 +26,12 @@ export function memberArguments(config: ServerConfig): string[] {
   return [siblingModule('member-process'), JSON.stringify(config)];
 }
 
+/**
+ * Since Node.js 24 the young generation is so large that short-lived buffers start a full collection before a minor collection frees
+ * them (nodejs/node#61967). Each snapshot would then mark all keys dozens of times.
+ */
+export const heapOptions = (heapMb: number): string[] => [`--max-old-space-size=${heapMb}`, '--max-semi-space-size=8'];
+
 export class MemberProcess {
   readonly #config: () => ServerConfig;
   readonly #heapMb: number;
@@ -61,7 +67,7 @@ export class MemberProcess {
     const [script = '', ...args] = memberArguments(this.#config());
     const cache = nodeModule.getCompileCacheDir?.();
     const child = fork(script, args, {
-      execArgv: [`--max-old-space-size=${this.#heapMb}`],
+      execArgv: heapOptions(this.#heapMb),
       env: cache === undefined ? process.env : { NODE_COMPILE_CACHE: cache, ...process.env },
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
     });
