@@ -85,10 +85,14 @@ function withOptions(command: string, options = ''): string[] {
   return words;
 }
 
-/** A search that has to find a bug gets a number of seeds: its default time limit would make it depend on the machine. */
+/**
+ * The default time limit of a search would make its verdict depend on the machine. Two kinds of search need their own `--seeds` in
+ * shown-results.ts: a pass without `operations`, which has nothing to cover, and a finding of the comparison, which does not end the seeds.
+ */
 function withoutTimeLimit(words: string[], code: number): string[] {
   const isTimed = words[0] === 'simulate' && !words.some((word) => /^--(seeds?|until|scenario|explore)$/.test(word));
-  return isTimed && code === 1 ? [...words, '--seeds', '2000'] : words;
+  if (!isTimed) return words;
+  return [...words, ...(code === 1 ? ['--seeds', '2000'] : ['--until', 'covered'])];
 }
 
 async function execute(command: string, shown: ShownResult): Promise<Ended> {
@@ -101,6 +105,8 @@ async function execute(command: string, shown: ShownResult): Promise<Ended> {
     cwd: directory,
     env: {
       ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(LIGHTCONE|GITHUB)_/.test(name))),
+      // If the compared line describes the shrunk run, a slow machine must not cut the shrinking short.
+      ...(!skipsShrinkingInCi && { LIGHTCONE_SHRINK_SECONDS: '3600' }),
       ...(byLevel({ test: skipsShrinkingInCi, all: false }) && { LIGHTCONE_SHRINK_SECONDS: '0' }),
     },
     stdio: ['ignore', 'pipe', 'pipe'],
