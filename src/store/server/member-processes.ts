@@ -5,6 +5,7 @@ import * as nodeModule from 'node:module';
 import { fileURLToPath } from 'node:url';
 import type { ErrorCode } from '../../core/index.ts';
 import type { ServerConfig } from './config.ts';
+import { heapOptions } from './heap-options.ts';
 
 export type MemberReport =
   | { readonly kind: 'log'; readonly line: string }
@@ -25,12 +26,6 @@ const siblingModule = (name: string): string =>
 export function memberArguments(config: ServerConfig): string[] {
   return [siblingModule('member-process'), JSON.stringify(config)];
 }
-
-/**
- * Since Node.js 24 the young generation is so large that short-lived buffers start a full collection before a minor collection frees
- * them (nodejs/node#61967). Each snapshot would then mark all keys dozens of times.
- */
-export const heapOptions = (heapMb: number): string[] => [`--max-old-space-size=${heapMb}`, '--max-semi-space-size=8'];
 
 export class MemberProcess {
   readonly #config: () => ServerConfig;

@@ -91,8 +91,8 @@ export class RawClient {
 }
 
 export { findFreePorts } from './addresses.ts';
+export { heapOptions } from './heap-options.ts';
 export type { Listener } from './listener.ts';
-export { heapOptions } from './member-processes.ts';
 export { runMember } from './member-service.ts';
 export type { Api } from './routes.ts';
 export { StoreServer } from './store-server.ts';
