@@ -43,8 +43,10 @@ describe.skipIf(missingFor('postgres').length > 0)('recover under load (needs Po
     );
     const scriptOf = (first: number, last: number) =>
       load === 'the built-in script' ? [] : ['-f', stage.write(`script-${first}.sql`, script(first, last))];
-    pgbench(loser, '-n', '-c', '3', '-R', '300', '-T', '600', ...scriptOf(1, 3));
+    pgbench(loser, '-n', '-c', '3', '-R', '300', '-T', '600', ...scriptOf(3, 3));
     const clients = pgbench(winner, '-n', '-c', '3', '-R', '100', '-T', '600', ...scriptOf(3, 4));
+    // These 900 transactions end before the fence: a commit that is under way then would hold back its whole branch.
+    expect((await pgbench(loser, '-n', '-c', '3', '-R', '300', '-t', '300', ...scriptOf(1, 2)).ended).code).toBe(0);
     await loser.until('count(*) > 1000 FROM pgbench_history');
     const recovered = await lightcone(`${applying} --hosts hosts.json`);
     expect(recovered.code, recovered.out + recovered.err).toBe(0);
@@ -54,8 +56,7 @@ describe.skipIf(missingFor('postgres').length > 0)('recover under load (needs Po
     expect(reapplied.code, reapplied.out + reapplied.err).toBe(0);
     expect(clients.child.exitCode).toBe(null);
     expect(await winner.sql(SUMS)).toBe('1');
-    if (load !== 'the built-in script')
-      expect(Number(await winner.sql('SELECT count(*) FROM pgbench_history WHERE bid <= 2'))).toBeGreaterThan(500);
+    if (load !== 'the built-in script') expect(Number(await winner.sql('SELECT count(*) FROM pgbench_history WHERE bid <= 2'))).toBe(900);
   });
 
   it('no client of the winner waits 100 ms for a large transaction, and one that is killed is put back whole later', async () => {
