@@ -42,7 +42,7 @@ describe.skipIf(missingFor('postgres').length > 0)('recover under load (needs Po
       (server) => pgbench(server, '-i', '-s', '4', '--foreign-keys').ended,
     );
     const scriptOf = (first: number, last: number) =>
-      load === 'the built-in script' ? [] : ['-f', stage.write(`script-${first}.sql`, script(first, last))];
+      load === 'the built-in script' ? [] : ['-f', stage.write(`script-${first}-${last}.sql`, script(first, last))];
     pgbench(loser, '-n', '-c', '3', '-R', '300', '-T', '600', ...scriptOf(3, 3));
     const clients = pgbench(winner, '-n', '-c', '3', '-R', '100', '-T', '600', ...scriptOf(3, 4));
     // These 900 transactions end before the fence: a commit that is under way then would hold back its whole branch.
