@@ -16,11 +16,14 @@ function pgbench({ port }: { port: number }, ...args: readonly string[]) {
   return { child, ended: ended(child) };
 }
 
-/** pgbench's own transaction for some of the branches. With the built-in script, every transaction of the loser meets one of the winner. */
+/**
+ * pgbench's own transaction for some of the branches. With the built-in script, every transaction of the loser meets one of the winner.
+ * Its amounts would also fill their range, and `recover` takes such values for a numbering. Round withdrawals are no numbering or counter.
+ */
 const script = (first: number, last: number) => `\\set bid random(${first}, ${last})
 \\set aid (:bid - 1) * 100000 + random(1, 100000)
 \\set tid (:bid - 1) * 10 + random(1, 10)
-\\set delta random(-5000, 5000)
+\\set delta -100 * random(1, 50)
 BEGIN;
 UPDATE pgbench_accounts SET abalance = abalance + :delta WHERE aid = :aid;
 UPDATE pgbench_tellers SET tbalance = tbalance + :delta WHERE tid = :tid;
