@@ -10,7 +10,11 @@ const settings = { seed: 1, numRuns: 25 };
 /** Values other than the default, which an encoder leaves out. */
 function valuesOf(field: Field, depth: number): fc.Arbitrary<unknown> {
   const arbitraries = {
-    bytes: () => fc.uint8Array({ minLength: 1, maxLength: 200, size: 'medium' }).map((bytes) => Buffer.from(bytes).toString('latin1')),
+    bytes: () =>
+      fc
+        .constantFrom(127, 255)
+        .chain((max) => fc.uint8Array({ max, minLength: 1, maxLength: 200, size: 'max' }))
+        .map((bytes) => Buffer.from(bytes).toString('latin1')),
     text: () => fc.string({ unit: 'grapheme', minLength: 1 }),
     bool: () => fc.constant(true),
     int: () => fc.maxSafeInteger(),
@@ -88,6 +92,13 @@ it('protobuf: unknown fields are skipped, packed lists are read, and a field can
   expect(decode(WatchCreateRequest, Buffer.from('2a020001', 'hex'))).toEqual({ filters: [0, 1] });
   expect(() => decode(TxnRequest, Buffer.from('0a021a05' + '0a01610a00', 'hex'))).toThrow('longer than its message');
   expect(decode(RangeRequest, Buffer.from('18ffffffffffffffff7f', 'hex'))).toEqual({ limit: Number.MAX_SAFE_INTEGER });
+});
+
+it('protobuf: an encoded message is not changed by later messages, or by an earlier failure', () => {
+  expect(() => encode(TxnRequest, { success: [{ request_put: { key: 7 as never } }] })).toThrow();
+  const messages = [300, 1, 2_000_000, 300].map((length, i) => ({ value: String(i).repeat(length) }));
+  const encoded = messages.map((message) => encode(PutRequest, message));
+  expect(encoded.map((bytes) => decode(PutRequest, bytes))).toEqual(messages);
 });
 
 it('JSON: names in camel case are read, and text that is not base64 is refused', () => {

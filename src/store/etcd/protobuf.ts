@@ -9,6 +9,7 @@ const DELIMITED = 2;
 /** etcd allows 128 nested transactions, and each takes two levels. */
 const MAX_DEPTH = 300;
 const TWO_TO_32 = 2 ** 32;
+const MAX_SPARE_BYTES = 1024 * 1024;
 
 /** Bytes or JSON that are not a message of the expected type. */
 export class MalformedMessage extends Error {}
@@ -70,9 +71,15 @@ export function decode<T extends object>(type: MessageType<T>, bytes: Uint8Array
   }
 }
 
+/** ASCII has the same bytes in UTF-8, which the writer takes without a temporary buffer. */
+function writeBytes(writer: protobuf.Writer, bytes: string): void {
+  if (Buffer.byteLength(bytes) === bytes.length) writer.string(bytes);
+  else writer.bytes(Buffer.from(bytes, 'latin1'));
+}
+
 function writeField(writer: protobuf.Writer, field: Field, value: unknown): void {
   writer.uint32((field.number << 3) | (isDelimited(field) ? DELIMITED : VARINT));
-  if (field.kind === 'bytes') writer.bytes(Buffer.from(value as string, 'latin1'));
+  if (field.kind === 'bytes') writeBytes(writer, value as string);
   else if (field.kind === 'text') writer.string(value as string);
   else if (field.kind === 'message') writeMessage(writer.fork(), field.type(), value as Fields).ldelim();
   else if (typeof value === 'bigint')
@@ -92,8 +99,17 @@ function writeMessage(writer: protobuf.Writer, type: MessageType<object>, messag
   return writer;
 }
 
+/** A new writer doubles its buffer many times, and that garbage lengthens the collector's pauses in a large store. */
+let spareWriter: protobuf.Writer | null = null;
+
 export function encode<T extends object>(type: MessageType<T>, message: T): Buffer {
-  return writeMessage(protobuf.Writer.create(), type, message as Fields).finish(true) as Buffer;
+  const writer = spareWriter ?? protobuf.Writer.create();
+  // A writer that throws is left inside a message and must not be used again.
+  spareWriter = null;
+  const isKept = writeMessage(writer, type, message as Fields).len <= MAX_SPARE_BYTES;
+  const bytes = writer.finish(!isKept) as Buffer;
+  if (isKept) spareWriter = writer.reset();
+  return bytes;
 }
 
 /** The message behind gRPC's prefix: a byte for compression, and the length. */
