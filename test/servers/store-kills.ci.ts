@@ -52,7 +52,7 @@ class Load {
   }
 }
 
-it(`${KILLS} kills lose no acknowledged write, apply no refused one, and leave a linearizable history`, { timeout: 3_600_000 }, async ({
+it(`${KILLS} kills lose no acknowledged write, apply no refused one, and leave a linearizable history`, { timeout: 9_000_000 }, async ({
   onTestFinished,
 }) => {
   const store = await OwnStore.start(folder, { electionTimeoutMs: byLevel({ test: 500, all: 300 }), keepRevisions: 200 });

@@ -11,13 +11,14 @@ async function run(...args: readonly (string | number)[]): Promise<Summary> {
   return JSON.parse(stdout) as Summary;
 }
 
-const seeds = byLevel({ test: 25, all: 2000 });
+const seeds = byLevel({ test: 25, all: 500 });
+const firstSeeds = byLevel({ test: [1], all: [1, 501, 1001, 1501] });
 
-it(`${seeds} seeds with the faults of machines and operators keep one cluster, one holder, rising tokens and all writes`, async () => {
-  const summary = await run(1, seeds);
+it.each(firstSeeds)(`${seeds} seeds from %i with faults keep one cluster, one holder, rising tokens and all writes`, async (first) => {
+  const summary = await run(first, seeds);
   expect(summary).toMatchObject({ seeds, violations: [] });
   expect(Math.min(summary.writes, summary.locks)).toBeGreaterThan(seeds);
-  if (seeds > 100) expect((await run(1, 50)).hash).toBe((await run(1, 50)).hash);
+  if (seeds > 100 && first === 1) expect((await run(1, 50)).hash).toBe((await run(1, 50)).hash);
 });
 
 const released = [
