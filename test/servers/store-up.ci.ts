@@ -64,7 +64,8 @@ it('serves etcdctl through a kill of the leader, a kill of everything, and a los
   expect(second.endpoints).toEqual(endpoints);
   expect(await etcdctl([endpoints[1]], 'get --consistency=s greeting')).toBe('greeting\nhello');
   expect((await etcdctl(endpoints, 'member list')).match(/^\w+, started, n\d.*false$/gm)?.map((line) => line[0])).toEqual(['1', '3', '4']);
-  expect(await second.stop()).toMatchObject({ code: 0, err: '' });
+  // A slow start names the members that it waits for.
+  expect(await second.stop()).toMatchObject({ code: 0, err: expect.stringMatching(/^(waiting for n\d.*\n)*$/) });
 
   for (const name of ['n2', 'n3']) rmSync(`${folder}/main/${name}`, { recursive: true });
   const survivor = begin(folder, ['up', '--dir', 'main']);
