@@ -99,7 +99,7 @@ function writeMessage(writer: protobuf.Writer, type: MessageType<object>, messag
   return writer;
 }
 
-/** A new writer doubles its buffer many times, and that garbage lengthens the collector's pauses in a large store. */
+/** Reused, because a new writer doubles its buffer many times and leaves the smaller buffers as garbage. */
 let spareWriter: protobuf.Writer | null = null;
 
 export function encode<T extends object>(type: MessageType<T>, message: T): Buffer {
