@@ -47,6 +47,8 @@ export class Applier<Result> {
   #scheduled = false;
   #stopped = false;
   #restored: Promise<void> = Promise.resolve();
+  /** Not a local variable: V8 may find a state that only a running function holds in its final pause, and mark all of it there. */
+  #newState: ReturnType<MemberMachine<Result>['restore']> | null = null;
 
   constructor(machine: MemberMachine<Result>, roster: Roster, events: ApplierEvents<Result>) {
     this.#machine = machine;
@@ -85,13 +87,17 @@ export class Applier<Result> {
 
   async #load(snapshot: Snapshot): Promise<void> {
     if (this.restoring !== snapshot) return;
-    const restore = this.#machine.restore();
-    for await (const slice of this.#events.readSnapshot(snapshot.index)) {
+    this.#newState = this.#machine.restore();
+    try {
+      for await (const slice of this.#events.readSnapshot(snapshot.index)) {
+        if (this.restoring !== snapshot) return;
+        this.#newState.add(slice);
+      }
       if (this.restoring !== snapshot) return;
-      restore.add(slice);
+      this.#newState.finish();
+    } finally {
+      this.#newState = null;
     }
-    if (this.restoring !== snapshot) return;
-    restore.finish();
     this.index = snapshot.index;
     this.term = snapshot.term;
     this.roster = rosterOf(snapshot.data);
