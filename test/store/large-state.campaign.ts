@@ -1,6 +1,7 @@
 /**
  * The store with a million keys, and with a long run of overwrites, on three processes. The figures go to the test's annotations.
- * It measures pauses, so it needs idle cores.
+ * It measures pauses, so it needs idle cores. A pause far above the CPU time of a turn is a wait: for a core, which happens with
+ * fewer than four cores, or for code that the system dropped from memory and reads again from the busy disk.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
