@@ -26,7 +26,7 @@ async function countNewStates(read: () => Promise<Uint8Array>) {
   return { states: queryObjects(NewState), index: applier.index, errors };
 }
 
-it('refers to the new state during a restore, so that the garbage collector can mark the state in steps', async () => {
+it('keeps the new state reachable during a restore, for incremental garbage collection', async () => {
   // Nothing refers to this promise, so the waiting function does not keep the state alive.
   expect(await countNewStates(() => new Promise(() => {}))).toEqual({ states: 1, index: 0, errors: [] });
 });

@@ -47,7 +47,10 @@ export class Applier<Result> {
   #scheduled = false;
   #stopped = false;
   #restored: Promise<void> = Promise.resolve();
-  /** Not a local variable: V8 may find a state that only a running function holds in its final pause, and mark all of it there. */
+  /**
+   * The state that a restore is building. V8's incremental marking can miss an object that only a local variable refers to.
+   * Without this field, the garbage collector would then mark every key in one long pause.
+   */
   #newState: ReturnType<MemberMachine<Result>['restore']> | null = null;
 
   constructor(machine: MemberMachine<Result>, roster: Roster, events: ApplierEvents<Result>) {
