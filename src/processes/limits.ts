@@ -1,9 +1,11 @@
 /** What real processes could not show: the reasons for which a search is no pass, and what it has not tested. */
-import { basename } from 'node:path';
+
+import { basename, dirname } from 'node:path';
 import type { Experiment, Outcome, Runner } from '../experiments/index.ts';
 import { plural } from '../report/index.ts';
 import { oneLine } from '../traffic/index.ts';
-import { errorIn } from './run/output.ts';
+import { shownPath } from './run/file-states.ts';
+import { errorIn, explainLayerError } from './run/output.ts';
 import type { Session } from './run/session.ts';
 
 const MOST_NAMED = 3;
@@ -34,6 +36,7 @@ const NAME_SETS = [
   'succeeded',
   'failed',
   'sqliteFiles',
+  'cacheFolders',
   'unreadablePeers',
   'doubtfulPolls',
   'lateSteps',
@@ -101,7 +104,7 @@ export class Limits {
     if ((answer.status ?? 500) < 500 || this.#errors.has(call.operation)) return;
     const lines = this.#session.deployment.fronts.flatMap(({ output }) => output.take());
     const error = errorIn(lines) ?? lines.findLast((line) => /error|exception|fatal/i.test(line));
-    if (error !== undefined) this.#errors.set(call.operation, oneLine(error, LONGEST_ERROR));
+    if (error !== undefined) this.#errors.set(call.operation, explainLayerError(lines) ?? oneLine(error, LONGEST_ERROR));
   }
 
   observe(experiment: Experiment, outcome: Outcome): void {
@@ -127,14 +130,15 @@ export class Limits {
   }
 
   get ofSession(): SessionLimits {
-    const { deployment, outside, waiting } = this.#session;
+    const { deployment, outside, waiting, fileReview } = this.#session;
     const { tap, instances } = deployment;
     const files = instances.flatMap(({ machine }) => machine.view?.openFiles() ?? []);
     return {
       errors: this.#errors,
       names: {
         ...this.#seen,
-        sqliteFiles: new Set(files.filter(isSqliteFile).map((path) => basename(path))),
+        sqliteFiles: new Set([...files.filter(isSqliteFile), ...fileReview.sqliteFiles].map((path) => basename(path))),
+        cacheFolders: new Set([...deployment.fileStates.caches.keys()].map((path) => basename(dirname(shownPath(path))))),
         unreadablePeers: tap.unreadable,
         doubtfulPolls: tap.routine.doubtful,
         lateSteps: new Set(tap.lateSteps.values()),
@@ -175,12 +179,13 @@ export class Limits {
 
   get notTested(): readonly string[] {
     const sessions = [this.ofSession, ...this.ofOtherSessions];
-    const { doubtfulPolls, lateSteps, unknownOrigins, distrustedOrigins, usedDatabases } = joinNames(sessions);
+    const { doubtfulPolls, lateSteps, unknownOrigins, distrustedOrigins, usedDatabases, cacheFolders } = joinNames(sessions);
     const unused = this.#session.program.databases.filter(({ kind }) => !usedDatabases.has(kind));
     const refused = sessions.reduce((sum, each) => sum + each.refusedConnections, 0);
     const restless = sessions.reduce((sum, each) => sum + each.restlessWaits, 0);
     const hasSucceeded = (operation: string): boolean => sessions.some(({ errors }) => errors.get(operation) === null);
     const keptApart = findKeptApart(joinNames(sessions)).pairs;
+    const { readOnlyPlaces } = this.#session.deployment.files;
     const lines = [
       keptApart.length > 0 && `races of two users in ${listed(keptApart)}, ${ONE_LOGIN}`,
       ...[...new Map(sessions.flatMap(({ errors }) => [...errors]))].map(
@@ -200,8 +205,9 @@ export class Limits {
       this.#runner.servesInTurn && this.#runner.frontCount > 1 && 'overlaps within one instance, which serves one request at a time',
       sessions.some(({ hasGotPage }) => hasGotPage) && 'the text of HTML pages; their statuses, redirects and effects were compared',
       'files that the services write, which are not compared',
-      sessions.length > 1 &&
-        `whether the ${sessions.length} workers shared files outside the project and the temporary folders; --parallel 1 rules that out`,
+      cacheFolders.size > 0 &&
+        `races while the caches in ${listed(cacheFolders)} are built, because those files stayed between experiments`,
+      readOnlyPlaces.length > 0 && `what follows a write to ${listed(readOnlyPlaces)}, which the fence could only make read-only`,
     ];
     return lines.filter((line) => line !== false);
   }

@@ -92,8 +92,6 @@ export interface RealProgram {
   readonly services: readonly RealService[];
   readonly databases: readonly RealDatabase[];
   readonly setup: readonly RealSetupStep[];
-  /** The user's own SQLite databases, which the fence makes read-only. */
-  readonly sqliteFiles?: readonly string[];
   /** By origin, such as `https://payments.example`. */
   readonly hosts: ReadonlyMap<string, Stub>;
   /** Answers for the origins that `hosts` lacks. Absent: calls to these fail. */

@@ -5,19 +5,17 @@ import type { ComparisonCoverage, ComparisonOptions, ComparisonResult, Described
 export interface RunOptions {
   /** False only with `--no-fence`. */
   readonly isFenced: boolean;
-  /** The fences get empty temporary folders, which the instances share only with each other. */
-  readonly hasPrivateTmp?: boolean;
   /** Ends all waiting. The processes, databases and folders are removed in any case. */
   readonly signal?: AbortSignal | undefined;
   /** Gets what is being waited for, such as `setup: python3 manage.py migrate`. */
   onStep?(text: string): void;
+  /** Gets a sentence that the user should see at once, such as that a folder is read-only. */
+  onNotice?(text: string): void;
 }
 
 export interface ParallelOptions {
   /** Undefined: as many as the cores, the memory and the remaining work justify. */
   readonly workers: number | undefined;
-  /** The folder of the definition. */
-  readonly folder: string;
   /** The thread loads the same program, and calls `serveSession`. */
   startThread(): Worker;
   onFewerWorkers(reason: string): void;

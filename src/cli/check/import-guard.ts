@@ -1,4 +1,5 @@
 /** Imports a module that may define real processes. A client that a definition connects on import would reach the developer's own database. */
+
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { Socket } from 'node:net';
 import { basename } from 'node:path';
@@ -11,6 +12,7 @@ const NATIVE_CLIENT = /query_engine|libpq/;
 
 /** Throws LC_USAGE. Only the module's exports show whether it is a definition, and any other module may connect as it likes. */
 export async function importGuarded(file: string, needsFence: (exported: unknown) => boolean): Promise<unknown> {
+  (await import('../../processes/index.ts')).installFileRedirection();
   const importing = new AsyncLocalStorage<true>();
   const [{ connect }, { dlopen }] = [Socket.prototype, process];
   const sockets: Socket[] = [];

@@ -64,11 +64,6 @@ async function createJob(file: string, args: Arguments, io: Io): Promise<RecordJ
 
 async function record(job: RecordJob, written: NewDefinition | null): Promise<number> {
   for (const line of job.program.unreplaced) job.io.err(`No fence, and not replaced: ${oneLine(line)}`);
-  const [sqliteFile, ...others] = job.args.has('no-fence') ? [] : (job.program.sqliteFiles ?? []);
-  if (sqliteFile !== undefined)
-    job.io.err(
-      `Your SQLite files are read-only in this run: ${oneLine(relative('.', sqliteFile))}${others.length === 0 ? '' : ` and ${others.length} more`}.`,
-    );
   return recordTestsOrClient(job, () => (written?.failure ? Promise.reject(written.failure) : recordAtProxy(job, written)));
 }
 

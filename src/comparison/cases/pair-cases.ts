@@ -124,7 +124,7 @@ export function* recordedPairCases(context: CaseContext, first: Profile, second:
   }
   if (first === second)
     context.addGap(
-      `${first.operation} replayed once, but not a second time from the same data: keep the files that it writes in $DATA_DIR, or skip it`,
+      `${first.operation} replayed once, but not a second time from the same data: look for a value that expires or works only once, or skip it`,
     );
   else if (!isCompared) context.addPairLimit('no-state');
 }

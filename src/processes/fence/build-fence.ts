@@ -1,4 +1,5 @@
 /** Runs in the agent, within its new namespaces: makes every address local, and replaces the files that would lead out. */
+
 import { execFileSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
@@ -15,6 +16,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { attempt } from '../attempt.ts';
 import { ADDRESS_OF_ALL_NAMES, answerQuery } from './dns.ts';
 import type { FenceLayout, SocketRoute } from './orders.ts';
 
@@ -28,15 +30,6 @@ const CERTIFICATE_BUNDLES = [
 /** Resolvers give no addresses to a machine that has only loopback. */
 const NETWORK = `link set lo up\naddress add ${ADDRESS_OF_ALL_NAMES}/32 dev lo\nroute add local 0.0.0.0/0 dev lo\n`;
 const MOST_MOUNTS = 4;
-
-/** Returns undefined if `work` throws. */
-function attempt<T>(work: () => T): T | undefined {
-  try {
-    return work();
-  } catch {
-    return undefined;
-  }
-}
 
 const realPathOf = (path: string): string | undefined => attempt(() => realpathSync(path));
 const isSocket = (path: string): boolean => attempt(() => statSync(path).isSocket()) === true;
@@ -67,12 +60,7 @@ export class Fence {
     const { tools, hostname, firstPid, certificate, unknownNames } = this.#layout;
     execFileSync(tools.ip, ['-batch', '-'], { input: NETWORK, stdio: 'pipe' });
     const resolverFile = realPathOf('/etc/resolv.conf');
-    for (const { path, source, kept } of this.#layout.privateFolders) {
-      for (const name of kept) this.#mount('--rbind', join(path, name), join(source, name));
-      this.#mount('--rbind', source, path);
-    }
     this.#replaceRunFolder();
-    for (const path of this.#layout.readOnlyFiles) this.#makeReadOnly(path);
     if (resolverFile !== undefined) this.#replaceFile(resolverFile, 'nameserver 127.0.0.1\n');
     // Other sources of names ask daemons outside the fence.
     const sources = attempt(() => readFileSync('/etc/nsswitch.conf', 'utf8')) ?? '';
@@ -114,17 +102,6 @@ export class Fence {
 
   #mount(...args: readonly string[]): void {
     execFileSync(this.#layout.tools.mount, ['--no-mtab', ...args], { stdio: 'pipe' });
-  }
-
-  #makeReadOnly(path: string): void {
-    if (!existsSync(path)) return;
-    try {
-      this.#mount('--bind', path, path);
-      this.#mount('-o', 'remount,bind,ro', path);
-    } catch (error) {
-      // Its owner may have removed it meanwhile.
-      if (existsSync(path)) throw error;
-    }
   }
 
   #replaceFile(path: string, content: string): void {

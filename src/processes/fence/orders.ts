@@ -14,17 +14,8 @@ export interface FenceLayout {
   readonly certificate: string;
   /** Folders that stay visible although they are below /run. */
   readonly keptFolders: readonly string[];
-  readonly privateFolders: readonly PrivateFolder[];
-  readonly readOnlyFiles: readonly string[];
   /** Host names that get no address. */
   readonly unknownNames: readonly string[];
-}
-
-/** In the fence, the folder `source` takes the place of `path`. The subfolders `kept` of `path` stay visible. */
-export interface PrivateFolder {
-  readonly path: string;
-  readonly source: string;
-  readonly kept: readonly string[];
 }
 
 /** A Unix socket at `path` leads to the socket `target`, or nowhere. */

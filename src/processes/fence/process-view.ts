@@ -1,8 +1,10 @@
 /** Looks into the namespaces of an instance from outside: whether its threads compute, and where they listen. */
-import { closeSync, openSync, readFileSync, readlinkSync, readSync } from 'node:fs';
+
+import { closeSync, constants, openSync, readFileSync, readlinkSync, readSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { join } from 'node:path';
 import { namesIn, readText } from '../../optional-files/index.ts';
+import { attempt } from '../attempt.ts';
 import type { Endpoint } from '../program.ts';
 
 /** The shell that collects orphans. The agent is its first child. */
@@ -11,6 +13,7 @@ const AGENT_PID = 2;
 /** Among the fields of a `stat` file after the name. */
 const THREAD_COUNT = 17;
 const LISTEN = /^ *\d+: ([\dA-F]+):([\dA-F]{4}) \S+ 0A /gm;
+const SHARED_MAPPING = /^\S+ rw.s \S+ \S+ \S+ +(\/.*)$/gm;
 
 function hostOf(hex: string): string {
   const bytes = Buffer.from(hex, 'hex');
@@ -65,19 +68,34 @@ export class ProcessView {
     }
   }
 
+  /** The folders in /proc of the commands' processes. */
+  get #processes(): readonly string[] {
+    return namesIn(this.#proc).flatMap((pid) => (Number(pid) > AGENT_PID ? `${this.#proc}/${pid}` : []));
+  }
+
+  #descriptors(): readonly { readonly path: string; readonly info: string }[] {
+    return this.#processes.flatMap((folder) =>
+      namesIn(`${folder}/fd`).flatMap((fd) => {
+        const path = attempt(() => readlinkSync(`${folder}/fd/${fd}`));
+        return path?.startsWith('/') === true ? { path, info: `${folder}/fdinfo/${fd}` } : [];
+      }),
+    );
+  }
+
   /** The paths of the files that the processes have open. */
   openFiles(): readonly string[] {
-    const proc = this.#proc;
-    const links = namesIn(proc).flatMap((pid) =>
-      Number(pid) > AGENT_PID ? namesIn(`${proc}/${pid}/fd`).map((fd) => `${proc}/${pid}/fd/${fd}`) : [],
-    );
-    return links.flatMap((link) => {
-      try {
-        return readlinkSync(link);
-      } catch {
-        return [];
-      }
-    });
+    return this.#descriptors().map(({ path }) => path);
+  }
+
+  /** The files that the processes read and write at any position, through a descriptor or through memory. */
+  filesOpenForUpdate(): readonly string[] {
+    const { O_RDWR, O_APPEND } = constants;
+    const flagsIn = (info: string): number => Number.parseInt(/^flags:\s*(\d+)/m.exec(readText(info) ?? '')?.[1] ?? '0', 8);
+    const mappings = this.#processes.flatMap((folder) => [...(readText(`${folder}/maps`) ?? '').matchAll(SHARED_MAPPING)]);
+    return [
+      ...this.#descriptors().flatMap(({ path, info }) => ((flagsIn(info) & (O_RDWR | O_APPEND)) === O_RDWR ? path : [])),
+      ...mappings.map(([, path = '']) => path),
+    ];
   }
 
   listeningEndpoints(): readonly Endpoint[] {

@@ -39,7 +39,6 @@ export class StartedService {
     }
     try {
       await this.#session.startInOrder();
-      for (const instance of deployment.instances) instance.rememberData();
       return true;
     } catch (error) {
       this.#session.signal.throwIfAborted();

@@ -7,7 +7,6 @@ import type { RealProgram } from '../program.ts';
 import type { ParallelOptions } from '../results.ts';
 import type { RealRunner } from '../run/runner.ts';
 import type { Session } from '../run/session.ts';
-import { ProjectWrites } from './project-writes.ts';
 import { SessionPool } from './session-pool.ts';
 
 const MOST_BY_DEFAULT = 4;
@@ -18,7 +17,7 @@ const SESSION_BYTES = 2 * 2 ** 30;
 
 /** Null if sessions of the program can be kept apart, as far as that is known before it runs. */
 export function whyOneSession({ databases, recording }: RealProgram, isFenced: boolean): string | null {
-  if (!isFenced) return 'without the fence, workers would share ports and temporary files';
+  if (!isFenced) return 'without the fence, workers would share ports and files';
   if (databases.some(({ serverUrl }) => serverUrl !== undefined)) return 'workers would share the server of --database';
   return recording?.tests === undefined ? null : "the project's tests run in one order";
 }
@@ -58,22 +57,17 @@ export async function compareInSessions(
 
   await runner.run(comparison.run(wantsWorkers), goesOn);
   if (isOver()) return;
-  const { services, setup } = session.program;
-  const folders = [...services, ...setup].flatMap((step) => ('command' in step ? step.command.cwd : []));
-  const writes = new ProjectWrites([options.folder, ...folders], session.startMs);
-  const pool = new SessionPool(runner, writes, options);
+  const pool = new SessionPool(runner, options);
   const closePool = (): void => void pool.close();
   try {
     session.signal.throwIfAborted();
     session.signal.addEventListener('abort', closePool);
-    if (writes.obstacle === null) await comparison.runInParallel(pool.start(count()), goesOn, () => writes.obstacle !== null);
-    if (writes.obstacle !== null) options.onFewerWorkers(writes.obstacle);
+    await comparison.runInParallel(pool.start(count()), goesOn);
     limits.ofOtherSessions = await pool.collectLimits();
   } catch (error) {
     throw session.signal.aborted ? session.signal.reason : error;
   } finally {
     session.signal.removeEventListener('abort', closePool);
-    writes.close();
     await pool.close();
   }
   if (!isOver()) await runner.run(comparison.run(), goesOn);

@@ -1,28 +1,21 @@
-/**
- * The sessions of one search as workers. Each has its own fences, servers and temporary folders, but all share the project's folders.
- * After a write there, the experiments that were open are repeated, and from then on only one runs at a time.
- */
-import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { ExperimentReply, ExperimentRequest, ExperimentWorker } from '../../experiments/index.ts';
+/** The sessions of one search as workers. Each has its own fences, servers and files. */
+import type { ExperimentReply, ExperimentWorker } from '../../experiments/index.ts';
 import type { SessionLimits } from '../limits.ts';
 import type { ParallelOptions } from '../results.ts';
 import type { RealRunner } from '../run/runner.ts';
-import type { ProjectWrites } from './project-writes.ts';
 import { SessionThread } from './session-thread.ts';
 
 export class SessionPool {
   readonly #first: RealRunner;
-  readonly #writes: ProjectWrites;
   readonly #options: ParallelOptions;
   readonly #starting = new Set<SessionThread>();
   readonly #joined: SessionThread[] = [];
-  /** The experiments that are running or waiting for their turn. */
+  /** The experiments that are running. */
   readonly #open = new Set<Promise<unknown>>();
   #admitsSessions = true;
 
-  constructor(first: RealRunner, writes: ProjectWrites, options: ParallelOptions) {
+  constructor(first: RealRunner, options: ParallelOptions) {
     this.#first = first;
-    this.#writes = writes;
     this.#options = options;
   }
 
@@ -55,17 +48,7 @@ export class SessionPool {
   }
 
   #workerOf(carryOut: ExperimentWorker['carryOut']): ExperimentWorker {
-    const carryOutAlone = (request: ExperimentRequest): Promise<ExperimentReply> =>
-      this.#track(Promise.allSettled([...this.#open, this.#cancelStarts()]).then(() => carryOut(request)));
-    return {
-      carryOut: async (request) => {
-        if (this.#writes.obstacle !== null) return carryOutAlone(request);
-        const reply = await this.#track(carryOut(request));
-        // The event of a write may still be queued.
-        await nextTurn();
-        return this.#writes.obstacle === null ? reply : carryOutAlone(request);
-      },
-    };
+    return { carryOut: (request) => this.#track(carryOut(request)) };
   }
 
   #track(experiment: Promise<ExperimentReply>): Promise<ExperimentReply> {

@@ -1,17 +1,19 @@
 /** All that runs for one search: the database servers, and the instances with their fences and listeners. */
+
 import { once } from 'node:events';
-import { mkdirSync, rmSync, statfsSync } from 'node:fs';
+import { mkdirSync, statfsSync } from 'node:fs';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { LightconeError } from '../../core/index.ts';
 import type { Crash } from '../../experiments/index.ts';
-import { isRoot } from '../../systems/index.ts';
+import { attempt } from '../attempt.ts';
 import { LOOPBACK } from '../fence/machine.ts';
 import { whyNoFence } from '../fence/namespaces.ts';
 import { OuterSockets, serverSocketsBelow } from '../fence/outer-sockets.ts';
-import { createPrivateTmp } from '../fence/private-tmp.ts';
 import type { ProcessView } from '../fence/process-view.ts';
+import { PrivateFiles } from '../files/private-files.ts';
+import { withFilesAt } from '../files/redirect.ts';
 import { startKeeper } from '../keeper/keeper.ts';
 import { Authority } from '../network/certificates.ts';
 import { passThrough } from '../network/database-proxy.ts';
@@ -23,6 +25,7 @@ import { openServer } from '../servers/open-server.ts';
 import type { DatabaseServer } from '../servers/server.ts';
 import { addressOf, choosePort, instancesAt, servicePortsOf } from './addresses.ts';
 import { type TrustFiles, withOutsideCalls, writeTrustFiles } from './environment.ts';
+import { FileStates } from './file-states.ts';
 import { Instance } from './instance.ts';
 import type { Destination } from './user-code.ts';
 import { admit, portOfOrigin, portsOf, Wiring, type WiringParts } from './wiring.ts';
@@ -34,7 +37,6 @@ const LEAST_FREE_BYTES = 1 << 20;
 export interface DeploymentParts {
   readonly program: RealProgram;
   readonly isFenced: boolean;
-  readonly hasPrivateTmp: boolean;
   readonly outside: Outside;
   readonly signal: AbortSignal;
   /** Ends the search. */
@@ -43,6 +45,8 @@ export interface DeploymentParts {
 
 export class Deployment {
   readonly tap = new Tap();
+  readonly files: PrivateFiles;
+  readonly fileStates = new FileStates(this);
   readonly servers = new Map<DatabaseKind, DatabaseServer>();
   /** The crashes that no outcome has yet. */
   readonly crashes: Crash[] = [];
@@ -71,6 +75,7 @@ export class Deployment {
 
   constructor(parts: DeploymentParts) {
     this.#parts = parts;
+    this.files = new PrivateFiles(parts.program);
   }
 
   get instances(): readonly Instance[] {
@@ -94,8 +99,8 @@ export class Deployment {
   }
 
   get isDiskFull(): boolean {
-    const { bavail, bsize } = statfsSync(this.#keeper?.folder ?? tmpdir());
-    return bavail * bsize < LEAST_FREE_BYTES;
+    const folders = [this.#keeper?.folder ?? tmpdir(), ...this.#instances.map(({ dataFolder }) => this.files.root + dataFolder)];
+    return folders.flatMap((path) => attempt(() => statfsSync(path)) ?? []).some(({ bavail, bsize }) => bavail * bsize < LEAST_FREE_BYTES);
   }
 
   get #frontService(): RealProgram['services'][number] | undefined {
@@ -127,6 +132,8 @@ export class Deployment {
 
   async #openInstances(folder: string): Promise<void> {
     const { program, isFenced } = this.#parts;
+    const { files } = this;
+    await files.open(folder, isFenced);
     const onCrash = ({ service }: Instance, error: string): void => {
       // The services take no part in those experiments.
       if (this.isClientFront) return;
@@ -137,7 +144,9 @@ export class Deployment {
       for (const name of definition.instances) {
         const [id, port] = [this.instances.length + 1, await choosePort(program, definition, isFenced)];
         const mustListen = definition === this.#frontService || typeof definition.port === 'number';
-        this.#instances.push(new Instance({ id, name, definition, port, mustListen, isFenced, folder: join(folder, String(id)), onCrash }));
+        this.#instances.push(
+          new Instance({ id, name, definition, port, mustListen, isFenced, folder: join(folder, String(id)), files, onCrash }),
+        );
       }
     if (program.client !== undefined) {
       const [id, { port }] = [this.instances.length + 1, (this.fronts[0] as Instance).options];
@@ -152,16 +161,18 @@ export class Deployment {
         mustListen: false,
         isFenced,
         folder: join(folder, String(id)),
+        files,
         onCrash,
       });
     }
-    const parts = this.#wiringParts(folder);
+    await this.fileStates.save('original');
+    const parts = this.#wiringParts();
     for (const instance of this.everyInstance) this.#wirings.set(instance, new Wiring(parts, instance));
     await Promise.all([...this.#wirings.values()].map((wiring) => (isFenced ? wiring.openFence() : wiring.openWithoutFence())));
   }
 
-  #wiringParts(folder: string): WiringParts {
-    const { program, outside, hasPrivateTmp } = this.#parts;
+  #wiringParts(): WiringParts {
+    const { program, outside } = this.#parts;
     const tlsPorts = [
       443,
       ...[...program.hosts.keys()].flatMap((origin) => (origin.startsWith('https:') ? portOfOrigin(new URL(origin)) : [])),
@@ -172,7 +183,6 @@ export class Deployment {
       tap: this.tap,
       authority: this.#authority,
       certificate: this.#trustFiles.certificate,
-      privateFolders: hasPrivateTmp ? createPrivateTmp(program, folder) : [],
       servicePorts: servicePortsOf(program),
       isTlsPort: (port) => tlsPorts.includes(port),
       serverOf: (kind) => this.servers.get(kind) as DatabaseServer,
@@ -243,10 +253,11 @@ export class Deployment {
       mail,
       isFenced: this.#parts.isFenced,
     };
-    const env = launch.environment(place);
-    // A killed process leaves its temporary files. But workers that give up root could not enter Lightcone's folder.
-    const isMoved = place.isFenced && !isRoot() && env.TMPDIR === process.env.TMPDIR;
-    return withOutsideCalls({ ...env, ...(isMoved && { TMPDIR: dirname(instance.options.folder) }) }, this.#trustFiles, proxy);
+    const { root, temporaryFolder } = this.files;
+    // A step of `setup` may have written the env file.
+    const env = withFilesAt(root, () => launch.environment(place));
+    const isMoved = temporaryFolder !== null && env.TMPDIR === process.env.TMPDIR;
+    return withOutsideCalls({ ...env, ...(isMoved && { TMPDIR: temporaryFolder }) }, this.#trustFiles, proxy);
   }
 
   /** Starts those of the instances that are down. Rejects with LC_USAGE. */
@@ -263,16 +274,13 @@ export class Deployment {
     if (failure?.status === 'rejected') throw failure.reason;
   }
 
-  /** Ends the instances, and empties their folders and the databases. */
+  /** Ends the instances, discards what they have written to files, and empties the databases. */
   async reset(): Promise<void> {
     await Promise.all(this.instances.map((instance) => instance.stop()));
     this.tap.release();
     this.tap.resume();
     this.crashes.length = 0;
-    for (const { dataFolder } of this.instances) {
-      rmSync(dataFolder, { recursive: true, force: true });
-      mkdirSync(dataFolder);
-    }
+    await this.fileStates.restore('original');
     await Promise.all([...this.servers.values()].map((server) => server.reset()));
   }
 
@@ -284,6 +292,7 @@ export class Deployment {
     for (const server of this.#ownListeners.values()) server.close();
     await Promise.allSettled(this.everyInstance.map((instance) => instance.stop().then(() => instance.machine.close())));
     await Promise.allSettled([...this.servers.values()].map((server) => server.close()));
+    await this.files.close();
     await this.#keeper?.close();
   }
 }

@@ -1,10 +1,11 @@
 /** One instance of a service: starts its command, finds out where it listens, and notices when it ends by itself. */
-import { cpSync, existsSync, lstatSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LightconeError } from '../../core/index.ts';
 import { LOOPBACK, Machine } from '../fence/machine.ts';
+import type { PrivateFiles } from '../files/private-files.ts';
 import type { HttpTarget } from '../network/http-messages.ts';
 import type { Owner, TappedInstance } from '../network/tap.ts';
 import type { Endpoint, RealService, Variables } from '../program.ts';
@@ -30,20 +31,8 @@ export interface InstanceOptions {
   readonly isFenced: boolean;
   /** Lightcone's own folder for it. */
   readonly folder: string;
+  readonly files: PrivateFiles;
   onCrash(instance: Instance, error: string): void;
-}
-
-/** `first` stays while the checkpoints of a recording replace `copy`. */
-type DataCopy = 'copy' | 'first';
-
-function replaceFolder(folder: string, source: string): void {
-  rmSync(folder, { recursive: true, force: true });
-  // Sockets and pipes cannot be copied, and a running service may remove a file meanwhile.
-  const filter = (path: string): boolean => {
-    const found = lstatSync(path, { throwIfNoEntry: false });
-    return found !== undefined && (found.isFile() || found.isDirectory() || found.isSymbolicLink());
-  };
-  cpSync(source, folder, { recursive: true, verbatimSymlinks: true, preserveTimestamps: true, filter });
 }
 
 export class Instance implements TappedInstance, HttpTarget {
@@ -51,6 +40,8 @@ export class Instance implements TappedInstance, HttpTarget {
   readonly name: string;
   readonly service: string;
   readonly options: InstanceOptions;
+  /** Its `$DATA_DIR`, as the services see it. */
+  readonly dataFolder: string;
   readonly machine: Machine;
   readonly output: Output;
   readonly sources: Sources;
@@ -71,28 +62,11 @@ export class Instance implements TappedInstance, HttpTarget {
     this.id = options.id;
     this.name = options.name;
     this.service = options.definition.name;
-    mkdirSync(this.dataFolder, { recursive: true });
+    mkdirSync(options.folder);
+    this.dataFolder = options.files.createDataFolder(options.id);
     this.output = new Output(join(options.folder, 'output.log'));
-    this.sources = new Sources(options.folder);
-    this.machine = new Machine(options.isFenced);
-  }
-
-  get dataFolder(): string {
-    return join(this.options.folder, 'data');
-  }
-
-  /** `restoreData` returns to this moment. */
-  rememberData(copy: DataCopy = 'copy'): void {
-    replaceFolder(`${this.dataFolder}-${copy}`, this.dataFolder);
-  }
-
-  get hasFiles(): boolean {
-    return [this.dataFolder, `${this.dataFolder}-copy`].some((folder) => existsSync(folder) && readdirSync(folder).length > 0);
-  }
-
-  /** Call it while the instance is down. */
-  restoreData(copy: DataCopy = 'copy'): void {
-    replaceFolder(this.dataFolder, `${this.dataFolder}-${copy}`);
+    this.sources = new Sources(options.folder, options.files.root);
+    this.machine = new Machine(options.isFenced ? options.files.entrance : null);
   }
 
   get isUp(): boolean {

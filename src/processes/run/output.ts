@@ -9,8 +9,21 @@ const LONGEST_LINE = 300;
 /** How Node.js, Python, Java, Go, PHP and Ruby name the error that ends a process. */
 const ERROR_LINE =
   /^(?:[\w.]*(?:Error|Exception)\b|error: |Exception in thread|panic:|(?:PHP )?Fatal error)|\(\w+(?:::\w+)*(?:Error|Exception)\)$/;
-const SQLITE_ADVICE =
-  '\nYour own SQLite files are read-only in the fence. Let the service use PostgreSQL or MySQL, or a file in $DATA_DIR.';
+/** The errors that the fence's copy-on-write layer can cause, as Node.js, glibc and musl name them. */
+const LAYER_ERRORS: readonly (readonly [RegExp, string])[] = [
+  [
+    /\bEROFS\b|read-only file system/i,
+    'In the fence, a place that can have no copy-on-write layer is read-only: let the service write to $TMPDIR',
+  ],
+  [
+    /\bEOVERFLOW\b|value too large for (defined )?data type/i,
+    'In the fence, that path is read-only because it or a folder above it has another owner or group: give it your own with chown',
+  ],
+  [
+    /\bEXDEV\b|cross-device link/i,
+    'In the fence, a folder that existed before cannot be renamed, nor a file across mounts: let `setup` make that folder anew, or use $TMPDIR',
+  ],
+];
 
 export class Output {
   readonly path: string;
@@ -43,12 +56,21 @@ export function errorIn(lines: readonly string[]): string | undefined {
   return line && oneLine(line, LONGEST_LINE);
 }
 
+/** The line with an error of the layer, which names the path, and what to do about it. */
+export function explainLayerError(lines: readonly string[]): string | undefined {
+  return LAYER_ERRORS.flatMap(([pattern, advice]) => {
+    const line = lines.find((each) => pattern.test(each));
+    return line === undefined ? [] : `${oneLine(line, LONGEST_LINE)}. ${advice}`;
+  })[0];
+}
+
 /** The end of a message about a failure. A long stack trace would push its error out. */
 export function describeOutput(lines: readonly string[]): string {
   if (lines.length === 0) return '\nIt printed nothing.';
   const last = lines.slice(-SHOWN_LINES).map((line) => oneLine(line, LONGEST_LINE));
   const error = errorIn(lines);
-  const advice = lines.some((line) => /readonly database|SQLITE_READONLY/.test(line)) ? SQLITE_ADVICE : '';
+  const explanation = explainLayerError(lines);
+  const advice = explanation === undefined ? '' : `\n${explanation}.`;
   return `${advice}\nIts last lines:${[...(error === undefined || last.includes(error) ? [] : [error, '...']), ...last].map((line) => `\n  ${line}`).join('')}`;
 }
 

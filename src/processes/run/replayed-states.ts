@@ -53,7 +53,8 @@ export class ReplayedStates implements StartingStates {
     const session = this.#session;
     const goesOn =
       least === 'continue' && start !== undefined && this.#recorded.canReach(session.test.state, start) && (await session.restore());
-    const restarts = !goesOn && (least === 'restart' || this.#needsRestarts);
+    const restarts =
+      !goesOn && (least === 'restart' || this.#needsRestarts || (await session.deployment.fileStates.needsRestartToRewind()));
     if (!goesOn) await session.rewind(restarts);
     const failures = start === undefined ? {} : await this.replay(start);
     const unexpected = Object.keys(failures).filter((name) => !this.#broken.has(name));

@@ -69,10 +69,12 @@ export class RealRunner implements Runner {
   readonly #usualRefusals = new Set<string>();
   /** The processes have served no experiment. */
   #isFresh = true;
-  /** A process may still be working on a request that was given up. */
+  /** A process may still be working on a request that was given up, or may depend on files that are to be put back. */
   #needsRestart = false;
   /** A process has ended since `prepare`. */
   #hasRestarted = false;
+  /** The latest experiment has left files that can be put back only while all instances are down. */
+  #mustStopForFiles = false;
   #keepsLoginsInMemory = false;
   #isCarryingOut = false;
   /** The signatures of what each instance wrote by itself before the first experiment. */
@@ -123,11 +125,6 @@ export class RealRunner implements Runner {
     for (const [operation, isDrained] of drains)
       if (observations.drains.get(operation) !== false) observations.drains.set(operation, isDrained);
     if (servesInTurn !== undefined) observations.servesInTurn ??= servesInTurn;
-  }
-
-  /** Only a restart puts them back. */
-  get #hasFiles(): boolean {
-    return this.#session.deployment.instances.some(({ hasFiles }) => hasFiles);
   }
 
   usesUpStart(operation: string): boolean {
@@ -199,11 +196,12 @@ export class RealRunner implements Runner {
 
   async #restart(): Promise<boolean> {
     const session = this.#session;
-    const { instances } = session.deployment;
-    await Promise.all(instances.filter(({ isUsed }) => isUsed).map((instance) => instance.stop().then(() => instance.restoreData())));
+    const { instances, fileStates } = session.deployment;
+    await Promise.all(instances.filter(({ isUsed }) => isUsed || this.#mustStopForFiles).map((instance) => instance.stop()));
     if (!(await session.restore())) return false;
     await session.start();
     await this.#awaitWritesOfStart();
+    await fileStates.saveAfterRestart();
     [this.#isFresh, this.#needsRestart, this.#hasRestarted] = [true, false, true];
     return true;
   }
@@ -217,7 +215,7 @@ export class RealRunner implements Runner {
     const effort = start.judge(experiment, outcome);
     if (effort === null) return true;
     this.#keepsLoginsInMemory ||= wasRestarted && refusalsIn(experiment, outcome).length > 0;
-    const needed = wasRestarted || this.#needsRestart || this.#hasFiles ? 'restart' : effort;
+    const needed = wasRestarted || this.#needsRestart ? 'restart' : effort;
     await start.build(needed);
     this.#noteBuilt(needed);
     return false;
@@ -230,8 +228,7 @@ export class RealRunner implements Runner {
     const restarts = mustBeFresh || this.#needsRestart || session.deployment.instances.some(({ isUp }) => !isUp);
     const hasLostLogins = this.#keepsLoginsInMemory && (restarts || this.#hasRestarted);
     const needsPrepare = hasLostLogins || session.test.logins?.hasExpired(Date.now() + LOGIN_MARGIN_MS) === true;
-    const needsFirstFiles = restarts && this.#start?.mayHaveStrayFiles === true && this.#hasFiles;
-    if (needsPrepare || needsFirstFiles || !(await (restarts ? this.#restart() : session.restore()))) await this.#renew();
+    if (needsPrepare || !(await (restarts ? this.#restart() : session.restore()))) await this.#renew();
   }
 
   /** Null: the experiment has to be carried out again. */
@@ -262,7 +259,10 @@ export class RealRunner implements Runner {
     this.#hasRestarted ||= hasLostProcess;
     this.#needsRestart = [outcome.answers, outcome.prefixAnswers, outcome.probeAnswers].flat().some(({ error }) => error === 'LC_TIMEOUT');
     if (experiment.isTwin !== true) this.#groupEnds.set(key, stage.groupEndMs);
-    if (stage.isSpoiled) return null;
+    const { mustRepeat, mustRestart } = await session.fileReview.review(experiment, outcome, hasLostProcess);
+    this.#mustStopForFiles = mustRestart;
+    this.#needsRestart ||= mustRestart;
+    if (stage.isSpoiled || mustRepeat) return null;
     const { logins } = session.test;
     if (logins === null) return { outcome, isFresh };
     const prepared = { texts: logins.texts, hasExpired: logins.hasExpired(stage.groupEndMs), mayBeGone: hasLostProcess };

@@ -1,4 +1,5 @@
 /** The running program of one search: brings it into its first state, and lets the calls of the test reach it. */
+
 import { type Contents, joinStores } from '../../contents/index.ts';
 import { LightconeError } from '../../core/index.ts';
 import { isSamePatch, type Migration, type OperationCall, type Patch, Patcher } from '../../experiments/index.ts';
@@ -9,6 +10,7 @@ import type { RealProgram } from '../program.ts';
 import type { RunOptions } from '../results.ts';
 import { Caller } from './caller.ts';
 import { Deployment } from './deployment.ts';
+import { FileReview } from './file-review.ts';
 import { Fronts } from './fronts.ts';
 import type { Instance } from './instance.ts';
 import { describeOutput } from './output.ts';
@@ -39,6 +41,7 @@ export class Session {
   /** The date before `setup`. */
   readonly startMs = Date.now();
   readonly deployment: Deployment;
+  readonly fileReview: FileReview;
   readonly waiting: Waiting;
   readonly outside: Outside;
   readonly test: TestCode;
@@ -62,7 +65,7 @@ export class Session {
     this.program = program;
     this.#options = options;
     this.signal = AbortSignal.any([this.#failure.signal, ...(options.signal === undefined ? [] : [options.signal])]);
-    const [{ signal }, { isFenced, hasPrivateTmp = false }] = [this, options];
+    const [{ signal }, { isFenced }] = [this, options];
     const fail = (error: unknown): void => this.#failure.abort(error);
     const refuseHttp2 = (): void =>
       fail(new LightconeError('LC_USAGE', 'an operation speaks HTTP/2, which only `simulate` can order: use HTTP/1 here'));
@@ -70,13 +73,15 @@ export class Session {
     this.test = new TestCode({
       program,
       route: (destination) => this.#fronts.route(destination) ?? this.deployment.routeToDatabase(destination),
+      filesRoot: () => this.deployment.files.root,
       serverOf: (kind) => this.deployment.servers.get(kind),
       urls: () =>
         Object.fromEntries(program.services.map(({ name }) => [name, this.#instancesOf(name).map((each) => this.#fronts.urlOf(each))])),
       fail,
     });
     this.outside = new Outside({ program, mail: this.test.mail, runStub: (work) => this.test.run(work), fail });
-    this.deployment = new Deployment({ program, isFenced, hasPrivateTmp, outside: this.outside, signal, fail });
+    this.deployment = new Deployment({ program, isFenced, outside: this.outside, signal, fail });
+    this.fileReview = new FileReview(this.deployment, options.onNotice);
     this.waiting = new Waiting(this.deployment, isFenced, signal);
   }
 
@@ -93,6 +98,8 @@ export class Session {
   async open(): Promise<void> {
     this.#options.onStep?.('starting the databases');
     await this.deployment.open();
+    for (const path of this.deployment.files.readOnlyPlaces)
+      this.#options.onNotice?.(`${path} is read-only in the fence, because it can have no copy-on-write layer on this system.`);
     await this.#fronts.open(this.program.runsTests ? this.deployment.everyInstance : this.deployment.instances);
     try {
       await this.#launch();
@@ -120,10 +127,6 @@ export class Session {
     await this.startInOrder();
     if (program.prepare !== undefined) await this.#prepare();
     this.#rewindTest = test.remember();
-    for (const instance of deployment.instances) {
-      instance.rememberData();
-      if (program.recording !== undefined) instance.rememberData('first');
-    }
   }
 
   /** A service may migrate its database as it starts. And the first is likely to call the others. */
@@ -188,6 +191,7 @@ export class Session {
     const stores = await Promise.all([...this.deployment.servers.values()].map((server) => server.openStores()));
     this.contents = joinStores(stores.flat());
     this.views = await this.contents.viewNames();
+    await this.deployment.fileStates.save('first');
     this.deployment.tap.resume();
   }
 
@@ -199,12 +203,13 @@ export class Session {
     for (let waits = 0; waits < TRANSACTION_WAITS && isBusy(); waits++) await this.waiting.pause();
   }
 
-  /** Puts the databases and the state of the test back, and ends the pause. False: that was not possible. */
+  /** Puts the databases, the files and the state of the test back, and ends the pause. False: that was not possible. */
   async restore(): Promise<boolean> {
     const { tap } = this.deployment;
     for (let round = 1; ; round++) {
       await this.pause();
       if (!(await abortable((this.contents as Contents).restore(), this.signal))) return false;
+      if (!(await this.deployment.fileStates.restore('checkpoint'))) return false;
       if (!tap.resume() || round === MOST_RESTORES) return this.test.restore();
       // Late work of an earlier experiment must not count for the next.
       await this.waiting.rest();
@@ -216,19 +221,25 @@ export class Session {
     await this.pause();
     await abortable((this.contents as Contents).checkpoint(), this.signal);
     this.test.remember();
-    for (const instance of this.deployment.instances) instance.rememberData();
+    await this.deployment.fileStates.save('checkpoint');
     this.deployment.tap.resume();
   }
 
   /** Forgets the checkpoint, and returns to the state after `prepare`. New processes may need the logins of `prepare` made again. */
   async rewind(restarts: boolean): Promise<void> {
-    const { instances } = this.deployment;
+    const { instances, fileStates } = this.deployment;
     if (restarts && this.program.prepare !== undefined) return this.renew();
-    if (restarts) await Promise.all(instances.map((instance) => instance.stop().then(() => instance.restoreData('first'))));
+    if (restarts) await Promise.all(instances.map((instance) => instance.stop()));
     await this.pause();
-    const isRewound = (await abortable((this.contents as Contents).rewind(), this.signal)) && this.#rewindTest() && (await this.restore());
-    if (!isRewound) await this.renew();
-    else if (instances.some(({ isUp }) => !isUp)) await this.start();
+    const isRewound =
+      (await abortable((this.contents as Contents).rewind(), this.signal)) &&
+      this.#rewindTest() &&
+      (await fileStates.restore('first')) &&
+      (await this.restore());
+    if (!isRewound) return this.renew();
+    if (instances.every(({ isUp }) => isUp)) return;
+    await this.start();
+    await fileStates.save('first');
   }
 
   /** Starts the operation. Its first request waits at the gate. */

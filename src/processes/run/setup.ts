@@ -40,7 +40,7 @@ export async function runSetup(
   signal: AbortSignal,
   onStep?: (text: string) => void,
 ): Promise<void> {
-  const context = { route: deployment.routeToDatabase.bind(deployment), refusesProcesses: true };
+  const context = { route: deployment.routeToDatabase.bind(deployment), filesRoot: deployment.files.root, refusesProcesses: true };
   const describe = (error: unknown): string => {
     signal.throwIfAborted();
     return error instanceof Error ? error.message : String(error);

@@ -1,6 +1,6 @@
 /**
- * Keeps the program in the starting state of a recorded experiment. Only the databases are put back between experiments, so a session
- * in a file or in memory can be used up. A request that then fails where it should succeed gets the state built again.
+ * Keeps the program in the starting state of a recorded experiment. Only databases and files are put back between experiments, so a session
+ * in memory can be used up. A request that then fails where it should succeed gets the state built again.
  */
 import { type Experiment, keyOfStart, type Outcome, type StartingState } from '../../experiments/index.ts';
 
@@ -50,11 +50,6 @@ export class CurrentStart {
 
   constructor(states: StartingStates) {
     this.#states = states;
-  }
-
-  /** Only a restart puts files back, so a state that was built otherwise has those of the experiments before it. */
-  get mayHaveStrayFiles(): boolean {
-    return this.#built.effort !== 'restart';
   }
 
   isUsedUpBy(operation: string): boolean {

@@ -9,6 +9,7 @@ import { asLightcone, currentCallId, runUserCode, type UserContext } from './use
 export interface TestParts {
   readonly program: RealProgram;
   readonly route: UserContext['route'];
+  filesRoot(): string;
   serverOf(kind: DatabaseKind): DatabaseServer | undefined;
   /** The addresses of the instances, by service. */
   urls(): { readonly [service: string]: readonly string[] };
@@ -60,7 +61,7 @@ export class TestCode {
   }
 
   run<T>(work: () => T, more: Partial<UserContext> = {}): T {
-    return runUserCode({ route: this.#parts.route, ...more }, work);
+    return runUserCode({ route: this.#parts.route, filesRoot: this.#parts.filesRoot(), ...more }, work);
   }
 
   #newState(): unknown {

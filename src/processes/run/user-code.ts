@@ -1,7 +1,9 @@
 /**
  * Runs the functions of a definition, which stay in Lightcone's own process. While they run, their connections lead only to the
- * program, their requests say which call they belong to, and their random numbers are those of that call.
+ * program, their files are those of the services, their requests say which call they belong to, and their random numbers
+ * are those of that call.
  */
+
 import { AsyncLocalStorage } from 'node:async_hooks';
 import childProcess from 'node:child_process';
 import crypto from 'node:crypto';
@@ -9,6 +11,7 @@ import { subscribe } from 'node:diagnostics_channel';
 import { syncBuiltinESMExports } from 'node:module';
 import { Socket } from 'node:net';
 import type { Random } from '../../core/index.ts';
+import { withFilesAt } from '../files/redirect.ts';
 import type { Endpoint } from '../program.ts';
 
 export const CALL_HEADER = 'lightcone-call';
@@ -18,6 +21,8 @@ export type Destination = Endpoint | { readonly path: string };
 export interface UserContext {
   /** Null: nothing of the program is there. */
   route(destination: Destination): Endpoint | null;
+  /** The `root` of the session's `PrivateFiles`. */
+  readonly filesRoot: string;
   /** The value of `CALL_HEADER` in its requests. */
   readonly callId?: string;
   /** A retry has to draw the same idempotency key. */
@@ -31,7 +36,7 @@ const contexts = new AsyncLocalStorage<UserContext | undefined>();
 export const currentCallId = (): string | undefined => contexts.getStore()?.callId;
 
 /** For what Lightcone does on behalf of the user's code. */
-export const asLightcone = <T>(work: () => T): T => contexts.run(undefined, work);
+export const asLightcone = <T>(work: () => T): T => contexts.run(undefined, () => withFilesAt('', work));
 
 type Method = (this: unknown, ...args: unknown[]) => unknown;
 
@@ -125,5 +130,5 @@ export function runUserCode<T>(context: UserContext, work: () => T): T {
     seedRandomNumbers();
     syncBuiltinESMExports();
   }
-  return contexts.run(context, work);
+  return contexts.run(context, () => withFilesAt(context.filesRoot, work));
 }

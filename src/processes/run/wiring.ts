@@ -2,7 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
-import type { PrivateFolder, SocketRoute } from '../fence/orders.ts';
+import type { SocketRoute } from '../fence/orders.ts';
 import { DatabaseProxy, passThrough } from '../network/database-proxy.ts';
 import { type GatewayParts, HttpGateway, localHostOf } from '../network/http-gateway.ts';
 import { acceptMail, MAIL_PORTS } from '../network/mail-gateway.ts';
@@ -19,7 +19,6 @@ export interface WiringParts extends GatewayParts {
   readonly program: RealProgram;
   /** The file with the certificate of the authority. */
   readonly certificate: string;
-  readonly privateFolders: readonly PrivateFolder[];
   /** Where the other services are called, by their host names. */
   readonly servicePorts: ReadonlyMap<string, number>;
   serverOf(kind: DatabaseKind): DatabaseServer;
@@ -74,7 +73,7 @@ export class Wiring {
 
   async openFence(): Promise<void> {
     const instance = this.#instance;
-    const { program, certificate, servicePorts, privateFolders } = this.#parts;
+    const { program, certificate, servicePorts } = this.#parts;
     const { machine, options, takenPorts } = instance;
     mkdirSync(this.#socketFolder);
     // A call to such a name would arrive at the instance itself.
@@ -89,8 +88,6 @@ export class Wiring {
       folder: this.#socketFolder,
       certificate,
       keptFolders,
-      privateFolders,
-      readOnlyFiles: (program.sqliteFiles ?? []).flatMap((path) => [path, `${path}-wal`, `${path}-journal`]),
       unknownNames,
     });
     const listen = async (port: number, onConnection: (socket: Socket) => void): Promise<Endpoint | undefined> => {

@@ -1,10 +1,12 @@
 /** Finds the lines of an instance's code that have sent a statement or an outside call. */
+
 import { mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseJson } from '../../core/index.ts';
 import { type Position, type SourceFrame, SourcePlaces } from '../../experiments/index.ts';
 import type { Exchange } from '../../traffic/index.ts';
+import { withFilesAt } from '../files/redirect.ts';
 import type { Variables } from '../program.ts';
 import { preloadScript, TRACED_BYTES, type TracedWrite } from './preload.ts';
 import { pythonPreloadScript } from './python-preload.ts';
@@ -27,13 +29,15 @@ export class Sources {
   readonly #script: string;
   readonly #marker: string;
   readonly #log: string;
+  readonly #filesRoot: string;
   readonly #places = new SourcePlaces();
   /** Null while nothing is traced. */
   #writes: TracedWrite[] | null = null;
   #readBytes = 0;
 
-  /** `parent` is the folder of the instance. */
-  constructor(parent: string) {
+  /** `parent` is the folder of the instance. `filesRoot` leads to its files, among them the source maps that `setup` has built. */
+  constructor(parent: string, filesRoot = '') {
+    this.#filesRoot = filesRoot;
     mkdirSync(join(parent, 'sources', 'switch'), { recursive: true });
     const folder = realpathSync(join(parent, 'sources'));
     this.folder = folder;
@@ -65,13 +69,17 @@ export class Sources {
 
   /** Call it as soon as the bytes of a request have arrived, so that no later write of the same bytes is taken for them. */
   of(bytes: Buffer, exchange?: Exchange): StepOrigin {
-    const stack = this.#places.framesOf(this.#tracedStackOf(bytes));
+    const stack = this.#framesOf(this.#tracedStackOf(bytes));
     const firsts = stack.filter((frame, i) => stack.findIndex(({ file }) => file === frame.file) === i).slice(0, MOST_FILES);
     if (stack.length > 0) return { source: firsts.map(({ file, line }) => `${file}:${line}`).join(', from '), stack };
     const [sql] = exchange?.whole?.includes('/*') === true ? [parseJson(exchange.whole)].flat() : [];
     if (typeof sql !== 'string') return {};
     const position = this.#writes === null ? null : positionInComments(sql, process.cwd());
-    return { source: sourceInComments(sql), ...(position !== null && { stack: this.#places.framesOf([position]) }) };
+    return { source: sourceInComments(sql), ...(position !== null && { stack: this.#framesOf([position]) }) };
+  }
+
+  #framesOf(positions: readonly Position[]): readonly SourceFrame[] {
+    return positions.length === 0 ? [] : withFilesAt(this.#filesRoot, () => this.#places.framesOf(positions));
   }
 
   #tracedStackOf(bytes: Buffer): readonly Position[] {

@@ -244,7 +244,7 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
   const defined = services.map((service) => staticVariablesOf(program, service));
   const variables: Variables = Object.assign({}, inherited, ...defined);
   const addresses = [...defined.flatMap(findAddresses), ...settings.addresses];
-  const sqliteFiles = findSqliteFiles(folders, { ...loaded, ...variables });
+  const sqliteFiles = isFenced ? [] : findSqliteFiles(folders, { ...loaded, ...variables });
   const reserved = [...RESERVED_PORTS, ...[...checkedHosts, ...services].flatMap(({ port }) => port ?? [])];
 
   const launchOf: LaunchOf = ({ start, env: own }, command, env) => ({
@@ -276,7 +276,6 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
     unreplaced: isFenced
       ? []
       : [...describeUnreplaced(settings, variables, databases), ...describeUnguarded(settings, ofCode, sqliteFiles)],
-    sqliteFiles,
     envFiles,
     usualPort: usualPortOfService(realServiceOf(services[0] as Service).command, { ...loaded, ...variables }),
     client: tests && clientOf(tests.command, resolve(path, '..', tests.cwd)),

@@ -1,5 +1,4 @@
 /** `--parallel` of `check` for a program with `operations`. */
-import { dirname, resolve } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import type { ParallelOptions } from '../../../processes/index.ts';
 import { oneLine } from '../../../report/index.ts';
@@ -15,7 +14,6 @@ export function parallelAsked(file: string, args: Arguments, io: Io): ParallelOp
   const workerData: SessionThreadData = { file, nodes: args.integer('nodes') };
   return {
     workers,
-    folder: dirname(resolve(file)),
     startThread: () => new Worker(SCRIPT, { workerData }),
     onFewerWorkers(reason) {
       if (workers !== undefined && workers > 1) io.err(wrapped(`Fewer than ${workers} workers: ${oneLine(reason)}.`, '', io.width));

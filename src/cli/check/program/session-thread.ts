@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { workerData } from 'node:worker_threads';
-import { serveSession } from '../../../processes/index.ts';
+import { installFileRedirection, serveSession } from '../../../processes/index.ts';
 import { realProgramOf } from '../../../project/index.ts';
 import { defaultExportOf } from '../../shell/user-module.ts';
 
@@ -12,4 +12,5 @@ export interface SessionThreadData {
 }
 
 const { file, nodes } = workerData as SessionThreadData;
+installFileRedirection();
 await serveSession(realProgramOf(await defaultExportOf(file), file, pathToFileURL(resolve(file)), { nodes, isFenced: true }));

@@ -1,0 +1,35 @@
+/** The process that saves and restores files. Its root is the layer, so no symbolic link can lead its writes to a real file. */
+import type { Overlay } from './layer.ts';
+import { type FileChange, type RestoreOptions, type SnapshotName, Snapshots } from './snapshots.ts';
+
+export type SnapshotOrder =
+  | { readonly do: 'open'; readonly overlays: readonly Overlay[]; readonly store: string }
+  | { readonly do: 'save'; readonly names: readonly SnapshotName[] }
+  | { readonly do: 'compare'; readonly name: SnapshotName }
+  | { readonly do: 'restore'; readonly name: SnapshotName; readonly options: RestoreOptions };
+
+let snapshots: Snapshots;
+
+function carryOut(order: SnapshotOrder): readonly FileChange[] {
+  switch (order.do) {
+    case 'open':
+      snapshots = new Snapshots(order.overlays, order.store);
+      return [];
+    case 'save':
+      snapshots.save(order.names);
+      return [];
+    case 'compare':
+      return snapshots.changesSince(order.name);
+    case 'restore':
+      return snapshots.restore(order.name, order.options);
+  }
+}
+
+process.on('message', ({ id, order }: { readonly id: number; readonly order: SnapshotOrder }) => {
+  const reply = (result: object): unknown => process.send?.({ id, ...result }, undefined, {}, () => undefined);
+  try {
+    reply({ changes: carryOut(order) });
+  } catch (error) {
+    reply({ error: (error as Error).message });
+  }
+});

@@ -1,0 +1,154 @@
+/**
+ * Saves the files that services have written, and puts them back. An overlay must not be changed from below while it is mounted,
+ * so a restore writes to the same paths as the services do, and these can keep running. Paths are those of `ChangeTracker`.
+ */
+import {
+  chmodSync,
+  constants,
+  copyFileSync,
+  existsSync,
+  lchownSync,
+  mkdirSync,
+  rmdirSync,
+  rmSync,
+  symlinkSync,
+  unlinkSync,
+  utimesSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { attempt } from '../attempt.ts';
+import { bytesOf, ChangeTracker, type FileState, toBytePath } from './change-tracker.ts';
+import type { Overlay } from './layer.ts';
+import { isWithin } from './mount-table.ts';
+
+/** `original` is before `setup`, `first` after `prepare`, and `checkpoint` the start of the current experiments. */
+export type SnapshotName = 'original' | 'first' | 'checkpoint';
+
+export interface FileChange {
+  readonly path: string;
+  /** What the entry is now. Null if it was removed. */
+  readonly kind: FileState['kind'] | null;
+  readonly isNew: boolean;
+  readonly version: string | null;
+}
+
+export interface RestoreOptions {
+  /** These files stay as they are. */
+  readonly spared: readonly string[];
+  /** No process uses the sockets and pipes in these folders any more. Elsewhere they stay. */
+  readonly idleFolders: readonly string[];
+}
+
+interface Difference {
+  readonly path: string;
+  readonly now: FileState | null;
+  readonly saved: FileState | null;
+}
+
+function withAncestors(paths: readonly string[]): ReadonlySet<string> {
+  const all = new Set(paths);
+  for (const path of all) all.add(dirname(path));
+  return all;
+}
+
+function write({ path, now }: Difference, { kind, source, stats }: FileState): void {
+  const target = bytesOf(path);
+  if (kind === 'link') symlinkSync(bytesOf(source as string), target);
+  else if (kind === 'file') copyFileSync(bytesOf(source as string), target, constants.COPYFILE_FICLONE);
+  else if (now?.kind !== 'folder') mkdirSync(target);
+  attempt(() => lchownSync(target, Number(stats.uid), Number(stats.gid)));
+  if (kind !== 'link') chmodSync(target, Number(stats.mode));
+  if (kind === 'file') utimesSync(target, Number(stats.atimeNs) / 1e9, Number(stats.mtimeNs) / 1e9);
+}
+
+/** A file is rewritten in place, so that a process that has it open sees the old bytes again. That is impossible for a running program. */
+function canStay({ now, saved }: Difference): boolean {
+  if (now === null || now.kind !== saved?.kind) return false;
+  return now.kind === 'folder' || (now.kind === 'file' && now.stats.nlink === 1n && (now.stats.mode & 0o300n) === 0o200n);
+}
+
+export class Snapshots {
+  readonly #tracker: ChangeTracker;
+  readonly #store: string;
+  readonly #saved = new Map<SnapshotName, ReadonlyMap<string, FileState | null>>();
+  readonly #copied = new Set<FileState>();
+  #copyCount = 0;
+
+  /** `store` is a folder for the copies. */
+  constructor(overlays: readonly Overlay[], store: string) {
+    this.#tracker = new ChangeTracker(overlays);
+    this.#store = toBytePath(store);
+  }
+
+  save(names: readonly SnapshotName[]): void {
+    this.#tracker.scan();
+    const states = new Map(this.#tracker.states);
+    for (const [path, state] of states)
+      if (state?.kind === 'file' && state.source === null && !this.#copy(path, state)) states.set(path, null);
+    for (const name of names) this.#saved.set(name, states);
+    const needed = new Set([...this.#saved.values()].flatMap((snapshot) => [...snapshot.values()]));
+    for (const state of this.#copied) {
+      if (needed.has(state)) continue;
+      rmSync(bytesOf(state.source as string));
+      this.#copied.delete(state);
+    }
+  }
+
+  /** Returns false if a service has just removed the file. */
+  #copy(path: string, state: FileState): boolean {
+    const copy = join(this.#store, String(this.#copyCount++));
+    try {
+      copyFileSync(bytesOf(path), bytesOf(copy), constants.COPYFILE_FICLONE);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return false;
+      throw error;
+    }
+    state.source = copy;
+    this.#copied.add(state);
+    return true;
+  }
+
+  /** A folder comes before its contents. */
+  #differencesFrom(name: SnapshotName, { spared, idleFolders }: RestoreOptions): readonly Difference[] {
+    const tracker = this.#tracker;
+    tracker.scan();
+    const snapshot = this.#saved.get(name) ?? new Map<string, FileState | null>();
+    const stateIn = (states: typeof snapshot, path: string): FileState | null =>
+      states.has(path) ? (states.get(path) ?? null) : tracker.originalOf(path);
+    const all = [...new Set([...tracker.states.keys(), ...snapshot.keys()])].map((path): Difference => {
+      const saved = stateIn(snapshot, path);
+      return { path, now: stateIn(tracker.states, path), saved: saved?.kind === 'special' ? null : saved };
+    });
+    const inUse = all.filter(({ path, now }) => now?.kind === 'special' && !idleFolders.some((folder) => isWithin(path, folder)));
+    const staying = withAncestors([...spared, ...tracker.ignored, ...inUse.map(({ path }) => path)]);
+    return all
+      .filter(({ path, now, saved }) => now?.version !== saved?.version && (now === null || !staying.has(path)))
+      .sort((a, b) => (a.path < b.path ? -1 : 1));
+  }
+
+  changesSince(name: SnapshotName): readonly FileChange[] {
+    return this.#differencesFrom(name, { spared: [], idleFolders: [] }).map(describe);
+  }
+
+  /** Makes the snapshot the checkpoint too. Returns the changes that it has undone. Throws if a running service interferes. */
+  restore(name: SnapshotName, options: RestoreOptions): readonly FileChange[] {
+    const differences = this.#differencesFrom(name, options);
+    for (const difference of differences.toReversed()) {
+      const { path, now } = difference;
+      if (now !== null && !canStay(difference)) (now.kind === 'folder' ? rmdirSync : unlinkSync)(bytesOf(path));
+    }
+    for (const difference of differences) {
+      const { path, saved } = difference;
+      // The user may have removed an original since.
+      if (saved === null || (saved.kind === 'file' && !existsSync(bytesOf(saved.source as string)))) continue;
+      write(difference, saved);
+      this.#tracker.noteRestored(path, saved);
+    }
+    this.#saved.set('checkpoint', this.#saved.get(name) ?? new Map());
+    return differences.map(describe);
+  }
+}
+
+function describe({ path, now, saved }: Difference): FileChange {
+  return { path, kind: now?.kind ?? null, isNew: saved === null, version: now?.version ?? null };
+}

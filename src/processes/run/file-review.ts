@@ -1,0 +1,79 @@
+/** Looks at the files that an experiment has changed, and decides whether its outcome holds and whether the services need a restart. */
+import { closeSync, openSync, readSync } from 'node:fs';
+import { type Experiment, keyOfStart, type Outcome } from '../../experiments/index.ts';
+import { attempt } from '../attempt.ts';
+import { CacheTrials } from './cache-trials.ts';
+import type { Deployment } from './deployment.ts';
+import { shownPath } from './file-states.ts';
+
+const SQLITE_HEADER = 'SQLite format 3\0';
+
+export interface FileVerdict {
+  readonly mustRepeat: boolean;
+  readonly mustRestart: boolean;
+}
+
+function isSqlite(path: string): boolean {
+  const [file, header] = [openSync(path, 'r'), Buffer.alloc(SQLITE_HEADER.length)];
+  try {
+    readSync(file, header);
+    return String(header) === SQLITE_HEADER;
+  } finally {
+    closeSync(file);
+  }
+}
+
+/** Names the calls of a serial experiment up to the first call that has failed in the service. Null if none has. */
+function findServerError({ prefix, calls, schedule, start }: Experiment, { prefixAnswers, answers }: Outcome): string | null {
+  const ordered = [...prefixAnswers, ...(schedule.kind === 'serial' ? answers : [])];
+  const index = ordered.findIndex(({ ok, status }) => !ok && (status ?? 500) >= 500);
+  if (index < 0) return null;
+  const operations = ordered.slice(0, index + 1).map(({ id }, i) => (prefix[i] ?? calls.find((call) => call.id === id))?.operation);
+  // A call that also fails after its own success, as on a duplicate key, is a case of its own.
+  return JSON.stringify([keyOfStart(start), operations[index], index === 0, operations.indexOf(operations[index]) < index]);
+}
+
+export class FileReview {
+  /** The SQLite databases that experiments have changed. */
+  readonly sqliteFiles = new Set<string>();
+  readonly #deployment: Deployment;
+  readonly #cacheTrials: CacheTrials;
+  readonly #examinedErrors = new Set<string>();
+  #onNotice: ((text: string) => void) | undefined;
+  /** The error for which the current experiment is being repeated on new processes. */
+  #suspectedError: string | null = null;
+
+  constructor(deployment: Deployment, onNotice?: (text: string) => void) {
+    this.#deployment = deployment;
+    this.#cacheTrials = new CacheTrials(deployment.fileStates.caches, deployment.files.projectFolders);
+    this.#onNotice = onNotice;
+  }
+
+  /** `hasStarted`: an instance was started again during the experiment, and may need the files that it made then. */
+  async review(experiment: Experiment, outcome: Outcome, hasStarted: boolean): Promise<FileVerdict> {
+    const { fileStates, files, isClientFront } = this.#deployment;
+    const changes = await fileStates.changesSince('checkpoint');
+    for (const path of changes.flatMap((change) => (change.kind === 'file' ? shownPath(change.path).replace(/-wal$/, '') : [])))
+      if (attempt(() => isSqlite(files.root + path)) === true) this.sqliteFiles.add(path);
+    const mustRepeat = this.#cacheTrials.observe(experiment, outcome, changes);
+    // The process of a test cannot be restarted.
+    if (isClientFront) return { mustRepeat, mustRestart: false };
+    if (this.#mayMissFile(experiment, outcome)) return { mustRepeat: true, mustRestart: true };
+    const cause = fileStates.findRestartCause(changes);
+    if (cause !== undefined) {
+      this.#onNotice?.(`The search is slower, because ${shownPath(cause)} can be put back only with a restart of the services.`);
+      this.#onNotice = undefined;
+    }
+    return { mustRepeat, mustRestart: cause !== undefined || (hasStarted && fileStates.findNewEntry(changes) !== undefined) };
+  }
+
+  /** A process may remember that it has made a file or a folder. Then its error does not come again after a restart. */
+  #mayMissFile(experiment: Experiment, outcome: Outcome): boolean {
+    const { fileStates } = this.#deployment;
+    const error = findServerError(experiment, outcome);
+    fileStates.servicesRememberFiles ||= this.#suspectedError !== null && error !== this.#suspectedError;
+    this.#suspectedError = error !== null && fileStates.hasRemovedFiles && !this.#examinedErrors.has(error) ? error : null;
+    if (error !== null) this.#examinedErrors.add(error);
+    return this.#suspectedError !== null;
+  }
+}

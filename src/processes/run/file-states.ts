@@ -1,0 +1,88 @@
+/** Puts the files of a session back, as far as that is safe under its running processes. */
+
+import { isLog } from '../files/caches.ts';
+import { bytesOf, toBytePath } from '../files/change-tracker.ts';
+import type { FileChange, SnapshotName } from '../files/snapshots.ts';
+import type { Deployment } from './deployment.ts';
+import type { Instance } from './instance.ts';
+
+/** Background work may write while its files are put back. */
+const MOST_TRIES = 3;
+
+export const shownPath = (bytePath: string): string => String(bytesOf(bytePath));
+
+/** A process keeps a part of such a file in its memory, as an embedded database does, and may crash if the file changes under it. */
+function findHeldFiles(changes: readonly FileChange[], instances: readonly Instance[]): readonly string[] {
+  const paths = changes.flatMap(({ path, kind }) => (kind === 'file' && !isLog(path) ? path : []));
+  if (paths.length === 0) return [];
+  const held = new Set(instances.flatMap(({ machine }) => machine.view?.filesOpenForUpdate().map(toBytePath) ?? []));
+  return paths.filter((path) => held.has(path));
+}
+
+export class FileStates {
+  /** The files that stay between experiments, each with its version. Null until the file has been built again. */
+  readonly caches = new Map<string, string | null>();
+  /** A restore has removed files under the running processes. */
+  hasRemovedFiles = false;
+  /** The services have failed after such a removal, so they need a restart with each. */
+  servicesRememberFiles = false;
+  readonly #deployment: Deployment;
+  /** The running processes have made files as they started, which the state after `prepare` lacks. */
+  #hasNewStartFiles = false;
+
+  constructor(deployment: Deployment) {
+    this.#deployment = deployment;
+  }
+
+  changesSince(name: SnapshotName): Promise<readonly FileChange[]> {
+    return this.#deployment.files.ask({ do: 'compare', name });
+  }
+
+  /** The snapshot also becomes the checkpoint. */
+  async save(name: SnapshotName): Promise<void> {
+    if (name !== 'checkpoint') this.#hasNewStartFiles = false;
+    await this.#deployment.files.ask({ do: 'save', names: [name, 'checkpoint'] });
+  }
+
+  /** Adds what the services have written as they started, such as their pid files, to the checkpoint. */
+  async saveAfterRestart(): Promise<void> {
+    this.#hasNewStartFiles ||= this.findNewEntry(await this.changesSince('checkpoint')) !== undefined;
+    await this.save('checkpoint');
+  }
+
+  /** Returns the path of an entry that a restore would remove. */
+  findNewEntry(changes: readonly FileChange[]): string | undefined {
+    const holdsCache = (folder: string): boolean => [...this.caches.keys()].some((path) => path.startsWith(`${folder}/`));
+    return changes.find(({ path, isNew }) => isNew && !isLog(path) && !this.caches.has(path) && !holdsCache(path))?.path;
+  }
+
+  /** Returns the path of a change that can be undone only while the services are down. */
+  findRestartCause(changes: readonly FileChange[]): string | undefined {
+    const [held] = findHeldFiles(changes, this.#deployment.instances).filter((path) => !this.caches.has(path));
+    return held ?? (this.servicesRememberFiles ? this.findNewEntry(changes) : undefined);
+  }
+
+  async needsRestartToRewind(): Promise<boolean> {
+    return this.#hasNewStartFiles || this.findRestartCause(await this.changesSince('first')) !== undefined;
+  }
+
+  /** Resolves with false if running processes have prevented it. Rejects with LC_ENVIRONMENT. */
+  async restore(name: SnapshotName): Promise<boolean> {
+    const { files, everyInstance, instances } = this.#deployment;
+    const running = everyInstance.filter(({ isUp }) => isUp);
+    const idleFolders =
+      running.length === 0 ? ['/'] : everyInstance.flatMap(({ isUp, dataFolder }) => (isUp ? [] : toBytePath(dataFolder)));
+    if (name === 'original') for (const path of this.caches.keys()) this.caches.set(path, null);
+    for (let tries = 1; tries <= MOST_TRIES; tries++) {
+      const spared = name === 'original' ? [] : [...this.caches.keys(), ...findHeldFiles(await this.changesSince(name), running)];
+      try {
+        const undone = await files.ask({ do: 'restore', name, options: { spared, idleFolders } });
+        this.hasRemovedFiles = instances.some(({ isUp }) => isUp) && (this.hasRemovedFiles || this.findNewEntry(undone) !== undefined);
+        return true;
+      } catch (error) {
+        if (running.length === 0) throw error;
+      }
+    }
+    return false;
+  }
+}
