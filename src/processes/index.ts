@@ -27,6 +27,7 @@ export type {
   SearchOptions,
   TimelineStep,
   TrialListener,
+  WrittenFile,
 } from './results.ts';
 export { searchProcesses } from './search.ts';
 export { tryOperationsOnProcesses, tryProcesses } from './trial.ts';

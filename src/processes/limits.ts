@@ -4,7 +4,7 @@ import { basename, dirname } from 'node:path';
 import type { Experiment, Outcome, Runner } from '../experiments/index.ts';
 import { plural } from '../report/index.ts';
 import { oneLine } from '../traffic/index.ts';
-import { shownPath } from './run/file-states.ts';
+import { shownPath } from './files/change-tracker.ts';
 import { errorIn, explainLayerError } from './run/output.ts';
 import type { Session } from './run/session.ts';
 

@@ -2,6 +2,12 @@
 import type { Worker } from 'node:worker_threads';
 import type { ComparisonCoverage, ComparisonOptions, ComparisonResult, DescribedFinding } from '../comparison/index.ts';
 
+export interface WrittenFile {
+  readonly path: string;
+  /** Where its bytes can be read until the session ends. */
+  readonly source: string;
+}
+
 export interface RunOptions {
   /** False only with `--no-fence`. */
   readonly isFenced: boolean;
@@ -11,6 +17,8 @@ export interface RunOptions {
   onStep?(text: string): void;
   /** Gets a sentence that the user should see at once, such as that a folder is read-only. */
   onNotice?(text: string): void;
+  /** For a recording in the fence: gets the files that were written while the `client` ran. */
+  onClientFiles?(files: readonly WrittenFile[]): void;
 }
 
 export interface ParallelOptions {

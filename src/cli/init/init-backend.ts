@@ -12,9 +12,11 @@ import {
   type Fields,
   findBackendStart,
   firstBackendDraft,
+  type TrialRunner,
   unreplacedSettingsOf,
 } from '../../project/index.ts';
 import { usageError } from '../shell/arguments.ts';
+import { announceCommands, warnOfUnprotectedFiles } from '../shell/no-fence.ts';
 import { describeBackend, describeFailedBackend, describeRefusal, describeUntried } from './backend-report.ts';
 import { definitionSource, exampleOperations } from './definition-template.ts';
 import { WORKFLOW_OFFER } from './init-workflow.ts';
@@ -35,15 +37,28 @@ export const whyNotRun = (isFenced: boolean): string | null => (isFenced ? whyNo
 
 export const fenceOptionOf = (isFenced: boolean): string => (isFenced ? '' : ' --no-fence');
 
-export function onRealProcesses(job: Job, isFenced: boolean): Job {
-  const { io, redact } = job;
+export function createTrialRunner(
+  { io, redact }: Pick<Job, 'io' | 'redact'>,
+  isFenced: boolean,
+  databaseUrls?: readonly string[],
+): TrialRunner {
   const onStep = (text: string): void => io.progress(redact(`trial run: ${text}`));
-  return { ...job, runner: createRealRunner({ isFenced, signal: io.interruption, onStep }) };
+  const announce = (commands: readonly string[]): Promise<void> =>
+    announceCommands(
+      commands.map((command) => redact(command)),
+      io,
+    );
+  return createRealRunner({ isFenced, signal: io.interruption, onStep, announce }, databaseUrls);
+}
+
+export function onRealProcesses(job: Job, isFenced: boolean): Job {
+  if (!isFenced) warnOfUnprotectedFiles(job.io);
+  return { ...job, runner: createTrialRunner(job, isFenced) };
 }
 
 export function obstacleOf({ embedded, missingBuild }: Backend, fields: Fields, isFenced: boolean): string | null {
   if (embedded !== undefined)
-    return `the project may use ${embedded.name}, and a trial would then write to your own file. ${embedded.advice}. If a variable chooses the database, set it in \`env\`. If your settings name a server already, change nothing`;
+    return `the project may use ${embedded.name}, which real processes cannot compare. ${embedded.advice}. If a variable chooses the database, set it in \`env\`. If your settings name a server already, change nothing`;
   if (missingBuild !== undefined) return `the project is not built. Run \`${missingBuild}\` first`;
   // The migrations and seeds would run against that server, and the user has not seen them yet.
   const unreplaced = isFenced ? [] : unreplacedSettingsOf(fields);
@@ -57,7 +72,7 @@ export async function initBackend(simulated: Job, backend: Backend, { isFenced, 
   const { embedded } = backend;
   if (embedded?.isCertain === true)
     throw usageError(
-      `this project keeps its data in ${embedded.name}, which real processes cannot compare, and a trial would write to your own data, so nothing was run. ${embedded.advice}. Then run this command again`,
+      `this project keeps its data in ${embedded.name}, which real processes cannot compare, so nothing was run. ${embedded.advice}. Then run this command again`,
       {},
     );
   const print = (draft: BackendDraft, lines: readonly string[]): void =>

@@ -6,7 +6,6 @@ import { createRedactor } from '../../programs/index.ts';
 import {
   type Backend,
   backendFieldsOf,
-  createRealRunner,
   DEFINITION,
   type Fields,
   findRecordableStart,
@@ -18,7 +17,7 @@ import {
 } from '../../project/index.ts';
 import { adviceFor, describeBackend } from '../init/backend-report.ts';
 import { definitionSource } from '../init/definition-template.ts';
-import { obstacleOf } from '../init/init-backend.ts';
+import { createTrialRunner, obstacleOf } from '../init/init-backend.ts';
 import { isNodeService, secretFilesOf } from '../init/init-program.ts';
 import { describeUnreadable } from '../init/trial-report.ts';
 import { writeFiles } from '../init/write-files.ts';
@@ -65,7 +64,7 @@ export async function writeDefinition(args: Arguments, io: Io): Promise<NewDefin
   const { embedded } = backend;
   if (embedded?.isCertain === true)
     throw usageError(
-      `this project keeps its data in ${embedded.name}, so a recording would write to your own data, and nothing was run. ${embedded.advice}. Then run this command again`,
+      `this project keeps its data in ${embedded.name}, which real processes cannot compare, so nothing was run. ${embedded.advice}. Then run this command again`,
     );
   const redact = createRedactor(secretFilesOf(backend));
   for (const line of describeUnreadable(backend.folders)) io.out(line);
@@ -77,8 +76,7 @@ export async function writeDefinition(args: Arguments, io: Io): Promise<NewDefin
       redact(`nothing was run, and ${DEFINITION} has only what the files say: ${obstacle}. Then run \`${PROGRAM} record\` again`),
     );
   }
-  const onStep = (text: string): void => io.progress(redact(`trial run: ${text}`));
-  const runner = createRealRunner({ isFenced, signal: io.interruption, onStep }, args.texts('database'));
+  const runner = createTrialRunner({ io, redact }, isFenced, args.texts('database'));
   const { draft, fields, exploration } = await findRecordableStart(backend, project, runner);
   const { failure, origins, hasTables } = exploration;
   writeFiles('.', { [DEFINITION]: sourceOf(fields, origins) }, io);

@@ -1,4 +1,5 @@
 /** Records the requests of a browser or of a client at the address of the service, and saves them. */
+
 import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
@@ -8,6 +9,7 @@ import { MOST_OPERATIONS, stubAnswerOf } from '../../programs/index.ts';
 import { entriesToKeep, RecordedProgram, type Recording } from '../../recording/index.ts';
 import { oneLine } from '../../report/index.ts';
 import { counted, wrapped } from '../shell/report.ts';
+import { deliverCommandOutput } from './command-output.ts';
 import { describeNextCheck, type RecordJob, saveRecording } from './job.ts';
 import { LiveLog } from './live-log.ts';
 import type { NewDefinition } from './new-definition.ts';
@@ -91,9 +93,11 @@ export async function recordAtProxy(job: RecordJob, written: NewDefinition | nul
     {
       isFenced: !args.has('no-fence'),
       signal: io.interruption,
-      ports: { chosen: args.integer('port'), usual: program.usualPort },
+      ports: { chosen: args.integer('port'), usual: program.usualPort, host: args.text('host') },
       earlier,
       onStep: (text) => io.progress(oneLine(text)),
+      onNotice: (text) => io.err(oneLine(text)),
+      onClientFiles: (files) => deliverCommandOutput(files, args, io),
       onReady(url, failures) {
         log.url = url;
         if (earlier !== null)

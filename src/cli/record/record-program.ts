@@ -1,6 +1,7 @@
 /** Loads or writes the definition, and chooses between recording at a proxy and recording within the project's tests. */
 
 import { existsSync } from 'node:fs';
+import { isIP } from 'node:net';
 import { dirname, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { LightconeError } from '../../core/index.ts';
@@ -12,8 +13,10 @@ import { importGuarded } from '../check/import-guard.ts';
 import { redactorFor } from '../check/program/secrets.ts';
 import { whyNotRun } from '../init/init-backend.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
+import { warnOfUnprotectedFiles } from '../shell/no-fence.ts';
 import type { Io } from '../shell/verb.ts';
 import { redactedIo } from '../simulate/redacted-io.ts';
+import { checkKeptPaths } from './command-output.ts';
 import type { RecordJob } from './job.ts';
 import { type NewDefinition, writeDefinition } from './new-definition.ts';
 import { digestOfCommand, recordAtProxy } from './record-at-proxy.ts';
@@ -75,6 +78,11 @@ export async function recordProgram(args: Arguments, io: Io): Promise<number> {
     if (option !== 'run' && args.has(option) && !isMissing)
       throw usageError(`--${option} is for a new ${DEFINITION}: leave it out, and change the command in ${file}`, { option });
   }
+  const host = args.text('host');
+  if (host !== undefined && isIP(host) === 0)
+    throw usageError(`--host '${host}' is no IP address: in a container, use 0.0.0.0`, { option: 'host' });
+  checkKeptPaths(args);
+  if (args.has('no-fence')) warnOfUnprotectedFiles(io);
   const obstacle = whyNotRun(!args.has('no-fence'));
   if (obstacle !== null) throw new LightconeError('LC_ENVIRONMENT', obstacle, { fence: false });
   let redact = redactorFor([dirname(file), '.'].flatMap(envFilesAround), args, io);

@@ -1,4 +1,5 @@
 /** Records the requests that the project's own tests send within their processes, and saves the command for `check`. */
+
 import { dirname, relative } from 'node:path';
 import { LightconeError, parseJson } from '../../core/index.ts';
 import { readText } from '../../optional-files/index.ts';
@@ -6,6 +7,7 @@ import { describeTest, observeTests } from '../../processes/index.ts';
 import { oneLine } from '../../report/index.ts';
 import { usageError } from '../shell/arguments.ts';
 import { counted, wrapped } from '../shell/report.ts';
+import { deliverCommandOutput } from './command-output.ts';
 import { describeNextCheck, type RecordJob, saveRecording } from './job.ts';
 
 const TEST_RUNNER = /\b(jest|vitest|mocha|ava)\b|\s--test(\s|$)/;
@@ -35,6 +37,8 @@ export async function recordTests(job: RecordJob): Promise<number> {
     isFenced: !args.has('no-fence'),
     signal: io.interruption,
     onStep: (text) => io.progress(oneLine(text)),
+    onNotice: (text) => io.err(oneLine(text)),
+    onClientFiles: (files) => deliverCommandOutput(files, args, io),
     onOperation({ name, pattern, test, winner, entry: { request, response, effects } }) {
       const places = [...new Set(effects.map(({ place }) => place))].join(', ');
       const what = winner === undefined ? `${response.status}, changed ${places}` : `races with ${winner.name}`;

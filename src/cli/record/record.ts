@@ -14,8 +14,21 @@ export const recordVerb: Verb = {
       value: 'CMD',
       summary: "record this command in place of a browser: a client that uses BASE_URL, or the project's tests",
     },
+    {
+      name: 'keep',
+      kind: 'text',
+      value: 'PATH',
+      repeats: true,
+      summary: 'with --run: write this file or folder, such as a test report, to your disk; default: a copy in .lightcone/output',
+    },
     { name: 'fresh', kind: 'flag', summary: 'replace the recording; default: add to it, unless the same --run command has made it' },
     { name: 'port', kind: 'integer', value: 'N', min: 1, max: 65_535, summary: 'the port to open; default: the usual port of the service' },
+    {
+      name: 'host',
+      kind: 'text',
+      value: 'ADDRESS',
+      summary: 'the address of that port, such as 0.0.0.0 in a container; default: loopback',
+    },
     {
       name: 'command',
       kind: 'text',
@@ -35,7 +48,11 @@ export const recordVerb: Verb = {
       repeats: true,
       summary: 'make a temporary database on this server instead of starting a server; once for each kind',
     },
-    { name: 'no-fence', kind: 'flag', summary: 'run without namespaces, so that the services and the command can reach your real servers' },
+    {
+      name: 'no-fence',
+      kind: 'flag',
+      summary: 'run without namespaces, so that the services and the command can reach your real servers and files',
+    },
   ],
   examples: [
     ['record', 'starts your application on temporary databases, and records your clicks until Ctrl-C'],

@@ -11,6 +11,7 @@ import { isWithin } from './mount-table.ts';
 
 export const toBytePath = (path: string): string => Buffer.from(path).toString('latin1');
 export const bytesOf = (bytePath: string): Buffer => Buffer.from(bytePath, 'latin1');
+export const shownPath = (bytePath: string): string => String(bytesOf(bytePath));
 
 export interface FileState {
   /** `special` is a socket or a pipe. */

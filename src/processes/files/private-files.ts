@@ -1,4 +1,5 @@
 /** The files of one session: its copy-on-write layer, and the snapshots of that layer. Without the fence, only `$DATA_DIR` is private. */
+
 import { chmodSync, mkdirSync, realpathSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { basename, dirname, isAbsolute, join } from 'node:path';
@@ -7,6 +8,8 @@ import { statOf } from '../../optional-files/index.ts';
 import { attempt } from '../attempt.ts';
 import { AgentChannel } from '../fence/agent-channel.ts';
 import type { RealProgram } from '../program.ts';
+import type { WrittenFile } from '../results.ts';
+import { shownPath } from './change-tracker.ts';
 import { Layer, type Overlay } from './layer.ts';
 import { MountNamespace } from './mount-namespace.ts';
 import { isWithin } from './mount-table.ts';
@@ -114,6 +117,12 @@ export class PrivateFiles {
       const reason = (error as Error).message.replaceAll(this.#namespace?.prefix ?? '', '');
       throw new LightconeError('LC_ENVIRONMENT', `${what} (${reason}): if the disk is full, name a larger folder in TMPDIR`);
     }
+  }
+
+  /** The files that were written since the checkpoint, except in the temporary folders of the session. */
+  async listWrittenFiles(): Promise<readonly WrittenFile[]> {
+    const paths = (await this.ask({ do: 'list' })).map(({ path }) => shownPath(path));
+    return paths.flatMap((path) => (isWithin(path, this.#scratch) ? [] : { path, source: this.root + path }));
   }
 
   async close(): Promise<void> {

@@ -6,6 +6,7 @@ export type SnapshotOrder =
   | { readonly do: 'open'; readonly overlays: readonly Overlay[]; readonly store: string }
   | { readonly do: 'save'; readonly names: readonly SnapshotName[] }
   | { readonly do: 'compare'; readonly name: SnapshotName }
+  | { readonly do: 'list' }
   | { readonly do: 'restore'; readonly name: SnapshotName; readonly options: RestoreOptions };
 
 let snapshots: Snapshots;
@@ -20,6 +21,8 @@ function carryOut(order: SnapshotOrder): readonly FileChange[] {
       return [];
     case 'compare':
       return snapshots.changesSince(order.name);
+    case 'list':
+      return snapshots.listWrittenFiles();
     case 'restore':
       return snapshots.restore(order.name, order.options);
   }

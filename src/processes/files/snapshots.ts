@@ -2,6 +2,7 @@
  * Saves the files that services have written, and puts them back. An overlay must not be changed from below while it is mounted,
  * so a restore writes to the same paths as the services do, and these can keep running. Paths are those of `ChangeTracker`.
  */
+
 import {
   chmodSync,
   constants,
@@ -17,6 +18,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { attempt } from '../attempt.ts';
+import { isLog } from './caches.ts';
 import { bytesOf, ChangeTracker, type FileState, toBytePath } from './change-tracker.ts';
 import type { Overlay } from './layer.ts';
 import { isWithin } from './mount-table.ts';
@@ -128,6 +130,13 @@ export class Snapshots {
 
   changesSince(name: SnapshotName): readonly FileChange[] {
     return this.#differencesFrom(name, { spared: [], idleFolders: [] }).map(describe);
+  }
+
+  /** The files that have changed since the checkpoint, and the large logs, which no snapshot has. */
+  listWrittenFiles(): readonly FileChange[] {
+    const changed = this.changesSince('checkpoint').filter(({ kind }) => kind === 'file');
+    const logs = [...this.#tracker.ignored].filter(isLog);
+    return [...changed, ...logs.map((path): FileChange => ({ path, kind: 'file', isNew: false, version: null }))];
   }
 
   /** Makes the snapshot the checkpoint too. Returns the changes that it has undone. Throws if a running service interferes. */

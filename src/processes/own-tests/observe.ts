@@ -112,7 +112,8 @@ export async function observeTests(program: RealProgram, takenNames: readonly st
   const session = new TestSession(program, options);
   try {
     await session.open();
-    return await observe(session, takenNames, options);
+    await session.deployment.fileStates.save('first');
+    return await observe(session, takenNames, options).finally(() => session.handOverClientFiles());
   } finally {
     await session.close();
   }

@@ -1,6 +1,6 @@
 /** The ports at which the recorder takes connections: on the user's loopback for a browser, or in the fence of a client. */
 import { once } from 'node:events';
-import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { type AddressInfo, createServer, isIPv6, type Server, type Socket } from 'node:net';
 import { LightconeError } from '../../core/index.ts';
 import { LOOPBACK } from '../fence/machine.ts';
 import type { Deployment } from '../run/deployment.ts';
@@ -11,6 +11,8 @@ export interface Ports {
   readonly chosen: number | undefined;
   /** Where the project's settings let the service listen. */
   readonly usual: number | undefined;
+  /** From `--host`: takes the place of loopback. */
+  readonly host?: string | undefined;
 }
 
 export class Entrances {
@@ -36,13 +38,14 @@ export class Entrances {
   }
 
   /** A browser tries both addresses of localhost, so neither may lead to another server. */
-  async #listenOnLoopback(wanted: number): Promise<number | string> {
+  async #listen(wanted: number, host: string | undefined): Promise<number | string> {
+    if (host !== undefined) return this.#listenAt(host, wanted);
     const port = await this.#listenAt(LOOPBACK, wanted);
     return typeof port === 'number' && (await this.#listenAt('::1', port)) === 'EADDRINUSE' ? 'EADDRINUSE' : port;
   }
 
   /** Resolves with the address to open. The service's own port is taken too, since its links may name that. Rejects with LC_ENVIRONMENT. */
-  async open({ client, fronts }: Deployment, { chosen, usual }: Ports): Promise<string> {
+  async open({ client, fronts }: Deployment, { chosen, usual, host }: Ports): Promise<string> {
     const { endpoint, options } = fronts[0] as Instance;
     const own = endpoint?.port ?? options.port;
     const isFixed = options.definition.port !== undefined || own !== options.port;
@@ -53,14 +56,17 @@ export class Entrances {
       for (const port of ports) await client.machine.listen(port, this.#accept);
       return `http://localhost:${ports[0]}`;
     }
-    const first = await this.#listenOnLoopback(wanted ?? own);
-    const port = typeof first === 'string' && wanted === undefined ? await this.#listenOnLoopback(0) : first;
+    const first = await this.#listen(wanted ?? own, host);
+    const port = typeof first === 'string' && wanted === undefined ? await this.#listen(0, host) : first;
+    if (port === 'EADDRNOTAVAIL' && host !== undefined)
+      throw new LightconeError('LC_ENVIRONMENT', `--host ${host} is no address of this machine: use 0.0.0.0 for all of them`, { host });
     if (typeof port === 'string') {
       const advice = port === 'EADDRINUSE' ? 'is in use: stop the server that listens there, or' : `cannot be opened (${port}):`;
       throw new LightconeError('LC_ENVIRONMENT', `port ${wanted} ${advice} name another with --port`, { port: wanted ?? 0 });
     }
-    if (wanted !== undefined && wanted !== own && chosen === undefined) await this.#listenOnLoopback(own);
-    return `http://localhost:${port}`;
+    if (wanted !== undefined && wanted !== own && chosen === undefined) await this.#listen(own, host);
+    const name = host === undefined || ['0.0.0.0', '::'].includes(host) ? 'localhost' : host;
+    return `http://${isIPv6(name) ? `[${name}]` : name}:${port}`;
   }
 
   close(): void {

@@ -80,6 +80,7 @@ async function record(session: Session, options: RecordOptions, failures: readon
     const ending = (ended.aborted ? Promise.resolve() : once(ended, 'abort')).then(describeEnd);
     const problem = await Promise.race([ending, ...(client === null ? [] : [runClient(session, client, url)])]);
     await (ended.aborted ? within(recorder.collectLateWork(), LAST_TURN_MS, () => undefined) : recorder.collectLateWork());
+    await session.handOverClientFiles();
     options.onDone(resultNow(problem));
   } finally {
     clearInterval(timer);

@@ -2,9 +2,9 @@
 import { closeSync, openSync, readSync } from 'node:fs';
 import { type Experiment, keyOfStart, type Outcome } from '../../experiments/index.ts';
 import { attempt } from '../attempt.ts';
+import { shownPath } from '../files/change-tracker.ts';
 import { CacheTrials } from './cache-trials.ts';
 import type { Deployment } from './deployment.ts';
-import { shownPath } from './file-states.ts';
 
 const SQLITE_HEADER = 'SQLite format 3\0';
 

@@ -1,15 +1,13 @@
 /** Puts the files of a session back, as far as that is safe under its running processes. */
 
 import { isLog } from '../files/caches.ts';
-import { bytesOf, toBytePath } from '../files/change-tracker.ts';
+import { toBytePath } from '../files/change-tracker.ts';
 import type { FileChange, SnapshotName } from '../files/snapshots.ts';
 import type { Deployment } from './deployment.ts';
 import type { Instance } from './instance.ts';
 
 /** Background work may write while its files are put back. */
 const MOST_TRIES = 3;
-
-export const shownPath = (bytePath: string): string => String(bytesOf(bytePath));
 
 /** A process keeps a part of such a file in its memory, as an embedded database does, and may crash if the file changes under it. */
 function findHeldFiles(changes: readonly FileChange[], instances: readonly Instance[]): readonly string[] {

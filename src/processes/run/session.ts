@@ -287,6 +287,13 @@ export class Session {
     this.#failure.abort(new LightconeError('LC_USAGE', message, { database: main }));
   }
 
+  /** Call it when the `client` has ended. It does not reject, so that the recording is still saved. */
+  async handOverClientFiles(): Promise<void> {
+    const { isFenced, onClientFiles, onNotice } = this.#options;
+    if (isFenced && this.deployment.client !== null)
+      await this.deployment.files.listWrittenFiles().then(onClientFiles, (error: Error) => onNotice?.(error.message));
+  }
+
   async close(): Promise<void> {
     this.#fronts.close();
     await this.deployment.close();

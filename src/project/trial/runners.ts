@@ -1,5 +1,6 @@
 /** The two runners behind the trial of `init program`: the simulator, and real processes. */
 
+import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { LightconeError } from '../../core/index.ts';
 import { type RealProgram, type RealTrial, type RunOptions, tryOperationsOnProcesses, tryProcesses } from '../../processes/index.ts';
@@ -49,9 +50,20 @@ export function createSimulatedRunner(): TrialRunner {
 export const unreplacedSettingsOf = (fields: Fields): readonly string[] =>
   realProgramOf({ ...withoutRecording(fields), ...NO_OPERATIONS }, DEFINITION, definitionUrl(), { isFenced: false }).unreplaced;
 
-export function createRealRunner(options: RunOptions, databaseUrls: readonly string[] = []): TrialRunner {
+export interface TrialOptions extends RunOptions {
+  /** Without the fence, a trial waits for this before it runs commands that no earlier trial has run. */
+  announce?(commands: readonly string[]): Promise<void>;
+}
+
+function commandsOf({ setup, services }: RealProgram): readonly string[] {
+  const commands = [...setup, ...services].flatMap((step) => ('command' in step ? step.command : []));
+  return commands.map(({ file, args }) => (args[0] === '-c' ? args.slice(1) : [basename(file), ...args]).join(' '));
+}
+
+export function createRealRunner(options: TrialOptions, databaseUrls: readonly string[] = []): TrialRunner {
   /** The user has been told of those of the first trial. A repair must add none. */
   let knownRisks: readonly string[] | undefined;
+  const announced = new Set<string>();
   async function run<T>(fields: Fields, trial: (program: RealProgram) => Promise<RealTrial<T>>): Promise<TrialResult<T>> {
     let program: TranslatedProgram;
     try {
@@ -63,6 +75,9 @@ export function createRealRunner(options: RunOptions, databaseUrls: readonly str
     const risk = program.unreplaced.find((line) => !knownRisks?.includes(line));
     if (risk !== undefined)
       return { error: new LightconeError('LC_USAGE', `without the fence, this trial was not run: ${risk}`), origins: [] };
+    const unseen = options.isFenced ? [] : commandsOf(program).filter((command) => !announced.has(command));
+    if (unseen.length > 0) await options.announce?.(unseen);
+    for (const command of unseen) announced.add(command);
     return trial({ ...program, anyHost: ({ url }) => Response.json(stubAnswerOf(new URL(url).origin)) });
   }
   return {

@@ -17,6 +17,7 @@ import { realProgramOf, type TranslatedProgram } from '../../../project/index.ts
 import { oneLine } from '../../../report/index.ts';
 import { checkOutputFiles } from '../../pull-request/outputs.ts';
 import type { Arguments } from '../../shell/arguments.ts';
+import { warnOfUnprotectedFiles } from '../../shell/no-fence.ts';
 import { counted, wrapped } from '../../shell/report.ts';
 import { deliverReport } from '../../shell/supervision/handover.ts';
 import type { Io, PendingReport, Verb } from '../../shell/verb.ts';
@@ -62,6 +63,7 @@ function announce({ name, services, unreplaced, recording }: TranslatedProgram, 
     );
   if (!args.has('json') && recording?.tests !== undefined) io.out(`The requests come from the tests: ${oneLine(recording.tests.command)}`);
   if (!args.has('no-fence')) return;
+  warnOfUnprotectedFiles(io);
   io.err(
     wrapped(
       'No fence: the addresses in variables are replaced, but any other address in the project leads to the real server.',
@@ -136,6 +138,7 @@ async function search(file: string, program: TranslatedProgram, args: Arguments,
     signal: io.interruption,
     parallel: parallelAsked(file, args, io),
     onStep: (text) => io.progress(oneLine(text)),
+    onNotice: (text) => io.err(oneLine(text)),
     onProgress(coverage, share) {
       const found = listed.length === 0 ? '' : `; ${counted(listed.length, 'finding')}`;
       io.progress(estimate.addTo(`comparing with serial runs: ${describeComparison(coverage)}${found}`, share, io.nowMs() - startMs));

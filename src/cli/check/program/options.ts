@@ -45,7 +45,7 @@ export const programOptions: readonly Option[] = [
   {
     name: 'no-fence',
     kind: 'flag',
-    summary: 'run without namespaces, so that the services can reach your real servers; also for key-value programs',
+    summary: 'run without namespaces, so that the services can reach your real servers and files; also for key-value programs',
   },
   ...pullRequestOptions,
 ];
