@@ -4,7 +4,7 @@ import { Limits, type ObservedRunner } from './limits.ts';
 import type { RealProgram } from './program.ts';
 import { Session } from './run/session.ts';
 
-const PROGRAM = { services: [], databases: [], hosts: new Map(), mailHosts: [] } as unknown as RealProgram;
+const PROGRAM = { services: [], setup: [], databases: [], hosts: new Map(), mailHosts: [] } as unknown as RealProgram;
 
 /** The limits of a session in which two calls of `buy` have got this status. */
 function limitsAfter(kind: 'serial' | 'overlap', status: number, hit: object | null = null): Limits {

@@ -2,6 +2,8 @@
 export { startKeeper } from './keeper/keeper.ts';
 export { Authority } from './network/certificates.ts';
 export { SessionPool } from './parallel/session-pool.ts';
+export { openRunner } from './run/runner.ts';
+export { Session } from './run/session.ts';
 export { queryOn } from './servers/mysql/backend.ts';
 export type { Proxied } from './servers/mysql/testing.ts';
 export { openServer } from './servers/open-server.ts';

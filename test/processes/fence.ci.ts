@@ -161,14 +161,18 @@ describe.skipIf(process.platform !== 'linux')('kill -9 of the command', () => {
     'leaves no process and no folder (%j)',
     async (flags) => {
       const program = `export default { command: ${JSON.stringify(`sleep 1000 & exec '${process.execPath}' server.cjs`)}, databases: ['postgres'], setup: './schema.sql',
-      prepare: async () => { (await import('node:fs')).writeFileSync('started', ''); await new Promise(() => {}); }, operations: { buy: () => {} } };`;
+      prepare: async () => { console.log('prepared'); await new Promise(() => {}); }, operations: { buy: () => {} } };`;
       const folder = writeProject({ 'server.cjs': service(LOST_UPDATE), 'schema.sql': STOCK, 'program.mjs': program });
       const temporary = join(folder, 't');
       mkdirSync(temporary);
       const child = spawn(process.execPath, [join(root, 'bin/lightcone.js'), 'check', 'program.mjs', ...flags], {
         cwd: folder,
         env: { ...process.env, TMPDIR: temporary, NODE_DISABLE_COMPILE_CACHE: '1' },
-        stdio: 'ignore',
+        stdio: ['ignore', 'pipe', 'ignore'],
+      });
+      let printed = '';
+      child.stdout.on('data', (text) => {
+        printed += text;
       });
       const readOf = (pid: string, name: string): string => {
         try {
@@ -180,7 +184,7 @@ describe.skipIf(process.platform !== 'linux')('kill -9 of the command', () => {
       const processesLeft = () =>
         readdirSync('/proc').filter((pid) => /^\d+$/.test(pid) && (readOf(pid, 'environ') + readOf(pid, 'cmdline')).includes(temporary));
       onTestFinished(() => void child.kill('SIGKILL'));
-      await vi.waitFor(() => expect(existsSync(join(folder, 'started'))).toBe(true), { timeout: 100_000, interval: 50 });
+      await vi.waitFor(() => expect(printed).toContain('prepared'), { timeout: 100_000, interval: 50 });
       expect(processesLeft().length).toBeGreaterThan(5);
       expect(readdirSync(temporary)).toHaveLength(1);
       child.kill('SIGKILL');

@@ -1,9 +1,9 @@
 /** Several workers on real processes: what they find, what they must not share, and what they leave behind. */
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { commandIn } from '../../src/cli/testing.ts';
 import { type RealResult, type SearchOptions, whyNoFence } from '../../src/processes/index.ts';
 import { SessionPool } from '../../src/processes/testing.ts';
@@ -26,6 +26,7 @@ export default {
 const SCHEMA = `${STOCK} CREATE TABLE users (id int PRIMARY KEY, token text, visits int); INSERT INTO users VALUES (1, gen_random_uuid(), 0);`;
 const HANDLER = `if ((await sql('SELECT token FROM users'))[0].token !== request.headers.token) return response.writeHead(401).end();
 if (request.url === '/visit') await sql('UPDATE users SET visits = visits + 1'); else { ${LOST_UPDATE} }`;
+const CALL_OWN_HOST = "fetch(process.env.FURTHER ? 'http://further.example/' : 'http://first.example/').catch(() => {});";
 const RACE = { findings: ['race:buy+buy:stock'], gaps: [], left: [] };
 
 const writeShop = ({ onStart = '', onRequest = '' }): string =>
@@ -40,36 +41,40 @@ const verdictOf = ({ findings, gaps, left }: RealResult) => ({ findings: finding
 /** No worker begins before all have started, so each gets work. */
 async function searchWith(workers: number, folder: string, options: Partial<SearchOptions> = {}) {
   const { start } = SessionPool.prototype;
+  const usedWorkers = new Set<number>();
   const spy = vi.spyOn(SessionPool.prototype, 'start').mockImplementation(function (this: SessionPool, count) {
     const started = start.call(this, count);
-    return started.map((worker) => Promise.all(started).then(() => worker));
+    return started.map(async (_, index) => {
+      const worker = (await Promise.all(started))[index] ?? null;
+      return worker && { carryOut: (request) => worker.carryOut(request).finally(() => usedWorkers.add(index)) };
+    });
   });
   const file = join(folder, 'program.mjs');
   const reasons: string[] = [];
   const parallel = {
     workers,
-    folder,
     startThread: () => new Worker(SCRIPT, { workerData: { file } }),
     onFewerWorkers: (reason: string) => void reasons.push(reason),
   };
   const program = programIn(folder, (await import(pathToFileURL(file).href)).default);
-  return { reasons, ...(await search(program, { ...options, parallel }).finally(() => spy.mockRestore())) };
+  return { reasons, usedWorkers, ...(await search(program, { ...options, parallel }).finally(() => spy.mockRestore())) };
 }
 
 describe.skipIf(whyNoFence() !== null)('in the fence', { timeout: 240_000 }, () => {
-  it('two workers find what one finds, share neither /tmp nor the definition, and both report their limits', async () => {
-    // Beside the project, in the temporary folder.
-    const mark = "__dirname + '.owner'";
+  it('two workers find what one finds, share neither files nor the definition, and both report their limits', async () => {
+    // Each worker's cache names its owner, in the project and beside the project.
     const folder = writeShop({
-      onStart: `if (!process.env.FURTHER) fs.writeFileSync(${mark}, ''); else if (fs.existsSync(${mark})) process.exit(1);
-if (process.env.FURTHER) fetch('http://further.example/').catch(() => {});`,
-      onRequest: "fs.appendFileSync('requests.log', process.env.FURTHER ? '2' : '1');",
+      onRequest: `for (const file of ['cache.json', __dirname + '.owner']) {
+  fs.appendFileSync(file, process.env.FURTHER ? '2' : '1');
+  if (new Set(fs.readFileSync(file)).size > 1) process.exit(1);
+}
+`,
+      onStart: CALL_OWN_HOST,
     });
-    onTestFinished(() => rmSync(`${folder}.owner`, { force: true }));
     const two = await searchWith(2, folder);
-    expect([verdictOf(two), two.reasons]).toEqual([RACE, []]);
-    expect(new Set(readFileSync(join(folder, 'requests.log'), 'utf8'))).toEqual(new Set('12'));
-    expect(two.notTested).toContainEqual(expect.stringContaining('a call to http://further.example'));
+    expect([verdictOf(two), two.reasons, two.usedWorkers.size]).toEqual([RACE, [], 2]);
+    expect(two.notTested).toContainEqual(expect.stringMatching(/a call to (?=.*further\.example)(?=.*first\.example)/));
+    expect([`${folder}.owner`, join(folder, 'cache.json')].filter(existsSync)).toEqual([]);
     expect(verdictOf(await searchWith(1, folder))).toEqual(RACE);
   });
 
@@ -86,12 +91,7 @@ if (process.env.FURTHER) fetch('http://further.example/').catch(() => {});`,
     expect((await commandIn(folder).lightcone('record ./program.mjs --run ./client.mjs')).code).toBe(0);
     const result = await searchWith(2, folder);
     expect([verdictOf(result), result.reasons]).toEqual([RACE, []]);
-    expect(result.notTested).toContainEqual(expect.stringContaining('the 2 workers'));
-  });
-
-  it('a write to the project leaves one worker, which completes the search', async () => {
-    const result = await searchWith(2, writeShop({ onRequest: "fs.writeFileSync('cache.json', '{}');" }));
-    expect([verdictOf(result), result.reasons]).toEqual([RACE, [expect.stringContaining('cache.json was written')]]);
+    expect(result.usedWorkers.size).toBe(2);
   });
 
   it('a worker that cannot start is no failure', async () => {
@@ -103,14 +103,18 @@ if (process.env.FURTHER) fetch('http://further.example/').catch(() => {});`,
   });
 
   it('an interruption removes the processes and folders of all workers', async () => {
-    const folder = writeShop({ onStart: "fs.appendFileSync('folders.log', process.env.SSL_CERT_FILE + '\\n');" });
+    const folder = writeShop({ onStart: "fetch('http://folders.example/', { method: 'POST', body: process.env.SSL_CERT_FILE });" });
+    const stub = "async (request) => { new BroadcastChannel('folders').unref().postMessage(await request.text()); return new Response(); }";
+    writeFileSync(join(folder, 'program.mjs'), PROGRAM.replace('faults:', `hosts: { 'http://folders.example': ${stub} }, faults:`));
+    const [files, channel] = [new Set<string>(), new BroadcastChannel('folders')];
+    channel.onmessage = ({ data }) => files.add(data);
     const interruption = new AbortController();
     const onProgress = (): boolean => {
       interruption.abort();
       return true;
     };
     const { left } = await searchWith(2, folder, { signal: interruption.signal, onProgress });
-    const files = new Set(readFileSync(join(folder, 'folders.log'), 'utf8').trim().split('\n'));
+    channel.close();
     expect([left.length > 0, [...files].map(existsSync), commandIn(folder).alive()]).toEqual([true, [false, false], []]);
   });
 });

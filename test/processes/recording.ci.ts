@@ -183,22 +183,22 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
     });
   });
 
-  it.each([
-    ['process.env.DATA_DIR', []],
-    ['__dirname', [expect.stringContaining('$DATA_DIR')]],
-  ])('gives no false alarm for a file that an earlier experiment has left in %s', async (place, gaps) => {
-    const handler = `const [fs, file] = [require('node:fs'), ${place} + '/garden'];
+  it.each(['process.env.DATA_DIR', '__dirname'])(
+    'gives no false alarm for a file that an earlier experiment has left in %s',
+    async (place) => {
+      const handler = `const [fs, file] = [require('node:fs'), ${place} + '/garden'];
       if (request.url === '/login') return fs.writeFileSync(file + '.session', ''), response.end();
       if (!fs.existsSync(file + '.session')) return response.writeHead(401).end();
       const isNew = (await sql('SELECT FROM folders')).length === 0 && (await sql('INSERT INTO folders VALUES (1) ON CONFLICT DO NOTHING RETURNING 1')).length > 0;
       if (isNew && !fs.existsSync(file)) return fs.writeFileSync(file, ''), response.end();
       if (isNew) fs.rmSync(file), await sql('DELETE FROM folders; INSERT INTO notices VALUES (1)');
       response.statusCode = 409;`;
-    const schema = 'CREATE TABLE folders (id int PRIMARY KEY); CREATE TABLE notices (id int)';
-    const folder = writeProject({ 'server.cjs': service(handler), 'schema.sql': schema, 'program.mjs': DEFINITION });
-    await recordClient(folder, "await post('/login'); await post('/create');");
-    expect(await search(recordedShop(folder))).toMatchObject({ findings: [], gaps });
-  });
+      const schema = 'CREATE TABLE folders (id int PRIMARY KEY); CREATE TABLE notices (id int)';
+      const folder = writeProject({ 'server.cjs': service(handler), 'schema.sql': schema, 'program.mjs': DEFINITION });
+      await recordClient(folder, "await post('/login'); await post('/create');");
+      expect(await search(recordedShop(folder))).toMatchObject({ findings: [], gaps: [] });
+    },
+  );
 
   it("does not require a request to repeat the write of another request's job", async () => {
     const handler = `if (request.url === '/buy') await sql('UPDATE stock SET amount = amount - 1');

@@ -1,6 +1,8 @@
-import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
 import { whyNoFence } from '../../processes/index.ts';
 import { DEBIAN_PYTHON, initIn, SHOP_DESCRIPTION } from './testing.ts';
@@ -86,4 +88,13 @@ it('with --no-fence, init runs no migration while a setting names a real server'
   const { out } = await initIn(join(root, 'unreplaced'), files, '--no-fence');
   expect(out).toMatch(/Nothing was run.*config\.yml:2 names db\.invalid.*--operations --no-fence/s);
   expect(existsSync(join(root, 'unreplaced', 'started'))).toBe(false);
+});
+
+it('with --no-fence, record warns and shows each guessed command before it runs', { timeout: 120_000 }, () => {
+  const folder = join(root, 'guessed');
+  mkdirSync(folder);
+  writeFileSync(join(folder, 'Procfile'), 'web: cp -n printed seen');
+  const command = fileURLToPath(new URL('../../../bin/lightcone.js', import.meta.url));
+  spawnSync('sh', ['-c', '"$0" "$1" record --no-fence 2>printed', process.execPath, command], { cwd: folder });
+  expect(readFileSync(join(folder, 'seen'), 'utf8')).toMatch(/your files are not protected.*real files:\n {2}cp -n printed seen\n/s);
 });

@@ -32,8 +32,8 @@ it.skipIf(whyNoFence() !== null)("a service cannot change the developer's SQLite
   database.exec('PRAGMA journal_mode = WAL; CREATE TABLE posts AS SELECT 1 AS id');
   database.close();
   const before = readFileSync(path);
-  const serve = `#!${process.execPath}\nnew (require('node:sqlite').DatabaseSync)('content/site.data').exec('DELETE FROM posts');`;
+  const serve = `#!${process.execPath}\nnew (require('node:sqlite').DatabaseSync)('content/site.data').exec('DELETE FROM posts'); console.log('posts are gone');`;
   const { out } = await initIn(folder, { serve }, '--command ./serve');
   expect(readFileSync(path).equals(before)).toBe(true);
-  expect(out).toContain('Your own SQLite files are read-only in the fence');
+  expect(out).toContain('posts are gone');
 });

@@ -1,0 +1,87 @@
+/** What an experiment finds of the files that earlier experiments have written. */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { whyNoFence } from '../../src/processes/index.ts';
+import { openRunner, Session } from '../../src/processes/testing.ts';
+import { LOST_UPDATE, programIn, STOCK, search, service, shop, writeProject } from './projects.ts';
+
+/** Sends one request in each of four experiments. `handler` is the body of a function that returns the answer. */
+async function runExperiments(onStart: string, handler: string, fields: (folder: string) => object = () => ({}), isFenced = true) {
+  const folder = writeProject({
+    count: '0',
+    'server.cjs': `const fs = require('node:fs'); ${onStart}
+require('node:http').createServer((_, response) => {
+  try { response.end(JSON.stringify((() => { ${handler} })())); } catch { response.writeHead(500).end('"failed"'); }
+}).listen(process.env.PORT);`,
+  });
+  const notices: string[] = [];
+  const program = programIn(folder, { entry: './server.cjs', nodes: 1, operations: shop.operations, ...fields(folder) }, isFenced);
+  const session = new Session(program, { isFenced, onNotice: (text) => notices.push(text.replace(folder, '.')) });
+  try {
+    const runner = await openRunner(session);
+    const answers = [];
+    for (let i = 0; i < 4; i++) {
+      const calls = [{ operation: 'buy', id: 1, variant: 0, instance: 0, settleMs: 0 }];
+      const experiment = { prefix: [], calls, schedule: { kind: 'serial', turns: [{ id: 1 }] }, settleMs: 0, probes: [] } as const;
+      answers.push((await runner.reply({ experiment, processes: 'any' })).outcome?.answers[0]?.body);
+    }
+    expect([readdirSync(folder), readFileSync(join(folder, 'count'), 'utf8')]).toEqual([['count', 'server.cjs'], '0']);
+    return { answers, notices, starts: session.deployment.startCount };
+  } finally {
+    await session.close();
+  }
+}
+
+const fourTimes = (answer: unknown) => Array(4).fill(answer);
+
+describe.skipIf(whyNoFence() !== null)('between experiments (needs the fence)', { timeout: 180_000 }, () => {
+  it('an upload is removed without a restart, and a cache is built once', async () => {
+    const handler = `if (!fs.existsSync('.cache/page')) { builds++; fs.mkdirSync('.cache'); fs.writeFileSync('.cache/page', ''); }
+      fs.mkdirSync('uploads'); fs.renameSync('count', 'uploads/1'); return { builds };`;
+    expect(await runExperiments('let builds = 0;', handler)).toEqual({ answers: fourTimes({ builds: 1 }), notices: [], starts: 1 });
+  });
+
+  it('a file that the service keeps open for updates is put back with a restart', async () => {
+    const onStart = "const file = fs.openSync('count', 'r+'); let count = Number(fs.readFileSync('count'));";
+    expect(await runExperiments(onStart, 'fs.writeSync(file, String(++count), 0); return { count };')).toEqual({
+      answers: fourTimes({ count: 1 }),
+      notices: [expect.stringContaining('./count can be put back only with a restart')],
+      starts: 4,
+    });
+  });
+
+  it('a service that remembers a folder that it has made does not fail for its removal', async () => {
+    const handler =
+      "if (!hasFolder) fs.mkdirSync('uploads'); hasFolder = true; fs.writeFileSync('uploads/1', '', { flag: 'wx' }); return {};";
+    expect((await runExperiments('let hasFolder = false;', handler)).answers).toEqual(fourTimes({}));
+  });
+
+  it("the definition's functions, its commands and its env file share the private files", async () => {
+    const fields = (folder: string) => ({
+      setup: [() => writeFileSync(join(folder, 'count'), '7'), { command: 'cp count copy' }],
+      env: ({ folder: data }: { folder: string }) => ({ COUNT: readFileSync(join(folder, 'count'), 'utf8'), DATA: data }),
+      prepare: () => writeFileSync(join(folder, 'prepared'), readFileSync(join(folder, 'copy'))),
+    });
+    const { answers } = await runExperiments('', "return [process.env.COUNT, fs.readFileSync('prepared', 'utf8')];", fields);
+    expect(answers).toEqual(fourTimes(['7', '7']));
+  });
+
+  it('a SQLite database that is open only during a request gives no pass', async () => {
+    const handler = `const db = new (require('node:sqlite').DatabaseSync)('site.data'); db.exec('CREATE TABLE IF NOT EXISTS visits (n)'); db.close(); ${LOST_UPDATE}`;
+    const folder = writeProject({ 'server.cjs': service(handler), 'schema.sql': STOCK });
+    const { gaps } = await search(programIn(folder, shop), { onProgress: ({ operations }) => operations.done === 0 });
+    expect(gaps).toContainEqual(expect.stringContaining('SQLite (site.data)'));
+  });
+});
+
+it('without the fence, $DATA_DIR is put back', { timeout: 60_000 }, async () => {
+  const handler = "fs.appendFileSync(file, '+'); return [fs.readFileSync(file, 'utf8')];";
+  const { answers } = await runExperiments(
+    "const file = process.env.DATA_DIR + '/a'; fs.writeFileSync(file, '0');",
+    handler,
+    undefined,
+    false,
+  );
+  expect(answers).toEqual(fourTimes(['0+']));
+});

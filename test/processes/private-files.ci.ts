@@ -1,0 +1,146 @@
+/** The commands leave the user's files alone: without root, with the rights of a container, and after `kill -9`. */
+import { execFileSync, spawn } from 'node:child_process';
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { ended } from '../../src/cli/testing.ts';
+import { whyNoFence } from '../../src/processes/index.ts';
+import { root } from '../../tools/modules.ts';
+import { LOST_UPDATE, STOCK, service, writeProject } from './projects.ts';
+
+const isRoot = process.getuid?.() === 0;
+const [USER, OTHER_GROUP] = [65534, 4321];
+const AS_USER = `--reuid=${USER} --regid=${USER} --groups=${OTHER_GROUP}`;
+const DOCKER_CAPABILITIES =
+  'chown dac_override fowner fsetid kill setgid setuid setpcap net_bind_service net_raw sys_chroot mknod audit_write setfcap';
+
+const PLACES = ['shop, v:1/uploads', 'home/.shop', 'volume/media'];
+const OWN_FILES = PLACES.flatMap((place) => ['overwritten', 'deleted', 'renamed'].map((name) => `${place}/${name}`));
+/** A request fails unless all of its writes work. */
+const HANDLER = `const fs = require('node:fs');
+if (request.url === '/buy') for (const place of ['uploads', process.env.HOME + '/.shop', 'linked']) {
+  fs.writeFileSync(place + '/overwritten', 'new');
+  fs.rmSync(place + '/deleted', { force: true });
+  try { fs.renameSync(place + '/renamed', place + '/moved'); } catch (error) { if (!fs.existsSync(place + '/moved')) throw error; }
+}
+const draft = (process.env.DRAFTS ?? require('node:os').tmpdir()) + '/' + crypto.randomUUID();
+fs.writeFileSync(draft, ''); fs.renameSync(draft, 'uploads/latest');
+${LOST_UPDATE}`;
+const CLIENT = `const response = await fetch(process.env.BASE_URL + '/buy', { method: 'POST' });
+console.log('answer', response.status, await response.text());
+for (const name of ['junit.xml', 'report.html']) (await import('node:fs')).writeFileSync(name, 'passed');
+if (process.argv[2]) setInterval(() => {}, 1000);`;
+const RECORD = ['record', 'program.mjs', '--run', 'node client.mjs'];
+
+function createMachine() {
+  const top = writeProject({});
+  const [project, checkout] = [join(top, 'shop, v:1'), isRoot ? join(top, 'checkout') : root];
+  const files = {
+    ...Object.fromEntries(OWN_FILES.map((path) => [path, `own ${path}`])),
+    'shop, v:1/server.cjs': service(HANDLER).replace(join(root, 'node_modules'), join(checkout, 'node_modules')),
+    'shop, v:1/schema.sql': STOCK,
+    'shop, v:1/client.mjs': CLIENT,
+    'shop, v:1/program.mjs': `export default { command: 'node server.cjs', databases: ['postgres'],
+      setup: ['./schema.sql', { command: 'rm -r uploads && mkdir uploads && touch uploads/renamed' }] };`,
+    'bin/node': '',
+  };
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(top, path)), { recursive: true });
+    writeFileSync(join(top, path), text);
+  }
+  for (const name of ['checkout', 't', 'upper', 'work', 'shop, v:1/node_modules']) mkdirSync(join(top, name));
+  symlinkSync(join(top, 'volume/media'), join(project, 'linked'));
+  // The linked folder can be written only through a further group, and lies in a folder of root.
+  const owners = `chown -R ${USER}:${USER} shop* home t upper && chgrp -R ${OTHER_GROUP} volume/media && chmod -R g+w volume/media`;
+  if (isRoot) execFileSync('sh', ['-ec', owners], { cwd: top });
+
+  /** Root runs `mounts` in a mount namespace, and then gives up rights with the options `rights` of setpriv. */
+  function start(args: readonly string[], rights = AS_USER, mounts = '') {
+    // The checkout and Node.js may lie in root's home folder.
+    const prelude = `mount --bind "$CHECKOUT" ../checkout; mount --bind "$NODE" ../bin/node; ${mounts} exec setpriv ${rights} "$@"`;
+    const [file = '', ...words] = [...(isRoot ? ['unshare', '--mount', 'sh', '-ec', prelude, 'sh'] : []), 'node'];
+    const PATH = [join(top, 'bin'), dirname(process.execPath), process.env.PATH].join(':');
+    const env = { PATH, HOME: join(top, 'home'), TMPDIR: join(top, 't'), CHECKOUT: root, NODE: process.execPath };
+    const child = spawn(file, [...words, join(checkout, 'bin/lightcone.js'), ...args], { cwd: project, env });
+    onTestFinished(() => void child.kill('SIGKILL'));
+    return child;
+  }
+  function expectOwnFiles(): void {
+    const found = PLACES.flatMap((place) => readdirSync(join(top, place)).map((name) => readFileSync(join(top, place, name), 'utf8')));
+    expect(found.sort()).toEqual(OWN_FILES.map((path) => `own ${path}`).sort());
+  }
+  return { top, project, start, expectOwnFiles };
+}
+
+describe.skipIf(whyNoFence() !== null)('for a user without root (needs the fence)', { timeout: 300_000 }, () => {
+  it('record and check change no file, and the reports of --run arrive', async () => {
+    const { project, start, expectOwnFiles } = createMachine();
+    expect(await ended(start([...RECORD, '--keep', 'junit.xml']))).toMatchObject({ code: 0, err: expect.stringContaining('answer 200') });
+    expectOwnFiles();
+    for (const path of ['junit.xml', '.lightcone/output/report.html']) expect(readFileSync(join(project, path), 'utf8')).toBe('passed');
+    expect(existsSync(join(project, 'report.html'))).toBe(false);
+    const checked = await ended(start(['check', 'program.mjs', '--faults', 'none', '--no-remedies', '--no-keep-going']));
+    expect(checked).toMatchObject({ code: 1, out: expect.stringContaining('race:buy+buy:stock') });
+    expectOwnFiles();
+  });
+
+  it.each(['record', 'check'])('kill -9 of %s changes no file, and leaves no layer', async (verb) => {
+    const { top, project, start, expectOwnFiles } = createMachine();
+    const operation = "async buy({ url }) { console.error('answer', (await fetch(url + '/buy', { method: 'POST' })).status); }";
+    writeFileSync(
+      join(project, 'own.mjs'),
+      `import program from './program.mjs'; export default { ...program, operations: { ${operation} } };`,
+    );
+    const child = start(verb === 'record' ? RECORD.with(-1, 'node client.mjs wait') : ['check', 'own.mjs']);
+    child.stderr.on('data', (text) => String(text).includes('answer 200') && child.kill('SIGKILL'));
+    expect(await ended(child)).toMatchObject({ code: null });
+    await vi.waitFor(() => expect(readdirSync(join(top, 't')).filter((name) => /^lightcone-\w{6}$/.test(name))).toEqual([]), 60_000);
+    expectOwnFiles();
+  });
+
+  it('a system without overlayfs makes the project read-only, and the error names the path', async () => {
+    const { top, start, expectOwnFiles } = createMachine();
+    writeFileSync(join(top, 'bin/mount'), '#!/bin/sh\ncase "$*" in *lowerdir*) exit 32 ;; esac\nexec /bin/mount "$@"\n');
+    chmodSync(join(top, 'bin/mount'), 0o755);
+    const { code, err } = await ended(start(RECORD));
+    expect([code, err]).toEqual([
+      2,
+      expect.stringMatching(/is read-only in the fence.*uploads.*no\s+copy-on-write\s+layer\s+is\s+read-only/s),
+    ]);
+    expectOwnFiles();
+  });
+});
+
+/** Imitates `docker run` with these options: its capabilities, its masked /proc, its overlay, and a project with a volume in it. */
+function containerWith(options: readonly string[], user: string): [rights: string, mounts: string] {
+  const capabilities = [...DOCKER_CAPABILITIES.split(' '), ...options.filter((option) => /^[A-Z_]+$/.test(option))];
+  const masks = 'mount --bind /dev/null /proc/timer_list; mount --bind -o ro /proc/sys /proc/sys;';
+  const mounts = `mount -t tmpfs tmpfs ../upper; mkdir -m 1777 ../upper/u ../upper/w;
+    mount -t overlay -o lowerdir=../work,upperdir=../upper/u,workdir=../upper/w overlay ../t;
+    mount --bind . .; cd "$PWD"; mount -t tmpfs tmpfs node_modules; mount --bind /etc/hosts /etc/hosts; export DRAFTS=.;`;
+  return [
+    `--bounding-set=-all,+${capabilities.join(',+').toLowerCase()} --inh-caps=-all ${user}`,
+    mounts + (options.includes('systempaths=unconfined') ? '' : masks),
+  ];
+}
+
+describe.skipIf(!isRoot || whyNoFence() !== null)('with the rights of a container (needs root and the fence)', { timeout: 300_000 }, () => {
+  const [dockerRun = ''] = /^docker run .*/m.exec(readFileSync(join(root, 'docs/guides/containers.md'), 'utf8')) ?? [];
+  const { capAdd, securityOpt } = JSON.parse(readFileSync(join(root, 'examples/devcontainer/devcontainer.json'), 'utf8'));
+
+  it.each([
+    ["the guide's docker run line", dockerRun.split(' '), '', ['SYS_ADMIN', 'NET_ADMIN']],
+    ['the Dev Container', [...capAdd, ...securityOpt], AS_USER, ['systempaths=unconfined']],
+  ])('%s is enough for the fence, and the error names a missing right', async (_, options, user, needed) => {
+    const { start, expectOwnFiles } = createMachine();
+    expect(await ended(start(RECORD, ...containerWith(options, user)))).toMatchObject({
+      code: 0,
+      err: expect.stringContaining('answer 200'),
+    });
+    expectOwnFiles();
+    for (const right of needed) {
+      const fewer = options.filter((option) => option !== right);
+      expect(await ended(start(RECORD, ...containerWith(fewer, user)))).toMatchObject({ code: 5, err: expect.stringContaining(right) });
+    }
+  });
+});
