@@ -206,7 +206,7 @@ export class Limits {
       sessions.some(({ hasGotPage }) => hasGotPage) && 'the text of HTML pages; their statuses, redirects and effects were compared',
       'files that the services write, which are not compared',
       cacheFolders.size > 0 &&
-        `races while the caches in ${listed(cacheFolders)} are built, because those files stayed between experiments`,
+        `requests that find the caches in ${listed(cacheFolders)} empty, because those files stayed between experiments`,
       readOnlyPlaces.length > 0 && `what follows a write to ${listed(readOnlyPlaces)}, which the fence could only make read-only`,
     ];
     return lines.filter((line) => line !== false);

@@ -51,6 +51,19 @@ describe.skipIf(whyNoFence() !== null)('between experiments (needs the fence)', 
     });
   });
 
+  it('a write through shared memory is put back, although it leaves the times of the file alone', async () => {
+    const script = `import http.server, mmap, os
+count = mmap.mmap(os.open("count", os.O_RDWR), 1)
+count[0] = count[0]
+class Handler(http.server.BaseHTTPRequestHandler):
+  def do_POST(self):
+    count[0] += 1
+    self.send_response(200); self.end_headers(); self.wfile.write(b"[" + count[:] + b"]")
+http.server.HTTPServer(("127.0.0.1", int(os.environ["PORT"])), Handler).serve_forever()`;
+    const { answers } = await runExperiments('', '', () => ({ entry: undefined, command: `python3 -c '${script}'` }));
+    expect(answers).toEqual(fourTimes([1]));
+  });
+
   it('a service that remembers a folder that it has made does not fail for its removal', async () => {
     const handler =
       "if (!hasFolder) fs.mkdirSync('uploads'); hasFolder = true; fs.writeFileSync('uploads/1', '', { flag: 'wx' }); return {};";

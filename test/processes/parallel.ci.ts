@@ -5,6 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { describe, expect, it, vi } from 'vitest';
 import { commandIn } from '../../src/cli/testing.ts';
+import type { ExperimentRequest } from '../../src/experiments/index.ts';
 import { type RealResult, type SearchOptions, whyNoFence } from '../../src/processes/index.ts';
 import { SessionPool } from '../../src/processes/testing.ts';
 import { byLevel } from '../support/level.ts';
@@ -46,7 +47,7 @@ async function searchWith(workers: number, folder: string, options: Partial<Sear
     const started = start.call(this, count);
     return started.map(async (_, index) => {
       const worker = (await Promise.all(started))[index] ?? null;
-      return worker && { carryOut: (request) => worker.carryOut(request).finally(() => usedWorkers.add(index)) };
+      return worker && { carryOut: (request: ExperimentRequest) => worker.carryOut(request).finally(() => usedWorkers.add(index)) };
     });
   });
   const file = join(folder, 'program.mjs');

@@ -125,12 +125,17 @@ function containerWith(options: readonly string[], user: string): [rights: strin
 }
 
 describe.skipIf(!isRoot || whyNoFence() !== null)('with the rights of a container (needs root and the fence)', { timeout: 300_000 }, () => {
-  const [dockerRun = ''] = /^docker run .*/m.exec(readFileSync(join(root, 'docs/guides/containers.md'), 'utf8')) ?? [];
+  const guide = readFileSync(join(root, 'docs/guides/containers.md'), 'utf8');
+  const optionsIn = (pattern: RegExp) => pattern.exec(guide)?.[0].match(/(?<=--(cap-add|security-opt) )[\w=]+/g) ?? [];
   const { capAdd, securityOpt } = JSON.parse(readFileSync(join(root, 'examples/devcontainer/devcontainer.json'), 'utf8'));
 
+  it('the Dev Container has the rights of the docker run line', () => {
+    expect([...capAdd, ...securityOpt]).toEqual(optionsIn(/^docker run .*/m));
+  });
+
   it.each([
-    ["the guide's docker run line", dockerRun.split(' '), '', ['SYS_ADMIN', 'NET_ADMIN']],
-    ['the Dev Container', [...capAdd, ...securityOpt], AS_USER, ['systempaths=unconfined']],
+    ["the guide's docker run line", optionsIn(/^docker run .*/m), '', ['SYS_ADMIN', 'NET_ADMIN']],
+    ['the line for another user', optionsIn(/^`--cap-add .*/m), AS_USER, ['systempaths=unconfined']],
   ])('%s is enough for the fence, and the error names a missing right', async (_, options, user, needed) => {
     const { start, expectOwnFiles } = createMachine();
     expect(await ended(start(RECORD, ...containerWith(options, user)))).toMatchObject({

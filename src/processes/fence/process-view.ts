@@ -87,14 +87,20 @@ export class ProcessView {
     return this.#descriptors().map(({ path }) => path);
   }
 
+  /** The files that the processes can write through shared memory. */
+  mappedFiles(): readonly string[] {
+    return this.#processes.flatMap((folder) =>
+      Array.from((readText(`${folder}/maps`) ?? '').matchAll(SHARED_MAPPING), ([, path = '']) => path),
+    );
+  }
+
   /** The files that the processes read and write at any position, through a descriptor or through memory. */
   filesOpenForUpdate(): readonly string[] {
     const { O_RDWR, O_APPEND } = constants;
     const flagsIn = (info: string): number => Number.parseInt(/^flags:\s*(\d+)/m.exec(readText(info) ?? '')?.[1] ?? '0', 8);
-    const mappings = this.#processes.flatMap((folder) => [...(readText(`${folder}/maps`) ?? '').matchAll(SHARED_MAPPING)]);
     return [
       ...this.#descriptors().flatMap(({ path, info }) => ((flagsIn(info) & (O_RDWR | O_APPEND)) === O_RDWR ? path : [])),
-      ...mappings.map(([, path = '']) => path),
+      ...this.mappedFiles(),
     ];
   }
 

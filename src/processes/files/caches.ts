@@ -9,7 +9,8 @@ const TOOL_FILES = [
   'jest_\\w+',
   // Vitest's transformed modules.
   'tmp/[\\w-]{21}/(ssr|client|web)',
-  '\\.next/(?!standalone$)[^/]+',
+  '\\.next/(dev/)?(static|types|build|trace|cache/(?!fetch-cache$)[^/]+|server/(vendor-)?chunks)',
+  '\\.next/(?!standalone/).*(\\.js|\\.map|manifest\\.json)',
   '\\.(nuxt|svelte-kit|gradle|m2)',
   '\\.npm/_(cacache|logs)',
   '\\.cache/go-build',
@@ -32,4 +33,4 @@ export const isNeverPutBack = (path: string, bytes: number): boolean =>
 export const isCode = (path: string): boolean => /\.(php|[cm]?js|css|map|py|rb|java|class|wasm)$/.test(path);
 
 /** Whether it is worth an experiment to see if the file is a cache. */
-export const mayBeCache = (path: string): boolean => isCode(path) || /cache|compiled|(^|[/.])(build|dist|generated)\//i.test(path);
+export const mayBeCache = (path: string): boolean => isCode(path) || /cache|compiled/i.test(path);

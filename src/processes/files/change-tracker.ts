@@ -2,12 +2,15 @@
  * Knows the state of each file that services have touched. It reads only the upper folders of the overlays, so its work grows with
  * what was written, and not with the user's files. A name need not be UTF-8, so a path here has one character for each of its bytes.
  */
-import { type BigIntStats, lstatSync, opendirSync, readdirSync, readlinkSync } from 'node:fs';
+import { hash } from 'node:crypto';
+import { type BigIntStats, lstatSync, opendirSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { attempt } from '../attempt.ts';
 import { isNeverPutBack } from './caches.ts';
 import type { Overlay } from './layer.ts';
 import { isWithin } from './mount-table.ts';
+
+const LARGEST_HASHED_FILE = 64 * 2 ** 20;
 
 export const toBytePath = (path: string): string => Buffer.from(path).toString('latin1');
 export const bytesOf = (bytePath: string): Buffer => Buffer.from(bytePath, 'latin1');
@@ -27,9 +30,9 @@ const statsAt = (path: string): BigIntStats | undefined => attempt(() => lstatSy
 const namesAt = (path: string): readonly string[] => attempt(() => readdirSync(bytesOf(path), 'latin1')) ?? [];
 const stampOf = ({ ino, size, mtimeNs, ctimeNs, mode }: BigIntStats): string => [ino, size, mtimeNs, ctimeNs, mode].join();
 
-function readState(place: string, stats: BigIntStats): FileState {
+function readState(place: string, stats: BigIntStats, stamp = stampOf(stats)): FileState {
   if (stats.isDirectory()) return { kind: 'folder', version: ['folder', stats.mode, stats.uid, stats.gid].join(), stats, source: null };
-  if (!stats.isSymbolicLink()) return { kind: stats.isFile() ? 'file' : 'special', version: stampOf(stats), stats, source: null };
+  if (!stats.isSymbolicLink()) return { kind: stats.isFile() ? 'file' : 'special', version: stamp, stats, source: null };
   const target = attempt(() => readlinkSync(bytesOf(place), 'latin1')) ?? '';
   return { kind: 'link', version: `link ${target}`, stats, source: target };
 }
@@ -49,6 +52,8 @@ export class ChangeTracker {
   readonly states = new Map<string, FileState | null>();
   /** The entries that the latest `scan` has passed over. */
   readonly ignored = new Set<string>();
+  /** These are compared by their bytes too, because a write through shared memory need not change a file's times. */
+  readonly hashed = new Set<string>();
   /** The innermost overlay comes first. */
   readonly #overlays: readonly Overlay[];
   readonly #stamps = new Map<string, string>();
@@ -94,6 +99,11 @@ export class ChangeTracker {
     }
   }
 
+  #stampOf(path: string, stats: BigIntStats): string {
+    const isHashed = this.hashed.has(path) && stats.isFile() && stats.size <= LARGEST_HASHED_FILE;
+    return stampOf(stats) + (isHashed ? attempt(() => hash('sha1', readFileSync(bytesOf(path)))) : '');
+  }
+
   #scanFolder(folder: string, upper: string, present: Set<string>): void {
     for (const name of namesAt(upper)) {
       const [path, place] = [join(folder, name), join(upper, name)];
@@ -105,9 +115,10 @@ export class ChangeTracker {
       else {
         present.add(path);
         if (stats.isDirectory()) this.#scanFolder(path, place, present);
-        if (this.#stamps.get(path) === stampOf(stats)) continue;
-        this.#stamps.set(path, stampOf(stats));
-        this.states.set(path, readState(place, stats));
+        const stamp = this.#stampOf(path, stats);
+        if (this.#stamps.get(path) === stamp) continue;
+        this.#stamps.set(path, stamp);
+        this.states.set(path, readState(place, stats, stamp));
         if (!stats.isDirectory() || this.#hidesOriginals(path, present)) this.#noteContentsRemoved(path, present);
       }
     }
@@ -142,7 +153,7 @@ export class ChangeTracker {
   /** The file has just been given this state. */
   noteRestored(path: string, state: FileState): void {
     const stats = statsAt(this.#placesOf(path).upper);
-    if (stats !== undefined) this.#stamps.set(path, stampOf(stats));
+    if (stats !== undefined) this.#stamps.set(path, this.#stampOf(path, stats));
     this.states.set(path, state);
   }
 }

@@ -93,6 +93,34 @@ describe.skipIf(whyNoFence() !== null)('private files (need the fence)', { timeo
     expect(fs.readdirSync(inLayer, { recursive: true })).toEqual(['shop', 'shop/__pycache__']);
   });
 
+  it('a tool cache that was removed and built again does not stop a restore, and cached data in it is put back', async () => {
+    const folder = createFolder();
+    fs.mkdirSync(`${folder}/.next/static/chunks`, { recursive: true });
+    const { files, restore } = await openFiles();
+    const next = `${files.root}${folder}/.next`;
+    fs.rmSync(`${next}/static`, { recursive: true });
+    await files.ask({ do: 'save', names: ['first'] });
+    for (const name of ['static/chunks', 'cache/fetch-cache']) fs.mkdirSync(`${next}/${name}`, { recursive: true });
+    await restore('original');
+    expect(fs.readdirSync(next, { recursive: true })).toEqual(['static', 'static/chunks']);
+  });
+
+  it('cpSync stays in the layer at a link within its destination, and realpath finds the copy', async () => {
+    const folder = createFolder();
+    for (const name of ['fixtures/storage', 'public', 'storage']) fs.mkdirSync(join(folder, name), { recursive: true });
+    for (const name of ['1', 'skipped']) fs.writeFileSync(join(folder, 'fixtures/storage', name), 'fixture');
+    fs.symlinkSync(join(folder, 'storage'), join(folder, 'public/storage'));
+    const { files } = await openFiles();
+    await withFilesAt(files.root, async () => {
+      const filter = (source: string) => source !== join(folder, 'fixtures/storage/skipped');
+      fs.cpSync(join(folder, 'fixtures'), join(folder, 'public'), { recursive: true, filter });
+      expect(fs.readdirSync(join(folder, 'storage'))).toEqual(['1']);
+      for (const realpath of [fs.realpathSync, fs.realpathSync.native, fs.promises.realpath, promisify(fs.realpath)])
+        expect(await (realpath as (path: string) => unknown)(join(folder, 'public/storage/1'))).toBe(join(folder, 'storage/1'));
+    });
+    expect(fs.readdirSync(join(folder, 'storage'))).toEqual([]);
+  });
+
   it('callbacks, promises and streams of node:fs use the layer, and give the usual paths', async () => {
     const folder = createFolder();
     fs.mkdirSync(join(folder, 'uploads'));

@@ -70,7 +70,7 @@ export class PrivateFiles {
         chmodSync(this.root + path, mode);
       }
     } catch (error) {
-      const advice = 'name a writable folder with free space in TMPDIR, or run with --no-fence';
+      const advice = 'name a folder with a short path and free space in TMPDIR, or run with --no-fence';
       throw new LightconeError('LC_ENVIRONMENT', `the services cannot get private files (${(error as Error).message}): ${advice}`);
     }
   }

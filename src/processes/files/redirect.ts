@@ -1,14 +1,17 @@
 /** Lets code in Lightcone's own process see the files of a layer. The functions of `node:fs` then get paths below the layer's root. */
+
 import { AsyncLocalStorage } from 'node:async_hooks';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
-import { dirname, isAbsolute, join } from 'node:path';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { callbackify } from 'node:util';
 import { attempt } from '../attempt.ts';
 
 /** `follow`: a link at the end of the path is followed. `entry`: the link itself is meant. `text`: the argument is no path to open. */
 type Argument = 'follow' | 'entry' | 'text';
 type Method = (this: unknown, ...args: unknown[]) => unknown;
+type Replacement = (root: string, args: unknown[], original: Method) => unknown;
 
 const FUNCTIONS: readonly (readonly [names: string, ...args: Argument[]])[] = [
   [
@@ -56,28 +59,67 @@ function redirectArgument(root: string, given: unknown, kind: Argument | undefin
 /** Gives results and errors the paths that the caller knows. */
 function translate(root: string, result: unknown): unknown {
   if (result instanceof Error) result.message = result.message.replaceAll(root, '');
-  for (const entry of Array.isArray(result) ? result : [])
+  for (const entry of Array.isArray(result) ? result : [result])
     if (entry instanceof fs.Dirent) entry.parentPath = withoutRoot(root, entry.parentPath);
   return withoutRoot(root, result);
 }
 
-function redirect(original: Method, kinds: readonly Argument[]): Method {
+/** Within `withFilesAt`, `replacement` is called in the place of the function, if this version of Node.js has that. */
+function replace(owner: object, name: string, replacement: Replacement): void {
+  const original = Reflect.get(owner, name) as Method | undefined;
+  if (original === undefined) return;
   const method: Method = function (...args) {
     const root = roots.getStore();
-    if (root === undefined || root === '') return original.apply(this, args);
+    return root === undefined || root === '' ? original.apply(this, args) : replacement(root, args, original.bind(this));
+  };
+  Reflect.set(owner, name, Object.defineProperties(method, Object.getOwnPropertyDescriptors(original)));
+}
+
+function withPaths(kinds: readonly Argument[]): Replacement {
+  return (root, args, original) => {
     const toCaller = (result: unknown): unknown => translate(root, result);
     const redirected = args.map((arg, index) => {
       if (typeof arg === 'function') return (...results: unknown[]): unknown => arg(...results.map(toCaller));
       return index < kinds.length ? redirectArgument(root, arg, kinds[index]) : arg;
     });
     try {
-      const result = original.apply(this, redirected);
+      const result = original(...redirected);
       return result instanceof Promise ? result.then(toCaller, (error) => Promise.reject(toCaller(error))) : toCaller(result);
     } catch (error) {
       throw toCaller(error);
     }
   };
-  return Object.defineProperties(method, Object.getOwnPropertyDescriptors(original));
+}
+
+/** The native code of `cpSync` would follow a link within the destination to a real file, so such an entry gets a call of its own. */
+const copyWithinLayer: Replacement = (root, [source, destination, given], original) => {
+  const options = Object(given) as fs.CopySyncOptions;
+  const filter = (from: string, to: string): boolean => {
+    if (options.filter !== undefined && !options.filter(withoutRoot(root, from), withoutRoot(root, to))) return false;
+    const copiesLink = lstatSync(from).isSymbolicLink() && options.dereference !== true;
+    if (copiesLink || redirectArgument(root, to, 'follow') === to) return true;
+    fs.cpSync(from, to, options);
+    return false;
+  };
+  return original(source, destination, { ...options, filter });
+};
+
+function redirectRealPaths(): void {
+  const find: Replacement = (root, [path]) => {
+    const found = String(redirectArgument(root, path || '.', 'follow'));
+    fs.statSync(found);
+    return resolve(withoutRoot(root, found));
+  };
+  const findLater = async (...call: Parameters<Replacement>): Promise<unknown> => find(...call);
+  const findAndCallBack: Replacement = (root, args, original) => callbackify(findLater)(root, args, original, args.at(-1) as Method);
+  replace(fs.promises, 'realpath', findLater);
+  for (const [name, replacement] of [
+    ['realpathSync', find],
+    ['realpath', findAndCallBack],
+  ] as const) {
+    replace(fs[name], 'native', replacement);
+    replace(fs, name, replacement);
+  }
 }
 
 let isInstalled = false;
@@ -88,10 +130,10 @@ export function installFileRedirection(): void {
   isInstalled = true;
   for (const [names, ...kinds] of FUNCTIONS)
     for (const name of names.split(' ').flatMap((each) => [each, `${each}Sync`]))
-      for (const owner of [fs, fs.promises]) {
-        const original: unknown = Reflect.get(owner, name);
-        if (typeof original === 'function') Reflect.set(owner, name, redirect(original as Method, kinds));
-      }
+      for (const owner of [fs, fs.promises]) replace(owner, name, withPaths(kinds));
+  replace(fs, 'cpSync', copyWithinLayer);
+  replace(process, 'loadEnvFile', (root, [path = '.env'], original) => withPaths(['follow'])(root, [path], original));
+  redirectRealPaths();
   syncBuiltinESMExports();
 }
 

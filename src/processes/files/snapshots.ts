@@ -82,7 +82,9 @@ export class Snapshots {
     this.#store = toBytePath(store);
   }
 
-  save(names: readonly SnapshotName[]): void {
+  /** `mapped` are the files that processes can write through shared memory. */
+  save(names: readonly SnapshotName[], mapped: readonly string[] = []): void {
+    for (const path of mapped) this.#tracker.hashed.add(path);
     this.#tracker.scan();
     const states = new Map(this.#tracker.states);
     for (const [path, state] of states)
@@ -123,8 +125,9 @@ export class Snapshots {
     });
     const inUse = all.filter(({ path, now }) => now?.kind === 'special' && !idleFolders.some((folder) => isWithin(path, folder)));
     const staying = withAncestors([...spared, ...tracker.ignored, ...inUse.map(({ path }) => path)]);
+    const isIgnored = (path: string): boolean => tracker.ignored.has(path) || (path !== '/' && isIgnored(dirname(path)));
     return all
-      .filter(({ path, now, saved }) => now?.version !== saved?.version && (now === null || !staying.has(path)))
+      .filter(({ path, now, saved }) => now?.version !== saved?.version && (now === null || !staying.has(path)) && !isIgnored(path))
       .sort((a, b) => (a.path < b.path ? -1 : 1));
   }
 

@@ -39,7 +39,9 @@ export class FileStates {
   /** The snapshot also becomes the checkpoint. */
   async save(name: SnapshotName): Promise<void> {
     if (name !== 'checkpoint') this.#hasNewStartFiles = false;
-    await this.#deployment.files.ask({ do: 'save', names: [name, 'checkpoint'] });
+    const { files, instances } = this.#deployment;
+    const mapped = instances.flatMap(({ machine, isUp }) => (isUp ? (machine.view?.mappedFiles() ?? []) : [])).map(toBytePath);
+    await files.ask({ do: 'save', names: [name, 'checkpoint'], mapped });
   }
 
   /** Adds what the services have written as they started, such as their pid files, to the checkpoint. */

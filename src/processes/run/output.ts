@@ -13,7 +13,7 @@ const ERROR_LINE =
 const LAYER_ERRORS: readonly (readonly [RegExp, string])[] = [
   [
     /\bEROFS\b|read-only file system/i,
-    'In the fence, a place that can have no copy-on-write layer is read-only: let the service write to $TMPDIR',
+    'In the fence, a place that can have no copy-on-write layer is read-only: keep the project and TMPDIR on a disk of Linux, such as ext4',
   ],
   [
     /\bEOVERFLOW\b|value too large for (defined )?data type/i,
