@@ -41,13 +41,51 @@ it('a file that Windows has saved is read', () => {
 it.each([
   [
     '{"log":{"entries":[{"password":"hunter2',
-    /is not JSON, or is cut off: export it again, or replace it with `lightcone record --fresh`$/,
+    /is cut off at line 1: restore the file from version control, or export it again if it comes from a browser$/,
   ],
+  [' ', /is empty: restore/],
+  ['version https://git-lfs.github.com/spec/v1', /`git lfs pull`$/],
   ['[]', /has no `log.entries`/],
   ['{"log":{"_lightcone":{"format":2},"entries":[]}}', /has format 2, and this release reads 1/],
   ['{"log":{"_lightcone":{},"entries":[null]}}', /has no method or URL in entry 1/],
 ])('%s is refused', (text, message) => {
   expect(() => read(text)).toThrow(message);
+});
+
+const harWith = (...names: readonly unknown[]): string =>
+  formatHar({
+    entries: names.map((name) => entryOf(requestOf('POST /a', '\n=======\n'), answerOf(), { name: name as string })),
+    notTested: [],
+  });
+
+it.each(['\n', '\r\n', '\r'])('damage is reported with its line, and without advice to record again (line ends %j)', (lineEnd) => {
+  const [head, first, second, third, tail] = harWith('a', 'b', 'c').split('\n');
+  const expectLines = (...lines: readonly unknown[]) => expect(() => read([head, first, ...lines].join(lineEnd)));
+  const conflict =
+    /has a merge conflict at line 3: delete the markers, and keep the requests of either side or both, with commas between them$/;
+  expectLines('<<<<<<< HEAD', second, '=======', third, '>>>>>>> other', tail).toThrow(conflict);
+  for (const marker of ['=======', '||||||| base', '>>>>>>> other']) expectLines(marker, third, tail).toThrow(conflict);
+  expectLines(third, third, tail).toThrow('is not JSON at line 4: correct that line or the comma before it');
+  expectLines(second, tail).toThrow('is not JSON at line 4');
+  expectLines(second?.replace('"b"', 'b'), third, tail).toThrow('is not JSON at line 3');
+  expectLines(second?.slice(0, 50), '').toThrow(/is cut off at line 3: restore the file from version control$/);
+  expectLines(third?.replace('POST', ''), tail).toThrow(/in entry 2 \(line 3\): correct or delete that entry$/);
+});
+
+it.each([
+  ...['pay-order', 'pay order', '2fa', 'büchen', 'a+b', '', '__proto__', 7, null].map((name) => [
+    name,
+    ': use only ASCII letters, digits and _',
+  ]),
+  ['constructor', ', which JavaScript reserves'],
+  ['buy', ' and in entry 1 (line 2): give each request its own name'],
+])('the name %j is refused with its line', (name, reason) => {
+  expect(() => read(harWith('buy', name))).toThrow(`has the name ${JSON.stringify(name)} in entry 2 (line 3)${reason}`);
+});
+
+it('several requests may lack a name, or have the name that Lightcone gives to a secret path', () => {
+  const names = [undefined, undefined, 'callSecretPath', 'callSecretPath'];
+  expect(read(harWith(...names)).entries.map(({ name }) => name)).toEqual(names);
 });
 
 it('a recording above a limit is refused, and does not replace the file', () => {

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { isObject, parseJson } from '../core/index.ts';
 import { writeAtomicallySync } from '../durable-write/index.ts';
-import { fileError, MEGABYTE, readInputFile } from '../input-file/index.ts';
+import { fileError, findJsonError, findMergeConflict, lineAt, MEGABYTE, readInputFile } from '../input-file/index.ts';
 import {
   bodyOf,
   bytesOf,
@@ -16,11 +16,13 @@ import {
   type RecordedMail,
   type Recording,
 } from './entry.ts';
+import { describeUnusableName } from './names.ts';
 
 export const MOST_BYTES = 200 * MEGABYTE;
 export const MOST_ENTRIES = 20_000;
 const FORMAT = 1;
 const SHORTER = 'record a shorter session';
+const RESTORE = 'restore the file from version control';
 
 type Fields = { readonly [name: string]: unknown };
 
@@ -80,24 +82,47 @@ function readEntry(value: unknown): Entry | null {
     effects: Array.isArray(own.effects) ? own.effects.map(readEffect) : undefined,
     client: asText(own.client) || undefined,
     mail: asList(own.mail).map(readMail),
-    name: /^[A-Za-z]\w*$/.test(asText(own.name)) ? asText(own.name) : undefined,
+    name: asText(own.name) || undefined,
   };
+}
+
+/** For a text that is not JSON. The parser's own message would quote the file, and so perhaps a secret. */
+function describeDamage(text: string): string {
+  if (text.trim() === '') return `is empty: ${RESTORE}`;
+  if (text.startsWith('version https://git-lfs')) return 'is a pointer of Git LFS: fetch its content with `git lfs pull`';
+  const conflictLine = findMergeConflict(text);
+  if (conflictLine !== null)
+    return `has a merge conflict at line ${conflictLine}: delete the markers, and keep the requests of either side or both, with commas between them`;
+  const { line, isCutOff } = findJsonError(text);
+  const isExport = !text.includes('_lightcone');
+  const restore = isExport ? `${RESTORE}, or export it again if it comes from a browser` : RESTORE;
+  if (isCutOff) return `is cut off at line ${line}: ${restore}`;
+  return `is not JSON at line ${line}: correct that line or the comma before it, or ${restore}`;
+}
+
+/** The log and each of its entries begin with `_lightcone`, unless someone has removed that field. */
+function describePlace(text: string, index: number, entryCount: number): string {
+  const [, ...offsets] = Array.from(text.matchAll(/"_lightcone"\s*:/g), (match) => match.index);
+  return `entry ${index + 1}${offsets.length === entryCount ? ` (line ${lineAt(text, offsets[index] as number)})` : ''}`;
 }
 
 /** Throws LC_FILE. */
 export function readHar(path: string): Recording {
-  // The parser's own message would quote the file, and so perhaps a secret.
-  const har = parseJson(readInputFile(path, MOST_BYTES, SHORTER));
-  if (har === undefined)
-    throw fileError(path, 'is not JSON, or is cut off: export it again, or replace it with `lightcone record --fresh`');
+  const text = readInputFile(path, MOST_BYTES, SHORTER);
+  const har = parseJson(text);
+  if (har === undefined) throw fileError(path, describeDamage(text));
   const { entries: given, _lightcone: own } = asObject(asObject(har).log);
   if (!Array.isArray(given)) throw fileError(path, 'is no HAR file: it has no `log.entries`');
   if (given.length > MOST_ENTRIES) throw fileError(path, `has ${given.length} requests, and the limit is ${MOST_ENTRIES}: ${SHORTER}`);
   const { format = FORMAT, notTested, tests } = asObject(own);
   if (format !== FORMAT) throw fileError(path, `has format ${JSON.stringify(format)}, and this release reads ${FORMAT}: update Lightcone`);
   const read = given.map(readEntry);
+  const placeOf = (index: number): string => describePlace(text, index, given.length);
   if (own !== undefined && read.includes(null))
-    throw fileError(path, `has no method or URL in entry ${read.indexOf(null) + 1}: correct that entry, or record again`);
+    throw fileError(path, `has no method or URL in ${placeOf(read.indexOf(null))}: correct or delete that entry`);
+  const names = given.map((entry) => asObject(asObject(entry)._lightcone).name);
+  const problem = describeUnusableName(names, placeOf);
+  if (problem !== null) throw fileError(path, problem);
   const entries = read.filter((entry) => entry !== null);
   // HAR leaves the sorting to the reader. Lightcone's own order holds even if the clock was set back.
   if (own === undefined && entries.every(({ startedMs }) => startedMs > 0)) entries.sort((a, b) => a.startedMs - b.startedMs);

@@ -11,6 +11,9 @@ const ACTION_FIELDS = ['action', '_action', '@action', 'intent', 'cmd', 'do', 'o
 const NEEDS_NO_PARENT = /\/((api|admin|auth|v\d+)\/\w+|(log|sign)(in|out|up)|register)$/;
 const MOST_WORDS = 6;
 const MOST_SELECTORS = 2;
+const LONGEST_QUOTE = 80;
+/** Lightcone itself has saved this name for every request with a secret in its path. `Roles` numbers those requests. */
+const SHARED_NAME = 'callSecretPath';
 
 type Fields = ReadonlyMap<string, string>;
 
@@ -98,4 +101,20 @@ export function nameOfRequest(request: RequestMessage, actions?: Fields): string
     (action && (splitWords(action).length > 1 || action.includes(subject) ? action : `${action} ${subject}`)) ??
     nameOfRoute(method, path);
   return camelCase(splitWords(name).slice(0, MOST_WORDS));
+}
+
+/** Checks the names of a file's entries, which a user may have edited. The result continues a sentence that begins with the file. */
+export function describeUnusableName(names: readonly unknown[], placeOf: (index: number) => string): string | null {
+  const indexes = new Map<string, number>();
+  for (const [index, name] of names.entries()) {
+    if (name === undefined || name === SHARED_NAME) continue;
+    const describe = (rest: string): string => `has the name ${JSON.stringify(name).slice(0, LONGEST_QUOTE)} in ${placeOf(index)}${rest}`;
+    if (typeof name !== 'string' || !/^[A-Za-z]\w*$/.test(name))
+      return describe(': use only ASCII letters, digits and _, and begin with a letter, as in "payOrder"');
+    if (name in Object.prototype) return describe(', which JavaScript reserves: choose another name');
+    const earlier = indexes.get(name);
+    if (earlier !== undefined) return describe(` and in ${placeOf(earlier)}: give each request its own name`);
+    indexes.set(name, index);
+  }
+  return null;
 }

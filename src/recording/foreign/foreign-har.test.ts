@@ -113,7 +113,7 @@ describe('the requests of a foreign HAR', () => {
     fc.assert(property, { seed: 1, numRuns: 150 });
     writeFileSync(path, '{"password": hunter2');
     expect(() => readForeignHar(path)).toThrow(
-      /^\S+a\.har is not JSON, or is cut off: export it again, or replace it with `lightcone record --fresh`$/,
+      /^\S+a\.har is not JSON at line 1: correct that line or the comma before it, or restore the file from version control, or export it again if it comes from a browser$/,
     );
   });
 });
