@@ -15,6 +15,9 @@ const { exports } = JSON.parse(readFileSync(new URL('package.json', root), 'utf8
   readonly exports: { readonly [path: string]: { readonly default: string } | string };
 };
 
+/** The JavaScript of the user's ES modules by their paths, in the order of loading. */
+export const loadedSources = new Map<string, string>();
+
 /** The location of `lightcone/...` in the running program; null if it does not exist. */
 function ownModule(specifier: string): string | null {
   if (!/^lightcone(\/|$)/.test(specifier)) return null;
@@ -55,5 +58,6 @@ export function load<C, R>(
   const text = readFileSync(fileURLToPath(url), 'utf8');
   if (!typed && !/^\s*(?:import|export)\b/m.test(text)) return next(url, context);
   const source = typed ? withoutTypes(text, url) : text;
+  loadedSources.set(fileURLToPath(url), source);
   return { format: 'module', source, shortCircuit: true };
 }

@@ -21,6 +21,12 @@ export async function registerUserHooks(): Promise<void> {
   else (nodeModule as typeof import('node:module')).register('./module-hooks.js', import.meta.url);
 }
 
+async function describeLoadError(error: unknown): Promise<string> {
+  if (!(error instanceof SyntaxError)) return error instanceof Error ? error.message : String(error);
+  const [{ describeSyntaxError }, { loadedSources }] = await Promise.all([import('./syntax-error.ts'), import('./module-hooks.ts')]);
+  return describeSyntaxError(error, loadedSources) ?? error.message;
+}
+
 /** The default export of the module. Throws LC_FILE if the module cannot be loaded. */
 export async function defaultExportOf(name: string): Promise<unknown> {
   const path = resolve(name);
@@ -30,7 +36,7 @@ export async function defaultExportOf(name: string): Promise<unknown> {
   try {
     return ((await import(pathToFileURL(path).href)) as { readonly default?: unknown }).default;
   } catch (error) {
-    const said = error instanceof Error ? error.message.split('\n')[0] : String(error);
+    const said = (await describeLoadError(error)).split('\n')[0];
     const hint = said?.includes('does not provide an export named') ? ' (if it is a type, import it with `type`)' : '';
     throw new LightconeError('LC_FILE', `${name} cannot be loaded: ${said}${hint}`, { path }, error);
   }
