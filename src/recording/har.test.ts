@@ -45,9 +45,10 @@ it.each([
   ],
   [' ', /is empty: restore/],
   ['version https://git-lfs.github.com/spec/v1', /`git lfs pull`$/],
+  ['{"log":{"_lightcone":{"format":"1"},"entries":[]}}', /has format "1", which is no number: set it to 1$/],
   ['[]', /has no `log.entries`/],
   ['{"log":{"_lightcone":{"format":2},"entries":[]}}', /has format 2, and this release reads 1/],
-  ['{"log":{"_lightcone":{},"entries":[null]}}', /has no method or URL in entry 1/],
+  ['{"log":{"_lightcone":{},"entries":[null]}}', /has no valid method or URL in entry 1/],
 ])('%s is refused', (text, message) => {
   expect(() => read(text)).toThrow(message);
 });

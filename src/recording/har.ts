@@ -115,11 +115,12 @@ export function readHar(path: string): Recording {
   if (!Array.isArray(given)) throw fileError(path, 'is no HAR file: it has no `log.entries`');
   if (given.length > MOST_ENTRIES) throw fileError(path, `has ${given.length} requests, and the limit is ${MOST_ENTRIES}: ${SHORTER}`);
   const { format = FORMAT, notTested, tests } = asObject(own);
+  if (typeof format !== 'number') throw fileError(path, `has format ${JSON.stringify(format)}, which is no number: set it to ${FORMAT}`);
   if (format !== FORMAT) throw fileError(path, `has format ${JSON.stringify(format)}, and this release reads ${FORMAT}: update Lightcone`);
   const read = given.map(readEntry);
   const placeOf = (index: number): string => describePlace(text, index, given.length);
   if (own !== undefined && read.includes(null))
-    throw fileError(path, `has no method or URL in ${placeOf(read.indexOf(null))}: correct or delete that entry`);
+    throw fileError(path, `has no valid method or URL in ${placeOf(read.indexOf(null))}: correct or delete that entry`);
   const names = given.map((entry) => asObject(asObject(entry)._lightcone).name);
   const problem = describeUnusableName(names, placeOf);
   if (problem !== null) throw fileError(path, problem);
