@@ -28,8 +28,14 @@ export interface ContentsOptions {
 
 /** The databases of one run, as a client of the test sees them. The services do not notice these methods, except `slowDownRows`. */
 export interface Contents {
-  /** The net changes since the previous call, or since `restore` or the opening if that was later. Only committed changes count. */
-  takeChanges(): Promise<readonly Change[]>;
+  /**
+   * The net changes since the previous call, or since `restore` or the opening if that was later. Only committed changes count. Rejects
+   * with `TooManyChanges` above `MOST_CHANGES`.
+   *
+   * `mostWrites` is for a reader of real servers that never restores, and is the same in each call. More writes than that are rejected
+   * unread, even if they cancel out, and the next call counts from the rejection.
+   */
+  takeChanges(mostWrites?: number): Promise<readonly Change[]>;
   /**
    * Moves the n-th sequence or auto-increment counter, counted from 0, so that its next value is `first + COUNTER_RANGE * n`. Its values
    * can then be recognised wherever they are copied. A counter that is already further, or whose column is too small, stays as it is.

@@ -21,6 +21,7 @@ export { queryRedis } from './redis/ask.ts';
 export { openRedisStore } from './redis/contents.ts';
 export { READ_KEYS } from './redis/key-reader.ts';
 export {
+  CannotCompare,
   changesOf,
   checkChangeCount,
   checkSize,
@@ -33,4 +34,5 @@ export {
   retryWhileBusy,
   type SqlSession,
   type Store,
+  TooManyChanges,
 } from './store.ts';

@@ -3,7 +3,8 @@
  * could still restore. Otherwise, as after DDL, the server's stores are closed and opened again, and the way back to the opening is lost.
  */
 import { LightconeError } from '../core/index.ts';
-import { joinStores, type Store } from './store.ts';
+import type { Change } from './contents.ts';
+import { joinStores, type Store, TooManyChanges } from './store.ts';
 
 export interface MovableStore extends Store {
   /** False: the store has to be opened again instead. */
@@ -13,12 +14,13 @@ export interface MovableStore extends Store {
   close(): Promise<void>;
 }
 
+function ignoreRefusal(error: unknown): false {
+  if (error instanceof LightconeError) return false;
+  throw error;
+}
+
 /** More changes than a store can read are no obstacle to a new opening. */
-const tryCheckpoint = (store: MovableStore): Promise<boolean> =>
-  store.tryCheckpoint().catch((error: unknown) => {
-    if (error instanceof LightconeError) return false;
-    throw error;
-  });
+const tryCheckpoint = (store: MovableStore): Promise<boolean> => store.tryCheckpoint().catch(ignoreRefusal);
 
 /** `open` opens the stores of all databases of the server. `release` ends its sessions, also after a failure. */
 export async function openRealStore(open: () => Promise<readonly MovableStore[]>, release?: () => Promise<void>): Promise<Store> {
@@ -41,8 +43,25 @@ export async function openRealStore(open: () => Promise<readonly MovableStore[]>
     await release?.();
     await Promise.all(closing);
   }
+  async function reopen(): Promise<void> {
+    canRewind = false;
+    await close();
+    stores = await openOrRelease();
+  }
+  /** A new opening skips the unread writes. If the data is now too large for an opening, each later call tries again, and says so. */
+  async function takeOrSkipChanges(mostWrites: number): Promise<readonly Change[]> {
+    const take = (): Promise<readonly Change[]> => joinStores(current()).takeChanges(mostWrites);
+    if (stores === null) await reopen();
+    try {
+      return await take();
+    } catch (error) {
+      // The first call tells the new stores the limit.
+      if (error instanceof TooManyChanges) await reopen().then(take).catch(ignoreRefusal);
+      throw error;
+    }
+  }
   return {
-    takeChanges: async () => joinStores(current()).takeChanges(),
+    takeChanges: async (mostWrites) => (mostWrites === undefined ? joinStores(current()).takeChanges() : takeOrSkipChanges(mostWrites)),
     viewNames: async () => joinStores(current()).viewNames(),
     slowDownRows: async (tables) => joinStores(current()).slowDownRows(tables),
     restore: async () => joinStores(current()).restore(),
@@ -57,10 +76,7 @@ export async function openRealStore(open: () => Promise<readonly MovableStore[]>
       },
     },
     async checkpoint(): Promise<void> {
-      if ((await Promise.all(current().map(tryCheckpoint))).every(Boolean)) return;
-      canRewind = false;
-      await close();
-      stores = await openOrRelease();
+      if (!(await Promise.all(current().map(tryCheckpoint))).every(Boolean)) await reopen();
     },
     rewind: async () => canRewind && joinStores(current()).rewind(),
     close,

@@ -31,8 +31,12 @@ const unsupported = (method: string): Promise<never> => Promise.reject(new Error
 /** Joins the stores of all databases of a program. */
 export function joinStores(stores: readonly Store[]): Contents {
   return {
-    async takeChanges(): Promise<readonly Change[]> {
-      const changes = (await Promise.all(stores.map((store) => store.takeChanges()))).flat();
+    async takeChanges(mostWrites?: number): Promise<readonly Change[]> {
+      const taking = stores.map((store) => store.takeChanges(mostWrites));
+      // Such a reader goes on after a rejection, so every store has to finish.
+      for (const result of mostWrites === undefined ? [] : await Promise.allSettled(taking))
+        if (result.status === 'rejected' && result.reason instanceof TooManyChanges) throw result.reason;
+      const changes = (await Promise.all(taking)).flat();
       checkChangeCount(changes.length);
       return changes;
     },
@@ -75,8 +79,16 @@ export async function retryWhileBusy<T>(attempt: () => Promise<T | 'busy'>): Pro
   }
 }
 
-export const cannotCompare = (reason: string, advice: string): LightconeError =>
-  new LightconeError('LC_USAGE', `${reason}: ${advice}, or set \`compare: false\``);
+/** The message ends with advice that holds for both runners. */
+export class CannotCompare extends LightconeError {
+  constructor(reason: string, advice: string) {
+    super('LC_USAGE', `${reason}: ${advice}`);
+  }
+}
+
+export class TooManyChanges extends CannotCompare {}
+
+const CHANGE_LESS = 'use a smaller `setup` or operations that change less';
 
 const formatCount = (count: number): string => count.toLocaleString('en-US');
 
@@ -84,17 +96,21 @@ const formatCount = (count: number): string => count.toLocaleString('en-US');
 export function checkSize(title: string, size: number, limit: number, unit: string): void {
   if (size <= limit) return;
   const reason = `${title} holds ${formatCount(size)} ${unit}, and the comparison with serial runs reads at most ${formatCount(limit)}`;
-  throw cannotCompare(reason, 'use a smaller `setup`');
+  throw new CannotCompare(reason, 'use a smaller `setup`');
 }
 
 export function checkChangeCount(count: number): void {
   if (count <= MOST_CHANGES) return;
   const reason = `the operations changed at least ${formatCount(count)} rows or keys, and the comparison with serial runs takes at most ${formatCount(MOST_CHANGES)}`;
-  throw cannotCompare(reason, 'use a smaller `setup` or operations that change less');
+  throw new TooManyChanges(reason, CHANGE_LESS);
+}
+
+export function checkWriteCount(count: number, mostWrites = Number.POSITIVE_INFINITY): void {
+  if (count > mostWrites) throw new TooManyChanges(`the operations made more than ${formatCount(mostWrites)} writes`, CHANGE_LESS);
 }
 
 export const heldOpen = (title: string): LightconeError =>
-  cannotCompare(
+  new CannotCompare(
     `a transaction in ${title} stays open for more than ${BUSY_TIMEOUT_MS} ms, so its tables cannot be watched for the comparison with serial runs`,
     'end that transaction',
   );

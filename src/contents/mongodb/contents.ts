@@ -7,13 +7,14 @@ import { type Document, documentsIn, timestampValue } from '../../traffic/index.
 import type { Change, JsonObject } from '../contents.ts';
 import type { MovableStore } from '../real-store.ts';
 import {
-  cannotCompare,
   changesOf,
   checkChangeCount,
+  checkWriteCount,
   chunksOf,
   type RowDelta,
   retryWhileBusy,
   type ServerAddress,
+  TooManyChanges,
   wholeTableChange,
 } from '../store.ts';
 import { plainJsonOf } from './plain-json.ts';
@@ -66,10 +67,11 @@ class MongodbStore implements MovableStore {
     this.#position = openedAt;
   }
 
-  async takeChanges(): Promise<readonly Change[]> {
+  async takeChanges(mostWrites?: number): Promise<readonly Change[]> {
+    if (mostWrites !== undefined) checkWriteCount(await this.#countWrites(mostWrites + 1), mostWrites);
     const [first, ...entries] = (await this.#connection.find(OPLOG, { ts: { $gte: this.#position } })).map(decode);
     if (timestampValue(first?.ts) !== timestampValue(this.#position))
-      throw cannotCompare('the oplog of MongoDB (64 MB) no longer has all writes of the operations', 'use operations that write less');
+      throw new TooManyChanges('the oplog of MongoDB (64 MB) no longer has all writes of the operations', 'use operations that write less');
     this.#position = entries.at(-1)?.ts ?? this.#position;
     const written = new Map<string, Ids>();
     const events = entries.flatMap((entry) => this.#noteEntry(entry, written));
@@ -107,6 +109,20 @@ class MongodbStore implements MovableStore {
     for (const name of names.filter((each) => !INTERNAL_DATABASES.includes(each)))
       views.push(...(await this.#connection.find(`${name}.system.views`, {})));
     return views.map((view) => splitNamespace(String(decode(view)._id))[1]);
+  }
+
+  /** Counts in the next entries of the oplog. A transaction or a batch has many writes in one entry. */
+  async #countWrites(mostEntries: number): Promise<number> {
+    const writes = { $cond: [{ $isArray: '$o.applyOps' }, { $size: '$o.applyOps' }, 1] };
+    const pipeline = [
+      { $match: { ts: { $gt: this.#position } } },
+      { $limit: mostEntries },
+      { $group: { _id: null, count: { $sum: writes } } },
+    ];
+    const [$db, aggregate] = splitNamespace(OPLOG);
+    const { cursor } = await this.#connection.run({ aggregate, pipeline, cursor: {}, $db });
+    const [total] = (cursor as Document).firstBatch as readonly Buffer[];
+    return total === undefined ? 0 : Number(decode(total).count);
   }
 
   #setBaselines(version: 'current' | 'original'): void {

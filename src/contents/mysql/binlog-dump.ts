@@ -2,7 +2,7 @@
 import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { commands, encodePacket, errorIn, marks, Packets } from '../../traffic/index.ts';
-import { cannotCompare, type ServerAddress } from '../store.ts';
+import { CannotCompare, type ServerAddress } from '../store.ts';
 import type { RealMysql } from './real-server.ts';
 
 /** An address is that of the simulator's MariaDB, where root has no password. */
@@ -58,7 +58,7 @@ function readDump(socket: Duplex, requests: Buffer[], advice: string): Promise<r
     const receive = (payload: Buffer): void => {
       if (payload[0] === marks.error) {
         const reason = `MySQL does not send its binary log to the comparison with serial runs (${errorIn(payload).message})`;
-        reject(cannotCompare(reason, advice));
+        reject(new CannotCompare(reason, advice));
       } else if (requests.length > 0) socket.write(requests.shift() as Buffer);
       else if (payload[0] === marks.end) resolve(events);
       else events.push(payload.subarray(1));

@@ -5,7 +5,16 @@
  */
 import { type Change, COUNTER_RANGE } from '../contents.ts';
 import type { MovableStore } from '../real-store.ts';
-import { type Counters, changesOf, checkChangeCount, heldOpen, type RowDelta, retryWhileBusy, wholeTableChange } from '../store.ts';
+import {
+  type Counters,
+  changesOf,
+  checkChangeCount,
+  checkWriteCount,
+  heldOpen,
+  type RowDelta,
+  retryWhileBusy,
+  wholeTableChange,
+} from '../store.ts';
 import type { LogSource } from './binlog-dump.ts';
 import { ChangeLog, COUNT_DDL, guardTriggers, keyIn, mayCascade, unguardTriggers, watchTransactions } from './change-log.ts';
 import { awaitPurge, findOpenTransaction, readInnodbStatus } from './innodb-status.ts';
@@ -112,9 +121,9 @@ class MysqlStore implements MovableStore {
     if (this.#server.real === null) this.#ddlCount = (await this.#session([COUNT_DDL]))[0]?.[0]?.[0];
   }
 
-  async takeChanges(): Promise<readonly Change[]> {
+  async takeChanges(mostWrites?: number): Promise<readonly Change[]> {
     const [position = [], ddl = []] = await this.#readStatus([]);
-    return this.#changesUpTo(position, ddl);
+    return this.#changesUpTo(position, ddl, mostWrites);
   }
 
   async restore(): Promise<boolean> {
@@ -249,13 +258,15 @@ class MysqlStore implements MovableStore {
     return selectLines(this.#snapshot, groups, groups.flat().length > 0 ? [RELEASE_LOCKS] : []);
   }
 
-  async #changesUpTo(position: Rows, ddl: Rows): Promise<Change[]> {
+  async #changesUpTo(position: Rows, ddl: Rows, mostWrites?: number): Promise<Change[]> {
     const { writes, renames, hasDdl } = await this.#log.readUpTo(position);
     let keys: Keys = new Map();
     const mayHaveChangedTables = this.#server.real === null ? ddl[0]?.[0] !== this.#ddlCount : hasDdl;
     const events = mayHaveChangedTables ? await this.#followDdl(keys, renames) : [];
     this.#ddlCount = ddl[0]?.[0];
+    let writeCount = 0;
     for (const write of writes) {
+      checkWriteCount(++writeCount, mostWrites);
       this.#hasUnpurgedWrites = true;
       const rows = this.#tables.get(write.tableId);
       if (rows === undefined) continue;

@@ -5,6 +5,7 @@ import type { MovableStore } from '../real-store.ts';
 import {
   changesOf,
   checkChangeCount,
+  checkWriteCount,
   heldOpen,
   parseExactJson,
   retryWhileBusy,
@@ -18,6 +19,7 @@ import { DDL_WATCH } from './ddl-watch.ts';
 import { RESET_STATISTICS, ROW_ORDER } from './row-order.ts';
 import { addSlowRowTriggers, DROP_SLOW_ROW_TRIGGERS } from './slow-rows.ts';
 import { VIRTUAL_COLUMNS } from './virtual-columns.ts';
+import { countLogEntries, limitRowTriggers } from './write-limit.ts';
 
 const STORE = 'postgres';
 const FIRST_DATABASE = 'postgres';
@@ -148,6 +150,15 @@ export async function openPostgresStore(connect: Connect, database: string, isDe
   }
   return {
     ...store,
+    async takeChanges(mostWrites): Promise<readonly Change[]> {
+      if (mostWrites === undefined) return store.takeChanges();
+      const [logged] = await queryWhenFree<{ readonly count: number }>(query, countLogEntries(mostWrites));
+      checkWriteCount(logged?.count ?? 0, mostWrites);
+      const changes = await store.takeChanges();
+      // If a table is busy, the next call tries again.
+      await query(limitRowTriggers(mostWrites));
+      return changes;
+    },
     tryCheckpoint: () => runIfSameSchema(CHECKPOINT),
     rewind: async () => (await runIfSameSchema(FORGET_CHECKPOINT)) && store.restore(),
     close: async () => void (await unlessDropped(queryWhenFree(query, REMOVAL), [])),

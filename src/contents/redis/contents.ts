@@ -79,13 +79,19 @@ class RedisStore implements Store {
 
   static async open(address: ServerAddress): Promise<RedisStore> {
     const reader = new KeyReader(address);
-    const store = new RedisStore(reader, await reader.readChanged([]));
+    let store: RedisStore;
+    try {
+      store = new RedisStore(reader, await reader.readChanged([]));
+    } catch (error) {
+      reader.close();
+      throw error;
+    }
     store.#groupsAtOpening = await store.#readConsumerGroups(store.#streamNames);
     return store;
   }
 
-  async takeChanges(): Promise<readonly Change[]> {
-    const { nowMs, names, entries } = await this.#reader.readChanged(this.#expiries.dueAt(Date.now() + this.#clockOffsetMs));
+  async takeChanges(mostWrites?: number): Promise<readonly Change[]> {
+    const { nowMs, names, entries } = await this.#reader.readChanged(this.#expiries.dueAt(Date.now() + this.#clockOffsetMs), mostWrites);
     const found = keysOf(entries);
     const candidates = names ?? [...new Set([...this.#current.keys(), ...found.keys()])];
     const changes: Change[] = [];
@@ -194,7 +200,7 @@ export async function openRedisStore(address: ServerAddress): Promise<MovableSto
     latest = store;
   }
   return {
-    takeChanges: () => latest.takeChanges(),
+    takeChanges: (mostWrites) => latest.takeChanges(mostWrites),
     restore: () => latest.restore(),
     async tryCheckpoint(): Promise<boolean> {
       await switchTo(await RedisStore.open(address));

@@ -3,7 +3,7 @@
  * service could see. The stand-in has a command for that.
  */
 import { RespError } from '../../systems/index.ts';
-import { checkSize, type ServerAddress } from '../store.ts';
+import { checkSize, checkWriteCount, type ServerAddress } from '../store.ts';
 import { type Command, expectSuccess, RedisConnection, type Reply } from './connection.ts';
 
 /** All keys are read once in each run. */
@@ -87,10 +87,11 @@ export class KeyReader {
   }
 
   /** Reads `names` and each key that was written since the previous call. The first call reads all keys. */
-  async readChanged(names: readonly string[]): Promise<Reading> {
+  async readChanged(names: readonly string[], mostWrites?: number): Promise<Reading> {
     if (this.#connection === null || this.#connection.isClosed || this.#subscriber?.isClosed) await this.#connect();
     // Its answer follows the messages about all earlier writes.
     await this.#subscriber?.send([['PING']]);
+    checkWriteCount(this.#invalidated?.size ?? 0, mostWrites);
     const wanted = this.#invalidated && [...new Set([...this.#invalidated, ...names])];
     this.#invalidated = new Set();
     const [reply] = await this.send([this.#readCommand(wanted === null ? 'all' : 'changed', wanted ?? [])]);

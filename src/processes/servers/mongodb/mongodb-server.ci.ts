@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { checkCheckpoints } from '../../../../test/support/checkpoint-cases.ts';
 import { openProxied, type ProxiedServer, trustedCertificate } from '../../../../test/support/database-servers.ts';
 import { threadedServers } from '../../../../test/support/threaded-servers.ts';
+import { checkWriteLimit } from '../../../../test/support/write-limit-cases.ts';
 import { isContinuous } from '../../../../tools/continuous.ts';
 import { joinStores } from '../../../contents/index.ts';
 
@@ -45,6 +46,14 @@ describe.skipIf(lacks !== null && !isContinuous(process.env))('a temporary Mongo
       },
       read: () => items.find().sort('_id').toArray(),
       changeSchema: () => items.createIndex({ n: 1 }),
+    });
+  });
+
+  it('too many writes are skipped unread, and the changes after them are read', async () => {
+    const bulk = await (await connectMongo('')).db().createCollection<{ _id: number }>('bulk');
+    await checkWriteLimit(proxied.server, {
+      insert: (ids) => bulk.insertMany(ids.map((_id) => ({ _id }))),
+      remove: (_id) => bulk.deleteOne({ _id }),
     });
   });
 

@@ -3,6 +3,7 @@ import { connect } from 'node:net';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { checkCheckpoints, sqlSubject } from '../../../../test/support/checkpoint-cases.ts';
 import { askPg, connectPg, openProxied, type ProxiedServer, trustedCertificate } from '../../../../test/support/database-servers.ts';
+import { bulkSqlSubject, checkWriteLimit, MOST_WRITES } from '../../../../test/support/write-limit-cases.ts';
 import { joinStores } from '../../../contents/index.ts';
 
 const WHO = 'SELECT current_user AS user, current_database() AS database';
@@ -52,6 +53,16 @@ describe('a temporary PostgreSQL', () => {
   it('restores rows, their order and counters to a checkpoint, and rewinds to the opening', async () => {
     const client = await connectPg(proxied, 'shop');
     await checkCheckpoints(proxied.server, await sqlSubject(async (text) => (await client.query(text)).rows));
+  });
+
+  it('too many writes are skipped unread, and the changes after them are read', async () => {
+    const client = await connectPg(proxied, 'shop');
+    const { insert, remove } = await bulkSqlSubject((text) => client.query(text));
+    async function insertAndCountLog(ids: readonly number[]): Promise<void> {
+      await insert(ids);
+      expect((await client.query('TABLE lightcone.lc_log')).rowCount).toBe(Math.min(ids.length, MOST_WRITES + 1));
+    }
+    await checkWriteLimit(proxied.server, { insert: insertAndCountLog, remove });
   });
 
   it('watches a new database from the next checkpoint on, and leaves no object or session when the contents are closed', async () => {

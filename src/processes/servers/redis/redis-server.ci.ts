@@ -3,6 +3,7 @@ import { createClient } from 'redis';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { checkCheckpoints } from '../../../../test/support/checkpoint-cases.ts';
 import { openProxied, type ProxiedServer, trustedCertificate } from '../../../../test/support/database-servers.ts';
+import { checkWriteLimit } from '../../../../test/support/write-limit-cases.ts';
 import { joinStores } from '../../../contents/index.ts';
 
 let proxied: ProxiedServer;
@@ -51,6 +52,15 @@ it('the store of Redis restores to a checkpoint, and rewinds to the opening', as
     read: async () => Promise.all((await client.keys('item:*')).sort().map(async (key) => [key, await client.get(key)])),
   });
   await expect.poll(() => client.pubsub('CHANNELS')).toEqual([]);
+  await client.quit();
+});
+
+it('too many writes are skipped unread, and the changes after them are read', async () => {
+  const client = connectRedis();
+  await checkWriteLimit(proxied.server, {
+    insert: (ids) => client.mset(ids.flatMap((id) => [`bulk:${id}`, 1])),
+    remove: (id) => client.del(`bulk:${id}`),
+  });
   await client.quit();
 });
 
