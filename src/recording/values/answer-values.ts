@@ -94,7 +94,11 @@ function collect(walk: (visit: Visit) => void): readonly FoundValue[] {
 
 /** With `places`, the parts of a page that hold none of them are passed over. */
 export const valuesOfResponse = (response: ResponseMessage, places?: readonly Place[]): readonly FoundValue[] =>
-  collect((visit) => {
+  collect(walkerOf(response, places));
+
+export const walkerOf =
+  (response: ResponseMessage, places?: readonly Place[]) =>
+  (visit: Visit): void => {
     for (const [name, value] of response.headers) {
       const [, cookie, content = ''] = (name === 'set-cookie' && /^([^=]*)=([^;]*)/.exec(value)) || [];
       if (cookie !== undefined) rewriteValue(percentDecode(content), { ...topPlace(`cookie ${cookie}`), name: cookie }, visit);
@@ -107,7 +111,7 @@ export const valuesOfResponse = (response: ResponseMessage, places?: readonly Pl
     const parts = places && new Set(places.map(({ path }) => path.split(/[ .]/, 1)[0]));
     if (/html|xml/.test(type) && !/^\s*[[{]/.test(body)) visitPage(body, visit, (part) => parts?.has(part) ?? true);
     else rewriteValue(body.trim(), topPlace('body'), visit);
-  });
+  };
 
 export const valuesOfMail = ({ subject, text, links }: RecordedMail): readonly FoundValue[] =>
   collect((visit) => {
