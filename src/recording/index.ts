@@ -1,4 +1,5 @@
 /** Recordings: their HAR files, their operations, and their replay. */
+export { limitExceededBy, MOST_BODY_BYTES } from './body-limits.ts';
 export {
   bodyOf,
   bytesOf,

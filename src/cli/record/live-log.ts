@@ -41,6 +41,10 @@ export class LiveLog {
     if (error !== undefined) this.#print(`      the service printed: ${error}`);
   }
 
+  printLeftOut(text: string): void {
+    this.#print(`  not recorded: ${text}`);
+  }
+
   /** A link may name the address of production, which is not being recorded. */
   printMail({ to, subject, text, links }: RecordedMail): void {
     this.#print(`  mail to ${to.join(', ')}: ${subject}`);

@@ -4,15 +4,20 @@
  * 1. What has changed since the previous turn is late work of the latest write.
  * 2. The request is passed on. If the service leaves it waiting, as it does a long poll, its turn ends, and it gets another later.
  * 3. When the services are at rest, the request is recorded with what has changed.
+ *
+ * A request or an answer that exceeds a limit is named and left out, and the recording goes on.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { MOST_CHANGES } from '../../contents/index.ts';
 import { MEGABYTE } from '../../input-file/index.ts';
 import {
   describeRequest,
   type Effect,
   type Entry,
   isReading,
+  limitExceededBy,
   listHeaders,
+  MOST_BODY_BYTES,
   MOST_BYTES,
   MOST_ENTRIES,
   type RecordedMail,
@@ -31,6 +36,8 @@ export interface RecorderListener {
   /** Called again for an entry whose effects came late. `error` is what the service has printed about a server error. */
   onEntry(entry: Entry, error: string | undefined): void;
   onMail(mail: RecordedMail): void;
+  /** Something exceeds a limit, and is not recorded. `text` names it, and says what to do. */
+  onLeftOut(text: string): void;
   /** The recording is full, or cannot go on. */
   onEnd(reason: unknown): void;
 }
@@ -47,7 +54,7 @@ const TURN_MS = { reading: 300, writing: 5000 };
 const LONG_POLL_MS = 5000;
 /** How long the first effect of a write is waited for after its answer, and how long after it an effect still belongs to it. */
 const LATE_MS = { usual: 150, accepted: 1500, longest: 7000 };
-const LARGEST_REQUEST = 20 * MEGABYTE;
+const TOO_MANY_CHANGES = `wrote more than ${MOST_CHANGES.toLocaleString('en-US')} rows or keys`;
 /** The file is larger than its bodies. */
 const MOST_KEPT = MOST_BYTES / 2;
 
@@ -61,15 +68,15 @@ function isAsset({ method, url = '', headers }: IncomingMessage): boolean {
   );
 }
 
-/** Null above the limit. Rejects if the client goes away. */
-async function readBody(incoming: IncomingMessage): Promise<Buffer | null> {
+/** Keeps just enough of a huge body to show that it is too large. Rejects if the client goes away. */
+async function readBody(incoming: IncomingMessage): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of incoming as AsyncIterable<Buffer>) {
+    if (size <= MOST_BODY_BYTES.request) chunks.push(chunk);
     size += chunk.length;
-    if (size <= LARGEST_REQUEST) chunks.push(chunk);
   }
-  return size <= LARGEST_REQUEST ? Buffer.concat(chunks) : null;
+  return Buffer.concat(chunks);
 }
 
 const sizeOf = ({ request, response }: Entry): number =>
@@ -85,8 +92,8 @@ export class Recorder {
   readonly #front: Instance;
   readonly #listener: RecorderListener;
   readonly #room: { entries: number; bytes: number };
-  /** For each request whose turn has ended before its answer: the effects since its start. */
-  readonly #waiting = new Set<Effect[]>();
+  /** For each request whose turn has ended before its answer: what was observed since its start. */
+  readonly #waiting = new Set<{ readonly reads: boolean; readonly effects: Effect[]; hasTooManyChanges: boolean }>();
   #turn = Promise.resolve();
   #latestWrite: OpenEntry | null = null;
 
@@ -111,6 +118,25 @@ export class Recorder {
       this.notTested.add('messages over WebSockets, which are not recorded');
   }
 
+  #leaveOut(what: string, advice: string): void {
+    this.notTested.add(what);
+    this.#listener.onLeftOut(`${what}: ${advice}`);
+  }
+
+  #leaveOutBulkWrite(request: RequestMessage): void {
+    const advice = 'let it change less, or make that change in `setup` if later requests need it';
+    this.#leaveOut(`${describeRequest(request)}, which ${TOO_MANY_CHANGES}`, advice);
+    this.#latestWrite = null;
+  }
+
+  #withoutHugeBody(request: RequestMessage, response: ResponseMessage): ResponseMessage {
+    const limit = limitExceededBy(response);
+    if (limit === null) return response;
+    const advice = 'ask for less data if a later request needs a value from it';
+    this.#leaveOut(`the answer to ${describeRequest(request)}, whose body had more than ${limit}`, advice);
+    return { ...response, body: '', isBinary: false };
+  }
+
   #inTurn(work: () => Promise<void>): Promise<void> {
     this.#turn = this.#turn.then(work).catch(this.#listener.onEnd);
     return this.#turn;
@@ -128,10 +154,18 @@ export class Recorder {
   }
 
   async #takeLateWork(): Promise<void> {
-    const { effects, mail } = await this.reader.take();
-    for (const seen of this.#waiting) seen.push(...effects);
+    const { effects, mail, hasTooManyChanges } = await this.reader.take();
+    for (const seen of this.#waiting) {
+      seen.effects.push(...effects);
+      seen.hasTooManyChanges ||= hasTooManyChanges && !seen.reads;
+    }
     const write = this.#latestWrite;
-    if (write?.effects?.length === 0 && effects.length > 0 && this.#waiting.size === 0 && Date.now() - write.startedMs < LATE_MS.longest) {
+    const isRecent = write !== null && Date.now() - write.startedMs < LATE_MS.longest;
+    if (hasTooManyChanges && [...this.#waiting].every(({ reads }) => reads)) {
+      // The work may as well be periodic, so no recorded request is removed for it.
+      const work = write === null ? 'background work' : `background work after ${describeRequest(write.request)}`;
+      this.#leaveOut(`${work}, which ${TOO_MANY_CHANGES}`, 'let it change less, or name the request that starts it in `recording.skip`');
+    } else if (isRecent && write.effects?.length === 0 && effects.length > 0 && this.#waiting.size === 0) {
       write.effects = this.#mayBeOfEarlierWrite(write) ? undefined : effects;
       this.#listener.onEntry(write, undefined);
     }
@@ -150,11 +184,12 @@ export class Recorder {
       path,
       origin: `http://${headers.host ?? 'localhost'}`,
       headers: listHeaders(recordedHeadersOf(incoming)),
-      ...requestBodyOf(headers, body ?? Buffer.alloc(0)),
+      ...requestBodyOf(headers, body),
     };
-    if (body === null) {
-      this.notTested.add(`${describeRequest(request)}, whose body had more than ${LARGEST_REQUEST / MEGABYTE} MB`);
-      return refuse(outgoing, 413, `a recorded request may have ${LARGEST_REQUEST / MEGABYTE} MB: upload a smaller file`);
+    const limit = limitExceededBy(request);
+    if (limit !== null) {
+      this.#leaveOut(`${describeRequest(request)}, whose body had more than ${limit}`, 'send less data');
+      return refuse(outgoing, 413, `a recorded request may have ${limit}: send less data`);
     }
     const pass = (): Promise<ResponseMessage | null> => forward(this.#front, incoming, body, outgoing);
     if (SOCKET_PATH.test(path)) this.#noteSocket(incoming);
@@ -178,7 +213,7 @@ export class Recorder {
     if (await waiting.until(() => isAnswered, TURN_MS[reads ? 'reading' : 'writing']))
       return this.#finish(startedMs, request, await passing);
     const own = await this.reader.take();
-    const seen = [...own.effects];
+    const seen = { ...own, reads, effects: [...own.effects] };
     this.#waiting.add(seen);
     for (const mail of own.mail) this.#listener.onMail(mail);
     void passing.then((response) => {
@@ -186,7 +221,7 @@ export class Recorder {
       if (isLongPoll && own.effects.length > 0) this.notTested.add(`${describeRequest(request)}, which was taken for a long poll`);
       return this.#inTurn(async () => {
         this.#waiting.delete(seen);
-        if (!isLongPoll) await this.#finish(startedMs, request, response, { ...own, effects: seen });
+        if (!isLongPoll) await this.#finish(startedMs, request, response, seen);
       });
     });
   }
@@ -198,7 +233,7 @@ export class Recorder {
       return void (writes && this.notTested.add(`${describeRequest(request)}, which got no answer when it was recorded`));
     await waiting.rest();
     let seen = await this.reader.take(earlier);
-    const mayWriteLate = writes && seen.effects.length === 0 && response.status < 400;
+    const mayWriteLate = writes && seen.effects.length === 0 && !seen.hasTooManyChanges && response.status < 400;
     if (mayWriteLate) {
       await waiting.sleep(LATE_MS[response.status === 202 ? 'accepted' : 'usual']);
       seen = await this.reader.take();
@@ -208,16 +243,19 @@ export class Recorder {
       startedMs,
       request,
       response,
-      ...seen,
+      effects: seen.effects,
+      mail: seen.mail,
       ...(program.databases.length === 0 && seen.effects.length === 0 && { effects: undefined }),
     };
     if (mayWriteLate && seen.effects.length > 0 && this.#mayBeOfEarlierWrite(entry)) entry.effects = undefined;
     if (writes) this.#latestWrite = entry;
-    this.#add(entry);
+    if (seen.hasTooManyChanges) this.#leaveOutBulkWrite(request);
+    else this.#add(entry);
     for (const mail of seen.mail.slice(earlier?.mail.length)) this.#listener.onMail(mail);
   }
 
   #add(entry: OpenEntry): void {
+    entry.response = this.#withoutHugeBody(entry.request, entry.response);
     this.#room.entries--;
     this.#room.bytes -= sizeOf(entry);
     if (this.#room.entries < 0 || this.#room.bytes < 0) {
