@@ -113,6 +113,7 @@ export async function recordAtProxy(job: RecordJob, written: NewDefinition | nul
       },
       onEntry: (entry, error) => log.printEntry(entry, error),
       onMail: (mail) => log.printMail(mail),
+      onLeftOut: (text) => log.printLeftOut(text),
       onCrash: (error) => io.out(`  the service has ended, and starts again with the next request: ${oneLine(error)}`),
       onClientOutput: (line) => io.err(oneLine(line)),
       onTick: createAutosave(job, log),

@@ -1,12 +1,11 @@
 /** Passes the requests of a browser to an instance as streams, so that events, downloads and WebSockets work. */
 import { type IncomingMessage, request, type Server, type ServerResponse } from 'node:http';
 import { type Duplex, pipeline, type Readable } from 'node:stream';
-import { MEGABYTE } from '../../input-file/index.ts';
-import { listHeaders, type ResponseMessage, responseOf } from '../../recording/index.ts';
+import { listHeaders, MOST_BODY_BYTES, type ResponseMessage, responseOf } from '../../recording/index.ts';
 import { type HttpTarget, withoutHopHeaders } from '../network/http-messages.ts';
 
-/** The body of a larger answer passes, but is not kept. */
-const LARGEST_KEPT = 10 * MEGABYTE;
+/** A larger answer passes, and just enough of it is kept to show that it is too large. */
+const LARGEST_KEPT = MOST_BODY_BYTES.response;
 
 /** Without these headers an answer is never compressed, and never left to the browser's cache. */
 export function recordedHeadersOf({ headers, method }: IncomingMessage): IncomingMessage['headers'] {
@@ -24,13 +23,13 @@ async function relay(answer: Readable, outgoing: ServerResponse): Promise<Buffer
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of answer as AsyncIterable<Buffer>) {
-    size += chunk.length;
     if (size <= LARGEST_KEPT) chunks.push(chunk);
+    size += chunk.length;
     if (!outgoing.destroyed) outgoing.write(chunk);
     else if (size > LARGEST_KEPT) break;
   }
   outgoing.end();
-  return Buffer.concat(size <= LARGEST_KEPT ? chunks : []);
+  return Buffer.concat(chunks);
 }
 
 /** Resolves with null if no whole answer comes, and at once for a stream of events that lasts as long as its page. */
