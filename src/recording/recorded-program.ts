@@ -23,6 +23,9 @@ export interface RecordingOptions {
 const isUntestedWrite = ({ isOperation, isReading, winners }: PlannedRequest): boolean =>
   !isOperation && !isReading && winners.length === 0;
 
+/** A name that Lightcone has chosen gets a number if it is taken. */
+const isRenamed = ({ entry: { name = '' }, kind }: PlannedRequest): boolean => !new RegExp(`^(get)?${kind}\\d*$`, 'i').test(name);
+
 function listNames(names: readonly string[]): string {
   const all = [...new Set(names)];
   return all.slice(0, MOST_NAMED).join(', ') + (all.length > MOST_NAMED ? ` and ${all.length - MOST_NAMED} more` : '');
@@ -34,6 +37,8 @@ export class RecordedProgram implements RecordedOperations {
   readonly functions: { readonly [name: string]: Operation };
   /** Of all requests that are replayed. */
   readonly names: readonly string[];
+  /** A name that the user has given to a request, and that an operation of the definition has too. */
+  readonly clashingName: string | undefined;
   readonly ambientEffects: RecordedOperations['ambientEffects'];
   readonly notTested: readonly string[];
   readonly end: StartingState;
@@ -61,6 +66,7 @@ export class RecordedProgram implements RecordedOperations {
     );
     this.functions = Object.fromEntries(chosen.map((request) => [request.name, this.#operationOf(request)]));
     this.names = namesOf(() => true);
+    this.clashingName = requests.find((each) => takenNames.includes(each.entry.name ?? '') && isRenamed(each))?.entry.name;
     this.ambientEffects = ambientEffects;
     this.end = { before: null, without: namesOf(({ isLogout }) => isLogout) };
     const lists = [

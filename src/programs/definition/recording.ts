@@ -66,6 +66,11 @@ export function checkedRecording(
     takenNames,
     isSkipped: (name) => file.skip.some((pattern) => matchesPattern(pattern, name)),
   });
+  if (program.clashingName !== undefined)
+    throw fileError(
+      shown,
+      `has the name "${program.clashingName}", and so has \`operations\` in ${source}: rename the request or the operation`,
+    );
   const unknown = file.skip.find((pattern) => !program.names.some((name) => matchesPattern(pattern, name)));
   const names = program.operations.map(({ name }) => name);
   if (unknown !== undefined)
