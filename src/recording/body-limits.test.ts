@@ -10,6 +10,7 @@ const formWith = (disposition: string) =>
 it.each([
   ['JSON at the limit', requestOf('POST /', Array(100_000).fill(1)), null],
   ['JSON above the limit', requestOf('POST /', Array(100_001).fill(1)), '100,000 values'],
+  ['JSON without texts or numbers', requestOf('POST /', Array(50_001).fill({ a: null })), '100,000 values'],
   ['a field of a form', formWith('name="a"'), '100,000 values'],
   ['an uploaded file', formWith('name="a"; filename="a.txt"'), null],
   ['an answer in JSON', answerOf(Array(100_001).fill(1)), '100,000 values'],
