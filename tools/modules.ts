@@ -19,6 +19,7 @@ export const layers: { readonly [module: string]: number } = {
   'real-time': 0,
   'lazy-packages': 0,
   'optional-files': 0,
+  redaction: 0,
   'route-words': 0,
   'shell-words': 0,
   timeout: 0,

@@ -18,6 +18,7 @@ export type {
   Stub,
 } from './program.ts';
 export { type RecordedSession, recordRequests } from './record/record-requests.ts';
+export { TrialReplays } from './record/trial-replays.ts';
 export type {
   ParallelOptions,
   RealFinding,

@@ -15,6 +15,7 @@ export {
 } from './definition/definition.ts';
 export { refuseDefinition } from './definition/deployment.ts';
 export { expandVariables, readEnvFiles, type Variables } from './definition/env-file.ts';
+export { givenVariablesOf } from './definition/given-variables.ts';
 export { loadedVariables, variablesOfFile } from './definition/loaded-variables.ts';
 export {
   type CheckContext,
@@ -28,18 +29,16 @@ export {
 export {
   type CheckedRecording,
   MOST_OPERATIONS,
-  readRecording,
   recordingFileOf,
 } from './definition/recording.ts';
 export {
   createRedactor,
   envFilesAround,
   envFilesOf,
-  envValueOf,
   foldersUpFrom,
-  privateEnvValues,
   redactorOf,
 } from './definition/secrets/env-secrets.ts';
+export { PlaceholderValues } from './definition/secrets/placeholder-values.ts';
 export { type PublicNames, publicNamesOf } from './definition/secrets/public-names.ts';
 export { forPrinting, type Redactor, redactError, redactorOfSecrets, redactValue } from './definition/secrets/redactor.ts';
 export { isSecretVariable, secretsOfVariable } from './definition/secrets/secret-values.ts';

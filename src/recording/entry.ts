@@ -38,6 +38,8 @@ export type RecordedMail = Pick<Mail, 'to' | 'subject' | 'text' | 'links'>;
 export interface Entry {
   readonly startedMs: number;
   readonly request: RequestMessage;
+  /** The request with the other values that the service may have for its placeholders. They are never saved. */
+  readonly alternatives?: readonly RequestMessage[];
   readonly response: ResponseMessage;
   /** Absent if they were not observed, as in the HAR file of a browser. */
   readonly effects?: readonly Effect[] | undefined;

@@ -107,8 +107,8 @@ it('a value of an env file is saved in no encoding, and is replayed with its cur
   };
   const hidden = hideEnvValues(recordingWith('Zq7 "k/W9&x'), new Map([['KEY', 'Zq7 "k/W9&x']]));
   expect(formatHar(hidden)).not.toMatch(new RegExp(`Zq7|${btoa('admin:Zq7')}`));
-  expect(fillEnvValues(hidden, () => 'a+b "c')).toEqual(recordingWith('a+b "c'));
-  expect(fillEnvValues(hidden, () => undefined).entries.flatMap(unsetVariablesOf)).toEqual(['KEY']);
+  expect(fillEnvValues(hidden, () => ['a+b "c'])).toEqual(recordingWith('a+b "c'));
+  expect(fillEnvValues(hidden, () => []).entries.flatMap(unsetVariablesOf)).toEqual(['KEY']);
 });
 
 it('a secret is removed in escapes that cannot be put back, and a text that only shares words with it stays', () => {

@@ -1,47 +1,22 @@
 /** Replaces the values of env files by placeholders such as `{{env:API_KEY}}`, and puts the current values back for a replay. */
+import { percentDecode } from '../core/index.ts';
+import { createSecretReplacer, ENCODINGS, escapePattern, type SecretMatch, SHORTEST_WITHIN_WORD } from '../redaction/index.ts';
 import { splitWords } from '../route-words/index.ts';
 import type { Entry, Header, Message, Recording } from './entry.ts';
 
 /** By the name of a variable. A part of a value, such as the password in a URL, is named `NAME.1`. */
 export type EnvValues = ReadonlyMap<string, string>;
 
-const escapeJson = (value: string): string => JSON.stringify(value).slice(1, -1);
-const encodeUrl = (value: string): string => encodeURIComponent(Buffer.from(value).toString());
-const escapeUnicode = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
-
-/** By the suffix of the placeholder. */
-const ENCODINGS = new Map<string, (value: string) => string>([
-  ['', (value) => value],
-  [':url', encodeUrl],
-  [':form', (value) => String(new URLSearchParams({ a: value })).slice(2)],
-  [':json', escapeJson],
-  [
-    ':php',
-    (value) =>
-      escapeJson(value)
-        .replaceAll('/', '\\/')
-        .replace(/[^\0-\x7f]/g, escapeUnicode),
-  ],
-  [':go', (value) => escapeJson(value).replace(/[<>&]/g, escapeUnicode)],
-  [':python', (value) => escapeJson(value).replace(/[^\0-\x7f]/g, escapeUnicode)],
-  [':json2', (value) => escapeJson(escapeJson(value))],
-  [':url2', (value) => encodeUrl(encodeUrl(value))],
-  [':lower', (value) => value.toLowerCase()],
-  [':lowerurl', (value) => encodeUrl(value.toLowerCase())],
-  [':hex', (value) => Buffer.from(value).toString('hex')],
-  [':bytes', (value) => Buffer.from(value).toString('latin1')],
-  [':base64', (value) => Buffer.from(value).toString('base64')],
-  // A password for development may be the project's name, which is also part of the names of its variables.
-  [':upper', (value) => value.toUpperCase()],
-]);
-const PLACEHOLDER = /\{\{env:([\w.-]+)(:\w+)?\}\}/g;
+const PLACEHOLDER = /\{\{env:([\w.-]+)(?::(\w+))?\}\}/g;
 const AROUND_PLACEHOLDERS = /(\{\{env:[\w.:-]+\}\})/;
-/** A shorter value counts only as a word of its own. */
-const SHORTEST_WITHIN_WORD = 8;
-
-const RANDOM_PART = /(?<![a-z\d])(?=[a-z]*\d)(?=\d*[a-z])[a-z\d]{12,}/gi;
-/** A character that is no letter or digit, as it is or in any escape of URLs, JSON and HTML. */
-const ANY_ESCAPE = String.raw`(?:%(?:25)?[\da-fA-F]{2}){1,4}|\\{1,4}u[\da-fA-F]{4}|&#?\w{1,8};`;
+const SHORTEST_FORM = 4;
+/** A longer text may be a file in base64, in which any few characters occur by chance. */
+const LONGEST_TOKEN = 2000;
+/** Random text often changes between digits, small letters and capitals. */
+const CHANGE_OF_CLASS = /[a-z](?=[A-Z\d])|\d(?=[A-Za-z])|[A-Z](?=\d)/g;
+const FEWEST_CHANGES = 2;
+/** Each costs a request if the service refuses them all. */
+const MOST_ALTERNATIVES = 3;
 /** Without brackets, a token that holds a secret stays one token, which the replay takes anew. */
 const REMOVED = 'REDACTED';
 
@@ -81,38 +56,40 @@ export const changeTexts = ({ entries, notTested, tests }: Recording, change: Ch
   tests: tests && { ...tests, command: change(tests.command) },
 });
 
-const escapePattern = (text: string): string => text.replace(/\W/g, escapeUnicode);
 const anyOf = (patterns: readonly string[]): RegExp =>
   new RegExp(patterns.toSorted((a, b) => b.length - a.length).join('|') || '(?!)', 'g');
 
-/** Patterns of what cannot be put back: the value in other escapes, within a longer text in base64, and its random parts. */
-function tracesOf(value: string): readonly string[] {
-  if (value.length < SHORTEST_WITHIN_WORD) return [];
-  const inBase64 = [0, 1, 2].map((offset) => {
-    const bytes = Buffer.concat([Buffer.alloc(offset), Buffer.from(value)]);
-    const text = bytes.toString('base64').slice(Math.ceil((offset * 4) / 3), Math.floor((bytes.length * 4) / 3));
-    return text.replace(/[+/]/g, '(?:[+/_-]|%2[BF])');
-  });
-  const escaped = value.replace(/[^a-z\d]/gi, (character) => `(?:\\\\{0,3}${escapeUnicode(character)}|\\+|${ANY_ESCAPE})`);
-  return [escaped, ...inBase64, ...(value.match(RANDOM_PART) ?? [])];
+/** A request has to work, so it keeps ordinary text that it shares with a part of a secret, such as a media type or a domain. */
+function isCoincidence({ text, start, end, secret, isBase64, isWhole }: SecretMatch): boolean {
+  if (isWhole) return isBase64 && secret.length < SHORTEST_WITHIN_WORD && text.length > LONGEST_TOKEN;
+  if (/^(\.{3}|…)/.test(text.slice(end, end + 3))) return false;
+  const isRandom = (part: string): boolean => (part.match(CHANGE_OF_CLASS)?.length ?? 0) >= FEWEST_CHANGES;
+  return /@[\w.-]+\.[a-z]+$/.test(secret) || !isRandom(secret) || !(isBase64 || isRandom(percentDecode(text.slice(start, end))));
 }
 
+const changeAroundPlaceholders = (text: string, change: Change): string =>
+  text
+    .split(AROUND_PLACEHOLDERS)
+    .map((part, i) => (i % 2 === 0 ? change(part) : part))
+    .join('');
+
+/** A whole value in a known encoding becomes a placeholder. Whatever else a report would hide cannot be put back, and is removed. */
 export function hideEnvValues(recording: Recording, values: EnvValues): Recording {
   const placeholders = new Map<string, string>();
-  for (const [suffix, encode] of ENCODINGS)
-    for (const [name, value] of values) if (!placeholders.has(encode(value))) placeholders.set(encode(value), `{{env:${name}${suffix}}}`);
+  for (const [encoding, encode] of ENCODINGS)
+    for (const [name, value] of values) {
+      const form = encode(value);
+      if (form.trim().length >= SHORTEST_FORM && !placeholders.has(form))
+        placeholders.set(form, `{{env:${name}${encoding && `:${encoding}`}}}`);
+    }
   const patternOf = (form: string): string =>
     form.length < SHORTEST_WITHIN_WORD ? `(?<![A-Za-z\\d])${escapePattern(form)}(?![A-Za-z\\d])` : escapePattern(form);
-  const [forms, traces] = [
-    anyOf([...placeholders.keys()].map(patternOf)),
-    anyOf([...values.values()].flatMap((value) => [...new Set([value, value.toLowerCase()])]).flatMap(tracesOf)),
-  ];
-  const replaceIn = (text: string, pattern: RegExp): string =>
-    text
-      .split(AROUND_PLACEHOLDERS)
-      .map((part, i) => (i % 2 === 0 ? part.replace(pattern, (form) => placeholders.get(form) ?? REMOVED) : part))
-      .join('');
-  const hidden = changeTexts(recording, (text) => replaceIn(replaceIn(text, forms), traces));
+  const forms = anyOf([...placeholders.keys()].map(patternOf));
+  const insertPlaceholders: Change = (text) => text.replace(forms, (form) => placeholders.get(form) ?? REMOVED);
+  const removeTraces = createSecretReplacer(values.values(), REMOVED, isCoincidence);
+  const hidden = changeTexts(recording, (text) =>
+    changeAroundPlaceholders(changeAroundPlaceholders(text, insertPlaceholders), removeTraces),
+  );
   // A name is made of the words of a path.
   const phrases = [...values.values()]
     .map((value) => splitWords(value).slice(0, 3))
@@ -122,21 +99,39 @@ export function hideEnvValues(recording: Recording, values: EnvValues): Recordin
   return { ...hidden, entries: hidden.entries.map((entry) => (isTelling(entry) ? { ...entry, name: 'callSecretPath' } : entry)) };
 }
 
-/** The placeholder of a variable without a value stays. */
-export const fillEnvValues = (recording: Recording, lookUp: (name: string) => string | undefined): Recording =>
-  changeTexts(recording, (text) =>
-    text.replace(PLACEHOLDER, (placeholder, name: string, suffix = '') => {
-      const value = lookUp(name);
-      return value === undefined ? placeholder : (ENCODINGS.get(suffix)?.(value) ?? placeholder);
-    }),
-  );
-
-/** The variables whose placeholders are still in the request. */
-export function unsetVariablesOf(entry: Entry): readonly string[] {
+/** The names in the placeholders of a recording, such as `API_KEY` and `DATABASE_URL.1`. */
+export function placeholderNamesOf(recording: Recording): readonly string[] {
   const names = new Set<string>();
-  changeEntry({ ...entry, response: { ...entry.response, headers: [], body: '' }, mail: [] }, (text) => {
-    for (const [, name = ''] of text.matchAll(PLACEHOLDER)) names.add(name.replace(/\.\d+$/, ''));
+  changeTexts(recording, (text) => {
+    for (const [, name = ''] of text.matchAll(PLACEHOLDER)) names.add(name);
     return text;
   });
   return [...names];
 }
+
+const placeholderNamesOfRequest = (entry: Entry): readonly string[] =>
+  placeholderNamesOf({ entries: [{ ...entry, response: { ...entry.response, headers: [], body: '' }, mail: [] }], notTested: [] });
+
+/** `lookUp` returns the values that the service may have for a name, the likeliest first. A placeholder without a value stays. */
+export function fillEnvValues(recording: Recording, lookUp: (name: string) => readonly string[]): Recording {
+  const fillWith =
+    (choice: number): Change =>
+    (text) =>
+      text.replace(PLACEHOLDER, (placeholder, name: string, encoding = '') => {
+        const value = lookUp(name)[choice] ?? lookUp(name)[0];
+        return value === undefined ? placeholder : (ENCODINGS.get(encoding)?.(value) ?? placeholder);
+      });
+  const entries = recording.entries.map((entry): Entry => {
+    const filled = changeEntry(entry, fillWith(0));
+    const length = Math.min(MOST_ALTERNATIVES, Math.max(0, ...placeholderNamesOfRequest(entry).map((name) => lookUp(name).length - 1)));
+    return length === 0
+      ? filled
+      : { ...filled, alternatives: Array.from({ length }, (_, i) => changeEntry(entry, fillWith(i + 1)).request) };
+  });
+  return { ...changeTexts({ ...recording, entries: [] }, fillWith(0)), entries };
+}
+
+/** The variables whose placeholders are still in the request. */
+export const unsetVariablesOf = (entry: Entry): readonly string[] => [
+  ...new Set(placeholderNamesOfRequest(entry).map((name) => name.replace(/(-\d+)?(\.\d+)?$/, ''))),
+];

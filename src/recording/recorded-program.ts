@@ -111,6 +111,11 @@ export class RecordedProgram implements RecordedOperations {
     return this.#replayIn(state).canReach(start);
   }
 
+  /** The status of each request that the replay in `state` has sent, by its name. */
+  statusesIn(state: unknown): ReadonlyMap<string, number> {
+    return this.#replayIn(state).statuses;
+  }
+
   /** Goes on with the replay in `state`. Resolves with the `replayFailures` of an outcome. */
   async replayTo(start: StartingState, state: unknown, context: ReplayContext): Promise<{ readonly [name: string]: string }> {
     if (!Object.isExtensible(state))

@@ -20,6 +20,7 @@ const LOGIN_PAGE = /(^|[^a-z])(log|sign)[-_]?(in|on)(\.\w+)?\/?$|\/sessions?\/ne
 const LEADS_TO_LOGIN = /(log|sign)[-_]?(out|off|up)|regist|password|verif|confirm|activat|install|setup/i;
 /** Those of HTTP, Next.js, htmx, Inertia and Remix. */
 const REDIRECT_HEADERS = ['location', 'x-action-redirect', 'hx-redirect', 'x-inertia-location', 'x-remix-redirect'];
+export const ERROR_PARAMETER = /[?&]errors?(=[^&0]|&|$)/;
 /** Fields that hold the result of a call. */
 const RESULT_FIELD = /^(data|result|json|props)$/;
 
@@ -27,7 +28,7 @@ const RESULT_FIELD = /^(data|result|json|props)$/;
 const REDIRECT_IN_BODY =
   /^(?:\{"type":"redirect".{0,20}"location":|\{"url":(?="[^"]*(?:[?&]error=|signin))|\[.{0,200}"redirect",)"([^"]*)"/;
 
-function redirectOf(response: ResponseMessage): string | undefined {
+export function redirectOf(response: ResponseMessage): string | undefined {
   const names = REDIRECT_HEADERS.slice(response.status >= 300 ? 0 : 1);
   const inHeader = names.map((name) => headerOf(response, name)?.replace(/;(push|replace)$/, '')).find((target) => target !== undefined);
   return inHeader ?? REDIRECT_IN_BODY.exec(response.body)?.[1];
@@ -72,10 +73,15 @@ const isLoginPage = (target: string | undefined): boolean => target !== undefine
 
 const withoutOrigin = (address: string): string => address.replace(/^\w+:\/\/[^/]*/, '');
 
+const isForm = (address: string): boolean => /\/(new|create|add|edit|register|sign-?up)\/?$/.test(pathnameOf(address));
+
+/** An address without data that `refusalOf` judges as it judges the target of a recorded redirect. */
+export const outlineOfTarget = (target: string): string =>
+  (isLoginPage(target) ? '/login' : isForm(target) ? '/new' : '/') + (ERROR_PARAMETER.test(target) ? '?error' : '');
+
 /** A redirect that names an error, or that leads back to the form although a success leads elsewhere. */
 function isComplaint(request: RequestMessage, target: string, usualTarget: string | undefined): boolean {
-  const [namesError, usuallyDoes] = [target, usualTarget ?? ''].map((address) => /[?&]errors?(=[^&0]|&|$)/.test(address));
-  const isForm = (address: string): boolean => /\/(new|create|add|edit|register|sign-?up)\/?$/.test(pathnameOf(address));
+  const [namesError, usuallyDoes] = [target, usualTarget ?? ''].map((address) => ERROR_PARAMETER.test(address));
   const isBack = withoutOrigin(target) === withoutOrigin(headerOf(request, 'referer') ?? '') && isForm(target);
   return (namesError === true && !usuallyDoes) || (isBack && usualTarget !== undefined && !isForm(usualTarget));
 }

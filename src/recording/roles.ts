@@ -56,7 +56,7 @@ export class Roles {
     return name;
   }
 
-  add(entry: Entry): Role {
+  add(entry: Entry, givenName = entry.name): Role {
     const { request, response, effects = [] } = entry;
     if (contentTypeOf(response).includes('javascript'))
       for (const [id, name] of serverActionsIn(response.body)) this.#actions.set(id, name);
@@ -71,7 +71,7 @@ export class Roles {
     const isRedirect = response.status >= 300 && !isRefused && /[\d?]/.test(request.path);
     const isAction = !reads || isLogout || isRedirect || TOKEN_PARAMETER.test(request.path) || this.#links.has(request.path);
     const isLogin = LOGIN.test(splitWords(kind).join(' '));
-    const role = { name: this.#claim(entry.name ?? wanted), kind, isReading: reads, isAction, isRefused, isLogin, isLogout };
+    const role = { name: this.#claim(givenName ?? wanted), kind, isReading: reads, isAction, isRefused, isLogin, isLogout };
     this.#roles.set(entry, role);
     for (const link of entry.mail.flatMap(({ links }) => links)) if (/[\w-]{16}/.test(pathnameOf(link))) this.#links.add(pathnameOf(link));
     for (const effect of isAction ? [] : effects) {

@@ -78,7 +78,8 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
       'program.mjs': DEFINITION,
       '.env': 'API_KEY=Zq7kW9xLm2RtVb4H\n',
     });
-    const buy = async (url: string) => (await fetch(`${url}/buy`, { method: 'POST', headers: { 'x-key': 'Zq7kW9xLm2RtVb4H' } })).json();
+    const headers = { 'x-key': 'Zq7kW9xLm2RtVb4H', cookie: 'wiki=Zq7kOfAnotherProject' };
+    const buy = async (url: string) => (await fetch(`${url}/buy`, { method: 'POST', headers })).json();
     const first = await startRecorder(folder);
     expect(
       String(
@@ -98,9 +99,20 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
     expect(await buy(second.url)).toEqual([{ amount: 98 }]);
     await vi.waitUntil(() => second.out().includes('buy2  POST /buy  200, changed stock'), { timeout: 60_000 });
     second.child.kill('SIGINT');
-    expect(await second.ended).toMatchObject({ code: 0, out: expect.stringContaining('Saved 2 operations') });
+    expect(await second.ended).toMatchObject({ code: 0, out: expect.stringMatching(/without them: cookie wiki.*Saved 2 operations/s) });
     expect(readFileSync(join(folder, 'program.recording.har'), 'utf8')).not.toContain('Zq7k');
     expect(recordedShop(folder).recording?.program?.notTested).toEqual(['messages over WebSockets, which are not recorded']);
+  });
+
+  it('names the credential that changes a row and the name that is gone, and keeps no data of an answer', async () => {
+    const handler = `await sql('INSERT INTO posts (author) VALUES ($1)', [request.headers['x-badge'] ? 'ann' : 'guest']);
+      response.write('{"phone":"555-0100"}');`;
+    const schema = 'CREATE TABLE posts (id uuid PRIMARY KEY DEFAULT gen_random_uuid(), author text)';
+    const folder = writeProject({ 'server.cjs': service(handler), 'schema.sql': schema, 'program.mjs': DEFINITION });
+    await recordClient(folder, "await post('/sell');");
+    const { out } = await recordClient(folder, "await post('/buy', { 'x-badge': 'b4dgeOfAnn', authorization: 'Bearer un1needed' });");
+    expect(out).toMatch(/without them: header authorization\..*needs them: header x-badge\..*No longer in the recording: sell\./s);
+    expect(readFileSync(join(folder, 'program.recording.har'), 'utf8').match(/b4dgeOfAnn|un1needed|555-0100/g)).toEqual(['b4dgeOfAnn']);
   });
 
   it('gives UNKNOWN if a replayed request gets an error body or a redirect to the login, or changes no data', async () => {

@@ -1,12 +1,22 @@
 /** What both kinds of recording are given. */
 
-import { mkdirSync } from 'node:fs';
-import { dirname, relative } from 'node:path';
-import { privateEnvValues, type Redactor } from '../../programs/index.ts';
+import { relative } from 'node:path';
+import { matchesPattern } from '../../comparison/index.ts';
+import { exitCodes } from '../../core/index.ts';
+import type { Redactor } from '../../programs/index.ts';
 import type { TranslatedProgram } from '../../project/index.ts';
-import { fillEnvValues, hideEnvValues, type Recording, writeHar } from '../../recording/index.ts';
-import { secretVariablesOf } from '../check/program/secrets.ts';
+import {
+  type Entry,
+  type EnvValues,
+  fillEnvValues,
+  hideEnvValues,
+  RecordedProgram,
+  type Recording,
+  type RecordingFile,
+} from '../../recording/index.ts';
+import { oneLine } from '../../report/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
+import { wrapped } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';
 import type { Io } from '../shell/verb.ts';
 
@@ -19,28 +29,75 @@ export interface RecordJob {
   readonly path: string;
   /** Those of the operations that were written by hand. */
   readonly takenNames: readonly string[];
-  /** The recording to add to. Null if there is none, or if it is to be replaced. */
-  readonly earlier: Recording | null;
-  readonly envFiles: readonly string[];
+  /** The patterns of `recording.skip`. */
+  readonly skip: readonly string[];
+  readonly target: RecordingFile;
+  /** The requests to add to, with the values of their placeholders. They are replayed, and never saved in this form. */
+  readonly earlier: readonly Entry[];
+  /** The values that are saved as placeholders. An env file may change during a recording. */
+  readPrivateValues(): EnvValues;
+  /** Fills in the placeholders. */
+  fill(recording: Recording): Recording;
   readonly args: Arguments;
   /** It prints no secret. */
   readonly io: Io;
   readonly redact: Redactor;
 }
 
-/** Throws LC_FILE or LC_USAGE. */
-export function saveRecording({ path, envFiles, io }: RecordJob, recording: Recording): void {
-  const values = privateEnvValues(envFiles, secretVariablesOf(io));
-  const hidden = hideEnvValues(recording, values);
+export const print = ({ io, redact }: RecordJob, text: string): void => io.out(wrapped(oneLine(redact(text)), '', io.reportWidth));
+
+export const programOf = ({ takenNames }: RecordJob, entries: readonly Entry[], skip: readonly string[] = []): RecordedProgram =>
+  new RecordedProgram(
+    { entries, notTested: [] },
+    { takenNames, isSkipped: (name) => skip.some((pattern) => matchesPattern(pattern, name)) },
+  );
+
+/** Returns the whole content of the file. Throws LC_FILE or LC_USAGE. */
+export function saveRecording(job: Pick<RecordJob, 'target' | 'readPrivateValues'>, added: Recording): Recording {
+  const values = job.readPrivateValues();
+  const hide = (recording: Recording): Recording => hideEnvValues(recording, values);
   // `check` runs the saved command.
-  if (fillEnvValues({ ...hidden, entries: [] }, (name) => values.get(name)).tests?.command !== recording.tests?.command)
+  if (
+    added.tests !== undefined &&
+    fillEnvValues(hide(added), (name) => [values.get(name) ?? []].flat()).tests?.command !== added.tests.command
+  )
     throw usageError('the command of --run holds a secret, so it cannot be saved: put it into a script of package.json, and name that');
-  mkdirSync(dirname(path), { recursive: true });
-  writeHar(relative('.', path), hidden);
+  return job.target.save(added, hide);
+}
+
+function findLostNames(job: RecordJob, saved: Recording): readonly string[] {
+  const { original, earlier, replaced } = job.target;
+  const present = new Set(saved.entries.map(({ name }) => name));
+  const lost = replaced.flatMap(({ name }) => (name === undefined || present.has(name) ? [] : name));
+  if (lost.length === 0 || original.tests !== undefined) return lost;
+  const { operations } = programOf(job, [...earlier, ...replaced]);
+  return lost.filter((name) => job.skip.includes(name) || operations.some((operation) => operation.name === name));
+}
+
+/** Says what has become of the file's former content, and what to do next. Returns the exit code. */
+export function concludeRecording(job: RecordJob, saved: Recording): number {
+  const { target, io } = job;
+  const shown = relative('.', job.path);
+  if (target.path !== shown) {
+    print(
+      job,
+      `${shown} was changed during the recording in a way that cannot be merged, and stays as it is. Replace it with ${target.path}, or copy the lines of the requests that you want from there.`,
+    );
+    return exitCodes.unknown;
+  }
+  if (target.isMerged) print(job, `${shown} was changed during the recording, and those changes were kept.`);
+  const lost = findLostNames(job, saved);
+  if (lost.length > 0)
+    print(
+      job,
+      `No longer in the recording: ${lost.join(', ')}. Update \`skip\`, \`accept\`, \`atLeastOnce\` and the regression tests that use such a name.`,
+    );
+  io.out(describeNextCheck(job));
+  return 0;
 }
 
 /** Races come first. Crashes and retries take several times as long. */
-export function describeNextCheck({ file, args }: RecordJob): string {
+function describeNextCheck({ file, args }: RecordJob): string {
   const command = rerunCommand(['check', /^\.{0,2}\//.test(file) ? file : `./${file}`], {
     faults: 'none',
     'no-fence': args.has('no-fence'),

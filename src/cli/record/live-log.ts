@@ -1,5 +1,14 @@
 /** What `lightcone record` prints while it records. */
-import { describeRequest, type Entry, type RecordedMail, type Role, Roles, refusalOf, selectorsOf } from '../../recording/index.ts';
+import {
+  describeRequest,
+  type Entry,
+  FormerNames,
+  type RecordedMail,
+  type Role,
+  Roles,
+  refusalOf,
+  selectorsOf,
+} from '../../recording/index.ts';
 import { oneLine } from '../../report/index.ts';
 import type { RecordJob } from './job.ts';
 
@@ -13,12 +22,14 @@ export class LiveLog {
   operationCount = 0;
   readonly #job: RecordJob;
   readonly #roles: Roles;
+  readonly #formerNames: FormerNames;
   readonly #known = new Map<Entry, Role>();
 
   constructor(job: RecordJob) {
     this.#job = job;
     this.#roles = new Roles(job.takenNames);
-    for (const entry of job.earlier?.entries ?? []) this.#roles.add(entry);
+    this.#formerNames = new FormerNames(job.fill({ entries: job.target.replaced, notTested: [] }).entries);
+    for (const entry of job.earlier) this.#roles.add(entry);
   }
 
   #print(line: string): void {
@@ -27,7 +38,7 @@ export class LiveLog {
 
   printEntry(entry: Entry, error: string | undefined): void {
     const { request, response, effects = [] } = entry;
-    const role = this.#known.get(entry) ?? this.#roles.add(entry);
+    const role = this.#known.get(entry) ?? this.#roles.add(entry, this.#formerNames.assign([entry]).get(entry));
     this.#known.set(entry, role);
     const isOperation = this.#roles.isOperation(entry);
     this.operationCount += Number(isOperation);

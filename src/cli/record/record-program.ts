@@ -5,12 +5,21 @@ import { isIP } from 'node:net';
 import { dirname, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { LightconeError } from '../../core/index.ts';
-import { envFilesAround, hasOwnOperations, readRecording, recordingFileOf, redactError, refuseDefinition } from '../../programs/index.ts';
+import {
+  envFilesAround,
+  hasOwnOperations,
+  PlaceholderValues,
+  recordingFileOf,
+  redactError,
+  redactorOfSecrets,
+  refuseDefinition,
+  secretsOfVariable,
+} from '../../programs/index.ts';
 import { DEFINITION, type Fields, realProgramOf } from '../../project/index.ts';
-import type { Recording } from '../../recording/index.ts';
+import { type EnvValues, fillEnvValues, placeholderNamesOf, type Recording, RecordingFile } from '../../recording/index.ts';
 import { oneLine } from '../../report/index.ts';
 import { importGuarded } from '../check/import-guard.ts';
-import { redactorFor } from '../check/program/secrets.ts';
+import { mayBeSecretVariable, redactorFor } from '../check/program/secrets.ts';
 import { whyNotRun } from '../init/init-backend.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { warnOfUnprotectedFiles } from '../shell/no-fence.ts';
@@ -22,17 +31,21 @@ import { type NewDefinition, writeDefinition } from './new-definition.ts';
 import { digestOfCommand, recordAtProxy } from './record-at-proxy.ts';
 import { recordTestsOrClient } from './record-tests.ts';
 
-function readEarlier(path: string, envFiles: readonly string[], args: Arguments): Recording | null {
-  if (args.has('fresh') || !existsSync(path)) return null;
-  const [earlier, command] = [readRecording(path, envFiles), args.text('run')];
-  if (earlier.tests !== undefined && command === undefined)
+function openTarget(path: string, takenNames: readonly string[], args: Arguments): RecordingFile {
+  const [shown, command, isFresh] = [relative('.', path), args.text('run'), args.has('fresh')];
+  const target = new RecordingFile(shown, { isFresh, client: command && digestOfCommand(command), takenNames });
+  if (target.original.tests !== undefined && command === undefined && !isFresh)
     throw usageError(
-      `${relative('.', path)} comes from the project's tests, so clicks cannot be added: replace it with --fresh, or record for a copy of the definition`,
+      `${shown} comes from the project's tests, so clicks cannot be added: replace it with --fresh, or record for a copy of the definition`,
     );
-  // A command that is run again replaces its own requests, unless later requests may depend on them.
-  const digest = command === undefined ? null : digestOfCommand(command);
-  const entries = earlier.entries.slice(0, earlier.entries.findLastIndex(({ client }) => client !== digest) + 1);
-  return earlier.tests !== undefined || entries.length === 0 ? null : { ...earlier, entries };
+  return target;
+}
+
+/** Requests may hold both the old and the new value of a variable. No env file has a value number 0, so a replay takes the current value. */
+function withChangedValues(first: EnvValues, current: EnvValues): EnvValues {
+  const values = new Map(current);
+  for (const [name, value] of first) if (current.get(name) !== value) values.set(name.replace(/(-\d+)?(\.\d+)?$/, '-0$2'), value);
+  return values;
 }
 
 async function createJob(file: string, args: Arguments, io: Io): Promise<RecordJob> {
@@ -43,7 +56,7 @@ async function createJob(file: string, args: Arguments, io: Io): Promise<RecordJ
       'its default export must be a program with `command`, `entry` or `services`, and without `model`, `write` and `read`',
     );
   const [{ recording, operations, ...fields }, base, command] = [exported as Fields, pathToFileURL(resolve(file)), args.text('run')];
-  const { path } = recordingFileOf(recording, file, base) ?? refuseDefinition(file, '`recording` is false: leave that out to record');
+  const { path, skip } = recordingFileOf(recording, file, base) ?? refuseDefinition(file, '`recording` is false: leave that out to record');
   const deployment = { ...fields, recording: false, operations: { none: () => undefined }, atLeastOnce: undefined, compare: undefined };
   const program = realProgramOf(deployment, file, base, {
     databaseUrls: args.texts('database'),
@@ -51,14 +64,26 @@ async function createJob(file: string, args: Arguments, io: Io): Promise<RecordJ
     isFenced: !args.has('no-fence'),
   });
   const envFiles = [...program.envFiles, ...[dirname(file), '.'].flatMap(envFilesAround)];
-  const redact = redactorFor(envFiles, args, io);
+  const takenNames = Object.keys(Object(operations));
+  const target = openTarget(path, takenNames, args);
+  const [given, used] = [program.givenVariables(), placeholderNamesOf(target.original)];
+  const values = new PlaceholderValues(envFiles, given);
+  const privateValues = values.privateValues(used, mayBeSecretVariable);
+  const fill = (stored: Recording): Recording => fillEnvValues(stored, values.lookUp);
+  const redactKnown = redactorFor(envFiles, args, io);
+  const redactPlaceholders = redactorOfSecrets(used.flatMap((name) => secretsOfVariable(name, privateValues.get(name) ?? '')));
+  const redact = (text: string): string => redactPlaceholders(redactKnown(text));
   return {
     file,
     program: { ...program, client: command === undefined ? undefined : program.launchOf(command, process.cwd()) },
     path,
-    takenNames: Object.keys(Object(operations)),
-    earlier: readEarlier(path, envFiles, args),
-    envFiles,
+    takenNames,
+    skip,
+    target,
+    earlier: fill({ entries: target.earlier, notTested: [] }).entries,
+    readPrivateValues: () =>
+      withChangedValues(privateValues, new PlaceholderValues(envFiles, given).privateValues(used, mayBeSecretVariable)),
+    fill,
     args,
     io: redactedIo(io, redact, false),
     redact,

@@ -1,20 +1,22 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { writeProject } from '../../../test/processes/projects.ts';
-import { createRedactor, readRecording } from '../../programs/index.ts';
-import { readHar } from '../../recording/index.ts';
-import { type RecordJob, saveRecording } from './job.ts';
+import { PlaceholderValues } from '../../programs/index.ts';
+import { fillEnvValues, RecordingFile, readHar } from '../../recording/index.ts';
+import { saveRecording } from './job.ts';
 import { startsTestRunner } from './record-tests.ts';
 
 it('a test command that contains a password is saved so that it can be restored, or is refused', () => {
   const folder = writeProject({ '.env': 'DB_PASSWORD=notebooks' });
   const [path, envFiles] = [join(folder, 'tests.har'), [join(folder, '.env')]];
-  const job = { path, envFiles, redact: createRedactor(envFiles), io: { environment: {} } } as unknown as RecordJob;
-  const save = (command: string): void => saveRecording(job, { entries: [], notTested: [], tests: { command, cwd: '.' } });
+  const values = new PlaceholderValues(envFiles, {});
+  const target = new RecordingFile(path, { isFresh: false, client: undefined, takenNames: [] });
+  const job = { target, readPrivateValues: () => values.privateValues() };
+  const save = (command: string) => saveRecording(job, { entries: [], notTested: [], tests: { command, cwd: '.' } });
   save('NOTEBOOKS_DB=postgres jest');
   expect(() => save(`KEY=${btoa('a:notebooks')} jest`)).toThrow('holds a secret, so it cannot be saved');
   expect(readHar(path).tests?.command).toBe('{{env:DB_PASSWORD:upper}}_DB=postgres jest');
-  expect(readRecording(path, envFiles).tests?.command).toBe('NOTEBOOKS_DB=postgres jest');
+  expect(fillEnvValues(readHar(path), values.lookUp).tests?.command).toBe('NOTEBOOKS_DB=postgres jest');
 });
 
 it("a test runner is recognised behind the scripts of package.json, and a browser's runner is not one", () => {

@@ -4,11 +4,12 @@ import { dirname, relative } from 'node:path';
 import { LightconeError, parseJson } from '../../core/index.ts';
 import { readText } from '../../optional-files/index.ts';
 import { describeTest, observeTests } from '../../processes/index.ts';
+import { outlineOfTestEntry } from '../../recording/index.ts';
 import { oneLine } from '../../report/index.ts';
 import { usageError } from '../shell/arguments.ts';
-import { counted, wrapped } from '../shell/report.ts';
+import { counted } from '../shell/report.ts';
 import { deliverCommandOutput } from './command-output.ts';
-import { describeNextCheck, type RecordJob, saveRecording } from './job.ts';
+import { concludeRecording, print, type RecordJob, saveRecording } from './job.ts';
 
 const TEST_RUNNER = /\b(jest|vitest|mocha|ava)\b|\s--test(\s|$)/;
 const BROWSER = /\b(playwright|cypress)\b/;
@@ -29,13 +30,13 @@ export function startsTestRunner(command: string, scripts = readScripts()): bool
 
 /** Resolves with the exit code. Rejects with LC_USAGE if nothing was recorded. */
 export async function recordTests(job: RecordJob): Promise<number> {
-  const { program, path, takenNames, args, io, redact } = job;
+  const { program, path, takenNames, target, args, io, redact } = job;
   const clean = (text: string): string => oneLine(redact(text));
-  const print = (text: string): void => io.out(wrapped(clean(text), '', io.reportWidth));
   io.out('Running the command as tests, with one worker and temporary databases.');
   const { selection, notTested, failure } = await observeTests(program, takenNames, {
     isFenced: !args.has('no-fence'),
     signal: io.interruption,
+    saved: target.original.tests && job.fill(target.original).entries,
     onStep: (text) => io.progress(oneLine(text)),
     onNotice: (text) => io.err(oneLine(text)),
     onClientFiles: (files) => deliverCommandOutput(files, args, io),
@@ -48,22 +49,21 @@ export async function recordTests(job: RecordJob): Promise<number> {
   });
   const { operations, requestCount, writingCount } = selection;
   const shown = relative('.', path);
-  if (job.earlier !== null)
+  if (job.earlier.length > 0)
     throw usageError(
       `${shown} has requests of a browser or client, to which tests cannot be added: replace it with --fresh, or record for a copy of the definition`,
     );
-  saveRecording(job, {
-    entries: operations.map(({ name, entry }) => ({ ...entry, name })),
+  const saved = saveRecording(job, {
+    entries: operations.map(({ name, entry, pattern }) => outlineOfTestEntry({ ...entry, name }, pattern)),
     notTested,
     tests: { command: args.text('run') as string, cwd: relative(dirname(path), '.') || '.' },
   });
   io.out('');
   if (failure !== '') io.err(redact(`The test command has failed.${failure}`).split('\n').map(oneLine).join('\n'));
-  for (const line of notTested) print(`Not tested: ${line}.`);
-  print(`Of ${counted(requestCount, 'request')}, ${writingCount} succeeded and changed data.`);
-  print(`Saved ${counted(operations.length, 'operation')} in ${shown}: ${operations.map(({ name }) => name).join(', ')}.`);
-  io.out(describeNextCheck(job));
-  return 0;
+  for (const line of notTested) print(job, `Not tested: ${line}.`);
+  print(job, `Of ${counted(requestCount, 'request')}, ${writingCount} succeeded and changed data.`);
+  print(job, `Saved ${counted(operations.length, 'operation')} in ${target.path}: ${saved.entries.map(({ name }) => name).join(', ')}.`);
+  return concludeRecording(job, saved);
 }
 
 /** Tests that serve no request themselves may be clients of BASE_URL. `recordAsClient` resolves with null if they are not. */

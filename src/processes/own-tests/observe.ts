@@ -1,6 +1,6 @@
 /** The first pass: runs the tests without pausing them, and notes what each of their requests writes. */
 import { LightconeError } from '../../core/index.ts';
-import { responseOf } from '../../recording/index.ts';
+import { type Entry, responseOf } from '../../recording/index.ts';
 import { plural } from '../../report/index.ts';
 import type { RealProgram } from '../program.ts';
 import type { RunOptions } from '../results.ts';
@@ -18,6 +18,8 @@ const MOST_SETTLING_TICKS = 100;
 const NEEDS_WHOLE_DATABASE = /^\s*(drop ?database|create database.*template)/i;
 
 export interface ObserveOptions extends RunOptions {
+  /** The entries of the recording, whose names the operations keep. */
+  readonly saved?: readonly Entry[] | undefined;
   onOperation?(operation: TestOperation): void;
 }
 
@@ -72,7 +74,7 @@ function describeUnfinished(ending: TestRun['ending']): string {
 /** Rejects with LC_USAGE if no request has changed data. `takenNames` are those of the operations that were written by hand. */
 export async function observe(session: TestSession, takenNames: readonly string[], options: ObserveOptions): Promise<Observation> {
   const { deployment, client } = session;
-  const [run, selection] = [new TestRun(session), new Selection(takenNames)];
+  const [run, selection] = [new TestRun(session), new Selection(takenNames, options.saved)];
   const countTlsServers = (): number => [...deployment.servers.values()].filter(({ hasLearnedTls }) => hasLearnedTls).length;
   const tlsServers = countTlsServers();
   let dropsDatabases = false;

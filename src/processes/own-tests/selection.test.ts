@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { outlineOfTestEntry } from '../../recording/index.ts';
 import { matchesRoute, messageOf, patternOf } from './routes.ts';
 import { type SeenRequest, Selection } from './selection.ts';
 import { type WritingStep, writesOf } from './writes.ts';
@@ -85,4 +86,18 @@ it('a write in a transaction counts only with its commit, and a write that has m
   expect(writesOf([write])).toEqual({ effects: [], hasUncommitted: true });
   expect(writesOf([write, commit])).toEqual({ effects: [{ kind: 'delete', place: 't' }], hasUncommitted: false });
   expect(writesOf([{ ...write, hasChangedNothing: true }, commit]).effects).toEqual([]);
+});
+
+it('operations keep the names of the recording, which holds no value of their requests or answers', () => {
+  const requests = [
+    seen('POST /orders', ['orders'], { user: 'Private', body: 'Private' }),
+    seen('POST /orders', ['coupons']),
+    seen('POST /graphql', ['users'], { user: '{"query":"mutation { invite(who: Private) { id } }"}' }),
+  ];
+  const names = ['buy', 'createOrderWithCoupon', 'welcome'];
+  const saved = requests.map(({ entry, pattern }, i) => outlineOfTestEntry({ ...entry, name: names[i] }, pattern));
+  const selection = new Selection([], saved);
+  expect(requests.map((request, i) => selection.add({ ...request, key: String(i) })?.name)).toEqual(names);
+  expect(saved.filter(({ request }) => !selection.covers(request))).toEqual([]);
+  expect(JSON.stringify(saved)).not.toContain('Private');
 });

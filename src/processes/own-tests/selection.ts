@@ -64,6 +64,11 @@ const withPattern = (request: Entry['request'], pattern: string): Entry['request
   path: request.path.replace(/^[^?]*/, () => pattern),
 });
 
+function isOfSameRoute({ pattern, entry }: SeenRequest, request: Entry['request']): boolean {
+  const kindOf = (each: Entry['request']): string => `${each.method} ${nameOfRequest(withPattern(each, pattern))}`;
+  return matchesRoute(pattern, request.path) && kindOf(entry.request) === kindOf(request);
+}
+
 /** A further operation of a route is named after its new table, since a number would shift the names of other routes. */
 function proposeName({ request, effects = [] }: Entry, firstName: string | undefined, table?: string): string | undefined {
   if (firstName !== undefined)
@@ -87,9 +92,27 @@ export class Selection {
   readonly #uses = new Map<string, TestName>();
   /** The latest request that has written, under the name of its operation. */
   #latest: { readonly route: Route; readonly request: TestOperation } | undefined;
+  /** The entries of the recording whose names no operation has got yet. */
+  readonly #unclaimed: Set<Entry>;
 
-  constructor(takenNames: readonly string[]) {
+  /** `saved` are the entries of the recording, whose names the operations keep. */
+  constructor(takenNames: readonly string[], saved: readonly Entry[] = []) {
     this.#roles = new Roles(takenNames);
+    this.#unclaimed = new Set(saved);
+  }
+
+  /** The name that the request has in the recording, or else `proposed`. */
+  #claimName(seen: SeenRequest, proposed: string | undefined, role: 'first' | 'further' | 'rival'): string | undefined {
+    const effectsOf = ({ effects = [] }: Entry): string => String(effects.map(keyOfEffect).sort());
+    const ofOtherRole = role === 'rival' ? /Variant\d*$/ : /Rival\d*$/;
+    const ofRoute = [...this.#unclaimed].filter(({ request, name = '' }) => !ofOtherRole.test(name) && isOfSameRoute(seen, request));
+    const usual = proposed ?? nameOfRequest(withPattern(seen.entry.request, seen.pattern));
+    const saved =
+      ofRoute.find(({ name }) => name === usual) ??
+      ofRoute.find((entry) => effectsOf(entry) === effectsOf(seen.entry)) ??
+      (role === 'first' ? ofRoute.find(({ request }) => request.path === seen.pattern) : undefined);
+    if (saved !== undefined) this.#unclaimed.delete(saved);
+    return saved?.name ?? proposed;
   }
 
   #partnersIn(test: TestName): readonly string[] {
@@ -112,7 +135,7 @@ export class Selection {
     const dependsOnWinner = winner.entry.effects.some(({ place }) => seen.readTables.includes(place));
     const isOther = contentOf(request) !== contentOf(winner.entry.request);
     if (!dependsOnWinner || !isOther || isReading(request) || UNRELATED_STATUS.test(String(response.status))) return undefined;
-    const entry = { ...winner.entry, request, name: `${winner.name}Rival` };
+    const entry = { ...winner.entry, request, name: this.#claimName(winner, `${winner.name}Rival`, 'rival') };
     const rival = { ...seen, entry, rowWrites: winner.rowWrites, name: this.#roles.add(entry).name, partners: [winner.name], winner };
     route.additions.push(kind);
     this.#candidates.set(rival, entry);
@@ -144,7 +167,11 @@ export class Selection {
     let added: TestOperation | undefined;
     if (writesMore && additions.filter((each) => each === kind).length < MOST_FURTHER) {
       if (operations.length > 0) additions.push(kind);
-      general.name = proposeName(general, operations[0]?.name, further?.place);
+      general.name = this.#claimName(
+        seen,
+        proposeName(general, operations[0]?.name, further?.place),
+        operations.length === 0 ? 'first' : 'further',
+      );
       added = { ...seen, name: this.#roles.add(general).name, partners: this.#partnersIn(test) };
       operations.push(added);
       this.#candidates.set(added, general);
@@ -160,10 +187,7 @@ export class Selection {
 
   /** Whether an operation stands for this request of an earlier run. */
   covers(request: Entry['request']): boolean {
-    const kindOf = (each: Entry['request'], pattern: string): string => `${each.method} ${nameOfRequest(withPattern(each, pattern))}`;
-    return this.operations.some(
-      ({ pattern, entry }) => matchesRoute(pattern, request.path) && kindOf(entry.request, pattern) === kindOf(request, pattern),
-    );
+    return this.operations.some((operation) => isOfSameRoute(operation, request));
   }
 
   /** In the order of the tests. */

@@ -8,7 +8,9 @@ import { fileError } from '../../input-file/index.ts';
 import { fillEnvValues, RecordedProgram, type Recording, readHar, type TestCommand } from '../../recording/index.ts';
 import type { CheckedService, Runner } from './definition.ts';
 import { refuseDefinition } from './deployment.ts';
-import { envFilesAround, envFilesOf, envValueOf } from './secrets/env-secrets.ts';
+import { givenVariablesOf } from './given-variables.ts';
+import { envFilesAround, envFilesOf } from './secrets/env-secrets.ts';
+import { PlaceholderValues } from './secrets/placeholder-values.ts';
 
 /** A HAR file, or false for none. `skip` names the operations to leave out, and `*` stands for any text. */
 export type RecordingField = string | URL | false | { readonly file?: string | URL; readonly skip?: readonly string[] };
@@ -40,10 +42,6 @@ export function recordingFileOf(given: unknown, source: string, base: URL): Pick
   return { path: fileURLToPath(url), skip };
 }
 
-/** With the current values of the variables that it names. Throws LC_FILE. */
-export const readRecording = (path: string, envFiles: readonly string[]): Recording =>
-  fillEnvValues(readHar(relative('.', path)), envValueOf(envFiles));
-
 /** Undefined if the definition names no recording, and has none beside it. Throws LC_USAGE or LC_FILE. */
 export function checkedRecording(
   given: { readonly [field: string]: unknown },
@@ -54,7 +52,12 @@ export function checkedRecording(
   if (file === null || (given.recording === undefined && !existsSync(file.path))) return undefined;
   const [shown, takenNames] = [relative('.', file.path), Object.keys(Object(given.operations))];
   if (!existsSync(file.path)) throw fileError(shown, 'does not exist: make it with `npx lightcone record`');
-  const recording = readRecording(file.path, [...envFilesOf(service), ...envFilesAround('.')]);
+  const envFiles = [...envFilesOf(service), ...envFilesAround('.')];
+  let values: PlaceholderValues | undefined;
+  const recording = fillEnvValues(readHar(shown), (name) => {
+    values ??= new PlaceholderValues(envFiles, givenVariablesOf(service, runner));
+    return values.lookUp(name);
+  });
   const { tests } = recording;
   if (tests !== undefined && runner !== 'processes')
     refuseDefinition(

@@ -10,6 +10,7 @@ import {
   envFileOptionsOf,
   envFilesAround,
   envFilesOf,
+  givenVariablesOf,
   hasOwnOperations,
   type OperationsDefinition,
   type ProgramFault,
@@ -53,6 +54,8 @@ export interface TranslatedProgram extends RealProgram {
   readonly envFiles: readonly string[];
   /** Where the project's own settings let the first service listen. */
   readonly usualPort: number | undefined;
+  /** The variables with which the services are started, apart from addresses. */
+  givenVariables(): Partial<Variables>;
   /** A line for the shell with the environment of the first service, as a `client`. */
   launchOf(line: string, cwd: string): Launch;
 }
@@ -247,17 +250,11 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
   const sqliteFiles = isFenced ? [] : findSqliteFiles(folders, { ...loaded, ...variables });
   const reserved = [...RESERVED_PORTS, ...[...checkedHosts, ...services].flatMap(({ port }) => port ?? [])];
 
+  const sources = { databases, inherited, loaded };
   const launchOf: LaunchOf = ({ start, env: own }, command, env) => ({
     command,
     environment: (place) =>
-      environmentAt(place, {
-        cwd: command.cwd,
-        databases,
-        inherited,
-        loaded,
-        envFiles: preloadedFilesOf(start),
-        envs: [program.env, own, env],
-      }),
+      environmentAt(place, { ...sources, cwd: command.cwd, envFiles: preloadedFilesOf(start), envs: [program.env, own, env] }),
   });
   const realServiceOf = (service: Service): RealService => {
     const { name, entry, start, port } = service;
@@ -279,6 +276,7 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
     envFiles,
     usualPort: usualPortOfService(realServiceOf(services[0] as Service).command, { ...loaded, ...variables }),
     client: tests && clientOf(tests.command, resolve(path, '..', tests.cwd)),
+    givenVariables: () => givenVariablesOf(program, 'processes'),
     launchOf: clientOf,
   };
 }

@@ -1,5 +1,5 @@
 /** Replays the HAR file of `--har` on the services of a definition, and chooses the logins with which most of its requests succeed. */
-import { envFilesAround, envValueOf, type PrepareContext, privateEnvValues } from '../../programs/index.ts';
+import { envFilesAround, PlaceholderValues, type PrepareContext } from '../../programs/index.ts';
 import {
   type ForeignHar,
   fillEnvValues,
@@ -50,18 +50,19 @@ export const countReplayed = (replay: HarReplay | undefined): number =>
 export class HarTrial {
   readonly path: string;
   readonly #har: ForeignHar;
-  readonly #envFiles: readonly string[];
+  readonly #values: PlaceholderValues;
   /** For each missing account, what may take its place. Null stands for its variables. */
   readonly #candidates: readonly (readonly (SeededAccount | null)[])[];
 
   /** Throws LC_FILE. */
   constructor(path: string, folders: readonly string[], seeded: readonly SeededAccount[]) {
     this.path = path;
-    this.#envFiles = [...folders, '.'].flatMap(envFilesAround);
-    this.#har = readForeignHar(path, privateEnvValues(this.#envFiles).values());
-    const lookUp = envValueOf(this.#envFiles);
+    this.#values = new PlaceholderValues([...folders, '.'].flatMap(envFilesAround));
+    this.#har = readForeignHar(path, this.#values.privateValues().values());
     this.#candidates = this.#har.missingAccounts.map((missing, n) =>
-      lookUp(variablesOfAccount(n).login) === undefined ? this.#har.candidatesFor(missing, seeded).slice(0, MOST_SEEDS) : [null],
+      this.#values.lookUp(variablesOfAccount(n).login).length === 0
+        ? this.#har.candidatesFor(missing, seeded).slice(0, MOST_SEEDS)
+        : [null],
     );
   }
 
@@ -73,7 +74,7 @@ export class HarTrial {
   }
 
   #programOf(recording: Recording): RecordedProgram {
-    return new RecordedProgram(fillEnvValues(recording, envValueOf(this.#envFiles)), { takenNames: [], isSkipped: () => false });
+    return new RecordedProgram(fillEnvValues(recording, this.#values.lookUp), { takenNames: [], isSkipped: () => false });
   }
 
   #describeAccounts({ accounts }: LocalSettings): readonly string[] {
@@ -88,7 +89,7 @@ export class HarTrial {
 
   /** What can be written without a trial. */
   untried(fields: Fields, settings = this.#firstSettings(fields)): HarReplay {
-    const hidden = hideEnvValues(this.#har.recordingFor(settings), privateEnvValues(this.#envFiles));
+    const hidden = hideEnvValues(this.#har.recordingFor(settings), this.#values.privateValues());
     const roles = new Roles();
     const recording = { ...hidden, entries: hidden.entries.map((entry) => ({ ...entry, name: roles.add(entry).name })) };
     const requests = this.#programOf(recording).operations.map(({ name, request }) => ({ name, request, failure: 'not run' }));

@@ -259,7 +259,7 @@ describe('the accounts of a foreign HAR', () => {
       ],
       [{ login: 'boss@shop.test', password: 'seeded' }, null],
     );
-    const [registration, ...others] = bodiesOf(fillEnvValues(copy, (name) => `${name}&"`));
+    const [registration, ...others] = bodiesOf(fillEnvValues(copy, (name) => [`${name}&"`]));
     expect(others).toEqual([
       registration,
       '{"email":"boss@shop.test","password":"seeded"}',

@@ -11,9 +11,9 @@ import { readHar } from '../har.ts';
 import { isReading } from '../names.ts';
 import { changeTexts } from '../placeholders.ts';
 import { refusalOf } from '../refusals.ts';
-import { planReplay } from '../replay/plan.ts';
+import type { Origin } from '../replay/origins.ts';
+import { reduceEntries } from '../saving/reduce-entries.ts';
 import { type Account, findMissingAccounts, type MissingAccount, withAccounts } from './accounts.ts';
-import { reduceAnswer } from './answers.ts';
 import { USUAL_SCHEME, withAssumedMail, withAuthorization, withFirstCookies } from './missing-parts.ts';
 import { isLocal, selectOwnRequests } from './own-requests.ts';
 import { Replacer } from './replacer.ts';
@@ -44,25 +44,12 @@ export interface ForeignHar {
 /** Stands for the service until its address is known. */
 const SOME_ORIGIN = 'http://lightcone.invalid';
 
-function reduceEntries(entries: readonly Entry[]): readonly Entry[] {
-  const planned = new Map(planReplay(entries).requests.map((request) => [request.index, request]));
-  const sent = new Set(
-    [...planned.values()].flatMap(({ entry, isOperation }) => (!isOperation ? [] : sentValuesOf(entry.request).map(({ value }) => value))),
-  );
-  return entries.flatMap((entry, index) => {
-    const { request, response } = entry;
-    const plan = planned.get(index);
-    if (plan === undefined && !response.headers.some(([name]) => name === 'set-cookie')) return [];
-    const reduced = reduceAnswer(
-      entry,
-      [...(plan?.provides ?? [])].filter(({ mail }) => mail === undefined),
-      sent,
-    );
-    // The body that has shown the refusal is gone.
-    const status = plan?.isRefused && response.status < 300 ? refusalOf(request, response)?.status : undefined;
-    return { ...entry, response: { ...reduced, status: status ?? reduced.status } };
-  });
-}
+const PERSON = /user|member|author|owner|assign|customer|contact|people|person|patient|employee|account|client/i;
+const PLAIN_LABEL = /^[\p{L} _./+-]{1,40}\d{0,3}$/u;
+
+/** The local service has other rows, so an item is found by its label. The name of a person is not kept for that. */
+const isPublicLabel = (label: string, { siblings, place }: Origin, { request }: Entry): boolean =>
+  siblings.length > 1 && PLAIN_LABEL.test(label) && !PERSON.test(request.path + place.path);
 
 /** `envValues` are those of the project's env files. They stay, for the caller to replace by placeholders. Throws LC_FILE. */
 export function readForeignHar(path: string, envValues: Iterable<string> = []): ForeignHar {
@@ -72,7 +59,10 @@ export function readForeignHar(path: string, envValues: Iterable<string> = []): 
   if (!own.some(({ request, response }) => !isReading(request) && refusalOf(request, response) === null))
     throw fileError(path, 'has no successful API call that writes: record while you use the application');
   const authorized = withAuthorization(own);
-  const reduced = reduceEntries(withAssumedMail(withFirstCookies(authorized ?? own)));
+  const reduced = reduceEntries(withAssumedMail(withFirstCookies(authorized ?? own)), isPublicLabel).map(({ entry, response }) => ({
+    ...entry,
+    response,
+  }));
   const fixed = new Map([
     ...origins.map((origin): Header => [origin, isLocal(origin) ? origin : SOME_ORIGIN]),
     ...[...envValues].map((value): Header => [value, value]),

@@ -1,38 +1,12 @@
 /** Replaces many texts in each of their encodings. The cost grows with the length of the input, and not with the number of texts. */
+import { type Encode, LOSSLESS_ENCODINGS, SHORTEST_WITHIN_WORD } from '../../redaction/index.ts';
 
 /** A shorter text would be part of too many harmless texts. */
 export const SHORTEST_PART = 6;
-/** A shorter text is not replaced within a longer word or number. */
-const SHORTEST_WITHIN_WORD = 8;
 
-type Encode = (text: string) => string;
-
-const url: Encode = (text) => encodeURIComponent(Buffer.from(text).toString());
-const json: Encode = (text) => JSON.stringify(text).slice(1, -1);
-export const escapeHtml: Encode = (text) => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('"', '&quot;');
-
-const OF_ANY_TEXT: readonly Encode[] = [
-  (text) => text,
-  ...(['base64', 'base64url', 'hex'] as const).map(
-    (name): Encode =>
-      (text) =>
-        Buffer.from(text).toString(name),
-  ),
-];
-const ENCODINGS: readonly Encode[] = [
-  ...OF_ANY_TEXT,
-  url,
-  json,
-  escapeHtml,
-  (text) => url(url(text)),
-  (text) => url(text).replace(/%../g, (each) => each.toLowerCase()),
-  (text) => url(json(text)),
-  (text) => String(new URLSearchParams({ a: text })).slice(2),
-  (text) => json(json(text)),
-  (text) => json(text).replaceAll('/', '\\/'),
-  (text) => json(text).replace(/[^ -~]/g, (each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, '0')}`),
-  (text) => Buffer.from(text).toString('latin1'),
-];
+const ENCODINGS = [...LOSSLESS_ENCODINGS.values()];
+/** The other encodings do not change a text of letters and digits. */
+const OF_ANY_TEXT = [...LOSSLESS_ENCODINGS].flatMap(([name, encode]) => (/^(|hex|base64.*)$/.test(name) ? encode : []));
 
 const isWithinWord = (text: string, start: number, end: number): boolean =>
   /[a-z\d]/i.test(text.charAt(end)) || /[a-z\d]$(?<!%..|\\.)/i.test(text.slice(Math.max(0, start - 3), start));

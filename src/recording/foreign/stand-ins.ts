@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { getOrCreate, parseJson, percentDecode } from '../../core/index.ts';
 import { isSecretName } from '../../route-words/index.ts';
 import type { Entry, Header, Message } from '../entry.ts';
+import { JSON_WEB_TOKEN } from '../values/answer-values.ts';
 import { topPlace, type Visit } from '../values/place.ts';
 import { rewriteText } from '../values/rewrite.ts';
 import { Replacer, SHORTEST_PART } from './replacer.ts';
@@ -11,7 +12,6 @@ import { rewriteSent } from './sent-values.ts';
 
 const ALPHABETS = ['123456789', 'abcdef', 'ABCDEF', 'ghijklmnopqrstuvwxyz', 'GHIJKLMNOPQRSTUVWXYZ'] as const;
 const UUID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
-export const JSON_WEB_TOKEN = /^eyJ[\w-]+\.(eyJ[\w-]+)\.[\w-]*$/;
 /** What a service may check: the country and area of a phone number, and the prefix of an id. */
 const PREFIX = /^\+[\d ()-]{4}(?=[\d ()-]+$)|^[a-z]{2,4}_(?=\w{16})|^c(?=[a-z\d]{24}$)|^01(?=[A-Z\d]{24}$)/;
 /** Public test values with valid checksums. */

@@ -1,6 +1,8 @@
 /** Finds the value in the answer of a replay that stands for a recorded one: by its label, its text or its position. */
 import { getOrCreate, groupBy } from '../../core/index.ts';
+import type { Header, ResponseMessage } from '../entry.ts';
 import type { FoundValue } from '../values/answer-values.ts';
+import { DIGEST_HEADER, digestOf } from '../values/digests.ts';
 import { looksGenerated, nounOf, type Place } from '../values/place.ts';
 import type { Origin } from './origins.ts';
 
@@ -11,7 +13,26 @@ const nameOf = (place: Place): string => `${place.kind} ${place.name} ${nounOf(p
 /** The most exact first. The numbers in a row, such as a count or a date, may have changed. */
 function labelsOf({ item }: Place): readonly string[] {
   const texts = [item?.label ?? '', item?.row?.label ?? ''];
-  return [...texts, ...texts.map((text) => text.replace(/\d+/g, ''))].flatMap((text, i) => (text === '' ? [] : `${i} ${text}`));
+  return [...texts, ...texts.map((text) => text.replace(/\d+/g, ''))].flatMap((text, i) => (text === '' ? [] : digestOf(`${i} ${text}`)));
+}
+
+const labelKeyOf = ({ place, siblings, value }: Origin): string => digestOf(`${place.path} ${siblings.indexOf(value)}`);
+
+const digestOfSet = (values: readonly string[]): string => digestOf(JSON.stringify(values.toSorted()));
+
+/** The digests in the headers of a reduced answer: of the labels of an item by `labelKeyOf`, and of a list of numbers by its path. */
+type SavedDigests = ReadonlyMap<string, readonly string[]>;
+
+/** The headers that tell `locateValues` what a reduced answer no longer shows. */
+export function digestHeadersOf(origins: readonly Origin[]): readonly Header[] {
+  const lists = new Map(
+    origins.filter(({ value, siblings }) => isNumber(value) && siblings.length > 1).map(({ place, siblings }) => [place.path, siblings]),
+  );
+  const lines = [
+    ...origins.map((origin) => [labelKeyOf(origin), ...labelsOf(origin.place)]),
+    ...[...lists].map(([path, siblings]) => [digestOf(path), digestOfSet(siblings)]),
+  ];
+  return lines.filter(({ length }) => length > 1).map((line) => [DIGEST_HEADER, line.join(' ')]);
 }
 
 function hasSameForm(a: string, b: string): boolean {
@@ -20,7 +41,7 @@ function hasSameForm(a: string, b: string): boolean {
 }
 
 /** Returns a function that finds the new value of a recorded value. It serves all values with the path and the format of `sample`. */
-function createLocator(sample: Origin, candidates: readonly FoundValue[]): (origin: Origin) => string | undefined {
+function createLocator(sample: Origin, candidates: readonly FoundValue[], saved: SavedDigests): (origin: Origin) => string | undefined {
   const labelled = candidates.flatMap((found) => labelsOf(found.place).map((label) => ({ ...found, label })));
   const byLabel = new Map([...groupBy(labelled, ({ label }) => label)].map(([label, alike]) => [label, distinctValuesOf(alike)]));
   const all = distinctValuesOf(candidates);
@@ -29,9 +50,11 @@ function createLocator(sample: Origin, candidates: readonly FoundValue[]): (orig
   const [positions, present] = [new Map(recorded.map((value, position) => [value, position])), new Set(values)];
   const hasSameCount = values.length === recorded.length;
   // As against a list that comes in another order.
-  const hasCounterMoved = isNumber(sample.value) && hasSameCount && recorded.some((value) => !present.has(value));
-  return ({ value, place }) => {
-    const unique = labelsOf(place)
+  const isSameList = saved.get(digestOf(sample.place.path))?.includes(digestOfSet(all)) === true;
+  const hasCounterMoved = isNumber(sample.value) && hasSameCount && !isSameList && recorded.some((value) => !present.has(value));
+  return (origin) => {
+    const { value, place } = origin;
+    const unique = [...(saved.get(labelKeyOf(origin)) ?? []), ...labelsOf(place)]
       .map((label) => byLabel.get(label))
       .find((alike) => alike?.length === 1);
     if (unique !== undefined) return unique[0];
@@ -45,7 +68,13 @@ function createLocator(sample: Origin, candidates: readonly FoundValue[]): (orig
 const routeAround = ({ value, place }: FoundValue): string => place.path.replace(`/${value}`, '/*');
 
 /** A field that has moved is found by its name. */
-export function locateValues(origins: Iterable<Origin>, values: readonly FoundValue[]): readonly (readonly [Origin, string])[] {
+export function locateValues(
+  origins: Iterable<Origin>,
+  values: readonly FoundValue[],
+  recorded?: ResponseMessage,
+): readonly (readonly [Origin, string])[] {
+  const lines = (recorded?.headers ?? []).filter(([name]) => name === DIGEST_HEADER).map(([, line]) => line.split(' '));
+  const saved = new Map(lines.map(([key = '', ...digests]) => [key, digests]));
   const pathOf = (found: FoundValue): string => (found.place.kind === 'segment' ? routeAround(found) : found.place.path);
   const byPath = groupBy(values, pathOf);
   let byName: ReadonlyMap<string, readonly FoundValue[]> | undefined;
@@ -62,7 +91,7 @@ export function locateValues(origins: Iterable<Origin>, values: readonly FoundVa
   const locators = new Map<string, ReturnType<typeof createLocator>>();
   return [...origins].flatMap((origin) => {
     const key = `${origin.place.path} ${isNumber(origin.value)} ${origin.value.length}`;
-    const value = getOrCreate(locators, key, () => createLocator(origin, candidatesOf(origin)))(origin);
+    const value = getOrCreate(locators, key, () => createLocator(origin, candidatesOf(origin), saved))(origin);
     return value === undefined ? [] : [[origin, value] as const];
   });
 }

@@ -185,15 +185,3 @@ export function planReplay(entries: readonly Entry[], takenNames: readonly strin
     cookieNames: findCookieSources(all, needed),
   };
 }
-
-/** The entries that are worth saving, with their names. A request that has renewed a cookie stays without its answer's body. */
-export function entriesToKeep(entries: readonly Entry[], takenNames: readonly string[]): readonly Entry[] {
-  const planned = new Map(planReplay(entries, takenNames).requests.map((request) => [request.entry, request]));
-  return entries.flatMap((entry) => {
-    const request = planned.get(entry);
-    if (request === undefined && !entry.response.headers.some(([name]) => name === 'set-cookie')) return [];
-    const needsBody =
-      request !== undefined && (request.provides.size > 0 || !request.isReading || request.isOperation || request.isRefused);
-    return { ...entry, name: request?.name, response: needsBody ? entry.response : { ...entry.response, body: '', isBinary: false } };
-  });
-}

@@ -6,9 +6,10 @@ import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { StartingState } from '../../experiments/index.ts';
 import { type Entry, headerOf, type RecordedMail } from '../entry.ts';
+import { fillEnvValues } from '../placeholders.ts';
 import { RecordedProgram } from '../recorded-program.ts';
+import { entriesToKeep } from '../saving/reduce-entries.ts';
 import { answerOf, entryOf, RECORDED_MS, requestOf } from '../testing.ts';
-import { entriesToKeep } from './plan.ts';
 
 const SHOWN_HEADERS = ['cookie', 'authorization', 'x-xsrf-token', 'if-match', 'next-action'];
 const describeEntry = ({ request }: Entry) => [
@@ -29,7 +30,11 @@ async function expectReplay(recorded: readonly Entry[], live: readonly Entry[], 
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void server.close());
-  const program = new RecordedProgram({ entries: entriesToKeep(recorded, []), notTested: [] }, { takenNames: [], isSkipped: () => false });
+  const kept = entriesToKeep(recorded);
+  const program = new RecordedProgram(
+    { entries: kept.map(({ reduced }) => reduced), notTested: [] },
+    { takenNames: [], isSkipped: () => false },
+  );
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const failures = await program.replayTo(start, {}, { url, mail, settle: async () => {}, sleep: async () => {} });
   expect(received).toEqual(live.map(describeEntry));
@@ -235,4 +240,10 @@ it('a year later, dates are sent as they were recorded, and moved by whole weeks
   const recorded = entryOf(book('06.03.2026', '$D2026-03-08T11:00:00Z'));
   const live = [recorded, { ...recorded, response: answerOf('', 422) }, entryOf(book('12.03.2027', '$D2027-03-14T11:00:00Z'))];
   expect(await expectReplay([recorded, { ...recorded }], live)).toEqual({});
+});
+
+it('a refused request is sent again with the other value that the service may have loaded', async () => {
+  const open = (key: string, status = 200) => entryOf(requestOf('POST /open', { key }, { cookie: `key=${key}` }), answerOf({}, status));
+  const { entries } = fillEnvValues({ entries: [open('{{env:KEY}}')], notTested: [] }, () => ['local', 'shared', 'third']);
+  expect(await expectReplay(entries, [open('local', 403), open('shared')])).toEqual({});
 });

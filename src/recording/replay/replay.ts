@@ -11,7 +11,9 @@ import { isCsrfName, isSecretName } from '../../route-words/index.ts';
 import { describeRequest, type RecordedMail, type RequestMessage, type ResponseMessage } from '../entry.ts';
 import { unsetVariablesOf } from '../placeholders.ts';
 import { type Refusal, refusalOf } from '../refusals.ts';
+import { omitWithheld } from '../saving/credentials.ts';
 import { type FoundValue, valuesOfMail, valuesOfResponse } from '../values/answer-values.ts';
+import { digestOf, digestOfSubject } from '../values/digests.ts';
 import { isIdPlace, looksGenerated, nounOf, type Visit } from '../values/place.ts';
 import { rewriteRequest } from '../values/request-values.ts';
 import { findAssumedValue, isAssumed } from './assumed-mail.ts';
@@ -36,6 +38,8 @@ interface PreparedRequest {
   readonly request: RequestMessage;
   /** The same with its dates moved forward. Null if none of them has passed. */
   readonly shifted: RequestMessage | null;
+  /** `request` and `shifted` for each of the entry's alternatives. */
+  readonly alternatives: readonly (RequestMessage | null)[];
   /** What could not be taken anew, and may be why the request is refused. */
   readonly doubts: readonly string[];
   /** The values that it sends, other than ids, by the names of their fields. */
@@ -55,19 +59,18 @@ const ASSUMED_MAIL_WAIT_MS = 10_000;
 /** The first outlasts a job of each minute. The second is for a mail whose request may have been left out. */
 const MAIL_WAIT_MS = { usual: 70_000, doubtful: 1000 };
 
-const wordsOfSubject = ({ subject }: RecordedMail): string =>
-  subject.replace(/\S+/g, (word) => (/\d/.test(word) || looksGenerated(word) ? '' : word));
-
 export class Replay {
   /** Why each request has not replayed, by its name. After a request that was left out for a pair, refusals are expected and not listed. */
   failures = new Map<string, string>();
+  /** The status of each request that has been replayed, or the status that its refusal stands for. It is 0 without an answer. */
+  statuses = new Map<string, number>();
   readonly #plan: Plan;
   #values = new Map<Origin, string>();
   #jars = new Map<PlannedRequest, Jar>();
   #prepared = new Map<PlannedRequest, PreparedRequest>();
   #omitted = new Set<string>();
-  /** For each request that has succeeded: whether its dates had to be moved. */
-  #needsShift = new Map<PlannedRequest, boolean>();
+  /** For each request that has succeeded: the position of the form that worked, among the request and its fallbacks. */
+  #workingForms = new Map<PlannedRequest, number>();
   /** The position in the plan. */
   #next = 0;
 
@@ -79,11 +82,12 @@ export class Replay {
   copy(): Replay {
     const copy = new Replay(this.#plan);
     copy.failures = new Map(this.failures);
+    copy.statuses = new Map(this.statuses);
     copy.#values = new Map(this.#values);
     copy.#jars = new Map(this.#jars);
     copy.#prepared = new Map(this.#prepared);
     copy.#omitted = new Set(this.#omitted);
-    copy.#needsShift = new Map(this.#needsShift);
+    copy.#workingForms = new Map(this.#workingForms);
     copy.#next = this.#next;
     return copy;
   }
@@ -112,19 +116,28 @@ export class Replay {
     }
   }
 
-  /** Sends a prepared request. If its first try is refused, it is sent with its dates moved forward. Rejects if no answer comes. */
+  /** Sends a prepared request. Until it has succeeded once, a refusal is followed by its fallbacks. Rejects if no answer comes. */
   async send(planned: PlannedRequest, url: string, variant: number, timeoutMs?: number): Promise<ReplayedAnswer> {
-    const { request, shifted, doubts } = this.#prepared.get(planned) ?? this.#prepare(planned);
+    const { request, shifted, alternatives, doubts } = this.#prepared.get(planned) ?? this.#prepare(planned);
     const success = planned.winners.find(({ kind }) => kind === planned.kind) ?? (planned.isRefused ? undefined : planned);
+    const forms = [request, shifted, ...alternatives];
     const attempt = async (message: RequestMessage): Promise<ReplayedAnswer> => {
       const response = await sendRequest(url, withOtherKeys(message, planned.ownKeys, variant), timeoutMs);
       const refusal = refusalOf(message, response, success?.entry.response);
-      if (refusal === null) this.#needsShift.set(planned, message === shifted);
+      if (refusal === null) this.#workingForms.set(planned, forms.indexOf(message));
       return { response, refusal: refusal && { ...refusal, reason: [refusal.reason, ...doubts.slice(0, 1)].join(', and ') } };
     };
-    const answer = await attempt((this.#needsShift.get(planned) && shifted) || request);
-    const mayBeOutdated = !this.#needsShift.has(planned) && success !== undefined && answer.refusal?.status !== CONFLICT;
-    return shifted !== null && mayBeOutdated ? attempt(shifted) : answer;
+    const isUntried = !this.#workingForms.has(planned);
+    let answer = await attempt(forms[this.#workingForms.get(planned) ?? 0] ?? request);
+    if (success === undefined || answer.refusal?.status === CONFLICT) return answer;
+    if (shifted !== null && !this.#workingForms.has(planned)) answer = await attempt(shifted);
+    // A request that was recorded with this refusal may send a wrong key on purpose.
+    if (!isUntried || answer.refusal === null || answer.refusal.status === planned.entry.response.status) return answer;
+    for (const message of alternatives.filter((each) => each !== null)) {
+      const other = await attempt(message);
+      if (other.refusal === null || other.refusal.status === CONFLICT) return other;
+    }
+    return answer;
   }
 
   /** After a logout that is left out, the client goes on as a new visitor, and the login stays valid. */
@@ -140,8 +153,9 @@ export class Replay {
     const { name, entry, isReading, isOperation, isRefused } = planned;
     const { response, refusal } = await this.send(planned, context.url, 0, TIMEOUT_MS).catch((error: Error) => ({
       response: null,
-      refusal: { reason: `no answer (${error.message})` },
+      refusal: { status: 0, reason: `no answer (${error.message})` },
     }));
+    this.statuses.set(name, refusal?.status ?? response?.status ?? 0);
     this.#jars.set(planned, response === null ? sent : jarAfter(sent, response, Date.now()));
     const origins = [...planned.provides].filter(({ mail }) => mail === undefined);
     if (response !== null && origins.length > 0)
@@ -151,6 +165,7 @@ export class Replay {
           response,
           origins.map(({ place }) => place),
         ),
+        entry.response,
       );
     if (isReading && !isOperation) return;
     if (refusal !== null && !isRefused && planned.winners.length === 0 && mustSucceed)
@@ -158,8 +173,8 @@ export class Replay {
     await context.settle(name);
   }
 
-  #take(origins: readonly Origin[], values: readonly FoundValue[]): void {
-    for (const [origin, value] of locateValues(origins, values)) this.#values.set(origin, value);
+  #take(origins: readonly Origin[], values: readonly FoundValue[], recorded?: ResponseMessage): void {
+    for (const [origin, value] of locateValues(origins, values, recorded)) this.#values.set(origin, value);
   }
 
   #sourceOf({ index }: Origin): PlannedRequest {
@@ -174,7 +189,7 @@ export class Replay {
       const isAlike = (mail: RecordedMail): boolean => keyOf(mail) === keyOf(recorded);
       return mailbox.filter(isAlike)[all.filter(isAlike).indexOf(recorded)];
     };
-    return findBy((mail) => `${mail.to} ${wordsOfSubject(mail)}`) ?? findBy(({ to }) => String(to));
+    return findBy((mail) => `${mail.to.map(digestOf)} ${digestOfSubject(mail.subject)}`) ?? findBy(({ to }) => String(to.map(digestOf)));
   }
 
   async #readMail({ origins }: PlannedRequest, { mail, sleep }: ReplayContext): Promise<void> {
@@ -247,10 +262,14 @@ export class Replay {
       return current && percentDecode(current);
     };
     const renew: Visit = (value, place) => copyCookie(value, place) ?? takeAnew(value, place);
-    const recordedRequest = withCookies(entry.request, jar);
+    const recordedRequest = omitWithheld(withCookies(entry.request, jar));
+    const alternatives = (entry.alternatives ?? []).map((request) =>
+      this.#prepare({ ...planned, entry: { ...entry, request, alternatives: [] } }),
+    );
     return {
       request: rewriteRequest(recordedRequest, renew),
       shifted: shiftDates(recordedRequest, renew, entry.startedMs, Date.now()),
+      alternatives: alternatives.flatMap(({ request, shifted }) => [request, shifted]),
       doubts: mayHavePassedDate(entry, Date.now()) ? [...doubts, 'a date in it may have passed'] : doubts,
       fields,
     };

@@ -2,8 +2,10 @@
 import { percentDecode } from '../../core/index.ts';
 import { htmlParser } from '../../lazy-packages/index.ts';
 import { contentTypeOf, pathnameOf, type RecordedMail, type ResponseMessage } from '../entry.ts';
+import { DIGEST_HEADER } from './digests.ts';
 import { fieldAt, type Item, isVariable, type Place, topPlace, type Visit } from './place.ts';
 import { rewriteName, rewriteText, rewriteUrl, rewriteValue } from './rewrite.ts';
+import { parseValueList } from './value-list.ts';
 
 export interface FoundValue {
   readonly value: string;
@@ -15,7 +17,7 @@ const PLAIN_HEADER =
 const PLAIN_ATTRIBUTE = /^(class|style|type|rel|role|d|points|viewbox|width|height|method|aria-.*)$/;
 const FIELD_ATTRIBUTE = /^(name|value|content)$/;
 const URL_ATTRIBUTE = /^(href|src|action|formaction)$/;
-const JSON_WEB_TOKEN = /^eyJ[\w-]+\.(eyJ[\w-]+)\.[\w-]*$/;
+export const JSON_WEB_TOKEN = /^eyJ[\w-]+\.(eyJ[\w-]+)\.[\w-]*$/;
 /** How a script of Next.js refers to a server action: by an id, which each build changes, and by its name. */
 const SERVER_REFERENCE = /createServerReference(?:\\?"\])?\)?\(\\?"([\da-f]{40,})\\?",[^;\n]{0,2000}?, ?\\?"([\w$]+)\\?"\)/g;
 const LONGEST_LABEL = 200;
@@ -94,7 +96,7 @@ function collect(walk: (visit: Visit) => void): readonly FoundValue[] {
 
 /** With `places`, the parts of a page that hold none of them are passed over. */
 export const valuesOfResponse = (response: ResponseMessage, places?: readonly Place[]): readonly FoundValue[] =>
-  collect(walkerOf(response, places));
+  parseValueList(response.body) ?? collect(walkerOf(response, places));
 
 export const walkerOf =
   (response: ResponseMessage, places?: readonly Place[]) =>
@@ -102,7 +104,7 @@ export const walkerOf =
     for (const [name, value] of response.headers) {
       const [, cookie, content = ''] = (name === 'set-cookie' && /^([^=]*)=([^;]*)/.exec(value)) || [];
       if (cookie !== undefined) rewriteValue(percentDecode(content), { ...topPlace(`cookie ${cookie}`), name: cookie }, visit);
-      else if (!PLAIN_HEADER.test(name)) rewriteValue(value, { ...topPlace(`header ${name}`), name }, visit);
+      else if (!PLAIN_HEADER.test(name) && name !== DIGEST_HEADER) rewriteValue(value, { ...topPlace(`header ${name}`), name }, visit);
     }
     const [{ body, isBinary }, type] = [response, contentTypeOf(response)];
     const actions = type.includes('javascript') ? serverActionsIn(body) : [];
@@ -114,6 +116,7 @@ export const walkerOf =
   };
 
 export const valuesOfMail = ({ subject, text, links }: RecordedMail): readonly FoundValue[] =>
+  parseValueList(text) ??
   collect((visit) => {
     for (const link of links) rewriteUrl(link, topPlace('link'), visit);
     // A code may be written in two groups.

@@ -5,7 +5,6 @@ import { homedir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseEnv } from 'node:util';
-import { groupBy } from '../../../core/index.ts';
 import { isFile, namesIn } from '../../../optional-files/index.ts';
 import { unlogged } from '../../runtime/cache/results.ts';
 import { outside } from '../../runtime/process/life.ts';
@@ -14,20 +13,18 @@ import { readDotenv, readEnvFile, type Variables } from '../env-file.ts';
 import { nodeOptionsOf, PLAIN_START, preloadedFilesOf, startFolderOf } from '../start-fields.ts';
 import { type PublicNames, publicNamesOf } from './public-names.ts';
 import { type Redactor, redactorOfSecrets } from './redactor.ts';
-import { isSecretVariable, secretsOfVariable } from './secret-values.ts';
+import { secretsOfVariable } from './secret-values.ts';
 
 /** `.env`, `.env.local`, `.envrc`, `app.env`. */
 export const ENV_FILE = /^\.env(rc|[._-].*)?$|\.env$/;
 const EXAMPLE = /(^|[._-])(ex[ae]mpl[eo]|ejemplo|sample|template|tpl|dist|defaults|schema)([._-]|$)/i;
-const EMAIL_ADDRESS = /^[^\s@:]+@[^\s@]+$/;
-const SHORTEST_VALUE = 4;
 const SUBFOLDERS = ['.', 'env', 'config'];
 
 const envFilesIn = (folder: string): readonly string[] =>
   namesIn(folder).flatMap((name) => (ENV_FILE.test(name) ? [join(folder, name)] : []));
 
 /** Each variable as it is written and as it is expanded. A file that cannot be read cannot be read by a service either. */
-function variablesIn(path: string): readonly (readonly [string, string])[] {
+export function variablesIn(path: string): readonly (readonly [string, string])[] {
   const attempt = (read: () => Partial<Variables>): readonly (readonly [string, string])[] => {
     try {
       return Object.entries(read()).map(([name, value = '']) => [name, value]);
@@ -43,9 +40,9 @@ function variablesIn(path: string): readonly (readonly [string, string])[] {
   return [...written, ...attempt(() => readEnvFile(path))];
 }
 
-const isExample = (path: string): boolean => EXAMPLE.test(basename(path));
+export const isExample = (path: string): boolean => EXAMPLE.test(basename(path));
 
-function secretsIn(path: string): readonly string[] {
+export function secretsIn(path: string): readonly string[] {
   // What was copied from an example file beside it is public.
   const examples = new Set(envFilesIn(dirname(path)).filter(isExample).flatMap(variablesIn).map(String));
   return variablesIn(path).flatMap(([name, value]) => (examples.has(String([name, value])) ? [] : secretsOfVariable(name, value)));
@@ -54,51 +51,6 @@ function secretsIn(path: string): readonly string[] {
 /** Returns a function that hides the secrets of these files in a text. Missing files and examples such as `.env.example` are ignored. */
 export const createRedactor = (envFiles: readonly string[], names?: PublicNames): Redactor =>
   redactorOfSecrets([...new Set(envFiles)].filter((path) => !isExample(path)).flatMap(secretsIn), names);
-
-/** A whole value has the name of its variable, and a part of one is `NAME.1`. */
-const namedPartsOf = ([name, value]: readonly [string, string]): readonly (readonly [string, string])[] => [
-  [name, value],
-  ...secretsOfVariable(name, value).map((part, i) => [`${name}.${i + 1}`, part] as const),
-];
-
-/** The secrets and the personal values of these files and variables, which a recording replaces by their names. */
-export function privateEnvValues(
-  envFiles: readonly string[],
-  inherited: readonly (readonly [string, string])[] = [],
-): ReadonlyMap<string, string> {
-  const files = [...new Set(envFiles)].filter((path) => !isExample(path));
-  const secrets = new Set([...files.flatMap(secretsIn), ...inherited.flatMap((variable) => secretsOfVariable(...variable))]);
-  // A development password is often the name of the project, which its routes and pages have too.
-  const names = files
-    .flatMap(variablesIn)
-    .flatMap(([name, value]) =>
-      /(USER|NAME|DATABASE|DB)$/.test(name) && !isSecretVariable(name, value) ? value : (value.match(/(?<=\/)[a-z_-]+(?=[:?]|$)/g) ?? []),
-    );
-  for (const name of [...names, ...files.map((path) => basename(dirname(path)))]) secrets.delete(name);
-  const isPrivate = ([, value]: readonly [string, string]): boolean =>
-    value.length >= SHORTEST_VALUE && (secrets.has(value) || EMAIL_ADDRESS.test(value));
-  return new Map([...inherited.flatMap(namedPartsOf), ...valuesByName(files)].filter(isPrivate));
-}
-
-/** Where several files give a variable different values, the later ones are `NAME-2` and so on. */
-function valuesByName(files: readonly string[]): ReadonlyMap<string, string> {
-  const variables = [...groupBy(files.toSorted().flatMap(variablesIn), ([name]) => name)].flatMap(([name, all]) =>
-    [...new Set(all.map(([, value]) => value))].map((value, i) => [i === 0 ? name : `${name}-${i + 1}`, value] as const),
-  );
-  return new Map(variables.flatMap(namedPartsOf));
-}
-
-/** Looks up a name of `privateEnvValues`: in the files, or else in the environment, or else in the examples. */
-export function envValueOf(envFiles: readonly string[]): (name: string) => string | undefined {
-  const files = [...new Set(envFiles)];
-  const inherited = Object.entries(process.env).flatMap(([name, value = '']) => namedPartsOf([name, value]));
-  const values = new Map([
-    ...valuesByName(files.filter(isExample)),
-    ...inherited,
-    ...valuesByName(files.filter((path) => !isExample(path))),
-  ]);
-  return (name) => values.get(name) ?? values.get(name.replace(/-\d+/, ''));
-}
 
 /** The folder and those above it, up to the root of its repository, or else up to the outermost package. */
 export function foldersUpFrom(start: string): readonly string[] {

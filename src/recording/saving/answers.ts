@@ -5,19 +5,18 @@
 import { type Json, parseExactJson } from '../../contents/index.ts';
 import { getOrCreate, isObject, parseJson } from '../../core/index.ts';
 import { htmlParser } from '../../lazy-packages/index.ts';
+import { escapeHtml } from '../../redaction/index.ts';
 import { contentTypeOf, type Entry, type Header, type ResponseMessage } from '../entry.ts';
+import { ERROR_PARAMETER, outlineOfTarget, redirectOf } from '../refusals.ts';
 import { jarAfter } from '../replay/cookies.ts';
 import type { Origin } from '../replay/origins.ts';
-import { type FoundValue, serverActionsIn, valuesOfResponse } from '../values/answer-values.ts';
+import { type FoundValue, JSON_WEB_TOKEN, serverActionsIn, valuesOfResponse } from '../values/answer-values.ts';
 import { fieldAt, isVariable, type Place, topPlace } from '../values/place.ts';
 import { rewriteText, rewriteUrl } from '../values/rewrite.ts';
-import { escapeHtml } from './replacer.ts';
-import { JSON_WEB_TOKEN } from './stand-ins.ts';
+import { formatValueList } from '../values/value-list.ts';
 
 const MOST_DEPTH = 60;
 const TOP = topPlace('');
-const PERSON = /user|member|author|owner|assign|customer|contact|people|person|patient|employee|account|client/i;
-const PLAIN_LABEL = /^[\p{L} _./+-]{1,40}\d{0,3}$/u;
 
 const keyOf = ({ value, place }: FoundValue): string => `${place.name} ${value}`;
 
@@ -29,14 +28,14 @@ class Reducer {
   readonly #values: ReadonlySet<string>;
   readonly #keys: ReadonlySet<string>;
   readonly #names: ReadonlySet<string>;
+  readonly #found: readonly FoundValue[];
   readonly #fillers = new Map<string, string>();
 
-  constructor({ request, response }: Entry, origins: readonly Origin[], sent: ReadonlySet<string>) {
+  /** `values` are all values of the message. */
+  constructor(values: readonly FoundValue[], origins: readonly Origin[], labels: readonly string[]) {
     const paths = new Set(origins.map(({ place }) => place.path));
-    const found = origins.length === 0 ? [] : valuesOfResponse(response).filter(({ place }) => paths.has(place.path));
-    const labels = origins.flatMap(({ siblings, place: { path, item: { label } = { label: '' } } }) =>
-      sent.has(label) || (siblings.length > 1 && PLAIN_LABEL.test(label) && !PERSON.test(request.path + path)) ? label : [],
-    );
+    const found = values.filter(({ place }) => paths.has(place.path));
+    this.#found = found;
     this.#used = new Set(origins.map(({ value }) => value));
     this.#labels = new Set(labels);
     this.#values = new Set(found.map(({ value }) => value));
@@ -66,6 +65,10 @@ class Reducer {
       return holds ? value : undefined;
     });
     return holds;
+  }
+
+  list(): string {
+    return formatValueList(this.#found.map(({ value, place }) => ({ value: this.#mask(value), place })));
   }
 
   url(text: string, depth = 0): string {
@@ -184,21 +187,31 @@ class Reducer {
   }
 }
 
-/** `origins` are the values of the answer that later requests use. `sent` has the values of all requests. */
-export function reduceAnswer(entry: Entry, origins: readonly Origin[], sent: ReadonlySet<string>): ResponseMessage {
-  const { response, startedMs } = entry;
-  const [reducer, type] = [new Reducer(entry, origins, sent), contentTypeOf(response)];
+/** The used values and their fillers as a plain list. In running text, the places of words depend on the words that a reduction drops. */
+export const reduceToList = (values: readonly FoundValue[], origins: readonly Origin[]): string => new Reducer(values, origins, []).list();
+
+/** `origins` are the values of the answer that later requests use. Of the labels of their items, only `labels` stay. */
+export function reduceAnswer({ response, startedMs }: Entry, origins: readonly Origin[], labels: readonly string[]): ResponseMessage {
+  const reducer = new Reducer(origins.length === 0 ? [] : valuesOfResponse(response), origins, labels);
+  const type = contentTypeOf(response);
   const jar = jarAfter(new Map(), response, startedMs);
+  const reduceTarget = (target: string, reduced = outlineOfTarget(target)): string =>
+    ERROR_PARAMETER.test(target) && !ERROR_PARAMETER.test(reduced) ? `${reduced}${reduced.includes('?') ? '&' : '?'}error` : reduced;
   const reduceHeader = ([name, value]: Header): string | undefined => {
     if (name === 'content-type') return value;
     const [cookie = ''] = value.split('=', 1);
     if (name === 'set-cookie') return `${cookie}=${jar.get(cookie) ?? '; Max-Age=0'}`;
-    return reducer.text(value, { ...TOP, name }) ?? (/(location|redirect)$/.test(name) ? reducer.url(value) : undefined);
+    const reduced = reducer.text(value, { ...TOP, name });
+    return /(location|redirect)$/.test(name) ? reduceTarget(value, reduced) : reduced;
   };
   const headers = response.headers.flatMap((header): Header[] => {
     const value = reduceHeader(header);
     return value === undefined ? [] : [[header[0], value]];
   });
+  // A redirect that the body names moves to a header.
+  const target = redirectOf(response);
+  if (target !== undefined && redirectOf({ ...response, body: '' }) === undefined)
+    headers.push(['x-action-redirect', outlineOfTarget(target)]);
   const reduceBody = (body: string): string => {
     const actions = type.includes('javascript') ? serverActionsIn(body) : [];
     if (actions.length > 0) return actions.map(([id, name]) => `createServerReference("${id}",0,"${name}");`).join('');

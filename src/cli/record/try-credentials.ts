@@ -1,0 +1,47 @@
+/** Replays a new recording without the credentials that nothing explains, and tells the user what the file still holds. */
+import { LightconeError } from '../../core/index.ts';
+import { type RealProgram, TrialReplays } from '../../processes/index.ts';
+import { type Addition, findUnneededCredentials, omitCredentials, type TrialResult, withheldVariableOf } from '../../recording/index.ts';
+import { print, programOf, type RecordJob } from './job.ts';
+
+/** After Ctrl-C, a command that stays silent is ended. */
+const PROGRESS_MS = 1000;
+
+export const describeWithheld = (labels: readonly string[]): string =>
+  `No answer and no env file explains ${labels.map((label) => `${label} (${withheldVariableOf(label)})`).join(', ')}. Until a replay has shown what is needed, the file has only the variables in brackets.`;
+
+/** The addition has to be saved already, which gives its requests the names that `skip` refers to. Rejects with LC_INTERRUPTED. */
+export async function tryCredentials(job: RecordJob, program: RealProgram, addition: Addition): Promise<TrialResult> {
+  const { io, args } = job;
+  const { added } = job.target;
+  const entries = addition.entries.map((entry, i) => ({ ...entry, name: added[i]?.name }));
+  // The Ctrl-C that has ended the recording must not end the trial. A second Ctrl-C ends the process.
+  const signal = io.signal.aborted ? new AbortController().signal : io.interruption;
+  const replays = new TrialReplays(program, { isFenced: !args.has('no-fence'), signal });
+  print(job, 'Replaying the recording with and without those credentials.');
+  const timer = setInterval(() => io.progress('replaying the recording'), PROGRESS_MS);
+  try {
+    return await findUnneededCredentials(addition.credentials, (omitted) =>
+      replays.replay(programOf(job, [...job.earlier, ...omitCredentials(entries, omitted)], job.skip)),
+    );
+  } catch (error) {
+    if (signal.aborted) io.breathe(() => `${job.target.path} is saved without the values of those credentials`);
+    if (!(error instanceof LightconeError)) throw error;
+    return { unneeded: new Map(), doubt: error.message.split('\n', 1).join() };
+  } finally {
+    await replays.close().finally(() => clearInterval(timer));
+  }
+}
+
+export function printPrivateContent(job: RecordJob, { credentials, fields }: Addition, { unneeded, doubt }: TrialResult): void {
+  const kept = [...credentials.keys()].filter((label) => !unneeded.has(label));
+  const why = doubt === undefined ? 'the replay needs them' : `no replay could show that they are not needed (${doubt})`;
+  if (unneeded.size > 0) print(job, `Left out, because the replay works without them: ${[...unneeded.keys()].join(', ')}.`);
+  if (kept.length > 0) print(job, `Saved with their values, because ${why}: ${kept.join(', ')}.`);
+  if (fields.length > 0) print(job, `Saved as they were sent: ${fields.join(', ')}.`);
+  if (kept.length + fields.length > 0)
+    print(
+      job,
+      'If such a value is a real secret, put it into an env file, and replace it with {{env:NAME}} before you commit the recording.',
+    );
+}
