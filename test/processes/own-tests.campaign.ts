@@ -162,7 +162,7 @@ test('buys', () => prepare('stocks').then(() => post('stocks', 'of-the-tests')))
       0,
       expect.stringContaining('Of 3 requests, 3 succeeded and changed data'),
     ]);
-    expect(readFileSync(join(folder, 'program.recording.har'), 'utf8').match(/"x-key","value":"(.*?)"/)?.[1]).toBe('{{env:API_KEY}}');
+    expect(readFileSync(join(folder, 'program.recording.har'), 'utf8')).not.toMatch(new RegExp(`x-key|${SECRET}`));
     const checked = lightcone('check', './program.js', '--json');
     expect(checked.code, checked.out + checked.err).toBe(1);
     const findings: { name: string; in_test_process: boolean; timeline: { source: string }[] }[] = JSON.parse(checked.out).findings;
