@@ -48,13 +48,15 @@ async function watchRequest({ deployment: { tap }, outside }: TestSession, run: 
   const { status = 0, headers = {}, body = Buffer.alloc(0), route } = arrival.response ?? {};
   const [request, { effects, hasUncommitted }] = [messageOf(arrival.request), writesOf(tap.steps)];
   const own = tap.steps.filter(({ kind }) => kind !== 'call');
+  const rowWrites = own.filter(({ kind, peer }) => kind === 'write' && peer !== 'redis');
   return {
     key: arrival.key,
     test: arrival.test,
     pattern: patternOf(request, route),
     entry: { startedMs, request, response: responseOf({ statusCode: status, headers }, body), effects, mail: [] },
     statements: own.map(statementOf),
-    rowWrites: own.filter(({ kind, peer }) => kind === 'write' && peer !== 'redis').map(statementOf),
+    rowWrites: rowWrites.map(statementOf),
+    writtenRows: rowWrites.reduce((sum, { rowCount = 0 }) => sum + rowCount, 0),
     readTables: own.flatMap(({ peer, reads }) => reads.map((name) => name.slice(peer.length + 1))),
     isRolledBack: hasUncommitted && [...tap.links].some(({ transaction }) => transaction !== undefined),
   };

@@ -101,3 +101,8 @@ it('operations keep the names of the recording, which holds no value of their re
   expect(saved.filter(({ request }) => !selection.covers(request))).toEqual([]);
   expect(JSON.stringify(saved)).not.toContain('Private');
 });
+
+it('a request that writes too many rows is named, and is no operation', () => {
+  const { operations, notTested } = select({ ...seen('POST /imports', ['seats']), writtenRows: 10_001 });
+  expect([operations, notTested]).toEqual([[], ['the requests POST /imports, which wrote more than 10,000 rows']]);
+});

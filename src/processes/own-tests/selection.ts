@@ -1,4 +1,5 @@
 /** Chooses the operations among the requests of the tests: the first that writes on each route, a few that do something else, and their rivals. */
+import { MOST_CHANGES } from '../../contents/index.ts';
 import { getOrCreate } from '../../core/index.ts';
 import { type Effect, type Entry, isReading, nameOfRequest, Roles, refusalOf } from '../../recording/index.ts';
 import { camelCase, singular, splitWords } from '../../route-words/index.ts';
@@ -16,6 +17,7 @@ const UNRELATED_STATUS = /^(0|40[134]|5..)$/;
 const PARTNERS_FROM_FILE = 2;
 
 const OMISSIONS = {
+  bulk: `which wrote more than ${MOST_CHANGES.toLocaleString('en-US')} rows`,
   'rolled-back': 'whose writes stayed in a transaction that the test rolls back',
   unanswered: 'which got no answer before the next request of the test',
   unchanged: 'which changed no data before their answers',
@@ -34,6 +36,8 @@ export interface SeenRequest {
   readonly rowWrites: readonly string[];
   readonly readTables: readonly string[];
   readonly isRolledBack: boolean;
+  /** As the servers have counted them. */
+  readonly writtenRows?: number;
 }
 
 export interface TestOperation extends SeenRequest {
@@ -122,7 +126,8 @@ export class Selection {
     );
   }
 
-  #omissionOf({ entry: { request, response, effects }, isRolledBack }: SeenRequest): keyof typeof OMISSIONS | null {
+  #omissionOf({ entry: { request, response, effects }, isRolledBack, writtenRows = 0 }: SeenRequest): keyof typeof OMISSIONS | null {
+    if (writtenRows > MOST_CHANGES) return 'bulk';
     if (response.status === 0) return 'unanswered';
     if (refusalOf(request, response) !== null) return 'refused';
     return isRolledBack ? 'rolled-back' : effects.length === 0 ? 'unchanged' : null;
@@ -147,7 +152,8 @@ export class Selection {
     this.requestCount++;
     const { entry, pattern, test } = seen;
     const omission = this.#omissionOf(seen);
-    if (omission !== null && omission !== 'rolled-back' && isReading(entry.request)) return undefined;
+    const hasWritten = omission === 'rolled-back' || omission === 'bulk';
+    if (omission !== null && !hasWritten && isReading(entry.request)) return undefined;
     const general = { ...entry, request: withPattern(entry.request, pattern) };
     const label = `${entry.request.method} ${pattern}`;
     const route = getOrCreate(
@@ -157,7 +163,7 @@ export class Selection {
     );
     if (omission !== null) {
       route.omissions.add(omission);
-      return omission === 'rolled-back' ? undefined : this.#addRival(seen, route, 'refused rival');
+      return hasWritten ? undefined : this.#addRival(seen, route, 'refused rival');
     }
     const { operations, additions } = route;
     // Mail and outside calls are often late work of an earlier request.
@@ -204,7 +210,8 @@ export class Selection {
   get notTested(): readonly string[] {
     const chosen = new Set(this.operations);
     const reasonOf = ({ operations, omissions, hasFurtherWrites }: Route): string | undefined => {
-      if (operations.length === 0) return Object.entries(OMISSIONS).find(([kind]) => omissions.has(kind as keyof typeof OMISSIONS))?.[1];
+      if (operations.length === 0 || omissions.has('bulk'))
+        return Object.entries(OMISSIONS).find(([kind]) => omissions.has(kind as keyof typeof OMISSIONS))?.[1];
       if (!operations.some((operation) => chosen.has(operation))) return 'which read, and write only caches or what other reads write too';
       return hasFurtherWrites ? 'where they send other statements than the requests that were chosen' : undefined;
     };
