@@ -38,7 +38,7 @@ const fourTimes = (answer: unknown) => Array(4).fill(answer);
 describe.skipIf(whyNoFence() !== null)('between experiments (needs the fence)', { timeout: 180_000 }, () => {
   it('an upload is removed without a restart, and a cache is built once', async () => {
     const handler = `if (!fs.existsSync('.cache/page')) { builds++; fs.mkdirSync('.cache'); fs.writeFileSync('.cache/page', ''); }
-      fs.mkdirSync('uploads'); fs.renameSync('count', 'uploads/1'); return { builds };`;
+      fs.mkdirSync('uploads'); fs.renameSync('count', 'uploads/1'); require('node:child_process').execSync('mkfifo uploads/pipe'); return { builds };`;
     expect(await runExperiments('let builds = 0;', handler)).toEqual({ answers: fourTimes({ builds: 1 }), notices: [], starts: 1 });
   });
 

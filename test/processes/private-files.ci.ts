@@ -84,6 +84,14 @@ describe.skipIf(whyNoFence() !== null)('for a user without root (needs the fence
     expectOwnFiles();
   });
 
+  it('a report that cannot be kept fails the command, but the recording and the other reports arrive', async () => {
+    const { project, start } = createMachine();
+    const args = RECORD.with(-1, 'node client.mjs && rmdir node_modules && touch node_modules');
+    const result = await ended(start([...args, '--keep', 'node_modules', '--keep', 'junit.xml']));
+    expect(result).toMatchObject({ code: 5, err: expect.stringContaining('node_modules cannot be written (EISDIR)') });
+    expect(readdirSync(project)).toEqual(expect.arrayContaining(['junit.xml', 'program.recording.har']));
+  });
+
   it.each(['record', 'check'])('kill -9 of %s changes no file, and leaves no layer', async (verb) => {
     const { top, project, start, expectOwnFiles } = createMachine();
     const operation = "async buy({ url }) { console.error('answer', (await fetch(url + '/buy', { method: 'POST' })).status); }";

@@ -1,7 +1,7 @@
 /** Brings the files that the command of `--run` has written, such as a test report, out of the layer that is thrown away. */
 import { copyFileSync, existsSync, mkdirSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
-import { statOf } from '../../optional-files/index.ts';
+import { entriesOf, statOf } from '../../optional-files/index.ts';
 import type { WrittenFile } from '../../processes/index.ts';
 import { oneLine } from '../../report/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
@@ -52,27 +52,43 @@ function copyToOutputFolder(files: readonly WrittenFile[], io: Io): void {
   io.out(oneLine(`Files of this run are in ${OUTPUT_FOLDER} (${names}). --keep PATH writes a report to its own place.`));
 }
 
-/** Throws nothing, because the recording has yet to be saved. */
-export function deliverCommandOutput(written: readonly WrittenFile[], args: Arguments, io: Io): void {
+/** The files in the current folder or behind its links, and the files that the command line names. */
+function selectOutput(files: readonly WrittenFile[], command: string, io: Io): readonly WrittenFile[] {
+  const words = new Set(command.split(/[\s'"=<>;&|/]+/));
+  const folders = ['.', ...entriesOf('.').flatMap((entry) => (entry.isSymbolicLink() ? realPathOf(resolve(entry.name)) : []))];
+  const wanted = files.filter(({ path }) => folders.some((folder) => isWithin(path, folder)) || words.has(basename(path)));
+  const large = wanted.filter(({ source }) => (statOf(source)?.size ?? 0) > LARGEST_UNASKED_BYTES);
+  for (const { path } of large)
+    io.out(oneLine(`${relative('.', path)} is too large for ${OUTPUT_FOLDER}. --keep writes it to its own place.`));
+  return wanted.filter((file) => !large.includes(file));
+}
+
+/** Returns the files of `--keep` that could not be written. It throws nothing, because the recording has yet to be saved. */
+export function deliverCommandOutput(written: readonly WrittenFile[], args: Arguments, io: Io): readonly string[] {
   const files = written.filter(({ source }) => existsSync(source));
   const rest = new Set(files);
-  const tryToWrite = (place: string, write: () => void): void => {
+  const undelivered: string[] = [];
+  const tryToWrite = (place: string, write: () => void): boolean => {
     try {
       write();
+      return true;
     } catch (error) {
-      io.err(oneLine(`LC_FILE: ${place} cannot be written (${(error as NodeJS.ErrnoException).code}): mend that, and record again.`));
+      io.err(
+        oneLine(`LC_ENVIRONMENT: ${place} cannot be written (${(error as NodeJS.ErrnoException).code}): mend that, and record again.`),
+      );
+      return false;
     }
   };
-  for (const given of args.texts('keep'))
-    tryToWrite(given, () => {
-      const place = realPathOf(resolve(given));
-      const kept = files.filter(({ path }) => isWithin(path, place));
-      for (const file of kept) deliver(file, file.path);
-      for (const file of kept) rest.delete(file);
-      io.out(oneLine(kept.length === 0 ? `Nothing was written to ${given}.` : `Kept ${given} (${counted(kept.length, 'file')}).`));
-    });
-  const words = new Set(args.text('run')?.split(/[\s'"=<>;&|/]+/));
-  const isWanted = ({ path, source }: WrittenFile): boolean =>
-    (isWithin(path, '.') || words.has(basename(path))) && (statOf(source)?.size ?? 0) <= LARGEST_UNASKED_BYTES;
-  tryToWrite(OUTPUT_FOLDER, () => copyToOutputFolder([...rest].filter(isWanted), io));
+  for (const given of args.texts('keep')) {
+    const place = realPathOf(resolve(given));
+    const kept = files.filter(({ path }) => isWithin(path, place));
+    for (const file of kept) {
+      if (tryToWrite(relative('.', file.path), () => deliver(file, file.path))) rest.delete(file);
+      else undelivered.push(file.path);
+    }
+    const { length } = kept.filter((file) => !rest.has(file));
+    io.out(oneLine(length === 0 ? `Nothing was written to ${given}.` : `Kept ${given} (${counted(length, 'file')}).`));
+  }
+  tryToWrite(OUTPUT_FOLDER, () => copyToOutputFolder(selectOutput([...rest], args.text('run') ?? '', io), io));
+  return undelivered;
 }

@@ -38,6 +38,8 @@ export interface RecordJob {
   readPrivateValues(): EnvValues;
   /** Fills in the placeholders. */
   fill(recording: Recording): Recording;
+  /** The files of `--keep` that could not be written. */
+  readonly undelivered: string[];
   readonly args: Arguments;
   /** It prints no secret. */
   readonly io: Io;
@@ -93,7 +95,7 @@ export function concludeRecording(job: RecordJob, saved: Recording): number {
       `No longer in the recording: ${lost.join(', ')}. Update \`skip\`, \`accept\`, \`atLeastOnce\` and the regression tests that use such a name.`,
     );
   io.out(describeNextCheck(job));
-  return 0;
+  return job.undelivered.length === 0 ? 0 : exitCodes.environment;
 }
 
 /** Races come first. Crashes and retries take several times as long. */

@@ -127,7 +127,7 @@ export async function recordAtProxy(job: RecordJob, written: NewDefinition | nul
     earlier,
     onStep: (text) => io.progress(oneLine(text)),
     onNotice: (text) => io.err(oneLine(text)),
-    onClientFiles: (files) => deliverCommandOutput(files, args, io),
+    onClientFiles: (files) => job.undelivered.push(...deliverCommandOutput(files, args, io)),
     onReady(url, failures) {
       log.url = url;
       if (earlier !== null)

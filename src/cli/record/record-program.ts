@@ -84,6 +84,7 @@ async function createJob(file: string, args: Arguments, io: Io): Promise<RecordJ
     readPrivateValues: () =>
       withChangedValues(privateValues, new PlaceholderValues(envFiles, given).privateValues(used, mayBeSecretVariable)),
     fill,
+    undelivered: [],
     args,
     io: redactedIo(io, redact, false),
     redact,

@@ -39,7 +39,7 @@ export async function recordTests(job: RecordJob): Promise<number> {
     saved: target.original.tests && job.fill(target.original).entries,
     onStep: (text) => io.progress(oneLine(text)),
     onNotice: (text) => io.err(oneLine(text)),
-    onClientFiles: (files) => deliverCommandOutput(files, args, io),
+    onClientFiles: (files) => job.undelivered.push(...deliverCommandOutput(files, args, io)),
     onOperation({ name, pattern, test, winner, entry: { request, response, effects } }) {
       const places = [...new Set(effects.map(({ place }) => place))].join(', ');
       const what = winner === undefined ? `${response.status}, changed ${places}` : `races with ${winner.name}`;

@@ -3,7 +3,7 @@
 /** What tools derive from source code, or keep about their own process. */
 const TOOL_FILES = [
   '__pycache__',
-  'node_modules/\\.(cache|vite|vite-temp)',
+  'node_modules/\\.(cache|vite[\\w-]*)',
   '(node|v8)-compile-cache[^/]*',
   'tsx-\\d+',
   'jest_\\w+',
@@ -33,4 +33,5 @@ export const isNeverPutBack = (path: string, bytes: number): boolean =>
 export const isCode = (path: string): boolean => /\.(php|[cm]?js|css|map|py|rb|java|class|wasm)$/.test(path);
 
 /** Whether it is worth an experiment to see if the file is a cache. */
-export const mayBeCache = (path: string): boolean => isCode(path) || /cache|compiled/i.test(path);
+export const mayBeCache = (path: string): boolean =>
+  /(?<![a-z])(caches?|compiled)(?![a-z])/i.test(path) || (isCode(path) && /\/\.?(build|dist|generated)\//.test(path));

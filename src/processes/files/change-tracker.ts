@@ -28,7 +28,7 @@ export interface FileState {
 
 const statsAt = (path: string): BigIntStats | undefined => attempt(() => lstatSync(bytesOf(path), { bigint: true, throwIfNoEntry: false }));
 const namesAt = (path: string): readonly string[] => attempt(() => readdirSync(bytesOf(path), 'latin1')) ?? [];
-const stampOf = ({ ino, size, mtimeNs, ctimeNs, mode }: BigIntStats): string => [ino, size, mtimeNs, ctimeNs, mode].join();
+const stampOf = ({ ino, size, mtimeNs, ctimeNs, mode }: BigIntStats): string => `${ino} ${size} ${mtimeNs} ${ctimeNs} ${mode}`;
 
 function readState(place: string, stats: BigIntStats, stamp = stampOf(stats)): FileState {
   if (stats.isDirectory()) return { kind: 'folder', version: ['folder', stats.mode, stats.uid, stats.gid].join(), stats, source: null };
@@ -106,7 +106,7 @@ export class ChangeTracker {
 
   #scanFolder(folder: string, upper: string, present: Set<string>): void {
     for (const name of namesAt(upper)) {
-      const [path, place] = [join(folder, name), join(upper, name)];
+      const [path, place] = [`${folder === '/' ? '' : folder}/${name}`, `${upper}/${name}`];
       const stats = statsAt(place);
       if (stats === undefined) continue;
       // This is how overlayfs marks a removed entry.

@@ -37,8 +37,10 @@ export interface FileChange {
 export interface RestoreOptions {
   /** These files stay as they are. */
   readonly spared: readonly string[];
-  /** No process uses the sockets and pipes in these folders any more. Elsewhere they stay. */
+  /** No process uses the sockets and pipes in these folders any more. Elsewhere only new pipes are removed. */
   readonly idleFolders: readonly string[];
+  /** `changesSince` has just read the files. */
+  readonly followsComparison?: boolean;
 }
 
 interface Difference {
@@ -115,15 +117,18 @@ export class Snapshots {
   /** A folder comes before its contents. */
   #differencesFrom(name: SnapshotName, { spared, idleFolders }: RestoreOptions): readonly Difference[] {
     const tracker = this.#tracker;
-    tracker.scan();
     const snapshot = this.#saved.get(name) ?? new Map<string, FileState | null>();
     const stateIn = (states: typeof snapshot, path: string): FileState | null =>
       states.has(path) ? (states.get(path) ?? null) : tracker.originalOf(path);
-    const all = [...new Set([...tracker.states.keys(), ...snapshot.keys()])].map((path): Difference => {
+    const paths: string[] = [];
+    for (const [path, state] of tracker.states) if (state !== snapshot.get(path) || state?.kind === 'special') paths.push(path);
+    for (const path of snapshot.keys()) if (!tracker.states.has(path)) paths.push(path);
+    const all = paths.map((path): Difference => {
       const saved = stateIn(snapshot, path);
       return { path, now: stateIn(tracker.states, path), saved: saved?.kind === 'special' ? null : saved };
     });
-    const inUse = all.filter(({ path, now }) => now?.kind === 'special' && !idleFolders.some((folder) => isWithin(path, folder)));
+    const mayBeInUse = ({ path, now }: Difference): boolean => now?.kind === 'special' && (now.stats.isSocket() || snapshot.has(path));
+    const inUse = all.filter(mayBeInUse).filter(({ path }) => !idleFolders.some((folder) => isWithin(path, folder)));
     const staying = withAncestors([...spared, ...tracker.ignored, ...inUse.map(({ path }) => path)]);
     const isIgnored = (path: string): boolean => tracker.ignored.has(path) || (path !== '/' && isIgnored(dirname(path)));
     return all
@@ -132,6 +137,7 @@ export class Snapshots {
   }
 
   changesSince(name: SnapshotName): readonly FileChange[] {
+    this.#tracker.scan();
     return this.#differencesFrom(name, { spared: [], idleFolders: [] }).map(describe);
   }
 
@@ -144,6 +150,7 @@ export class Snapshots {
 
   /** Makes the snapshot the checkpoint too. Returns the changes that it has undone. Throws if a running service interferes. */
   restore(name: SnapshotName, options: RestoreOptions): readonly FileChange[] {
+    if (options.followsComparison !== true) this.#tracker.scan();
     const differences = this.#differencesFrom(name, options);
     for (const difference of differences.toReversed()) {
       const { path, now } = difference;

@@ -88,7 +88,7 @@ export class PausedTest {
     const problem = this.isInProcess ? onUsedProcesses : await this.tryAlone('fresh');
     if (problem === null) return reply.isFresh ? reply : this.#carryOut({ ...request, processes: 'fresh' });
     throw new LostStart(
-      `it worked at first, but later ${problem}, as with a rate limit, a removed file or a mock that answers once (\`recording.skip\` leaves it out)`,
+      `it worked at first, but later ${problem}, as with a rate limit or a mock that answers once (\`recording.skip\` leaves it out)`,
     );
   }
 }

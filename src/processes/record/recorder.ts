@@ -27,7 +27,7 @@ import {
   serverActionsIn,
 } from '../../recording/index.ts';
 import type { Instance } from '../run/instance.ts';
-import { errorIn } from '../run/output.ts';
+import { errorIn, explainLayerError } from '../run/output.ts';
 import type { Session } from '../run/session.ts';
 import { EffectReader, type Observed } from './effect-reader.ts';
 import { declineUpgrade, forward, recordedHeadersOf, refuse, tunnel } from './forward.ts';
@@ -266,7 +266,9 @@ export class Recorder {
     const printed = this.#front.output.take();
     this.#listener.onEntry(
       entry,
-      entry.response.status >= 500 ? (errorIn(printed) ?? printed.findLast((line) => /error|exception/i.test(line))) : undefined,
+      entry.response.status >= 500
+        ? (explainLayerError(printed) ?? errorIn(printed) ?? printed.findLast((line) => /error|exception/i.test(line)))
+        : undefined,
     );
   }
 }

@@ -2,7 +2,7 @@
  * Finds out which files are caches that may stay between experiments. A name only makes a file a candidate:
  *
  * 1. A serial experiment that has written candidates is repeated with those files in place.
- * 2. They stay if the service takes the same steps and gives the same statuses. A cache of rows would have saved a statement.
+ * 2. They stay if the service takes the same steps, writes the same values and gives the same answers.
  * 3. A file that the service ever writes again is data. It is put back from then on, and that experiment is repeated.
  */
 import { dirname } from 'node:path';
@@ -15,13 +15,16 @@ import type { FileChange } from '../files/snapshots.ts';
 /** The first request of a process often takes further steps, which fails its trial. The last trial is only for compiled code. */
 const TRIALS_PER_OPERATION = 3;
 
+/** Dates, times since 1970 and random tokens. Any other noise fails a trial, which only costs time. */
+const NOISE = /\d{4}-\d\d-\d\d[T ][\d:.]+|\b[12]\d{9}(\d{3})?(\.\d+)?\b|(?<![\w-])(?=[\w-]*\d)(?=[\w-]*[a-z])[\w-]{16,}/gi;
+
 function behaviourIn({ prefixAnswers, answers, probeAnswers, steps, prefixChanges, changes, outsideCalls }: Outcome): string {
   return JSON.stringify([
-    [...prefixAnswers, ...answers, ...probeAnswers].map(({ ok, status }) => [ok, status]),
+    [...prefixAnswers, ...answers, ...probeAnswers].map(({ ok, status, body }) => [ok, status, body]),
     prefixAnswers.map(({ signatures }) => signatures),
     steps.flatMap(({ isBackground, signature, isEmpty }) => (isBackground ? [] : `${signature} ${isEmpty}`)).sort(),
-    [prefixChanges.length, changes.length, outsideCalls.length],
-  ]);
+    [prefixChanges, changes, outsideCalls],
+  ]).replace(NOISE, '');
 }
 
 export class CacheTrials {

@@ -7,6 +7,7 @@ import { CacheTrials } from './cache-trials.ts';
 import type { Deployment } from './deployment.ts';
 
 const SQLITE_HEADER = 'SQLite format 3\0';
+const MANY_FILES = 20_000;
 
 export interface FileVerdict {
   readonly mustRepeat: boolean;
@@ -39,6 +40,7 @@ export class FileReview {
   readonly #deployment: Deployment;
   readonly #cacheTrials: CacheTrials;
   readonly #examinedErrors = new Set<string>();
+  #hasCountedFiles = false;
   #onNotice: ((text: string) => void) | undefined;
   /** The error for which the current experiment is being repeated on new processes. */
   #suspectedError: string | null = null;
@@ -55,16 +57,24 @@ export class FileReview {
     const changes = await fileStates.changesSince('checkpoint');
     for (const path of changes.flatMap((change) => (change.kind === 'file' ? shownPath(change.path).replace(/-wal$/, '') : [])))
       if (attempt(() => isSqlite(files.root + path)) === true) this.sqliteFiles.add(path);
+    const written = this.#hasCountedFiles ? changes : await fileStates.changesSince('original');
+    this.#hasCountedFiles = true;
+    const example = written.length > MANY_FILES ? written[written.length >> 1] : undefined;
+    if (example !== undefined)
+      this.#explainSlowness(`\`setup\` or the services have changed ${written.length} files, such as ${shownPath(example.path)}`);
     const mustRepeat = this.#cacheTrials.observe(experiment, outcome, changes);
     // The process of a test cannot be restarted.
     if (isClientFront) return { mustRepeat, mustRestart: false };
     if (this.#mayMissFile(experiment, outcome)) return { mustRepeat: true, mustRestart: true };
     const cause = fileStates.findRestartCause(changes);
-    if (cause !== undefined) {
-      this.#onNotice?.(`The search is slower, because ${shownPath(cause)} can be put back only with a restart of the services.`);
-      this.#onNotice = undefined;
-    }
+    if (cause !== undefined) this.#explainSlowness(`${shownPath(cause)} can be put back only with a restart of the services`);
     return { mustRepeat, mustRestart: cause !== undefined || (hasStarted && fileStates.findNewEntry(changes) !== undefined) };
+  }
+
+  /** Only the first reason is told. */
+  #explainSlowness(reason: string): void {
+    this.#onNotice?.(`The search is slower, because ${reason}.`);
+    this.#onNotice = undefined;
   }
 
   /** A process may remember that it has made a file or a folder. Then its error does not come again after a restart. */

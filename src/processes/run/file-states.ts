@@ -76,7 +76,7 @@ export class FileStates {
     for (let tries = 1; tries <= MOST_TRIES; tries++) {
       const spared = name === 'original' ? [] : [...this.caches.keys(), ...findHeldFiles(await this.changesSince(name), running)];
       try {
-        const undone = await files.ask({ do: 'restore', name, options: { spared, idleFolders } });
+        const undone = await files.ask({ do: 'restore', name, options: { spared, idleFolders, followsComparison: name !== 'original' } });
         this.hasRemovedFiles = instances.some(({ isUp }) => isUp) && (this.hasRemovedFiles || this.findNewEntry(undone) !== undefined);
         return true;
       } catch (error) {
