@@ -90,10 +90,12 @@ describe.skipIf(whyNoFence() !== null)('in the fence', { timeout: 900_000 }, () 
   assert.equal(calls, 1);
   app.isLoggedIn = () => ++calls <= 3;
   await post('seats');
-  require('node:fs').mkdirSync('only-once');
+  assert.ok((await fetch('http://once.example')).ok);
   await post('drafts');
 });`;
-    const { findings, gaps, notes } = await search(projectWith(tests, { entry: undefined, command: 'exit 7' }));
+    let calls = 0;
+    const hosts = { 'http://once.example': () => new Response(null, { status: ++calls === 1 ? 200 : 410 }) };
+    const { findings, gaps, notes } = await search(projectWith(tests, { entry: undefined, command: 'exit 7', hosts }));
     expect(notes).toEqual(["requests of the tests: 0 raced on the started service, 1 in the test's own process"]);
     expect(findings.map(({ details }) => details.at(-1))).toEqual([expect.stringMatching(/n1 does not start.*exit code 7/)]);
     expect(gaps).toEqual([
