@@ -406,5 +406,5 @@ describe('a refusal states the limit', () => {
       const contents = await open();
       await sql('INSERT INTO items SELECT generate_series(1, 10001)');
       await contents.takeChanges();
-    }).toThrow(/at least 10,001 rows.* at most 10,000: .*operations that change less$/));
+    }).toThrow(/at least 10,001 rows.* at most 10,000: .*operations that change less$/m));
 });
