@@ -13,6 +13,8 @@ it.each([
   ['JSON without texts or numbers', requestOf('POST /', Array(50_001).fill({ a: null })), '100,000 values'],
   ['a field of a form', formWith('name="a"'), '100,000 values'],
   ['an uploaded file', formWith('name="a"; filename="a.txt"'), null],
+  ['a photo in a data URL', requestOf('POST /', { photo: `data:image/jpeg;base64,${'/9j+'.repeat(200_000)}` }), null],
+  ['a file in lines of base64', requestOf('POST /', { file: `${'a9/+'.repeat(19)}\n`.repeat(10_000) }), null],
   ['an answer in JSON', answerOf(Array(100_001).fill(1)), '100,000 values'],
   ['a page', answerOf(`<p>${'1 '.repeat(100_001)}`), '100,000 values'],
   ['a text of two bytes per character', answerOf('é'.repeat(5_000_001)), '10 MB'],

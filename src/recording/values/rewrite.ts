@@ -18,6 +18,9 @@ const EMBEDDED_ID = /(?<![\da-z])([\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}|[\da-f]
 /** A word, a number or a time. */
 const INDIVISIBLE = /^[\w.+-]*$|^\d{4}-\d\d-\d\d[T ][\d:.Z+-]+$/;
 const PLAIN_WORD = /^[A-Za-z][a-z_-]{0,14}$/;
+/** One line, or lines of the usual lengths. */
+const BASE64 = /^[A-Za-z\d+/]{60}[A-Za-z\d+/\r\n]*={0,2}\s?$/;
+const SHORTEST_FILE = 20_000;
 const PART = /[^:=|&#/?]+/g;
 
 const encode = (value: string): string => encodeURIComponent(Buffer.from(value).toString());
@@ -110,6 +113,8 @@ function rewriteWords(text: string, pattern: RegExp, parent: Place, rewrite: (wo
 /** Visits the parts of a text, but not the whole. */
 export function rewriteText(text: string, place: Place, visit: Visit): string {
   if (place.path.length > LONGEST_PATH) return text;
+  // The slashes of a file in base64 do not separate values.
+  if (text.length > SHORTEST_FILE && text.includes('/') && BASE64.test(text.replace(/^data:[^,]{0,200},/, ''))) return text;
   if (INDIVISIBLE.test(text)) return rewriteEmbeddedIds(text, place, visit);
   if (/^\s*[[{"]/.test(text) && parseJson(text) !== undefined) return rewriteJson(text, { ...place, path: `${place.path}:` }, visit);
   if (/^(https?:\/\/|\/|[\w./-]*\?)\S*$/.test(text)) return rewriteUrl(text, place, visit);
