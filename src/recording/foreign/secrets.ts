@@ -80,7 +80,7 @@ function mayBeKey(value: string, { name, kind, path }: Place): boolean {
 
 type Found = readonly [value: string, kind: SecretKind];
 
-function* secretsInText(text: string): Iterable<Found> {
+export function* secretsInText(text: string): Iterable<Found> {
   for (const email of emailsIn(text)) yield [email, 'email'];
   for (const match of text.matchAll(IN_TEXT)) yield [match.findLast(Boolean) as string, 'token'];
   for (const [, name = '', quoted, bare = ''] of isStructured(text) ? [] : text.matchAll(ASSIGNMENT))

@@ -65,3 +65,15 @@ it('a trial leaves nothing out if the recording fails with its credentials too',
   const broken: ObservedReplay = { failure: 'buy got 500', statuses: [500], facts: new Set(), statements: '' };
   expect(await findUnneededCredentials(CANDIDATES, async () => broken)).toEqual({ unneeded: new Map(), doubt: 'buy got 500' });
 });
+
+it.each([
+  ['field password', requestOf('POST /', '<a><x:password>open sesame</x:password></a>', { 'content-type': 'text/xml' })],
+  ['field access_token of the referer', requestOf('POST /', {}, { referer: 'http://localhost/a?access_token=q9w8e7r6t5' })],
+  ['field source', requestOf('POST /', { source: 'postgres://ann:q9w8e7r6t5@db/shop' })],
+  ['field github', requestOf('POST /', { github: 'ghp_q9w8e7r6t5', mail: 'ann@shop.example' })],
+  ['a token in a path', requestOf('POST /hooks/ghp_q9w8e7r6t5')],
+])('%s is named unless a variable explains it', (label, request) => {
+  const values = new Map(Object.entries({ A: 'open sesame', B: 'q9w8e7r6t5' }));
+  expect(prepareAddition([], [entryOf(request)], new Map()).fields).toEqual([label]);
+  expect(prepareAddition([], [entryOf(request)], values).fields).toEqual([]);
+});

@@ -5,17 +5,18 @@
 import { getOrCreate, percentDecode } from '../../core/index.ts';
 import { isSecretName } from '../../route-words/index.ts';
 import type { Entry, Header, RequestMessage } from '../entry.ts';
-import { isNamedSecret } from '../foreign/secrets.ts';
+import { isNamedSecret, secretsInText } from '../foreign/secrets.ts';
 import { sentValuesOf } from '../foreign/sent-values.ts';
 import { cookiesOf, jarAfter, withCookies } from '../replay/cookies.ts';
 import type { PlannedRequest } from '../replay/plan.ts';
-import { looksGenerated } from '../values/place.ts';
+import { fieldAt, looksGenerated, topPlace } from '../values/place.ts';
 
 /** The headers of HTTP and of frameworks that say what a request is. A serial replay would not miss the headers that prevent races. */
 const PROTOCOL_HEADER =
   /^(sec-|accept|content-|if-|next-|hx-|turbo-|trpc-|x-inertia)|idempot|dedup|^(host|origin|referer|cookie|user-agent|connection|expect|range|prefer|cache-control|pragma|priority|x-requested-with|x-http-method-override)$/;
 /** A shorter word, such as a language, is a setting. */
 const SHORTEST_CREDENTIAL = 8;
+const XML_ELEMENT = /<(?:[\w.-]+:)?([\w.-]+)(?:\s[^<>]*)?>(?:<!\[CDATA\[)?([^<]+)/g;
 const WITHHELD = 'RECORDED_';
 
 /** The values of each credential by its label, such as `cookie sid` or `header authorization`. */
@@ -77,6 +78,33 @@ function isMadeOf(value: string, known: readonly string[]): boolean {
   return rest !== plain && !keepsPassword && !(rest.match(/[\w+/-]{12,}/g) ?? []).some(looksGenerated);
 }
 
+/** The secrets in the URL, the body and the referer, by the names of their fields or by their shapes. */
+function* findSecretFields(request: RequestMessage): Iterable<readonly [label: string, secret: string]> {
+  const values = sentValuesOf({ ...request, headers: request.headers.filter(([name]) => name === 'content-type' || name === 'referer') });
+  const documents = [request.body, ...values.map(({ value }) => value)].filter((text) => /^\s*</.test(text));
+  const elements = documents.flatMap((text) =>
+    Array.from(text.matchAll(XML_ELEMENT), ([, name = '', value = '']) => ({
+      value: value.trim(),
+      place: fieldAt(topPlace('body'), name),
+    })),
+  );
+  const fields = [...values, ...elements].filter(({ value, place }) => value !== '' && place.kind !== 'word');
+  const words = values.filter(({ place }) => place.kind === 'word');
+  const seen = new Set<string>();
+  for (const found of [...fields, ...words, ...documents.map((value) => ({ value, place: topPlace('body') }))]) {
+    const { kind, name, path } = found.place;
+    // The name of a word is the word before it, which may be secret too.
+    const label = kind === 'field' && name !== '' ? `field ${name}` : `a token in a ${kind === 'segment' ? 'path' : 'text'}`;
+    const secrets = isNamedSecret(found)
+      ? [found.value]
+      : [...secretsInText(found.value)].flatMap(([secret, type]) => (type === 'email' || seen.has(secret) ? [] : secret));
+    for (const secret of secrets) {
+      seen.add(secret);
+      yield [path.startsWith('header referer') ? `${label} of the referer` : label, secret];
+    }
+  }
+}
+
 export interface Unexplained {
   readonly credentials: Credentials;
   /** The labels of the passwords and keys in URLs and bodies. These are the content of a request, so they are never left out. */
@@ -106,8 +134,7 @@ export function findUnexplained(
     if (planned !== undefined) {
       for (const [name, value] of request.headers)
         if (!PROTOCOL_HEADER.test(name) && (isSecretName(name) || !ownKeys.has(value))) consider('header', [name, value]);
-      for (const found of sentValuesOf({ ...request, headers: request.headers.filter(([name]) => name === 'content-type') }))
-        if (isNamedSecret(found) && !isExplained(found.value)) fields.add(`field ${found.place.name}`);
+      for (const [label, secret] of findSecretFields(request)) if (!isExplained(secret)) fields.add(label);
     }
     const sent = cookiesOf(request);
     for (const [name, value] of renewed) if (sent.get(name) !== value) issued.add(percentDecode(value));
