@@ -2,6 +2,7 @@
 import { getOrCreate, groupBy } from '../../core/index.ts';
 import type { Header, ResponseMessage } from '../entry.ts';
 import type { FoundValue } from '../values/answer-values.ts';
+import { createContextRestorer } from '../values/context-words.ts';
 import { DIGEST_HEADER, digestOf } from '../values/digests.ts';
 import { looksGenerated, nounOf, type Place } from '../values/place.ts';
 import type { Origin } from './origins.ts';
@@ -89,9 +90,11 @@ export function locateValues(
     return byName.get(nameOf(place))?.filter(mayBeValue) ?? [];
   };
   const locators = new Map<string, ReturnType<typeof createLocator>>();
-  return [...origins].flatMap((origin) => {
+  const restoreContext = createContextRestorer(values.map(({ place }) => place));
+  return [...origins].flatMap((stored) => {
+    const origin = { ...stored, place: restoreContext(stored.place) };
     const key = `${origin.place.path} ${isNumber(origin.value)} ${origin.value.length}`;
     const value = getOrCreate(locators, key, () => createLocator(origin, candidatesOf(origin), saved))(origin);
-    return value === undefined ? [] : [[origin, value] as const];
+    return value === undefined ? [] : [[stored, value] as const];
   });
 }

@@ -11,6 +11,7 @@ import { ERROR_PARAMETER, outlineOfTarget, redirectOf } from '../refusals.ts';
 import { jarAfter } from '../replay/cookies.ts';
 import type { Origin } from '../replay/origins.ts';
 import { type FoundValue, JSON_WEB_TOKEN, serverActionsIn, valuesOfResponse } from '../values/answer-values.ts';
+import type { HideContext } from '../values/context-words.ts';
 import { fieldAt, isVariable, type Place, topPlace } from '../values/place.ts';
 import { rewriteText, rewriteUrl } from '../values/rewrite.ts';
 import { formatValueList } from '../values/value-list.ts';
@@ -44,12 +45,16 @@ class Reducer {
   }
 
   /** A filler has the form and the length of its value, since the paths and positions of values depend on those. */
-  #mask(value: string): string {
-    if (this.#used.has(value) || this.#names.has(value)) return value;
+  #fillUnused(value: string): string {
+    if (this.#used.has(value)) return value;
     const number = String(this.#fillers.size);
     const word = `x${number.replace(/\d/g, (digit) => 'abcdefghij'.charAt(Number(digit)))}`.padStart(Math.min(value.length, 15), 'x');
     const id = `0${number}`.padEnd(/^\d+$/.test(value) ? 0 : value.length, '-x');
     return getOrCreate(this.#fillers, value, () => (isVariable(value) ? id : word));
+  }
+
+  #mask(value: string): string {
+    return this.#names.has(value) ? value : this.#fillUnused(value);
   }
 
   /** The stand-in of such a token keeps only its ids. */
@@ -67,8 +72,13 @@ class Reducer {
     return holds;
   }
 
-  list(): string {
-    return formatValueList(this.#found.map(({ value, place }) => ({ value: this.#mask(value), place })));
+  list(hideContext: HideContext): string {
+    return formatValueList(
+      this.#found.map(({ value, place }) => {
+        const item = place.item && { ...place.item, label: this.#labels.has(place.item.label) ? place.item.label : '' };
+        return { value: this.#fillUnused(value), place: { ...hideContext(place), item } };
+      }),
+    );
   }
 
   url(text: string, depth = 0): string {
@@ -187,8 +197,13 @@ class Reducer {
   }
 }
 
-/** The used values and their fillers as a plain list. In running text, the places of words depend on the words that a reduction drops. */
-export const reduceToList = (values: readonly FoundValue[], origins: readonly Origin[]): string => new Reducer(values, origins, []).list();
+/** The used values and their fillers as a plain list, without any other text of the message. */
+export const reduceToList = (
+  values: readonly FoundValue[],
+  origins: readonly Origin[],
+  labels: readonly string[],
+  hideContext: HideContext,
+): string => new Reducer(values, origins, labels).list(hideContext);
 
 /** `origins` are the values of the answer that later requests use. Of the labels of their items, only `labels` stay. */
 export function reduceAnswer({ response, startedMs }: Entry, origins: readonly Origin[], labels: readonly string[]): ResponseMessage {

@@ -4,6 +4,7 @@ import type { Entry } from '../entry.ts';
 import { refusalOf } from '../refusals.ts';
 import { planReplay } from '../replay/plan.ts';
 import { answerOf, entryOf, requestOf } from '../testing.ts';
+import { createContextHider } from '../values/context-words.ts';
 import { entriesToKeep } from './reduce-entries.ts';
 
 const reduce = (...entries: Entry[]): Entry[] => entriesToKeep(entries).map(({ reduced }) => reduced);
@@ -14,7 +15,9 @@ const outlineOfPlan = (entries: readonly Entry[]) =>
     isOperation,
     isRefused,
     isAction,
-    origins: [...origins.values()].flat().map(({ value, place, siblings }) => [value, place.path, siblings.indexOf(value)]),
+    origins: [...origins.values()]
+      .flat()
+      .map(({ value, place, siblings }) => [value, createContextHider([])(place).path, siblings.indexOf(value)]),
   }));
 
 it('a list in JSON or in a page keeps the chosen id at its position, and no other data', () => {

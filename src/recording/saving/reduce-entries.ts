@@ -8,10 +8,13 @@ import { cookiesOf, jarAfter, withCookies } from '../replay/cookies.ts';
 import { digestHeadersOf } from '../replay/locate.ts';
 import type { Origin } from '../replay/origins.ts';
 import { type PlannedRequest, planReplay } from '../replay/plan.ts';
-import { type FoundValue, valuesOfMail, valuesOfResponse } from '../values/answer-values.ts';
+import { valuesOfMail, valuesOfResponse } from '../values/answer-values.ts';
+import { createContextHider, type HideContext } from '../values/context-words.ts';
 import { digestOf, digestOfSubject } from '../values/digests.ts';
-import { nounOf } from '../values/place.ts';
 import { reduceAnswer, reduceToList } from './answers.ts';
+
+/** A longer value is a document or a file. The words of a document are values too. */
+const LONGEST_KNOWN_TEXT = 200;
 
 interface ReducedAnswer {
   readonly entry: Entry;
@@ -66,25 +69,22 @@ export function reduceEntries(
   });
 }
 
-/** Whether each origin is still at its place, and at its position among the values there. */
-function holdsOrigins(values: readonly FoundValue[], origins: readonly Origin[]): boolean {
-  const byPath = groupBy(values, ({ place }) => place.path);
-  return [...groupBy(origins, ({ place }) => place.path)].every(([path, atPath]) => {
-    const distinct = groupBy(byPath.get(path) ?? [], ({ value }) => value);
-    const positions = new Map([...distinct.keys()].map((value, position) => [value, position]));
-    return atPath.every(({ value, place, siblings }) => {
-      const found = distinct.get(value)?.[0]?.place;
-      const isInPosition = siblings.length === positions.size && siblings[positions.get(value) ?? -1] === value;
-      return isInPosition && found?.kind === place.kind && nounOf(found) === nounOf(place);
-    });
-  });
+/** The texts that the file holds for a request, whatever its answer is. */
+function knownTextsOf({ entry: { request, effects = [] }, kind }: PlannedRequest): readonly string[] {
+  const sent = sentValuesOf(request).flatMap(({ value, place }) => [value, place.name, place.owner]);
+  return [kind, ...effects.map(({ place }) => place), ...sent.filter(({ length }) => length <= LONGEST_KNOWN_TEXT)];
 }
 
 /** `known` has the texts that the recording holds anyway. */
-const reduceMail = (mail: RecordedMail, origins: readonly Origin[], known: ReadonlySet<string>): RecordedMail => ({
+const reduceMail = (
+  mail: RecordedMail,
+  origins: readonly Origin[],
+  known: ReadonlySet<string>,
+  hideContext: HideContext,
+): RecordedMail => ({
   to: mail.to.map((address) => (known.has(address) ? address : digestOf(address))),
   subject: digestOfSubject(mail.subject),
-  text: reduceToList(valuesOfMail(mail), origins),
+  text: reduceToList(valuesOfMail(mail), origins, [], hideContext),
   // A request is an action if it follows a link of a mail.
   links: mail.links.map(pathnameOf).filter((path) => known.has(path)),
 });
@@ -105,22 +105,20 @@ export function entriesToKeep(entries: readonly Entry[], envValues: Iterable<str
   const hasMail = entries.some(({ mail }) => mail.length > 0);
   const sent = hasMail ? requests.flatMap((request) => [request.path, ...sentValuesOf(request).map(({ value }) => value)]) : [];
   const known = new Set([...ofEnv, ...sent]);
+  const hideContext = createContextHider(answers.flatMap(({ planned }) => (planned === undefined ? [] : knownTextsOf(planned))));
   return answers.map(({ entry, planned, response }) => {
     const origins = originsOf(planned);
-    const isRefused = (answer: ResponseMessage): boolean => refusalOf(entry.request, answer, answer) !== null;
-    const suffices = (answer: ResponseMessage): boolean =>
-      holdsOrigins(valuesOfResponse(answer), origins) && (planned?.isRefused !== false || !isRefused(answer));
     const blankUnusedCookie = ([name, value]: Header): Header => {
       const [cookie = ''] = value.split('=', 1);
-      const isUsed =
-        sentCookies.has(value) || value.endsWith('Max-Age=0') || origins.some(({ place }) => place.path.startsWith(`cookie ${cookie}`));
+      const isUsed = sentCookies.has(value) || value.endsWith('Max-Age=0');
       return [name, name !== 'set-cookie' || isUsed ? value : `${cookie}=unused`];
     };
-    const headers = [...response.headers.map(blankUnusedCookie), ...digestHeadersOf(origins)];
-    const body = suffices({ ...response, headers })
-      ? response.body
-      : reduceToList(valuesOfResponse(entry.response), [...origins, ...createdIdsOf(planned)]);
-    const mail = entry.mail.map((each, i) => reduceMail(each, originsOf(planned, i), known));
+    const headers = [...reduceAnswer(entry, [], []).headers.map(blankUnusedCookie), ...digestHeadersOf(origins)];
+    const used = [...origins, ...createdIdsOf(planned)];
+    // A reduced script has only the ids and names of its server actions, after which requests are named.
+    const hasOnlyActions = used.every(({ place }) => place.path.startsWith('action '));
+    const body = hasOnlyActions ? response.body : reduceToList(valuesOfResponse(entry.response), used, [...ofEnv], hideContext);
+    const mail = entry.mail.map((each, i) => reduceMail(each, originsOf(planned, i), known, hideContext));
     const request = planned === undefined ? withRenewedCookiesOnly(entry) : entry.request;
     return { recorded: entry, reduced: { ...entry, request, response: { ...response, headers, body }, mail }, planned };
   });

@@ -32,6 +32,8 @@ const ID_WORD = /^(ids?|pk|uuids?|guids?|uid|slugs?|number|key|code|token)$/;
 const WRAPPER =
   /^(data|results?|json|items|rows|records|docs|nodes?|edges|attributes|variables|input|params|payload|body|where|value|\*|)$/;
 
+export const isStructuralWord = (word: string): boolean => ID_WORD.test(word) || WRAPPER.test(word);
+
 export const topPlace = (path: string): Place => ({ path, name: '', owner: '', kind: 'field' });
 
 /** Whether the text may be an id, a token or a time, which is equal to another by no coincidence. */
