@@ -11,6 +11,8 @@ export interface RecordedOperation {
   readonly name: string;
   /** Its method and path. */
   readonly request: string;
+  /** Ends the message that it no longer replays, for example with the variables that it sends. */
+  readonly failureHint?: string;
   /** It was refused when it was recorded, and changed data all the same, as a failed login may. */
   readonly isRefusal: boolean;
   /** It no longer replays unless it has an effect other than the `ambientEffects`. */

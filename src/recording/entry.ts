@@ -38,8 +38,10 @@ export type RecordedMail = Pick<Mail, 'to' | 'subject' | 'text' | 'links'>;
 export interface Entry {
   readonly startedMs: number;
   readonly request: RequestMessage;
-  /** The request with the other values that the service may have for its placeholders. They are never saved. */
+  /** The request with the other values and encodings that the service may have for its placeholders. They are never saved. */
   readonly alternatives?: readonly RequestMessage[];
+  /** The variables whose values were filled into the request. They are never saved. */
+  readonly variables?: readonly string[];
   readonly response: ResponseMessage;
   /** Absent if they were not observed, as in the HAR file of a browser. */
   readonly effects?: readonly Effect[] | undefined;

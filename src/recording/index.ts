@@ -17,7 +17,7 @@ export { variablesOfAccount } from './foreign/accounts.ts';
 export { type ForeignHar, type LocalSettings, readForeignHar } from './foreign/foreign-har.ts';
 export { formatHar, MOST_BYTES, MOST_ENTRIES, readHar, writeHar } from './har.ts';
 export { isReading, nameOfRequest, routeOf, selectorsOf } from './names.ts';
-export { type EnvValues, fillEnvValues, hideEnvValues, placeholderNamesOf } from './placeholders.ts';
+export { type EnvValues, fillEnvValues, findSecretTraces, hideEnvValues, insertPlaceholders, placeholderNamesOf } from './placeholders.ts';
 export { RecordedProgram } from './recorded-program.ts';
 export { operationResultOf, refusalOf } from './refusals.ts';
 export { requestBodyOf, responseOf, sendRequest } from './replay/send.ts';

@@ -2,6 +2,7 @@
 import { LightconeError, type Random } from '../core/index.ts';
 import { type RecordedOperation, type RecordedOperations, type StartingState, stateBefore } from '../experiments/index.ts';
 import { describeRequest, type Recording } from './entry.ts';
+import { describeHiddenValues } from './placeholders.ts';
 import { operationResultOf } from './refusals.ts';
 import { VARIANT_COUNT } from './replay/own-keys.ts';
 import { type Plan, type PlannedRequest, planReplay } from './replay/plan.ts';
@@ -53,9 +54,10 @@ export class RecordedProgram implements RecordedOperations {
     const namesOf = (matches: (request: PlannedRequest) => boolean): readonly string[] => requests.filter(matches).map(({ name }) => name);
     const chosen = requests.filter(({ isOperation, name, winners }) => (isOperation || winners.length > 0) && !isSkipped(name));
     this.operations = chosen.map(
-      ({ name, entry: { request, effects }, isRefused, isAction, isLogin, isLogout, hasOwnEffects, winners }) => ({
+      ({ name, entry: { request, effects, variables }, isRefused, isAction, isLogin, isLogout, hasOwnEffects, winners }) => ({
         name,
         request: describeRequest(request),
+        failureHint: describeHiddenValues(request, variables),
         isMinor:
           !isAction || isLogin || isLogout || (effects?.every(isOfSessionOrCache) === true && !hasOwnEffects && winners.length === 0),
         isPageView: !isAction,

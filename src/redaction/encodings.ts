@@ -50,6 +50,9 @@ export const LOSSLESS_ENCODINGS: ReadonlyMap<string, Encode> = new Map<string, E
   ['github', (text) => text.replace(/[%\r\n]/g, encodeURIComponent)],
 ]);
 
+const INNER_ENCODINGS = ['json', 'php', 'go', 'python', 'jsonslash', 'json2', 'url', 'form', 'html', 'html39', 'html27', 'xml', 'base64'];
+const OUTER_ENCODINGS = ['url', 'form', 'dotnet', 'json', 'php', 'go', 'python', 'html', 'xml'];
+
 export const ENCODINGS: ReadonlyMap<string, Encode> = new Map<string, Encode>([
   ...LOSSLESS_ENCODINGS,
   ['lower', (text) => text.toLowerCase()],
@@ -61,4 +64,15 @@ export const ENCODINGS: ReadonlyMap<string, Encode> = new Map<string, Encode>([
   ['ascii', (text) => text.replace(/[^\x20-\x7e]+/g, ' ')],
   // As in the name of a finding.
   ['words', (text) => (/\d/.test(text) ? text : (text.match(/[\p{L}_]+/gu)?.join('-') ?? text))],
+]);
+
+/** `ENCODINGS`, and then pairs such as `json:form` for JSON within a form. */
+export const NESTED_ENCODINGS: ReadonlyMap<string, Encode> = new Map<string, Encode>([
+  ...ENCODINGS,
+  ...INNER_ENCODINGS.flatMap((inner) =>
+    OUTER_ENCODINGS.map((outer): [string, Encode] => [
+      `${inner}:${outer}`,
+      (text) => [inner, outer].reduce((result, name) => (ENCODINGS.get(name) as Encode)(result), text),
+    ]),
+  ),
 ]);

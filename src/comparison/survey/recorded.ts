@@ -4,13 +4,13 @@ import type { Trial } from '../effects/effects.ts';
 import { addProfile } from './profiling.ts';
 import { type Profile, type Survey, succeeded } from './survey.ts';
 
-function* replay(survey: Survey, { name, request }: RecordedOperation): Work<Trial | null> {
+function* replay(survey: Survey, { name, request, failureHint = '' }: RecordedOperation): Work<Trial | null> {
   const { starts, timing, knowledge } = survey;
   const found = yield* survey.withFittingIds(yield* survey.run(survey.soloAfter([], name)));
   const mayWriteLater = succeeded(found) && starts.whyNotReplayed(found) !== null;
   const reason = starts.whyNotReplayed(mayWriteLater ? yield* survey.run({ ...found.experiment, settleMs: timing.longWaitMs }) : found);
   if (reason === null) return found;
-  knowledge.outcomes.replayFailures.set(name, `${name} (${request}) no longer replays: ${reason}`);
+  knowledge.outcomes.replayFailures.set(name, `${name} (${request}) no longer replays: ${reason}${failureHint}`);
   return null;
 }
 

@@ -247,3 +247,26 @@ it('a refused request is sent again with the other value that the service may ha
   const { entries } = fillEnvValues({ entries: [open('{{env:KEY}}')], notTested: [] }, () => ['local', 'shared', 'third']);
   expect(await expectReplay(entries, [open('local', 403), open('shared')])).toEqual({});
 });
+
+it('a failure names the variables of the request, and a part that was redacted', async () => {
+  const open = (key: string, status = 200) => entryOf(requestOf('POST /open', { key, start: 'REDACTED' }), answerOf('', status));
+  const { entries } = fillEnvValues({ entries: [open('{{env:KEY}}')], notTested: [] }, () => ['local']);
+  expect(Object.values(await expectReplay(entries, [open('local', 403)]))).toEqual([
+    expect.stringContaining('status 403; it sends your value of KEY; a secret in it was saved as REDACTED'),
+  ]);
+});
+
+it.each<[string, (id: string, other: string) => Entry['response']]>([
+  ['a key', (id, other) => answerOf({ 'bob@b.example': { id: other }, 'private@b.example': { id } })],
+  ['prose', (id, other) => answerOf(`<p>Bob: ${other}, Ann Private: ${id}</p>`)],
+  ['CSV', (id, other) => answerOf(`name,id\nBob,${other}\nPrivate,${id}`, 200, { 'content-type': 'text/csv' })],
+  ['a link', (id) => answerOf(`<form action="/private/3"></form><a href="https://private.example/ann-private/${id}">`)],
+  ['a redirect', (id) => answerOf('', 302, { location: `/u/private/${id}` })],
+])('the words around an id in %s are not saved, and still locate the id', async (_, answer) => {
+  const session = ({ uuid, other }: typeof OLD) => [
+    entryOf(requestOf('GET /'), answer(uuid, other)),
+    entryOf(requestOf('POST /buy', { id: uuid })),
+  ];
+  expect(JSON.stringify(entriesToKeep(session(OLD)).map(({ reduced }) => reduced))).not.toMatch(/private/i);
+  expect(await expectReplay(session(OLD), session(NEW))).toEqual({});
+});

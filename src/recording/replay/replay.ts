@@ -9,7 +9,7 @@ import { percentDecode } from '../../core/index.ts';
 import type { StartingState } from '../../experiments/index.ts';
 import { isCsrfName, isSecretName } from '../../route-words/index.ts';
 import { describeRequest, type RecordedMail, type RequestMessage, type ResponseMessage } from '../entry.ts';
-import { unsetVariablesOf } from '../placeholders.ts';
+import { describeHiddenValues, unsetVariablesOf } from '../placeholders.ts';
 import { type Refusal, refusalOf } from '../refusals.ts';
 import { omitWithheld } from '../saving/credentials.ts';
 import { type FoundValue, valuesOfMail, valuesOfResponse } from '../values/answer-values.ts';
@@ -134,6 +134,8 @@ export class Replay {
     // A request that was recorded with this refusal may send a wrong key on purpose.
     if (!isUntried || answer.refusal === null || answer.refusal.status === planned.entry.response.status) return answer;
     for (const message of alternatives.filter((each) => each !== null)) {
+      // An overlapping request has shown that the first form is right.
+      if (this.#workingForms.get(planned) === 0) break;
       const other = await attempt(message);
       if (other.refusal === null || other.refusal.status === CONFLICT) return other;
     }
@@ -168,8 +170,10 @@ export class Replay {
         entry.response,
       );
     if (isReading && !isOperation) return;
-    if (refusal !== null && !isRefused && planned.winners.length === 0 && mustSucceed)
-      this.failures.set(name, `${name} (${describeRequest(entry.request)}) no longer replays: it got ${refusal.reason}`);
+    if (refusal !== null && !isRefused && planned.winners.length === 0 && mustSucceed) {
+      const hidden = describeHiddenValues(this.#prepared.get(planned)?.request ?? entry.request, entry.variables);
+      this.failures.set(name, `${name} (${describeRequest(entry.request)}) no longer replays: it got ${refusal.reason}${hidden}`);
+    }
     await context.settle(name);
   }
 
