@@ -10,6 +10,7 @@ import {
   type EnvValues,
   fillEnvValues,
   hideEnvValues,
+  insertPlaceholders,
   RecordedProgram,
   type Recording,
   type RecordingFile,
@@ -55,16 +56,15 @@ export const programOf = ({ takenNames }: RecordJob, entries: readonly Entry[], 
   );
 
 /** Returns the whole content of the file. Throws LC_FILE or LC_USAGE. */
-export function saveRecording(job: Pick<RecordJob, 'target' | 'readPrivateValues'>, added: Recording): Recording {
+export function saveRecording(job: Pick<RecordJob, 'target' | 'readPrivateValues'>, added: Recording, isFinal = true): Recording {
   const values = job.readPrivateValues();
-  const hide = (recording: Recording): Recording => hideEnvValues(recording, values);
+  const hidden = hideEnvValues(added, values);
   // `check` runs the saved command.
-  if (
-    added.tests !== undefined &&
-    fillEnvValues(hide(added), (name) => [values.get(name) ?? []].flat()).tests?.command !== added.tests.command
-  )
+  if (added.tests !== undefined && fillEnvValues(hidden, (name) => [values.get(name) ?? []].flat()).tests?.command !== added.tests.command)
     throw usageError('the command of --run holds a secret, so it cannot be saved: put it into a script of package.json, and name that');
-  return job.target.save(added, hide);
+  // Earlier requests have to keep working, so nothing is removed from them.
+  const hideOthers = (others: Recording): Recording => insertPlaceholders(others, values);
+  return isFinal ? job.target.saveOrRescue(hidden, hideOthers) : job.target.save(hidden, hideOthers);
 }
 
 function findLostNames(job: RecordJob, saved: Recording): readonly string[] {
@@ -80,6 +80,14 @@ function findLostNames(job: RecordJob, saved: Recording): readonly string[] {
 export function concludeRecording(job: RecordJob, saved: Recording): number {
   const { target, io } = job;
   const shown = relative('.', job.path);
+  if (target.backupPath !== undefined) {
+    const names = target.wasUnreadable ? ' It could not be read, so its names were not taken over: copy those that you have edited.' : '';
+    print(job, `The previous recording is kept in ${target.backupPath}.${names}`);
+  }
+  if (target.failure !== undefined) {
+    print(job, `${target.failure}. Then move ${target.path} to ${shown}.`);
+    return exitCodes.environment;
+  }
   if (target.path !== shown) {
     print(
       job,

@@ -20,6 +20,7 @@ export class LiveLog {
   /** The address of the recorder. */
   url = '';
   operationCount = 0;
+  hasLeftOut = false;
   readonly #job: RecordJob;
   readonly #roles: Roles;
   readonly #formerNames: FormerNames;
@@ -53,6 +54,7 @@ export class LiveLog {
   }
 
   printLeftOut(text: string): void {
+    this.hasLeftOut = true;
     this.#print(`  not recorded: ${text}`);
   }
 

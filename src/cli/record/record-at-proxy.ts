@@ -20,7 +20,7 @@ import { deliverCommandOutput } from './command-output.ts';
 import { concludeRecording, print, programOf, type RecordJob, saveRecording } from './job.ts';
 import { LiveLog } from './live-log.ts';
 import type { NewDefinition } from './new-definition.ts';
-import { describeWithheld, printPrivateContent, tryCredentials } from './try-credentials.ts';
+import { describeWithheld, printPrivateContent, printSecretTraces, tryCredentials } from './try-credentials.ts';
 
 /** Saving takes at most this share of the time. */
 const SAVING_SHARE = 0.1;
@@ -45,8 +45,9 @@ function saveProvisionally(
   { entries, credentials }: Addition,
   { notTested }: RecordedSession,
   announced: Set<string>,
+  isFinal: boolean,
 ): Recording {
-  const saved = saveRecording(job, { entries: withholdCredentials(entries, credentials), notTested });
+  const saved = saveRecording(job, { entries: withholdCredentials(entries, credentials), notTested }, isFinal);
   const labels = [...credentials.keys()].filter((label) => !announced.has(label));
   if (labels.length > 0) print(job, describeWithheld(labels));
   for (const label of labels) announced.add(label);
@@ -62,7 +63,7 @@ function createAutosave(job: RecordJob, log: LiveLog, announced: Set<string>): (
     savedCount = log.operationCount;
     try {
       const { path } = job.target;
-      saveProvisionally(job, additionOf(job, sofar), sofar, announced);
+      saveProvisionally(job, additionOf(job, sofar), sofar, announced, false);
       if (job.target.path !== path) print(job, `${path} has been changed, so this recording goes to ${job.target.path}.`);
     } catch (error) {
       job.io.err(`${(error as Error).message}. Mend that before you press Ctrl-C.`);
@@ -99,6 +100,7 @@ function reportSaved(job: RecordJob, saved: Recording, addition: Addition, trial
   const { operations } = programOf(job, job.fill(saved).entries);
   const names = operations.flatMap(({ name, winners }) => (winners === undefined ? name : []));
   printPrivateContent(job, addition, trial);
+  printSecretTraces(job, omitCredentials(addition.entries, trial.unneeded), saved.entries);
   print(job, `Saved ${counted(names.length, 'operation')} in ${job.target.path}: ${names.join(', ')}.`);
   if (operations.length > MOST_OPERATIONS)
     print(job, `A search takes at most ${MOST_OPERATIONS}: leave some out with \`recording: { skip: ['name*'] }\`.`);
@@ -113,14 +115,14 @@ async function saveAfterTrial(job: RecordJob, program: RealProgram, addition: Ad
 }
 
 /** Resolves with the exit code, or with null if the command of `--run` has sent no request to the service. */
-export async function recordAtProxy(job: RecordJob, written: NewDefinition | null): Promise<number | null> {
+export async function recordAtProxy(job: RecordJob, written: NewDefinition | null, record = recordRequests): Promise<number | null> {
   const { args, io } = job;
   const program = { ...job.program, anyHost: written === null ? undefined : answerEmptily };
   const [log, announced] = [new LiveLog(job), new Set<string>()];
   const earlier = job.earlier.length === 0 ? null : { entries: job.earlier, program: programOf(job, job.earlier) };
   let exit: number | null = null;
   let untried: { readonly addition: Addition; readonly recorded: RecordedSession } | undefined;
-  await recordRequests(program, {
+  await record(program, {
     isFenced: !args.has('no-fence'),
     signal: io.interruption,
     ports: { chosen: args.integer('port'), usual: program.usualPort, host: args.text('host') },
@@ -148,11 +150,11 @@ export async function recordAtProxy(job: RecordJob, written: NewDefinition | nul
     onClientOutput: (line) => io.err(oneLine(line)),
     onTick: createAutosave(job, log, announced),
     onDone(recorded) {
-      if (recorded.entries.length === 0 && args.has('run') && !io.signal.aborted) return;
+      if (recorded.entries.length === 0 && !log.hasLeftOut && args.has('run') && !io.signal.aborted) return;
       exit = exitCodes.unknown;
       const addition = reviewSession(job, recorded, written);
       if (addition === null) return;
-      const saved = saveProvisionally(job, addition, recorded, announced);
+      const saved = saveProvisionally(job, addition, recorded, announced, true);
       if (addition.credentials.size > 0) untried = { addition, recorded };
       else exit = reportSaved(job, saved, addition, { unneeded: new Map() });
     },

@@ -31,9 +31,16 @@ import { type NewDefinition, writeDefinition } from './new-definition.ts';
 import { digestOfCommand, recordAtProxy } from './record-at-proxy.ts';
 import { recordTestsOrClient } from './record-tests.ts';
 
+const BACKUP_FOLDER = '.lightcone/recordings';
+
 function openTarget(path: string, takenNames: readonly string[], args: Arguments): RecordingFile {
   const [shown, command, isFresh] = [relative('.', path), args.text('run'), args.has('fresh')];
-  const target = new RecordingFile(shown, { isFresh, client: command && digestOfCommand(command), takenNames });
+  const target = new RecordingFile(shown, {
+    isFresh,
+    client: command && digestOfCommand(command),
+    takenNames,
+    backupFolder: BACKUP_FOLDER,
+  });
   if (target.original.tests !== undefined && command === undefined && !isFresh)
     throw usageError(
       `${shown} comes from the project's tests, so clicks cannot be added: replace it with --fresh, or record for a copy of the definition`,

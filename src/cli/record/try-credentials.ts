@@ -1,11 +1,20 @@
 /** Replays a new recording without the credentials that nothing explains, and tells the user what the file still holds. */
 import { LightconeError } from '../../core/index.ts';
 import { type RealProgram, TrialReplays } from '../../processes/index.ts';
-import { type Addition, findUnneededCredentials, omitCredentials, type TrialResult, withheldVariableOf } from '../../recording/index.ts';
+import {
+  type Addition,
+  type Entry,
+  findSecretTraces,
+  findUnneededCredentials,
+  omitCredentials,
+  type TrialResult,
+  withheldVariableOf,
+} from '../../recording/index.ts';
 import { print, programOf, type RecordJob } from './job.ts';
 
 /** After Ctrl-C, a command that stays silent is ended. */
 const PROGRESS_MS = 1000;
+const MOST_REQUESTS = 5;
 
 export const describeWithheld = (labels: readonly string[]): string =>
   `No answer and no env file explains ${labels.map((label) => `${label} (${withheldVariableOf(label)})`).join(', ')}. Until a replay has shown what is needed, the file has only the variables in brackets.`;
@@ -43,5 +52,26 @@ export function printPrivateContent(job: RecordJob, { credentials, fields }: Add
     print(
       job,
       'If such a value is a real secret, put it into an env file, and replace it with {{env:NAME}} before you commit the recording.',
+    );
+}
+
+/** Names the secrets that no placeholder can stand for. `added` are the new entries with their secrets, and `saved` is the whole file. */
+export function printSecretTraces(job: RecordJob, added: readonly Entry[], saved: readonly Entry[]): void {
+  const [values, own] = [job.readPrivateValues(), new Set(job.target.added)];
+  const describe = (entries: readonly Entry[]): string =>
+    Array.from(findSecretTraces(entries, values), ([name, requests]) => {
+      const more = requests.size > MOST_REQUESTS ? ` and ${requests.size - MOST_REQUESTS} more` : '';
+      return `${name} in ${[...requests].slice(0, MOST_REQUESTS).join(', ')}${more}`;
+    }).join('; ');
+  const [removed, kept] = [describe(added), describe(saved.filter((entry) => !own.has(entry)))];
+  if (removed !== '')
+    print(
+      job,
+      `Saved as REDACTED, because no placeholder fits: ${removed}. Unless the service hands that value out, the request may not replay: put the value as it was sent into an env file, and record again.`,
+    );
+  if (kept !== '')
+    print(
+      job,
+      `Earlier requests still hold a secret, because no placeholder fits: ${kept}. Edit them or record with --fresh before you commit.`,
     );
 }

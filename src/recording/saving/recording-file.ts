@@ -5,9 +5,12 @@
  * 2. Other changes stay, with the new requests among them, if the file still has all requests on which the new requests build.
  * 3. Otherwise the file is left alone, and this recording goes to a new file beside it.
  */
-import { existsSync, mkdirSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { hash } from 'node:crypto';
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, dirname, join } from 'node:path';
 import { LightconeError } from '../../core/index.ts';
+import { writeAtomicallySync } from '../../durable-write/index.ts';
 import { FileLock } from '../../file-lock/index.ts';
 import { fileError } from '../../input-file/index.ts';
 import { statOf } from '../../optional-files/index.ts';
@@ -68,7 +71,29 @@ function tryLock(path: string): FileLock | null {
   return null;
 }
 
+/** Returns the path of the copy. It is named after its content, so no other copy is overwritten. Throws LC_FILE. */
+function backUp(path: string, folder: string): string {
+  try {
+    const bytes = readFileSync(path);
+    const copy = join(folder, `${basename(path, '.har')}.${hash('sha256', bytes).slice(0, 8)}.har`);
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(join(folder, '.gitignore'), '*\n');
+    writeAtomicallySync(copy, (fd) => writeFileSync(fd, bytes), { temporary: `${copy}.tmp` });
+    chmodSync(copy, 0o600);
+    return copy;
+  } catch (error) {
+    throw fileError(
+      path,
+      `cannot be copied to ${folder} (${(error as NodeJS.ErrnoException).code}): check the free space and the rights of that folder`,
+    );
+  }
+}
+
+type Hide = (recording: Recording) => Recording;
+
 export interface RecordingFileOptions {
+  /** Where the file is kept before `isFresh` replaces it. */
+  readonly backupFolder?: string;
   /** Replace all requests, even if the file cannot be read. */
   readonly isFresh: boolean;
   /** The digest of the command of `--run`. */
@@ -78,10 +103,17 @@ export interface RecordingFileOptions {
 }
 
 export class RecordingFile {
-  /** Where the recording is saved. It changes after a conflict. */
+  /** Where the recording is saved. It changes after a conflict or a failure. */
   path: string;
   /** The file has got other requests meanwhile, which were kept. */
   isMerged = false;
+  /** The copy of the file that a fresh recording has replaced. */
+  backupPath: string | undefined;
+  /** Why the recording has gone to the temporary folder. */
+  failure: string | undefined;
+  /** The file was no recording at the start, so its names are unknown. */
+  readonly wasUnreadable: boolean;
+  readonly #backupFolder: string | undefined;
   /** The content at the start, with its placeholders. */
   readonly original: Recording;
   /** The entries of `original` to which the new requests are added. */
@@ -99,11 +131,13 @@ export class RecordingFile {
   #hasSaved = false;
 
   /** Throws LC_FILE. */
-  constructor(path: string, { isFresh, client, takenNames }: RecordingFileOptions) {
+  constructor(path: string, { isFresh, client, takenNames, backupFolder }: RecordingFileOptions) {
     this.path = path;
     this.#takenNames = takenNames;
     this.#firstVersion = versionOf(path);
     this.#known = isFresh || !existsSync(path) ? tryRead(path) : readHar(path);
+    this.wasUnreadable = this.#known === null;
+    this.#backupFolder = isFresh ? backupFolder : undefined;
     this.original = this.#known ?? NOTHING;
     const { entries, tests } = this.original;
     // A command that is run again replaces its own requests, unless later requests may depend on them.
@@ -179,28 +213,53 @@ export class RecordingFile {
     for (let count = 2; existsSync(this.path); count++) this.path = `${stem}.unmerged${count}.har`;
   }
 
+  #write(path: string, added: Recording, hideOthers: Hide): Recording {
+    const { start, end } = this.#range;
+    const known = this.#known ?? NOTHING;
+    const others = hideOthers({ entries: known.entries.toSpliced(start, end - start), notTested: known.notTested });
+    const own = this.#withNames(added, others.entries);
+    writeHar(path, {
+      entries: others.entries.toSpliced(start, 0, ...own),
+      notTested: [...new Set([...(others.entries.length === 0 ? [] : others.notTested), ...added.notTested])],
+      tests: added.tests,
+    });
+    if (this.failure !== undefined) chmodSync(path, 0o600);
+    this.path = path;
+    this.#known = readHar(path);
+    this.#range = { start, end: start + own.length };
+    this.#hasSaved = true;
+    return this.#known;
+  }
+
+  /** For a save that nobody can repeat: if it fails, the recording goes to the temporary folder. Throws LC_FILE if that fails too. */
+  saveOrRescue(added: Recording, hideOthers: Hide): Recording {
+    try {
+      return this.save(added, hideOthers);
+    } catch (error) {
+      if (!(error instanceof LightconeError)) throw error;
+      this.failure = error.message;
+      let folder: string | undefined;
+      try {
+        folder = mkdtempSync(join(tmpdir(), 'rescued-recording-'));
+        return this.#write(join(folder, basename(this.path)), added, hideOthers);
+      } catch {
+        if (folder !== undefined) rmSync(folder, { recursive: true, force: true });
+        throw error;
+      }
+    }
+  }
+
   /**
    * Saves `added` in place of what the previous call has saved, and returns the whole content. The names of its entries are proposals.
-   * `hide` replaces the secrets of the whole recording. Throws LC_FILE.
+   * `hideOthers` replaces the secrets of the other entries. Throws LC_FILE.
    */
-  save(added: Recording, hide: (recording: Recording) => Recording): Recording {
-    const hidden = hide(added);
+  save(added: Recording, hideOthers: Hide): Recording {
     const lock = tryLock(this.path);
     try {
       if (lock === null || this.#adoptChanges(added) === 'conflict') this.#divert();
-      const { start, end } = this.#range;
-      const known = this.#known ?? NOTHING;
-      const others = hide({ entries: known.entries.toSpliced(start, end - start), notTested: known.notTested });
-      const own = this.#withNames(hidden, others.entries);
-      writeHar(this.path, {
-        entries: others.entries.toSpliced(start, 0, ...own),
-        notTested: [...new Set([...(others.entries.length === 0 ? [] : others.notTested), ...hidden.notTested])],
-        tests: hidden.tests,
-      });
-      this.#known = readHar(this.path);
-      this.#range = { start, end: start + own.length };
-      this.#hasSaved = true;
-      return this.#known;
+      if (!this.#hasSaved && this.#backupFolder !== undefined && existsSync(this.path))
+        this.backupPath = backUp(this.path, this.#backupFolder);
+      return this.#write(this.path, added, hideOthers);
     } finally {
       lock?.release();
     }

@@ -1,0 +1,76 @@
+import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { writeProject } from '../../../test/processes/projects.ts';
+import { exitCodes } from '../../core/index.ts';
+import type { recordRequests } from '../../processes/index.ts';
+import { type Entry, formatHar, RecordingFile, readHar } from '../../recording/index.ts';
+import { entryOf, requestOf } from '../../recording/testing.ts';
+import type { RecordJob } from './job.ts';
+import { recordAtProxy } from './record-at-proxy.ts';
+
+const KEY = 'Zq7kW9xLm2RtVb4HnP5s';
+const post = (path: string, text = ''): Entry => entryOf(requestOf(`POST ${path}`, { text }));
+const fileWith = (...entries: Entry[]): string =>
+  relative('.', join(writeProject({ 'a.har': formatHar({ entries, notTested: [] }) }), 'a.har'));
+
+/** Without `entries`, the client's only request exceeds a limit. */
+async function record(path: string, entries: readonly Entry[], isFresh = false) {
+  const recorder: typeof recordRequests = async (_, { onLeftOut, onDone }) => {
+    if (entries.length === 0) onLeftOut('POST /photos');
+    onDone({ entries, notTested: [], origins: [], problem: null });
+  };
+  const lines: string[] = [];
+  const target = new RecordingFile(path, { isFresh, client: undefined, takenNames: [], backupFolder: join(dirname(path), 'kept') });
+  const args: Partial<RecordJob['args']> = { has: (name) => name === 'run', text: () => undefined, integer: () => undefined };
+  const io: Partial<RecordJob['io']> = { out: (line) => void lines.push(line), signal: new AbortController().signal, reportWidth: 1000 };
+  const job: RecordJob = {
+    file: 'program.mjs',
+    program: {} as RecordJob['program'],
+    path,
+    takenNames: [],
+    skip: [],
+    target,
+    earlier: target.earlier,
+    readPrivateValues: () => new Map([['KEY', KEY]]),
+    fill: (recording) => recording,
+    undelivered: [],
+    args: args as RecordJob['args'],
+    io: io as RecordJob['io'],
+    redact: (text) => text,
+  };
+  return { exit: await recordAtProxy(job, null, recorder), out: lines.join('\n'), target };
+}
+
+it('a client whose requests were all left out is not run again as tests', async () => {
+  expect((await record(fileWith(), [])).exit).toBe(exitCodes.unknown);
+});
+
+it('a part of a secret is redacted only in new requests, and is named in both old and new requests', async () => {
+  const part = KEY.slice(0, 14);
+  const path = fileWith(post('/old', `${part} ${KEY}`));
+  const { out } = await record(path, [post('/new', part)]);
+  expect(readHar(path).entries.map(({ request }) => JSON.parse(request.body).text)).toEqual([`${part} {{env:KEY}}`, 'REDACTED']);
+  expect(out).toMatch(/Saved as REDACTED.*: KEY in POST \/new\./);
+  expect(out).toMatch(/Earlier requests.*: KEY in POST \/old\./);
+});
+
+it('--fresh keeps each previous file out of git, and says that its names could not be read', async () => {
+  const path = fileWith();
+  writeFileSync(path, '<<<<<<< HEAD');
+  const { out, target } = await record(path, [post('/new')], true);
+  expect(out).toContain(`The previous recording is kept in ${target.backupPath}. It could not be read, so its names`);
+  expect((await record(path, [post('/newer')], true)).out).not.toContain('could not be read');
+  expect(readFileSync(target.backupPath ?? '', 'utf8')).toBe('<<<<<<< HEAD');
+  expect(readFileSync(join(dirname(path), 'kept/.gitignore'), 'utf8')).toBe('*\n');
+});
+
+it('a recording that cannot be written goes to a private temporary file', async () => {
+  const path = fileWith(post('/old'));
+  mkdirSync(`${path}.tmp`);
+  const { exit, out, target } = await record(path, [post('/new')]);
+  onTestFinished(() => rmSync(dirname(target.path), { recursive: true }));
+  expect([exit, statSync(target.path).mode & 0o777]).toEqual([exitCodes.environment, 0o600]);
+  expect(readHar(target.path).entries.map(({ request }) => request.path)).toEqual(['/old', '/new']);
+  expect(out).toContain(`Then move ${target.path} to ${path}.`);
+});
