@@ -58,6 +58,8 @@ export class OwnedCopies {
   /** Copies the folder and the folders above it, without their contents. */
   addFolder(path: string): void {
     if (this.#folders.has(path)) return;
+    // A write through the copy of a link would reach a real folder.
+    if (this.#files.has(path)) throw new Error(`${path} has just become a folder`);
     const stats = entryAt(path);
     if (path !== '/') this.addFolder(dirname(path));
     mkdirSync(this.#root + path, { recursive: true });

@@ -9,7 +9,7 @@ import { namesIn } from '../../optional-files/index.ts';
 import { attempt } from '../attempt.ts';
 import { entryAt, hasAccess, type OwnedCopies } from './owned-copies.ts';
 
-export interface SearchLimits {
+interface SearchLimits {
   readonly entries: number;
   readonly entriesPerFolder: number;
 }
