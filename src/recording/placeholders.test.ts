@@ -26,6 +26,7 @@ it.each([
   ['admin@shop.example', 'superadmin@shop.example a.admin%40shop.example', 'superadmin@shop.example a.admin%40shop.example'],
   ['admin@shop.example', 'to%20admin%40shop.example\\nadmin@shop.example.', 'to%20{{env:KEY:url}}\\n{{env:KEY}}.'],
   ['Zq7 ü/Wv93kPp', 'Zq7+%5Cu00fc%2FWv93kPp', '{{env:KEY:python:form}}'],
+  ['Zq7k+W9/xLm2=', 'Zq7k%2BW9/xLm2%3D Zq7k\\u002BW9/xLm2=', '{{env:KEY:urlpath}} {{env:KEY:dotnetjson}}'],
   ['hunter2', btoa('me:hunter2!!'), 'bWU6REDACTEDEh'],
   ['a1b2@shop24x.example', 'ann@shop24x.example', 'ann@shop24x.example'],
   ['00000000-0000-0000-0000-000000000001', '00000000-0000-0000-0000-000000000002', '00000000-0000-0000-0000-000000000002'],

@@ -48,6 +48,8 @@ export const LOSSLESS_ENCODINGS: ReadonlyMap<string, Encode> = new Map<string, E
   ['xml39', htmlWith('"', '&#39;')],
   ['xml27', htmlWith('"', '&#x27;')],
   ['github', (text) => text.replace(/[%\r\n]/g, encodeURIComponent)],
+  ['urlpath', (text) => url(text).replaceAll('%2F', '/')],
+  ['dotnetjson', (text) => json(text).replace(/[+<>&'`]|[^\0-\x7f]/g, (each) => `\\u${escapeUnicode(each).slice(2).toUpperCase()}`)],
 ]);
 
 const INNER_ENCODINGS = ['json', 'php', 'go', 'python', 'jsonslash', 'json2', 'url', 'form', 'html', 'html39', 'html27', 'xml', 'base64'];
