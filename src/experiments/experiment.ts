@@ -285,6 +285,8 @@ export interface Outcome {
   readonly wasBlocked: boolean;
   /** On real processes: that call had the same login, and waited for the lock of its session. `possible`: it waited before its first step, for an unknown reason. */
   readonly loginLock?: 'seen' | 'possible' | undefined;
+  /** On real processes: files other than logs and caches have changed. No step shows when. */
+  readonly hasChangedFiles?: boolean;
   readonly crashes: readonly Crash[];
   /** Present for a schedule of the kind `redelivery`. */
   readonly redelivery?: {

@@ -204,7 +204,7 @@ export class Limits {
       restless > 0 && `the end of some work, because the services did not come to rest in ${restless} waits`,
       this.#runner.servesInTurn && this.#runner.frontCount > 1 && 'overlaps within one instance, which serves one request at a time',
       sessions.some(({ hasGotPage }) => hasGotPage) && 'the text of HTML pages; their statuses, redirects and effects were compared',
-      'files that the services write, which are not compared',
+      'files that the services write, which are not compared, and holds or crashes at a file access',
       cacheFolders.size > 0 &&
         `requests that find the caches in ${listed(cacheFolders)} empty, because those files stayed between experiments`,
       readOnlyPlaces.length > 0 && `what follows a write to ${listed(readOnlyPlaces)}, which the fence could only make read-only`,

@@ -10,9 +10,9 @@ import { LOST_UPDATE, programIn, STOCK, search, service, shop, writeProject } fr
 async function runExperiments(onStart: string, handler: string, fields: (folder: string) => object = () => ({}), isFenced = true) {
   const folder = writeProject({
     count: '0',
-    'server.cjs': `const fs = require('node:fs'); ${onStart}
+    'server.cjs': `const fs = require('node:fs'); let failure = 500; ${onStart}
 require('node:http').createServer((_, response) => {
-  try { response.end(JSON.stringify((() => { ${handler} })())); } catch { response.writeHead(500).end('"failed"'); }
+  try { response.end(JSON.stringify((() => { ${handler} })())); } catch { response.writeHead(failure).end('"failed"'); }
 }).listen(process.env.PORT);`,
   });
   const notices: string[] = [];
@@ -51,6 +51,11 @@ describe.skipIf(whyNoFence() !== null)('between experiments (needs the fence)', 
     });
   });
 
+  it('a service that refuses the pid file of its earlier process starts again from the original files', async () => {
+    const onStart = "fs.writeFileSync('pid', '', { flag: 'wx' }); const file = fs.openSync('count', 'r+');";
+    expect((await runExperiments(onStart, "fs.writeSync(file, '1'); return {};")).answers).toEqual(fourTimes({}));
+  });
+
   it('a write through shared memory is put back, although it leaves the times of the file alone', async () => {
     const script = `import http.server, mmap, os
 count = mmap.mmap(os.open("count", os.O_RDWR), 1)
@@ -64,10 +69,10 @@ http.server.HTTPServer(("127.0.0.1", int(os.environ["PORT"])), Handler).serve_fo
     expect(answers).toEqual(fourTimes([1]));
   });
 
-  it('a service that remembers a folder that it has made does not fail for its removal', async () => {
+  it.each([500, 400])('a service that remembers a folder that it has made does not answer %i for its removal', async (status) => {
     const handler =
       "if (!hasFolder) fs.mkdirSync('uploads'); hasFolder = true; fs.writeFileSync('uploads/1', '', { flag: 'wx' }); return {};";
-    expect((await runExperiments('let hasFolder = false;', handler)).answers).toEqual(fourTimes({}));
+    expect((await runExperiments(`let hasFolder = false; failure = ${status};`, handler)).answers).toEqual(fourTimes({}));
   });
 
   it("the definition's functions, its commands and its env file share the private files", async () => {

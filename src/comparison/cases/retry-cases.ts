@@ -21,8 +21,10 @@ function fits(step: ServiceStep, interruption: Interruption): boolean {
 }
 
 /** Lag delays all writes at once, and matters only if a replica is asked after one of them. */
-function stepsToInterrupt(steps: readonly ServiceStep[], interruption: Interruption): readonly ServiceStep[] {
-  if (interruption !== 'lag') return steps.filter((step) => fits(step, interruption));
+function stepsToInterrupt(steps: readonly ServiceStep[], interruption: Interruption, changesFiles: boolean): readonly ServiceStep[] {
+  // A file outlasts a kill, and may have been written at any time before the first lasting write.
+  const beforeFirstWrite = interruption === 'kill' && changesFiles ? steps[steps.findIndex((step) => fits(step, 'kill')) - 1] : undefined;
+  if (interruption !== 'lag') return steps.filter((step) => step === beforeFirstWrite || fits(step, interruption));
   const isReadBack = (write: ServiceStep, i: number): boolean =>
     steps.slice(i + 1).some((step) => step.isOnReplica && step.peer === write.peer);
   return steps.filter((step, i) => isWriting(step) && isReadBack(step, i)).slice(0, 1);
@@ -49,7 +51,7 @@ export function* retryCases(context: CaseContext, profile: Profile, interruption
   const path = survey.pathOf(profile.operation, alone.outcome);
   const lastEffect = path.findLast((step) => isWriting(step) || effectsOf(step).length > 0);
   for (const fault of interruptions)
-    for (const step of stepsToInterrupt(path.filter(isEarlyOccurrence), fault)) {
+    for (const step of stepsToInterrupt(path.filter(isEarlyOccurrence), fault, alone.outcome.hasChangedFiles === true)) {
       if (fault === 'kill' && step === lastEffect && lastKillCommutes(context, profile, alone)) continue;
       const { signature, occurrence } = step;
       const schedule = {

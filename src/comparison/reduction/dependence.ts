@@ -23,6 +23,7 @@ export interface Footprint {
   readonly hidden: readonly string[];
   /** Null: any rows of its tables. */
   readonly rows: Rows | null;
+  readonly changesFiles?: boolean;
 }
 
 /** `steps` are those of the outcome without polls. */
@@ -30,7 +31,12 @@ export function footprintOf(steps: readonly ServiceStep[], outcome: Outcome): Fo
   const hidden = hiddenWrites(steps, outcome);
   const stored = outcome.prefixChanges.flatMap(({ after }) => [...leavesOf(after, '').values()].flat());
   const generated = new Set(stored.filter(({ length }) => length >= SHORTEST_GENERATED));
-  return { steps, hidden, rows: hidden.length > 0 ? null : { changes: outcome.changes, generated } };
+  return {
+    steps,
+    hidden,
+    changesFiles: outcome.hasChangedFiles === true,
+    rows: hidden.length > 0 ? null : { changes: outcome.changes, generated },
+  };
 }
 
 /** The commands of a Redis transaction come in one step with their EXEC. */
@@ -127,12 +133,12 @@ export function dependentSteps(own: Footprint, other: Footprint): readonly Servi
 
 /**
  * The steps after which a hold can give another result than a serial run. A hold after the last dependent step cannot, unless the
- * other call sees a write there, and may therefore go on to data that is written later.
+ * other call sees a write there, and may therefore go on to data that is written later. A file may be written later too.
  */
 export function racingSteps(own: Footprint, other: Footprint): readonly ServiceStep[] {
   const dependent = dependentSteps(own, other);
   const last = dependent.at(-1);
   if (last === undefined) return [];
   const isSeenEarly = effectsOf(last).length > 0 && own.steps.slice(own.steps.indexOf(last) + 1).some(({ writes }) => writes.length > 0);
-  return isSeenEarly ? dependent : dependent.slice(0, -1);
+  return isSeenEarly || own.changesFiles === true ? dependent : dependent.slice(0, -1);
 }

@@ -1,7 +1,9 @@
 /** Looks at the files that an experiment has changed, and decides whether its outcome holds and whether the services need a restart. */
+
 import { closeSync, openSync, readSync } from 'node:fs';
 import { type Experiment, keyOfStart, type Outcome } from '../../experiments/index.ts';
 import { attempt } from '../attempt.ts';
+import { isLog } from '../files/caches.ts';
 import { shownPath } from '../files/change-tracker.ts';
 import { CacheTrials } from './cache-trials.ts';
 import type { Deployment } from './deployment.ts';
@@ -12,6 +14,8 @@ const MANY_FILES = 20_000;
 export interface FileVerdict {
   readonly mustRepeat: boolean;
   readonly mustRestart: boolean;
+  /** As in `Outcome`. */
+  readonly hasChangedFiles: boolean;
 }
 
 function isSqlite(path: string): boolean {
@@ -24,7 +28,7 @@ function isSqlite(path: string): boolean {
   }
 }
 
-/** Names the calls of a serial experiment up to the first call that has failed in the service. Null if none has. */
+/** Names the first call that has got a server error or no answer while it ran alone. Null if there is none. */
 function findServerError({ prefix, calls, schedule, start }: Experiment, { prefixAnswers, answers }: Outcome): string | null {
   const ordered = [...prefixAnswers, ...(schedule.kind === 'serial' ? answers : [])];
   const index = ordered.findIndex(({ ok, status }) => !ok && (status ?? 500) >= 500);
@@ -40,6 +44,8 @@ export class FileReview {
   readonly #deployment: Deployment;
   readonly #cacheTrials: CacheTrials;
   readonly #examinedErrors = new Set<string>();
+  /** The calls that have succeeded as the first of an experiment. */
+  readonly #workingCalls = new Set<string>();
   #hasCountedFiles = false;
   #onNotice: ((text: string) => void) | undefined;
   /** The error for which the current experiment is being repeated on new processes. */
@@ -63,12 +69,17 @@ export class FileReview {
     if (example !== undefined)
       this.#explainSlowness(`\`setup\` or the services have changed ${written.length} files, such as ${shownPath(example.path)}`);
     const mustRepeat = this.#cacheTrials.observe(experiment, outcome, changes);
+    const hasChangedFiles = changes.some(({ path, kind }) => kind !== 'folder' && !isLog(path) && !fileStates.caches.has(path));
     // The process of a test cannot be restarted.
-    if (isClientFront) return { mustRepeat, mustRestart: false };
-    if (this.#mayMissFile(experiment, outcome)) return { mustRepeat: true, mustRestart: true };
+    if (isClientFront) return { hasChangedFiles, mustRepeat, mustRestart: false };
+    if (this.#mayMissFile(experiment, outcome)) return { hasChangedFiles, mustRepeat: true, mustRestart: true };
     const cause = fileStates.findRestartCause(changes);
     if (cause !== undefined) this.#explainSlowness(`${shownPath(cause)} can be put back only with a restart of the services`);
-    return { mustRepeat, mustRestart: cause !== undefined || (hasStarted && fileStates.findNewEntry(changes) !== undefined) };
+    return {
+      hasChangedFiles,
+      mustRepeat,
+      mustRestart: cause !== undefined || (hasStarted && fileStates.findNewEntry(changes) !== undefined),
+    };
   }
 
   /** Only the first reason is told. */
@@ -77,10 +88,20 @@ export class FileReview {
     this.#onNotice = undefined;
   }
 
+  /** Names the first call if it has failed, with any status, in a state in which it has succeeded before. */
+  #findNewRefusal({ prefix, calls, schedule, start }: Experiment, { prefixAnswers, answers }: Outcome): string | null {
+    const answer = prefixAnswers[0] ?? (schedule.kind === 'serial' ? answers[0] : undefined);
+    const call = prefix[0] ?? calls.find(({ id }) => id === answer?.id);
+    if (call === undefined || answer === undefined) return null;
+    const key = JSON.stringify([keyOfStart(start), call.operation, call.variant]);
+    if (answer.ok) this.#workingCalls.add(key);
+    return !answer.ok && this.#workingCalls.has(key) ? key : null;
+  }
+
   /** A process may remember that it has made a file or a folder. Then its error does not come again after a restart. */
   #mayMissFile(experiment: Experiment, outcome: Outcome): boolean {
     const { fileStates } = this.#deployment;
-    const error = findServerError(experiment, outcome);
+    const error = this.#findNewRefusal(experiment, outcome) ?? findServerError(experiment, outcome);
     fileStates.servicesRememberFiles ||= this.#suspectedError !== null && error !== this.#suspectedError;
     this.#suspectedError = error !== null && fileStates.hasRemovedFiles && !this.#examinedErrors.has(error) ? error : null;
     if (error !== null) this.#examinedErrors.add(error);

@@ -198,8 +198,7 @@ export class RealRunner implements Runner {
     const session = this.#session;
     const { instances, fileStates } = session.deployment;
     await Promise.all(instances.filter(({ isUsed }) => isUsed || this.#mustStopForFiles).map((instance) => instance.stop()));
-    if (!(await session.restore())) return false;
-    await session.start();
+    if (!(await session.restore()) || !(await session.startOnRestoredFiles())) return false;
     await this.#awaitWritesOfStart();
     await fileStates.saveAfterRestart();
     [this.#isFresh, this.#needsRestart, this.#hasRestarted] = [true, false, true];
@@ -251,15 +250,16 @@ export class RealRunner implements Runner {
     const stage = new RealStage(session, experiment, this.timing, this.observations);
     const isIdle = experiment.prefix.length + experiment.calls.length === 0;
     this.#isCarryingOut = true;
-    const outcome = await (isIdle ? this.#watchIdle(experiment) : stage.carryOut());
+    const observed = await (isIdle ? this.#watchIdle(experiment) : stage.carryOut());
     this.#isCarryingOut = false;
     for (const { sources } of traced) sources.stopTracing();
     const hasLostProcess = session.deployment.startCount > starts;
+    const { mustRepeat, mustRestart, hasChangedFiles } = await session.fileReview.review(experiment, observed, hasLostProcess);
+    const outcome = { ...observed, hasChangedFiles };
     this.#isFresh = false;
     this.#hasRestarted ||= hasLostProcess;
     this.#needsRestart = [outcome.answers, outcome.prefixAnswers, outcome.probeAnswers].flat().some(({ error }) => error === 'LC_TIMEOUT');
     if (experiment.isTwin !== true) this.#groupEnds.set(key, stage.groupEndMs);
-    const { mustRepeat, mustRestart } = await session.fileReview.review(experiment, outcome, hasLostProcess);
     this.#mustStopForFiles = mustRestart;
     this.#needsRestart ||= mustRestart;
     if (stage.isSpoiled || mustRepeat) return null;

@@ -149,6 +149,17 @@ export class Session {
     deployment.tap.isStarting = false;
   }
 
+  /** Resolves with false if a service does not start. The files were saved while it ran, so it may refuse its own pid file. */
+  async startOnRestoredFiles(): Promise<boolean> {
+    try {
+      await this.start();
+      return true;
+    } catch (error) {
+      if (this.signal.aborted || !(error instanceof LightconeError) || error.data.node === undefined) throw error;
+      return false;
+    }
+  }
+
   async #prepare(): Promise<void> {
     this.#options.onStep?.('running `prepare`');
     const front = this.deployment.fronts[0] as Instance;
@@ -238,8 +249,7 @@ export class Session {
       (await this.restore());
     if (!isRewound) return this.renew();
     if (instances.every(({ isUp }) => isUp)) return;
-    await this.start();
-    await fileStates.save('first');
+    await ((await this.startOnRestoredFiles()) ? fileStates.save('first') : this.renew());
   }
 
   /** Starts the operation. Its first request waits at the gate. */
