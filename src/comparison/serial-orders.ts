@@ -104,15 +104,11 @@ export function retimings({ experiment, outcome }: Trial, order: Experiment, has
     schedule.kind === 'overlap' && calls.length > 1 ? { aim: schedule.hold.aim, forMs: outcome.heldMs, id: calls[0]?.id ?? 0 } : undefined;
   const pauseMs = Math.min(LONGEST_PAUSE_MS, Math.max(hold?.forMs ?? 0, ...calls.map(({ settleMs }) => settleMs)));
   const isWhole = turns.every(({ requests }) => requests === undefined);
-  const withPauses = (ms: number): readonly Turn[] => turns.map((turn, i) => (i === 0 ? turn : { ...turn, pauseMs: ms }));
-  // A job may write a file after its last step. Without pauses, the other job would overtake that write in the serial run too.
-  const lastWrite = outcome.steps.findLast(({ isBackground, writes }) => isBackground && writes.length > 0);
-  const delaysFile = outcome.hasChangedFiles === true && lastWrite?.signature === hold?.aim.signature;
-  const withHold = delaysFile ? withPauses(Math.min(LONGEST_PAUSE_MS, pauseMs + outcome.heldMs)) : turns;
+  const paused = turns.map((turn, i) => (i === 0 ? turn : { ...turn, pauseMs }));
   return [
-    ...(isWhole && turns.length > 1 ? [serialRun(order, withPauses(pauseMs))] : []),
+    ...(isWhole && turns.length > 1 ? [serialRun(order, paused)] : []),
     ...(hasBackgroundWork && turns.length > 1 ? [serialRun(order, turns, { postponesBackground: true })] : []),
-    ...(isWhole && hold !== undefined && turns.some(({ id }) => id === hold.id) ? [serialRun(order, withHold, { hold })] : []),
+    ...(isWhole && hold !== undefined && turns.some(({ id }) => id === hold.id) ? [serialRun(order, turns, { hold })] : []),
   ];
 }
 

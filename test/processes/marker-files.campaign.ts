@@ -25,6 +25,8 @@ describe.skipIf(whyNoFence() !== null)('in the fence', { timeout: 300_000 }, () 
       interruptions,
       only: interruptions.length > 0 ? 'retry:buy' : undefined,
       keepGoing: false,
+      // Otherwise, what overlapping jobs also give in a serial run is listed for review.
+      strict: interruptions.length === 0,
     });
     expect(findings).toMatchObject([{ name: expect.stringMatching(name) }]);
   });

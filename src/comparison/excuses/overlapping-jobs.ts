@@ -31,5 +31,12 @@ export function hasOverlappingJobs({ experiment: { schedule }, outcome }: Trial,
   const shows = (test: (steps: readonly ServiceStep[]) => boolean): boolean =>
     test(outcome.steps) && !solos.some((solo) => test(solo.outcome.steps));
   const pairs = solos.flatMap((solo) => readsAndWrites(solo.outcome.steps));
-  return shows(isStuck) || pairs.some((pair) => shows((steps) => isInterrupted(steps, pair)));
+  // A file may guard a job's write, and no step shows when the jobs used that file.
+  const mayShareFile = outcome.hasChangedFiles === true && shows(repeatsJobWrite);
+  return mayShareFile || shows(isStuck) || pairs.some((pair) => shows((steps) => isInterrupted(steps, pair)));
+}
+
+function repeatsJobWrite(steps: readonly ServiceStep[]): boolean {
+  const signatures = steps.flatMap(({ isBackground, writes, signature }) => (isBackground && writes.length > 0 ? signature : []));
+  return new Set(signatures).size < signatures.length;
 }
