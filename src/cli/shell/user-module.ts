@@ -23,7 +23,8 @@ export async function registerUserHooks(): Promise<void> {
 
 async function describeLoadError(error: unknown): Promise<string> {
   if (!(error instanceof SyntaxError)) return error instanceof Error ? error.message : String(error);
-  const [{ describeSyntaxError }, { loadedSources }] = await Promise.all([import('./syntax-error.ts'), import('./module-hooks.ts')]);
+  const { describeSyntaxError } = await import('./syntax-error.ts');
+  const { loadedSources } = await import('./module-hooks.ts');
   return describeSyntaxError(error, loadedSources) ?? error.message;
 }
 
