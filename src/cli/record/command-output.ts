@@ -52,7 +52,7 @@ function copyToOutputFolder(files: readonly WrittenFile[], io: Io): void {
   io.out(oneLine(`Files of this run are in ${OUTPUT_FOLDER} (${names}). --keep PATH writes a report to its own place.`));
 }
 
-/** The files in the current folder or behind its links, and the files that the command line names. */
+/** Selects the files in the current folder or in the targets of its symbolic links, and the files that the command line names. */
 function selectOutput(files: readonly WrittenFile[], command: string, io: Io): readonly WrittenFile[] {
   const words = new Set(command.split(/[\s'"=<>;&|/]+/));
   const folders = ['.', ...entriesOf('.').flatMap((entry) => (entry.isSymbolicLink() ? realPathOf(resolve(entry.name)) : []))];

@@ -56,12 +56,12 @@ export function inMountNamespace(command: readonly string[]): readonly string[] 
   return [toolPath('unshare'), ...(usesUserNamespace() ? AS_MAPPED_ROOT : []), '--mount', '--', ...command];
 }
 
-/** The words before a command that is to join the process `pid` of `inMountNamespace`. */
+/** The `nsenter` prefix that runs a command in the mount namespace of the process `pid`. */
 export function enterMountNamespace(pid: number): readonly string[] {
   return [toolPath('nsenter'), `--target=${pid}`, ...(usesUserNamespace() ? ['--user', '--preserve-credentials'] : []), '--mount', '--'];
 }
 
-/** The words before a command that is to get new namespaces. Their first process is a shell, which collects orphans and ends with the command. */
+/** The `unshare` prefix that runs a command in new namespaces. Their first process is a shell, which collects orphans and ends with the command. */
 export const enterNewNamespaces = (): readonly string[] => [
   toolPath('unshare'),
   ...requireOptions(),

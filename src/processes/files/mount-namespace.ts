@@ -9,7 +9,7 @@ const SHELL_HAS_ENDED = 'the shell that holds the mounts has ended';
 export class MountNamespace {
   /** Before a path, it gives the file as the shell sees it: the real file, or a mount of this namespace. */
   readonly prefix: string;
-  /** The words that run a command in the namespace, with the topmost mount at `/` as its root. */
+  /** The `nsenter` prefix that runs a command in the namespace, with the topmost mount at `/` as its root. */
   readonly entrance: readonly string[];
   readonly #shell: ChildProcessByStdio<Writable, Readable, null>;
   readonly #output: AsyncIterator<string>;

@@ -105,7 +105,7 @@ describe.skipIf(whyNoFence() !== null)('private files (need the fence)', { timeo
     expect(fs.readdirSync(next, { recursive: true })).toEqual(['static', 'static/chunks']);
   });
 
-  it('cpSync stays in the layer at a link within its destination, and realpath finds the copy', async () => {
+  it('cpSync through a symbolic link changes no real file, and realpath finds the copy', async () => {
     const folder = createFolder();
     for (const name of ['fixtures/storage', 'public', 'storage']) fs.mkdirSync(join(folder, name), { recursive: true });
     for (const name of ['1', 'skipped']) fs.writeFileSync(join(folder, 'fixtures/storage', name), 'fixture');
