@@ -86,7 +86,12 @@ export class CannotCompare extends LightconeError {
   }
 }
 
-export class TooManyChanges extends CannotCompare {}
+/** The recorder leaves out the request that has caused this error, and goes on. */
+export class TooManyChanges extends LightconeError {
+  constructor(reason: string, advice: string) {
+    super('LC_USAGE', `${reason}: ${advice}`);
+  }
+}
 
 const CHANGE_LESS = 'use a smaller `setup` or operations that change less';
 

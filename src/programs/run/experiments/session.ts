@@ -1,6 +1,6 @@
 /** Runs experiments one after the other within one run. The processes live on, and the databases are put back in between. */
 
-import { CannotCompare, type Contents, type ContentsOptions } from '../../../contents/index.ts';
+import { CannotCompare, type Contents, type ContentsOptions, TooManyChanges } from '../../../contents/index.ts';
 import { type InvariantViolation, LightconeError, type NodeId } from '../../../core/index.ts';
 import {
   type Answer,
@@ -156,7 +156,8 @@ export class Session implements Stage {
   }
 
   #fail(error: unknown): void {
-    if (error instanceof CannotCompare) stopRun(new LightconeError(error.code, `${error.message}, or set \`compare: false\``));
+    if (error instanceof CannotCompare || error instanceof TooManyChanges)
+      stopRun(new LightconeError(error.code, `${error.message}, or set \`compare: false\``));
     else if (error instanceof LightconeError) stopRun(error);
     this.#controls.after(0, () => {
       throw error;
