@@ -19,7 +19,8 @@ function workersOf(path: string): 'idle cores' | 'long' | 'own process' | 'progr
   if (text.includes('This file takes minutes')) return 'long';
   if (CHANGES_PROCESS.test(text)) return 'own process';
   const module = moduleOf(path);
-  if (module === 'programs' || text.includes('/programs/')) return path.endsWith('.ci.ts') ? 'own process' : 'programs';
+  if (module === 'services/simulated-runner' || text.includes('/simulated-runner/'))
+    return path.endsWith('.ci.ts') ? 'own process' : 'programs';
   return module !== null && isPure(module) ? 'shared, pure' : 'shared';
 }
 

@@ -4,10 +4,10 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { budgetOf, checkIsolation, checkLinearizability } from '../src/checkers/index.ts';
-import { Random, type Value } from '../src/core/index.ts';
-import { checkHistory } from '../src/runner/index.ts';
-import { HistoryBuilder, INFO, NEVER, NONE, OK, readTrace, type TraceView } from '../src/trace/index.ts';
+import { Random, type Value } from '../src/base/core/index.ts';
+import { checkHistory } from '../src/clusters/suites/index.ts';
+import { budgetOf, checkIsolation, checkLinearizability } from '../src/verdicts/checkers/index.ts';
+import { HistoryBuilder, INFO, NEVER, NONE, OK, readTrace, type TraceView } from '../src/verdicts/trace/index.ts';
 import { cpuSeconds, type Figure, median, NO_SLOWER, type Side, type Timing } from './measure.ts';
 
 export const name = 'checkers';

@@ -1,6 +1,6 @@
 /** The CPU time of a simulation with real servers. */
 import { readFileSync } from 'node:fs';
-import { family } from '../src/nemesis/index.ts';
+import { family } from '../src/clusters/nemesis/index.ts';
 
 /** The unit of /proc/PID/stat. */
 const TICK_MS = 10;

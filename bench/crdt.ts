@@ -2,7 +2,7 @@
 import { gzipSync } from 'node:zlib';
 import { build, type Rollup } from 'vite';
 import * as Y from 'yjs';
-import { AddWinsSet, Counter, type CounterChange } from '../src/crdt/index.ts';
+import { AddWinsSet, Counter, type CounterChange } from '../src/libraries/crdt/index.ts';
 import { root } from '../tools/modules.ts';
 import { type Figure, median } from './measure.ts';
 

@@ -1,10 +1,10 @@
 /**
- * Proofs per CPU-second: the engine of src/crypto on node:crypto (canonical bytes, domain, key numbers included) beside
+ * Proofs per CPU-second: the engine of src/libraries/crypto on node:crypto (canonical bytes, domain, key numbers included) beside
  * the plain calls of node:crypto on bytes that are there already. Contents of 64 and 1,024 bytes, a group of four.
  */
 import { createHmac, createSecretKey, generateKeyPairSync, randomBytes, sign, verify } from 'node:crypto';
-import type { Value } from '../src/core/index.ts';
-import { generateNodeKey, Keyring, NodeEngine } from '../src/crypto/index.ts';
+import type { Value } from '../src/base/core/index.ts';
+import { generateNodeKey, Keyring, NodeEngine } from '../src/libraries/crypto/index.ts';
 import { cpuSeconds, type Figure, median } from './measure.ts';
 
 export const name = 'crypto';

@@ -1,7 +1,7 @@
 /** An etcd cluster of three members without faults, and clients that write to it as fast as it answers. Needs `etcd` on PATH. */
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { type Address, type Links, type Ports, type Processes, programPath } from '../src/nemesis/index.ts';
+import { type Address, type Links, type Ports, type Processes, programPath } from '../src/clusters/nemesis/index.ts';
 import { median } from './measure.ts';
 
 export const nodes = ['n1', 'n2', 'n3'] as const;

@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Event, openEventStore } from '../src/events/index.ts';
+import { type Event, openEventStore } from '../src/libraries/event-store/index.ts';
 import type { OwnPostgres } from '../test/support/own-postgres.ts';
 import { type Figure, median } from './measure.ts';
 

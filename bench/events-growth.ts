@@ -1,5 +1,5 @@
 /** What ten times the data costs in the event store. It is elapsed time, so that the work of a server counts, too. */
-import { type EventStore, openEventStore } from '../src/events/index.ts';
+import { type EventStore, openEventStore } from '../src/libraries/event-store/index.ts';
 import type { Figure } from './measure.ts';
 
 const SMALL = 20_000;

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import pg from 'pg';
-import { type Event, openEventStore } from '../src/events/index.ts';
+import { type Event, openEventStore } from '../src/libraries/event-store/index.ts';
 import { hasPostgres, ownPostgres } from '../test/support/own-postgres.ts';
 import { besideEmmett } from './events-emmett.ts';
 import { growth } from './events-growth.ts';

@@ -2,8 +2,8 @@
  * The explorer: generated states a CPU-second on the abstract two-phase commit and on the `step` of full Raft, and the
  * time to find a bug that random runs hardly ever meet. CPU time of this process.
  */
-import { mutantNamed, raftWorld, synodWorld, TwoPhaseSpecification } from '../src/catalog/index.ts';
-import { explore, exploreProtocol, OrderObserver, WorldModel } from '../src/simulation/index.ts';
+import { mutantNamed, raftWorld, synodWorld, TwoPhaseSpecification } from '../src/api/built-in-protocols/index.ts';
+import { explore, exploreProtocol, OrderObserver, WorldModel } from '../src/simulator/index.ts';
 import { cpuSeconds, type Figure, median, NO_SLOWER, type Timing } from './measure.ts';
 
 export const name = 'explorer';

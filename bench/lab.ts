@@ -4,7 +4,7 @@
  * again and drawing the result. Needs `chromium`.
  */
 import { gzipSync } from 'node:zlib';
-import { labSite, type Site, serveSite } from '../src/report/node/index.ts';
+import { labSite, type Site, serveSite } from '../src/verdicts/report/node/index.ts';
 import { Browser, type OpenPage } from '../web/browser.ts';
 import { type Figure, median, type Timing } from './measure.ts';
 

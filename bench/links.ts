@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { connect, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Address, type Links, loopbackPorts, managedProcesses, programPath, proxyLinks } from '../src/nemesis/index.ts';
+import { type Address, type Links, loopbackPorts, managedProcesses, programPath, proxyLinks } from '../src/clusters/nemesis/index.ts';
 import { type Load, load, loopback, nodes, type Place, serving, startEtcd, url } from './etcd.ts';
 import { type Figure, median, NO_SLOWER, type Timing } from './measure.ts';
 

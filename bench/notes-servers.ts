@@ -3,8 +3,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Random } from '../src/core/index.ts';
-import { loopbackPorts } from '../src/nemesis/index.ts';
+import { Random } from '../src/base/core/index.ts';
+import { loopbackPorts } from '../src/clusters/nemesis/index.ts';
 import { root } from '../tools/modules.ts';
 
 const SERVERS = 3;

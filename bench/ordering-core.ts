@@ -11,7 +11,7 @@ import {
   Reader,
   type Schema,
   Writer,
-} from '../src/core/index.ts';
+} from '../src/base/core/index.ts';
 import { cpuSeconds, median } from './measure.ts';
 
 export interface OrderingCore<M, R> {

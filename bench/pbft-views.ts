@@ -2,8 +2,8 @@
  * The views of PBFT with one Byzantine replica of four, every state: two views for each place that the liar may have, with and
  * without claims of what is committed. Each transition is a real replica's.
  */
-import { pbftViews } from '../src/catalog/index.ts';
-import { explore } from '../src/simulation/index.ts';
+import { pbftViews } from '../src/api/built-in-protocols/index.ts';
+import { explore } from '../src/simulator/index.ts';
 import { cpuSeconds, type Figure } from './measure.ts';
 
 export const name = 'pbft-views';

@@ -4,7 +4,7 @@
  * request under way; an operation counts once its client believes the answer (f + 1 equal replies).
  */
 import { generateKeyPairSync, type KeyObject, randomBytes, sign, timingSafeEqual, verify } from 'node:crypto';
-import { pbftSubject } from '../src/catalog/index.ts';
+import { pbftSubject } from '../src/api/built-in-protocols/index.ts';
 import {
   type Effects,
   encodeValue,
@@ -17,10 +17,10 @@ import {
   type StateMachine,
   type Value,
   Writer,
-} from '../src/core/index.ts';
-import { digestOf, MAC_BYTES, SessionKey, useNativeHash } from '../src/crypto/index.ts';
+} from '../src/base/core/index.ts';
+import { digestOf, MAC_BYTES, SessionKey, useNativeHash } from '../src/libraries/crypto/index.ts';
 import { type Authentication, defaultPbftConfig, messageSchema, Pbft, PbftClient, type PbftConfig } from '../src/protocols/pbft/index.ts';
-import { drawPlan, simulate } from '../src/simulation/index.ts';
+import { drawPlan, simulate } from '../src/simulator/index.ts';
 import { cpuSeconds, FASTER, median, NO_SLOWER, type Timing } from './measure.ts';
 
 export const name = 'pbft';

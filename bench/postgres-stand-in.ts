@@ -1,7 +1,7 @@
 /** A server that logs in and answers the watcher as PostgreSQL does. Two cores cannot do the work of 200 real ones. */
 import { createHmac, pbkdf2Sync } from 'node:crypto';
 import { createServer, type Server } from 'node:net';
-import type { PostgresColumns } from '../src/monitor/testing.ts';
+import type { PostgresColumns } from '../src/production/watch/testing.ts';
 
 function message(type: string, ...parts: readonly (string | number)[]): Buffer {
   const int = (value: number): Buffer => Buffer.from(value.toString(16).padStart(8, '0'), 'hex');

@@ -7,8 +7,8 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { defaultExportOf } from '../src/cli/index.ts';
-import { drawProgramPlan, inTurn, type Simulation, simulatedProgram, simulateProgram } from '../src/programs/index.ts';
-import { simulate } from '../src/simulation/index.ts';
+import { drawProgramPlan, inTurn, type Simulation, simulatedProgram, simulateProgram } from '../src/services/simulated-runner/index.ts';
+import { simulate } from '../src/simulator/index.ts';
 import { root } from '../tools/modules.ts';
 import { cpuMs } from './cpu-of-family.ts';
 import { type Figure, median, NO_SLOWER } from './measure.ts';

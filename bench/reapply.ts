@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
+import { Random } from '../src/base/core/index.ts';
 import { ended } from '../src/cli/testing.ts';
-import { Random } from '../src/core/index.ts';
 import { commandsFor, rewindablePrimary } from '../tools/drills/recover/postgres-scenes.ts';
 import type { PostgresServer } from '../tools/drills/table/postgres-servers.ts';
 import { Stage } from '../tools/drills/table/stage.ts';

@@ -7,10 +7,10 @@ import { once } from 'node:events';
 import { rmSync, statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { Random } from '../src/core/index.ts';
-import { Clients, Recorder } from '../src/runner/index.ts';
-import { HttpExchange, type RunningSystem, type SystemClient } from '../src/systems/index.ts';
-import { type Completion, workloadNamed } from '../src/workloads/index.ts';
+import { Random } from '../src/base/core/index.ts';
+import { HttpExchange, type RunningSystem, type SystemClient } from '../src/clusters/adapters/index.ts';
+import { Clients, Recorder } from '../src/clusters/suites/index.ts';
+import { type Completion, workloadNamed } from '../src/verdicts/workloads/index.ts';
 import { type Figure, NO_SLOWER, type Side, type Timing } from './measure.ts';
 
 export const name = 'recorder';

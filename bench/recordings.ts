@@ -1,8 +1,8 @@
 /** How the cost of reading a HAR file grows with its requests. */
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { type Entry, MOST_ENTRIES, RecordedProgram, readForeignHar, readHar, writeHar } from '../src/recording/index.ts';
-import { answerOf, entryOf, requestOf } from '../src/recording/testing.ts';
+import { type Entry, MOST_ENTRIES, RecordedProgram, readForeignHar, readHar, writeHar } from '../src/services/recording/index.ts';
+import { answerOf, entryOf, requestOf } from '../src/services/recording/testing.ts';
 import { cpuSeconds, type Figure, type Side } from './measure.ts';
 
 export const name = 'recordings';

@@ -4,7 +4,7 @@
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { htmlReport } from '../src/report/node/index.ts';
+import { htmlReport } from '../src/verdicts/report/node/index.ts';
 import { Browser } from '../web/browser.ts';
 import { documentOf, large } from '../web/testing-reports.ts';
 import { type Figure, median, NO_SLOWER, type Side, type Timing } from './measure.ts';

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { cpus, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { LightconeError } from '../src/core/index.ts';
+import { LightconeError } from '../src/base/core/index.ts';
 import { benchPage } from '../tools/bench-page.ts';
 import {
   type BenchRecord,

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { simulateProgram } from '../src/programs/index.ts';
+import { simulateProgram } from '../src/services/simulated-runner/index.ts';
 import { installLocked } from '../test/frameworks/install.ts';
 import { type Figure, median } from './measure.ts';
 

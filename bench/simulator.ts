@@ -3,9 +3,9 @@
  * seeds of the default portfolio as `lightcone simulate raft` runs them. An event is one `step` on a live node.
  */
 
-import { raftSubject } from '../src/catalog/index.ts';
+import { raftSubject } from '../src/api/built-in-protocols/index.ts';
 import { searchProtocol } from '../src/cli/testing.ts';
-import { type CampaignResult, drawPlan, type Plan, type RunResult, simulate } from '../src/simulation/index.ts';
+import { type CampaignResult, drawPlan, type Plan, type RunResult, simulate } from '../src/simulator/index.ts';
 import { cpuSeconds, type Figure, median } from './measure.ts';
 
 export const name = 'simulator';

@@ -3,9 +3,9 @@
  * (symbolic) and without. An event is one `step` on a live node. And the exploration of its rounds, every state.
  */
 
-import { TendermintRounds, tendermintSubject } from '../src/catalog/index.ts';
+import { TendermintRounds, tendermintSubject } from '../src/api/built-in-protocols/index.ts';
 import { defaultTendermintConfig } from '../src/protocols/tendermint/index.ts';
-import { drawPlan, explore, HearsayModel, simulate } from '../src/simulation/index.ts';
+import { drawPlan, explore, HearsayModel, simulate } from '../src/simulator/index.ts';
 import { cpuSeconds, type Figure, median } from './measure.ts';
 
 export const name = 'tendermint';

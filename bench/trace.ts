@@ -1,9 +1,9 @@
 /** A register history of a million operations: written, read into columns, and from its file to the verdict. CPU time. */
 import { closeSync, openSync, readSync, statSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { Random } from '../src/core/index.ts';
-import { checkHistory } from '../src/runner/index.ts';
-import { type OperationRecord, TraceReader, TraceWriter } from '../src/trace/index.ts';
+import { Random } from '../src/base/core/index.ts';
+import { checkHistory } from '../src/clusters/suites/index.ts';
+import { type OperationRecord, TraceReader, TraceWriter } from '../src/verdicts/trace/index.ts';
 import { cpuSeconds, type Figure, NO_SLOWER, type Side, type Timing } from './measure.ts';
 
 export const name = 'trace';

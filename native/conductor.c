@@ -14,7 +14,7 @@
 #include <sys/resource.h>
 #include <sys/un.h>
 
-/* The same lists and layouts are in src/programs/databases/lockstep/conductor.ts. */
+/* The same lists and layouts are in src/services/simulated-runner/databases/lockstep/conductor.ts. */
 enum { START, OPEN, SEND, END, CLOSE, TICK, SIGNAL, STOP, TERMINATE };
 enum { DATA, CLOSED, DIALED, BUSY, RESTING, FAILED };
 typedef struct {

@@ -28,7 +28,7 @@ enum { FIRST_PID = 5000000 };
 #define IGNORED __attribute__((unused))
 
 enum State { UNUSED, ALIVE, EXITED };
-/* Why a run cannot go on. The same list is in src/programs/databases/lockstep/conductor.ts. */
+/* Why a run cannot go on. The same list is in src/services/simulated-runner/databases/lockstep/conductor.ts. */
 enum Failure { NO_FAILURE, SERVER_ENDED, ENDLESS, CONNECTS_OUT, STARTS_PROGRAM };
 
 typedef struct {

@@ -18,7 +18,7 @@ export const browserApi: Plugin = {
   enforce: 'pre',
   transform(code, id) {
     if (resolve(id) !== join(api, 'index.ts')) return null;
-    const statements = [...code.matchAll(/^export \{[^}]*\} from '\.\.\/(\w+)\/index\.ts';/gm)];
-    return statements.flatMap(([statement, module = '']) => (modules.includes(module) ? [statement] : [])).join('\n');
+    const statements = [...code.matchAll(/^export \{[^}]*\} from '\.\.\/(?:\w+\/)?(\w+)\/index\.ts';/gm)];
+    return statements.flatMap(([statement, module = '']) => ([...modules, 'simulator'].includes(module) ? [statement] : [])).join('\n');
   },
 };

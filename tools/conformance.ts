@@ -7,7 +7,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
-import { LightconeError } from '../src/core/index.ts';
+import { LightconeError } from '../src/base/core/index.ts';
 import { root } from './modules.ts';
 import { command } from './suite.ts';
 
@@ -50,7 +50,7 @@ const NAMES = [
   'faults/multiplexed-calls',
 ];
 /** Filters for Vitest, which match the files of every level. */
-const TESTS = [...NAMES.map((name) => `src/programs/${name}.`), 'test/examples/frameworks.'];
+const TESTS = [...NAMES.map((name) => `src/services/simulated-runner/${name}.`), 'test/examples/frameworks.'];
 /** Each seed has to repeat, slowed down at random. */
 const EXAMPLE = 'bin/lightcone.js simulate ./examples/notes-service/program.ts --faults none --seeds 10 --jitter'.split(' ');
 

@@ -1,5 +1,5 @@
 /** The servers that `npm run test:all` needs: Debian's whole MariaDB, and conda-forge's MySQL, MongoDB and Kubernetes, with actionlint. */
-import { findBinary, type Requirement } from '../src/systems/index.ts';
+import { findBinary, type Requirement } from '../src/clusters/adapters/index.ts';
 import { type CondaServer, fromConda, installFromConda } from './conda.ts';
 import { install } from './servers.ts';
 

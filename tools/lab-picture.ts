@@ -1,6 +1,6 @@
 /** `npm run lab:picture`: takes the picture of the playground that its guide shows. Needs `chromium`. */
 import { join } from 'node:path';
-import { labSite, serveSite } from '../src/report/node/index.ts';
+import { labSite, serveSite } from '../src/verdicts/report/node/index.ts';
 import { Browser } from '../web/browser.ts';
 import { root } from './modules.ts';
 

@@ -1,5 +1,5 @@
 /** The table of the guide to stores without a leader: what each level costs, measured with the store's own nodes. */
-import { publishedTimes } from '../src/planner/index.ts';
+import { publishedTimes } from '../src/production/plan/index.ts';
 import { levelNames } from '../src/protocols/quorum/index.ts';
 import { measureStore } from '../src/protocols/quorum/verify/testing.ts';
 

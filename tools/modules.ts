@@ -1,145 +1,145 @@
 /**
- * The modules of the project and their layers. A module imports only the public API of modules in lower layers. The tidy
- * test enforces this rule, and the table in ARCHITECTURE.md is generated from this file.
+ * The top folders of `src`, their modules, and the order in which both may import each other. The tidy test enforces this order, and
+ * docs/reference/modules.md is generated from this file.
  */
-import { existsSync, readdirSync } from 'node:fs';
-import { join, sep } from 'node:path';
+import { globSync } from 'node:fs';
+import { dirname, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 export const root = fileURLToPath(new URL('..', import.meta.url));
 
-/**
- * The layer of each module. Each folder of `protocols` is a module, and none imports another. What
- * checks a module with the simulation stands in its folder `verify`, which is a module of its own. So is the
- * folder `node`, in which a pure module keeps its I/O.
- */
-export const layers: { readonly [module: string]: number } = {
-  core: 0,
-  'cache-folder': 0,
-  'real-time': 0,
-  'lazy-packages': 0,
-  'optional-files': 0,
-  redaction: 0,
-  'route-words': 0,
-  'shell-words': 0,
-  timeout: 0,
-  clocks: 1,
-  'server-addresses': 1,
-  trace: 1,
-  scenario: 1,
-  ordering: 1,
-  'durable-write': 1,
-  'file-lock': 1,
-  'input-file': 1,
-  'store/messages': 1,
-  'store/etcd': 2,
-  'store/state': 2,
-  planner: 2,
-  protocols: 2,
-  crdt: 2,
-  checkers: 2,
-  workloads: 2,
-  report: 3,
-  crypto: 3,
-  events: 3,
-  nemesis: 3,
-  documents: 3,
-  sync: 3,
-  'planner/node': 3,
-  simulation: 4,
-  host: 4,
-  systems: 4,
-  'report/node': 4,
-  'simulation/node': 5,
-  'ordering/verify': 5,
-  'vote-http': 5,
-  membership: 5,
-  'store/member': 5,
-  'store/client': 5,
-  monitor: 5,
-  traffic: 5,
-  contents: 6,
-  verify: 6,
-  recovery: 6,
-  runner: 6,
-  'store/server': 6,
-  'store/verify': 7,
-  experiments: 7,
-  comparison: 8,
-  recording: 8,
-  catalog: 8,
-  cases: 8,
-  exercises: 8,
-  programs: 9,
-  processes: 9,
-  project: 10,
-  validator: 11,
-  cli: 12,
-  api: 12,
-};
-
-/** The top folders of a module that has layers of its own, highest first. Each imports only from those after it, types included. */
-export const FOLDER_LAYERS: { readonly [module: string]: readonly string[] } = {
-  programs: ['search', 'real', 'explanation', 'run', 'definition', 'faults', 'databases', 'runtime'],
-};
-
-/** The serial comparison and the modules below it. They serve every runner, so none imports the simulator, not even through another module. */
-export const WITHOUT_SIMULATOR: readonly string[] = ['comparison', 'recording', 'experiments', 'contents', 'traffic'];
-
-/** Folders whose subfolders are the modules. */
-const groups: ReadonlySet<string> = new Set(['protocols', 'store']);
-
-/** Modules without I/O, a clock or randomness. They run in a browser, and their runs can be repeated exactly. */
-export const pureModules: ReadonlySet<string> = new Set([
-  'core',
-  'shell-words',
-  'clocks',
-  'trace',
-  'scenario',
-  'ordering',
-  'planner',
+/** A top folder imports only from the folders before it. This holds for its tests too. */
+export const TOP_FOLDERS: readonly string[] = [
+  'base',
+  'verdicts',
+  'simulator',
   'protocols',
-  'crdt',
-  'checkers',
-  'workloads',
-  'report',
-  'simulation',
-  'catalog',
-  'cases',
-  'exercises',
-  'store/messages',
-  'store/state',
-  'store/verify',
-]);
+  'libraries',
+  'clusters',
+  'production',
+  'services',
+  'api',
+  'cli',
+];
+
+/**
+ * The layer of each module. A module imports only modules of lower layers, which is stricter than the order of the top folders: a
+ * protocol imports neither another protocol nor the simulator. A folder `verify` tests its module in the simulator, and a folder `node`
+ * has the I/O of a pure module.
+ */
+const LAYERS: { readonly [module: string]: number } = {
+  'base/core': 0,
+  'base/clocks': 1,
+  'base/node': 1,
+  'base/ordering': 1,
+  'base/ordering/verify': 5,
+  'verdicts/scenario': 1,
+  'verdicts/trace': 1,
+  'verdicts/checkers': 2,
+  'verdicts/workloads': 2,
+  'verdicts/report': 3,
+  'verdicts/report/node': 4,
+  simulator: 4,
+  'simulator/node': 5,
+  'protocols/*': 2,
+  'protocols/*/verify': 6,
+  'protocols/case-studies': 8,
+  'protocols/exercises': 8,
+  'libraries/store/messages': 1,
+  'libraries/crdt': 2,
+  'libraries/store/etcd': 2,
+  'libraries/store/state': 2,
+  'libraries/crdt-sync': 3,
+  'libraries/crypto': 3,
+  'libraries/event-store': 3,
+  'libraries/real-time-host': 4,
+  'libraries/membership': 5,
+  'libraries/store/client': 5,
+  'libraries/store/member': 5,
+  'libraries/voting': 5,
+  'libraries/crdt/verify': 6,
+  'libraries/store/server': 6,
+  'libraries/store/verify': 7,
+  'clusters/nemesis': 3,
+  'clusters/adapters': 4,
+  'clusters/suites': 6,
+  'production/plan': 2,
+  'production/plan/node': 3,
+  'production/watch': 5,
+  'production/recover': 6,
+  'services/redaction': 0,
+  'services/server-addresses': 2,
+  'services/wire': 5,
+  'services/database-changes': 6,
+  'services/experiments': 7,
+  'services/race-search': 8,
+  'services/recording': 8,
+  'services/real-runner': 9,
+  'services/simulated-runner': 9,
+  'services/project-reader': 10,
+  'api/built-in-protocols': 8,
+  'api/validator': 11,
+  api: 12,
+  cli: 12,
+};
+
+/** The modules without an `index.ts`, whose files are imported directly: utilities, and the entry points. */
+export const PLAIN_FILE_MODULES: readonly string[] = ['base/node', 'api'];
+
+/** The folders of a module that has layers of its own, highest first. Each imports only from those after it, types included. */
+export const FOLDER_LAYERS: { readonly [module: string]: readonly string[] } = {
+  'services/simulated-runner': ['search', 'real', 'explanation', 'run', 'definition', 'faults', 'databases', 'runtime'],
+};
+
+/** The modules that work on real processes. None imports the simulator, not even through another module. */
+export const WITHOUT_SIMULATOR: readonly string[] = [
+  'services/race-search',
+  'services/recording',
+  'services/experiments',
+  'services/database-changes',
+  'services/wire',
+];
+
+/** The folders without I/O, a clock or randomness, apart from their `node`. They run in a browser, and their runs can be repeated exactly. */
+export const PURE_FOLDERS: readonly string[] = [
+  'base/core',
+  'base/clocks',
+  'base/ordering',
+  'verdicts/trace',
+  'verdicts/scenario',
+  'verdicts/checkers',
+  'verdicts/workloads',
+  'verdicts/report',
+  'simulator',
+  'protocols',
+  'libraries/crdt',
+  'libraries/store/messages',
+  'libraries/store/state',
+  'libraries/store/verify',
+  'production/plan',
+  'api/built-in-protocols',
+];
 
 export const isPure = (module: string): boolean =>
-  pureModules.has(module) || (!module.endsWith('/node') && pureModules.has(module.split('/')[0] ?? module));
+  !module.endsWith('/node') && PURE_FOLDERS.some((folder) => `${module}/`.startsWith(`${folder}/`));
 
-/** `protocols` for `protocols/raft`, `verify` for `protocols/raft/verify`, else the module itself. */
-const kindOf = (module: string): string => (module.endsWith('/verify') ? 'verify' : (module.split('/')[0] ?? module));
+/** Returns -1 for a folder that is no module. */
+export const layerOf = (module: string): number => LAYERS[module] ?? LAYERS[module.replace(/^protocols\/[^/]+/, 'protocols/*')] ?? -1;
 
-/** -1: the module has none. */
-export const layerOf = (module: string): number => layers[module] ?? layers[kindOf(module)] ?? -1;
-
-/** The module of a file, by its path relative to the repository: `core`, `protocols/raft`, ... or null outside src. */
+/** The innermost module around a path of the repository, such as `base/core` or `protocols/raft`. Returns null if there is none. */
 export function moduleOf(path: string): string | null {
-  const parts = path.split(sep).join('/').split('/');
-  if (parts[0] !== 'src' || parts.length < 3) return null;
-  const depth = groups.has(parts[1] ?? '') ? 3 : 2;
-  if (parts.length <= depth) return null;
-  return parts.slice(1, (parts[depth] === 'verify' || parts[depth] === 'node') && parts.length > depth + 1 ? depth + 1 : depth).join('/');
+  const [top, ...folders] = path.replaceAll(sep, '/').split('/').slice(0, -1);
+  if (top !== 'src') return null;
+  return folders.map((_, i) => folders.slice(0, i + 1).join('/')).findLast((folder) => layerOf(folder) >= 0) ?? null;
 }
 
-/** The modules that exist, by layer and name. */
+/** The place of a module's top folder in `TOP_FOLDERS`. */
+export const rankOf = (module: string): number => TOP_FOLDERS.indexOf(module.split('/')[0] ?? '');
+
+/** The modules that exist, by top folder, layer and name. The `verify` and `node` folders of other modules are left out. */
 export function builtModules(): string[] {
-  const folders = (path: string): string[] =>
-    existsSync(path)
-      ? readdirSync(path, { withFileTypes: true })
-          .filter((entry) => entry.isDirectory() && readdirSync(join(path, entry.name)).length > 0)
-          .map((entry) => entry.name)
-      : [];
-  const modules = folders(join(root, 'src')).flatMap((name) =>
-    groups.has(name) ? folders(join(root, 'src', name)).map((part) => `${name}/${part}`) : [name],
-  );
-  return modules.sort((a, b) => layerOf(a) - layerOf(b) || (a < b ? -1 : 1));
+  const modules = new Set(globSync('src/**/*.ts', { cwd: root }).flatMap((path) => moduleOf(path) ?? []));
+  return [...modules]
+    .filter((module) => !(/\/(verify|node)$/.test(module) && modules.has(dirname(module))))
+    .sort((a, b) => rankOf(a) - rankOf(b) || layerOf(a) - layerOf(b) || (a < b ? -1 : 1));
 }

@@ -1,10 +1,10 @@
 /** The generated pages: each function turns the current text of a page into the correct one. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { EXCUSES } from '../src/comparison/index.ts';
-import { type ErrorKind, errorKinds, exitCodes } from '../src/core/index.ts';
-import { watchReference, watchSchema } from '../src/monitor/index.ts';
-import { planReference, planSchema } from '../src/planner/index.ts';
+import { type ErrorKind, errorKinds, exitCodes } from '../src/base/core/index.ts';
+import { planReference, planSchema } from '../src/production/plan/index.ts';
+import { watchReference, watchSchema } from '../src/production/watch/index.ts';
+import { EXCUSES } from '../src/services/race-search/index.ts';
 import { usedModules } from '../test/tidy/imports.ts';
 import { readSources } from '../test/tidy/source.ts';
 import { apiPage } from './api/page.ts';
@@ -13,9 +13,8 @@ import { newestRecords } from './bench-record.ts';
 import { comparisonPage } from './comparison/page.ts';
 import { drillTableText } from './drills/table/table.ts';
 import { effectWordsFile } from './effect-words.ts';
-import { layerDiagram } from './layer-diagram.ts';
 import { levelTable } from './levels.ts';
-import { builtModules, layerOf, root } from './modules.ts';
+import { builtModules, isPure, layerOf, root } from './modules.ts';
 import { proofTable } from './proofs/record.ts';
 import { raftPaperPage } from './raft-paper.ts';
 import { alertsPage, commandsPage, systemsPage } from './reference-pages.ts';
@@ -40,7 +39,7 @@ function errorsPage(): string {
     '',
     'Every operating error is a `LightconeError` with one of these codes. On the command line it is one sentence with the code and the',
     'offending value. *Definite* says whether the operation certainly did not take effect. `npm run docs` generates this page from',
-    '`src/core/error-kinds.ts`.',
+    '`src/base/core/error-kinds.ts`.',
     '',
     '| code | what happened | what to do | exit | definite |',
     '|---|---|---|---|---|',
@@ -66,9 +65,9 @@ function moduleTable(): string {
   const sources = readSources();
   const rows = builtModules().map((module) => {
     const used = module === 'api' ? ['all that have an entry point'] : [...usedModules(sources, module)].sort();
-    return `| ${layerOf(module)} | \`${module}\` | ${purpose(module)} | ${used.join(', ') || 'nothing'} |`;
+    return `| \`${module}\` | ${layerOf(module)} | ${isPure(module) ? 'yes' : ''} | ${purpose(module)} | ${used.join(', ') || 'nothing'} |`;
   });
-  return ['| layer | module | what it is | imports |', '|---|---|---|---|', ...rows].join('\n');
+  return ['| module | layer | pure | what it is | imports |', '|---|---|---|---|---|', ...rows].join('\n');
 }
 
 /** Replaces what stands between `<!-- name -->` and `<!-- /name -->`. */
@@ -97,14 +96,18 @@ export const pages: { readonly [path: string]: (before: string) => string } = {
   'docs/reference/systems.md': systemsPage,
   'docs/reference/watch.md': watchReference,
   'docs/reference/watch.schema.json': () => `${JSON.stringify(watchSchema, null, 2)}\n`,
-  'src/report/effect-words.ts': effectWordsFile,
+  'src/verdicts/report/effect-words.ts': effectWordsFile,
   'bench/README.md': () => benchPage(newestRecords()),
   'docs/guides/stores-without-a-leader.md': (before) => between(before, 'levels', levelTable()),
   'docs/reference/serial-differences.md': (before) => between(before, 'excuses', excuseTable()),
   'docs/testing/drills.md': (before) => between(before, 'drills', drillTableText()),
   'docs/testing/real-systems.md': (before) => between(before, 'proofs', proofTable()),
-  'ARCHITECTURE.md': (before) => between(between(before, 'layers', layerDiagram()), 'modules', moduleTable()),
+  'docs/reference/modules.md': (before) => between(before, 'modules', moduleTable()),
 };
 
 /** The pages that take seconds to generate. slow-pages.ci.ts checks them; `npm test` checks the others. */
-export const slowPages: readonly string[] = ['ARCHITECTURE.md', 'docs/reference/comparison.md', 'docs/guides/stores-without-a-leader.md'];
+export const slowPages: readonly string[] = [
+  'docs/reference/modules.md',
+  'docs/reference/comparison.md',
+  'docs/guides/stores-without-a-leader.md',
+];

@@ -3,9 +3,9 @@
  * The page docs/reference/raft-paper.md summarises the cases and the mutants.
  */
 
-import { type Mutant, raftMutants } from '../src/catalog/index.ts';
-import { InvariantViolation } from '../src/core/index.ts';
-import { KeyValue } from '../src/ordering/index.ts';
+import { type Mutant, raftMutants } from '../src/api/built-in-protocols/index.ts';
+import { InvariantViolation } from '../src/base/core/index.ts';
+import { KeyValue } from '../src/base/ordering/index.ts';
 import { ClaimFailure, type PaperCase } from '../test/protocols/raft-paper/case.ts';
 import { themes } from '../test/protocols/raft-paper/cases.ts';
 import { type Implementation, Lab } from '../test/protocols/raft-paper/lab.ts';

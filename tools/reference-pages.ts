@@ -1,7 +1,7 @@
 /** Reference pages made from the verbs of the command line and from the systems that come along. */
 import { loaded, verbHelp, verbs } from '../src/cli/index.ts';
-import { rulesWith, runbookText } from '../src/monitor/index.ts';
-import { definiteCodes, type System, systems } from '../src/systems/index.ts';
+import { definiteCodes, type System, systems } from '../src/clusters/adapters/index.ts';
+import { rulesWith, runbookText } from '../src/production/watch/index.ts';
 
 const everyVerb = await Promise.all(verbs.map(loaded));
 
@@ -71,7 +71,7 @@ export function systemsPage(): string {
     '# Systems',
     '',
     'The systems that `lightcone check SYSTEM` can start, break and check. [Measured behaviour](../testing/real-systems.md) shows results, and [disks and clocks](disk-and-clock-faults.md) what those faults need.',
-    '`npm run docs` generates this page from `src/systems`.',
+    '`npm run docs` generates this page from `src/clusters/adapters`.',
     '',
     'A server may return an error although it has written the update. An update therefore counts as failed only if the source code of the',
     'server proves that it did not happen. Each system has a list of these error codes. With any other code the outcome is unknown.',
@@ -87,7 +87,7 @@ export function alertsPage(): string {
     '# Alerts',
     '',
     'What each alert of `lightcone watch` means, and what to do. The watch itself shows these pages at `/alerts/NAME`',
-    '(`--http`). `npm run docs` generates this page from `src/monitor/alerts`.',
+    '(`--http`). `npm run docs` generates this page from `src/production/watch/alerts`.',
     '',
     ...[...texts].flatMap((text) => [text, '']),
   ].join('\n');

@@ -1,6 +1,6 @@
 /** `npm run report:picture -- FILE`: takes the README's picture from FILE, the `report.html` of the tutorial. Needs `chromium`. */
 import { join } from 'node:path';
-import { LightconeError } from '../src/core/index.ts';
+import { LightconeError } from '../src/base/core/index.ts';
 import { Browser } from '../web/browser.ts';
 import { root } from './modules.ts';
 

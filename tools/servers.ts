@@ -5,8 +5,8 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { LightconeError } from '../src/core/index.ts';
-import { doctor, findBinary, type Requirement, systems } from '../src/systems/index.ts';
+import { LightconeError } from '../src/base/core/index.ts';
+import { doctor, findBinary, type Requirement, systems } from '../src/clusters/adapters/index.ts';
 import { condaBinary, installFromConda } from './conda.ts';
 import { isContinuous } from './continuous.ts';
 

@@ -8,8 +8,8 @@
  */
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
+import { exitCodes, LightconeError } from '../src/base/core/index.ts';
 import { main, parseTime } from '../src/cli/index.ts';
-import { exitCodes, LightconeError } from '../src/core/index.ts';
 
 /** Beyond those of the tests, and far enough from the last one. */
 const [FIRST, LAST] = [1_000_000, 4_000_000_000];

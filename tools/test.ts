@@ -5,7 +5,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { LightconeError } from '../src/core/index.ts';
+import { LightconeError } from '../src/base/core/index.ts';
 import { isContinuous } from './continuous.ts';
 import { installFurtherServers } from './further-servers.ts';
 import { type OldestRequest, parseOldest, runOldest } from './long-tests/oldest.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { answer, parsePlan } from '../src/planner/index.ts';
+import { answer, parsePlan } from '../src/production/plan/index.ts';
 import { byLevel } from '../test/support/level.ts';
 import models from './course/exercises/choose-models.ts';
 import restaurant from './course/exercises/choose-restaurant.ts';

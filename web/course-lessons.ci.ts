@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Random } from '../src/core/index.ts';
+import { Random } from '../src/base/core/index.ts';
 import { byLevel } from '../test/support/level.ts';
 import { entries } from './course/contents.ts';
 import { cardsOf } from './course/model/entry.ts';

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { parseWatch } from '../src/monitor/index.ts';
-import { answer, audit, losingWrites, parsePlan } from '../src/planner/index.ts';
-import { parseScenario } from '../src/scenario/index.ts';
+import { answer, audit, losingWrites, parsePlan } from '../src/production/plan/index.ts';
+import { parseWatch } from '../src/production/watch/index.ts';
+import { parseScenario } from '../src/verdicts/scenario/index.ts';
 import { byLevel } from '../test/support/level.ts';
 import { kindsOf, type Needs, places, playbookOf, problemOf } from './course/playbook/playbook.ts';
 import { toYaml } from './course/playbook/yaml-text.ts';

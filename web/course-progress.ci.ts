@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { LightconeError } from '../src/core/index.ts';
+import { LightconeError } from '../src/base/core/index.ts';
 import { byLevel } from '../test/support/level.ts';
 import { entries } from './course/contents.ts';
 import { addDays, dayOf, isDay, relativeDay } from './course/model/calendar.ts';

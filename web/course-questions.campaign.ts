@@ -1,7 +1,7 @@
 /** The review questions and the mastery check of the course, in Chromium. */
 import type { Page } from 'playwright-core';
 import { describe, expect, it } from 'vitest';
-import { Random } from '../src/core/index.ts';
+import { Random } from '../src/base/core/index.ts';
 import { browserMissing } from './browser.ts';
 import { entries } from './course/contents.ts';
 import { type Card, cardsOf } from './course/model/entry.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { checklistOf } from '../src/planner/index.ts';
+import { checklistOf } from '../src/production/plan/index.ts';
 import { everyday, realSystems } from './course/connections.ts';
 import { entries, sections } from './course/contents.ts';
 import { checklist } from './course/readings/checklist.ts';

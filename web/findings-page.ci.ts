@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { packReport } from '../src/report/node/index.ts';
+import { packReport } from '../src/verdicts/report/node/index.ts';
 import { accessibilityComplaints, contrastComplaints } from './accessibility.ts';
 import { Browser, browserMissing, type Looks } from './browser.ts';
 import { startCommand } from './testing-command.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { serversOf, stateAt } from '../src/report/index.ts';
+import { serversOf, stateAt } from '../src/verdicts/report/index.ts';
 import { courseShelf } from './course/shelf.ts';
 import { fragmentOf, openFragment } from './lab/model/sharing.ts';
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { type NodeId, Random } from '../src/core/index.ts';
-import { faultsAt, lightCone, type Recording, serversOf, stateAt } from '../src/report/index.ts';
-import type { Fault } from '../src/scenario/index.ts';
-import { parseReplay, recordRun, type Subject, simulate } from '../src/simulation/index.ts';
+import { type NodeId, Random } from '../src/base/core/index.ts';
+import { parseReplay, recordRun, type Subject, simulate } from '../src/simulator/index.ts';
+import { faultsAt, lightCone, type Recording, serversOf, stateAt } from '../src/verdicts/report/index.ts';
+import type { Fault } from '../src/verdicts/scenario/index.ts';
 import { byLevel } from '../test/support/level.ts';
 import { courseShelf } from './course/shelf.ts';
 import { applyGesture, effectMs, type Gesture, toggleLink, treasons } from './lab/model/gestures.ts';

@@ -1,8 +1,8 @@
 /** Links, exports and progress that the lab of release 0343bf1b wrote. The samples are never changed to fit a later version. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { protocols } from '../src/catalog/index.ts';
-import { type ProtocolDefinition, parseReplay, simulate } from '../src/simulation/index.ts';
+import { protocols } from '../src/api/built-in-protocols/index.ts';
+import { type ProtocolDefinition, parseReplay, simulate } from '../src/simulator/index.ts';
 import { entries } from './course/contents.ts';
 import { cardsOf } from './course/model/entry.ts';
 import { noProgress, readProgressFile } from './course/model/progress.ts';

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it, test } from 'vitest';
-import type { BeliefSegment, ReportBeliefs, ReportDocument } from '../src/report/index.ts';
-import { htmlReport } from '../src/report/node/index.ts';
-import { encodeColumn } from '../src/report/testing.ts';
+import type { BeliefSegment, ReportBeliefs, ReportDocument } from '../src/verdicts/report/index.ts';
+import { htmlReport } from '../src/verdicts/report/node/index.ts';
+import { encodeColumn } from '../src/verdicts/report/testing.ts';
 import { agreement } from './report/model/beliefs.ts';
 import { buckets } from './report/model/buckets.ts';
 import { checkFigures } from './report/model/check-figures.ts';

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { htmlReport } from '../src/report/node/index.ts';
+import { htmlReport } from '../src/verdicts/report/node/index.ts';
 import { Browser, browserMissing } from './browser.ts';
 import { documentOf, large } from './testing-reports.ts';
 

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { htmlReport } from '../src/report/node/index.ts';
+import { htmlReport } from '../src/verdicts/report/node/index.ts';
 import { byLevel } from '../test/support/level.ts';
 import { accessibilityComplaints, contrastComplaints } from './accessibility.ts';
 import { Browser, browserMissing, type OpenPage } from './browser.ts';

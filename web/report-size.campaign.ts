@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { htmlReport } from '../src/report/node/index.ts';
+import { htmlReport } from '../src/verdicts/report/node/index.ts';
 import { decodeReport } from './report/model/decode.ts';
 import { documentOf, large, passing } from './testing-reports.ts';
 

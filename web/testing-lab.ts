@@ -1,7 +1,7 @@
 /** Drives the lab in Chromium as a user does, for the tests of its page. */
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect } from 'vitest';
-import { type LabServer, labSite, serveSite } from '../src/report/node/index.ts';
+import { type LabServer, labSite, serveSite } from '../src/verdicts/report/node/index.ts';
 import { accessibilityComplaints, contrastComplaints } from './accessibility.ts';
 import { Browser, type Looks, type OpenPage } from './browser.ts';
 

@@ -1,6 +1,6 @@
 /** What the test of replicas in a browser calls there. */
-import { AddWinsSet, lastWriter, MapCounter, RegisterMap, ReplicatedRecord, Replication } from '../src/crdt/index.ts';
-import { answerExchange, exchange, indexedDbStorage, SavedReplica } from '../src/sync/index.ts';
+import { AddWinsSet, lastWriter, MapCounter, RegisterMap, ReplicatedRecord, Replication } from '../src/libraries/crdt/index.ts';
+import { answerExchange, exchange, indexedDbStorage, SavedReplica } from '../src/libraries/crdt-sync/index.ts';
 
 const create = (name: string) =>
   new ReplicatedRecord(name, { items: (at) => new AddWinsSet<string>(at), count: (at) => new MapCounter(at) });

@@ -1,11 +1,11 @@
 /** Documents for tests of the report: runs of the simulator, a large history, and one whose every text tries to be markup. */
 
-import { mutantNamed, raftSubject } from '../src/catalog/index.ts';
-import type { NodeLog, ReportDocument } from '../src/report/index.ts';
-import { scenarioDocument } from '../src/runner/index.ts';
-import type { Scenario } from '../src/scenario/index.ts';
-import { judgeScenario } from '../src/simulation/node/index.ts';
-import { HistoryBuilder, type TraceView } from '../src/trace/index.ts';
+import { mutantNamed, raftSubject } from '../src/api/built-in-protocols/index.ts';
+import { scenarioDocument } from '../src/clusters/suites/index.ts';
+import { judgeScenario } from '../src/simulator/node/index.ts';
+import type { NodeLog, ReportDocument } from '../src/verdicts/report/index.ts';
+import type { Scenario } from '../src/verdicts/scenario/index.ts';
+import { HistoryBuilder, type TraceView } from '../src/verdicts/trace/index.ts';
 
 const nodes = ['n1', 'n2', 'n3', 'n4', 'n5'];
 

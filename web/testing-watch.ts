@@ -1,6 +1,6 @@
 /** For tests of the status page: made-up clusters that go through the real monitor, alerts and server. */
-import { Alerting, createMonitor, startWatchServer, type View, type WatchServer, type Words } from '../src/monitor/index.ts';
-import { etcdWords, mongodbWords, mysqlWords, postgresWords, redisWords, server } from '../src/monitor/testing.ts';
+import { Alerting, createMonitor, startWatchServer, type View, type WatchServer, type Words } from '../src/production/watch/index.ts';
+import { etcdWords, mongodbWords, mysqlWords, postgresWords, redisWords, server } from '../src/production/watch/testing.ts';
 
 export const MARKUP = '<img src=x onerror="window.hacked=1">';
 

@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
-import { LightconeError } from '../../src/core/index.ts';
+import { LightconeError } from '../../src/base/core/index.ts';
 import { root } from '../../tools/modules.ts';
 import { runTool } from '../command/run-tool.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { checkProgram } from '../../src/programs/index.ts';
+import { checkProgram } from '../../src/services/simulated-runner/index.ts';
 
 test('no address has two accounts', async () => {
   const { runs } = await checkProgram({

@@ -1,6 +1,6 @@
 /** The CPU time of this process and of all below it, such as database servers, including those that have ended (Linux). */
 import { readFileSync } from 'node:fs';
-import { family } from '../../src/nemesis/index.ts';
+import { family } from '../../src/clusters/nemesis/index.ts';
 
 /** The unit of /proc/PID/stat. */
 const TICKS_PER_SECOND = 100;

@@ -1,7 +1,7 @@
 /** Reads the arguments of `npm run bench`, and refuses bad ones before any work. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { LightconeError } from '../../src/core/index.ts';
+import { LightconeError } from '../../src/base/core/index.ts';
 import { root } from '../../tools/modules.ts';
 import { resolveCommit } from '../against/reference.ts';
 

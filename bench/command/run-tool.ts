@@ -1,7 +1,7 @@
 /** Runs a tool such as git or npm to prepare a benchmark. */
 import { spawnSync } from 'node:child_process';
 import { delimiter, dirname } from 'node:path';
-import { LightconeError } from '../../src/core/index.ts';
+import { LightconeError } from '../../src/base/core/index.ts';
 
 /** Returns the standard output. npm and its scripts get this Node.js. */
 export function runTool(tool: string, args: readonly string[], cwd: string): string {

@@ -1,5 +1,5 @@
 /** Correct stores that a careless test would fail, or could not decide. */
-import type { ClusterUnderTest } from '../../src/runner/index.ts';
+import type { ClusterUnderTest } from '../../src/clusters/suites/index.ts';
 import { sleep } from '../../test/support/virtual-time.ts';
 import { LeaderOnlyStore, LeaderStore } from './leader-store.ts';
 import { MergingStore } from './merging-store.ts';

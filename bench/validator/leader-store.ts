@@ -2,8 +2,8 @@
  * A linearizable store with a leader, in memory. A node serves while it reaches a leader that has a majority. A write is
  * copied to all such nodes before it is acknowledged. The protected methods are where the zoo's targets put their bugs.
  */
-import type { Random } from '../../src/core/index.ts';
-import type { ClusterUnderTest } from '../../src/runner/index.ts';
+import type { Random } from '../../src/base/core/index.ts';
+import type { ClusterUnderTest } from '../../src/clusters/suites/index.ts';
 import { sleep } from '../../test/support/virtual-time.ts';
 
 export type Copy = Map<string, string>;

@@ -2,8 +2,8 @@
  * An eventually consistent store in memory. Every node accepts writes and sends them to the others, and the later time
  * stamp wins. Updates that cannot be delivered wait for the heal. The zoo's targets override the protected methods.
  */
-import type { Random } from '../../src/core/index.ts';
-import type { ClusterUnderTest } from '../../src/runner/index.ts';
+import type { Random } from '../../src/base/core/index.ts';
+import type { ClusterUnderTest } from '../../src/clusters/suites/index.ts';
 import { sleep } from '../../test/support/virtual-time.ts';
 
 export interface Update {

@@ -1,7 +1,8 @@
 /** A target of the zoo, and how it is tested: through the public classes, with their defaults, as a user's running cluster. */
-import { Random } from '../../src/core/index.ts';
-import type { ClusterUnderTest } from '../../src/runner/index.ts';
-import { ConsensusTestFramework, DistributedKnowledgeValidator, type Outcome } from '../../src/validator/index.ts';
+
+import { ConsensusTestFramework, DistributedKnowledgeValidator, type Outcome } from '../../src/api/validator/index.ts';
+import { Random } from '../../src/base/core/index.ts';
+import type { ClusterUnderTest } from '../../src/clusters/suites/index.ts';
 import { inVirtualTime } from '../../test/support/virtual-time.ts';
 
 const tests = {

@@ -81,4 +81,4 @@ export {
   /** @deprecated Internal. */
   untested,
   type Verdict,
-} from '../checkers/index.ts';
+} from '../verdicts/checkers/index.ts';

@@ -16,4 +16,4 @@ export {
   timestampBytes,
   timestampFrom,
   type VersionVector,
-} from '../clocks/index.ts';
+} from '../base/clocks/index.ts';

@@ -11,4 +11,4 @@ export {
   type Refusal,
   SharedMap,
   type SharedMapOptions,
-} from '../membership/index.ts';
+} from '../libraries/membership/index.ts';

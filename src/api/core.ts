@@ -88,4 +88,4 @@ export {
   type Value,
   type VerifiedInput,
   Writer,
-} from '../core/index.ts';
+} from '../base/core/index.ts';

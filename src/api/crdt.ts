@@ -47,4 +47,4 @@ export {
   type Sibling,
   type StateLattice,
   type Steps,
-} from '../crdt/index.ts';
+} from '../libraries/crdt/index.ts';

@@ -35,4 +35,4 @@ export {
   /** @deprecated Internal. */
   useNativeHash,
   WebEngine,
-} from '../crypto/index.ts';
+} from '../libraries/crypto/index.ts';

@@ -5,4 +5,4 @@ export {
   placeInText,
   readDocument,
   textOf,
-} from '../documents/index.ts';
+} from '../base/node/yaml-document.ts';

@@ -45,4 +45,4 @@ export {
   type Verified,
   verifyDatabase,
   verifyFile,
-} from '../events/index.ts';
+} from '../libraries/event-store/index.ts';

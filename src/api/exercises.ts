@@ -8,4 +8,4 @@ export {
   type ElectionNode,
   type ElectionSolution,
   electionExercise,
-} from '../exercises/index.ts';
+} from '../protocols/exercises/index.ts';

@@ -1,2 +1,2 @@
 /** The entry point `lightcone/host`. */
-export { engineKeys, JournalFile, SystemClock } from '../host/index.ts';
+export { engineKeys, JournalFile, SystemClock } from '../libraries/real-time-host/index.ts';

@@ -121,4 +121,4 @@ export {
   /** @deprecated Internal. */
   watchReference,
   watchSchema,
-} from '../monitor/index.ts';
+} from '../production/watch/index.ts';

@@ -61,4 +61,4 @@ export {
   /** @deprecated Internal. */
   unsupported,
   whyNoNamespaces,
-} from '../nemesis/index.ts';
+} from '../clusters/nemesis/index.ts';

@@ -47,4 +47,4 @@ export {
   success,
   uniqueId,
   valueBytes,
-} from '../ordering/index.ts';
+} from '../base/ordering/index.ts';

@@ -1,8 +1,9 @@
 /** The entry point `lightcone/planner`. */
+
+export { agreementCosts, type Formula, formula, pairs } from '../base/core/index.ts';
 export {
   type Answer,
   type Availability,
-  agreementCosts,
   answer,
   audit,
   availability,
@@ -16,10 +17,8 @@ export {
   dual,
   type FailureDomain,
   type Finding,
-  type Formula,
   fibreMs,
   flexible,
-  formula,
   freshShare,
   type GossipSize,
   gossipRounds,
@@ -55,7 +54,6 @@ export {
   type PlanInput,
   type PlannedNode,
   type Position,
-  pairs,
   parsePlan,
   placementAdvice,
   /** @deprecated Internal. */
@@ -79,4 +77,4 @@ export {
   weighted,
   without,
   withRegion,
-} from '../planner/index.ts';
+} from '../production/plan/index.ts';

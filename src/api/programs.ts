@@ -46,4 +46,4 @@ export {
   simulateProgram,
   /** @deprecated Internal. */
   smallFailure,
-} from '../programs/index.ts';
+} from '../services/simulated-runner/index.ts';

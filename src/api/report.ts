@@ -3,4 +3,4 @@ export {
   type PageName,
   /** @deprecated Internal. */
   pageTemplate,
-} from '../report/node/index.ts';
+} from '../verdicts/report/node/index.ts';

@@ -1,46 +1,5 @@
 /** The entry point `lightcone/runner`. */
 
-export { type SimulatedPlacement, simulatedPlans, simulatePlacement } from '../catalog/index.ts';
-export { type BudgetLimits, defaultLimits, parseBudget, startBudget } from '../checkers/index.ts';
-export type {
-  BeliefSegment,
-  /** @deprecated Internal. */
-  ColumnCoding,
-  /** @deprecated Internal. */
-  ColumnName,
-  /** @deprecated Internal. */
-  ColumnPart,
-  FaultBite,
-  LogLine,
-  NodeLog,
-  ReportAnomaly,
-  ReportBeliefs,
-  ReportCheck,
-  ReportDocument,
-  ReportFault,
-  ReportMeta,
-} from '../report/index.ts';
-export {
-  type CheckOutcome,
-  /** @deprecated Internal. */
-  countsOf,
-  type DiagramEvent,
-  /** @deprecated Internal. */
-  escapeXml,
-  exitCodeOf,
-  /** @deprecated Internal. */
-  faultInWords,
-  type HistoryCounts,
-  type HistoryReport,
-  jsonReport,
-  messageDiagram,
-  overall,
-  REPORT_VERSION,
-  renderJson,
-  renderJunit,
-  renderText,
-} from '../report/index.ts';
-export { htmlReport } from '../report/node/index.ts';
 export {
   type Attachment,
   /** @deprecated Internal. */
@@ -174,8 +133,49 @@ export {
   workAtQueue,
   /** @deprecated Internal. */
   worstTestVerdict,
-} from '../runner/index.ts';
-export type { JudgedScenario } from '../simulation/index.ts';
-export { type FailureStory, failureStory, runScenario, type SimulatedScenario, type StoryOptions } from '../simulation/index.ts';
-export { judgeScenario, smallerScenario } from '../simulation/node/index.ts';
-export type { ClusterMethods } from '../validator/index.ts';
+} from '../clusters/suites/index.ts';
+export type { JudgedScenario } from '../simulator/index.ts';
+export { type FailureStory, failureStory, runScenario, type SimulatedScenario, type StoryOptions } from '../simulator/index.ts';
+export { judgeScenario, smallerScenario } from '../simulator/node/index.ts';
+export { type BudgetLimits, defaultLimits, parseBudget, startBudget } from '../verdicts/checkers/index.ts';
+export type {
+  BeliefSegment,
+  /** @deprecated Internal. */
+  ColumnCoding,
+  /** @deprecated Internal. */
+  ColumnName,
+  /** @deprecated Internal. */
+  ColumnPart,
+  FaultBite,
+  LogLine,
+  NodeLog,
+  ReportAnomaly,
+  ReportBeliefs,
+  ReportCheck,
+  ReportDocument,
+  ReportFault,
+  ReportMeta,
+} from '../verdicts/report/index.ts';
+export {
+  type CheckOutcome,
+  /** @deprecated Internal. */
+  countsOf,
+  type DiagramEvent,
+  /** @deprecated Internal. */
+  escapeXml,
+  exitCodeOf,
+  /** @deprecated Internal. */
+  faultInWords,
+  type HistoryCounts,
+  type HistoryReport,
+  jsonReport,
+  messageDiagram,
+  overall,
+  REPORT_VERSION,
+  renderJson,
+  renderJunit,
+  renderText,
+} from '../verdicts/report/index.ts';
+export { htmlReport } from '../verdicts/report/node/index.ts';
+export { type SimulatedPlacement, simulatedPlans, simulatePlacement } from './built-in-protocols/index.ts';
+export type { ClusterMethods } from './validator/index.ts';

@@ -59,4 +59,4 @@ export {
   Validator,
   type WorkloadSpec,
   writersFall,
-} from '../scenario/index.ts';
+} from '../verdicts/scenario/index.ts';

@@ -130,4 +130,4 @@ export {
   withLeasesAndVersions,
   /** @deprecated Internal. */
   withoutLeases,
-} from '../simulation/index.ts';
+} from '../simulator/index.ts';

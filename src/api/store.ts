@@ -10,5 +10,5 @@ export {
   type ReadOptions,
   type Store,
   type StoreOptions,
-} from '../store/client/index.ts';
-export { type RunningStore, type StartStoreOptions, startStore } from '../store/server/index.ts';
+} from '../libraries/store/client/index.ts';
+export { type RunningStore, type StartStoreOptions, startStore } from '../libraries/store/server/index.ts';

@@ -14,4 +14,4 @@ export {
   SavedReplica,
   type SocketLike,
   type Storage,
-} from '../sync/index.ts';
+} from '../libraries/crdt-sync/index.ts';

@@ -47,4 +47,4 @@ export {
   systemNamed,
   systems,
   type Tls,
-} from '../systems/index.ts';
+} from '../clusters/adapters/index.ts';

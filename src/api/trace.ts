@@ -1,12 +1,15 @@
 /** The entry point `lightcone/trace`. */
+
+export {
+  /** @deprecated Internal. */
+  decodeText,
+} from '../base/core/index.ts';
 export {
   type ApplyRecord,
   type BeliefRecord,
   buildView,
   canonicalText,
   checkValue,
-  /** @deprecated Internal. */
-  decodeText,
   defaultLimits,
   detectFormat,
   /** @deprecated Internal. */
@@ -59,4 +62,4 @@ export {
   type ViewReadOptions,
   type Wording,
   writeJson,
-} from '../trace/index.ts';
+} from '../verdicts/trace/index.ts';

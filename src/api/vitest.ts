@@ -1,2 +1,2 @@
 /** The entry point `lightcone/vitest`. */
-export { type CheckSystemOptions, checkSystem } from '../runner/vitest.ts';
+export { type CheckSystemOptions, checkSystem } from '../clusters/suites/vitest.ts';

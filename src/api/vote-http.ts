@@ -19,4 +19,4 @@ export {
   type VoterAddress,
   type VoterOptions,
   verifyDecision,
-} from '../vote-http/index.ts';
+} from '../libraries/voting/index.ts';

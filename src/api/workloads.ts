@@ -3,7 +3,7 @@
 export {
   /** @deprecated Internal. */
   FINAL_QUESTIONS,
-} from '../trace/index.ts';
+} from '../verdicts/trace/index.ts';
 export {
   type Asking,
   type Completion,
@@ -17,4 +17,4 @@ export {
   type WorkloadOptions,
   workloadNamed,
   workloads,
-} from '../workloads/index.ts';
+} from '../verdicts/workloads/index.ts';

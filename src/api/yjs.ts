@@ -1,2 +1,2 @@
 /** The entry point `lightcone/yjs`. */
-export { SharedDocument, type SharedOptions, SharedText } from '../sync/yjs.ts';
+export { SharedDocument, type SharedOptions, SharedText } from '../libraries/crdt-sync/yjs.ts';

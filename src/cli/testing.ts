@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { LightconeError } from '../core/index.ts';
+import { LightconeError } from '../base/core/index.ts';
 import { run } from './shell/main.ts';
 import type { Io } from './shell/verb.ts';
 

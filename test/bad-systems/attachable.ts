@@ -1,8 +1,8 @@
 /** A system of a user's own that can be attached to: a line-based key-value server that runs already. It says so if it is started all the same. */
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
-import { defineScenario } from '../../src/scenario/index.ts';
-import { type AttachContext, type AttachedSystem, defineSystem } from '../../src/systems/index.ts';
+import { type AttachContext, type AttachedSystem, defineSystem } from '../../src/clusters/adapters/index.ts';
+import { defineScenario } from '../../src/verdicts/scenario/index.ts';
 
 /** One question, one line. */
 async function ask(address: { readonly host: string; readonly port: number }, question: string): Promise<string> {

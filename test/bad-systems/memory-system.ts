@@ -2,9 +2,9 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { defineScenario } from '../../src/scenario/index.ts';
-import { defineSystem, type StartContext, type System, type SystemClient } from '../../src/systems/index.ts';
-import type { Operation } from '../../src/workloads/index.ts';
+import { defineSystem, type StartContext, type System, type SystemClient } from '../../src/clusters/adapters/index.ts';
+import { defineScenario } from '../../src/verdicts/scenario/index.ts';
+import type { Operation } from '../../src/verdicts/workloads/index.ts';
 
 export interface Badness {
   /** The program of a node, as JavaScript; `process.argv[1]` is its port. */

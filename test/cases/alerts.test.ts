@@ -1,11 +1,19 @@
 /** The monitor of `lightcone watch` looks once a second at the nodes of each failure pattern, in simulated time. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { failover, failurePatterns, priceFeed, runScript, type ScriptedRun, type Study, slowRaft } from '../../src/cases/index.ts';
-import { createMonitor, EVERY_MS, lookingAt, type Trouble, type View } from '../../src/monitor/index.ts';
+import { createMonitor, EVERY_MS, lookingAt, type Trouble, type View } from '../../src/production/watch/index.ts';
+import {
+  failover,
+  failurePatterns,
+  priceFeed,
+  runScript,
+  type ScriptedRun,
+  type Study,
+  slowRaft,
+} from '../../src/protocols/case-studies/index.ts';
 import { raft } from '../../src/protocols/raft/verify/index.ts';
-import { nameOf, type Recording, serversOf, stateAt } from '../../src/report/index.ts';
-import type { ProtocolDefinition } from '../../src/simulation/index.ts';
+import type { ProtocolDefinition } from '../../src/simulator/index.ts';
+import { nameOf, type Recording, serversOf, stateAt } from '../../src/verdicts/report/index.ts';
 
 /** What a node would answer: its own role, epoch and committed entries, and nothing that only the simulator knows. */
 function viewOf(recording: Recording, id: number, atUs: number, hasDigest: boolean): View {

@@ -6,9 +6,9 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { connect } from '@nats-io/transport-node';
-import { loopbackPorts } from '../../src/nemesis/index.ts';
-import { answerExchange, type Connects, exchange, exchangeOverHttp, replicateOver } from '../../src/sync/index.ts';
-import { acceptWebSocket, answerHttp, exchangeInFolder, replicateOverNats } from '../../src/sync/node.ts';
+import { loopbackPorts } from '../../src/clusters/nemesis/index.ts';
+import { answerExchange, type Connects, exchange, exchangeOverHttp, replicateOver } from '../../src/libraries/crdt-sync/index.ts';
+import { acceptWebSocket, answerHttp, exchangeInFolder, replicateOverNats } from '../../src/libraries/crdt-sync/node.ts';
 
 export interface Connection {
   /** For channels that send nothing unasked: one exchange in both directions. */

@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type AnyData, SavedReplica, type Storage } from '../../src/sync/index.ts';
-import { findBinary, systemNamed } from '../../src/systems/index.ts';
+import { findBinary, systemNamed } from '../../src/clusters/adapters/index.ts';
+import { type AnyData, SavedReplica, type Storage } from '../../src/libraries/crdt-sync/index.ts';
 import { exchangeChannel, folderChannel, linksChannel, natsChannel, type PairChannel, serverChannel } from './channels.ts';
 import { type Operation, type Specification, specifications } from './specifications.ts';
 

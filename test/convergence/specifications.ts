@@ -2,7 +2,7 @@
  * What each replicated type must show, as a function of the operations that a replica has received and of what each of them had
  * seen (Burckhardt et al. 2014). The specifications use no code of the types, and nothing like dots or merging.
  */
-import { HybridClock } from '../../src/clocks/index.ts';
+import { HybridClock } from '../../src/base/clocks/index.ts';
 import {
   AddWinsSet,
   Cart,
@@ -18,9 +18,9 @@ import {
   RemoveWinsSet,
   ReplicatedMap,
   ReplicatedRecord,
-} from '../../src/crdt/index.ts';
-import type { AnyData } from '../../src/sync/index.ts';
-import { SharedDocument, SharedText } from '../../src/sync/yjs.ts';
+} from '../../src/libraries/crdt/index.ts';
+import type { AnyData } from '../../src/libraries/crdt-sync/index.ts';
+import { SharedDocument, SharedText } from '../../src/libraries/crdt-sync/yjs.ts';
 
 export interface Operation {
   /** From 1, in the order of real time. It is also the time of all clocks. */

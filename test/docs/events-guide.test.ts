@@ -12,7 +12,10 @@ it('the first program of the guide to events has 20 lines of code and prints wha
   expect(program.split('\n').filter((line) => line !== '').length).toBeLessThanOrEqual(20);
   const folder = mkdtempSync(join(tmpdir(), 'lightcone-guide-'));
   try {
-    writeFileSync(join(folder, 'counter.ts'), program.replace("'lightcone/events'", JSON.stringify(join(root, 'src/events/index.ts'))));
+    writeFileSync(
+      join(folder, 'counter.ts'),
+      program.replace("'lightcone/events'", JSON.stringify(join(root, 'src/libraries/event-store/index.ts'))),
+    );
     const { stdout, stderr } = spawnSync(process.execPath, ['counter.ts'], { cwd: folder, encoding: 'utf8' });
     expect([stdout, stderr]).toEqual([`${said.replaceAll('`', '').split(' and ').join('\n')}\n`, '']);
   } finally {

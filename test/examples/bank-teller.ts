@@ -1,6 +1,6 @@
 /** A teller of examples/bank as a process of its own: endless transfers. It prints the position of each that was acknowledged. */
 import { about, type BankEvent, bank, Refused } from '../../examples/bank/bank.ts';
-import { openEventStore } from '../../src/events/index.ts';
+import { openEventStore } from '../../src/libraries/event-store/index.ts';
 
 const [file = '', ...accounts] = process.argv.slice(2);
 const store = openEventStore<BankEvent>(file);

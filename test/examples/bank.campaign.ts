@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { about, type BankEvent, bank } from '../../examples/bank/bank.ts';
-import { openEventStore } from '../../src/events/index.ts';
+import { openEventStore } from '../../src/libraries/event-store/index.ts';
 import { root } from '../../tools/modules.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-bank-'));

@@ -1,5 +1,5 @@
 /** For tests: elections that are built differently from the solution, each with an optional mistake. */
-import type { ElectionNode, Exercise } from '../../src/exercises/index.ts';
+import type { ElectionNode, Exercise } from '../../src/protocols/exercises/index.ts';
 import { type Display, displayedElection } from './election-displays.ts';
 
 export const designs = ['plain', 'pre-vote', 'ticks', 'check-quorum'] as const;

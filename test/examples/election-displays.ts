@@ -1,5 +1,5 @@
 /** For tests: ways in which an election can show its term and its leader. None of them changes whether it is safe. */
-import { type ElectionSolution, type Exercise, electionExercise } from '../../src/exercises/index.ts';
+import { type ElectionSolution, type Exercise, electionExercise } from '../../src/protocols/exercises/index.ts';
 
 type Status = { term: number; leader: number | null };
 type Show = (actual: Status, shown: Status, id: number, isTimeout: boolean) => Status;

@@ -2,9 +2,9 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { protocolNamed } from '../../src/cli/testing.ts';
-import { checkFits, readScenarioFile } from '../../src/runner/index.ts';
-import { judgeScenario } from '../../src/simulation/node/index.ts';
-import { systemNamed } from '../../src/systems/index.ts';
+import { systemNamed } from '../../src/clusters/adapters/index.ts';
+import { checkFits, readScenarioFile } from '../../src/clusters/suites/index.ts';
+import { judgeScenario } from '../../src/simulator/node/index.ts';
 import { root } from '../../tools/modules.ts';
 
 const raft = protocolNamed('raft');

@@ -1,5 +1,12 @@
 import { expect, it } from 'vitest';
-import { type BankCommand, bankExercise, cartExercise, electionExercise, gradeStage, type Stage } from '../../src/exercises/index.ts';
+import {
+  type BankCommand,
+  bankExercise,
+  cartExercise,
+  electionExercise,
+  gradeStage,
+  type Stage,
+} from '../../src/protocols/exercises/index.ts';
 import { createElection, designs } from './election-designs.ts';
 import { displays } from './election-displays.ts';
 import { firstFailure, loadExercise, mistakes } from './exercises.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { gradeStage, type Stage } from '../../src/exercises/index.ts';
+import { gradeStage, type Stage } from '../../src/protocols/exercises/index.ts';
 import { firstFailure, loadExercise } from './exercises.ts';
 
 it.each([

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, onTestFinished } from 'vitest';
-import { type Exercise, gradeStage } from '../../src/exercises/index.ts';
+import { type Exercise, gradeStage } from '../../src/protocols/exercises/index.ts';
 import { root } from '../../tools/modules.ts';
 
 export type Mistake = readonly [exercise: string, mistake: string, stage: number, rule: string, from: string, to: string];

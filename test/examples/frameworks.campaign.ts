@@ -7,8 +7,8 @@ import {
   type ProgramDefinition,
   simulatedProgram,
   simulateProgram,
-} from '../../src/programs/index.ts';
-import { type RunResult, simulate } from '../../src/simulation/index.ts';
+} from '../../src/services/simulated-runner/index.ts';
+import { type RunResult, simulate } from '../../src/simulator/index.ts';
 import { folder, installFrameworks } from '../frameworks/install.ts';
 import { careful, careless, firstLoss, libraries, runOfNotes } from './sqlite-notes.ts';
 

@@ -1,9 +1,9 @@
 /** A list that several servers keep together, each in a file: what `synced-service.ci.ts` runs in the simulated world. */
 import { createServer } from 'node:http';
 import { join } from 'node:path';
-import { AddWinsSet } from '../../src/crdt/index.ts';
-import { keepReplicating, replicateOver, SavedReplica } from '../../src/sync/index.ts';
-import { acceptWebSocket, fileStorage } from '../../src/sync/node.ts';
+import { AddWinsSet } from '../../src/libraries/crdt/index.ts';
+import { keepReplicating, replicateOver, SavedReplica } from '../../src/libraries/crdt-sync/index.ts';
+import { acceptWebSocket, fileStorage } from '../../src/libraries/crdt-sync/node.ts';
 
 const { PORT = '0', PEERS = '', DATA_DIR = '.' } = process.env;
 const list = await SavedReplica.open(fileStorage(join(DATA_DIR, 'list')), (name) => new AddWinsSet<string>(name));

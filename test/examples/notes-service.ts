@@ -1,8 +1,8 @@
 /** For tests: one run of `examples/notes-service`. In a process of its own, `notes-service.ts SEED [jitter]` prints what it hashes to. */
 import { pathToFileURL } from 'node:url';
 import definition from '../../examples/notes-service/program.ts';
-import { drawProgramPlan, inTurn, seedsInThisThread, simulatedProgram } from '../../src/programs/index.ts';
-import { simulate } from '../../src/simulation/index.ts';
+import { drawProgramPlan, inTurn, seedsInThisThread, simulatedProgram } from '../../src/services/simulated-runner/index.ts';
+import { simulate } from '../../src/simulator/index.ts';
 import { root } from '../../tools/modules.ts';
 
 const simulated = simulatedProgram(definition, 'program.ts', pathToFileURL(`${root}/examples/notes-service/`));

@@ -9,8 +9,8 @@ import { checkSystem } from 'lightcone/vitest';
 import { defineWorkload } from 'lightcone/workloads';
 import { afterAll, describe, expect, it } from 'vitest';
 import accounts, { account } from '../../examples/accounts/system.ts';
-import { loopbackPorts } from '../../src/nemesis/index.ts';
-import type { Scenario } from '../../src/scenario/index.ts';
+import { loopbackPorts } from '../../src/clusters/nemesis/index.ts';
+import type { Scenario } from '../../src/verdicts/scenario/index.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'lightcone-own-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));

@@ -1,6 +1,6 @@
 /** The double charge and the gallery of races: each bug with the words of its finding. */
 import { expect } from 'vitest';
-import { type OperationsDefinition, searchedProgram, searchProgram } from '../../src/programs/index.ts';
+import { type OperationsDefinition, searchedProgram, searchProgram } from '../../src/services/simulated-runner/index.ts';
 
 export const races: readonly (readonly [folder: string, finding: RegExp])[] = [
   ['checkout', /order \d+ was charged \d times/],

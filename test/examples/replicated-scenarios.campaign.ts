@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { protocolNamed } from '../../src/cli/index.ts';
-import { readScenarioFile } from '../../src/runner/index.ts';
-import { judgeScenario } from '../../src/simulation/node/index.ts';
+import { readScenarioFile } from '../../src/clusters/suites/index.ts';
+import { judgeScenario } from '../../src/simulator/node/index.ts';
 import { root } from '../../tools/modules.ts';
 
 it.each(['cart/offline', 'chat/three-days', 'leaderboard/finals', 'text/train'])(

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { Random } from '../../src/core/index.ts';
+import { Random } from '../../src/base/core/index.ts';
 import { folder, freePort, terminal } from '../support/terminals.ts';
 
 const STEPS = 25;

@@ -1,6 +1,6 @@
 /** For tests of `frameworks/sqlite-notes.js`: what is wrong with it where kills and power cuts are drawn. */
-import { drawProgramPlan, inTurn, simulatedProgram } from '../../src/programs/index.ts';
-import { type RunResult, simulate } from '../../src/simulation/index.ts';
+import { drawProgramPlan, inTurn, simulatedProgram } from '../../src/services/simulated-runner/index.ts';
+import { type RunResult, simulate } from '../../src/simulator/index.ts';
 import { folder } from '../frameworks/install.ts';
 
 export const libraries = ['node:sqlite', 'better-sqlite3'] as const;

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { simulateProgram } from '../../src/programs/index.ts';
+import { simulateProgram } from '../../src/services/simulated-runner/index.ts';
 import { root } from '../../tools/modules.ts';
 import { byLevel } from '../support/level.ts';
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { differences } from '../../examples/text/difference.ts';
-import { Random } from '../../src/core/index.ts';
+import { Random } from '../../src/base/core/index.ts';
 
 const applied = (text: string, edits: ReturnType<typeof differences>): string =>
   edits.reduce((before, { at, length, text: inserted }) => before.slice(0, at) + inserted + before.slice(at + length), text);

@@ -10,7 +10,7 @@ import { inVirtualTime } from '../support/virtual-time.ts';
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-validate-example-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 const source = (name: string): string => readFileSync(join(root, 'examples', 'validate-cluster', name), 'utf8');
-const entry = pathToFileURL(join(root, 'src', 'validator', 'index.ts')).href;
+const entry = pathToFileURL(join(root, 'src', 'api', 'validator', 'index.ts')).href;
 
 async function printedBy(name: string): Promise<string[]> {
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');

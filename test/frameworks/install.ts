@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { LightconeError } from '../../src/core/index.ts';
+import { LightconeError } from '../../src/base/core/index.ts';
 
 interface Versions {
   readonly packages: { readonly [path: string]: { readonly version?: string } };

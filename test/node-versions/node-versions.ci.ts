@@ -18,10 +18,11 @@ function expectSelfTestToPass(node: string, script: string): void {
   expect([status, stdout], stderr).toEqual([0, expect.stringMatching(/\npartitions\n$/)]);
 }
 
-it('the self-test passes on this Node.js', () => expectSelfTestToPass(process.execPath, 'src/programs/search/self-test/main.ts'));
+it('the self-test passes on this Node.js', () =>
+  expectSelfTestToPass(process.execPath, 'src/services/simulated-runner/search/self-test/main.ts'));
 
 describe.skipIf(!hasOtherNodes).each([22, 26] as const)('on Node.js %i (needs Linux on x86-64)', (major) => {
-  it('the self-test passes', () => expectSelfTestToPass(installNode(major), 'dist/programs/search/self-test/main.js'));
+  it('the self-test passes', () => expectSelfTestToPass(installNode(major), 'dist/services/simulated-runner/search/self-test/main.js'));
 
   it('an ES module imports the names of TypeScript that is compiled to CommonJS, and that file has the usual `require`', () => {
     const cwd = mkdtempSync(join(tmpdir(), 'lightcone-mixed-modules-'));

@@ -97,7 +97,7 @@ it("a refusal names the service's package", () => {
 });
 
 it('the self-test of Node.js passes', () => {
-  expect(node(join(root, 'dist', 'programs', 'search', 'self-test', 'main.js')).status).toBe(0);
+  expect(node(join(root, 'dist', 'services', 'simulated-runner', 'search', 'self-test', 'main.js')).status).toBe(0);
 });
 
 it('the command starts the members of a store in their own processes', () => {

@@ -5,7 +5,7 @@ import { join, posix } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { rolldown } from 'rolldown';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { FRAME_FILES } from '../../src/programs/index.ts';
+import { FRAME_FILES } from '../../src/services/simulated-runner/index.ts';
 import { isUsedWhole } from '../../tools/chunks/partition.ts';
 import { withOwnUrl } from '../../tools/chunks/rewrite.ts';
 import { root } from '../../tools/modules.ts';

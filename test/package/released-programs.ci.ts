@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it, vi } from 'vitest';
-import { nodeKeyOf } from '../../src/crypto/index.ts';
-import { openEventStore, toLine, verifyFile } from '../../src/events/index.ts';
-import { decideTogether, serveVoter } from '../../src/vote-http/index.ts';
+import { nodeKeyOf } from '../../src/libraries/crypto/index.ts';
+import { openEventStore, toLine, verifyFile } from '../../src/libraries/event-store/index.ts';
+import { decideTogether, serveVoter } from '../../src/libraries/voting/index.ts';
 import { root } from '../../tools/modules.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-released-'));

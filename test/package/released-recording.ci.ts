@@ -10,8 +10,8 @@ import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'nod
 import { delimiter, dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { ended } from '../../src/cli/testing.ts';
-import { whyNoFence } from '../../src/processes/index.ts';
-import { readHar } from '../../src/recording/index.ts';
+import { whyNoFence } from '../../src/services/real-runner/index.ts';
+import { readHar } from '../../src/services/recording/index.ts';
 import { root } from '../../tools/modules.ts';
 import { writeProject } from '../processes/projects.ts';
 import { lightcone } from '../support/command-line.ts';

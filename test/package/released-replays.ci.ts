@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { protocols } from '../../src/catalog/index.ts';
-import { type ProtocolDefinition, parseReplay, simulate } from '../../src/simulation/index.ts';
+import { protocols } from '../../src/api/built-in-protocols/index.ts';
+import { type ProtocolDefinition, parseReplay, simulate } from '../../src/simulator/index.ts';
 
 const saved = JSON.parse(readFileSync(join(import.meta.dirname, '../released/replicated-replays-1.json'), 'utf8')) as readonly unknown[];
 

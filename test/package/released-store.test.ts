@@ -3,9 +3,9 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
-import { loopbackPorts } from '../../src/nemesis/index.ts';
-import { connectStore } from '../../src/store/client/index.ts';
-import { ClusterFolder, startStore } from '../../src/store/server/index.ts';
+import { loopbackPorts } from '../../src/clusters/nemesis/index.ts';
+import { connectStore } from '../../src/libraries/store/client/index.ts';
+import { ClusterFolder, startStore } from '../../src/libraries/store/server/index.ts';
 import { root } from '../../tools/modules.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-released-store-'));

@@ -3,8 +3,8 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { whyNoFence } from '../../src/processes/index.ts';
-import { findBinary } from '../../src/systems/index.ts';
+import { findBinary } from '../../src/clusters/adapters/index.ts';
+import { whyNoFence } from '../../src/services/real-runner/index.ts';
 import { root } from '../../tools/modules.ts';
 import { gunicorn, php } from '../../tools/servers.ts';
 import { programIn, search } from './projects.ts';

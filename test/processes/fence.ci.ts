@@ -6,7 +6,7 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { commandIn } from '../../src/cli/testing.ts';
-import { tryProcesses, whyNoFence } from '../../src/processes/index.ts';
+import { tryProcesses, whyNoFence } from '../../src/services/real-runner/index.ts';
 import { root } from '../../tools/modules.ts';
 import { LOST_UPDATE, programIn, requireOf, STOCK, service, shop, writeProject } from './projects.ts';
 

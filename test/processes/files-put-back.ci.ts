@@ -2,8 +2,8 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { whyNoFence } from '../../src/processes/index.ts';
-import { openRunner, Session } from '../../src/processes/testing.ts';
+import { whyNoFence } from '../../src/services/real-runner/index.ts';
+import { openRunner, Session } from '../../src/services/real-runner/testing.ts';
 import { LOST_UPDATE, programIn, STOCK, search, service, shop, writeProject } from './projects.ts';
 
 /** Sends one request in each of four experiments. `handler` is the body of a function that returns the answer. */

@@ -1,7 +1,7 @@
 /** A service that serves the requests of one login in turn hides its races from a test with a single login. */
 import { describe, expect, it } from 'vitest';
-import { whyNoFence } from '../../src/processes/index.ts';
-import { findBinary } from '../../src/systems/index.ts';
+import { findBinary } from '../../src/clusters/adapters/index.ts';
+import { whyNoFence } from '../../src/services/real-runner/index.ts';
 import { php } from '../../tools/servers.ts';
 import { programIn, STOCK, search, writeProject } from './projects.ts';
 

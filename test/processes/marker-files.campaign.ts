@@ -1,6 +1,6 @@
 /** Bugs in which a file guards a statement. They involve a timer, and the wait after a crash. */
 import { describe, expect, it } from 'vitest';
-import { whyNoFence } from '../../src/processes/index.ts';
+import { whyNoFence } from '../../src/services/real-runner/index.ts';
 import { programIn, STOCK, search, service, shop, writeProject } from './projects.ts';
 
 const SELL = "await sql('UPDATE stock SET amount = amount - 1');";

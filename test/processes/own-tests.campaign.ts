@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { whyNoFence } from '../../src/processes/index.ts';
+import { whyNoFence } from '../../src/services/real-runner/index.ts';
 import { root } from '../../tools/modules.ts';
 import { command } from '../support/installed-package.ts';
 import { installProject } from '../support/npm-project.ts';

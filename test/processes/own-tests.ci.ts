@@ -1,7 +1,7 @@
 /** The project's own tests as the source of operations, with `node:test` and a plain HTTP server. */
 import { describe, expect, it } from 'vitest';
-import { observeTests, whyNoFence } from '../../src/processes/index.ts';
-import { entryOf, requestOf } from '../../src/recording/testing.ts';
+import { observeTests, whyNoFence } from '../../src/services/real-runner/index.ts';
+import { entryOf, requestOf } from '../../src/services/recording/testing.ts';
 import { search } from './projects.ts';
 import { projectWith, ROLLED_BACK } from './tested-shop.ts';
 

@@ -5,9 +5,9 @@ import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { describe, expect, it, vi } from 'vitest';
 import { commandIn } from '../../src/cli/testing.ts';
-import type { ExperimentRequest } from '../../src/experiments/index.ts';
-import { type RealResult, type SearchOptions, whyNoFence } from '../../src/processes/index.ts';
-import { SessionPool } from '../../src/processes/testing.ts';
+import type { ExperimentRequest } from '../../src/services/experiments/index.ts';
+import { type RealResult, type SearchOptions, whyNoFence } from '../../src/services/real-runner/index.ts';
+import { SessionPool } from '../../src/services/real-runner/testing.ts';
 import { byLevel } from '../support/level.ts';
 import { LOST_UPDATE, programIn, STOCK, search, service, shop, writeProject } from './projects.ts';
 

@@ -4,7 +4,7 @@ import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSyn
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ended } from '../../src/cli/testing.ts';
-import { whyNoFence } from '../../src/processes/index.ts';
+import { whyNoFence } from '../../src/services/real-runner/index.ts';
 import { root } from '../../tools/modules.ts';
 import { LOST_UPDATE, STOCK, service, writeProject } from './projects.ts';
 

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { onTestFinished } from 'vitest';
-import { type RealProgram, type RealResult, type SearchOptions, searchProcesses } from '../../src/processes/index.ts';
-import { realProgramOf } from '../../src/project/index.ts';
+import { realProgramOf } from '../../src/services/project-reader/index.ts';
+import { type RealProgram, type RealResult, type SearchOptions, searchProcesses } from '../../src/services/real-runner/index.ts';
 
 export const requireOf = (name: string): string => `require(${JSON.stringify(createRequire(import.meta.url).resolve(name))})`;
 

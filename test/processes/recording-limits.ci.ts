@@ -1,8 +1,8 @@
 /** `lightcone record` names what exceeds a limit as soon as it happens, and keeps the rest of the recording. */
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { whyNoFence } from '../../src/processes/index.ts';
-import { readHar } from '../../src/recording/index.ts';
+import { whyNoFence } from '../../src/services/real-runner/index.ts';
+import { readHar } from '../../src/services/recording/index.ts';
 import { lightcone } from '../support/command-line.ts';
 import { STOCK, service, shop, writeProject } from './projects.ts';
 

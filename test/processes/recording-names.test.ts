@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { formatHar } from '../../src/recording/index.ts';
-import { answerOf, entryOf, requestOf } from '../../src/recording/testing.ts';
+import { formatHar } from '../../src/services/recording/index.ts';
+import { answerOf, entryOf, requestOf } from '../../src/services/recording/testing.ts';
 import { programIn, shop, writeProject } from './projects.ts';
 
 function namesWith(line: string): readonly string[] | undefined {

@@ -1,6 +1,6 @@
 /** The verdicts of the serial comparison on real processes, and what it says about the limits of real time. */
 import { describe, expect, it } from 'vitest';
-import { whyNoFence } from '../../src/processes/index.ts';
+import { whyNoFence } from '../../src/services/real-runner/index.ts';
 import { LOST_UPDATE, programIn, STOCK, search, service, shop, writeProject } from './projects.ts';
 
 const shopWith = (server: string, more: object = {}, isFenced = true) =>

@@ -1,7 +1,7 @@
 /** A shop with a lost update, and tests for it under `node:test`. */
 import { join } from 'node:path';
-import type { RealProgram } from '../../src/processes/index.ts';
-import { type Entry, writeHar } from '../../src/recording/index.ts';
+import type { RealProgram } from '../../src/services/real-runner/index.ts';
+import { type Entry, writeHar } from '../../src/services/recording/index.ts';
 import { programIn, requireOf, writeProject } from './projects.ts';
 
 const APP = `const pool = new (${requireOf('pg')}.Pool)({ allowExitOnIdle: true, database: process.env.SHOP_DATABASE });

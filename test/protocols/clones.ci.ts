@@ -4,10 +4,10 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { expect, test } from 'vitest';
+import { Writer } from '../../src/base/core/index.ts';
+import { overheard } from '../../src/base/core/testing.ts';
 import { protocolNamed, protocolNames } from '../../src/cli/testing.ts';
-import { Writer } from '../../src/core/index.ts';
-import { overheard } from '../../src/core/testing.ts';
-import { type AnyNode, drawPlan, simulate } from '../../src/simulation/index.ts';
+import { type AnyNode, drawPlan, simulate } from '../../src/simulator/index.ts';
 import { byLevel } from '../support/level.ts';
 
 /** A clone is taken anew after so many steps. */

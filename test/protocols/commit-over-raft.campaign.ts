@@ -8,7 +8,7 @@ import {
   type Reply,
   type Value,
   Writer,
-} from '../../src/core/index.ts';
+} from '../../src/base/core/index.ts';
 import {
   type CommitIndication,
   type CommitRecord,

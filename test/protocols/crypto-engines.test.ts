@@ -1,9 +1,9 @@
-/** One suite, three engines: the symbolic table of the simulator passes what node:crypto and WebCrypto pass (src/crypto/engines.test.ts). */
+/** One suite, three engines: the symbolic table of the simulator passes what node:crypto and WebCrypto pass (src/libraries/crypto/engines.test.ts). */
 import { describe, expect, test } from 'vitest';
-import { type NodeId, type Proof, Random, type Value } from '../../src/core/index.ts';
-import type { Engine } from '../../src/crypto/index.ts';
-import { type EngineGroup, engineCases } from '../../src/crypto/testing.ts';
-import { SymbolicCrypto } from '../../src/simulation/index.ts';
+import { type NodeId, type Proof, Random, type Value } from '../../src/base/core/index.ts';
+import type { Engine } from '../../src/libraries/crypto/index.ts';
+import { type EngineGroup, engineCases } from '../../src/libraries/crypto/testing.ts';
+import { SymbolicCrypto } from '../../src/simulator/index.ts';
 
 /** One table is one cluster; each node may sign in its own name only. */
 function symbolic(table: SymbolicCrypto, id: NodeId): Engine {

@@ -1,7 +1,7 @@
 /** A violation after a lie must come from what the liar did, and not from events that the invariants missed. */
 import { expect, it } from 'vitest';
 import { protocolNamed, protocolNames } from '../../src/cli/testing.ts';
-import { drawPlan, simulate } from '../../src/simulation/index.ts';
+import { drawPlan, simulate } from '../../src/simulator/index.ts';
 
 const speech = { proved: () => null, withProof: (message: unknown) => message, lie: (_random: unknown, message: unknown) => message };
 

@@ -1,7 +1,7 @@
 /** A mutant that is called harmless is not found. Each of these searches spends its whole budget. */
 import { describe, expect, test } from 'vitest';
 import { protocolNamed } from '../../src/cli/testing.ts';
-import { hunt, huntBudget } from '../../src/simulation/index.ts';
+import { hunt, huntBudget } from '../../src/simulator/index.ts';
 import { harmlessMutants, violationOf } from './mutant-search.ts';
 
 describe.each([

@@ -2,7 +2,6 @@
 import { deepStrictEqual } from 'node:assert';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { protocolNamed } from '../../src/cli/index.ts';
 import {
   type Node,
   NodeHost,
@@ -13,10 +12,11 @@ import {
   type StateMachine,
   type Value,
   Writer,
-} from '../../src/core/index.ts';
-import { KeyValue, openSession, Replica } from '../../src/ordering/index.ts';
+} from '../../src/base/core/index.ts';
+import { KeyValue, openSession, Replica } from '../../src/base/ordering/index.ts';
+import { protocolNamed } from '../../src/cli/index.ts';
 import { defaultPbftConfig, Pbft, Service } from '../../src/protocols/pbft/index.ts';
-import { drawPlan } from '../../src/simulation/index.ts';
+import { drawPlan } from '../../src/simulator/index.ts';
 import { byLevel } from '../support/level.ts';
 import { anyValue, expectedOf } from '../support/odd-values.ts';
 

@@ -1,7 +1,7 @@
 /** What the mutant tests of all levels share. */
 import { expect, test } from 'vitest';
-import { protocols } from '../../src/catalog/index.ts';
-import { drawPlan, type Hunt, type KnownBug, type ProtocolDefinition, simulate } from '../../src/simulation/index.ts';
+import { protocols } from '../../src/api/built-in-protocols/index.ts';
+import { drawPlan, type Hunt, type KnownBug, type ProtocolDefinition, simulate } from '../../src/simulator/index.ts';
 import { mutantSeeds, type Recorded } from './mutant-seeds.ts';
 
 export const harmfulMutants = ({ mutants }: ProtocolDefinition): KnownBug[] => mutants.filter(({ harmless }) => harmless === undefined);

@@ -3,8 +3,8 @@
  * correct protocols and their harmless mutants. `-t '^raft '` selects one protocol.
  */
 import { describe, expect, test } from 'vitest';
-import { protocols } from '../../src/catalog/index.ts';
-import { campaign, goalsOf, type HuntBudget, hunt, huntBudget } from '../../src/simulation/index.ts';
+import { protocols } from '../../src/api/built-in-protocols/index.ts';
+import { campaign, goalsOf, type HuntBudget, hunt, huntBudget } from '../../src/simulator/index.ts';
 import { expectedChecks, harmfulMutants, harmlessMutants, violationOf } from './mutant-search.ts';
 import { mutantSeeds } from './mutant-seeds.ts';
 

@@ -3,9 +3,9 @@
  * without recorded seeds is in mutants.campaign.ts.
  */
 import { describe, expect, test } from 'vitest';
-import { protocols } from '../../src/catalog/index.ts';
-import { type AnyNode, hunt, type Subject } from '../../src/simulation/index.ts';
-import { toySubject } from '../../src/simulation/testing.ts';
+import { protocols } from '../../src/api/built-in-protocols/index.ts';
+import { type AnyNode, hunt, type Subject } from '../../src/simulator/index.ts';
+import { toySubject } from '../../src/simulator/testing.ts';
 import { expectedChecks, harmfulMutants, harmlessMutants, testRecordedSeeds, violationOf } from './mutant-search.ts';
 import { mutantSeeds } from './mutant-seeds.ts';
 

@@ -3,7 +3,7 @@
  * what the old key proves once its grace is over. (On the symbolic table it runs in the simulator.)
  */
 import { describe, expect, test } from 'vitest';
-import type { NodeId, Value } from '../../src/core/index.ts';
+import type { NodeId, Value } from '../../src/base/core/index.ts';
 import {
   type AsyncEngine,
   type Engine,
@@ -14,7 +14,7 @@ import {
   type NodeKey,
   type PublicKey,
   WebEngine,
-} from '../../src/crypto/index.ts';
+} from '../../src/libraries/crypto/index.ts';
 import type { Authentication } from '../../src/protocols/pbft/index.ts';
 import { items, Lab } from '../../src/protocols/pbft/testing.ts';
 

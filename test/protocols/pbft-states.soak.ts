@@ -1,7 +1,7 @@
 /** The largest explorations of PBFT. The campaigns cover two views without claims, and the mutants. */
 import { describe, expect, test } from 'vitest';
 import { pbftViews, pbftWorld } from '../../src/protocols/pbft/verify/index.ts';
-import { explore, exploreProtocol } from '../../src/simulation/index.ts';
+import { explore, exploreProtocol } from '../../src/simulator/index.ts';
 
 describe('PBFT, four replicas', () => {
   test.each([

@@ -1,8 +1,8 @@
 /** Random placements, on which the planner's figures are held against the simulator. */
 
-import { simulatePlacement } from '../../src/catalog/index.ts';
-import { Random } from '../../src/core/index.ts';
-import { latencyOf, outagesOf, type Plan, parsePlan } from '../../src/planner/index.ts';
+import { simulatePlacement } from '../../src/api/built-in-protocols/index.ts';
+import { Random } from '../../src/base/core/index.ts';
+import { latencyOf, outagesOf, type Plan, parsePlan } from '../../src/production/plan/index.ts';
 
 const places = ['frankfurt', 'dublin', 'virginia', 'oregon', 'sao-paulo', 'tokyo', 'singapore', 'sydney', 'mumbai', 'cape-town'];
 

@@ -1,7 +1,7 @@
 /** etcd's data-driven cases, where they are at hand; and the comparison itself: it must be able to fail. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import type { Input } from '../../src/core/index.ts';
+import type { Input } from '../../src/base/core/index.ts';
 import { messageTypes, type RaftEffects, RaftLog, type RaftMessage, type RaftRecord } from '../../src/protocols/raft/index.ts';
 import { firstDifference, runFile } from './raft-cases/cases.ts';
 import { Interaction, type ScriptedClass } from './raft-cases/interaction.ts';

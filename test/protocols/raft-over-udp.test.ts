@@ -16,9 +16,9 @@ import {
   type Request,
   type Value,
   Writer,
-} from '../../src/core/index.ts';
-import { JournalFile, SystemClock } from '../../src/host/index.ts';
-import { Client, KeyValue, Replica } from '../../src/ordering/index.ts';
+} from '../../src/base/core/index.ts';
+import { Client, KeyValue, Replica } from '../../src/base/ordering/index.ts';
+import { JournalFile, SystemClock } from '../../src/libraries/real-time-host/index.ts';
 import { defaultRaftConfig, type Raft, type RaftMessage, raftProtocol } from '../../src/protocols/raft/index.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-udp-'));

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { protocolNamed } from '../../src/cli/index.ts';
-import { parseReplay, simulate } from '../../src/simulation/index.ts';
+import { parseReplay, simulate } from '../../src/simulator/index.ts';
 import { root } from '../../tools/modules.ts';
 
 const folder = join(root, 'test', 'regressions');

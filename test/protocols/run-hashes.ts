@@ -1,8 +1,8 @@
 /** The first runs of each simulated protocol, as one hash. A change that alters no behaviour keeps it. */
 import { expect, it } from 'vitest';
+import { RollingHash } from '../../src/base/core/index.ts';
 import { protocolNamed, protocolNames } from '../../src/cli/testing.ts';
-import { RollingHash } from '../../src/core/index.ts';
-import { drawPlan, simulate } from '../../src/simulation/index.ts';
+import { drawPlan, simulate } from '../../src/simulator/index.ts';
 
 /** Defines one test for each protocol. `-t raft` compares one protocol, and `-u` records new hashes. */
 export function testRunHashes(seeds: number): void {

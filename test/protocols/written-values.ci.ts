@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, it, vi } from 'vitest';
-import { contentHash, copyValue, Reader, type Schema, schema, type Value, Writer } from '../../src/core/index.ts';
-import { generateNodeKey } from '../../src/crypto/index.ts';
-import { JournalFile } from '../../src/host/index.ts';
-import { Membership, SharedMap } from '../../src/membership/index.ts';
-import { decideTogether, serveVoter } from '../../src/vote-http/index.ts';
+import { contentHash, copyValue, Reader, type Schema, schema, type Value, Writer } from '../../src/base/core/index.ts';
+import { generateNodeKey } from '../../src/libraries/crypto/index.ts';
+import { Membership, SharedMap } from '../../src/libraries/membership/index.ts';
+import { JournalFile } from '../../src/libraries/real-time-host/index.ts';
+import { decideTogether, serveVoter } from '../../src/libraries/voting/index.ts';
 import { byLevel } from '../support/level.ts';
 import { anyValue, expectedOf } from '../support/odd-values.ts';
 

@@ -6,10 +6,10 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, vi } from 'vitest';
 import { commandIn, type Started } from '../../src/cli/testing.ts';
-import { loopbackPorts } from '../../src/nemesis/index.ts';
-import { queueAddress } from '../../src/runner/index.ts';
-import { openQueue, type Queue, RESULTS, RUNS, subjectsOf } from '../../src/runner/testing.ts';
-import { findBinary } from '../../src/systems/index.ts';
+import { findBinary } from '../../src/clusters/adapters/index.ts';
+import { loopbackPorts } from '../../src/clusters/nemesis/index.ts';
+import { queueAddress } from '../../src/clusters/suites/index.ts';
+import { openQueue, type Queue, RESULTS, RUNS, subjectsOf } from '../../src/clusters/suites/testing.ts';
 
 export const natsServer = findBinary({ binary: 'nats-server', paths: ['/usr/sbin'], package: 'nats-server' });
 export const WITHOUT_NATS = natsServer === null ? ' (not tested: no nats-server)' : '';

@@ -9,8 +9,8 @@ import {
   searchWork,
   type TaskAnswer,
   type TaskEnd,
-} from '../../src/runner/index.ts';
-import { orderSubject, RUNS } from '../../src/runner/testing.ts';
+} from '../../src/clusters/suites/index.ts';
+import { orderSubject, RUNS } from '../../src/clusters/suites/testing.ts';
 import { eventually, GREETER, Machines, natsServer, WITHOUT_NATS } from './machines.ts';
 
 vi.setConfig({ testTimeout: 600_000 });

@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import type { DescribedFinding } from '../../src/comparison/index.ts';
-import { whyNoFence } from '../../src/processes/index.ts';
-import { findBinary } from '../../src/systems/index.ts';
+import { findBinary } from '../../src/clusters/adapters/index.ts';
+import type { DescribedFinding } from '../../src/services/race-search/index.ts';
+import { whyNoFence } from '../../src/services/real-runner/index.ts';
 import { root } from '../../tools/modules.ts';
 import { php } from '../../tools/servers.ts';
 import { LOST_UPDATE, programIn, requireOf, STOCK, search, service, shop, writeProject } from '../processes/projects.ts';
@@ -69,7 +69,7 @@ describe('in the simulator', { timeout: 600_000 }, () => {
   it('an index is tried on SQLite, unless --no-remedies is given', async () => {
     const folder = writeProject({
       'package.json': '{ "type": "module" }',
-      'program.js': `import { defineProgram } from '${pathToFileURL(join(root, 'src/programs/index.ts'))}';
+      'program.js': `import { defineProgram } from '${pathToFileURL(join(root, 'src/services/simulated-runner/index.ts'))}';
 export default defineProgram({ entry: './server.js', nodes: 1, faults: [], operations: { join: ({ url }) => fetch(url, { method: 'POST' }) } });`,
       'server.js': `import { createServer } from 'node:http';
 import { DatabaseSync } from 'node:sqlite';

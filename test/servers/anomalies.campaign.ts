@@ -3,11 +3,11 @@
  * whatever the speed of the machine. proofs.campaign.ts looks for the same anomalies with concurrent clients and timed faults.
  */
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { checkOperations, type RecordedOperation } from '../../src/checkers/index.ts';
-import type { Value } from '../../src/core/index.ts';
-import { doctor, type SystemClient, systemNamed } from '../../src/systems/index.ts';
-import { cutOff, startForTest, type TestRun } from '../../src/systems/testing.ts';
-import type { Completion, Operation } from '../../src/workloads/index.ts';
+import type { Value } from '../../src/base/core/index.ts';
+import { doctor, type SystemClient, systemNamed } from '../../src/clusters/adapters/index.ts';
+import { cutOff, startForTest, type TestRun } from '../../src/clusters/adapters/testing.ts';
+import { checkOperations, type RecordedOperation } from '../../src/verdicts/checkers/index.ts';
+import type { Completion, Operation } from '../../src/verdicts/workloads/index.ts';
 
 type Settings = { readonly [name: string]: Value };
 

@@ -3,7 +3,7 @@ import { type AddressInfo, createServer, type Server } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { loopbackPorts } from '../../src/nemesis/index.ts';
+import { loopbackPorts } from '../../src/clusters/nemesis/index.ts';
 import { root } from '../../tools/modules.ts';
 import { begin, lightcone, ownFolder } from '../support/command-line.ts';
 import { etcdBinary, type OwnEtcd, ownEtcd } from '../support/own-etcd.ts';

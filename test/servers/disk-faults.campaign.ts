@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { supportedFaults } from '../../src/nemesis/index.ts';
-import { doctor, systems } from '../../src/systems/index.ts';
+import { doctor, systems } from '../../src/clusters/adapters/index.ts';
+import { supportedFaults } from '../../src/clusters/nemesis/index.ts';
 import { lightcone, ownFolder } from '../support/command-line.ts';
 
 const folder = ownFolder('disk-faults');

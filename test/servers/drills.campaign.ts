@@ -1,6 +1,6 @@
 /** The drills that cut links: `lightcone watch` finds what is broken in real servers, and no trouble before. */
 import { expect, it } from 'vitest';
-import { doctor, systemNamed } from '../../src/systems/index.ts';
+import { doctor, systemNamed } from '../../src/clusters/adapters/index.ts';
 import { troubleDrills } from '../../tools/drills/trouble-drills.ts';
 
 it.for([

@@ -15,8 +15,8 @@ import {
   openEngine,
   openEventStore,
   type Recorded,
-} from '../../src/events/index.ts';
-import { all, capabilitiesOf } from '../../src/events/testing.ts';
+} from '../../src/libraries/event-store/index.ts';
+import { all, capabilitiesOf } from '../../src/libraries/event-store/testing.ts';
 import { byLevel } from '../support/level.ts';
 import { hasPostgres, type OwnPostgres, ownPostgres } from '../support/own-postgres.ts';
 

@@ -6,6 +6,8 @@ import { gunzipSync } from 'node:zlib';
 import pg from 'pg';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { about, accountsOf, type BankCommand, type BankEvent, bank } from '../../examples/bank/bank.ts';
+import { findBinary } from '../../src/clusters/adapters/index.ts';
+import { loopbackPorts, managedProcesses } from '../../src/clusters/nemesis/index.ts';
 import {
   type Event,
   type EventStore,
@@ -17,10 +19,8 @@ import {
   type Recorded,
   verifyDatabase,
   verifyFile,
-} from '../../src/events/index.ts';
-import { all, delivered, eachOf, later } from '../../src/events/testing.ts';
-import { loopbackPorts, managedProcesses } from '../../src/nemesis/index.ts';
-import { findBinary } from '../../src/systems/index.ts';
+} from '../../src/libraries/event-store/index.ts';
+import { all, delivered, eachOf, later } from '../../src/libraries/event-store/testing.ts';
 import { root } from '../../tools/modules.ts';
 import { pgbouncer } from '../../tools/servers.ts';
 import { hasPostgres, type OwnPostgres, ownPostgres, serves } from '../support/own-postgres.ts';

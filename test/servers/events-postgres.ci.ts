@@ -4,9 +4,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { LightconeError } from '../../src/core/index.ts';
-import { type Event, type EventStore, importEvents, openEngine, openEventStore, verifyDatabase } from '../../src/events/index.ts';
-import { contract, sqlSession } from '../../src/events/testing.ts';
+import { LightconeError } from '../../src/base/core/index.ts';
+import {
+  type Event,
+  type EventStore,
+  importEvents,
+  openEngine,
+  openEventStore,
+  verifyDatabase,
+} from '../../src/libraries/event-store/index.ts';
+import { contract, sqlSession } from '../../src/libraries/event-store/testing.ts';
 import { byLevel } from '../support/level.ts';
 import { hasPostgres, type OwnPostgres, ownPostgres } from '../support/own-postgres.ts';
 

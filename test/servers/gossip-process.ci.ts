@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { Membership } from '../../src/membership/index.ts';
+import { Membership } from '../../src/libraries/membership/index.ts';
 import { begin, ownFolder } from '../support/command-line.ts';
 
 const folder = ownFolder('gossip');

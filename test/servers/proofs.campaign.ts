@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { doctor, systemNamed } from '../../src/systems/index.ts';
+import { doctor, systemNamed } from '../../src/clusters/adapters/index.ts';
 import { isContinuous } from '../../tools/continuous.ts';
 import { nameOf, type ProofRow, rows } from '../../tools/proofs/rows.ts';
 import { runRow } from '../../tools/proofs/run-row.ts';

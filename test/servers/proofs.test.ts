@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { systemNamed, systems } from '../../src/systems/index.ts';
-import { workloads } from '../../src/workloads/index.ts';
+import { systemNamed, systems } from '../../src/clusters/adapters/index.ts';
+import { workloads } from '../../src/verdicts/workloads/index.ts';
 import { outcomeOf, type ProofRun, seenIn, spread } from '../../tools/proofs/record.ts';
 import { commandOf, nameOf, type ProofRow, rows } from '../../tools/proofs/rows.ts';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { systemNamed } from 'lightcone/systems';
 import { checkSystem } from 'lightcone/vitest';
 import { afterAll, describe, expect, it } from 'vitest';
-import { loopbackPorts } from '../../src/nemesis/index.ts';
+import { loopbackPorts } from '../../src/clusters/nemesis/index.ts';
 import { begin, lightcone, ownFolder, processesOf } from '../support/command-line.ts';
 import { etcdBinary } from '../support/own-etcd.ts';
 

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { commandIn } from '../../src/cli/testing.ts';
-import { findBinary } from '../../src/systems/index.ts';
+import { findBinary } from '../../src/clusters/adapters/index.ts';
 import { commandsFor, forceNewCluster, nodeOf } from '../../tools/drills/recover/etcd-scenes.ts';
 import { EtcdServer, etcdProgram } from '../../tools/drills/table/etcd-servers.ts';
 import { stageOfTest } from '../support/split-postgres.ts';

@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { commandIn } from '../../src/cli/testing.ts';
-import { verifyBackup } from '../../src/recovery/testing.ts';
+import { verifyBackup } from '../../src/production/recover/testing.ts';
 import { commandsFor, postgresTool, rewindablePrimary } from '../../tools/drills/recover/postgres-scenes.ts';
 import { savedFiles } from '../../tools/drills/recover/scene.ts';
 import { missingPrograms, PostgresServer } from '../../tools/drills/table/postgres-servers.ts';

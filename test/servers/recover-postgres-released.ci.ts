@@ -7,7 +7,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { type Side, savedRecoveryIn } from '../../src/recovery/index.ts';
+import { type Side, savedRecoveryIn } from '../../src/production/recover/index.ts';
 import { AS_OWNER, postgresTool } from '../../tools/drills/recover/postgres-scenes.ts';
 import { savedFiles } from '../../tools/drills/recover/scene.ts';
 import { missingPrograms } from '../../tools/drills/table/postgres-servers.ts';

@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import type { Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
 import { runInProcess } from '../../src/cli/testing.ts';
-import { redisFields } from '../../src/systems/index.ts';
+import { redisFields } from '../../src/clusters/adapters/index.ts';
 import { type RedisServer, redisProgram } from '../../tools/drills/table/redis-servers.ts';
 import type { Stage } from '../../tools/drills/table/stage.ts';
 import { byLevel } from '../support/level.ts';

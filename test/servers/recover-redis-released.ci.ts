@@ -6,8 +6,8 @@ import { appendFileSync, cpSync, readFileSync, renameSync, writeFileSync } from 
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { runInProcess } from '../../src/cli/testing.ts';
-import { FENCE_REPLICAS } from '../../src/monitor/index.ts';
-import { savedRecoveryActions, savedRecoveryIn } from '../../src/recovery/index.ts';
+import { savedRecoveryActions, savedRecoveryIn } from '../../src/production/recover/index.ts';
+import { FENCE_REPLICAS } from '../../src/production/watch/index.ts';
 import { RedisServer, redisProgram } from '../../tools/drills/table/redis-servers.ts';
 import { stageOfTest } from '../support/split-postgres.ts';
 import { clientOf, nodeOf, redisPair } from '../support/split-redis.ts';

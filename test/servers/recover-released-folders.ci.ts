@@ -9,7 +9,7 @@ import { hash } from 'node:crypto';
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { savedRecoveryIn } from '../../src/recovery/index.ts';
+import { savedRecoveryIn } from '../../src/production/recover/index.ts';
 import { PostgresServer } from '../../tools/drills/table/postgres-servers.ts';
 import { missingFor } from '../../tools/drills/table/programs.ts';
 import { RedisServer, redisProgram } from '../../tools/drills/table/redis-servers.ts';

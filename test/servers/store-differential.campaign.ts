@@ -1,11 +1,11 @@
 /** The same seeded requests go to our server and to real etcd. Every answer, error text and watch event must be the same. */
 import { constants } from 'node:http2';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { Random } from '../../src/core/index.ts';
-import { ErrorStatus, type Method, methods, type WatchCreateRequest } from '../../src/store/messages/index.ts';
-import { type RunningStore, startStore } from '../../src/store/server/index.ts';
-import { RawClient } from '../../src/store/server/testing.ts';
-import { RandomCommands } from '../../src/store/state/testing.ts';
+import { Random } from '../../src/base/core/index.ts';
+import { ErrorStatus, type Method, methods, type WatchCreateRequest } from '../../src/libraries/store/messages/index.ts';
+import { type RunningStore, startStore } from '../../src/libraries/store/server/index.ts';
+import { RawClient } from '../../src/libraries/store/server/testing.ts';
+import { RandomCommands } from '../../src/libraries/store/state/testing.ts';
 import { ownFolder } from '../support/command-line.ts';
 import { type OwnEtcd, ownEtcd } from '../support/own-etcd.ts';
 

@@ -1,10 +1,10 @@
 /** `kill -9` of the leader, a follower or all members, under load. `npm run test:all` makes 1,000 kills. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { checkOperations, type RecordedOperation } from '../../src/checkers/index.ts';
-import { Random } from '../../src/core/index.ts';
-import { CompareTarget, ErrorStatus, etcdErrors, methods } from '../../src/store/messages/index.ts';
-import type { RawClient } from '../../src/store/server/testing.ts';
+import { Random } from '../../src/base/core/index.ts';
+import { CompareTarget, ErrorStatus, etcdErrors, methods } from '../../src/libraries/store/messages/index.ts';
+import type { RawClient } from '../../src/libraries/store/server/testing.ts';
+import { checkOperations, type RecordedOperation } from '../../src/verdicts/checkers/index.ts';
 import { ownFolder } from '../support/command-line.ts';
 import { byLevel } from '../support/level.ts';
 import { OwnStore } from '../support/own-store.ts';

@@ -1,7 +1,7 @@
 /** `lightcone up` as a service manager runs it: with the same command at every start, whatever has happened to the folder. */
 import { cpSync, readdirSync, rmSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
-import { connectStore } from '../../src/store/client/index.ts';
+import { connectStore } from '../../src/libraries/store/client/index.ts';
 import { begin, lightcone, ownFolder } from '../support/command-line.ts';
 import { portRange } from '../support/port-range.ts';
 

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { loopbackPorts } from '../../src/nemesis/index.ts';
+import { loopbackPorts } from '../../src/clusters/nemesis/index.ts';
 import { root } from '../../tools/modules.ts';
 import { begin, lightcone, ownFolder, processesOf } from '../support/command-line.ts';
 import { makeCertificates } from '../support/own-certificates.ts';

@@ -3,9 +3,9 @@ import { mkdirSync } from 'node:fs';
 import { Redis } from 'ioredis';
 import { MongoClient } from 'mongodb';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { type ProxyLinks, proxyLinks } from '../../src/nemesis/index.ts';
-import type { ClusterUnderTest } from '../../src/runner/index.ts';
-import { ConsensusTestFramework, DistributedKnowledgeValidator } from '../../src/validator/index.ts';
+import { ConsensusTestFramework, DistributedKnowledgeValidator } from '../../src/api/validator/index.ts';
+import { type ProxyLinks, proxyLinks } from '../../src/clusters/nemesis/index.ts';
+import type { ClusterUnderTest } from '../../src/clusters/suites/index.ts';
 import { condaBinary } from '../../tools/further-servers.ts';
 import { binary, lacks, OwnServers } from '../support/own-servers.ts';
 

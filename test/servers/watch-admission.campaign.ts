@@ -1,8 +1,8 @@
 /** Which rules of `pg_hba.conf` admit nobody. The server shows the file as it is on disk, so no rule has to be loaded. */
 import { writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { readAdmission } from '../../src/monitor/testing.ts';
-import { withPostgres } from '../../src/systems/index.ts';
+import { withPostgres } from '../../src/clusters/adapters/index.ts';
+import { readAdmission } from '../../src/production/watch/testing.ts';
 import { missingPrograms, PostgresServer } from '../../tools/drills/table/postgres-servers.ts';
 import { stageOfTest } from '../support/split-postgres.ts';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { run } from '../../src/cli/index.ts';
 import { recordingIo } from '../../src/cli/testing.ts';
-import { loopbackPorts } from '../../src/nemesis/index.ts';
+import { loopbackPorts } from '../../src/clusters/nemesis/index.ts';
 import { etcdBinary, type OwnEtcd, ownEtcd } from '../support/own-etcd.ts';
 
 describe.skipIf(etcdBinary === null)('watching etcd (needs its server: npx lightcone doctor)', () => {

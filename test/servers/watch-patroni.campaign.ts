@@ -1,7 +1,7 @@
 /** `lightcone watch` on two real members of Patroni, whose REST API wants a client certificate. */
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { findBinary } from '../../src/systems/index.ts';
+import { findBinary } from '../../src/clusters/adapters/index.ts';
 import { binary, lacks, OwnServers, tls } from '../support/own-servers.ts';
 
 const PATIENCE = { timeout: 90_000, interval: 200 };

@@ -1,6 +1,6 @@
 /** What `lightcone watch` reads from a real PostgreSQL standby whose replay is held back, or whose settings refuse plain queries. */
 import { describe, expect, it } from 'vitest';
-import { findTruth, lookAtPostgres, parsePostgresAddress, replicationGraph } from '../../src/monitor/index.ts';
+import { findTruth, lookAtPostgres, parsePostgresAddress, replicationGraph } from '../../src/production/watch/index.ts';
 import { PostgresServer } from '../../tools/drills/table/postgres-servers.ts';
 import { hasPostgres } from '../support/own-postgres.ts';
 import { stageOfTest } from '../support/split-postgres.ts';

@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { run } from '../../src/cli/index.ts';
 import { recordingIo } from '../../src/cli/testing.ts';
-import { sqlSession } from '../../src/events/testing.ts';
-import { statusStatements } from '../../src/monitor/index.ts';
-import { server as monitored, observed } from '../../src/monitor/testing.ts';
-import { systemNamed } from '../../src/systems/index.ts';
-import { startForTest } from '../../src/systems/testing.ts';
+import { systemNamed } from '../../src/clusters/adapters/index.ts';
+import { startForTest } from '../../src/clusters/adapters/testing.ts';
+import { sqlSession } from '../../src/libraries/event-store/testing.ts';
+import { statusStatements } from '../../src/production/watch/index.ts';
+import { server as monitored, observed } from '../../src/production/watch/testing.ts';
 import { addressOf } from '../../tools/drills/postgres-two-primaries.ts';
 import { hasPostgres, type OwnPostgres, ownPostgres } from '../support/own-postgres.ts';
 

@@ -1,8 +1,8 @@
 /** MySQL, MariaDB and MongoDB primaries whose clients all time out and try again. */
 import { MongoClient } from 'mongodb';
 import { expect, it, onTestFinished } from 'vitest';
-import { findTruth, watchedSystem } from '../../src/monitor/index.ts';
-import { findBinary } from '../../src/systems/index.ts';
+import { findBinary } from '../../src/clusters/adapters/index.ts';
+import { findTruth, watchedSystem } from '../../src/production/watch/index.ts';
 import { replicaSet } from '../../tools/drills/table/mongodb-servers.ts';
 import { type Flavour, INSERT, MysqlServer, PASSWORD, serverBinary } from '../../tools/drills/table/mysql-servers.ts';
 import { condaBinary, mariadb } from '../../tools/further-servers.ts';

@@ -1,7 +1,7 @@
 /** A PostgreSQL primary that serves the watcher, while its clients give up on locks or are rejected. */
 import { writeFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { findTruth, watchedSystem } from '../../src/monitor/index.ts';
+import { findTruth, watchedSystem } from '../../src/production/watch/index.ts';
 import { missingPrograms, PASSWORD, PostgresServer } from '../../tools/drills/table/postgres-servers.ts';
 import { stageOfTest } from '../support/split-postgres.ts';
 

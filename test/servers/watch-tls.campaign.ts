@@ -1,9 +1,9 @@
 /** `lightcone watch` on real servers that accept only encrypted connections with a client certificate. */
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { parsePostgresAddress } from '../../src/monitor/index.ts';
-import { askPostgres } from '../../src/systems/index.ts';
-import { PortMapper, rabbitmqConfiguration, rabbitmqEnvironment } from '../../src/systems/testing.ts';
+import { askPostgres } from '../../src/clusters/adapters/index.ts';
+import { PortMapper, rabbitmqConfiguration, rabbitmqEnvironment } from '../../src/clusters/adapters/testing.ts';
+import { parsePostgresAddress } from '../../src/production/watch/index.ts';
 import { binary, lacks, OwnServers, tls } from '../support/own-servers.ts';
 
 const PATIENCE = { timeout: 90_000, interval: 200 };

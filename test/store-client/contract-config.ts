@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { run } from '../../src/cli/index.ts';
 import { recordingIo } from '../../src/cli/testing.ts';
-import type { StandardSchema } from '../../src/store/client/index.ts';
+import type { StandardSchema } from '../../src/libraries/store/client/index.ts';
 import { fill, type Setting } from './contract-keys.ts';
 import { config } from './servers.ts';
 

@@ -2,8 +2,8 @@
 import { once } from 'node:events';
 import { expect, it } from 'vitest';
 import type { Lock } from '../../src/api/store.ts';
-import { encodeFrame } from '../../src/store/etcd/index.ts';
-import { LeaseId } from '../../src/store/messages/index.ts';
+import { encodeFrame } from '../../src/libraries/store/etcd/index.ts';
+import { LeaseId } from '../../src/libraries/store/messages/index.ts';
 import type { Setting } from './contract-keys.ts';
 import { etcdctl, etcdctlBinary } from './servers.ts';
 

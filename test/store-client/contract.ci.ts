@@ -1,7 +1,7 @@
 /** The contract of the store's client. The same tests run against each server. */
 import { afterAll, afterEach, beforeAll, beforeEach, describe } from 'vitest';
 import type { Store } from '../../src/api/store.ts';
-import { startStore } from '../../src/store/server/index.ts';
+import { startStore } from '../../src/libraries/store/server/index.ts';
 import { byLevel } from '../support/level.ts';
 import { commandContract, configContract, moveContract } from './contract-config.ts';
 import { failureContract, keysContract, readContract, watchContract } from './contract-keys.ts';

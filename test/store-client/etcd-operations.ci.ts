@@ -1,7 +1,7 @@
 /** The client behind etcd's proxy, and on an etcd that is restored under it. */
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import { loopbackPorts } from '../../src/nemesis/index.ts';
+import { loopbackPorts } from '../../src/clusters/nemesis/index.ts';
 import { etcdBinary } from '../support/own-etcd.ts';
 import { etcdctl, lacksEtcd, Scope } from './servers.ts';
 

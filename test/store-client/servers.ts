@@ -9,8 +9,8 @@ import { promisify } from 'node:util';
 import { connectStore, type Store, type StoreOptions } from '../../src/api/store.ts';
 import { run } from '../../src/cli/index.ts';
 import { recordingIo } from '../../src/cli/testing.ts';
-import { loopbackPorts } from '../../src/nemesis/index.ts';
-import { findBinary } from '../../src/systems/index.ts';
+import { findBinary } from '../../src/clusters/adapters/index.ts';
+import { loopbackPorts } from '../../src/clusters/nemesis/index.ts';
 import { etcdBinary } from '../support/own-etcd.ts';
 
 export const etcdctlBinary = findBinary({ binary: 'etcdctl', package: 'etcd-client' });

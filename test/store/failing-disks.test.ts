@@ -2,10 +2,10 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { afterEach, expect, it, type TestContext, vi } from 'vitest';
-import { MemberFolder } from '../../src/store/member/index.ts';
-import { methods } from '../../src/store/messages/index.ts';
-import { backUpFolder, startStore } from '../../src/store/server/index.ts';
-import { RawClient } from '../../src/store/server/testing.ts';
+import { MemberFolder } from '../../src/libraries/store/member/index.ts';
+import { methods } from '../../src/libraries/store/messages/index.ts';
+import { backUpFolder, startStore } from '../../src/libraries/store/server/index.ts';
+import { RawClient } from '../../src/libraries/store/server/testing.ts';
 import { Scope } from '../store-client/servers.ts';
 
 const MIB = 1024 ** 2;

@@ -9,10 +9,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { freePeerUrl, until } from '../../src/store/member/testing.ts';
-import { methods } from '../../src/store/messages/index.ts';
-import type { ServerConfig } from '../../src/store/server/index.ts';
-import { heapOptions, RawClient } from '../../src/store/server/testing.ts';
+import { freePeerUrl, until } from '../../src/libraries/store/member/testing.ts';
+import { methods } from '../../src/libraries/store/messages/index.ts';
+import type { ServerConfig } from '../../src/libraries/store/server/index.ts';
+import { heapOptions, RawClient } from '../../src/libraries/store/server/testing.ts';
 import type { Order, Report } from './loaded-member.ts';
 
 const PATIENCE_MS = 300_000;

@@ -1,8 +1,8 @@
 /** A member of the store in a process of its own, which writes keys on request and measures its event loop's pauses. */
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import type { MemberStats } from '../../src/store/member/index.ts';
-import type { ServerConfig } from '../../src/store/server/index.ts';
-import { StoreServer } from '../../src/store/server/testing.ts';
+import type { MemberStats } from '../../src/libraries/store/member/index.ts';
+import type { ServerConfig } from '../../src/libraries/store/server/index.ts';
+import { StoreServer } from '../../src/libraries/store/server/testing.ts';
 
 export interface Report extends MemberStats {
   readonly isLeader: boolean;

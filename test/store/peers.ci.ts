@@ -2,10 +2,10 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { expect, it, onTestFinished } from 'vitest';
-import { freePeerUrl } from '../../src/store/member/testing.ts';
-import { methods } from '../../src/store/messages/index.ts';
-import { backUpFolder, ClusterFolder } from '../../src/store/server/index.ts';
-import { findFreePorts, RawClient, runMember } from '../../src/store/server/testing.ts';
+import { freePeerUrl } from '../../src/libraries/store/member/testing.ts';
+import { methods } from '../../src/libraries/store/messages/index.ts';
+import { backUpFolder, ClusterFolder } from '../../src/libraries/store/server/index.ts';
+import { findFreePorts, RawClient, runMember } from '../../src/libraries/store/server/testing.ts';
 import { ownFolder } from '../support/command-line.ts';
 
 const PATIENT = { timeout: 40_000, interval: 25 };

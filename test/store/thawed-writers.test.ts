@@ -1,9 +1,9 @@
 /** A process whose lock was taken while it was frozen. Removing the lock file and taking it again is what its successor does. */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
-import { lockFolder, recoveriesIn } from '../../src/recovery/index.ts';
-import { type CampaignPlan, CampaignState, lockCampaign } from '../../src/runner/index.ts';
-import { MemberFolder } from '../../src/store/member/index.ts';
+import { type CampaignPlan, CampaignState, lockCampaign } from '../../src/clusters/suites/index.ts';
+import { MemberFolder } from '../../src/libraries/store/member/index.ts';
+import { lockFolder, recoveriesIn } from '../../src/production/recover/index.ts';
 import { ownFolder } from '../support/command-line.ts';
 
 const folder = ownFolder('thawed');

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { pipeline } from 'node:stream';
 import pg from 'pg';
-import type { DatabaseKind, RealDatabase } from '../../src/processes/index.ts';
-import { Authority, type DatabaseServer, openServer, startKeeper } from '../../src/processes/testing.ts';
+import type { DatabaseKind, RealDatabase } from '../../src/services/real-runner/index.ts';
+import { Authority, type DatabaseServer, openServer, startKeeper } from '../../src/services/real-runner/testing.ts';
 
 const authority = new Authority();
 export const trustedCertificate = authority.certificate.toString();

@@ -4,7 +4,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
-import { Random } from '../../src/core/index.ts';
+import { Random } from '../../src/base/core/index.ts';
 import { AS_OWNER, postgresTool } from '../../tools/drills/recover/postgres-scenes.ts';
 import type { PostgresServer } from '../../tools/drills/table/postgres-servers.ts';
 import { SECRET } from './postgres-operator.ts';

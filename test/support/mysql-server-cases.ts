@@ -1,7 +1,7 @@
 /** The tests that every kind of server has to pass: temporary or the user's, MariaDB or MySQL. */
 import { beforeEach, expect, it, vi } from 'vitest';
-import type { Store } from '../../src/contents/index.ts';
-import { type Proxied, queryOn } from '../../src/processes/testing.ts';
+import type { Store } from '../../src/services/database-changes/index.ts';
+import { type Proxied, queryOn } from '../../src/services/real-runner/testing.ts';
 import { checkCheckpoints, sqlSubject } from './checkpoint-cases.ts';
 
 const WAIT = { timeout: 20_000, interval: 5 };

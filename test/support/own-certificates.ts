@@ -1,8 +1,7 @@
 /** Certificates that a test makes with `openssl`, as NAME.pem and NAME.key in a folder. */
-import { execFileSync } from 'node:child_process';
-import { findBinary } from '../../src/systems/index.ts';
+import { execFileSync, spawnSync } from 'node:child_process';
 
-export const hasOpenssl = findBinary({ binary: 'openssl', package: 'openssl' }) !== null;
+export const hasOpenssl = spawnSync('openssl', ['version']).status === 0;
 
 const NEW_KEY = '-newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes';
 

@@ -2,8 +2,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { loopbackPorts } from '../../src/nemesis/index.ts';
-import { findBinary, systemNamed } from '../../src/systems/index.ts';
+import { findBinary, systemNamed } from '../../src/clusters/adapters/index.ts';
+import { loopbackPorts } from '../../src/clusters/nemesis/index.ts';
 
 export const etcdBinary = findBinary((systemNamed('etcd').requires as readonly [{ binary: string; package: string }])[0]);
 

@@ -4,9 +4,9 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { sqlSession } from '../../src/events/testing.ts';
-import { loopbackPorts, managedProcesses } from '../../src/nemesis/index.ts';
-import { binariesOf, findBinary, systemNamed } from '../../src/systems/index.ts';
+import { binariesOf, findBinary, systemNamed } from '../../src/clusters/adapters/index.ts';
+import { loopbackPorts, managedProcesses } from '../../src/clusters/nemesis/index.ts';
+import { sqlSession } from '../../src/libraries/event-store/testing.ts';
 
 const postgres = systemNamed('postgres');
 export const hasPostgres = postgres.requires.every((requirement) => findBinary(requirement) !== null);

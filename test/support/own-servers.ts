@@ -5,9 +5,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { run } from '../../src/cli/index.ts';
 import { recordingIo } from '../../src/cli/testing.ts';
-import { type Observation, readRecording } from '../../src/monitor/index.ts';
-import { loopbackPorts, type ManagedProcess, managedProcesses, type RunProcesses, type SpawnOptions } from '../../src/nemesis/index.ts';
-import { binariesOf, findBinary, systemNamed } from '../../src/systems/index.ts';
+import { binariesOf, findBinary, systemNamed } from '../../src/clusters/adapters/index.ts';
+import {
+  loopbackPorts,
+  type ManagedProcess,
+  managedProcesses,
+  type RunProcesses,
+  type SpawnOptions,
+} from '../../src/clusters/nemesis/index.ts';
+import { type Observation, readRecording } from '../../src/production/watch/index.ts';
 import { hasOpenssl, makeCertificates } from './own-certificates.ts';
 
 export const lacks = (system: string): boolean => !hasOpenssl || systemNamed(system).requires.some((each) => findBinary(each) === null);

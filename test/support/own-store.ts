@@ -2,10 +2,10 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { loopbackPorts } from '../../src/nemesis/index.ts';
-import { ErrorStatus, methods } from '../../src/store/messages/index.ts';
-import { memberArguments, type ServerConfig } from '../../src/store/server/index.ts';
-import { RawClient } from '../../src/store/server/testing.ts';
+import { loopbackPorts } from '../../src/clusters/nemesis/index.ts';
+import { ErrorStatus, methods } from '../../src/libraries/store/messages/index.ts';
+import { memberArguments, type ServerConfig } from '../../src/libraries/store/server/index.ts';
+import { RawClient } from '../../src/libraries/store/server/testing.ts';
 
 export class OwnStore {
   readonly endpoints: string[];

@@ -1,6 +1,6 @@
 /** Ports for a server that is stopped and started again. A port that the kernel chose may be given to another test in between. */
 import { onTestFinished } from 'vitest';
-import { loopbackPorts } from '../../src/nemesis/index.ts';
+import { loopbackPorts } from '../../src/clusters/nemesis/index.ts';
 
 /** The first of `count` consecutive ports, which are reserved until the test ends. */
 export async function portRange(count: number): Promise<number> {

@@ -1,7 +1,7 @@
 /** For the browser test: prints a page with a race on real processes and the finding of a seed, whose packed run is the standard input. */
 import { readFileSync } from 'node:fs';
 import { loadFindingsPage } from '../../src/cli/testing.ts';
-import type { RealFinding } from '../../src/processes/index.ts';
+import type { RealFinding } from '../../src/services/real-runner/index.ts';
 
 const { findingsHtml, shownReal } = await loadFindingsPage();
 

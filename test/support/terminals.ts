@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect } from 'vitest';
-import { loopbackPorts } from '../../src/nemesis/index.ts';
+import { loopbackPorts } from '../../src/clusters/nemesis/index.ts';
 import { root } from '../../tools/modules.ts';
 
 /** Where they run, until the tests of this file are over. */

@@ -1,5 +1,5 @@
 /** The servers with threads that simulated services can use, and the variables that name their programs. */
-import { findBinary } from '../../src/systems/index.ts';
+import { findBinary } from '../../src/clusters/adapters/index.ts';
 import { findMongod, mariadbd } from '../../tools/servers.ts';
 
 const mongod = findMongod(process.env);

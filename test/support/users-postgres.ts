@@ -1,7 +1,8 @@
 /** Stands for a developer's own PostgreSQL: on loopback, with SCRAM passwords, and with a database `shop` that must stay as it is. */
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { loopbackPorts } from '../../src/nemesis/index.ts';
+import { postgresProgram } from '../../src/clusters/adapters/index.ts';
+import { loopbackPorts } from '../../src/clusters/nemesis/index.ts';
 import {
   createServerFolder,
   giveToServer,
@@ -9,8 +10,7 @@ import {
   startKeeper,
   startOnEmptyCluster,
   startServer,
-} from '../../src/processes/testing.ts';
-import { postgresProgram } from '../../src/systems/index.ts';
+} from '../../src/services/real-runner/testing.ts';
 import { askPg } from './database-servers.ts';
 import { makeCertificates } from './own-certificates.ts';
 

@@ -1,6 +1,6 @@
 /** The verdict of `watch` on running servers, in this process. */
 import { onTestFinished } from 'vitest';
-import { createMonitor, type Finding, lookingAt, watchedSystem } from '../../src/monitor/index.ts';
+import { createMonitor, type Finding, lookingAt, watchedSystem } from '../../src/production/watch/index.ts';
 
 /** Returns a function that polls the servers once more, as a running watch does. */
 export function watcherOf(addresses: readonly string[], environment = {}, timeoutMs = 30_000): () => Promise<Finding> {

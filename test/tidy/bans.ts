@@ -67,7 +67,7 @@ const inexact = 'log log2 log10 log1p exp expm1 pow sin cos tan asin acos atan a
 const processParts = 'env argv exit exitCode stdout stderr stdin hrtime nextTick memoryUsage cwd pid platform on once'.split(' ');
 
 /** Pure libraries that a module may import, each for one reason (docs/decisions/dependencies.md). */
-const exceptions: { readonly [module: string]: readonly string[] } = { core: ['@noble/hashes/sha2.js', '@noble/hashes/utils.js'] };
+const exceptions: { readonly [module: string]: readonly string[] } = { 'base/core': ['@noble/hashes/sha2.js', '@noble/hashes/utils.js'] };
 
 export const pureBans: readonly Rule[] = [
   pureBan('clock', 'take the time from the input (`nowUs`), the world or the budget', (node) => {
@@ -91,7 +91,7 @@ export const pureBans: readonly Rule[] = [
       return constant ? '' : '** of variables';
     },
     // It computes with measured values, and nothing replays its results.
-    'planner',
+    'production/plan',
   ),
   globalBan('timers', 'arm a timer of the step contract (`out.timer`)', [
     'setTimeout',
@@ -124,7 +124,7 @@ export const pureBans: readonly Rule[] = [
       'FinalizationRegistry',
     ],
     // A warning about the caller's options, on which no result depends.
-    'src/core/warn.ts',
+    'src/base/core/warn.ts',
   ),
   pureBan('process', 'a pure module has no process: take what is needed as an argument', (node) => {
     const [object, property] = member(node);
@@ -171,7 +171,7 @@ export const bans: readonly Rule[] = [
     node.type === 'ExportAllDeclaration' && node.exported === null ? 'export *' : '',
   ),
   everywhere('any', 'use `unknown` and narrow it, or name the type', (node, { path }) =>
-    node.type === 'TSAnyKeyword' && path !== 'src/core/released.ts' ? 'any' : '',
+    node.type === 'TSAnyKeyword' && path !== 'src/base/core/released.ts' ? 'any' : '',
   ),
   everywhere('switched-off', 'mend the test or take it out; where something is not at hand use skipIf and say so', (node) => {
     const [object, property] = member(node);

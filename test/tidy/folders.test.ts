@@ -6,7 +6,7 @@ import { root } from '../../tools/modules.ts';
 
 const MAX_SOURCE_FILES = 20;
 
-describe.each(['programs', 'simulation', 'monitor'])('the module %s', (module) => {
+describe.each(['services/simulated-runner', 'simulator', 'production/watch'])('the module %s', (module) => {
   const cwd = join(root, 'src', module);
 
   it(`has at most ${MAX_SOURCE_FILES} source files in a folder`, () => {

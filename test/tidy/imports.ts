@@ -1,7 +1,7 @@
-/** Rules for imports: a module imports only the public API of modules in lower layers. Tests may import every module. */
+/** Rules for imports: a module imports only the public API of modules in lower layers. Tests obey only the order of the top folders. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { FOLDER_LAYERS, layerOf, moduleOf, root, WITHOUT_SIMULATOR } from '../../tools/modules.ts';
+import { FOLDER_LAYERS, layerOf, moduleOf, PLAIN_FILE_MODULES, rankOf, root, WITHOUT_SIMULATOR } from '../../tools/modules.ts';
 import type { Rule } from './rule.ts';
 import { importsOf, resolveImport, type SourceFile } from './source.ts';
 
@@ -35,7 +35,7 @@ const packageOf = (from: string): string =>
     .join('/');
 
 /** The entry of a module's own folder that holds the file, or the file itself. */
-const topFolderOf = (path: string): string => path.slice(`src/${moduleOf(path)}/`.length).split('/')[0] as string;
+const subfolderOf = (path: string): string => path.slice(`src/${moduleOf(path)}/`.length).split('/')[0] as string;
 
 export const importRules: readonly Rule[] = [
   {
@@ -53,14 +53,14 @@ export const importRules: readonly Rule[] = [
   },
   {
     name: 'no-simulator',
-    instead: 'ask for it through `Runner` or `Stage` of src/experiments, and implement that in src/programs',
+    instead: 'ask for it through `Runner` or `Stage` of src/services/experiments, and implement that in src/services/simulated-runner',
     check(file, complain) {
       if (!WITHOUT_SIMULATOR.includes(file.module ?? '')) return;
       for (const { from, at } of importsOf(file)) {
         const other = moduleOf(resolveImport(file, from) ?? '');
         if (other === null || WITHOUT_SIMULATOR.includes(other)) continue;
         // Any module of a higher layer may come to import the simulator.
-        if (other === 'simulation' || layerOf(other) > layerOf('simulation')) complain(at, `${file.module} imports ${other}`);
+        if (other === 'simulator' || layerOf(other) > layerOf('simulator')) complain(at, `${file.module} imports ${other}`);
       }
     },
   },
@@ -70,12 +70,12 @@ export const importRules: readonly Rule[] = [
     check(file, complain) {
       const layers = FOLDER_LAYERS[file.module ?? ''];
       if (layers === undefined || file.kind !== 'source') return;
-      const folder = topFolderOf(file.path);
+      const folder = subfolderOf(file.path);
       if (!layers.includes(folder)) return complain(0, `${folder} has no layer`);
       for (const { from, at } of importsOf(file)) {
         const path = resolveImport(file, from);
         if (path === null || moduleOf(path) !== file.module) continue;
-        const other = topFolderOf(path);
+        const other = subfolderOf(path);
         if (layers.indexOf(other) < layers.indexOf(folder)) complain(at, `${folder} imports ${other}`);
       }
     },
@@ -87,9 +87,14 @@ export const importRules: readonly Rule[] = [
       for (const { from, at } of importsOf(file)) {
         const path = resolveImport(file, from);
         const other = moduleOf(path ?? '');
-        if (path === null || other === null || other === file.module || other === 'api') continue;
+        if (path === null || other === null || other === file.module || PLAIN_FILE_MODULES.includes(other)) continue;
         // Public APIs of their own: not everybody has Yjs, or Node.js.
-        const allowed = [`src/${other}/index.ts`, 'src/sync/yjs.ts', 'src/sync/node.ts', 'src/runner/vitest.ts'];
+        const allowed = [
+          `src/${other}/index.ts`,
+          'src/libraries/crdt-sync/yjs.ts',
+          'src/libraries/crdt-sync/node.ts',
+          'src/clusters/suites/vitest.ts',
+        ];
         if (file.kind === 'test' || file.kind === 'testing') allowed.push(`src/${other}/testing.ts`, `src/${other}/main.ts`);
         if (!allowed.includes(path)) complain(at, `import of ${path}`);
       }
@@ -127,6 +132,17 @@ export const importRules: readonly Rule[] = [
     },
   },
 ];
+
+/** The imports of a later top folder, including those that a test makes through files of `test` and `tools`. */
+export function upwardImports(files: readonly SourceFile[]): string[] {
+  const targets = new Map(files.map((file) => [file.path, importsOf(file).flatMap(({ from }) => resolveImport(file, from) ?? [])]));
+  return files.flatMap(({ path, module }) => {
+    if (module === null) return [];
+    const reached = new Set(targets.get(path));
+    for (const target of reached) if (moduleOf(target) === null) for (const next of targets.get(target) ?? []) reached.add(next);
+    return [...reached].filter((target) => rankOf(moduleOf(target) ?? '') > rankOf(module)).map((target) => `${path} -> ${target}`);
+  });
+}
 
 /** Files of modules that no file imports: they are dead, or missing from the public API. */
 export function neverImported(files: readonly SourceFile[]): string[] {

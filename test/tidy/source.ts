@@ -44,7 +44,7 @@ function kindOfFile(path: string): Kind {
   const name = path.slice(path.lastIndexOf('/') + 1);
   if (!/^(src|web)\//.test(path) || /\.(test|ci|campaign|soak|bench)\.ts$/.test(name)) return 'test';
   if (/^testing(-.*)?\.ts$/.test(name) || path.includes('/testing/')) return 'testing';
-  if (path.startsWith('src/api/')) return 'api';
+  if (moduleOf(path) === 'api') return 'api';
   return name === 'index.ts' && moduleOf(path) !== null && dirname(path) === `src/${moduleOf(path)}` ? 'api' : 'source';
 }
 

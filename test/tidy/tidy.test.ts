@@ -1,11 +1,11 @@
 /** The syntax trees of all files would slow down every later garbage collection of a shared worker, so this file needs its own process. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { builtModules, isPure, layerOf, pureModules, root } from '../../tools/modules.ts';
+import { builtModules, PLAIN_FILE_MODULES, PURE_FOLDERS, root, TOP_FOLDERS } from '../../tools/modules.ts';
 import { bans, pureBans } from './bans.ts';
 import { forgottenFields } from './copies.ts';
-import { importRings, importRules, neverImported } from './imports.ts';
+import { importRings, importRules, neverImported, upwardImports } from './imports.ts';
 import { apply, describeComplaint } from './rule.ts';
 import { shapeRules } from './shape.ts';
 import { allFiles, isTree, readSources, type Tree } from './source.ts';
@@ -47,14 +47,26 @@ describe('every rule holds in the whole project', () => {
   });
 });
 
-describe('every module', () => {
-  it('is in a layer', () => {
-    expect(modules.filter((module) => layerOf(module) < 0)).toEqual([]);
+describe('src', () => {
+  it('has only the listed top folders, and at most ten', () => {
+    const folders = readdirSync(join(root, 'src'), { withFileTypes: true }).filter((entry) => entry.isDirectory());
+    expect(folders.map(({ name }) => name).sort()).toEqual(TOP_FOLDERS.toSorted());
+    expect(folders.length).toBeLessThanOrEqual(10);
   });
 
+  it('has no file outside the modules of tools/modules.ts', () => {
+    expect(files.filter(({ path, module }) => path.startsWith('src/') && module === null).map(({ path }) => path)).toEqual([]);
+  });
+
+  it('has no import of a later top folder: a test that needs both folders belongs in the later folder, or in test/', () => {
+    expect(upwardImports(files)).toEqual([]);
+  });
+});
+
+describe('every module', () => {
   it('has an index.ts and a README', () => {
     const wanted = modules
-      .filter((module) => module !== 'api')
+      .filter((module) => !PLAIN_FILE_MODULES.includes(module))
       .flatMap((module) => ['index.ts', 'README.md'].map((name) => `src/${module}/${name}`));
     expect(wanted.filter((path) => !existsSync(join(root, path)))).toEqual([]);
   });
@@ -65,10 +77,8 @@ describe('every module', () => {
       const { include, exclude } = json(path) as { include: string[]; exclude: string[] };
       return { include, exclude };
     };
-    const pure = [...pureModules];
-    expect(compiled('src/tsconfig.pure.json')).toEqual({ include: pure.map((name) => `${name}/**/*.ts`), exclude: [...tests, '*/node'] });
-    const others = ['*/node', ...modules.filter((module) => !isPure(module)).sort()];
-    expect(compiled('src/tsconfig.json')).toEqual({ include: others.map((name) => `${name}/**/*.ts`), exclude: tests });
+    expect(compiled('src/tsconfig.pure.json')).toEqual({ include: PURE_FOLDERS, exclude: [...tests, '**/node'] });
+    expect(compiled('src/tsconfig.json')).toEqual({ include: ['**/*.ts'], exclude: tests });
   });
 });
 

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { protocolNamed, protocolNames } from '../../src/cli/index.ts';
-import { campaign, drawPlan, type Plan, type Subject } from '../../src/simulation/index.ts';
-import { ToyAgreement, toyAgreement } from '../../src/simulation/testing.ts';
+import { campaign, drawPlan, type Plan, type Subject } from '../../src/simulator/index.ts';
+import { ToyAgreement, toyAgreement } from '../../src/simulator/testing.ts';
 import { keepRecord, type LiarRecord, noSums, readRecords, type Stretch, told, Unbroken } from '../../tools/liars/record.ts';
 import { runStretch } from '../../tools/liars/stretch.ts';
 

@@ -13,8 +13,8 @@ import { readSettings } from '../../bench/real-bugs/settings.ts';
 import { type Program, programFields } from '../../bench/real-bugs/stress/program.ts';
 import { summarize } from '../../bench/real-bugs/summary.ts';
 import { upgrades, upgradesFolder } from '../../bench/real-bugs/upgrades.ts';
-import { defaultFaults } from '../../src/programs/index.ts';
-import { checkedOperations } from '../../src/programs/testing.ts';
+import { defaultFaults } from '../../src/services/simulated-runner/index.ts';
+import { checkedOperations } from '../../src/services/simulated-runner/testing.ts';
 import { newestRecords, rowOfFigure } from '../../tools/bench-record.ts';
 
 type Row = { readonly bug: Bug } & { readonly [part in Part]?: Result | undefined };

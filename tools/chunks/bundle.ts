@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { isAbsolute, join, relative, sep } from 'node:path';
 import { type Plugin, type PluginContext, rolldown } from 'rolldown';
-import { FRAME_FILES } from '../../src/programs/index.ts';
+import { FRAME_FILES } from '../../src/services/simulated-runner/index.ts';
 import { root } from '../modules.ts';
 import { chunkFolderOf, isUsedWhole, outputNameOf, partition } from './partition.ts';
 import { withOwnUrl, withoutSideEffects } from './rewrite.ts';

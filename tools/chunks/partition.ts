@@ -6,7 +6,7 @@
 import { FOLDER_LAYERS, moduleOf } from '../modules.ts';
 
 export interface Graph {
-  /** The static imports of each file. Files are paths like `src/core/index.ts`; every other import is a package. */
+  /** The static imports of each file. Files are paths like `src/base/core/index.ts`; every other import is a package. */
   readonly imports: ReadonlyMap<string, readonly string[]>;
   /** Entry points, scripts, and the targets of `import()`. */
   readonly entries: readonly string[];
@@ -15,8 +15,7 @@ export interface Graph {
 }
 
 /** No user's bundler takes a part of these modules. `name` is a path below `dist`. */
-export const isUsedWhole = (name: string): boolean =>
-  /^(programs|processes|comparison|experiments|contents|traffic|cli|project|recovery)(\/|$)/.test(name);
+export const isUsedWhole = (name: string): boolean => /^(services|cli|production\/recover)(\/|$)/.test(name);
 
 /** The folder of a file's chunk, below `dist`: its module, or its layer in a module that has layers. */
 export function chunkFolderOf(path: string): string {
@@ -26,7 +25,7 @@ export function chunkFolderOf(path: string): string {
   return FOLDER_LAYERS[module]?.includes(top) ? `${module}/${top}` : module;
 }
 
-/** `src/core/index.ts` is `core/index`. */
+/** `src/base/core/index.ts` is `base/core/index`. */
 export const outputNameOf = (path: string): string => path.slice('src/'.length, -'.ts'.length);
 
 function loadedBy(path: string, { imports }: Graph): ReadonlySet<string> {

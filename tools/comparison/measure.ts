@@ -3,9 +3,9 @@
  * lost, disks are instant, and one client asks one write after another, far apart. What goes on without any operation
  * (heartbeats) is counted too and taken off.
  */
-import { Writer } from '../../src/core/index.ts';
-import type { Fault } from '../../src/scenario/index.ts';
-import { type Observer, type Plan, type Settings, type Subject, simulate } from '../../src/simulation/index.ts';
+import { Writer } from '../../src/base/core/index.ts';
+import { type Observer, type Plan, type Settings, type Subject, simulate } from '../../src/simulator/index.ts';
+import type { Fault } from '../../src/verdicts/scenario/index.ts';
 
 /** One message delay. */
 export const DELAY_US = 10_000;

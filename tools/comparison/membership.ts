@@ -1,8 +1,8 @@
 /** What membership by gossip costs each member, and how soon a death is known, counted in the simulator. */
 
-import { protocols } from '../../src/catalog/index.ts';
+import { protocols } from '../../src/api/built-in-protocols/index.ts';
 import type { Member } from '../../src/protocols/gossip/index.ts';
-import { type Observer, type Subject, simulate } from '../../src/simulation/index.ts';
+import { type Observer, type Subject, simulate } from '../../src/simulator/index.ts';
 import { planOf } from './measure.ts';
 
 const DEATH_MS = 60_000;

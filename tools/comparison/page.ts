@@ -1,6 +1,6 @@
 /** The comparison as a page. Every number in it was counted in a run; the formulas beside them are those of the papers. */
 
-import { comparedTimes } from '../../src/simulation/index.ts';
+import { comparedTimes } from '../../src/simulator/index.ts';
 import { type Cost, measureCost } from './measure.ts';
 import { type MembershipCost, membershipCost } from './membership.ts';
 import { type ComparedSubject, compared } from './rows.ts';

@@ -1,6 +1,6 @@
 /** The protocols that are compared, with how each is simulated. */
-import { protocols } from '../../src/catalog/index.ts';
-import type { ComparedProtocol, Subject } from '../../src/simulation/index.ts';
+import { protocols } from '../../src/api/built-in-protocols/index.ts';
+import type { ComparedProtocol, Subject } from '../../src/simulator/index.ts';
 
 export interface ComparedSubject extends ComparedProtocol {
   readonly subject: Subject;

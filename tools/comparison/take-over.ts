@@ -1,5 +1,5 @@
 /** How long nothing is acknowledged after the leader dies: measured with time-outs that are all the same. */
-import { type Plan, simulate } from '../../src/simulation/index.ts';
+import { type Plan, simulate } from '../../src/simulator/index.ts';
 import { planOf } from './measure.ts';
 import type { ComparedSubject } from './rows.ts';
 

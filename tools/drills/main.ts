@@ -1,5 +1,5 @@
 /** `npm run drill -- NAME`: breaks a real system on this machine. Exit 1 if the watch is late, or speaks up without a fault. */
-import { exitCodes, LightconeError } from '../../src/core/index.ts';
+import { exitCodes, LightconeError } from '../../src/base/core/index.ts';
 import type { Drill } from './drill.ts';
 import { drills } from './drills.ts';
 import { recoveryDrillsNamed, runRecoveryDrills } from './recover/recovery-drills.ts';

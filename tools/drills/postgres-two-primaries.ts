@@ -5,10 +5,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { LightconeError } from '../../src/base/core/index.ts';
 import { commandIn } from '../../src/cli/testing.ts';
-import { LightconeError } from '../../src/core/index.ts';
-import { systemNamed } from '../../src/systems/index.ts';
-import { startForTest, type TestRun } from '../../src/systems/testing.ts';
+import { systemNamed } from '../../src/clusters/adapters/index.ts';
+import { startForTest, type TestRun } from '../../src/clusters/adapters/testing.ts';
 import type { Drill, DrillResult } from './drill.ts';
 import { goOn, lines, START_MS, seen, watching } from './watching.ts';
 

@@ -2,9 +2,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Trouble, TroubleKind } from '../../src/monitor/index.ts';
-import { systemNamed } from '../../src/systems/index.ts';
-import { startForTest, type TestRun } from '../../src/systems/testing.ts';
+import { systemNamed } from '../../src/clusters/adapters/index.ts';
+import { startForTest, type TestRun } from '../../src/clusters/adapters/testing.ts';
+import type { Trouble, TroubleKind } from '../../src/production/watch/index.ts';
 import type { Drill } from './drill.ts';
 import { addressOf } from './postgres-two-primaries.ts';
 import { goOn, lines, seen, watching } from './watching.ts';

@@ -1,7 +1,7 @@
 /** Faults of real clusters that `lightcone watch` must name. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { sqlSession } from '../../src/events/testing.ts';
-import { cutOff } from '../../src/systems/testing.ts';
+import { cutOff } from '../../src/clusters/adapters/testing.ts';
+import { sqlSession } from '../../src/libraries/event-store/testing.ts';
 import type { Drill } from './drill.ts';
 import { type Scene, troubleDrill } from './trouble-drill.ts';
 

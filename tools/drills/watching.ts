@@ -1,7 +1,7 @@
 /** `lightcone watch` as a process of its own, and waiting for what it prints. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { LightconeError } from '../../src/base/core/index.ts';
 import { commandIn, type Started } from '../../src/cli/testing.ts';
-import { LightconeError } from '../../src/core/index.ts';
 
 const LOOK_MS = 5;
 export const START_MS = 20_000;

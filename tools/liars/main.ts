@@ -8,7 +8,7 @@ import { cpus } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { protocolNamed } from '../../src/cli/index.ts';
-import { drawLiarPlan, simulate } from '../../src/simulation/index.ts';
+import { drawLiarPlan, simulate } from '../../src/simulator/index.ts';
 import { root } from '../modules.ts';
 import { keepRecord, noSums, readRecords, type Stretch, told, Unbroken } from './record.ts';
 

@@ -1,7 +1,7 @@
 /** Runs one stretch of seeds of a protocol among liars; the program of the processes that main.ts starts. */
 import { protocolNamed } from '../../src/cli/index.ts';
-import { useNativeHash } from '../../src/crypto/index.ts';
-import { drawLiarPlan, LEAST_STEPS, LIAR_STEPS, type Subject, simulate } from '../../src/simulation/index.ts';
+import { useNativeHash } from '../../src/libraries/crypto/index.ts';
+import { drawLiarPlan, LEAST_STEPS, LIAR_STEPS, type Subject, simulate } from '../../src/simulator/index.ts';
 import { noSums, type Stretch, type Sums, sumOf } from './record.ts';
 
 export function runStretch(subject: Subject, from: number, to: number, nodes?: number): Stretch {

@@ -3,7 +3,7 @@
  * Tests that never pass would always be the oldest, so they keep that rank only for a tenth of the time, and otherwise
  * rank by their latest run. A run may exceed its time by a quarter, and a test that is still running then is cancelled.
  */
-import { LightconeError } from '../../src/core/index.ts';
+import { LightconeError } from '../../src/base/core/index.ts';
 import type { Table } from './table.ts';
 
 const RETRY_SHARE = 0.1;

@@ -1,7 +1,7 @@
 /** The committed table of the long tests (`*.campaign.ts`), with the latest run of each. Times are UTC, and sort as text. */
 import { existsSync, globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { LightconeError } from '../../src/core/index.ts';
+import { LightconeError } from '../../src/base/core/index.ts';
 
 export const TABLE = 'test/long-tests.md';
 

@@ -1,7 +1,7 @@
 /** One run of one row, as its user would start it: the command in a process of its own, judged by its exit code and report. */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
-import { exitCodes } from '../../src/core/index.ts';
+import { exitCodes } from '../../src/base/core/index.ts';
 import { root } from '../modules.ts';
 import { commit, type ProofRun } from './record.ts';
 import { nameOf, type ProofRow } from './rows.ts';

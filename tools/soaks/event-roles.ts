@@ -1,5 +1,5 @@
 /** What the processes of `npm run soak -- events` do with events: some are answered by another event, and all are counted. */
-import type { Event, EventStore, ProjectionDefinition } from '../../src/events/index.ts';
+import type { Event, EventStore, ProjectionDefinition } from '../../src/libraries/event-store/index.ts';
 
 export type Soaked = Event<'Noted' | 'Ordered' | 'Sent', string>;
 

@@ -1,7 +1,7 @@
 /** One process of `npm run soak -- events`: ROLE ADDRESS NAME. It works until it is killed, or its parent is gone. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LightconeError } from '../../src/core/index.ts';
-import { type EventStore, openEventStore } from '../../src/events/index.ts';
+import { LightconeError } from '../../src/base/core/index.ts';
+import { type EventStore, openEventStore } from '../../src/libraries/event-store/index.ts';
 import { parcels, type Soaked, streams, tally } from './event-roles.ts';
 
 const [role = '', address = '', name = ''] = process.argv.slice(2);

@@ -7,9 +7,9 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { exitCodes, LightconeError } from '../../src/core/index.ts';
-import { type EventStore, openEventStore } from '../../src/events/index.ts';
-import { sqlSession } from '../../src/events/testing.ts';
+import { exitCodes, LightconeError } from '../../src/base/core/index.ts';
+import { type EventStore, openEventStore } from '../../src/libraries/event-store/index.ts';
+import { sqlSession } from '../../src/libraries/event-store/testing.ts';
 import { hasPostgres, type OwnPostgres, ownPostgres } from '../../test/support/own-postgres.ts';
 import { parcels, type Soaked, streams, tally } from './event-roles.ts';
 

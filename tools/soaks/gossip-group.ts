@@ -1,7 +1,7 @@
 /** Many members in this process, each with sockets of its own: for the soak and the benchmark of gossip. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LightconeError } from '../../src/core/index.ts';
-import { type JoinOptions, Membership } from '../../src/membership/index.ts';
+import { LightconeError } from '../../src/base/core/index.ts';
+import { type JoinOptions, Membership } from '../../src/libraries/membership/index.ts';
 
 const PATIENCE_MS = 120_000;
 

@@ -17,9 +17,13 @@ export async function soakGossip(forMs: number): Promise<number> {
   const heard = { alive: 0, suspect: 0, dead: 0, left: 0 };
   const group = await startGroup(new Array(MEMBERS - 1).fill(0), { lossPercent: LOSS_PERCENT, onChange: ({ status }) => heard[status]++ });
   const program = `(await import(process.argv[1])).Membership.join({ seeds: [process.argv[2]], lossPercent: ${LOSS_PERCENT} })`;
-  const slow = spawn(process.execPath, ['--input-type=module', '-e', program, join(root, 'src/membership/index.ts'), group[0].address], {
-    stdio: 'ignore',
-  });
+  const slow = spawn(
+    process.execPath,
+    ['--input-type=module', '-e', program, join(root, 'src/libraries/membership/index.ts'), group[0].address],
+    {
+      stdio: 'ignore',
+    },
+  );
   try {
     await allKnowAll(group, MEMBERS);
     let pauses = 0;

@@ -1,6 +1,6 @@
 /** Healthy workloads that resemble a stall, for the soak of `watch`. Each phase lasts longer than the delay of a page. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { RedisConnection, withPostgres } from '../../src/systems/index.ts';
+import { RedisConnection, withPostgres } from '../../src/clusters/adapters/index.ts';
 
 const PHASE_SECONDS = 15;
 const REQUEST_MS = 60_000;

@@ -1,7 +1,7 @@
 /** What happened last before the playhead, in words: messages, operations and faults. */
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { type Excerpt, nameOf } from '../../src/report/index.ts';
+import { type Excerpt, nameOf } from '../../src/verdicts/report/index.ts';
 import { classes } from '../shared/drawing.ts';
 
 const SHOWN = 10;

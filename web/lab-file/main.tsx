@@ -1,6 +1,6 @@
 /** The page of `lightcone lab FILE`: the playground for a user's protocol, or the viewer for a saved run. */
 import { render } from 'preact';
-import type { LabFile } from '../../src/report/index.ts';
+import type { LabFile } from '../../src/verdicts/report/index.ts';
 import { Boundary } from '../shared/boundary.tsx';
 import '../shared/fonts.css';
 import '../shared/theme.css';

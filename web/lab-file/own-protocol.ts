@@ -1,5 +1,5 @@
 /** Makes a user's protocol playable. The command bundles it as `protocol.js`, which imports Lightcone from `api/`. */
-import type { ProtocolDefinition } from '../../src/simulation/index.ts';
+import type { ProtocolDefinition } from '../../src/simulator/index.ts';
 import { type LabProtocol, labProtocol } from '../lab/model/lab-protocol.ts';
 import type { Shelf } from '../lab/model/sharing.ts';
 import { LONGEST_MS } from '../lab/model/story.ts';

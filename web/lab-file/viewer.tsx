@@ -1,7 +1,7 @@
 /** Steps through a saved run. It opens at the violation, seen by the server that caused it, or on the explanation of a service's failure. */
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { lightCone, NO_NEWS, nameOf, type RecordedMessage, type SavedRun } from '../../src/report/index.ts';
+import { lightCone, NO_NEWS, nameOf, type RecordedMessage, type SavedRun } from '../../src/verdicts/report/index.ts';
 import { Brand } from '../shared/brand.tsx';
 import { beliefOf, contradictionOf, splitHeadline, truthOf, type Viewpoint } from '../shared/caption.ts';
 import { classes, shortened } from '../shared/drawing.ts';

@@ -1,6 +1,6 @@
 /** Opens the report: unpacks what the page carries, draws it, and marks when all of it has been painted. */
 import { type JSX, render } from 'preact';
-import type { FindingsPage } from '../../src/report/index.ts';
+import type { FindingsPage } from '../../src/verdicts/report/index.ts';
 import { decodeReport } from './model/decode.ts';
 import '../shared/theme.css';
 import '../shared/page.css';

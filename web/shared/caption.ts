@@ -1,5 +1,5 @@
 /** A moment in words: what a node believes, the most important fact outside its light cone, and the verdict so far. */
-import type { NodeId } from '../../src/core/index.ts';
+import type { NodeId } from '../../src/base/core/index.ts';
 import {
   electionsOf,
   faultsAt,
@@ -11,7 +11,7 @@ import {
   type Recording,
   serversOf,
   stateAt,
-} from '../../src/report/index.ts';
+} from '../../src/verdicts/report/index.ts';
 import { duration } from './drawing.ts';
 
 /** A moment of a run, as one node can know it. */

@@ -1,6 +1,6 @@
 /** What pages say about the excerpt of a run: whose view explains the violation, and what the excerpt lacks. */
-import type { NodeId } from '../../src/core/index.ts';
-import { type Excerpt, electionsOf, type Recording } from '../../src/report/index.ts';
+import type { NodeId } from '../../src/base/core/index.ts';
+import { type Excerpt, electionsOf, type Recording } from '../../src/verdicts/report/index.ts';
 import { counted, showMoment } from './format.ts';
 
 /** The server that gave the last offending answer, or that took the lead at the violation. 0 if there is none. */

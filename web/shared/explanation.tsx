@@ -1,7 +1,7 @@
 /** The explanation of a service's failure: its steps from top to bottom, with a column for each request where there is room. */
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import type { ExplainedStep, Explanation, StepRole, StepRoles } from '../../src/report/index.ts';
+import type { ExplainedStep, Explanation, StepRole, StepRoles } from '../../src/verdicts/report/index.ts';
 import { classes, hueOf } from './drawing.ts';
 import './explanation.css';
 

@@ -1,8 +1,8 @@
 /** A table of all servers: the most that the selected node can know of each, beside what is true now. */
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
-import type { NodeId } from '../../src/core/index.ts';
-import { NO_NEWS, nameOf, type RecordedState, type Recording, serversOf, stateAt } from '../../src/report/index.ts';
+import type { NodeId } from '../../src/base/core/index.ts';
+import { NO_NEWS, nameOf, type RecordedState, type Recording, serversOf, stateAt } from '../../src/verdicts/report/index.ts';
 import { type LegendWords, looksSame, type Viewpoint } from './caption.ts';
 import { classes, duration, hueOf } from './drawing.ts';
 import './knowledge.css';

@@ -1,6 +1,6 @@
 /** Messages as a table: when each arrived or was lost, between whom, and its text. */
 import type { JSX } from 'preact';
-import { nameOf, type RecordedMessage, type Recording } from '../../src/report/index.ts';
+import { nameOf, type RecordedMessage, type Recording } from '../../src/verdicts/report/index.ts';
 import './message-table.css';
 
 const fates = { delivered: '', lost: '✕ lost: ', unheard: '✕ receiver down: ', open: 'under way: ' } as const;

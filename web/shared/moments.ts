@@ -1,5 +1,5 @@
 /** The moments of a run that get a label on a time axis: faults, their ends, elections and violations. */
-import { electionsOf, nameOf, type RecordedFault, type Recording } from '../../src/report/index.ts';
+import { electionsOf, nameOf, type RecordedFault, type Recording } from '../../src/verdicts/report/index.ts';
 import { hueOf } from './drawing.ts';
 
 export interface Moment {

@@ -1,7 +1,7 @@
 /** The controls of the playhead: play, step from message to message, and a track with the moments of the run. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { deliveredBy, type Recording } from '../../src/report/index.ts';
+import { deliveredBy, type Recording } from '../../src/verdicts/report/index.ts';
 import { duration } from './drawing.ts';
 import { type Playhead, useSize } from './hooks.ts';
 import { momentsOf, withRoom } from './moments.ts';

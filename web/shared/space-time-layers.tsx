@@ -7,7 +7,7 @@ import {
   type RecordedState,
   type Recording,
   serversOf,
-} from '../../src/report/index.ts';
+} from '../../src/verdicts/report/index.ts';
 import { CROWN, classes, hueOf, shortened } from './drawing.ts';
 import { momentsOf, withRoom } from './moments.ts';
 import { type Layout, LONGEST_NAME, rayPaths, TOP, ticksOf } from './space-time-layout.ts';

@@ -1,6 +1,6 @@
 /** The geometry of the space-time diagram: a lane for each server, time from left to right, and paths for messages. */
-import type { NodeId } from '../../src/core/index.ts';
-import type { RecordedMessage, Recording } from '../../src/report/index.ts';
+import type { NodeId } from '../../src/base/core/index.ts';
+import type { RecordedMessage, Recording } from '../../src/verdicts/report/index.ts';
 import { classes, cross } from './drawing.ts';
 import type { Size } from './hooks.ts';
 

@@ -1,6 +1,6 @@
 /** The texts of messages in the space-time diagram of a service. Those of the explanation's steps choose their places first. */
 import type { JSX } from 'preact';
-import { type Excerpt, type Explanation, nameOf, type RecordedMessage, type Recording } from '../../src/report/index.ts';
+import { type Excerpt, type Explanation, nameOf, type RecordedMessage, type Recording } from '../../src/verdicts/report/index.ts';
 import { classes } from './drawing.ts';
 import { hueOfActor } from './explanation.tsx';
 import type { Layout } from './space-time-layout.ts';

@@ -4,8 +4,16 @@
  */
 import type { JSX, TargetedMouseEvent } from 'preact';
 import { useId, useMemo, useRef } from 'preact/hooks';
-import type { NodeId } from '../../src/core/index.ts';
-import { deliveredBy, lightCone, NO_NEWS, nameOf, type RecordedMessage, type Recording, serversOf } from '../../src/report/index.ts';
+import type { NodeId } from '../../src/base/core/index.ts';
+import {
+  deliveredBy,
+  lightCone,
+  NO_NEWS,
+  nameOf,
+  type RecordedMessage,
+  type Recording,
+  serversOf,
+} from '../../src/verdicts/report/index.ts';
 import { clamp, classes } from './drawing.ts';
 import { type Size, useSize } from './hooks.ts';
 import { Axes, FaultMarks, Lifelines, Operations, Rays, Values } from './space-time-layers.tsx';

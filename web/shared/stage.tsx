@@ -1,7 +1,7 @@
 /** The servers of a recording on a ring, at one moment: their states, the links between them, and the messages in flight. */
 import type { JSX } from 'preact';
 import { useId, useMemo } from 'preact/hooks';
-import type { NodeId } from '../../src/core/index.ts';
+import type { NodeId } from '../../src/base/core/index.ts';
 import {
   faultsAt,
   liarsBy,
@@ -12,7 +12,7 @@ import {
   serversOf,
   stateAt,
   timerLeft,
-} from '../../src/report/index.ts';
+} from '../../src/verdicts/report/index.ts';
 import type { Viewpoint } from './caption.ts';
 import { CROWN, clamp, classes, cross, hueOf, pressable, shortened } from './drawing.ts';
 import { type Size, useSize } from './hooks.ts';

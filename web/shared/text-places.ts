@@ -1,5 +1,5 @@
 /** Finds the places of the texts of messages in a space-time diagram. */
-import type { RecordedMessage } from '../../src/report/index.ts';
+import type { RecordedMessage } from '../../src/verdicts/report/index.ts';
 import { shortened } from './drawing.ts';
 import type { Layout } from './space-time-layout.ts';
 

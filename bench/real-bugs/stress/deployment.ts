@@ -6,9 +6,9 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Random } from '../../../src/core/index.ts';
-import type { HostRequest, HostStub } from '../../../src/programs/index.ts';
-import { accepts, HOST, parseBody } from '../../../src/programs/testing.ts';
+import type { Random } from '../../../src/base/core/index.ts';
+import type { HostRequest, HostStub } from '../../../src/services/simulated-runner/index.ts';
+import { accepts, HOST, parseBody } from '../../../src/services/simulated-runner/testing.ts';
 import type { FreshDatabases, Machine } from './machine.ts';
 import type { Program } from './program.ts';
 

@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
 import pg from 'pg';
-import { loopbackPorts, managedProcesses, proxyLinks } from '../../../src/nemesis/index.ts';
-import type { CheckContext } from '../../../src/programs/index.ts';
-import { databases, HOST } from '../../../src/programs/testing.ts';
-import { findBinary, type StartContext } from '../../../src/systems/index.ts';
+import { findBinary, type StartContext } from '../../../src/clusters/adapters/index.ts';
+import { loopbackPorts, managedProcesses, proxyLinks } from '../../../src/clusters/nemesis/index.ts';
+import type { CheckContext } from '../../../src/services/simulated-runner/index.ts';
+import { databases, HOST } from '../../../src/services/simulated-runner/testing.ts';
 import type { Program } from './program.ts';
 
 export type Queries = Pick<CheckContext, 'sql' | 'redis'>;

@@ -5,7 +5,7 @@
  */
 import { dirname } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { Random } from '../../../src/core/index.ts';
+import { Random } from '../../../src/base/core/index.ts';
 import { familyCpuSeconds } from '../../command/cpu-time.ts';
 import { type Bug, bugs } from '../catalog.ts';
 import type { Outcome } from '../outcome.ts';

@@ -1,2 +1,2 @@
 /** The entry point `lightcone/planner/node`. */
-export { loadLinearSolver } from '../../planner/node/index.ts';
+export { loadLinearSolver } from '../../production/plan/node/index.ts';

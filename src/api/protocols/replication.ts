@@ -28,4 +28,4 @@ export {
   Sessions,
   /** @deprecated Import it from `lightcone/ordering`. */
   type Standing,
-} from '../../ordering/index.ts';
+} from '../../base/ordering/index.ts';

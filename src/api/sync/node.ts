@@ -8,4 +8,4 @@ export {
   type NatsOptions,
   replicateOverNats,
   type ServerOptions,
-} from '../../sync/node.ts';
+} from '../../libraries/crdt-sync/node.ts';

@@ -3,10 +3,10 @@
  * are carried out.
  */
 
-import { hideSecrets } from '../../core/index.ts';
-import { type Attachment, attachableFaults } from '../../runner/index.ts';
-import type { Fault, FaultAction, FaultKind, Scenario } from '../../scenario/index.ts';
-import { type Endpoint, parseEndpoints, type System, splitAddresses, systems } from '../../systems/index.ts';
+import { hideSecrets } from '../../base/core/index.ts';
+import { type Endpoint, parseEndpoints, type System, splitAddresses, systems } from '../../clusters/adapters/index.ts';
+import { type Attachment, attachableFaults } from '../../clusters/suites/index.ts';
+import type { Fault, FaultAction, FaultKind, Scenario } from '../../verdicts/scenario/index.ts';
 import { type Arguments, suggestion, usageError } from '../shell/arguments.ts';
 import { fileText } from '../shell/file-text.ts';
 import { tlsOptions, tlsSettings } from '../shell/tls-options.ts';

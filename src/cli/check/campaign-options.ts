@@ -1,9 +1,9 @@
 /** The options of a campaign. They determine whether a new campaign starts or an existing one continues. */
 import { join } from 'node:path';
-import { CampaignState, campaignId, checkFits, checksFor, refuseOther, sameModule, survivable } from '../../runner/index.ts';
-import type { Scenario } from '../../scenario/index.ts';
-import type { System } from '../../systems/index.ts';
-import { workloadNamed } from '../../workloads/index.ts';
+import type { System } from '../../clusters/adapters/index.ts';
+import { CampaignState, campaignId, checkFits, checksFor, refuseOther, sameModule, survivable } from '../../clusters/suites/index.ts';
+import type { Scenario } from '../../verdicts/scenario/index.ts';
+import { workloadNamed } from '../../verdicts/workloads/index.ts';
 import { Arguments, usageError } from '../shell/arguments.ts';
 import { parseTime } from '../shell/duration.ts';
 import { isModule } from '../shell/user-module.ts';

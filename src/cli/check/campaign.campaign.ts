@@ -5,8 +5,8 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { readScenarioFile } from '../../runner/index.ts';
-import { findBinary } from '../../systems/index.ts';
+import { findBinary } from '../../clusters/adapters/index.ts';
+import { readScenarioFile } from '../../clusters/suites/index.ts';
 import { commandIn, type Started, writeExampleSystem } from '../testing.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-campaigns-'));

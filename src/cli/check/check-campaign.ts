@@ -3,6 +3,7 @@
  * their schedules are shrunk.
  */
 import { resolve } from 'node:path';
+import { binariesOf, type System } from '../../clusters/adapters/index.ts';
 import {
   Campaign,
   type CampaignReport,
@@ -22,8 +23,7 @@ import {
   type Regression,
   runName,
   systemToken,
-} from '../../runner/index.ts';
-import { binariesOf, type System } from '../../systems/index.ts';
+} from '../../clusters/suites/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { timeLeft } from '../shell/duration.ts';
 import { annotate, counted, fitted, summarise } from '../shell/report.ts';

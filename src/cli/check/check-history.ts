@@ -1,11 +1,11 @@
 /** `lightcone check --history FILE` checks whether a recorded history keeps its promise. */
 
-import { parseBudget } from '../../checkers/index.ts';
-import type { Value } from '../../core/index.ts';
-import { exitCodeOf, renderJson, renderJunit, renderText } from '../../report/index.ts';
-import { htmlReport } from '../../report/node/index.ts';
-import { type CheckProgress, checkHistory, historyDocument } from '../../runner/index.ts';
-import type { TimeUnit, TraceFormat } from '../../trace/index.ts';
+import type { Value } from '../../base/core/index.ts';
+import { type CheckProgress, checkHistory, historyDocument } from '../../clusters/suites/index.ts';
+import { parseBudget } from '../../verdicts/checkers/index.ts';
+import { exitCodeOf, renderJson, renderJunit, renderText } from '../../verdicts/report/index.ts';
+import { htmlReport } from '../../verdicts/report/node/index.ts';
+import type { TimeUnit, TraceFormat } from '../../verdicts/trace/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { refuseExisting, writeOutput } from '../shell/output-file.ts';
 import { annotate, fitted, summarise, verbatim } from '../shell/report.ts';

@@ -1,7 +1,6 @@
 /** `lightcone check SYSTEM` runs one scenario on a real system, and judges the run. */
 import { existsSync } from 'node:fs';
-import { parseBudget } from '../../checkers/index.ts';
-import { exitCodeOf, renderJunit } from '../../report/index.ts';
+import type { System } from '../../clusters/adapters/index.ts';
 import {
   type Attachment,
   checksFor,
@@ -14,10 +13,11 @@ import {
   systemReportHtml,
   systemReportJson,
   systemReportText,
-} from '../../runner/index.ts';
-import type { Scenario } from '../../scenario/index.ts';
-import type { System } from '../../systems/index.ts';
-import { workloadNamed, workloads } from '../../workloads/index.ts';
+} from '../../clusters/suites/index.ts';
+import { parseBudget } from '../../verdicts/checkers/index.ts';
+import { exitCodeOf, renderJunit } from '../../verdicts/report/index.ts';
+import type { Scenario } from '../../verdicts/scenario/index.ts';
+import { workloadNamed, workloads } from '../../verdicts/workloads/index.ts';
 import { type Arguments, suggestion, usageError } from '../shell/arguments.ts';
 import { parseTime, timeLeft } from '../shell/duration.ts';
 import { refuseUnwritable, writeOutput } from '../shell/output-file.ts';

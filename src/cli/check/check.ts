@@ -1,7 +1,8 @@
 /** `lightcone check` finds races in a service on real processes, or checks whether a real system or a recorded history keeps its promise. */
-import { isolationLevels, modelCheckers, models } from '../../checkers/index.ts';
-import { hasOwnOperations, isProgram } from '../../programs/index.ts';
-import { timeUnits, traceFormats } from '../../trace/index.ts';
+
+import { hasOwnOperations, isProgram } from '../../services/simulated-runner/index.ts';
+import { isolationLevels, modelCheckers, models } from '../../verdicts/checkers/index.ts';
+import { timeUnits, traceFormats } from '../../verdicts/trace/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { listed } from '../shell/listed.ts';
 import { isModule } from '../shell/user-module.ts';

@@ -12,7 +12,7 @@ const NATIVE_CLIENT = /query_engine|libpq/;
 
 /** Throws LC_USAGE. Only the module's exports show whether it is a definition, and any other module may connect as it likes. */
 export async function importGuarded(file: string, needsFence: (exported: unknown) => boolean): Promise<unknown> {
-  (await import('../../processes/index.ts')).installFileRedirection();
+  (await import('../../services/real-runner/index.ts')).installFileRedirection();
   const importing = new AsyncLocalStorage<true>();
   const [{ connect }, { dlopen }] = [Socket.prototype, process];
   const sockets: Socket[] = [];

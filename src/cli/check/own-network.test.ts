@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { whyNoNamespaces } from '../../nemesis/index.ts';
-import { doctor, systemNamed } from '../../systems/index.ts';
+import { doctor, systemNamed } from '../../clusters/adapters/index.ts';
+import { whyNoNamespaces } from '../../clusters/nemesis/index.ts';
 
 const program = fileURLToPath(new URL('../../../bin/lightcone.js', import.meta.url));
 const missing = (doctor([systemNamed('etcd')])[0]?.missing.length ?? 0) > 0;

@@ -6,9 +6,9 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { exitCodes, LightconeError } from '../../core/index.ts';
-import { insideNamespace, namespaceCommand, programPath, whyNoNamespaces } from '../../nemesis/index.ts';
-import { namespaceNemesis, type SystemRunOptions } from '../../runner/index.ts';
+import { exitCodes, LightconeError } from '../../base/core/index.ts';
+import { insideNamespace, namespaceCommand, programPath, whyNoNamespaces } from '../../clusters/nemesis/index.ts';
+import { namespaceNemesis, type SystemRunOptions } from '../../clusters/suites/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import type { Io } from '../shell/verb.ts';
 

@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { isProgram, programSystem } from '../../programs/index.ts';
-import { isProtocol } from '../../simulation/index.ts';
-import { type System, systems } from '../../systems/index.ts';
+import { type System, systems } from '../../clusters/adapters/index.ts';
+import { isProgram, programSystem } from '../../services/simulated-runner/index.ts';
+import { isProtocol } from '../../simulator/index.ts';
 import { suggestion, usageError } from '../shell/arguments.ts';
 import { defaultExportOf, isCode, isModule } from '../shell/user-module.ts';
 

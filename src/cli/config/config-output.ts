@@ -1,6 +1,6 @@
 /** How `lightcone config` prints entries, changes and the result of a copy. */
 import { isUtf8 } from 'node:buffer';
-import type { Change, CopyReport, Entry } from '../../store/client/index.ts';
+import type { Change, CopyReport, Entry } from '../../libraries/store/client/index.ts';
 
 /** Text as it is if that is unambiguous on one line, else in quotes, and binary data in base64. */
 export function oneLine(bytes: Uint8Array): string {

@@ -1,8 +1,8 @@
 /** `lightcone config` reads and writes the keys of a store, which is Lightcone's or etcd. */
 import { isUtf8 } from 'node:buffer';
 import { readFileSync, statSync } from 'node:fs';
-import { exitCodes, LightconeError } from '../../core/index.ts';
-import { connectStore, type Store, StoreAdmin } from '../../store/client/index.ts';
+import { exitCodes, LightconeError } from '../../base/core/index.ts';
+import { connectStore, type Store, StoreAdmin } from '../../libraries/store/client/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { listed } from '../shell/listed.ts';
 import { fileError, refuseUnwritable, writeOutputPieces } from '../shell/output-file.ts';
@@ -122,7 +122,7 @@ async function copy([from, to]: readonly string[], args: Arguments, io: Io): Pro
 }
 
 async function backupOffline(file: string, folder: string, args: Arguments, io: Io): Promise<number> {
-  const { backUpFolder } = await import('../../store/server/index.ts');
+  const { backUpFolder } = await import('../../libraries/store/server/index.ts');
   const { dir, clusterId, revision, position, bytes: pieces } = await backUpFolder(folder, io.err);
   await writeOutputPieces(file, pieces, 0o600);
   const bytes = statSync(file).size;

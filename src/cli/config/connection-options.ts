@@ -1,6 +1,6 @@
 /** The options of `lightcone config` that say how to reach a store. */
 import { readFileSync } from 'node:fs';
-import { DEFAULT_ENDPOINTS, type StoreOptions } from '../../store/client/index.ts';
+import { DEFAULT_ENDPOINTS, type StoreOptions } from '../../libraries/store/client/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { parseTime } from '../shell/duration.ts';
 import { fileError } from '../shell/output-file.ts';

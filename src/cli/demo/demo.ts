@@ -1,8 +1,9 @@
 /** `lightcone demo` finds a known bug, shrinks the failure and explains it. It then shows the same run without the bug. */
-import { caseStudies, failurePatterns } from '../../cases/index.ts';
-import { exitCodes, LightconeError } from '../../core/index.ts';
-import { makeSmall, search } from '../../runner/index.ts';
-import { simulate } from '../../simulation/index.ts';
+
+import { exitCodes, LightconeError } from '../../base/core/index.ts';
+import { makeSmall, search } from '../../clusters/suites/index.ts';
+import { caseStudies, failurePatterns } from '../../protocols/case-studies/index.ts';
+import { simulate } from '../../simulator/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';
 import { listed } from '../shell/listed.ts';

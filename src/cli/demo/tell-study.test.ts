@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { caseStudies, failurePatterns, overselling } from '../../cases/index.ts';
+import { caseStudies, failurePatterns, overselling } from '../../protocols/case-studies/index.ts';
 import { recordingIo, runInProcess } from '../testing.ts';
 import { tellStudy } from './tell-study.ts';
 

@@ -1,6 +1,7 @@
 /** `lightcone demo NAME` runs a case study or a failure pattern, and prints its failure and its fix. */
-import { isShown, type Study, withoutMarks } from '../../cases/index.ts';
-import { exitCodes } from '../../core/index.ts';
+
+import { exitCodes } from '../../base/core/index.ts';
+import { isShown, type Study, withoutMarks } from '../../protocols/case-studies/index.ts';
 import { PROGRAM } from '../shell/help.ts';
 import { wrapped } from '../shell/report.ts';
 import type { Io } from '../shell/verb.ts';

@@ -2,10 +2,10 @@
  * `lightcone doctor` lists the systems that can be tested on this machine, the faults that are not possible, the
  * databases that simulated services get, and the commands that install what is missing.
  */
-import { exitCodes } from '../../core/index.ts';
-import { faultTools } from '../../nemesis/index.ts';
-import { databaseNames, diagnoseEngine, type EngineDiagnosis } from '../../programs/index.ts';
-import { doctor, systems } from '../../systems/index.ts';
+import { exitCodes } from '../../base/core/index.ts';
+import { doctor, systems } from '../../clusters/adapters/index.ts';
+import { faultTools } from '../../clusters/nemesis/index.ts';
+import { databaseNames, diagnoseEngine, type EngineDiagnosis } from '../../services/simulated-runner/index.ts';
 import { type Arguments, suggestion, usageError } from '../shell/arguments.ts';
 import { listed } from '../shell/listed.ts';
 import { wrapped } from '../shell/report.ts';

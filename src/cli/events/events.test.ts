@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openEventStore } from '../../events/index.ts';
+import { openEventStore } from '../../libraries/event-store/index.ts';
 import { run } from '../shell/main.ts';
 import { recordingIo } from '../testing.ts';
 

@@ -1,6 +1,6 @@
 /** `lightcone events` looks into an event store from outside of the application that writes it. */
 import { createReadStream, existsSync } from 'node:fs';
-import { exitCodes, LightconeError } from '../../core/index.ts';
+import { exitCodes, LightconeError } from '../../base/core/index.ts';
 import {
   describeStore,
   type Event,
@@ -15,7 +15,7 @@ import {
   toLine,
   verifyDatabase,
   verifyFile,
-} from '../../events/index.ts';
+} from '../../libraries/event-store/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { listed } from '../shell/listed.ts';
 import { fileError, refuseUnwritable, writeOutputPieces } from '../shell/output-file.ts';

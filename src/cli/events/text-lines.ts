@@ -1,5 +1,5 @@
 /** The lines of a text file in UTF-8, or in UTF-16 with a byte order mark, as PowerShell writes it. Other bytes are refused. */
-import { LightconeError } from '../../core/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
 
 const NEWLINE = 0x0a;
 

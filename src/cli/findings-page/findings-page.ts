@@ -1,8 +1,8 @@
 /** The file of `--html` for a search of either runner. */
-import { type DescribedFinding, headlineOf } from '../../comparison/index.ts';
-import { acceptLine, outcomeLines, type Redactor, redactValue } from '../../programs/index.ts';
-import { type Explanation, oneLine, type PageFinding } from '../../report/index.ts';
-import { htmlFindings } from '../../report/node/index.ts';
+import { type DescribedFinding, headlineOf } from '../../services/race-search/index.ts';
+import { acceptLine, outcomeLines, type Redactor, redactValue } from '../../services/simulated-runner/index.ts';
+import { type Explanation, oneLine, type PageFinding } from '../../verdicts/report/index.ts';
+import { htmlFindings } from '../../verdicts/report/node/index.ts';
 import type { JudgedSearch } from '../simulate/findings-files.ts';
 import { HOW_TO_SETTLE } from '../simulate/simulate-report.ts';
 import { rolesOf } from './step-roles.ts';

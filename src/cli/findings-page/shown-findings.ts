@@ -1,10 +1,17 @@
 /** What each runner adds to a finding on the page. */
 
-import type { RealFinding } from '../../processes/index.ts';
-import { acceptLine, type ExplainedRun, ownOperationsOf, redactorOf, redactValue, type SearchedProgram } from '../../programs/index.ts';
-import { type PageCommand, plural, withoutControls } from '../../report/index.ts';
-import { packReport } from '../../report/node/index.ts';
-import { explainedDocument } from '../../runner/index.ts';
+import { explainedDocument } from '../../clusters/suites/index.ts';
+import type { RealFinding } from '../../services/real-runner/index.ts';
+import {
+  acceptLine,
+  type ExplainedRun,
+  ownOperationsOf,
+  redactorOf,
+  redactValue,
+  type SearchedProgram,
+} from '../../services/simulated-runner/index.ts';
+import { type PageCommand, plural, withoutControls } from '../../verdicts/report/index.ts';
+import { packReport } from '../../verdicts/report/node/index.ts';
 import type { ReportedFinding } from '../simulate/findings-json.ts';
 import { furtherCommands, type Invocation } from '../simulate/program-commands.ts';
 import type { ShownFinding } from './findings-page.ts';

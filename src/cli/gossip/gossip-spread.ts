@@ -1,6 +1,6 @@
 /** `lightcone gossip spread`: how long news takes in a group of any size, simulated and by the formula. */
-import { exitCodes } from '../../core/index.ts';
-import { gossipRounds } from '../../planner/index.ts';
+import { exitCodes } from '../../base/core/index.ts';
+import { gossipRounds } from '../../production/plan/index.ts';
 import { spread } from '../../protocols/gossip/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import { figure, wrapped } from '../shell/report.ts';

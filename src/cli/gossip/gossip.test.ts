@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { Membership } from '../../membership/index.ts';
-import { loopbackPorts } from '../../nemesis/index.ts';
+import { loopbackPorts } from '../../clusters/nemesis/index.ts';
+import { Membership } from '../../libraries/membership/index.ts';
 import { run } from '../shell/main.ts';
 import { recordingIo } from '../testing.ts';
 

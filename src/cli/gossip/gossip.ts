@@ -1,7 +1,7 @@
 /** `lightcone gossip join` is a member of a group of processes, and says who else comes and goes. */
 import { once } from 'node:events';
-import { exitCodes, LightconeError, type Value } from '../../core/index.ts';
-import { type GroupMember, Membership, type Refusal } from '../../membership/index.ts';
+import { exitCodes, LightconeError, type Value } from '../../base/core/index.ts';
+import { type GroupMember, Membership, type Refusal } from '../../libraries/membership/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';
 import { listed } from '../shell/listed.ts';

@@ -1,5 +1,12 @@
 /** What `init program` tells the user about a backend on real processes. */
-import { type Backend, type BackendDraft, DEFINITION, type Exploration, type Failure, lacksDependencies } from '../../project/index.ts';
+import {
+  type Backend,
+  type BackendDraft,
+  DEFINITION,
+  type Exploration,
+  type Failure,
+  lacksDependencies,
+} from '../../services/project-reader/index.ts';
 import { PROGRAM } from '../shell/help.ts';
 import { describeFailedStart, describeSettings, printable } from './trial-report.ts';
 

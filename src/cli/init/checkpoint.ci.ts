@@ -3,9 +3,9 @@ import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, truncat
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { namesIn } from '../../optional-files/index.ts';
-import { whyNoFence } from '../../processes/index.ts';
-import { enterProject, leaveProject } from '../../project/testing.ts';
+import { namesIn } from '../../base/node/optional-files.ts';
+import { enterProject, leaveProject } from '../../services/project-reader/testing.ts';
+import { whyNoFence } from '../../services/real-runner/index.ts';
 import { run } from '../shell/main.ts';
 import { commandIn, recordingIo } from '../testing.ts';
 import { Checkpoint } from './checkpoint.ts';

@@ -8,8 +8,8 @@ import { resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 import { deserialize, serialize } from 'node:v8';
-import { CachedResult, isCacheOn } from '../../programs/index.ts';
-import { definitionUrl } from '../../project/index.ts';
+import { definitionUrl } from '../../services/project-reader/index.ts';
+import { CachedResult, isCacheOn } from '../../services/simulated-runner/index.ts';
 import { digestOfProject, type ProjectInputs, rootsOf } from './project-state.ts';
 
 const CIPHER = 'aes-256-gcm';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
-import { whyNoFence } from '../../processes/index.ts';
+import { whyNoFence } from '../../services/real-runner/index.ts';
 import { DEBIAN_PYTHON, initIn, SHOP_DESCRIPTION } from './testing.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'lightcone-backend-'));

@@ -1,7 +1,6 @@
 /** Tries a backend in any language on real processes, and writes its definition. */
 
 import { existsSync } from 'node:fs';
-import { whyNoFence } from '../../processes/index.ts';
 import {
   type Backend,
   type BackendDraft,
@@ -14,7 +13,8 @@ import {
   firstBackendDraft,
   type TrialRunner,
   unreplacedSettingsOf,
-} from '../../project/index.ts';
+} from '../../services/project-reader/index.ts';
+import { whyNoFence } from '../../services/real-runner/index.ts';
 import { usageError } from '../shell/arguments.ts';
 import { announceCommands, warnOfUnprotectedFiles } from '../shell/no-fence.ts';
 import { describeBackend, describeFailedBackend, describeRefusal, describeUntried } from './backend-report.ts';

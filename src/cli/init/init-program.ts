@@ -1,7 +1,6 @@
 /** `lightcone init program`: reads the project, and chooses between the simulator, real processes and the example. */
 import { existsSync } from 'node:fs';
-import { LightconeError } from '../../core/index.ts';
-import { createRedactor, envFilesAround } from '../../programs/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
 import {
   type Backend,
   countReplayed,
@@ -17,7 +16,8 @@ import {
   readProject,
   repairDefinition,
   unreplacedSettingsOf,
-} from '../../project/index.ts';
+} from '../../services/project-reader/index.ts';
+import { createRedactor, envFilesAround } from '../../services/simulated-runner/index.ts';
 import { importGuarded } from '../check/import-guard.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';

@@ -13,7 +13,7 @@ import {
   type Project,
   type Start,
   startFieldsOf,
-} from '../../project/index.ts';
+} from '../../services/project-reader/index.ts';
 import { definitionSource, exampleOperations } from './definition-template.ts';
 import { WORKFLOW_OFFER } from './init-workflow.ts';
 import { recordingField, recordingFiles } from './recording-files.ts';

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterEach, expect, it } from 'vitest';
-import { enterProject, leaveProject } from '../../project/testing.ts';
+import { enterProject, leaveProject } from '../../services/project-reader/testing.ts';
 import { Arguments } from '../shell/arguments.ts';
 import { recordingIo } from '../testing.ts';
 import { initVerb } from './init.ts';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { afterAll, expect, it } from 'vitest';
-import { whyNoFence } from '../../processes/index.ts';
+import { whyNoFence } from '../../services/real-runner/index.ts';
 import { initIn } from './testing.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'lightcone-own-settings-'));

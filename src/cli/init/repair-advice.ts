@@ -1,6 +1,6 @@
 /** What `init program` advises when none of the operations that it wrote changes anything. A search of those could find no race. */
-import { groupBy } from '../../core/index.ts';
-import { countReplayed, type Exploration, type Rehearsal } from '../../project/index.ts';
+import { groupBy } from '../../base/core/index.ts';
+import { countReplayed, type Exploration, type Rehearsal } from '../../services/project-reader/index.ts';
 import { PROGRAM } from '../shell/help.ts';
 import type { RunVerb } from './definition-template.ts';
 import { printable, type Row, rowsOf } from './trial-report.ts';

@@ -1,7 +1,7 @@
 /** The files that `lightcone init` writes. They are the examples that ship with the package, so what is written is what is tested. */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { LightconeError } from '../../core/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
 
 /** The text of each file, by its path in the user's project. */
 export type Files = { readonly [path: string]: string };

@@ -12,8 +12,8 @@ import {
   type Project,
   type Rehearsal,
   stepsOf,
-} from '../../project/index.ts';
-import { statusOfCode } from '../../traffic/index.ts';
+} from '../../services/project-reader/index.ts';
+import { statusOfCode } from '../../services/wire/index.ts';
 import { PROGRAM } from '../shell/help.ts';
 import type { RunVerb } from './definition-template.ts';
 

@@ -13,7 +13,7 @@ import {
   sharesData,
   type TrialRunner,
   withoutSecrets,
-} from '../../project/index.ts';
+} from '../../services/project-reader/index.ts';
 import type { Io } from '../shell/verb.ts';
 import type { Checkpoint } from './checkpoint.ts';
 import { type RunVerb, workflowModuleUrl } from './definition-template.ts';

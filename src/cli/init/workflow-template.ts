@@ -1,7 +1,7 @@
 /** The GitHub workflow that searches a program in each pull request. */
 import { posix } from 'node:path';
 import { stringify } from 'yaml';
-import type { CiSetup, CiStep } from '../../project/index.ts';
+import type { CiSetup, CiStep } from '../../services/project-reader/index.ts';
 import { rerunCommand } from '../shell/rerun.ts';
 
 export interface WorkflowPlan {

@@ -1,7 +1,7 @@
 /** Writes the files of `lightcone init`, and never overwrites a file. */
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { LightconeError } from '../../core/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
 import { writeOutput } from '../shell/output-file.ts';
 import type { Io } from '../shell/verb.ts';
 import type { Files } from './templates.ts';

@@ -1,7 +1,8 @@
 /** The site of `lightcone lab FILE`: the page, with a user's protocol or with a saved run as data. */
-import { excerptOf, type LabFile } from '../../report/index.ts';
-import { labSite, type Site } from '../../report/node/index.ts';
-import { isProtocol } from '../../simulation/index.ts';
+
+import { isProtocol } from '../../simulator/index.ts';
+import { excerptOf, type LabFile } from '../../verdicts/report/index.ts';
+import { labSite, type Site } from '../../verdicts/report/node/index.ts';
 import { usageError } from '../shell/arguments.ts';
 import { rerunCommand } from '../shell/rerun.ts';
 import { defaultExportOf, isCode } from '../shell/user-module.ts';
@@ -16,7 +17,7 @@ const withFile = (site: Site, file: LabFile): Map<string, Uint8Array> => new Map
 async function protocolSite(path: string): Promise<Site> {
   const exported = await defaultExportOf(path);
   if (!isProtocol(exported)) {
-    const { isProgram } = await import('../../programs/index.ts');
+    const { isProgram } = await import('../../services/simulated-runner/index.ts');
     if (!isProgram(exported)) throw usageError(`${path} needs \`export default defineProtocol({ ... })\``, { path });
     const save = rerunCommand(['simulate', path], { save: 'run.json' });
     throw usageError(`${path} is a service, which cannot run in a browser: save a failure with \`${save}\`, and open that`, { path });

@@ -5,8 +5,8 @@
 import { isBuiltin } from 'node:module';
 import { resolve } from 'node:path';
 import type { BuildFailure, Plugin } from 'esbuild-wasm';
-import { LightconeError } from '../../core/index.ts';
-import type { Site } from '../../report/node/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
+import type { Site } from '../../verdicts/report/node/index.ts';
 import { rerunCommand } from '../shell/rerun.ts';
 
 const MOST_BYTES = 20_000_000;

@@ -2,9 +2,8 @@
 
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { LightconeError } from '../../core/index.ts';
-import { readReplayFile, withExplanation } from '../../runner/index.ts';
-import { show } from '../../scenario/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
+import { readReplayFile, withExplanation } from '../../clusters/suites/index.ts';
 import {
   isProtocol,
   type ProtocolDefinition,
@@ -13,7 +12,8 @@ import {
   type TracedRun,
   tracedRunOf,
   traceRun,
-} from '../../simulation/index.ts';
+} from '../../simulator/index.ts';
+import { show } from '../../verdicts/scenario/index.ts';
 import { usageError } from '../shell/arguments.ts';
 import { counted } from '../shell/report.ts';
 import { defaultExportOf } from '../shell/user-module.ts';
@@ -54,7 +54,7 @@ async function traceSaved(
     return traceProtocol(exported, saved);
   }
   const { checkSavedServers, enginesOfPlan, explainRun, inTurn, isProgram, releaseOfSavedRun, searchedProgram } = await import(
-    '../../programs/index.ts'
+    '../../services/simulated-runner/index.ts'
   );
   if (!isProgram(exported))
     throw usageError(`${module} needs \`export default defineProtocol({ ... })\` or \`export default defineProgram({ ... })\``);

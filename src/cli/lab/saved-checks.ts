@@ -1,7 +1,8 @@
 /** Reads the verdict and the violations back from the `report.json` of a run. */
-import type { Verdict } from '../../checkers/index.ts';
-import { LightconeError } from '../../core/index.ts';
-import type { CheckOutcome } from '../../report/index.ts';
+
+import { LightconeError } from '../../base/core/index.ts';
+import type { Verdict } from '../../verdicts/checkers/index.ts';
+import type { CheckOutcome } from '../../verdicts/report/index.ts';
 
 const verdicts: readonly Verdict[] = ['pass', 'violation', 'unknown', 'skip'];
 

@@ -2,10 +2,10 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Verdict } from '../../checkers/index.ts';
-import { LightconeError } from '../../core/index.ts';
-import type { CheckedRun } from '../../report/index.ts';
-import { checkHistory, readHistory } from '../../runner/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
+import { checkHistory, readHistory } from '../../clusters/suites/index.ts';
+import type { Verdict } from '../../verdicts/checkers/index.ts';
+import type { CheckedRun } from '../../verdicts/report/index.ts';
 import { usageError } from '../shell/arguments.ts';
 import type { Io } from '../shell/verb.ts';
 import { repeatReplay } from './repeated-run.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { byLevel } from '../../../test/support/level.ts';
-import { answer, type Plan, type PlannedNode, parsePlan } from '../../planner/index.ts';
-import { generatedPlan, needsMetBy } from '../../planner/testing.ts';
+import { answer, type Plan, type PlannedNode, parsePlan } from '../../production/plan/index.ts';
+import { generatedPlan, needsMetBy } from '../../production/plan/testing.ts';
 import { adviceSection } from './plan-advice.ts';
 
 const planOf = (input: object): Plan => parsePlan({ plan: 1, name: 'x', ...input }, 'x', () => '');

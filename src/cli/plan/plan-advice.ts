@@ -12,7 +12,7 @@ import {
   type Plan,
   type PlannedNode,
   writeAvailability,
-} from '../../planner/index.ts';
+} from '../../production/plan/index.ts';
 import type { Section } from '../shell/sections.ts';
 import { msText, upText } from './plan-figures.ts';
 

@@ -1,6 +1,6 @@
 /** `lightcone plan audit FILE` holds a plan to rules, and makes a roadmap of what it finds. */
-import { exitCodes } from '../../core/index.ts';
-import { audit, checklistOf, type Finding, type Plan, type Severity } from '../../planner/index.ts';
+import { exitCodes } from '../../base/core/index.ts';
+import { audit, checklistOf, type Finding, type Plan, type Severity } from '../../production/plan/index.ts';
 import { counted } from '../shell/report.ts';
 import type { Report, Section } from '../shell/sections.ts';
 

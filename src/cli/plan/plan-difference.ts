@@ -1,5 +1,5 @@
 /** What a change of a plan does: figures before and after, side by side. */
-import { type Answer, losesWrites } from '../../planner/index.ts';
+import { type Answer, losesWrites } from '../../production/plan/index.ts';
 import type { Section } from '../shell/sections.ts';
 import { msText, upText } from './plan-figures.ts';
 import { waits } from './plan-sections.ts';

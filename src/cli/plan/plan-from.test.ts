@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { loopbackPorts } from '../../nemesis/index.ts';
+import { loopbackPorts } from '../../clusters/nemesis/index.ts';
 import { run } from '../shell/main.ts';
 import { recordingIo } from '../testing.ts';
 

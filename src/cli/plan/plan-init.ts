@@ -1,8 +1,8 @@
 /** `lightcone plan init [FILE]` asks five questions and writes a plan. */
 import { stringify } from 'yaml';
-import { LightconeError } from '../../core/index.ts';
-import { type PlanInput, parsePlan } from '../../planner/index.ts';
-import { planFrom } from '../../planner/node/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
+import { type PlanInput, parsePlan } from '../../production/plan/index.ts';
+import { planFrom } from '../../production/plan/node/index.ts';
 import { fileText } from '../shell/file-text.ts';
 import { PROGRAM } from '../shell/help.ts';
 import { refuseExisting, writeOutput } from '../shell/output-file.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { Random } from '../../core/index.ts';
-import { parsePlan } from '../../planner/index.ts';
+import { Random } from '../../base/core/index.ts';
+import { parsePlan } from '../../production/plan/index.ts';
 import { planMap } from './plan-map.ts';
 
 function mapOf(input: object) {

@@ -1,6 +1,6 @@
 /** The map of a plan: its nodes and clients, with a legend and with labels that do not overlap. */
-import { hasLeader, leaderPlaces, type Plan } from '../../planner/index.ts';
-import { escapeXml } from '../../report/index.ts';
+import { hasLeader, leaderPlaces, type Plan } from '../../production/plan/index.ts';
+import { escapeXml } from '../../verdicts/report/index.ts';
 import { type Box, placeLabels } from './label-placement.ts';
 import { land } from './land.ts';
 import { msText } from './plan-figures.ts';

@@ -1,5 +1,5 @@
 /** The answer to a plan, in words: what holds first, tables after, and each time why not the next best. */
-import { type Answer, audit, estimatedPairs, messagesOf, type Plan, replicationOf, type StoreAdvice } from '../../planner/index.ts';
+import { type Answer, audit, estimatedPairs, messagesOf, type Plan, replicationOf, type StoreAdvice } from '../../production/plan/index.ts';
 import { counted, figure } from '../shell/report.ts';
 import type { ReportVerdict, Section } from '../shell/sections.ts';
 import { adviceSection } from './plan-advice.ts';

@@ -1,9 +1,9 @@
 /** `lightcone plan FILE` says what a placement of replicas allows: how long clients wait, what stops it, what to change. */
 import { dirname, join } from 'node:path';
-import { exitCodes } from '../../core/index.ts';
-import { type DocumentKind, readDocument, textOf } from '../../documents/index.ts';
-import { type Answer, answer, ledFrom, type Plan, parsePlan, without, withRegion } from '../../planner/index.ts';
-import { loadLinearSolver } from '../../planner/node/index.ts';
+import { exitCodes } from '../../base/core/index.ts';
+import { type DocumentKind, readDocument, textOf } from '../../base/node/yaml-document.ts';
+import { type Answer, answer, ledFrom, type Plan, parsePlan, without, withRegion } from '../../production/plan/index.ts';
+import { loadLinearSolver } from '../../production/plan/node/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { fileText } from '../shell/file-text.ts';
 import { listed } from '../shell/listed.ts';
@@ -28,7 +28,7 @@ async function readPlan(path: string): Promise<Plan> {
 /** Both figures side by side. */
 async function simulated({ plan, leader, latency }: Answer): Promise<{ readonly section: Section; readonly json: unknown }> {
   // Loaded only when it is asked for: it brings the simulator along.
-  const { simulatePlacement } = await import('../../catalog/index.ts');
+  const { simulatePlacement } = await import('../../api/built-in-protocols/index.ts');
   const { writeMs, seed } = simulatePlacement(plan, leader);
   const rows = latency.clients.map(({ region, median }) => {
     const ms = writeMs.get(region) ?? null;

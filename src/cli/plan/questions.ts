@@ -1,6 +1,6 @@
 /** Asks the user on standard input. A line for each answer; where there are no more lines, the default counts. */
 import { createInterface } from 'node:readline';
-import { LightconeError } from '../../core/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
 import type { Io } from '../shell/verb.ts';
 
 const LOOK_MS = 50;

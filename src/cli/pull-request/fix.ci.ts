@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { createRepository, validRunOf } from '../../../test/support/repository.ts';
-import { whyNoFence } from '../../processes/index.ts';
+import { whyNoFence } from '../../services/real-runner/index.ts';
 import { commandIn, ended } from '../testing.ts';
 
 const NAME = 'race:join+join:members';

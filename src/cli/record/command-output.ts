@@ -1,9 +1,9 @@
 /** Brings the files that the command of `--run` has written, such as a test report, out of the layer that is thrown away. */
 import { copyFileSync, existsSync, mkdirSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
-import { entriesOf, statOf } from '../../optional-files/index.ts';
-import type { WrittenFile } from '../../processes/index.ts';
-import { oneLine } from '../../report/index.ts';
+import { entriesOf, statOf } from '../../base/node/optional-files.ts';
+import type { WrittenFile } from '../../services/real-runner/index.ts';
+import { oneLine } from '../../verdicts/report/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { counted } from '../shell/report.ts';
 import type { Io } from '../shell/verb.ts';

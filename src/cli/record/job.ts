@@ -1,10 +1,9 @@
 /** What both kinds of recording are given. */
 
 import { relative } from 'node:path';
-import { matchesPattern } from '../../comparison/index.ts';
-import { exitCodes } from '../../core/index.ts';
-import type { Redactor } from '../../programs/index.ts';
-import type { TranslatedProgram } from '../../project/index.ts';
+import { exitCodes } from '../../base/core/index.ts';
+import type { TranslatedProgram } from '../../services/project-reader/index.ts';
+import { matchesPattern } from '../../services/race-search/index.ts';
 import {
   type Entry,
   type EnvValues,
@@ -14,8 +13,9 @@ import {
   RecordedProgram,
   type Recording,
   type RecordingFile,
-} from '../../recording/index.ts';
-import { oneLine } from '../../report/index.ts';
+} from '../../services/recording/index.ts';
+import type { Redactor } from '../../services/simulated-runner/index.ts';
+import { oneLine } from '../../verdicts/report/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { wrapped } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';

@@ -8,8 +8,8 @@ import {
   Roles,
   refusalOf,
   selectorsOf,
-} from '../../recording/index.ts';
-import { oneLine } from '../../report/index.ts';
+} from '../../services/recording/index.ts';
+import { oneLine } from '../../verdicts/report/index.ts';
 import type { RecordJob } from './job.ts';
 
 const MOST_PLACES = 5;

@@ -1,8 +1,7 @@
 /** Writes the definition of a project that has none, for `lightcone record`. */
 
 import { readFileSync, writeFileSync } from 'node:fs';
-import { LightconeError } from '../../core/index.ts';
-import { createRedactor } from '../../programs/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
 import {
   type Backend,
   backendFieldsOf,
@@ -14,7 +13,8 @@ import {
   readBackend,
   readNodeBackend,
   readProject,
-} from '../../project/index.ts';
+} from '../../services/project-reader/index.ts';
+import { createRedactor } from '../../services/simulated-runner/index.ts';
 import { adviceFor, describeBackend } from '../init/backend-report.ts';
 import { definitionSource } from '../init/definition-template.ts';
 import { createTrialRunner, obstacleOf } from '../init/init-backend.ts';

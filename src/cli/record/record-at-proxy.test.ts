@@ -2,10 +2,10 @@ import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:f
 import { dirname, join, relative } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { writeProject } from '../../../test/processes/projects.ts';
-import { exitCodes } from '../../core/index.ts';
-import type { recordRequests } from '../../processes/index.ts';
-import { type Entry, formatHar, RecordingFile, readHar } from '../../recording/index.ts';
-import { entryOf, requestOf } from '../../recording/testing.ts';
+import { exitCodes } from '../../base/core/index.ts';
+import type { recordRequests } from '../../services/real-runner/index.ts';
+import { type Entry, formatHar, RecordingFile, readHar } from '../../services/recording/index.ts';
+import { entryOf, requestOf } from '../../services/recording/testing.ts';
 import type { RecordJob } from './job.ts';
 import { recordAtProxy } from './record-at-proxy.ts';
 

@@ -3,9 +3,8 @@
 import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
-import { exitCodes } from '../../core/index.ts';
-import { type RealProgram, type RecordedSession, recordRequests, type Stub } from '../../processes/index.ts';
-import { MOST_OPERATIONS, stubAnswerOf } from '../../programs/index.ts';
+import { exitCodes } from '../../base/core/index.ts';
+import { type RealProgram, type RecordedSession, recordRequests, type Stub } from '../../services/real-runner/index.ts';
 import {
   type Addition,
   omitCredentials,
@@ -13,8 +12,9 @@ import {
   type Recording,
   type TrialResult,
   withholdCredentials,
-} from '../../recording/index.ts';
-import { oneLine } from '../../report/index.ts';
+} from '../../services/recording/index.ts';
+import { MOST_OPERATIONS, stubAnswerOf } from '../../services/simulated-runner/index.ts';
+import { oneLine } from '../../verdicts/report/index.ts';
 import { counted } from '../shell/report.ts';
 import { deliverCommandOutput } from './command-output.ts';
 import { concludeRecording, print, programOf, type RecordJob, saveRecording } from './job.ts';

@@ -4,7 +4,9 @@ import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { dirname, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { LightconeError } from '../../core/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
+import { DEFINITION, type Fields, realProgramOf } from '../../services/project-reader/index.ts';
+import { type EnvValues, fillEnvValues, placeholderNamesOf, type Recording, RecordingFile } from '../../services/recording/index.ts';
 import {
   envFilesAround,
   hasOwnOperations,
@@ -14,10 +16,8 @@ import {
   redactorOfSecrets,
   refuseDefinition,
   secretsOfVariable,
-} from '../../programs/index.ts';
-import { DEFINITION, type Fields, realProgramOf } from '../../project/index.ts';
-import { type EnvValues, fillEnvValues, placeholderNamesOf, type Recording, RecordingFile } from '../../recording/index.ts';
-import { oneLine } from '../../report/index.ts';
+} from '../../services/simulated-runner/index.ts';
+import { oneLine } from '../../verdicts/report/index.ts';
 import { importGuarded } from '../check/import-guard.ts';
 import { mayBeSecretVariable, redactorFor } from '../check/program/secrets.ts';
 import { whyNotRun } from '../init/init-backend.ts';

@@ -1,11 +1,11 @@
 /** Records the requests that the project's own tests send within their processes, and saves the command for `check`. */
 
 import { dirname, relative } from 'node:path';
-import { LightconeError, parseJson } from '../../core/index.ts';
-import { readText } from '../../optional-files/index.ts';
-import { describeTest, observeTests } from '../../processes/index.ts';
-import { outlineOfTestEntry } from '../../recording/index.ts';
-import { oneLine } from '../../report/index.ts';
+import { LightconeError, parseJson } from '../../base/core/index.ts';
+import { readText } from '../../base/node/optional-files.ts';
+import { describeTest, observeTests } from '../../services/real-runner/index.ts';
+import { outlineOfTestEntry } from '../../services/recording/index.ts';
+import { oneLine } from '../../verdicts/report/index.ts';
 import { usageError } from '../shell/arguments.ts';
 import { counted } from '../shell/report.ts';
 import { deliverCommandOutput } from './command-output.ts';

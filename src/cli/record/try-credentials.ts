@@ -1,6 +1,6 @@
 /** Replays a new recording without the credentials that nothing explains, and tells the user what the file still holds. */
-import { LightconeError } from '../../core/index.ts';
-import { type RealProgram, TrialReplays } from '../../processes/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
+import { type RealProgram, TrialReplays } from '../../services/real-runner/index.ts';
 import {
   type Addition,
   type Entry,
@@ -9,7 +9,7 @@ import {
   omitCredentials,
   type TrialResult,
   withheldVariableOf,
-} from '../../recording/index.ts';
+} from '../../services/recording/index.ts';
 import { print, programOf, type RecordJob } from './job.ts';
 
 /** After Ctrl-C, a command that stays silent is ended. */

@@ -1,6 +1,6 @@
 /** How the commands of `lightcone recover` reach their servers. */
 import { resolve } from 'node:path';
-import type { ClusterOptions } from '../../recovery/index.ts';
+import type { ClusterOptions } from '../../production/recover/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import { parseTime } from '../shell/duration.ts';
 import { fileText } from '../shell/file-text.ts';

@@ -1,7 +1,8 @@
 /** The picture of a review: the shared history, and a branch for each side. It is not to scale. */
-import type { WatchedSystem } from '../../monitor/index.ts';
-import { losersOf, type RecoveryPlan, winnerOf } from '../../recovery/index.ts';
-import { escapeXml } from '../../report/index.ts';
+
+import { losersOf, type RecoveryPlan, winnerOf } from '../../production/recover/index.ts';
+import type { WatchedSystem } from '../../production/watch/index.ts';
+import { escapeXml } from '../../verdicts/report/index.ts';
 
 const [WIDTH, FORK_X, END_X, TOP, ROW] = [640, 170, 330, 30, 40];
 

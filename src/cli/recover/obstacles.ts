@@ -1,5 +1,5 @@
 /** Why `--apply` would be refused if a certain side is kept. */
-import { type Assessment, lackOfSpace } from '../../recovery/index.ts';
+import { type Assessment, lackOfSpace } from '../../production/recover/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 
 export const FOLDER = 'lightcone-recovery';

@@ -1,7 +1,7 @@
 /** `lightcone recover open FOLDER` serves a saved copy read-only on a loopback port, until Ctrl-C. */
 import { once } from 'node:events';
-import { exitCodes, LightconeError } from '../../core/index.ts';
-import { printable, type RecoveryPlan, refusal, savedRecoveryActions, savedRecoveryIn } from '../../recovery/index.ts';
+import { exitCodes, LightconeError } from '../../base/core/index.ts';
+import { printable, type RecoveryPlan, refusal, savedRecoveryActions, savedRecoveryIn } from '../../production/recover/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import type { Io } from '../shell/verb.ts';
 

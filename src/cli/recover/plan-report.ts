@@ -1,5 +1,5 @@
 /** The plan as `lightcone recover` prints it: the sides, the proposal with its reasons, the steps, and the command that applies them. */
-import type { WatchedSystem } from '../../monitor/index.ts';
+
 import {
   type Assessment,
   fingerprintOf,
@@ -12,8 +12,9 @@ import {
   type Situation,
   stepsOf,
   undoOf,
-} from '../../recovery/index.ts';
-import { shellWord } from '../../report/index.ts';
+} from '../../production/recover/index.ts';
+import type { WatchedSystem } from '../../production/watch/index.ts';
+import { shellWord } from '../../verdicts/report/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import type { Section } from '../shell/sections.ts';
 import { withoutPassword } from './cluster-options.ts';

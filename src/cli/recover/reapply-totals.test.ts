@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { ReapplyOutcome } from '../../recovery/index.ts';
+import type { ReapplyOutcome } from '../../production/recover/index.ts';
 import { ReapplyTotals } from './reapply-totals.ts';
 
 function totalsOf(...outcomes: Partial<ReapplyOutcome>[]) {

@@ -1,5 +1,5 @@
 /** Counts the outcomes of a reapply. The headline begins with what is not put back, and why. */
-import { printable, type ReapplyOutcome, type ReapplyState, type SkipCause } from '../../recovery/index.ts';
+import { printable, type ReapplyOutcome, type ReapplyState, type SkipCause } from '../../production/recover/index.ts';
 import { counted } from '../shell/report.ts';
 
 /** The report file has all groups. */

@@ -1,6 +1,6 @@
 /** `lightcone recover reapply FOLDER` puts the saved transactions back that fit the winner as it is now. */
 import { resolve } from 'node:path';
-import { exitCodes } from '../../core/index.ts';
+import { exitCodes } from '../../base/core/index.ts';
 import {
   lockFolder,
   printable,
@@ -11,8 +11,8 @@ import {
   savedRecoveryActions,
   savedRecoveryIn,
   siblingsOf,
-} from '../../recovery/index.ts';
-import { shellWord } from '../../report/index.ts';
+} from '../../production/recover/index.ts';
+import { shellWord } from '../../verdicts/report/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { type Section, sectionsAsText } from '../shell/sections.ts';
 import type { Io } from '../shell/verb.ts';

@@ -1,7 +1,7 @@
 /** `lightcone recover` prints a plan that ends a split brain, and carries it out with `--apply --keep NODE`. */
 import { setFlagsFromString } from 'node:v8';
-import { exitCodes } from '../../core/index.ts';
-import { readDocument, textOf } from '../../documents/index.ts';
+import { exitCodes } from '../../base/core/index.ts';
+import { readDocument, textOf } from '../../base/node/yaml-document.ts';
 import {
   applyPlan,
   fingerprintOf,
@@ -17,7 +17,7 @@ import {
   refusal,
   type Surroundings,
   undoPlan,
-} from '../../recovery/index.ts';
+} from '../../production/recover/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { parseTime } from '../shell/duration.ts';
 import { listed } from '../shell/listed.ts';

@@ -1,5 +1,5 @@
 /** The review of a recovery, made from its journal, as Markdown and as a page. */
-import { audit, type PlanInput, parsePlan } from '../../planner/index.ts';
+import { audit, type PlanInput, parsePlan } from '../../production/plan/index.ts';
 import {
   type HeldTransaction,
   type Journal,
@@ -13,8 +13,8 @@ import {
   type SavedWrites,
   type ShownWrite,
   savedRecoveryActions,
-} from '../../recovery/index.ts';
-import { shellWord } from '../../report/index.ts';
+} from '../../production/recover/index.ts';
+import { shellWord } from '../../verdicts/report/index.ts';
 import { counted } from '../shell/report.ts';
 import { type Section, sectionsAsMarkdown } from '../shell/sections.ts';
 import { sectionsAsHtml } from '../shell/sections-html.ts';

@@ -3,7 +3,7 @@
  * sentence with the wrong value and, if possible, the name that was probably meant (LC_USAGE).
  */
 import { parseArgs } from 'node:util';
-import { LightconeError, nearest } from '../../core/index.ts';
+import { LightconeError, nearest } from '../../base/core/index.ts';
 
 import { isModule } from './user-module.ts';
 import type { Option, Verb } from './verb.ts';

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { InvariantViolation, LightconeError, nearest } from '../../core/index.ts';
+import { InvariantViolation, LightconeError, nearest } from '../../base/core/index.ts';
 import { recordingIo } from '../testing.ts';
 import { Arguments } from './arguments.ts';
 import { run } from './main.ts';

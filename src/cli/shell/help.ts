@@ -1,5 +1,5 @@
 /** The help texts, generated from the definitions of the commands. */
-import { exitCodes } from '../../core/index.ts';
+import { exitCodes } from '../../base/core/index.ts';
 import { inColumns, wrapped } from './report.ts';
 import type { ListedVerb, Option, Verb } from './verb.ts';
 

@@ -3,7 +3,7 @@
  * an exit code.
  */
 
-import { errorKinds, exitCodes, hideSecrets, InvariantViolation, LightconeError } from '../../core/index.ts';
+import { errorKinds, exitCodes, hideSecrets, InvariantViolation, LightconeError } from '../../base/core/index.ts';
 import { parseArguments, suggestion, usageError } from './arguments.ts';
 import { generalHelp, nextCommands, verbHelp } from './help.ts';
 import { fileError } from './output-file.ts';

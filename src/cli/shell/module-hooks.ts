@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { transformTypeScript } from '../../lazy-packages/index.ts';
+import { transformTypeScript } from '../../base/node/lazy-packages.ts';
 
 const inCheckout = import.meta.url.endsWith('.ts');
 const root = new URL('../../../', import.meta.url);

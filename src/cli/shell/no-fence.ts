@@ -1,6 +1,6 @@
 /** What a command says before it runs a project's processes with `--no-fence`. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { oneLine } from '../../report/index.ts';
+import { oneLine } from '../../verdicts/report/index.ts';
 import { wrapped } from './report.ts';
 import type { Io } from './verb.ts';
 

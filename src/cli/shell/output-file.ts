@@ -5,8 +5,9 @@
 import { accessSync, constants, existsSync, writeFileSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { LightconeError } from '../../core/index.ts';
-import { nodeFiles, writeAtomically, writeAtomicallySync } from '../../durable-write/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
+import { nodeFiles, writeAtomically } from '../../base/node/write-atomically.ts';
+import { writeAtomicallySync } from '../../base/node/write-atomically-sync.ts';
 
 const exists = (path: string): LightconeError =>
   new LightconeError('LC_FILE_EXISTS', `${path} is there already, and nothing is overwritten: choose another name`, { path });

@@ -3,7 +3,7 @@
  * itself runs in another thread (supervision/command-thread.ts), so the main thread always responds quickly.
  */
 
-import { exitCodes } from '../../core/index.ts';
+import { exitCodes } from '../../base/core/index.ts';
 import { run } from './main.ts';
 import { CommandThread } from './supervision/command-thread.ts';
 

@@ -53,7 +53,7 @@ describe('the process', () => {
   });
 
   it('waits after Ctrl-C for a run that advances slowly and prints nothing', async () => {
-    const child = slowProcess(`const { beat, beginRun } = await import(${here('../../core/index.ts')});
+    const child = slowProcess(`const { beat, beginRun } = await import(${here('../../base/core/index.ts')});
       beginRun(1);
       io.out('running');
       while (!io.signal.aborted) beat();

@@ -1,5 +1,5 @@
 /** The command that repeats a run, as data and ready to paste into a shell. */
-import { shellWord } from '../../report/index.ts';
+import { shellWord } from '../../verdicts/report/index.ts';
 import { PROGRAM } from './help.ts';
 
 export interface Command {

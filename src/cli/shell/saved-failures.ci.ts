@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { parseReplay, simulate } from '../../simulation/index.ts';
+import { parseReplay, simulate } from '../../simulator/index.ts';
 import { protocolNamed } from '../simulate/protocols.ts';
 import { runInProcess as lightcone } from '../testing.ts';
 

@@ -1,5 +1,5 @@
 /** Secrets stand in the environment or in files: arguments and configurations are read by others. */
-import { LightconeError } from '../../core/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
 import { fileText } from './file-text.ts';
 import type { Io } from './verb.ts';
 

@@ -1,6 +1,6 @@
 /** A report of sections as one HTML page, with a picture below its headline. */
-import { escapeXml } from '../../report/index.ts';
-import { pageTemplate } from '../../report/node/index.ts';
+import { escapeXml } from '../../verdicts/report/index.ts';
+import { pageTemplate } from '../../verdicts/report/node/index.ts';
 import { isNumbered, isText, type ReportVerdict, type Section } from './sections.ts';
 
 const withCode = (text: string): string => escapeXml(text).replace(/`([^`]+)`/g, '<code>$1</code>');

@@ -1,8 +1,8 @@
 /** Finds the file and line of a syntax error in a user's module. For an ES module, Node.js prints them only if the error ends the process. */
 import { spawnSync } from 'node:child_process';
 import { relative } from 'node:path';
-import { findMergeConflict } from '../../input-file/index.ts';
-import { readText } from '../../optional-files/index.ts';
+import { findMergeConflict } from '../../base/node/file-damage.ts';
+import { readText } from '../../base/node/optional-files.ts';
 
 /** Each costs a process. The faulty module is among the last that were loaded. */
 const MOST_CHECKED_MODULES = 20;

@@ -1,5 +1,5 @@
 /** The options that encrypt connections to the user's servers. */
-import type { TlsSettings } from '../../systems/index.ts';
+import type { TlsSettings } from '../../clusters/adapters/index.ts';
 import type { Arguments } from './arguments.ts';
 import type { Option } from './verb.ts';
 

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import * as nodeModule from 'node:module';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { LightconeError } from '../../core/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
 
 /** True if the name is a file of the user, not a built-in name. */
 export const isModule = (name: string): boolean => /[\\/]/.test(name) || isCode(name);

@@ -6,8 +6,8 @@
 
 import * as nodeModule from 'node:module';
 import { isMainThread, type MessagePort, parentPort, workerData } from 'node:worker_threads';
-import { LightconeError } from '../../core/index.ts';
-import { useNativeHash } from '../../crypto/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
+import { useNativeHash } from '../../libraries/crypto/index.ts';
 import { run } from './main.ts';
 import { usePulseSlot } from './supervision/pulses.ts';
 import type { Io, PendingReport, Verb } from './verb.ts';

@@ -2,8 +2,8 @@
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { type MessagePort, receiveMessageOnPort, workerData } from 'node:worker_threads';
-import { withoutPulse } from '../../core/index.ts';
-import type { ExperimentRequest } from '../../experiments/index.ts';
+import { withoutPulse } from '../../base/core/index.ts';
+import type { ExperimentRequest } from '../../services/experiments/index.ts';
 import {
   adoptPreparation,
   type ReleaseOptions,
@@ -12,7 +12,7 @@ import {
   searchedProgram,
   serveExperiments,
   type ThreadReply,
-} from '../../programs/index.ts';
+} from '../../services/simulated-runner/index.ts';
 import { usePulseSlot } from '../shell/supervision/pulses.ts';
 import { defaultExportOf } from '../shell/user-module.ts';
 import { isSpent } from './spent-thread.ts';

@@ -3,8 +3,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { byLevel } from '../../../test/support/level.ts';
-import { searchedProgram, searchWith } from '../../programs/index.ts';
-import { createFolder, folder } from '../../programs/testing.ts';
+import { searchedProgram, searchWith } from '../../services/simulated-runner/index.ts';
+import { createFolder, folder } from '../../services/simulated-runner/testing.ts';
 import { defaultExportOf } from '../shell/user-module.ts';
 import { ExperimentThreadPool } from './experiment-threads.ts';
 

@@ -1,7 +1,7 @@
 /** Starts, replaces and ends the threads that carry out the experiments of a serial comparison. */
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads';
-import type { Comparison } from '../../comparison/index.ts';
-import { countWorthwhileWorkers, type ExperimentRequest } from '../../experiments/index.ts';
+import { countWorthwhileWorkers, type ExperimentRequest } from '../../services/experiments/index.ts';
+import type { Comparison } from '../../services/race-search/index.ts';
 import {
   type AskThread,
   type ExperimentThreads,
@@ -10,7 +10,7 @@ import {
   type SearchedProgram,
   sharePreparation,
   type ThreadReply,
-} from '../../programs/index.ts';
+} from '../../services/simulated-runner/index.ts';
 import { clearPulseSlot } from '../shell/supervision/pulses.ts';
 import type { ExperimentThreadData, ThreadMessage, ThreadProgram } from './experiment-thread.ts';
 import { threadScript } from './seed-threads.ts';

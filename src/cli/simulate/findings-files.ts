@@ -1,8 +1,16 @@
 /** The file of `--junit` for the search of a program. */
-import type { Conclusion } from '../../checkers/index.ts';
-import type { DescribedFinding } from '../../comparison/index.ts';
-import { describeReviewItem, forPrinting, outcomeLines, type Redactor, redactValue, type SearchOutcome } from '../../programs/index.ts';
-import { type CheckOutcome, renderJunitSuite } from '../../report/index.ts';
+
+import type { DescribedFinding } from '../../services/race-search/index.ts';
+import {
+  describeReviewItem,
+  forPrinting,
+  outcomeLines,
+  type Redactor,
+  redactValue,
+  type SearchOutcome,
+} from '../../services/simulated-runner/index.ts';
+import type { Conclusion } from '../../verdicts/checkers/index.ts';
+import { type CheckOutcome, renderJunitSuite } from '../../verdicts/report/index.ts';
 import type { ReportedFinding } from './findings-json.ts';
 import { HOW_TO_SETTLE } from './simulate-report.ts';
 

@@ -1,5 +1,5 @@
 /** The fields of `--json` for the findings of a program with `operations`. */
-import { type DescribedFinding, headlineOf, type Remedy } from '../../comparison/index.ts';
+import { type DescribedFinding, headlineOf, type Remedy } from '../../services/race-search/index.ts';
 import {
   acceptLine,
   type ExplainedFinding,
@@ -7,7 +7,7 @@ import {
   type SearchedProgram,
   type SearchOutcome,
   setupLinesOf,
-} from '../../programs/index.ts';
+} from '../../services/simulated-runner/index.ts';
 
 export interface ReportedFinding extends ExplainedFinding {
   /** The command that repeats it. */

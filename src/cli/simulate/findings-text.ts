@@ -1,5 +1,5 @@
 /** The findings of a program in the terminal. */
-import { type DescribedFinding, headlineOf } from '../../comparison/index.ts';
+import { type DescribedFinding, headlineOf } from '../../services/race-search/index.ts';
 import {
   acceptLine,
   type Finding,
@@ -8,8 +8,8 @@ import {
   remedyLines,
   reviewCount,
   type SearchOutcome,
-} from '../../programs/index.ts';
-import type { Subject } from '../../simulation/index.ts';
+} from '../../services/simulated-runner/index.ts';
+import type { Subject } from '../../simulator/index.ts';
 import { counted, wrapped } from '../shell/report.ts';
 import type { Io } from '../shell/verb.ts';
 import type { Layout } from './finding-layout.ts';

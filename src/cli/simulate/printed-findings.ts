@@ -1,7 +1,7 @@
 /** The findings that a command has printed during its search, and what has become of them since. */
 import { isDeepStrictEqual } from 'node:util';
-import type { DescribedFinding, Remedy } from '../../comparison/index.ts';
-import { acceptLine, causeKeyOf, type SearchOutcome } from '../../programs/index.ts';
+import type { DescribedFinding, Remedy } from '../../services/race-search/index.ts';
+import { acceptLine, causeKeyOf, type SearchOutcome } from '../../services/simulated-runner/index.ts';
 import { inlineRemedies, type Layout } from './finding-layout.ts';
 
 export class PrintedFindings {

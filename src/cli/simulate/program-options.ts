@@ -1,5 +1,5 @@
 /** What the options of `simulate` ask of the search of a program. */
-import { ownOperationsOf, parseShard, type SearchedProgram } from '../../programs/index.ts';
+import { ownOperationsOf, parseShard, type SearchedProgram } from '../../services/simulated-runner/index.ts';
 import { type Arguments, suggestion, usageError } from '../shell/arguments.ts';
 import { LAST_SEED, type SeedsAsked } from './seeds-asked.ts';
 

@@ -1,8 +1,8 @@
 /** `lightcone simulate FILE --queue URL` lets workers run the seeds and the serial comparison. */
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { type JudgedProgram, type SearchedProgram, searchOnWorkers } from '../../programs/index.ts';
-import { QueuedSearch, queueAddress } from '../../runner/index.ts';
+import { QueuedSearch, queueAddress } from '../../clusters/suites/index.ts';
+import { type JudgedProgram, type SearchedProgram, searchOnWorkers } from '../../services/simulated-runner/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { rerunCommand } from '../shell/rerun.ts';
 import type { Io } from '../shell/verb.ts';

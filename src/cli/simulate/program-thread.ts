@@ -8,7 +8,7 @@ import {
   type SharedPreparation,
   searchedProgram,
   seedsInThisThread,
-} from '../../programs/index.ts';
+} from '../../services/simulated-runner/index.ts';
 import { defaultExportOf } from '../shell/user-module.ts';
 import { serveSeeds } from './seed-threads.ts';
 import { isSpent } from './spent-thread.ts';

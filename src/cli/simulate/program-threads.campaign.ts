@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
-import { searchProgram, simulatedProgram } from '../../programs/index.ts';
-import { createFolder, folder, store } from '../../programs/testing.ts';
+import { searchProgram, simulatedProgram } from '../../services/simulated-runner/index.ts';
+import { createFolder, folder, store } from '../../services/simulated-runner/testing.ts';
 import { defaultExportOf } from '../shell/user-module.ts';
 import { seedsInThreads } from './program-threads.ts';
 

@@ -11,8 +11,8 @@ import {
   type SearchedProgram,
   seedsInThisThread,
   sharePreparation,
-} from '../../programs/index.ts';
-import { noResults } from '../../simulation/index.ts';
+} from '../../services/simulated-runner/index.ts';
+import { noResults } from '../../simulator/index.ts';
 import type { ProgramThreadData } from './program-thread.ts';
 import { type SeedThreads, searchInThreads, threadScript } from './seed-threads.ts';
 import { isSpent } from './spent-thread.ts';

@@ -1,6 +1,6 @@
 /** The entry point of a thread that runs seeds of a protocol. */
-import { useNativeHash } from '../../crypto/index.ts';
-import { type ProtocolDefinition, runSeed, type SwarmOptions } from '../../simulation/index.ts';
+import { useNativeHash } from '../../libraries/crypto/index.ts';
+import { type ProtocolDefinition, runSeed, type SwarmOptions } from '../../simulator/index.ts';
 import { defaultExportOf, isModule } from '../shell/user-module.ts';
 import { serveSeeds } from './seed-threads.ts';
 

@@ -1,5 +1,5 @@
 /** Runs the seeds of a protocol, built in or of the user, in this thread and others. */
-import { type CampaignResult, noResults, runSeed, type Subject } from '../../simulation/index.ts';
+import { type CampaignResult, noResults, runSeed, type Subject } from '../../simulator/index.ts';
 import type { ProtocolThreadData } from './protocol-thread.ts';
 import { type SeedSearch, searchInThreads, threadScript } from './seed-threads.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { drawPlan } from '../../simulation/index.ts';
+import { drawPlan } from '../../simulator/index.ts';
 import { protocolNamed, protocolNames } from './protocols.ts';
 
 const SEEDS = 60;

@@ -1,6 +1,6 @@
 /** The protocols that can be simulated, by their names on the command line. */
-import { protocols as pure } from '../../catalog/index.ts';
-import type { ProtocolDefinition } from '../../simulation/index.ts';
+import { protocols as pure } from '../../api/built-in-protocols/index.ts';
+import type { ProtocolDefinition } from '../../simulator/index.ts';
 import { suggestion, usageError } from '../shell/arguments.ts';
 import { text } from './text-protocol.ts';
 

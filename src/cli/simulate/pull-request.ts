@@ -1,6 +1,6 @@
 /** Describes a simulated search for the outputs of a pull request. */
-import { type ExplainedFinding, type JudgedProgram, redactorOf } from '../../programs/index.ts';
-import type { ExplainedStep } from '../../report/index.ts';
+import { type ExplainedFinding, type JudgedProgram, redactorOf } from '../../services/simulated-runner/index.ts';
+import type { ExplainedStep } from '../../verdicts/report/index.ts';
 import type { EndedSearch, LocatedStep } from '../pull-request/search-report.ts';
 import { fixCheckOf, type Invocation, simulateCommand } from './program-commands.ts';
 

@@ -1,5 +1,6 @@
 /** `lightcone simulate FILE --scenario SAVED` repeats a run of a program that `--save` wrote. */
-import { exitCodes } from '../../core/index.ts';
+import { exitCodes } from '../../base/core/index.ts';
+import { readReplayFile } from '../../clusters/suites/index.ts';
 import {
   checkSavedServers,
   compareAgain,
@@ -16,9 +17,8 @@ import {
   releaseOfSavedRun,
   reviewCount,
   type SearchedProgram,
-} from '../../programs/index.ts';
-import { readReplayFile } from '../../runner/index.ts';
-import type { ReplayFile } from '../../simulation/index.ts';
+} from '../../services/simulated-runner/index.ts';
+import type { ReplayFile } from '../../simulator/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { annotate, counted } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';

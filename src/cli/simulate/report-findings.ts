@@ -3,7 +3,7 @@
  * handed over from the first finding on, and again after each change, so the user gets the latest one however the command ends.
  */
 
-import { exitCodes } from '../../core/index.ts';
+import { exitCodes } from '../../base/core/index.ts';
 import {
   causeKeyOf,
   type ExplainedFinding,
@@ -15,7 +15,7 @@ import {
   type SearchedProgram,
   shrinkLimitMs,
   unexplainedFinding,
-} from '../../programs/index.ts';
+} from '../../services/simulated-runner/index.ts';
 import { findingsHtml } from '../findings-page/findings-page.ts';
 import { packRun, shownSimulated } from '../findings-page/shown-findings.ts';
 import { withPullRequestOutputs } from '../pull-request/outputs.ts';

@@ -1,8 +1,9 @@
 /** The simulated run of a finding as text: whole, or the parts that matter most within a number of lines. */
-import type { ExplainedFinding, ExplainedRun } from '../../programs/index.ts';
-import { cutTo, firstLines, oneLine, shortExplanationLines, wrap } from '../../report/index.ts';
-import type { SmallFailure } from '../../runner/index.ts';
-import { type Subject, storyOf } from '../../simulation/index.ts';
+
+import type { SmallFailure } from '../../clusters/suites/index.ts';
+import type { ExplainedFinding, ExplainedRun } from '../../services/simulated-runner/index.ts';
+import { type Subject, storyOf } from '../../simulator/index.ts';
+import { cutTo, firstLines, oneLine, shortExplanationLines, wrap } from '../../verdicts/report/index.ts';
 import { recordOutput } from '../shell/supervision/handover.ts';
 import type { Io } from '../shell/verb.ts';
 import { shrunkInWords, tellSmall } from './simulate-report.ts';

@@ -6,8 +6,8 @@
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { parentPort, SHARE_ENV, Worker, workerData } from 'node:worker_threads';
-import type { SeedsResult } from '../../programs/index.ts';
-import { type CampaignResult, joinResults } from '../../simulation/index.ts';
+import type { SeedsResult } from '../../services/simulated-runner/index.ts';
+import { type CampaignResult, joinResults } from '../../simulator/index.ts';
 import { clearPulseSlot, noteFailedSeed, usePulseSlot } from '../shell/supervision/pulses.ts';
 
 type RunSeed = (seed: number) => SeedsResult | Promise<SeedsResult>;

@@ -1,6 +1,6 @@
 /** Which seeds `simulate` runs, for how long, and in how many threads. */
 import { availableParallelism } from 'node:os';
-import { parseShard, seedsOfShard } from '../../programs/index.ts';
+import { parseShard, seedsOfShard } from '../../services/simulated-runner/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 
 export const LAST_SEED = 4_294_967_295;

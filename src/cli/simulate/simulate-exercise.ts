@@ -1,9 +1,9 @@
 /** `lightcone simulate FILE` for an exercise: grades its stages in order, and saves the first failure for the lab. */
 import { Console } from 'node:console';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
-import { exitCodes, LightconeError } from '../../core/index.ts';
-import { type Exercise, gradeStage, type Stage, type StageFailure } from '../../exercises/index.ts';
-import { failureStory } from '../../simulation/index.ts';
+import { exitCodes, LightconeError } from '../../base/core/index.ts';
+import { type Exercise, gradeStage, type Stage, type StageFailure } from '../../protocols/exercises/index.ts';
+import { failureStory } from '../../simulator/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import { fileError, refuseUnwritable, writeOutput } from '../shell/output-file.ts';
 import { counted, wrapped } from '../shell/report.ts';

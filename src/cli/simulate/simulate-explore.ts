@@ -1,6 +1,6 @@
 /** `lightcone simulate --explore` explores small clusters exhaustively, then takes random walks through larger ones. */
-import { exitCodes } from '../../core/index.ts';
-import type { ExploredPart, ProtocolExploration, Truncation } from '../../simulation/index.ts';
+import { exitCodes } from '../../base/core/index.ts';
+import type { ExploredPart, ProtocolExploration, Truncation } from '../../simulator/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import { annotate, counted, figure, wrapped } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';

@@ -1,7 +1,7 @@
 /** The options of `simulate`, grouped by what they apply to. */
-import { allProgramFaults, PROGRAM_SEEDS } from '../../programs/index.ts';
-import { faultKinds } from '../../scenario/index.ts';
-import { huntBudget } from '../../simulation/index.ts';
+import { allProgramFaults, PROGRAM_SEEDS } from '../../services/simulated-runner/index.ts';
+import { huntBudget } from '../../simulator/index.ts';
+import { faultKinds } from '../../verdicts/scenario/index.ts';
 import { pullRequestOptions } from '../pull-request/options.ts';
 import type { Option, OptionGroup } from '../shell/verb.ts';
 import { COVERAGE_LIMIT_MS } from './program-options.ts';

@@ -22,7 +22,7 @@ import {
   searchWith,
   setupLinesOf,
   shrinkLimitMs,
-} from '../../programs/index.ts';
+} from '../../services/simulated-runner/index.ts';
 import { findingsHtml } from '../findings-page/findings-page.ts';
 import { checkOutputFiles, withPullRequestOutputs } from '../pull-request/outputs.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';

@@ -1,8 +1,9 @@
 /** `lightcone simulate --scenario FILE` for a file that `--save` wrote: repeats that run step by step. */
-import { type Conclusion, conclude } from '../../checkers/index.ts';
-import { exitCodes } from '../../core/index.ts';
-import { type ExplainedRun, reviewCount, type SearchOutcome } from '../../programs/index.ts';
-import { type JudgedRun, type ReplayFile, type Subject, simulate, withoutFacts } from '../../simulation/index.ts';
+
+import { exitCodes } from '../../base/core/index.ts';
+import { type ExplainedRun, reviewCount, type SearchOutcome } from '../../services/simulated-runner/index.ts';
+import { type JudgedRun, type ReplayFile, type Subject, simulate, withoutFacts } from '../../simulator/index.ts';
+import { type Conclusion, conclude } from '../../verdicts/checkers/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { annotate, counted, figure, wrapped } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';

@@ -1,5 +1,6 @@
 /** The output of `simulate`: a pass with its coverage, or a failure that was shrunk and is explained. */
-import { type Conclusion, conclude } from '../../checkers/index.ts';
+
+import type { SmallFailure } from '../../clusters/suites/index.ts';
 import {
   describeReviewItem,
   type ExplainedRun,
@@ -10,10 +11,10 @@ import {
   type ReviewItem,
   replicaLines,
   reviewCount,
-} from '../../programs/index.ts';
-import { exitCodeOf, explanationLines, notTestedLines, oneLine } from '../../report/index.ts';
-import type { SmallFailure } from '../../runner/index.ts';
-import { type CampaignResult, type Failure, failureStory, leaderGoals, type Subject, storyOf } from '../../simulation/index.ts';
+} from '../../services/simulated-runner/index.ts';
+import { type CampaignResult, type Failure, failureStory, leaderGoals, type Subject, storyOf } from '../../simulator/index.ts';
+import { type Conclusion, conclude } from '../../verdicts/checkers/index.ts';
+import { exitCodeOf, explanationLines, notTestedLines, oneLine } from '../../verdicts/report/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import { writeOutput } from '../shell/output-file.ts';
 import { counted, figure, wrapped } from '../shell/report.ts';

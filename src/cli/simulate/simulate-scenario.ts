@@ -1,12 +1,12 @@
 /** `lightcone simulate --scenario FILE` runs one scenario on the simulator and judges it by its checks. */
 
-import { LightconeError, nearest, type Value } from '../../core/index.ts';
-import { exitCodeOf } from '../../report/index.ts';
-import { htmlReport } from '../../report/node/index.ts';
-import { placeInScenarioFile, readReplayFile, readScenarioFile, scenarioDocument } from '../../runner/index.ts';
-import type { Scenario } from '../../scenario/index.ts';
-import type { JudgedScenario, Subject } from '../../simulation/index.ts';
-import { judgeScenario, smallerScenario } from '../../simulation/node/index.ts';
+import { LightconeError, nearest, type Value } from '../../base/core/index.ts';
+import { placeInScenarioFile, readReplayFile, readScenarioFile, scenarioDocument } from '../../clusters/suites/index.ts';
+import type { JudgedScenario, Subject } from '../../simulator/index.ts';
+import { judgeScenario, smallerScenario } from '../../simulator/node/index.ts';
+import { exitCodeOf } from '../../verdicts/report/index.ts';
+import { htmlReport } from '../../verdicts/report/node/index.ts';
+import type { Scenario } from '../../verdicts/scenario/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { refuseUnwritable, writeOutput } from '../shell/output-file.ts';
 import { annotate, counted, figure, wrapped } from '../shell/report.ts';

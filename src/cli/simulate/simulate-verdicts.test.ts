@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { raftSubject } from '../../catalog/index.ts';
-import { drawPlan, replayOf, simulate } from '../../simulation/index.ts';
+import { raftSubject } from '../../api/built-in-protocols/index.ts';
+import { drawPlan, replayOf, simulate } from '../../simulator/index.ts';
 import { run } from '../shell/main.ts';
 import { runInProcess as lightcone, recordingIo, rerunOf } from '../testing.ts';
 

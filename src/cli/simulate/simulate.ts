@@ -3,12 +3,10 @@
  * exploration.
  */
 
-import { exitCodes } from '../../core/index.ts';
-import { isExercise } from '../../exercises/index.ts';
-import { allProgramFaults, isProgram, PROGRAM_SEEDS, startReadLog, tooFewSeeds } from '../../programs/index.ts';
-import { htmlReport } from '../../report/node/index.ts';
-import { failureDocument, makeSmall } from '../../runner/index.ts';
-import { type FaultKind, faultKinds } from '../../scenario/index.ts';
+import { exitCodes } from '../../base/core/index.ts';
+import { failureDocument, makeSmall } from '../../clusters/suites/index.ts';
+import { isExercise } from '../../protocols/exercises/index.ts';
+import { allProgramFaults, isProgram, PROGRAM_SEEDS, startReadLog, tooFewSeeds } from '../../services/simulated-runner/index.ts';
 import {
   type CampaignResult,
   concludeCampaign,
@@ -17,7 +15,9 @@ import {
   isProtocol,
   namesFaults,
   simulate,
-} from '../../simulation/index.ts';
+} from '../../simulator/index.ts';
+import { htmlReport } from '../../verdicts/report/node/index.ts';
+import { type FaultKind, faultKinds } from '../../verdicts/scenario/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';
 import { listed } from '../shell/listed.ts';

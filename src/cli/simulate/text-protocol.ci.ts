@@ -1,7 +1,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import { byLevel } from '../../../test/support/level.ts';
-import { crdtMutantsOf } from '../../catalog/index.ts';
-import { campaign } from '../../simulation/index.ts';
+import { crdtMutantsOf } from '../../api/built-in-protocols/index.ts';
+import { campaign } from '../../simulator/index.ts';
 import { text } from './text-protocol.ts';
 
 beforeAll(async () => text.load?.());

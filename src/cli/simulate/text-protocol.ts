@@ -1,17 +1,17 @@
 /** A shared text on the command line: `text`. It needs the package `yjs`. */
 
-import { type Edit, type ReplicatedText, replicatedType, textKind } from '../../catalog/index.ts';
-import { LightconeError } from '../../core/index.ts';
-import type { DocumentChange } from '../../crdt/index.ts';
-import type { ProtocolDefinition } from '../../simulation/index.ts';
-import type * as Yjs from '../../sync/yjs.ts';
+import { type Edit, type ReplicatedText, replicatedType, textKind } from '../../api/built-in-protocols/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
+import type { DocumentChange } from '../../libraries/crdt/index.ts';
+import type * as Yjs from '../../libraries/crdt-sync/yjs.ts';
+import type { ProtocolDefinition } from '../../simulator/index.ts';
 
 /** Yjs is loaded only for those who simulate a text. */
 let yjs: typeof Yjs | null = null;
 
 async function load(): Promise<void> {
   try {
-    yjs = await import('../../sync/yjs.ts');
+    yjs = await import('../../libraries/crdt-sync/yjs.ts');
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw error;
     throw new LightconeError('LC_USAGE', 'a text needs the package yjs: npm install yjs', {}, error);

@@ -4,8 +4,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
-import { Comparison } from '../../comparison/index.ts';
-import { checkProgram, type OperationContext } from '../../programs/index.ts';
+import { Comparison } from '../../services/race-search/index.ts';
+import { checkProgram, type OperationContext } from '../../services/simulated-runner/index.ts';
 import { readFindingsPage } from '../findings-page/testing.ts';
 import { rerunOf, runInProcess } from '../testing.ts';
 

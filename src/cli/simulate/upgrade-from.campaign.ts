@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
-import { TestProject } from '../../programs/testing.ts';
+import { TestProject } from '../../services/simulated-runner/testing.ts';
 import { commandIn, rerunOf } from '../testing.ts';
 
 const SECRET = 'Zq7kW9xLm2RtVb4Hn6Jc8Pd';

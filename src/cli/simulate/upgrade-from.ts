@@ -1,5 +1,11 @@
 /** `--upgrade-from`, and what `simulate` says about the previous release of a program. */
-import { describeRelease, ownOperationsOf, type PreviousRelease, type ReleaseOptions, type SearchedProgram } from '../../programs/index.ts';
+import {
+  describeRelease,
+  ownOperationsOf,
+  type PreviousRelease,
+  type ReleaseOptions,
+  type SearchedProgram,
+} from '../../services/simulated-runner/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { wrapped } from '../shell/report.ts';
 import type { Io } from '../shell/verb.ts';

@@ -1,6 +1,6 @@
 /** The option `--metrics-listen` of `lightcone up`. */
 import { isIP } from 'node:net';
-import type { ServerConfig } from '../../store/server/index.ts';
+import type { ServerConfig } from '../../libraries/store/server/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import type { Option } from '../shell/verb.ts';
 

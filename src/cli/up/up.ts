@@ -1,6 +1,6 @@
 /** `lightcone up` runs members of the store as processes, until it is stopped. */
 import { once } from 'node:events';
-import { exitCodes, LightconeError } from '../../core/index.ts';
+import { exitCodes, LightconeError } from '../../base/core/index.ts';
 import {
   ClusterFolder,
   DEFAULT_QUOTA_BYTES,
@@ -9,7 +9,7 @@ import {
   MemberProcess,
   settingLimits,
   type TlsFiles,
-} from '../../store/server/index.ts';
+} from '../../libraries/store/server/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';
 import { listed } from '../shell/listed.ts';

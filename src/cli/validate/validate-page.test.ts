@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type TestResult, type ValidationReport, validationDocument } from '../../runner/index.ts';
+import { type TestResult, type ValidationReport, validationDocument } from '../../clusters/suites/index.ts';
 import { validationPage } from './validate-page.ts';
 
 test('the page has the summary, the titles and the reasons that the terminal prints', () => {

@@ -1,6 +1,7 @@
 /** The HTML report of the suite in the words of the terminal. JSON and JUnit keep the stable names of the tests. */
-import type { CheckOutcome, ReportDocument } from '../../report/index.ts';
-import type { TestResult } from '../../runner/index.ts';
+
+import type { TestResult } from '../../clusters/suites/index.ts';
+import type { CheckOutcome, ReportDocument } from '../../verdicts/report/index.ts';
 import { says, summaryInWords, titleOf } from './validate-words.ts';
 
 function titled(outcome: CheckOutcome, result: TestResult): CheckOutcome {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Property, TestResult } from '../../runner/index.ts';
+import type { Property, TestResult } from '../../clusters/suites/index.ts';
 import { summaryInWords } from './validate-words.ts';
 
 const names = ['split_brain_prevention', 'eventual_consistency_bounds', 'linearizability_violations'];

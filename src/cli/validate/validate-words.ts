@@ -1,5 +1,5 @@
 /** Describes the result of the validation suite: one sentence about all tests, then a few lines for each. */
-import { type Property, type TestResult, worstTestVerdict } from '../../runner/index.ts';
+import { type Property, type TestResult, worstTestVerdict } from '../../clusters/suites/index.ts';
 import { fieldsInWords, figure, wrapped } from '../shell/report.ts';
 
 /** What each finding of a test says about the target. */

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { byLevel } from '../../../test/support/level.ts';
-import { doctor, systemNamed } from '../../systems/index.ts';
+import { doctor, systemNamed } from '../../clusters/adapters/index.ts';
 import { commandIn, ended as endOf } from '../testing.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-validate-'));
@@ -48,7 +48,7 @@ test.each(byLevel<NodeJS.Signals[]>({ test: ['SIGTERM'], all: ['SIGINT', 'SIGTER
 
 test('Ctrl-C ends a program that uses a class only after the heal', async () => {
   const file = writeCluster('library', "partition: () => note('partition'), heal: () => note('heal')");
-  const entry = new URL('../../validator/index.ts', import.meta.url).href;
+  const entry = new URL('../../api/validator/index.ts', import.meta.url).href;
   const imports = `import { ConsensusTestFramework } from '${entry}'; import cluster from '${file}';`;
   const program = `${imports} await new ConsensusTestFramework(cluster).testSplitBrainPrevention({ durationSeconds: 3600 });`;
   const child = spawn(process.execPath, ['--input-type=module', '-e', program], { cwd: folder });
@@ -60,7 +60,7 @@ test('Ctrl-C ends a program that uses a class only after the heal', async () => 
 test('Ctrl-C tries to restore a liar, and says so if that fails', async () => {
   const lie = "configureByzantineBehavior: () => note('lie'), attemptConsensus: () => new Promise(() => {}), timeoutMs: 600000";
   const file = writeCluster('liar', `nodes: ['a', 'b', 'c', 'd'], ${lie}, restoreNormalBehavior() { throw new Error('denied'); }`);
-  const entry = new URL('../../validator/index.ts', import.meta.url).href;
+  const entry = new URL('../../api/validator/index.ts', import.meta.url).href;
   const imports = `import { ConsensusTestFramework } from '${entry}'; import cluster from '${file}';`;
   const program = `${imports} await new ConsensusTestFramework(cluster).testByzantineTolerance();`;
   const child = spawn(process.execPath, ['--input-type=module', '-e', program], { cwd: folder });

@@ -1,10 +1,9 @@
 /** `lightcone validate` runs the validation suite on a simulated protocol or program, a real system, or a running cluster. */
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { LightconeError } from '../../core/index.ts';
-import { isExercise } from '../../exercises/index.ts';
-import { renderJunit } from '../../report/index.ts';
-import { htmlReport } from '../../report/node/index.ts';
+import { isSystem, openTarget } from '../../api/validator/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
+import { systems } from '../../clusters/adapters/index.ts';
 import {
   hideSecrets,
   type OpenTarget,
@@ -14,9 +13,10 @@ import {
   validationDocument,
   validationExit,
   validationJson,
-} from '../../runner/index.ts';
-import { systems } from '../../systems/index.ts';
-import { isSystem, openTarget } from '../../validator/index.ts';
+} from '../../clusters/suites/index.ts';
+import { isExercise } from '../../protocols/exercises/index.ts';
+import { renderJunit } from '../../verdicts/report/index.ts';
+import { htmlReport } from '../../verdicts/report/node/index.ts';
 import { asSystem } from '../check/system-module.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { listed } from '../shell/listed.ts';

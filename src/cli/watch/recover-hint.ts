@@ -1,6 +1,6 @@
 /** The command of `lightcone recover` that `watch` prints for a split brain. `watch` itself never acts. */
-import { type Observation, type State, type WatchedSystem, watchedSystems } from '../../monitor/index.ts';
-import { shellWord } from '../../report/index.ts';
+import { type Observation, type State, type WatchedSystem, watchedSystems } from '../../production/watch/index.ts';
+import { shellWord } from '../../verdicts/report/index.ts';
 
 const STATES: readonly State[] = ['split-brain', 'contradiction', 'diverged'];
 

@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto';
 import { homedir } from 'node:os';
 import { isAbsolute, join, resolve } from 'node:path';
-import { LightconeError } from '../../core/index.ts';
-import { type Alert, type AlertingOptions, readAlerts, type WatchConfiguration, writeAlerts } from '../../monitor/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
+import { type Alert, type AlertingOptions, readAlerts, type WatchConfiguration, writeAlerts } from '../../production/watch/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import type { Io, Option } from '../shell/verb.ts';
 

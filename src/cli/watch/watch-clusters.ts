@@ -1,7 +1,7 @@
 /** What `lightcone watch` is to watch: servers on the command line, or the clusters of a configuration. */
 import { dirname, resolve } from 'node:path';
-import { type DocumentKind, readDocument, textOf } from '../../documents/index.ts';
-import { EVERY_MS, parseWatch, TIMEOUT_MS, type WatchConfiguration, watchedSystem } from '../../monitor/index.ts';
+import { type DocumentKind, readDocument, textOf } from '../../base/node/yaml-document.ts';
+import { EVERY_MS, parseWatch, TIMEOUT_MS, type WatchConfiguration, watchedSystem } from '../../production/watch/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { parseTime } from '../shell/duration.ts';
 import { fileText } from '../shell/file-text.ts';

@@ -1,8 +1,8 @@
 /** `lightcone watch export NAME`: what was recorded, as a trace for `check` and as a scenario for `simulate` and `check`. */
-import { exitCodes, LightconeError } from '../../core/index.ts';
-import { incidentScenario, incidentTrace, type Recording, readRecording } from '../../monitor/index.ts';
-import { scenarioYaml } from '../../runner/index.ts';
-import { formatRecord } from '../../trace/index.ts';
+import { exitCodes, LightconeError } from '../../base/core/index.ts';
+import { scenarioYaml } from '../../clusters/suites/index.ts';
+import { incidentScenario, incidentTrace, type Recording, readRecording } from '../../production/watch/index.ts';
+import { formatRecord } from '../../verdicts/trace/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';
 import { refuseUnwritable, writeOutput } from '../shell/output-file.ts';

@@ -1,6 +1,6 @@
 /** `lightcone watch rules` and `watch dashboard`: the alerts of the watch for Prometheus, and a page for Grafana. */
 import { stringify } from 'yaml';
-import { grafanaDashboard, linkFrom, prometheusRules, rulesWith } from '../../monitor/index.ts';
+import { grafanaDashboard, linkFrom, prometheusRules, rulesWith } from '../../production/watch/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import type { Io } from '../shell/verb.ts';
 import { configurationIn } from './watch-clusters.ts';

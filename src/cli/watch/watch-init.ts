@@ -1,5 +1,5 @@
 /** `lightcone watch init [FILE]` writes a configuration with the servers that run on this machine. It contacts nobody. */
-import { type LocalServer, localServers } from '../../monitor/index.ts';
+import { type LocalServer, localServers } from '../../production/watch/index.ts';
 import { PROGRAM } from '../shell/help.ts';
 import { refuseExisting, writeOutput } from '../shell/output-file.ts';
 import type { Io } from '../shell/verb.ts';

@@ -1,6 +1,6 @@
 /** `lightcone watch --once`: who believes what in each cluster, in a table, and an exit code that says how it stands. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { exitCodes } from '../../core/index.ts';
+import { exitCodes } from '../../base/core/index.ts';
 import {
   createMonitor,
   EVERY_MS,
@@ -13,7 +13,7 @@ import {
   replicationGraph,
   type WatchedCluster,
   type WatchedSystem,
-} from '../../monitor/index.ts';
+} from '../../production/watch/index.ts';
 import { tableLines } from '../shell/sections.ts';
 import type { Io } from '../shell/verb.ts';
 import { recoverCommand, recoverHint } from './recover-hint.ts';

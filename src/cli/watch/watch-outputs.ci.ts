@@ -4,9 +4,9 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, it } from 'vitest';
-import { Recorder, readRecording } from '../../monitor/index.ts';
-import { observed, server } from '../../monitor/testing.ts';
-import { loopbackPorts } from '../../nemesis/index.ts';
+import { loopbackPorts } from '../../clusters/nemesis/index.ts';
+import { Recorder, readRecording } from '../../production/watch/index.ts';
+import { observed, server } from '../../production/watch/testing.ts';
 import { run } from '../shell/main.ts';
 import { commandIn, type RecordingIo, recordingIo } from '../testing.ts';
 

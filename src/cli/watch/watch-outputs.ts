@@ -16,7 +16,7 @@ import {
   startWatchServer,
   type WatchConfiguration,
   type WatchServer,
-} from '../../monitor/index.ts';
+} from '../../production/watch/index.ts';
 import { type Arguments, suggestion, usageError } from '../shell/arguments.ts';
 import { secretText } from '../shell/secret.ts';
 import type { Io, Option } from '../shell/verb.ts';

@@ -1,5 +1,5 @@
 /** Reports a time in which the watch itself stood still. Otherwise its silence would read as "nothing changed". */
-import type { WatchConfiguration } from '../../monitor/index.ts';
+import type { WatchConfiguration } from '../../production/watch/index.ts';
 
 const SLACK_MS = 5000;
 

@@ -1,5 +1,5 @@
 /** Which words and options of `lightcone watch` go together. An option that would have no effect is refused. */
-import { nearest } from '../../core/index.ts';
+import { nearest } from '../../base/core/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import type { Option } from '../shell/verb.ts';
 import { exportOptions } from './watch-export-options.ts';

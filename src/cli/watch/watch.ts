@@ -1,5 +1,5 @@
 /** `lightcone watch` asks the servers of running clusters who leads, once or every second, and only reads. */
-import { exitCodes } from '../../core/index.ts';
+import { exitCodes } from '../../base/core/index.ts';
 import {
   addressForms,
   clusterCollector,
@@ -8,7 +8,7 @@ import {
   TIMEOUT_MS,
   type WatchConfiguration,
   type WatchedSystem,
-} from '../../monitor/index.ts';
+} from '../../production/watch/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import { listed } from '../shell/listed.ts';
 import { tlsOptions } from '../shell/tls-options.ts';

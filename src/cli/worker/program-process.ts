@@ -7,7 +7,8 @@ import { dirname, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { pathToFileURL } from 'node:url';
 import { getHeapStatistics } from 'node:v8';
-import { exitCodes, LightconeError } from '../../core/index.ts';
+import { exitCodes, LightconeError } from '../../base/core/index.ts';
+import type { DescribedSearch } from '../../clusters/suites/index.ts';
 import {
   createRedactor,
   envFilesAround,
@@ -17,8 +18,7 @@ import {
   searchedProgram,
   stampsOf,
   TaskRunner,
-} from '../../programs/index.ts';
-import type { DescribedSearch } from '../../runner/index.ts';
+} from '../../services/simulated-runner/index.ts';
 import { defaultExportOf } from '../shell/user-module.ts';
 import { refuseRollouts } from '../simulate/program-queue.ts';
 

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Duplex } from 'node:stream';
-import type { DescribedSearch, ProgramSlot, TaskEnd } from '../../runner/index.ts';
+import type { DescribedSearch, ProgramSlot, TaskEnd } from '../../clusters/suites/index.ts';
 import { CHANNEL, PROGRAM_VARIABLE, type ProcessReply, type ProcessRequest } from './program-process.ts';
 import { commandScript, environmentOfChild } from './run-process.ts';
 

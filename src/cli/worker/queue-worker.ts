@@ -5,8 +5,8 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { exitCodes, LightconeError } from '../../core/index.ts';
-import { hasOwnOperations, isProgram } from '../../programs/index.ts';
+import { exitCodes, LightconeError } from '../../base/core/index.ts';
+import { doctor, systems } from '../../clusters/adapters/index.ts';
 import {
   campaignWork,
   moduleHash,
@@ -19,8 +19,8 @@ import {
   searchWork,
   systemToken,
   type WorkerSystem,
-} from '../../runner/index.ts';
-import { doctor, systems } from '../../systems/index.ts';
+} from '../../clusters/suites/index.ts';
+import { hasOwnOperations, isProgram } from '../../services/simulated-runner/index.ts';
 import { systemOf } from '../check/system-module.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { parseTime } from '../shell/duration.ts';

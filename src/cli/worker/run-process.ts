@@ -6,9 +6,9 @@ import { spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { exitCodes } from '../../core/index.ts';
-import { keepFrom, type Launcher, type RunOutcome, readReport } from '../../runner/index.ts';
-import type { Scenario } from '../../scenario/index.ts';
+import { exitCodes } from '../../base/core/index.ts';
+import { keepFrom, type Launcher, type RunOutcome, readReport } from '../../clusters/suites/index.ts';
+import type { Scenario } from '../../verdicts/scenario/index.ts';
 
 export interface RunProcessOptions {
   /** The system as the user named it on the command line. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { type Effects, type NodeId, Random, Writer } from '../../core/index.ts';
-import { TestCluster } from '../../core/testing.ts';
+import { type Effects, type NodeId, Random, Writer } from '../../base/core/index.ts';
+import { TestCluster } from '../../base/core/testing.ts';
 import { BenOr, type BenOrMessage, type Bit, messageSchema } from './index.ts';
 
 type Out = Effects<BenOrMessage, never, never>;

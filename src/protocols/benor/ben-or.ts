@@ -5,7 +5,7 @@
  * tosses a coin. Majorities intersect, so a round never has proposals for both bits. Once a bit is decided, all
  * processes hold it in the next round.
  */
-import type { Effects, Input, Node, NodeId, Writer } from '../../core/index.ts';
+import type { Effects, Input, Node, NodeId, Writer } from '../../base/core/index.ts';
 import { type BenOrMessage, type Bit, messageSchema } from './message.ts';
 
 export interface BenOrConfig {

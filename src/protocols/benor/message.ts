@@ -2,7 +2,7 @@
  * The messages of a round: a process first reports the bit that it holds, then proposes the bit that most processes
  * hold, if there is one.
  */
-import { type Schema, schema } from '../../core/index.ts';
+import { type Schema, schema } from '../../base/core/index.ts';
 
 export type Bit = 0 | 1;
 

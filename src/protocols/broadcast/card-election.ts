@@ -4,7 +4,7 @@
  * the election ends with probability one, after 1 / P(some card is drawn once) rounds on average (as Itai, Rodeh 1990
  * for rings). It tolerates no Byzantine player: one that shows different cards to different players splits the election.
  */
-import { type NodeId, type Protocol, type Schema, schema, type Value, type Writer } from '../../core/index.ts';
+import { type NodeId, type Protocol, type Schema, schema, type Value, type Writer } from '../../base/core/index.ts';
 import {
   type Decided,
   fieldOf,

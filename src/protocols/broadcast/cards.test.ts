@@ -1,6 +1,6 @@
 /** The games of cards: what one liar and what two can do; how long chance takes. */
 import { describe, expect, test } from 'vitest';
-import { type NodeId, Random, type Value } from '../../core/index.ts';
+import { type NodeId, Random, type Value } from '../../base/core/index.ts';
 import { CardElection } from './card-election.ts';
 import { type CardClaim, HighestCard, witnessesOf } from './highest-card.ts';
 import { GameLab, type Treason } from './testing.ts';

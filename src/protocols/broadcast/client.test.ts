@@ -1,6 +1,6 @@
 /** The client that opens games: what it tells a deal of those who let it down. */
 import { expect, test } from 'vitest';
-import type { Effects, Input, NodeId } from '../../core/index.ts';
+import type { Effects, Input, NodeId } from '../../base/core/index.ts';
 import { type Deal, GameClient } from './client.ts';
 
 const GIVE_UP_US = 1000;

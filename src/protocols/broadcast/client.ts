@@ -12,7 +12,7 @@ import {
   type Request,
   StateNode,
   type Value,
-} from '../../core/index.ts';
+} from '../../base/core/index.ts';
 
 /**
  * Returns what each player of a game is told. A player that is missing from the result is told nothing. `silent` holds

@@ -5,8 +5,8 @@
  * round must be longer than twice the longest delay, including clock drift. Nothing is on disk, so a player that
  * restarts during a game counts as faulty.
  */
-import type { Effects, Input, Node, NodeId, RequestInput, Schema, Token, Value, Writer } from '../../core/index.ts';
-import { schema } from '../../core/index.ts';
+import type { Effects, Input, Node, NodeId, RequestInput, Schema, Token, Value, Writer } from '../../base/core/index.ts';
+import { schema } from '../../base/core/index.ts';
 
 /** This player has decided the game. */
 export interface Decided {

@@ -1,6 +1,6 @@
 /** Lamport, Shostak, Pease 1982: what oral and signed messages can do and cannot, by all strategies of a traitor. */
 import { describe, expect, test } from 'vitest';
-import { type NodeId, Random, type Value } from '../../core/index.ts';
+import { type NodeId, Random, type Value } from '../../base/core/index.ts';
 import { OralGenerals, type OralMessage, oralMessages } from './oral-generals.ts';
 import { SignedGenerals, type SignedMessage, signedContent, signedMessages } from './signed-generals.ts';
 import { GameLab, type Treason } from './testing.ts';

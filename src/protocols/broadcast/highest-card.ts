@@ -4,7 +4,7 @@
  * three witnesses, and the majority of them is believed. One Byzantine player therefore changes nothing. Two among the
  * witnesses of one card can change the result, and can make players disagree.
  */
-import { type NodeId, type Protocol, type Schema, schema, type Value, type Writer } from '../../core/index.ts';
+import { type NodeId, type Protocol, type Schema, schema, type Value, type Writer } from '../../base/core/index.ts';
 import {
   type Decided,
   fieldOf,

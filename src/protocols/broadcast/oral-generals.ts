@@ -5,7 +5,7 @@
  * result is a tree of paths, decided by majorities from its leaves up. It takes m + 1 rounds and (n-1) + (n-1)(n-2) +
  * ... messages.
  */
-import { type NodeId, type Protocol, type Schema, schema, type Value, type Writer } from '../../core/index.ts';
+import { type NodeId, type Protocol, type Schema, schema, type Value, type Writer } from '../../base/core/index.ts';
 import {
   type Decided,
   fieldOf,

@@ -1,6 +1,6 @@
 /** Bracha 1987: what an equivocating sender and its friends can do, by drawn schedules of any delay. */
 import { describe, expect, test } from 'vitest';
-import { type NodeId, Random } from '../../core/index.ts';
+import { type NodeId, Random } from '../../base/core/index.ts';
 import { type BrachaMessage, ReliableBroadcast } from './reliable-broadcast.ts';
 
 interface Word {

@@ -5,8 +5,8 @@
  * `ready`, and 2f + 1 `ready` to delivery. Messages that a node may still need are repeated, because links may lose
  * them. Nothing is on disk, so a node that restarts counts as faulty for broadcasts under way.
  */
-import type { Effects, Input, Node, NodeId, Protocol, RequestInput, Schema, Value, Writer } from '../../core/index.ts';
-import { schema } from '../../core/index.ts';
+import type { Effects, Input, Node, NodeId, Protocol, RequestInput, Schema, Value, Writer } from '../../base/core/index.ts';
+import { schema } from '../../base/core/index.ts';
 import { fieldOf, isCount, noRecord } from './game.ts';
 
 export interface BrachaMessage {

@@ -1,7 +1,7 @@
 /** Garbage bytes end as LC_CODEC; well-formed nonsense changes nothing and is counted. */
 import { expect, test } from 'vitest';
 import { byLevel } from '../../../test/support/level.ts';
-import { LightconeError, Random, Reader, type Schema, Writer } from '../../core/index.ts';
+import { LightconeError, Random, Reader, type Schema, Writer } from '../../base/core/index.ts';
 import { CardElection, cardSchema } from './card-election.ts';
 import { claimSchema, HighestCard } from './highest-card.ts';
 import { OralGenerals, oralSchema } from './oral-generals.ts';

@@ -4,7 +4,7 @@
  * within k rounds. A general that accepts a new order signs it and relays it. All loyal lieutenants end with the same
  * set of orders and make the same choice. Two orders prove a traitor, so no third order is relayed (Dolev, Strong 1983).
  */
-import { type NodeId, type Protocol, type Schema, schema, type Token, type Value, type Writer } from '../../core/index.ts';
+import { type NodeId, type Protocol, type Schema, schema, type Token, type Value, type Writer } from '../../base/core/index.ts';
 import {
   type Decided,
   fieldOf,

@@ -2,8 +2,8 @@
  * One synchronous game in the hand of a test (`TestCluster` of core): all messages arrive, in a drawn order, then the round
  * ends. Traitors rewrite what they send.
  */
-import { equalValues, type Node, type NodeId, Random, type Value } from '../../core/index.ts';
-import { TestCluster } from '../../core/testing.ts';
+import { equalValues, type Node, type NodeId, Random, type Value } from '../../base/core/index.ts';
+import { TestCluster } from '../../base/core/testing.ts';
 import type { Decided, GameMessage, GameNode } from './game.ts';
 
 export interface Word<M> {

@@ -3,7 +3,7 @@
  * message is kept until all nodes have it. A node sends at most `window` messages that some node may lack, so nobody keeps
  * more than that of each sender. While a node is away for long, the others must therefore refuse to send.
  */
-import { type Input, type NodeId, StateNode } from '../../core/index.ts';
+import { type Input, type NodeId, StateNode } from '../../base/core/index.ts';
 import type { CausalMessage, Changes, Item } from './message.ts';
 import {
   type Asker,

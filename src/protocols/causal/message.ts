@@ -1,5 +1,5 @@
 /** What nodes tell each other, and what they keep in their journals. */
-import { type Schema, schema, type Value } from '../../core/index.ts';
+import { type Schema, schema, type Value } from '../../base/core/index.ts';
 import type { Vector } from './vector.ts';
 
 /** The first item of a node has the number 1. */

@@ -3,7 +3,7 @@
  * everything that its author had. Each item takes effect once it is on disk, so a node never forgets what it told
  * others. Nodes tell each other from time to time what they have, and send what is missing, also what others made.
  */
-import type { Effects, Input, NodeId, Request } from '../../core/index.ts';
+import type { Effects, Input, NodeId, Request } from '../../base/core/index.ts';
 import type { CausalMessage, Changes, Item } from './message.ts';
 import { covers, merged, next, nothing, type Vector } from './vector.ts';
 

@@ -2,7 +2,7 @@
  * Session guarantees (Terry et al. 1994). A client carries a token from request to request and from region to region. It
  * tells what the client has seen and written, and a region serves a request once it has what the guarantees need.
  */
-import type { Value } from '../../core/index.ts';
+import type { Value } from '../../base/core/index.ts';
 import { merged, nothing, type Vector } from './vector.ts';
 
 export const guarantees = ['read-your-writes', 'monotonic-reads', 'monotonic-writes', 'writes-follow-reads'] as const;

@@ -1,7 +1,7 @@
 /** A session that moves between three regions, of which one may be cut off. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import type { Reply, Value } from '../../core/index.ts';
-import { TestCluster } from '../../core/testing.ts';
+import type { Reply, Value } from '../../base/core/index.ts';
+import { TestCluster } from '../../base/core/testing.ts';
 import { type CausalMessage, CausalStore, type Changes, type Learnt, type SessionToken, type Write } from './index.ts';
 
 const REGIONS = [1, 2, 3];

@@ -3,7 +3,7 @@
  * off. Regions apply writes in causal order. Of concurrent writes the one with the highest stamp of a hybrid clock wins
  * everywhere. A session that moves waits until its new region has what its token names.
  */
-import { type Input, type NodeId, StateNode, type Value } from '../../core/index.ts';
+import { type Input, type NodeId, StateNode, type Value } from '../../base/core/index.ts';
 import type { CausalMessage, Changes, Write } from './message.ts';
 import {
   type Asker,

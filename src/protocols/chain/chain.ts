@@ -5,7 +5,16 @@
  * master is fixed, so the chain cannot change while it is down. After a change each server sends the next one all that it
  * has, where the paper sends only what is missing.
  */
-import { checkRequest, dictionary, type Effects, type Input, type NodeId, type Request, StateNode, type Value } from '../../core/index.ts';
+import {
+  checkRequest,
+  dictionary,
+  type Effects,
+  type Input,
+  type NodeId,
+  type Request,
+  StateNode,
+  type Value,
+} from '../../base/core/index.ts';
 import type { ChainMessage, ChainRecord, Line, Write } from './message.ts';
 
 export interface ChainConfig {

@@ -1,5 +1,5 @@
 /** The messages and journal records of chain replication. */
-import { type NodeId, type Schema, schema, type Value } from '../../core/index.ts';
+import { type NodeId, type Schema, schema, type Value } from '../../base/core/index.ts';
 
 /** The servers of the chain, head first. Each change has a higher epoch. */
 export interface Line {

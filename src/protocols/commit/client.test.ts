@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Effects, Reply, Request, Value } from '../../core/index.ts';
+import type { Effects, Reply, Request, Value } from '../../base/core/index.ts';
 import { CommitClient, type CommitClientConfig, sitesOf } from './index.ts';
 
 const TRY = 0;

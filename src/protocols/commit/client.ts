@@ -4,8 +4,8 @@
  * only there: another coordinator would start a second transaction. After an abort it waits, longer each time, and starts
  * a new transaction. Without the wait, conflicting transactions could abort each other forever.
  */
-import type { NodeId, Value } from '../../core/index.ts';
-import { type Asking, type ClientRule, clientTimers, type RetryConfig, RetryingClient, uniqueId } from '../../ordering/index.ts';
+import type { NodeId, Value } from '../../base/core/index.ts';
+import { type Asking, type ClientRule, clientTimers, type RetryConfig, RetryingClient, uniqueId } from '../../base/ordering/index.ts';
 
 export interface CommitClientConfig extends RetryConfig {
   /** The number of copies of each key. 0: one at every site. */

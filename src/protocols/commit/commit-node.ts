@@ -5,7 +5,7 @@
  * a replicated log of the site's group (group-commit.ts). The protocol blocks: a prepared participant keeps its locks
  * until it reaches the coordinator or a participant that knows the decision.
  */
-import type { Input, Writer } from '../../core/index.ts';
+import type { Input, Writer } from '../../base/core/index.ts';
 import { CommitDecisions } from './commit-decisions.ts';
 import type { Change, Coordinated, Participated } from './ledger.ts';
 import type { CommitIndication, OutOf } from './site.ts';

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { Random, type Request, type Value } from '../../core/index.ts';
+import { Random, type Request, type Value } from '../../base/core/index.ts';
 import {
   type CommitConfig,
   type CommitIndication,

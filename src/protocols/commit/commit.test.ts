@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { byLevel } from '../../../test/support/level.ts';
-import { Random, Reader, type Reply, type Value, Writer } from '../../core/index.ts';
+import { Random, Reader, type Reply, type Value, Writer } from '../../base/core/index.ts';
 import {
   type BrokenPromise,
   type CommitConfig,

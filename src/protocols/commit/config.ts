@@ -1,5 +1,5 @@
 /** The settings of a node of two-phase commit. */
-import type { NodeId } from '../../core/index.ts';
+import type { NodeId } from '../../base/core/index.ts';
 import type { Site } from './transaction.ts';
 
 export interface CommitConfig {

@@ -1,6 +1,6 @@
 /** A group's node over a log that is in the test's hands: when it acts for its site, and what it asks of the log. */
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { Effects, OrderingIndication, Reply, Request, Value } from '../../core/index.ts';
+import type { Effects, OrderingIndication, Reply, Request, Value } from '../../base/core/index.ts';
 import { type CommitMessage, type CommitRecord, defaultCommitConfig, GroupCommit, LOG } from './index.ts';
 
 const groups = [

@@ -4,8 +4,18 @@
  * from committed entries, so any later leader can continue. All messages go to every node of a group, and only a leader
  * that has caught up with the log reacts.
  */
-import type { ApplyIndication, Input, NodeId, OrderingIndication, Protocol, Reply, RequestInput, Value, Writer } from '../../core/index.ts';
-import { LightconeError } from '../../core/index.ts';
+import type {
+  ApplyIndication,
+  Input,
+  NodeId,
+  OrderingIndication,
+  Protocol,
+  Reply,
+  RequestInput,
+  Value,
+  Writer,
+} from '../../base/core/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
 import { type CommitIndication, CommitNode, commitTimers, type Out } from './commit-node.ts';
 import type { GroupCommitConfig } from './config.ts';
 import { type CommitMessage, type CommitRecord, messageSchema, recordSchema, type Site } from './transaction.ts';

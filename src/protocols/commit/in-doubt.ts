@@ -3,7 +3,7 @@
  * participant reports doubt once it has waited long enough to ask. It is blocked until it reaches a site that knows the
  * decision.
  */
-import type { NodeId, Value } from '../../core/index.ts';
+import type { NodeId, Value } from '../../base/core/index.ts';
 
 export interface Doubt {
   readonly node: NodeId;

@@ -4,7 +4,7 @@
  * are those of Bernstein, Hadzilacos, Goodman (1987), 7.3. Each belief is passed in, and the result is the broken
  * invariant or null.
  */
-import type { NodeId, Value } from '../../core/index.ts';
+import type { NodeId, Value } from '../../base/core/index.ts';
 import type { CommitNode } from './commit-node.ts';
 import { keyOf } from './transaction.ts';
 

@@ -3,7 +3,7 @@
  * A lazy record counts at once, or as soon as the forced records before it do, because a replay must see the records in
  * the order in which they counted.
  */
-import type { Effects, Schema, Token, Writer } from '../../core/index.ts';
+import type { Effects, Schema, Token, Writer } from '../../base/core/index.ts';
 
 interface Written<R> {
   readonly token: Token;

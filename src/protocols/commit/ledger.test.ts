@@ -1,6 +1,6 @@
 /** The first record about a matter wins, whatever a log brings after it: a group's log may hold two of everything. */
 import { describe, expect, test } from 'vitest';
-import { Writer } from '../../core/index.ts';
+import { Writer } from '../../base/core/index.ts';
 import { Ledger } from './ledger.ts';
 import type { CommitRecord, TransactionId } from './transaction.ts';
 

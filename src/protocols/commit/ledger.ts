@@ -3,7 +3,7 @@
  * a group and after every replay. The first record about a matter counts, and later ones change nothing. The ledger
  * makes no decisions.
  */
-import { equalValues, type Value, type Writer } from '../../core/index.ts';
+import { equalValues, type Value, type Writer } from '../../base/core/index.ts';
 import { type CommitRecord, keyOf, type Part, type Site, type TransactionId, type Write } from './transaction.ts';
 
 /** A transaction as its coordinator knows it. */

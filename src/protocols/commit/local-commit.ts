@@ -2,7 +2,7 @@
  * Two-phase commit in which every site is one node and its log is the node's own journal. The beginning of a transaction
  * is not written, so a crash turns it into an abort. With presumed commit, the record `collecting` is written instead.
  */
-import type { Input, NodeId, Protocol, Reply, RequestInput, Token, Writer } from '../../core/index.ts';
+import type { Input, NodeId, Protocol, Reply, RequestInput, Token, Writer } from '../../base/core/index.ts';
 import { type CommitIndication, CommitNode, commitTimers, type Out } from './commit-node.ts';
 import type { CommitConfig } from './config.ts';
 import { Journal } from './journal.ts';

@@ -2,7 +2,7 @@
  * A site that is one node with its own journal, for protocols other than two-phase commit. It writes records to the
  * disk, reads them back after a restart, and delays messages until the records that they need are durable.
  */
-import type { Input, NodeId, Reply, RequestInput, Schema, Token, Writer } from '../../core/index.ts';
+import type { Input, NodeId, Reply, RequestInput, Schema, Token, Writer } from '../../base/core/index.ts';
 import type { CommitConfig } from './config.ts';
 import { Journal } from './journal.ts';
 import { Ledger } from './ledger.ts';

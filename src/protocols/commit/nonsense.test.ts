@@ -1,7 +1,7 @@
 /** Messages that no peer of this version would send, or not in that part: dropped, counted by code, no state touched. */
 import { describe, expect, test } from 'vitest';
 import { byLevel } from '../../../test/support/level.ts';
-import { LightconeError, type Node, type NodeId, Random, Reader, type Schema, Writer } from '../../core/index.ts';
+import { LightconeError, type Node, type NodeId, Random, Reader, type Schema, Writer } from '../../base/core/index.ts';
 import {
   commitProtocol,
   type DropCode,

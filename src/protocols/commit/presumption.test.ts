@@ -1,6 +1,6 @@
 /** The table of Mohan, Lindsay, Obermarck (1986), 3: log records, forced writes and messages of a transaction that commits, by presumption. */
 import { describe, expect, test } from 'vitest';
-import { type NodeId, Random, type Value } from '../../core/index.ts';
+import { type NodeId, Random, type Value } from '../../base/core/index.ts';
 import {
   type CommitConfig,
   type CommitMessage,

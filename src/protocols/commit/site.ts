@@ -3,7 +3,7 @@
  * itself, timers, and dropped messages. A subclass writes records to a log.
  * M: the protocol's messages. X: the records that it keeps besides those of the ledger.
  */
-import type { Effects, Input, Node, NodeId, Reply, RequestInput, Writer } from '../../core/index.ts';
+import type { Effects, Input, Node, NodeId, Reply, RequestInput, Writer } from '../../base/core/index.ts';
 import type { CommitConfig } from './config.ts';
 import { type Change, Ledger } from './ledger.ts';
 import { type CommitRecord, keyOf, type Site, type TransactionId, type Write } from './transaction.ts';

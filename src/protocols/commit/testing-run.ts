@@ -2,7 +2,7 @@
  * A random run of a cluster in the hand of a test: transactions, crashes with lost tails, losses, duplicates, any order;
  * then everything heals. Judged by what nodes take for decided.
  */
-import { type Node, type NodeId, type Protocol, Random, type Reply, type Value } from '../../core/index.ts';
+import { type Node, type NodeId, type Protocol, Random, type Reply, type Value } from '../../base/core/index.ts';
 import { type BrokenPromise, DecisionWatch } from './invariants.ts';
 import type { CommitIndication } from './site.ts';
 import { Cluster } from './testing.ts';

@@ -1,8 +1,8 @@
 /** A commit protocol's cluster in the hand of a test (`TestCluster` of core). */
-import type { BeliefKind, Node, NodeId, Protocol, Random, Reply, Value } from '../../core/index.ts';
-import { overheard, TestCluster, type TestWorld } from '../../core/testing.ts';
+import type { BeliefKind, Node, NodeId, Protocol, Random, Reply, Value } from '../../base/core/index.ts';
+import { overheard, TestCluster, type TestWorld } from '../../base/core/testing.ts';
 
-export type { Parcel } from '../../core/testing.ts';
+export type { Parcel } from '../../base/core/testing.ts';
 
 type Schemas<M, R, I> = Pick<Protocol<never, M, R, I>, 'message' | 'record'>;
 

@@ -1,5 +1,5 @@
 /** Transactions, and the schemas of their messages and records. */
-import { type Schema, schema, type Value } from '../../core/index.ts';
+import { type Schema, schema, type Value } from '../../base/core/index.ts';
 
 /** A participant in transactions: a node, or a group of nodes with one replicated log. Groups have numbers of their own. */
 export type Site = number;

@@ -2,7 +2,7 @@
  * Hands the entries of a replica that leaves to one that stays, the heir. Rumours are not acknowledged, so this uses the messages of
  * anti-entropy: an entry is confirmed when the heir shows the same digest for its bucket, or a state that includes it.
  */
-import { equalValues, type NodeId, type Value } from '../../core/index.ts';
+import { equalValues, type NodeId, type Value } from '../../base/core/index.ts';
 import { BRANCHES, bucketOf, type Entry, type Path, put, type Tree } from './merkle.ts';
 import { type Lattice, parts, type SpreadingMessage } from './spreading.ts';
 

@@ -3,7 +3,7 @@
  * beats what others say. It starts with the time of its start in milliseconds: after a restart, even of all members at once,
  * it is newer than everything that is remembered.
  */
-import { type NodeId, type Schema, schema, type Value } from '../../core/index.ts';
+import { type NodeId, type Schema, schema, type Value } from '../../base/core/index.ts';
 
 export const statuses = ['alive', 'suspect', 'dead', 'left'] as const;
 export type Status = (typeof statuses)[number];

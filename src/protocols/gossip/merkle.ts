@@ -2,7 +2,7 @@
  * A map with digests, as a tree: the entries are divided by the hashes of their keys into 16 times 16 buckets. Two replicas
  * compare 16 digests, then 16 more for each that differs, and then exchange only the buckets that differ (Merkle 1987).
  */
-import { encodeValue, hash32, hashText, type Schema, schema, type Value } from '../../core/index.ts';
+import { encodeValue, hash32, hashText, type Schema, schema, type Value } from '../../base/core/index.ts';
 
 export interface Entry {
   readonly key: string;

@@ -2,7 +2,7 @@
  * News that a node passes on: the newest about each member, the least often told first. After a few tellings everybody
  * knows them with high probability (SWIM 4.1), and they are dropped.
  */
-import type { NodeId } from '../../core/index.ts';
+import type { NodeId } from '../../base/core/index.ts';
 import type { Member } from './member.ts';
 
 export interface News {

@@ -3,7 +3,7 @@
  * a member that knows the news tells some others, chosen at random, a limited number of times. From time to time each
  * member exchanges what it knows with one other, so that nobody is missed for good (Demers et al. 1987).
  */
-import { checkFields, mix32, type OptionFields } from '../../core/index.ts';
+import { checkFields, mix32, type OptionFields } from '../../base/core/index.ts';
 
 export interface Population {
   readonly members: number;

@@ -1,5 +1,5 @@
 /** Values under names, of which the newest write stays: the simplest lattice. */
-import type { NodeId, Value } from '../../core/index.ts';
+import type { NodeId, Value } from '../../base/core/index.ts';
 import type { Lattice } from './spreading.ts';
 
 interface Written {

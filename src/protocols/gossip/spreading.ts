@@ -17,8 +17,8 @@ import {
   schema,
   type Token,
   type Value,
-} from '../../core/index.ts';
-import { callMachine, type Journal, saveRecord } from '../../ordering/index.ts';
+} from '../../base/core/index.ts';
+import { callMachine, type Journal, saveRecord } from '../../base/ordering/index.ts';
 import {
   allEntries,
   differing,

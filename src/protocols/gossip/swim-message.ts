@@ -1,5 +1,5 @@
 /** The messages of the membership protocol. All carry news. */
-import { type NodeId, type Schema, schema } from '../../core/index.ts';
+import { type NodeId, type Schema, schema } from '../../base/core/index.ts';
 import { type Member, memberSchema } from './member.ts';
 import type { News } from './news.ts';
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { Random } from '../../core/index.ts';
-import { TestCluster } from '../../core/testing.ts';
+import { Random } from '../../base/core/index.ts';
+import { TestCluster } from '../../base/core/testing.ts';
 import { defaultSwimConfig, type Member, Swim, type SwimIndication, type SwimMessage } from './index.ts';
 
 const SECOND = 1_000_000;

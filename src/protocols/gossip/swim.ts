@@ -3,7 +3,7 @@
  * pings one other member. Without an answer it asks a few others to ping it, and then suspects it. A suspect that does not
  * answer back in time is dead. A node that is slow itself gives others more time.
  */
-import { type Effects, type Input, type NodeId, type Request, StateNode, type Value } from '../../core/index.ts';
+import { type Effects, type Input, type NodeId, type Request, StateNode, type Value } from '../../base/core/index.ts';
 import { isPresent, type Member, replaces } from './member.ts';
 import { magnitude, type News, type Told, tell, withNews } from './news.ts';
 import { membersIn, type SwimMessage } from './swim-message.ts';

@@ -2,7 +2,7 @@
  * All valid blocks that a node knows, as a tree on the genesis block. The tree also holds the branch that the node
  * follows, and the coins that this branch spends. Other classes check blocks and choose the branch.
  */
-import type { Writer } from '../../core/index.ts';
+import type { Writer } from '../../base/core/index.ts';
 import { type Block, blockId, blockSchema, GENESIS, type Transaction } from './block.ts';
 
 export interface TreeEntry {

@@ -3,7 +3,7 @@
  * also the proof of work: a hash below the target shows that about `difficulty` headers were tried (Nakamoto 2008,
  * section 4).
  */
-import { contentHash, hashBytes, type NodeId, type Schema, schema, type Value, Writer } from '../../core/index.ts';
+import { contentHash, hashBytes, type NodeId, type Schema, schema, type Value, Writer } from '../../base/core/index.ts';
 
 /**
  * A transaction spends one whole coin. Two transactions that spend the same coin conflict, and a chain holds at most one

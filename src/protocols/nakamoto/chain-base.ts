@@ -2,7 +2,7 @@
  * The state of a chain node, and the decisions on which its guarantees rest. Each decision is one method, and a mutant
  * overrides one of them. Each layer above has its own file: acceptance of blocks, gossip, mining, payments.
  */
-import type { Effects, NodeId, Token } from '../../core/index.ts';
+import type { Effects, NodeId, Token } from '../../base/core/index.ts';
 import { type Block, bodyHash, meetsTarget, type Transaction, transactionId } from './block.ts';
 import { BlockTree, type TreeEntry } from './block-tree.ts';
 import { type ChainConfig, checkChainConfig } from './config.ts';

@@ -2,7 +2,7 @@
  * The spread of blocks and transactions. Nodes relay new ones, fetch missing ones, and announce their newest block
  * regularly. Messages do not wait for the disk: a block proves itself, so its sender promises nothing.
  */
-import type { NodeId } from '../../core/index.ts';
+import type { NodeId } from '../../base/core/index.ts';
 import type { Block, Transaction } from './block.ts';
 import { ChainAcceptance } from './chain-acceptance.ts';
 import type { Out } from './chain-base.ts';

@@ -1,6 +1,6 @@
 /** Chains that split because nodes run different versions of the block rules, replayed: March 2013 (BIP 50), and a soft fork. */
 import { expect, test } from 'vitest';
-import type { NodeId } from '../../core/index.ts';
+import type { NodeId } from '../../base/core/index.ts';
 import type { ChainIndication } from './chain-base.ts';
 import { rulesOf } from './rules.ts';
 import { ChainLab } from './testing.ts';

@@ -3,8 +3,8 @@
  * it sends the same payment to another node. The transaction is the same at every node, so nothing is paid twice. `fail`:
  * another payment of the same coin was confirmed. `info`: no node gave a result.
  */
-import type { NodeId } from '../../core/index.ts';
-import { type ClientRule, clientTimers, type RetryConfig, RetryingClient } from '../../ordering/index.ts';
+import type { NodeId } from '../../base/core/index.ts';
+import { type ClientRule, clientTimers, type RetryConfig, RetryingClient } from '../../base/ordering/index.ts';
 
 export type ChainClientConfig = RetryConfig;
 

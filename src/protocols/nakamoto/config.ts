@@ -1,5 +1,5 @@
 /** The settings of a node of the proof-of-work chain. */
-import { LightconeError } from '../../core/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
 import { type Rules, rulesOf } from './rules.ts';
 
 export interface ChainConfig {

@@ -1,5 +1,5 @@
 /** The messages between nodes of the chain, and the records on their disks. */
-import { type Schema, schema } from '../../core/index.ts';
+import { type Schema, schema } from '../../base/core/index.ts';
 import { type Block, blockSchema, type Transaction, transactionSchema } from './block.ts';
 
 export type ChainMessage =

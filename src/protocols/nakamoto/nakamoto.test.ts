@@ -1,6 +1,6 @@
 /** The chain by itself: retargeting, orphans, reorganisation, what is dropped, codec, clones. */
 import { describe, expect, test } from 'vitest';
-import { LightconeError, Random, Reader, type Schema, Writer } from '../../core/index.ts';
+import { LightconeError, Random, Reader, type Schema, Writer } from '../../base/core/index.ts';
 import { type Block, blockId, bodyHash, GENESIS, makeTransaction, meetsTarget, Puzzle } from './block.ts';
 import { checkChainConfig, defaultChainConfig } from './config.ts';
 import { MOST_BLOCKS, messageSchema, recordSchema } from './message.ts';

@@ -3,7 +3,7 @@
  * the most work, and tells its clients when their payments are deep enough in it. Its guarantees depend on probability
  * and timing, as README.md describes. Any node may mine, so links need neither signatures nor a list of members.
  */
-import type { Input, Node, Protocol, Reply, RequestInput, Token, Writer } from '../../core/index.ts';
+import type { Input, Node, Protocol, Reply, RequestInput, Token, Writer } from '../../base/core/index.ts';
 import { type Block, blockSchema, bodyHash, Puzzle, transactionOf, transactionSchema } from './block.ts';
 import type { ChainIndication, Out, Waiting } from './chain-base.ts';
 import { ChainGossip } from './chain-gossip.ts';

@@ -3,7 +3,7 @@
  * messages the host holds back until its secret branch has more work (the attack of Nakamoto 2008, section 11, with one
  * block mined in advance as in Rosenfeld 2014). For tests and campaigns: the nodes are the protocol's, the attack is the host's.
  */
-import { Random } from '../../core/index.ts';
+import { Random } from '../../base/core/index.ts';
 import { ChainLab } from './testing.ts';
 
 const [HONEST, ATTACKER] = [1, 2];

@@ -1,5 +1,5 @@
 /** A small host for tests of the chain: a few nodes, links that deliver at once or as told, no disks that fail. */
-import { type NodeId, Random } from '../../core/index.ts';
+import { type NodeId, Random } from '../../base/core/index.ts';
 import type { ChainIndication, Out } from './chain-base.ts';
 import { type ChainConfig, defaultChainConfig } from './config.ts';
 import type { ChainMessage, ChainRecord } from './message.ts';

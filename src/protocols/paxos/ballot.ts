@@ -3,7 +3,7 @@
  * ever share one (Lamport, "Paxos made simple", 2.2). It is a single number, so that it can be an epoch: ballot 3002 is
  * round 3 of node 2.
  */
-import { LightconeError, type NodeId } from '../../core/index.ts';
+import { LightconeError, type NodeId } from '../../base/core/index.ts';
 
 /** An integer. 0 is no ballot, and is lower than all ballots. */
 export type Ballot = number;

@@ -1,5 +1,5 @@
 /** The settings of a Multi-Paxos node. All nodes of a group should have the same time-outs. */
-import { LightconeError } from '../../core/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
 import { type Configuration, quorumProblem } from './configuration.ts';
 
 export interface PaxosConfig {

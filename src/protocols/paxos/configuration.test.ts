@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { Random } from '../../core/index.ts';
+import { Random } from '../../base/core/index.ts';
 import { makeBallot, nodeOf, roundOf } from './ballot.ts';
 import { defaultPaxosConfig, type PaxosConfig } from './config.ts';
 import { firstConfiguration, parseReconfiguration, quorumProblem, quorumsFor, quorumValue } from './configuration.ts';

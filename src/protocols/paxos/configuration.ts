@@ -3,7 +3,7 @@
  * must intersect every quorum of phase 2; no other condition is needed. A stop-sign ends a configuration and begins the
  * next one (Ng et al., OmniPaxos, 2023, 6).
  */
-import { LightconeError, type NodeId, type Schema, schema, type Value } from '../../core/index.ts';
+import { LightconeError, type NodeId, type Schema, schema, type Value } from '../../base/core/index.ts';
 
 export interface Configuration {
   /**

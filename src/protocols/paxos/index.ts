@@ -1,4 +1,4 @@
-export type { Asker } from '../../ordering/index.ts';
+export type { Asker } from '../../base/ordering/index.ts';
 export { type Ballot, ballots, makeBallot, nodeOf, roundOf, showBallot } from './ballot.ts';
 export { defaultPaxosConfig, type PaxosConfig } from './config.ts';
 export { type Configuration, firstConfiguration, quorumProblem, quorumsFor, quorumValue, type Reconfiguration } from './configuration.ts';

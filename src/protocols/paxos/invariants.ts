@@ -4,7 +4,7 @@
  * new leader proposes what phase 1 found (Lamport 2001, P1a, P2c; Flexible Paxos 3). The checks see everything and
  * change nothing.
  */
-import { equalValues, fail, type NodeId } from '../../core/index.ts';
+import { equalValues, fail, type NodeId } from '../../base/core/index.ts';
 import { type Ballot, showBallot } from './ballot.ts';
 import { type Configuration, quorumProblem, type Reconfiguration } from './configuration.ts';
 import { Disk, Seen } from './invariants-memory.ts';

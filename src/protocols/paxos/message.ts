@@ -2,7 +2,7 @@
  * The messages between Multi-Paxos nodes. All messages have the same fields, whatever their type, so that the engine
  * sees one hidden class on the hot path. Fields that a type does not use are 0, false, empty or null.
  */
-import { type Command, type Random, type Reader, type Schema, schema, type Value, type Writer } from '../../core/index.ts';
+import { type Command, type Random, type Reader, type Schema, schema, type Value, type Writer } from '../../base/core/index.ts';
 import { type Ballot, showBallot } from './ballot.ts';
 import { type Configuration, configurationSchema } from './configuration.ts';
 

@@ -1,6 +1,6 @@
 /** Well-formed messages that no correct node sends: dropped, counted by code, no state touched. */
 import { describe, expect, test } from 'vitest';
-import { Random } from '../../core/index.ts';
+import { Random } from '../../base/core/index.ts';
 import { type Entry, messageSchema, type PaxosMessage } from './message.ts';
 import { problemOf } from './plausible.ts';
 import { Bench, messageOf } from './testing.ts';

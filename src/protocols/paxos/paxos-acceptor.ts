@@ -2,7 +2,7 @@
  * The acceptor (Lamport, "Paxos made simple", 2.2). It promises ballots, and accepts a value unless it has promised a
  * higher ballot. It accepts slots one by one, in any order. Its answer names the last slot before the first gap.
  */
-import type { NodeId } from '../../core/index.ts';
+import type { NodeId } from '../../base/core/index.ts';
 import type { Ballot } from './ballot.ts';
 import { type Entry, messageTypes, type PaxosMessage, type Snapshot } from './message.ts';
 import { PaxosStorage } from './paxos-storage.ts';

@@ -3,8 +3,8 @@
  * decision is one method, named after the decision, with a reference to the papers. A mutant overrides one of them. Each
  * layer above has its own file: storage, acceptor, learner, proposer, reads, election, reconfiguration, requests.
  */
-import type { Effects, NodeId, OrderingIndication, Request, Value } from '../../core/index.ts';
-import { type Asker, refusal, success } from '../../ordering/index.ts';
+import type { Effects, NodeId, OrderingIndication, Request, Value } from '../../base/core/index.ts';
+import { type Asker, refusal, success } from '../../base/ordering/index.ts';
 import { type Ballot, makeBallot, roundOf } from './ballot.ts';
 import { checkConfig, type PaxosConfig } from './config.ts';
 import { type Configuration, firstConfiguration, quorumValue, type Reconfiguration } from './configuration.ts';

@@ -4,7 +4,7 @@
  * be cut off from the elected leader but hear from a member that is not. It then starts no election, so a partly
  * connected group does not change leaders forever.
  */
-import type { NodeId, Writer } from '../../core/index.ts';
+import type { NodeId, Writer } from '../../base/core/index.ts';
 import { type Ballot, nodeOf, roundOf } from './ballot.ts';
 import { messageTypes, NO_ENTRIES, type PaxosMessage } from './message.ts';
 import { PaxosReads } from './paxos-reads.ts';

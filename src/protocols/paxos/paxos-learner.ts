@@ -3,7 +3,7 @@
  * that accepted values from the same leader knows them, and any other node asks for them. Every node that knows a chosen
  * value may send it, even a node of an older configuration. A snapshot replaces trimmed slots.
  */
-import type { NodeId } from '../../core/index.ts';
+import type { NodeId } from '../../base/core/index.ts';
 import { messageTypes, NO_ENTRIES, type PaxosMessage, type Snapshot } from './message.ts';
 import { PaxosAcceptor } from './paxos-acceptor.ts';
 

@@ -3,8 +3,8 @@
  * chosen. It then leads: it proposes the values found in phase 1, fills gaps with no-ops, and needs only phase 2 for all
  * later slots.
  */
-import type { NodeId, Value } from '../../core/index.ts';
-import { valueBytes } from '../../ordering/index.ts';
+import type { NodeId, Value } from '../../base/core/index.ts';
+import { valueBytes } from '../../base/ordering/index.ts';
 import type { Ballot } from './ballot.ts';
 import { makeBallot } from './ballot.ts';
 import { quorumValue } from './configuration.ts';

@@ -4,8 +4,8 @@
  * then answer. With `readMode` log, the read takes a slot instead. Rounds are numbered, and a confirmation holds for all
  * rounds up to its own.
  */
-import type { NodeId, Writer } from '../../core/index.ts';
-import { type Asker, encodeReads, type PendingRead, ReadQueue } from '../../ordering/index.ts';
+import type { NodeId, Writer } from '../../base/core/index.ts';
+import { type Asker, encodeReads, type PendingRead, ReadQueue } from '../../base/ordering/index.ts';
 import { quorumValue } from './configuration.ts';
 import { type Entry, entryKinds, makeEntry, messageTypes, type PaxosMessage } from './message.ts';
 import { PaxosProposer } from './paxos-proposer.ts';

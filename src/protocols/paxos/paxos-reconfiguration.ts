@@ -3,8 +3,8 @@
  * configuration agrees on the later slots as a separate Paxos, after its own phase 1. Nodes of an older configuration
  * learn what was chosen. New members are invited until the group hears from them.
  */
-import type { NodeId, Value, Writer } from '../../core/index.ts';
-import { type Asker, encodeAsker } from '../../ordering/index.ts';
+import type { NodeId, Value, Writer } from '../../base/core/index.ts';
+import { type Asker, encodeAsker } from '../../base/ordering/index.ts';
 import { type Configuration, configurationSchema, configurationValue, quorumProblem, type Reconfiguration } from './configuration.ts';
 import { type Entry, entryKinds, messageTypes, type PaxosMessage } from './message.ts';
 import { PaxosElection } from './paxos-election.ts';

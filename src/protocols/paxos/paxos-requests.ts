@@ -2,8 +2,8 @@
  * The requests of clients and of the layer above: writes, reads, and operations on the group itself (README.md has their
  * shapes). A request that is impossible on this node is refused at once. The refusal names the leader if it is known.
  */
-import type { NodeId, Request, Value } from '../../core/index.ts';
-import { type Asker, ConfigurationHistory, valueBytes } from '../../ordering/index.ts';
+import type { NodeId, Request, Value } from '../../base/core/index.ts';
+import { type Asker, ConfigurationHistory, valueBytes } from '../../base/ordering/index.ts';
 import { type Configuration, parseReconfiguration } from './configuration.ts';
 import { entryKinds, makeEntry, messageTypes, type PaxosMessage } from './message.ts';
 import { PaxosTimers } from './paxos-timers.ts';

@@ -4,8 +4,8 @@
  * acceptance) names the record that must be durable first. A proposer promises and accepts as its own acceptor in the
  * same way.
  */
-import type { NodeId, Token, Writer } from '../../core/index.ts';
-import { Outbox, type PendingWrite } from '../../ordering/index.ts';
+import type { NodeId, Token, Writer } from '../../base/core/index.ts';
+import { Outbox, type PendingWrite } from '../../base/ordering/index.ts';
 import type { Ballot } from './ballot.ts';
 import { type Entry, entriesSchema, messageSchema, messageTypes, type PaxosMessage, type Snapshot } from './message.ts';
 import { PaxosBase } from './paxos-base.ts';

@@ -1,5 +1,5 @@
 /** The timers: rounds of the election, and heartbeats at which unanswered messages are sent again. The clock may jump. */
-import type { Writer } from '../../core/index.ts';
+import type { Writer } from '../../base/core/index.ts';
 import { PaxosReconfiguration } from './paxos-reconfiguration.ts';
 
 export const timers = { round: 0, heartbeat: 1 } as const;

@@ -13,8 +13,8 @@ import {
   refuseRedeclaredFields,
   refuseReplacedParts,
   type Writer,
-} from '../../core/index.ts';
-import { encodeAsker, ReadQueue, Reports } from '../../ordering/index.ts';
+} from '../../base/core/index.ts';
+import { encodeAsker, ReadQueue, Reports } from '../../base/ordering/index.ts';
 import type { PaxosConfig } from './config.ts';
 import { type Configuration, configurationValue } from './configuration.ts';
 import { type Entry, entriesSchema, entryKinds, messageTypes, type PaxosMessage } from './message.ts';

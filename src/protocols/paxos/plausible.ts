@@ -3,7 +3,7 @@
  * with slots that are not consecutive, or with impossible quorums. Such messages are dropped and counted by code. They
  * do not change the state.
  */
-import type { NodeId } from '../../core/index.ts';
+import type { NodeId } from '../../base/core/index.ts';
 import { nodeOf, roundOf } from './ballot.ts';
 import { type Configuration, parseReconfiguration, quorumProblem } from './configuration.ts';
 import { type Entry, entryKinds, messageTypes, type PaxosMessage, type Snapshot } from './message.ts';

@@ -3,7 +3,7 @@
  * limited number of messages. If no answer comes for a heartbeat, it sends again from the first slot that is not
  * accepted. It waits longer after each attempt without an answer.
  */
-import type { NodeId, Writer } from '../../core/index.ts';
+import type { NodeId, Writer } from '../../base/core/index.ts';
 
 /** Heartbeats between two attempts at an acceptor that does not answer, at most. */
 const MOST_PATIENCE = 16;

@@ -1,5 +1,5 @@
 /** The Multi-Paxos protocol for any host: how to create a node, and the schemas of its messages and records. */
-import type { OrderingIndication, Protocol } from '../../core/index.ts';
+import type { OrderingIndication, Protocol } from '../../base/core/index.ts';
 import type { PaxosConfig } from './config.ts';
 import { messageSchema, type PaxosMessage } from './message.ts';
 import { Paxos } from './paxos.ts';

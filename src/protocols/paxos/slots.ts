@@ -3,7 +3,7 @@
  * slots are known to be chosen and applied. Reads never touch storage.
  * Invariants: base <= snapshot index <= applied <= committed; no gaps up to committed.
  */
-import { invariant, type Writer } from '../../core/index.ts';
+import { invariant, type Writer } from '../../base/core/index.ts';
 import { type Entry, entrySchema, type Snapshot, snapshotSchema } from './message.ts';
 
 export class Slots {

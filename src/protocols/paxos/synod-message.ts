@@ -1,5 +1,5 @@
 /** The messages and records of single-decree Paxos. */
-import { type Schema, schema, type Value } from '../../core/index.ts';
+import { type Schema, schema, type Value } from '../../base/core/index.ts';
 import { type Ballot, showBallot } from './ballot.ts';
 
 export const synodTypes = { prepare: 0, promise: 1, accept: 2, accepted: 3 } as const;

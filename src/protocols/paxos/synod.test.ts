@@ -1,6 +1,6 @@
 /** Single-decree Paxos, role by role ("Paxos made simple", 2.2 to 2.4): what counts, and what comes too late to count. */
 import { describe, expect, test } from 'vitest';
-import type { NodeId, Reply, Value } from '../../core/index.ts';
+import type { NodeId, Reply, Value } from '../../base/core/index.ts';
 import { Synod } from './synod.ts';
 import { type SynodMessage, type SynodRecord, synodTypes } from './synod-message.ts';
 

@@ -3,7 +3,7 @@
  * small enough for the explorer to see every state. A request proposes a value. The timer starts the next ballot, up to
  * the maximum number of ballots.
  */
-import type { Effects, Input, Node, NodeId, Request, Value, Writer } from '../../core/index.ts';
+import type { Effects, Input, Node, NodeId, Request, Value, Writer } from '../../base/core/index.ts';
 import { type Ballot, makeBallot, nodeOf, roundOf } from './ballot.ts';
 import { type SynodMessage, type SynodRecord, synodTypes } from './synod-message.ts';
 

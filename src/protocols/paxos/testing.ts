@@ -1,6 +1,6 @@
 /** A node by itself, for tests: what it writes is kept in order, and its disk answers at once or when told. */
-import { type NodeId, type OrderingIndication, type Reply, type Request, type Value, Writer } from '../../core/index.ts';
-import { TestCluster } from '../../core/testing.ts';
+import { type NodeId, type OrderingIndication, type Reply, type Request, type Value, Writer } from '../../base/core/index.ts';
+import { TestCluster } from '../../base/core/testing.ts';
 import { defaultPaxosConfig, type PaxosConfig } from './config.ts';
 import { messageTypes, type PaxosMessage } from './message.ts';
 import { Paxos } from './paxos.ts';

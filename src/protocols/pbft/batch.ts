@@ -2,7 +2,7 @@
  * Batches of client requests, which replicas order by their digests. The digest of an object is computed once, because
  * objects are immutable. An equal object from elsewhere is a different object and is hashed again.
  */
-import { contentHash, equalValues, hashBytes, type NodeId, type Schema, schema, type Value, Writer } from '../../core/index.ts';
+import { contentHash, equalValues, hashBytes, type NodeId, type Schema, schema, type Value, Writer } from '../../base/core/index.ts';
 
 /** SHA-256 as 64 hexadecimal digits. '' is the digest of the null request, which does nothing (OSDI 1999, 4.4). */
 export type Digest = string;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { contentHash, type NodeId } from '../../core/index.ts';
+import { contentHash, type NodeId } from '../../base/core/index.ts';
 import { messageTypes, type PbftMessage } from './message.ts';
 import { Pbft } from './pbft.ts';
 import { items, Lab, ListMachine, leaving, leavingMessage, proofOf, stableProof, vote, withBody } from './testing.ts';

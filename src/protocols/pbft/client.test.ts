@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { NodeId, Reply, Request, Value } from '../../core/index.ts';
+import type { NodeId, Reply, Request, Value } from '../../base/core/index.ts';
 import { PbftClient, type PbftClientConfig } from './client.ts';
 
 const SERVERS: readonly NodeId[] = [1, 2, 3, 4];

@@ -4,7 +4,7 @@
  * (TOCS 2002, 5.1.3), every request needs a quorum. With only f + 1 replies, one honest replica could be ahead of all
  * others, and a read could then miss an acknowledged write (Berger, Reiser, Bessani 2021).
  */
-import { equalValues, type NodeId, type Reply, type Request, type Value } from '../../core/index.ts';
+import { equalValues, type NodeId, type Reply, type Request, type Value } from '../../base/core/index.ts';
 import {
   type Asking,
   boundRules,
@@ -14,7 +14,7 @@ import {
   type RetryConfig,
   RetryingClient,
   refuseOverrides,
-} from '../../ordering/index.ts';
+} from '../../base/ordering/index.ts';
 import { type PbftRequest, requestContent } from './batch.ts';
 import { type Authentication, quorumOf, weakOf } from './config.ts';
 import { envelope } from './pbft-requests.ts';

@@ -1,5 +1,5 @@
 /** The settings of a PBFT replica, and the sizes of its quorums. All replicas have the same settings. */
-import { LightconeError } from '../../core/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
 
 /**
  * The proofs of messages in the normal case. `channel`: the link identifies the sender, and clients send to all

@@ -3,7 +3,7 @@
  * their messages, certificates and executions. The checks see everything, change nothing, and do not apply to Byzantine
  * replicas.
  */
-import { contentHash, equalValues, fail, type NodeId, type Value } from '../../core/index.ts';
+import { contentHash, equalValues, fail, type NodeId, type Value } from '../../base/core/index.ts';
 import { batchDigest, type Digest } from './batch.ts';
 import { quorumOf, weakOf } from './config.ts';
 import { messageTypes, type PbftMessage } from './message.ts';

@@ -1,6 +1,6 @@
 /** New keys: how they are announced and kept, and that what still counts is vouched for with them. */
 import { describe, expect, test } from 'vitest';
-import type { NodeId, Value } from '../../core/index.ts';
+import type { NodeId, Value } from '../../base/core/index.ts';
 import { messageTypes, type PbftMessage } from './message.ts';
 import type { PbftRecord } from './record.ts';
 import { type Impatient, impatient, Lab, leaving, leavingMessage, proofOf, stableProof } from './testing.ts';

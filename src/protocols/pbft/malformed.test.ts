@@ -1,6 +1,6 @@
 /** What is no message of this protocol, or cannot be true, is dropped by name and touches nothing. */
 import { describe, expect, test } from 'vitest';
-import type { NodeId } from '../../core/index.ts';
+import type { NodeId } from '../../base/core/index.ts';
 import { batchDigest } from './batch.ts';
 import { messageNames, messageTypes, type PbftMessage } from './message.ts';
 import { beginning, encoded, Lab, leaving, leavingMessage, requestOf, stableProof, vote, withBatch, withBody } from './testing.ts';

@@ -1,7 +1,7 @@
 /** What travels and what is kept: every schema against its own bytes, garbage, and well-formed nonsense. */
 import { expect, test } from 'vitest';
 import { byLevel } from '../../../test/support/level.ts';
-import { LightconeError, Random, Reader, type Schema, Writer } from '../../core/index.ts';
+import { LightconeError, Random, Reader, type Schema, Writer } from '../../base/core/index.ts';
 import { messageSchema, type PbftMessage } from './message.ts';
 import { recordSchema } from './record.ts';
 import { Lab } from './testing.ts';

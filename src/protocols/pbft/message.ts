@@ -3,7 +3,7 @@
  * monomorphic. One message object goes to all receivers. `view`, `seq` and `digest` have the meaning of the paper. All
  * other content of a message is its `body`.
  */
-import { type NodeId, type Random, type Reader, type Schema, schema, type Value, type Writer } from '../../core/index.ts';
+import { type NodeId, type Random, type Reader, type Schema, schema, type Value, type Writer } from '../../base/core/index.ts';
 import { type Batch, batchSchema, type Digest, digestSchema } from './batch.ts';
 import { type NewView, newViewSchema, type StableProof, stableProofSchema, type ViewChange, viewChangeSchema } from './view-change.ts';
 

@@ -3,7 +3,7 @@
  * enough votes, a slot goes from proposed to accepted, prepared and committed. Accepted and prepared are written to disk
  * before the replica tells the others.
  */
-import type { NodeId } from '../../core/index.ts';
+import type { NodeId } from '../../base/core/index.ts';
 import { type Batch, batchDigest, type Digest, type PbftRequest, valueBytes } from './batch.ts';
 import { type MessageType, messageTypes, type PbftMessage } from './message.ts';
 import { PbftRequests } from './pbft-requests.ts';

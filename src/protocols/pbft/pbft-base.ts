@@ -3,7 +3,7 @@
  * decision on which safety or liveness rests is one method, named after the decision, in the layer to which it belongs.
  * A mutant overrides one of them. OSDI: Castro, Liskov 1999. TOCS: the same authors, 2002.
  */
-import type { AddedField, ApplyIndication, Effects, NodeId, OrderingIndication, RestoreIndication, Value } from '../../core/index.ts';
+import type { AddedField, ApplyIndication, Effects, NodeId, OrderingIndication, RestoreIndication, Value } from '../../base/core/index.ts';
 import type { Digest, PbftRequest } from './batch.ts';
 import { checkConfig, mostFaulty, type PbftConfig, quorumOf, weakOf } from './config.ts';
 import type { PbftMessage } from './message.ts';

@@ -3,7 +3,7 @@
  * signatures of a quorum, and older parts of the log are then dropped (OSDI 1999, 4.3). A replica that is behind takes a
  * state, or single batches, from others (TOCS 2002, 5.3).
  */
-import { contentHash, equalValues, type NodeId, type Value } from '../../core/index.ts';
+import { contentHash, equalValues, type NodeId, type Value } from '../../base/core/index.ts';
 import { type Batch, type Digest, NULL_BATCH, NULL_DIGEST, type PbftRequest } from './batch.ts';
 import { messageTypes, type PbftMessage } from './message.ts';
 import { PbftAgreement } from './pbft-agreement.ts';

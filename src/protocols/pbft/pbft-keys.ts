@@ -5,7 +5,7 @@
  * announcement has no effect. Proofs of an old key are refused after its grace period, so statements that still matter
  * are signed again.
  */
-import type { NodeId, Request, Value } from '../../core/index.ts';
+import type { NodeId, Request, Value } from '../../base/core/index.ts';
 import { keyContent, messageTypes } from './message.ts';
 import { PbftTimers } from './pbft-timers.ts';
 import type { KeyAnnouncement } from './record.ts';

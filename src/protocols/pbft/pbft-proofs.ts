@@ -3,7 +3,7 @@
  * host. A message waits here until all its proofs are known to be valid. It is then handled, so messages may change
  * their order.
  */
-import type { NodeId, Proof, Token, Value } from '../../core/index.ts';
+import type { NodeId, Proof, Token, Value } from '../../base/core/index.ts';
 import { type PbftRequest, requestContent } from './batch.ts';
 import { keyContent, messageContent, messageTypes, type PbftMessage } from './message.ts';
 import { PbftStorage } from './pbft-storage.ts';

@@ -3,8 +3,8 @@
  * 1999, 4.1; TOCS 2002, 5.1 for reads). A replica relays a request that only some replicas know, so that no replica
  * starts a view change alone.
  */
-import { checkRequestOrRead, equalValues, type NodeId, type Reply, type Request, type Value } from '../../core/index.ts';
-import { callMachine, recalledResult } from '../../ordering/index.ts';
+import { checkRequestOrRead, equalValues, type NodeId, type Reply, type Request, type Value } from '../../base/core/index.ts';
+import { callMachine, recalledResult } from '../../base/ordering/index.ts';
 import { KnownRequest, type PbftRequest, requestDigest, sameRequest } from './batch.ts';
 import { messageTypes, type PbftMessage } from './message.ts';
 import type { Received } from './pbft-base.ts';

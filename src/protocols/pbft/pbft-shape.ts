@@ -3,7 +3,7 @@
  * large. Its voters must exist and appear once, and its quorums must be possible. Other messages are dropped and
  * counted, and do not change the state.
  */
-import type { NodeId } from '../../core/index.ts';
+import type { NodeId } from '../../base/core/index.ts';
 import { type Batch, NULL_DIGEST, valueBytes } from './batch.ts';
 import { messageTypes, type PbftMessage } from './message.ts';
 import type { Drop } from './pbft-base.ts';

@@ -3,7 +3,7 @@
  * others: which batches it accepted and prepared, which views it left, and for which states it vouched. Each of these is
  * durable before its message is sent, and before the replica counts its own vote.
  */
-import type { Token } from '../../core/index.ts';
+import type { Token } from '../../base/core/index.ts';
 import { type Batch, batchDigest, type Digest } from './batch.ts';
 import { PbftBase } from './pbft-base.ts';
 import type { KeyAnnouncement, PbftRecord, SlotRecord, TakenCheckpoint } from './record.ts';

@@ -3,7 +3,7 @@
  * repair message loss (TOCS 2002, 5.2). Each replica reports its progress, and replicas that know more send what it
  * lacks.
  */
-import type { NodeId, Writer } from '../../core/index.ts';
+import type { NodeId, Writer } from '../../base/core/index.ts';
 import type { PbftRequest } from './batch.ts';
 import { messageTypes, type PbftMessage, type Status } from './message.ts';
 import { PbftShape } from './pbft-shape.ts';

@@ -2,7 +2,7 @@
  * View changes (TOCS 2002, 4.5). Replicas leave a view whose primary does not do its work, and the next primary chooses
  * the batches with which the new view starts. Replicas accept this choice only if it follows from signed view changes.
  */
-import type { NodeId } from '../../core/index.ts';
+import type { NodeId } from '../../base/core/index.ts';
 import { type Digest, NULL_BATCH, NULL_DIGEST } from './batch.ts';
 import { messageTypes, type PbftMessage } from './message.ts';
 import { PbftCheckpoints } from './pbft-checkpoints.ts';

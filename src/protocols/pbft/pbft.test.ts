@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { contentHash, type LightconeError, type NodeId } from '../../core/index.ts';
+import { contentHash, type LightconeError, type NodeId } from '../../base/core/index.ts';
 import { batchDigest, requestContent } from './batch.ts';
 import { checkConfig, defaultPbftConfig, mostFaulty, quorumOf, weakOf } from './config.ts';
 import { messageTypes, type PbftMessage } from './message.ts';

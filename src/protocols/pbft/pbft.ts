@@ -3,7 +3,7 @@
  * dispatches inputs to the layers below and reports beliefs. The protocol both orders and executes requests, because the
  * replies, the table of clients and the digests of checkpoints are part of it.
  */
-import type { Input, Node, NodeId, StateMachine, Writer } from '../../core/index.ts';
+import type { Input, Node, NodeId, StateMachine, Writer } from '../../base/core/index.ts';
 import { batchDigest } from './batch.ts';
 import type { PbftConfig } from './config.ts';
 import { messageTypes, type PbftMessage } from './message.ts';

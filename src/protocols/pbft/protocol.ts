@@ -1,5 +1,5 @@
 /** The PBFT protocol for any host: how to create a replica, and the schemas of its messages and records. */
-import type { NodeId, Protocol, StateMachine } from '../../core/index.ts';
+import type { NodeId, Protocol, StateMachine } from '../../base/core/index.ts';
 import type { PbftConfig } from './config.ts';
 import { messageSchema, type PbftMessage } from './message.ts';
 import { Pbft } from './pbft.ts';

@@ -1,5 +1,5 @@
 /** The journal of a PBFT replica. It holds everything that a replica has told others and must not forget. */
-import { type NodeId, type Schema, schema, type Value } from '../../core/index.ts';
+import { type NodeId, type Schema, schema, type Value } from '../../base/core/index.ts';
 import { type Batch, batchSchema, type Digest, digestSchema } from './batch.ts';
 import {
   type Certified,

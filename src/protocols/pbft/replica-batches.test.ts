@@ -1,6 +1,6 @@
 /** What is proposed, by whom, how much of it; and batches that a replica must get from others. */
 import { describe, expect, test } from 'vitest';
-import type { NodeId } from '../../core/index.ts';
+import type { NodeId } from '../../base/core/index.ts';
 import { batchDigest } from './batch.ts';
 import { messageTypes } from './message.ts';
 import { items, Lab, requestOf, vote, withBatch } from './testing.ts';

@@ -1,6 +1,6 @@
 /** Requests that wait, those that others told of, and how much of them a replica keeps. */
 import { expect, test } from 'vitest';
-import type { NodeId } from '../../core/index.ts';
+import type { NodeId } from '../../base/core/index.ts';
 import { requestDigest } from './batch.ts';
 import { messageTypes } from './message.ts';
 import { Pbft } from './pbft.ts';

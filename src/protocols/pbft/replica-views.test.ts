@@ -1,6 +1,6 @@
 /** What a replica does between two views: what it still says, whom it still hears, when it loses patience again. */
 import { describe, expect, test } from 'vitest';
-import type { NodeId } from '../../core/index.ts';
+import type { NodeId } from '../../base/core/index.ts';
 import { batchDigest } from './batch.ts';
 import { messageTypes, type PbftMessage } from './message.ts';
 import {

@@ -3,8 +3,8 @@
  * 4.1: exactly once), and the current position. All of it is part of the agreed state, and checkpoints contain its
  * digest.
  */
-import type { NodeId, StateMachine, Value, Writer } from '../../core/index.ts';
-import { callMachine, type MachineResult, machineFailure, machineInput, rememberedAnswer } from '../../ordering/index.ts';
+import type { NodeId, StateMachine, Value, Writer } from '../../base/core/index.ts';
+import { callMachine, type MachineResult, machineFailure, machineInput, rememberedAnswer } from '../../base/ordering/index.ts';
 import type { PbftRequest } from './batch.ts';
 
 export interface LastReply {

@@ -3,7 +3,7 @@
  * and Q of the paper, and the committed batch. Only the vote in a voter's newest view counts, and in that view only its
  * first vote.
  */
-import type { Writer } from '../../core/index.ts';
+import type { Writer } from '../../base/core/index.ts';
 import { type Batch, type Digest, digestSchema } from './batch.ts';
 import type { SlotRecord } from './record.ts';
 import type { Certified } from './view-change.ts';

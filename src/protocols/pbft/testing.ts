@@ -14,8 +14,8 @@ import {
   type StateMachine,
   type Value,
   Writer,
-} from '../../core/index.ts';
-import { TestCluster } from '../../core/testing.ts';
+} from '../../base/core/index.ts';
+import { TestCluster } from '../../base/core/testing.ts';
 import { batchDigest, type PbftRequest, requestContent } from './batch.ts';
 import { PbftClient, type PbftClientConfig } from './client.ts';
 import { defaultPbftConfig, type PbftConfig } from './config.ts';

@@ -2,7 +2,7 @@
  * The contents of a group's disks, by sequence number: which replica accepted, prepared and took what. The invariants
  * use them.
  */
-import type { NodeId } from '../../core/index.ts';
+import type { NodeId } from '../../base/core/index.ts';
 import type { Digest } from './batch.ts';
 import type { Certified, NewView, ViewChange } from './view-change.ts';
 

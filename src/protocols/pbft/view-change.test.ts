@@ -1,6 +1,6 @@
 /** The decision procedure against the paper's words, on random view changes, liars' among them. */
 import { expect, test } from 'vitest';
-import { Random } from '../../core/index.ts';
+import { Random } from '../../base/core/index.ts';
 import { mostFaulty, quorumOf, weakOf } from './config.ts';
 import { Pbft } from './pbft.ts';
 import { referenceDecision } from './reference.ts';

@@ -1,5 +1,5 @@
 /** The messages and journal records of ABD registers. */
-import { type Schema, schema, type Value } from '../../core/index.ts';
+import { type Schema, schema, type Value } from '../../base/core/index.ts';
 
 /** The higher count is newer. Of equal counts, the request with the higher session and id wins. */
 export interface Version {

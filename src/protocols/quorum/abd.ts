@@ -4,8 +4,17 @@
  * before it answers. They are linearizable, and available wherever a majority is. A read whose majority agrees already
  * needs no second round.
  */
-import { dictionary, type Effects, type Input, type NodeId, type Request, StateNode, type Token, type Value } from '../../core/index.ts';
-import { saveRecord } from '../../ordering/index.ts';
+import {
+  dictionary,
+  type Effects,
+  type Input,
+  type NodeId,
+  type Request,
+  StateNode,
+  type Token,
+  type Value,
+} from '../../base/core/index.ts';
+import { saveRecord } from '../../base/ordering/index.ts';
 import type { AbdMessage, AbdRecord, Version } from './abd-message.ts';
 import { emptyDisk, type OwnDisk, persisted, tellSelf } from './own-disk.ts';
 

@@ -2,8 +2,8 @@
  * The copies of keys that a server has, and its journal of them. Each record has a number, which travels with the copies. So
  * a tombstone can be collected once all servers have it: older messages are known by their numbers and refused.
  */
-import type { Token } from '../../core/index.ts';
-import { type Journal, saveRecord } from '../../ordering/index.ts';
+import type { Token } from '../../base/core/index.ts';
+import { type Journal, saveRecord } from '../../base/ordering/index.ts';
 import { digestOf, noCopy } from './copy.ts';
 import type { Held, QuorumOut, QuorumRecord, Stamps } from './message.ts';
 

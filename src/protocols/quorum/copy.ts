@@ -1,6 +1,6 @@
 /** The values of one key as plain data, for messages and records: dotted version vectors (`clocks`). */
-import { Siblings, type VersionVector } from '../../clocks/index.ts';
-import { type Schema, schema, type Value } from '../../core/index.ts';
+import { Siblings, type VersionVector } from '../../base/clocks/index.ts';
+import { type Schema, schema, type Value } from '../../base/core/index.ts';
 
 /** `deleted`: a tombstone. */
 export interface Item {

@@ -1,5 +1,5 @@
 /** How many replicas a request waits for. */
-import { LightconeError, type Value } from '../../core/index.ts';
+import { LightconeError, type Value } from '../../base/core/index.ts';
 
 export interface Level {
   /** Servers that are asked: the first ones on the ring. */

@@ -1,5 +1,5 @@
 /** The messages and journal records of the store. */
-import { type Effects, type NodeId, type Schema, schema } from '../../core/index.ts';
+import { type Effects, type NodeId, type Schema, schema } from '../../base/core/index.ts';
 import { type Copy, copySchema } from './copy.ts';
 
 /** By server, a number of one of its records. */

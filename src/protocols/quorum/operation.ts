@@ -1,5 +1,5 @@
 /** What clients ask the store, and what reads answer. */
-import { LightconeError, type Value } from '../../core/index.ts';
+import { LightconeError, type Value } from '../../base/core/index.ts';
 import type { Context } from './copy.ts';
 import { type Level, levelOf } from './levels.ts';
 

@@ -2,8 +2,8 @@
  * What the stores of this module share. A server is one of the replicas itself: what it tells itself costs no message, but
  * waits for its disk like any other answer. From time to time one record with everything replaces the journal.
  */
-import type { Token } from '../../core/index.ts';
-import type { Journal } from '../../ordering/index.ts';
+import type { Token } from '../../base/core/index.ts';
+import type { Journal } from '../../base/ordering/index.ts';
 
 export interface OwnDisk<M> extends Journal {
   /** The newest record on disk. */

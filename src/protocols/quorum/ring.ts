@@ -1,5 +1,5 @@
 /** Which servers keep a key: the next ones on a ring (Karger et al. 1997), as in Dynamo. */
-import { hashText, type NodeId } from '../../core/index.ts';
+import { hashText, type NodeId } from '../../base/core/index.ts';
 
 /** Each server has several places, so that its share of the keys is fair. */
 const PLACES = 16;

@@ -1,6 +1,6 @@
 import { describe, expect, it, test } from 'vitest';
-import type { NodeId, Reply, Value } from '../../core/index.ts';
-import { TestCluster } from '../../core/testing.ts';
+import type { NodeId, Reply, Value } from '../../base/core/index.ts';
+import { TestCluster } from '../../base/core/testing.ts';
 import { levelOf, Quorum, type QuorumMessage, type QuorumRecord, type QuorumValues } from './index.ts';
 
 const servers = [1, 2, 3, 4, 5];

@@ -3,7 +3,7 @@
  * keep the key, and answers as soon as as many as the request wants have answered. Writes at the same time are all kept.
  * A client that has read them sends back their context with its next write, which then replaces them.
  */
-import { dictionary, type Input, type NodeId, type Request, StateNode, type Token } from '../../core/index.ts';
+import { dictionary, type Input, type NodeId, type Request, StateNode, type Token } from '../../base/core/index.ts';
 import { type Copies, drop, keep, restore } from './copies.ts';
 import { type Copy, contextOf, digestOf, isDeleted, merge, noCopy, valuesOf, written } from './copy.ts';
 import type { Level } from './levels.ts';

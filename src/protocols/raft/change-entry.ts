@@ -1,6 +1,6 @@
 /** Membership changes as clients send them, and as the log holds them. */
-import type { NodeId, Value } from '../../core/index.ts';
-import { type Asker, valueBytes } from '../../ordering/index.ts';
+import type { NodeId, Value } from '../../base/core/index.ts';
+import { type Asker, valueBytes } from '../../base/ordering/index.ts';
 import { type Configuration, leavesJoint, type MembershipChange } from './confchange.ts';
 import { type Entry, type EntryKind, entryKinds, makeEntry } from './message.ts';
 

@@ -3,7 +3,7 @@
  * may owe a lease, and the timers that it has set. Timers are lazy: a message from the leader only writes a time, and a
  * timer that fires too early sets itself again. The clock may jump, in both directions.
  */
-import type { Writer } from '../../core/index.ts';
+import type { Writer } from '../../base/core/index.ts';
 import type { RaftConfig } from './config.ts';
 import type { RaftEffects } from './raft.ts';
 

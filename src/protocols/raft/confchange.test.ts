@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { byLevel } from '../../../test/support/level.ts';
-import { Random } from '../../core/index.ts';
+import { Random } from '../../base/core/index.ts';
 import {
   type Configuration,
   changeConfiguration,

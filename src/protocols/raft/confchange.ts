@@ -3,7 +3,7 @@
  * through a joint configuration, in which two majorities must agree (4.3). All functions are pure. A learner that is
  * still a voter of the outgoing half waits in `learnersNext` until the group leaves the joint configuration.
  */
-import type { NodeId, Value } from '../../core/index.ts';
+import type { NodeId, Value } from '../../base/core/index.ts';
 
 /** A configuration of the group. All lists are ascending. `outgoing` is empty unless the configuration is joint. */
 export interface Configuration {

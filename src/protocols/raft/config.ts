@@ -1,5 +1,5 @@
 /** The settings of a Raft node. All nodes of a group should have the same time-outs. */
-import { LightconeError } from '../../core/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
 import type { Configuration } from './confchange.ts';
 
 export interface RaftConfig {

@@ -1,5 +1,5 @@
 /** The group of a Raft subclass that overrides `progress` or `newProgress`. Other nodes use `Group` and skip the detour. */
-import type { NodeId } from '../../core/index.ts';
+import type { NodeId } from '../../base/core/index.ts';
 import type { RaftConfig } from './config.ts';
 import { Group } from './group.ts';
 import type { Progress } from './progress.ts';

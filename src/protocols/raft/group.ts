@@ -3,8 +3,8 @@
  * counted here: a value counts once a majority of the voters reaches it, and in a joint configuration also a majority of
  * the outgoing voters (thesis 4.3).
  */
-import type { NodeId, Writer } from '../../core/index.ts';
-import { ConfigurationHistory } from '../../ordering/index.ts';
+import type { NodeId, Writer } from '../../base/core/index.ts';
+import { ConfigurationHistory } from '../../base/ordering/index.ts';
 import { type Configuration, emptyConfiguration, membersOf } from './confchange.ts';
 import type { RaftConfig } from './config.ts';
 import { configurationSchema } from './message.ts';

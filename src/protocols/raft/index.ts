@@ -1,4 +1,4 @@
-export type { Asker } from '../../ordering/index.ts';
+export type { Asker } from '../../base/ordering/index.ts';
 export { changeOf, configurationValue, isChange } from './change-entry.ts';
 export { RaftClock, timers } from './clock.ts';
 export {

@@ -3,7 +3,7 @@
  * each node is compared with what was seen of it before, so the work is proportional to the changes. The checks see
  * everything and change nothing.
  */
-import { equalValues, fail, type NodeId } from '../../core/index.ts';
+import { equalValues, fail, type NodeId } from '../../base/core/index.ts';
 import { type Configuration, isJoint } from './confchange.ts';
 import type { ConfigurationAt } from './log.ts';
 import { type Entry, entryKinds, messageTypes, type RaftMessage } from './message.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { InvariantViolation, Random, Writer } from '../../core/index.ts';
+import { InvariantViolation, Random, Writer } from '../../base/core/index.ts';
 import { RaftLog } from './log.ts';
 import { type Entry, entryKinds, makeEntry } from './message.ts';
 

@@ -3,8 +3,8 @@
  * is committed and is applied. Reads never touch storage. The entries that are not yet durable are a suffix.
  * Invariants: base <= applied <= committed <= last; base < offset <= inProgress <= last + 1.
  */
-import { invariant, type Writer } from '../../core/index.ts';
-import type { InForceFrom } from '../../ordering/index.ts';
+import { invariant, type Writer } from '../../base/core/index.ts';
+import type { InForceFrom } from '../../base/ordering/index.ts';
 import type { Configuration } from './confchange.ts';
 import { type Entry, entrySchema, NO_ENTRIES, type Snapshot, snapshotSchema } from './message.ts';
 import type { RaftRecord } from './record.ts';

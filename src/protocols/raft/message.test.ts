@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { byLevel } from '../../../test/support/level.ts';
-import { LightconeError, Random, Reader, type Schema, Writer } from '../../core/index.ts';
-import { valueBytes } from '../../ordering/index.ts';
+import { LightconeError, Random, Reader, type Schema, Writer } from '../../base/core/index.ts';
+import { valueBytes } from '../../base/ordering/index.ts';
 import { entryKinds, makeEntry, messageNames, messageSchema, messageTypes, renderMessage } from './message.ts';
 import { recordSchema } from './record.ts';
 

@@ -2,7 +2,16 @@
  * The messages between Raft nodes. All messages have the same fields, whatever their type, so that the engine sees one
  * hidden class on the hot path. Fields that a type does not use are 0, false, empty or null.
  */
-import { type Command, type NodeId, type Random, type Reader, type Schema, schema, type Value, type Writer } from '../../core/index.ts';
+import {
+  type Command,
+  type NodeId,
+  type Random,
+  type Reader,
+  type Schema,
+  schema,
+  type Value,
+  type Writer,
+} from '../../base/core/index.ts';
 import type { Configuration } from './confchange.ts';
 
 /** The message types: numbers on the wire, names for people. */

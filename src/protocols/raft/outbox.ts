@@ -2,8 +2,8 @@
  * What waits for the storage of a Raft node: messages, and the acknowledgements that a node gives itself. A leader's own
  * entries and a candidate's own vote count once they are durable, as those of other nodes do (thesis 10.2.1).
  */
-import type { Writer } from '../../core/index.ts';
-import { Outbox, type PendingWrite } from '../../ordering/index.ts';
+import type { Writer } from '../../base/core/index.ts';
+import { Outbox, type PendingWrite } from '../../base/ordering/index.ts';
 import { messageSchema, messageTypes, type RaftMessage } from './message.ts';
 
 export interface RaftWrite extends PendingWrite {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { InvariantViolation, Random } from '../../core/index.ts';
+import { InvariantViolation, Random } from '../../base/core/index.ts';
 import { Inflights, Progress } from './progress.ts';
 
 const probing = (match: number, next: number): Progress => {

@@ -3,7 +3,7 @@
  * one message for each heartbeat until the logs are known to meet. Replicate: an optimistic pipeline, limited by the
  * messages and bytes in flight. Snapshot: the leader pauses until it hears from the follower again.
  */
-import { invariant, type NodeId, type Writer } from '../../core/index.ts';
+import { invariant, type NodeId, type Writer } from '../../base/core/index.ts';
 
 export type ProgressState = 'probe' | 'replicate' | 'snapshot';
 const stateNumbers = { probe: 0, replicate: 1, snapshot: 2 } as const;

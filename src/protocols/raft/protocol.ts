@@ -1,5 +1,5 @@
 /** The Raft protocol for any host: how to create a node, and the schemas of its messages and records. */
-import type { OrderingIndication, Protocol } from '../../core/index.ts';
+import type { OrderingIndication, Protocol } from '../../base/core/index.ts';
 import { timers } from './clock.ts';
 import type { RaftConfig } from './config.ts';
 import { messageSchema, type RaftMessage } from './message.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { byLevel } from '../../../test/support/level.ts';
-import { Random } from '../../core/index.ts';
+import { Random } from '../../base/core/index.ts';
 import { jointIndex, jointVote, majorityIndex, majorityVote, NO_LIMIT, quorumIndex } from './quorum.ts';
 
 /** All subsets of `ids`. */

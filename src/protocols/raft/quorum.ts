@@ -2,7 +2,7 @@
  * Quorums as pure functions: the index or vote on which a majority agrees, or two majorities at once (joint consensus,
  * thesis 4.3). An empty half agrees with everything, so a configuration that is not joint has one empty half.
  */
-import type { NodeId } from '../../core/index.ts';
+import type { NodeId } from '../../base/core/index.ts';
 
 export type VoteResult = 'pending' | 'lost' | 'won';
 

@@ -19,8 +19,8 @@ import {
   type Token,
   type Value,
   type Writer,
-} from '../../core/index.ts';
-import { type Asker, encodeAsker, type PendingRead, ReadQueue, Reports, refusal, success, valueBytes } from '../../ordering/index.ts';
+} from '../../base/core/index.ts';
+import { type Asker, encodeAsker, type PendingRead, ReadQueue, Reports, refusal, success, valueBytes } from '../../base/ordering/index.ts';
 import { changeEntry, changeOf, configurationValue, isChange, parseChange } from './change-entry.ts';
 import { RaftClock, timers } from './clock.ts';
 import {

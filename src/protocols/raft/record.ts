@@ -1,5 +1,5 @@
 /** The journal of a Raft node. Each record holds what has changed since the one before. */
-import { type Schema, schema } from '../../core/index.ts';
+import { type Schema, schema } from '../../base/core/index.ts';
 import { type Entry, entriesSchema, type Snapshot, snapshotSchema } from './message.ts';
 
 export interface RaftRecord {

@@ -1,7 +1,7 @@
 /** Three replicas in virtual time, with one part that is slow or lost. */
 import { expect, test } from 'vitest';
-import { NodeHost, type OrderingIndication, type Reply, type RequestMode, type Value } from '../../core/index.ts';
-import { defaultReplicaConfig, KeyValue, Replica } from '../../ordering/index.ts';
+import { NodeHost, type OrderingIndication, type Reply, type RequestMode, type Value } from '../../base/core/index.ts';
+import { defaultReplicaConfig, KeyValue, Replica } from '../../base/ordering/index.ts';
 import { defaultRaftConfig, messageTypes, Raft, type RaftMessage, type RaftRecord } from './index.ts';
 
 type Host = NodeHost<RaftMessage, RaftRecord, OrderingIndication, Replica<RaftMessage, RaftRecord>>;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { OrderingIndication } from '../../core/index.ts';
-import { TestCluster } from '../../core/testing.ts';
+import type { OrderingIndication } from '../../base/core/index.ts';
+import { TestCluster } from '../../base/core/testing.ts';
 import { defaultRaftConfig, Raft, type RaftMessage, type RaftRecord, raftProtocol } from './index.ts';
 
 /** A node that nobody answers, with a quick disk. */

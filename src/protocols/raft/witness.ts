@@ -1,5 +1,5 @@
 /** What a witness gets: everything that its votes need, without the data of clients. */
-import type { NodeId } from '../../core/index.ts';
+import type { NodeId } from '../../base/core/index.ts';
 import { type Entry, entryKinds, makeEntry, type Snapshot } from './message.ts';
 
 export function entriesForWitness(entries: readonly Entry[]): readonly Entry[] {

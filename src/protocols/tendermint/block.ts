@@ -3,7 +3,7 @@
  * its hash. A certificate for a block therefore vouches for everything before it: the history, the validators, and the
  * application's newest snapshot (the app hash in the header).
  */
-import { contentHash, type NodeId, type Schema, schema, type Value } from '../../core/index.ts';
+import { contentHash, type NodeId, type Schema, schema, type Value } from '../../base/core/index.ts';
 import { type Evidence, evidenceSchema } from './statement.ts';
 import { type PowerChange, sameSet, type ValidatorSet, validatorSetSchema } from './validators.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { byLevel } from '../../../test/support/level.ts';
-import { LightconeError, Random, Reader, type Schema, Writer } from '../../core/index.ts';
+import { LightconeError, Random, Reader, type Schema, Writer } from '../../base/core/index.ts';
 import { messageSchema, renderMessage } from './message.ts';
 import { recordSchema } from './record.ts';
 

@@ -1,5 +1,5 @@
 /** The messages between Tendermint nodes. Statements carry their signature, so any node may relay them. */
-import { type Schema, schema } from '../../core/index.ts';
+import { type Schema, schema } from '../../base/core/index.ts';
 import {
   type Block,
   blockSchema,

@@ -1,6 +1,6 @@
 /** Whatever comes in from anybody: it is dropped and counted, and changes nothing, unless it passes every check. */
 import { expect, test } from 'vitest';
-import { type Effects, Random, type Value, Writer } from '../../core/index.ts';
+import { type Effects, Random, type Value, Writer } from '../../base/core/index.ts';
 import { type Block, blockId, contextOf } from './block.ts';
 import { defaultTendermintConfig } from './config.ts';
 import { messageSchema, type ProposalMessage, type TendermintMessage } from './message.ts';

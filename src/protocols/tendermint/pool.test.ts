@@ -1,6 +1,6 @@
 /** What waits to be agreed on, and which blocks of others are acceptable. */
 import { describe, expect, test } from 'vitest';
-import type { NodeId } from '../../core/index.ts';
+import type { NodeId } from '../../base/core/index.ts';
 import { type Block, blockId } from './block.ts';
 import type { TendermintConfig } from './config.ts';
 import type { Evidence } from './statement.ts';

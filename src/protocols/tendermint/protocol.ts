@@ -1,5 +1,5 @@
 /** The Tendermint protocol for any host: how to create a node, and the schemas of its messages and records. */
-import type { OrderingIndication, Protocol } from '../../core/index.ts';
+import type { OrderingIndication, Protocol } from '../../base/core/index.ts';
 import type { TendermintConfig } from './config.ts';
 import { messageSchema, type TendermintMessage } from './message.ts';
 import { recordSchema, type TendermintRecord } from './record.ts';

@@ -3,7 +3,7 @@
  * never signs two different votes. It also holds the polkas on which the node locked, the reason for its round, decided
  * blocks, and snapshots.
  */
-import { type Schema, schema } from '../../core/index.ts';
+import { type Schema, schema } from '../../base/core/index.ts';
 import { type Block, blockSchema, type Snapshot, snapshotSchema } from './block.ts';
 import { type Decided, decidedSchema, type ProvedSnapshot, provedSnapshotSchema } from './message.ts';
 import type { Proposed } from './round-log.ts';

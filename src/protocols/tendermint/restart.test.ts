@@ -1,6 +1,6 @@
 /** What a restarted node knows of its height, and can show to others: the voters may be gone. */
 import { expect, test } from 'vitest';
-import type { Effects } from '../../core/index.ts';
+import type { Effects } from '../../base/core/index.ts';
 import { blockId, contextOf } from './block.ts';
 import { defaultTendermintConfig } from './config.ts';
 import type { StatusMessage, TendermintMessage } from './message.ts';

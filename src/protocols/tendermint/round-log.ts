@@ -2,7 +2,7 @@
  * The vote keeper: a node's knowledge of one round. If a validator says two things, it counts in the tallies of both
  * (the paper's log of all messages). Its second statement takes up room only if other validators say the same.
  */
-import type { NodeId, Writer } from '../../core/index.ts';
+import type { NodeId, Writer } from '../../base/core/index.ts';
 import type { Block } from './block.ts';
 import { blockSchema } from './block.ts';
 import { type Statement, statementSchema, type VoteType } from './statement.ts';

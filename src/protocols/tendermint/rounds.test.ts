@@ -1,6 +1,6 @@
 /** Algorithm 1, rule by rule, as traces: events in, outputs and state out (in the style of Quint's and TLA+'s runs of Tendermint). */
 import { describe, expect, test } from 'vitest';
-import { Random } from '../../core/index.ts';
+import { Random } from '../../base/core/index.ts';
 import { type ConsensusInputName, feed } from './consensus-input.ts';
 import { ScriptedRounds } from './scripted-rounds.ts';
 import type { VoteType } from './statement.ts';

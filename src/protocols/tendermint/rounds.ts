@@ -4,7 +4,7 @@
  * and `timedOut`. The outputs are the abstract methods at the end. Line numbers are the paper's, its nil is null, and
  * its -1 is -1. The machine knows no network, disk, signatures or blocks. A mutant overrides one of the named decisions.
  */
-import type { NodeId, Writer } from '../../core/index.ts';
+import type { NodeId, Writer } from '../../base/core/index.ts';
 import { type Proposed, RoundLog } from './round-log.ts';
 import type { Statement, VoteType } from './statement.ts';
 import { firstSet, hasHonest, isQuorum, powerOf, proposerOf, totalPower, type Validator, type ValidatorSet } from './validators.ts';

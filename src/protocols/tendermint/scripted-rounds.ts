@@ -3,7 +3,7 @@
  * Tendermint use (Quint, TLA+). The results are the machine's messages and state. Traces of other projects can be run
  * against it (README.md).
  */
-import type { NodeId } from '../../core/index.ts';
+import type { NodeId } from '../../base/core/index.ts';
 import type { Block } from './block.ts';
 import type { Proposed } from './round-log.ts';
 import { Rounds, type Step } from './rounds.ts';

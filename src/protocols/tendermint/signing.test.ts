@@ -1,6 +1,6 @@
 /** What a node says, and never says again otherwise: across rounds, restarts and changes of who is a validator. */
 import { expect, test } from 'vitest';
-import type { NodeId } from '../../core/index.ts';
+import type { NodeId } from '../../base/core/index.ts';
 import { type Block, blockId } from './block.ts';
 import type { Statement } from './statement.ts';
 import { blockOf, commandOf, Group, stated } from './testing.ts';

@@ -3,7 +3,7 @@
  * the same height, round and type are evidence against it (Buchman, Kwon, Milosevic 2018; CometBFT's
  * DuplicateVoteEvidence).
  */
-import { type NodeId, type Schema, schema, type Value } from '../../core/index.ts';
+import { type NodeId, type Schema, schema, type Value } from '../../base/core/index.ts';
 import type { ValidatorSet } from './validators.ts';
 
 export type StatementType = 'proposal' | 'prevote' | 'precommit';

@@ -2,7 +2,7 @@
  * The common part of all layers of a Tendermint node: its position in the chain, its timers, its peers, and its dropped
  * messages. Each layer above extends the one below (README.md). A mutant overrides one named decision of a layer.
  */
-import type { Effects, NodeId, OrderingIndication } from '../../core/index.ts';
+import type { Effects, NodeId, OrderingIndication } from '../../base/core/index.ts';
 import type { Block, ChainState } from './block.ts';
 import type { TendermintConfig } from './config.ts';
 import type { TendermintMessage } from './message.ts';

@@ -3,7 +3,7 @@
  * heights later. The chain's state contains snapshots of the application by their hash. Nodes that are behind take
  * decided blocks (value sync), or a snapshot that a certificate vouches for (state sync).
  */
-import type { Command, Value } from '../../core/index.ts';
+import type { Command, Value } from '../../base/core/index.ts';
 import {
   type Block,
   blockId,

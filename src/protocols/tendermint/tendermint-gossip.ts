@@ -3,7 +3,7 @@
  * repairs message loss, and nodes that were offline catch up. One message replaces CometBFT's NewRoundStep, HasVote and
  * VoteSetBits.
  */
-import type { NodeId } from '../../core/index.ts';
+import type { NodeId } from '../../base/core/index.ts';
 import type { SignedCommand } from './block.ts';
 import { MOST_SHARED, type StatusMessage, type VoteSet } from './message.ts';
 import type { RoundLog } from './round-log.ts';

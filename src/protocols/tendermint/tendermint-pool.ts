@@ -2,7 +2,7 @@
  * The commands of clients (the mempool) and the evidence that wait for a block. A command is accepted because of its
  * client's signature, whichever node relays it. A Byzantine node therefore cannot invent commands.
  */
-import type { NodeId } from '../../core/index.ts';
+import type { NodeId } from '../../base/core/index.ts';
 import { type Block, commandKey, contextOf, type SignedCommand } from './block.ts';
 import { conflict, type Evidence, offence } from './statement.ts';
 import { TendermintSigning } from './tendermint-signing.ts';

@@ -3,7 +3,7 @@
  * only a counter (`drops`). The room for messages that are not yet of use (later rounds, the next height, checks under
  * way) is limited for each sender.
  */
-import type { NodeId, Token, Value, Writer } from '../../core/index.ts';
+import type { NodeId, Token, Value, Writer } from '../../base/core/index.ts';
 import { type Block, blockId, contextOf, requestContent, type SignedCommand } from './block.ts';
 import {
   type DecidedMessage,

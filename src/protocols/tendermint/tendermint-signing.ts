@@ -2,7 +2,7 @@
  * Signing, and the log that is written first. The order is record, signature, message. A restarted node repeats what it
  * said before and never says anything else (write-ahead log; CometBFT's consensus WAL and privval state).
  */
-import type { Token, Value } from '../../core/index.ts';
+import type { Token, Value } from '../../base/core/index.ts';
 import { type Block, blockId } from './block.ts';
 import type { RoundRecord, TendermintRecord } from './record.ts';
 import type { Proposed } from './round-log.ts';

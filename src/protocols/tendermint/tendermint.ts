@@ -3,7 +3,7 @@
  * below, answers requests and reports beliefs. It does not compute results: a Replica above takes the indications
  * `apply` and `restore`. An epoch is one round of one height, and its proposer is its leader.
  */
-import type { Input, Node, NodeId, OrderingIndication, Request, RequestInput, Value, Writer } from '../../core/index.ts';
+import type { Input, Node, NodeId, OrderingIndication, Request, RequestInput, Value, Writer } from '../../base/core/index.ts';
 import { blockId, blockSchema, chainSchema, commandKey, commandSchema, type SignedCommand } from './block.ts';
 import type { TendermintConfig } from './config.ts';
 import { messageSchema, type TendermintMessage } from './message.ts';

@@ -2,8 +2,8 @@
  * Tendermint nodes in the hand of a test (`TestCluster` of core): signatures that say what they stand for, links that tests
  * cut, and words that they put into the mouths of nodes.
  */
-import { contentHash, type NodeId, type Reply, type RequestMode, type Value } from '../../core/index.ts';
-import { TestCluster } from '../../core/testing.ts';
+import { contentHash, type NodeId, type Reply, type RequestMode, type Value } from '../../base/core/index.ts';
+import { TestCluster } from '../../base/core/testing.ts';
 import { type Block, blockId, contextOf, requestContent, type SignedCommand } from './block.ts';
 import { defaultTendermintConfig, type TendermintConfig } from './config.ts';
 import type { TendermintMessage } from './message.ts';

@@ -1,6 +1,6 @@
 /** CometBFT's proposer selection: the properties of its specification (spec/consensus/proposer-selection). */
 import { expect, test } from 'vitest';
-import { Random } from '../../core/index.ts';
+import { Random } from '../../base/core/index.ts';
 import { changed, firstSet, hasHonest, isQuorum, powerOf, proposerOf, rotated, totalPower, type ValidatorSet } from './validators.ts';
 
 const drawn = (random: Random): ValidatorSet =>

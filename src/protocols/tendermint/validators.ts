@@ -4,7 +4,7 @@
  * highest priority proposes, and its priority falls by the total power. Priorities are centred around zero, and their
  * spread is scaled to twice the total.
  */
-import { type NodeId, type Schema, schema } from '../../core/index.ts';
+import { type NodeId, type Schema, schema } from '../../base/core/index.ts';
 
 export interface Validator {
   readonly id: NodeId;

@@ -3,7 +3,7 @@
  * It shows only one set, so voters that know no other asker vote alike. Safety does not depend on the asker, because
  * voters check what they sign.
  */
-import type { NodeId, Request, Value } from '../../core/index.ts';
+import type { NodeId, Request, Value } from '../../base/core/index.ts';
 import type { Certificate } from './certificate.ts';
 import type { VoteMessage } from './message.ts';
 import {

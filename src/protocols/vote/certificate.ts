@@ -3,7 +3,7 @@
  * who knows the voters' keys can check it later. Evidence is two statements of one voter that an honest voter never
  * makes both.
  */
-import type { NodeId, Value } from '../../core/index.ts';
+import type { NodeId, Value } from '../../base/core/index.ts';
 import { type Electorate, quorumOf } from './config.ts';
 import { contentOf, isOccasion, type Occasion, questionKey, questionOf, type Statement, type Verdict } from './statement.ts';
 

@@ -2,8 +2,8 @@
  * A client that asks for a decision through one of the nodes and trusts none of them. An answer counts only if its
  * certificate is valid. If a node gives no useful answer in time, the client asks the next one.
  */
-import type { NodeId, Value } from '../../core/index.ts';
-import { type ClientRule, clientTimers, type RetryConfig, RetryingClient } from '../../ordering/index.ts';
+import type { NodeId, Value } from '../../base/core/index.ts';
+import { type ClientRule, clientTimers, type RetryConfig, RetryingClient } from '../../base/ordering/index.ts';
 import { certificateOf, faultOf } from './certificate.ts';
 import type { Electorate } from './config.ts';
 import { contentOf, type Question, questionKey, questionOf } from './statement.ts';

@@ -1,5 +1,5 @@
 /** The voters, the number of Byzantine voters that the vote tolerates, and its time-outs and limits. */
-import { LightconeError, type NodeId } from '../../core/index.ts';
+import { LightconeError, type NodeId } from '../../base/core/index.ts';
 
 export interface Electorate {
   /** The voters, ascending, without duplicates. */

@@ -1,5 +1,5 @@
 /** The messages and records of the vote. Askers send first, and voters only answer. */
-import { type Schema, schema } from '../../core/index.ts';
+import { type Schema, schema } from '../../base/core/index.ts';
 import {
   type Answer,
   answerSchema,

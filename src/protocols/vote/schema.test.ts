@@ -1,6 +1,6 @@
 /** Messages and records: their codec; a node that is told nonsense keeps its state; a clone does what its original does. */
 import { expect, test } from 'vitest';
-import { digest, type Input, LightconeError, Random, Reader, type Schema, Writer } from '../../core/index.ts';
+import { digest, type Input, LightconeError, Random, Reader, type Schema, Writer } from '../../base/core/index.ts';
 import { defaultVoteConfig, messageSchema, recordSchema, type VoteConfig, type VoteMessage, VoteNode, type VoteRecord } from './index.ts';
 import { question, said, Voters } from './testing.ts';
 

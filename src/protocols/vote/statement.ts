@@ -3,7 +3,7 @@
  * answers shown to it). Each statement is signed for one asker, by its nonce, and for a limited time, by its expiry. A
  * voter says the same about a question to every asker.
  */
-import { type NodeId, type Schema, schema, type Value } from '../../core/index.ts';
+import { type NodeId, type Schema, schema, type Value } from '../../base/core/index.ts';
 
 export const strategies = ['majority_ready_or_abort', 'unanimous_ready_or_abort'] as const;
 export type Strategy = (typeof strategies)[number];

@@ -1,6 +1,6 @@
 /** Voters and askers in the hand of a test (`TestCluster` of core). Liars sign by `signAs`. */
-import type { NodeId, Reply, Value } from '../../core/index.ts';
-import { type Parcel as AnyParcel, TestCluster, testSignature } from '../../core/testing.ts';
+import type { NodeId, Reply, Value } from '../../base/core/index.ts';
+import { type Parcel as AnyParcel, TestCluster, testSignature } from '../../base/core/testing.ts';
 import {
   type Answer,
   contentOf,

@@ -3,7 +3,7 @@
  * counts of dropped messages, and the checks for all messages. The content of a message is believed only after its check
  * has returned.
  */
-import type { Effects, NodeId, Token, Value } from '../../core/index.ts';
+import type { Effects, NodeId, Token, Value } from '../../base/core/index.ts';
 import { type Certificate, compareStatements, type Equivocation } from './certificate.ts';
 import { checkElectorate, quorumOf, type VoteConfig } from './config.ts';
 import type { VoteMessage, VoteRecord } from './message.ts';

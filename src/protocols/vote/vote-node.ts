@@ -3,7 +3,7 @@
  * asker collects signed answers, then shows them to all voters and collects their signed votes. README.md states what
  * this guarantees and what it does not.
  */
-import type { Input, Node, NodeId, Protocol, Writer } from '../../core/index.ts';
+import type { Input, Node, NodeId, Protocol, Writer } from '../../base/core/index.ts';
 import { Asker, type Asking, RETRY } from './asker.ts';
 import type { VoteConfig } from './config.ts';
 import { messageSchema, recordSchema, type VoteMessage, type VoteRecord } from './message.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { NodeId, Reply, Value } from '../../core/index.ts';
+import type { NodeId, Reply, Value } from '../../base/core/index.ts';
 import {
   type Certificate,
   certificateOf,

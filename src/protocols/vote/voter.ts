@@ -3,7 +3,7 @@
  * it is shown. Both statements are on disk before they are sent, because a voter that forgets a statement could
  * contradict it. Agreement rests on these two promises: one answer and one vote for each question, whichever node asks.
  */
-import type { NodeId, Token, Value } from '../../core/index.ts';
+import type { NodeId, Token, Value } from '../../base/core/index.ts';
 import type { VoteMessage, VoteRecord } from './message.ts';
 import { type Answer, type Occasion, type Question, questionKey, type SignedAnswer, type Statement, type Verdict } from './statement.ts';
 import { verdictOf } from './strategy.ts';

@@ -4,7 +4,7 @@ import { join, posix } from 'node:path';
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
 
 export interface Declarations {
-  /** The declaration file of each entry point: `{ 'lightcone/core': 'dist/core/index.d.ts' }`. */
+  /** The declaration file of each entry point: `{ 'lightcone/core': 'dist/api/core.d.ts' }`. */
   readonly entries: Readonly<Record<string, string>>;
   /** The text of every file that the entry points reach, by path. */
   readonly files: Readonly<Record<string, string>>;

@@ -19,7 +19,7 @@ const targetsIn = (path: string, pattern: RegExp): string[] =>
   [...read(path).matchAll(pattern)].map(([, target = '']) => join(dirname(path), target));
 
 const IMPORT = /^(?:(?:import|export) [^;]*?from |import |(?! \*).*\bimport\()["'](\.[^"']+)["']/gm;
-/** The source files that a chunk was made of, such as `core/bytes.ts`. */
+/** The source files that a chunk was made of, such as `base/core/bytes.ts`. */
 const sourcesIn = (text: string): string[] => [...text.matchAll(/^\/\/ src\/(\S+\.ts)$/gm)].map(([, path = '']) => path);
 const manifest = () => JSON.parse(read('package.json'));
 
@@ -63,11 +63,14 @@ describe('in Node.js', () => {
     const { code, out, err } = command('node', ['--input-type=module', '-e', program], home);
     const chunks = out.split('\n').filter((url) => /^file:.*\/lightcone\/dist\//.test(url));
     const sources = chunks.flatMap((url) => sourcesIn(readFileSync(new URL(url), 'utf8')));
-    expect([code, err, sources]).toEqual([0, '', expect.arrayContaining(['programs/search/check-program.ts'])]);
+    expect([code, err, sources]).toEqual([0, '', expect.arrayContaining(['services/simulated-runner/search/check-program.ts'])]);
     expect(chunks.length).toBeLessThan(150);
     expect(out).not.toMatch(/\/node_modules\/(amaro|tough-cookie|yaml|pg|ws)\//);
     // The root entry has Membership, which runs the gossip protocol.
-    const unwanted = entry === 'lightcone' ? /^(catalog|.*verify\/|protocols\/(?!gossip))/ : /^(catalog|protocols|crdt)\//;
+    const unwanted =
+      entry === 'lightcone'
+        ? /^(api\/built-in-protocols|.*verify\/|protocols\/(?!gossip))/
+        : /^(api\/built-in-protocols|protocols|libraries\/crdt)\//;
     expect(sources.filter((path) => unwanted.test(path))).toEqual([]);
   });
 
@@ -144,7 +147,7 @@ describe('in a browser', () => {
 
   it('a page that runs and explains a Raft scenario has no other protocol, and at most 150 kB gzipped', async () => {
     const { files, gzippedBytes, warnings } = await bundleForBrowser(programs()[0] ?? '', home);
-    const protocols = files.flatMap((file) => /^dist\/(protocols\/\w+|crdt)\//.exec(relative(installed, file))?.[1] ?? []);
+    const protocols = files.flatMap((file) => /^dist\/(protocols\/\w+|libraries\/crdt)\//.exec(relative(installed, file))?.[1] ?? []);
     expect([new Set(protocols), warnings]).toEqual([new Set(['protocols/raft']), []]);
     expect(gzippedBytes).toBeLessThanOrEqual(150_000);
   });

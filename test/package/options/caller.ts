@@ -5,6 +5,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { protocols } from '../../../src/api/built-in-protocols/index.ts';
 import { HybridClock } from '../../../src/api/clocks.ts';
 import { SharedMap } from '../../../src/api/cluster.ts';
 import * as crdt from '../../../src/api/crdt.ts';
@@ -13,7 +14,6 @@ import { managedProcesses, proxyLinks } from '../../../src/api/nemesis.ts';
 import { checkProgram, type OperationsDefinition, simulateProgram } from '../../../src/api/programs.ts';
 import { connectStore, startStore } from '../../../src/api/store.ts';
 import { workloadNamed } from '../../../src/api/workloads.ts';
-import { protocols } from '../../../src/catalog/index.ts';
 import { root } from '../../../tools/modules.ts';
 import type { OptionsParameter } from './find-parameters.ts';
 

@@ -5,7 +5,7 @@ import { equalAnswers, QuorumClient } from '../../../src/api/ordering.ts';
 import { defaultPaxosConfig, Paxos, type PaxosEffects } from '../../../src/api/protocols/paxos.ts';
 import { enoughReplies, Pbft, PbftClient, type PbftClientConfig } from '../../../src/api/protocols/pbft.ts';
 import { drawPlan, paxosSubject, pbftSubject, simulate } from '../../../src/api/simulator.ts';
-import { EffectLog } from '../../../src/ordering/testing.ts';
+import { EffectLog } from '../../../src/base/ordering/testing.ts';
 
 describe('Paxos', () => {
   function start<P extends Paxos>(node: P): P {

@@ -15,7 +15,7 @@ import {
   type RaftMessage,
 } from '../../../src/api/protocols/raft.ts';
 import { drawPlan, type RunResult, raftSubject, simulate } from '../../../src/api/simulator.ts';
-import { EffectLog } from '../../../src/ordering/testing.ts';
+import { EffectLog } from '../../../src/base/ordering/testing.ts';
 
 type Override = (original: () => unknown) => unknown;
 

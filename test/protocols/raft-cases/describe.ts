@@ -1,5 +1,5 @@
 /** How the interaction scripts show configurations, progress, entries and messages. */
-import type { Token } from '../../../src/core/index.ts';
+import type { Token } from '../../../src/base/core/index.ts';
 import {
   type Configuration,
   changeOf,

@@ -2,7 +2,7 @@
  * The interaction scripts: a handful of nodes, a bag of messages, and a person who decides what happens next. Output is
  * what the scripts expect, except that no log lines are written (they are not compared).
  */
-import type { Effects, OrderingIndication, Reply, Token } from '../../../src/core/index.ts';
+import type { Effects, OrderingIndication, Reply, Token } from '../../../src/base/core/index.ts';
 import {
   type Configuration,
   defaultRaftConfig,

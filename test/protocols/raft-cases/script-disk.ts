@@ -1,5 +1,5 @@
 /** The disk of a scripted node: Raft's own records, in order, as any host keeps them. */
-import type { Token } from '../../../src/core/index.ts';
+import type { Token } from '../../../src/base/core/index.ts';
 import type { RaftRecord } from '../../../src/protocols/raft/index.ts';
 
 export interface Write {

@@ -3,7 +3,7 @@
  * and when it applies. Everything else (elections, replication, flow control, membership, what is written, what waits for
  * it, what a restart makes of it) is Raft's own code.
  */
-import type { Input, NodeId, Token } from '../../../src/core/index.ts';
+import type { Input, NodeId, Token } from '../../../src/base/core/index.ts';
 import {
   type Configuration,
   type Entry,

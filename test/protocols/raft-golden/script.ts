@@ -2,8 +2,16 @@
  * Golden scripts: a group whose network, disks and clocks stand still until the script moves them. What the nodes do is
  * written down line by line, for people to review. README.md of this folder lists the commands.
  */
-import { NodeHost, type NodeId, type OrderingIndication, type Reply, type Request, schema, type Value } from '../../../src/core/index.ts';
-import { overheard, TestJournal } from '../../../src/core/testing.ts';
+import {
+  NodeHost,
+  type NodeId,
+  type OrderingIndication,
+  type Reply,
+  type Request,
+  schema,
+  type Value,
+} from '../../../src/base/core/index.ts';
+import { overheard, TestJournal } from '../../../src/base/core/testing.ts';
 import type { RaftRecord } from '../../../src/protocols/raft/index.ts';
 import {
   defaultRaftConfig,

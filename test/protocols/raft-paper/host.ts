@@ -7,8 +7,8 @@ import {
   type OrderingIndication,
   type ReadReadyIndication,
   type Reply,
-} from '../../../src/core/index.ts';
-import { TestJournal } from '../../../src/core/testing.ts';
+} from '../../../src/base/core/index.ts';
+import { TestJournal } from '../../../src/base/core/testing.ts';
 import type { Raft, RaftMessage, RaftRecord } from '../../../src/protocols/raft/index.ts';
 import type { Lab } from './lab.ts';
 

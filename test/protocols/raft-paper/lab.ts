@@ -4,7 +4,7 @@
  * is `slow`; a timer fires when the case says so (`expire`) or when time passes (`pass`). Deterministic: a case that
  * fails once fails always. The class is handed in, so that a mutant can take its place.
  */
-import type { Command, Node, NodeId, OrderingIndication, Reply, Request, Value } from '../../../src/core/index.ts';
+import type { Command, Node, NodeId, OrderingIndication, Reply, Request, Value } from '../../../src/base/core/index.ts';
 import type { Raft, RaftRecord } from '../../../src/protocols/raft/index.ts';
 import {
   defaultRaftConfig,

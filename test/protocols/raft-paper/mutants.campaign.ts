@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { raftMutants } from '../../../src/catalog/index.ts';
+import { raftMutants } from '../../../src/api/built-in-protocols/index.ts';
 import { paperRows } from '../../../tools/raft-paper.ts';
 
 const rows = paperRows();

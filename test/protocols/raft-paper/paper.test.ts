@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { KeyValue, Replica } from '../../../src/ordering/index.ts';
+import { KeyValue, Replica } from '../../../src/base/ordering/index.ts';
 import { Raft } from '../../../src/protocols/raft/index.ts';
 import { themes } from './cases.ts';
 import { type Implementation, Lab } from './lab.ts';

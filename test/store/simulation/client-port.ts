@@ -1,6 +1,6 @@
 /** Takes the place of the server's listener: simulated clients call the routes of the services directly, without HTTP. */
-import { ErrorStatus, type Method } from '../../../src/store/messages/index.ts';
-import type { Api, Listener } from '../../../src/store/server/testing.ts';
+import { ErrorStatus, type Method } from '../../../src/libraries/store/messages/index.ts';
+import type { Api, Listener } from '../../../src/libraries/store/server/testing.ts';
 import { type SimulatedProcess, world } from './world.ts';
 
 const CALL_TIMEOUT_MS = 1500;

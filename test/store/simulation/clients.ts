@@ -1,5 +1,5 @@
 /** The clients of a simulated store, and what must hold for everything that they are told. */
-import { CompareTarget, type Method, methods } from '../../../src/store/messages/index.ts';
+import { CompareTarget, type Method, methods } from '../../../src/libraries/store/messages/index.ts';
 import { call } from './client-port.ts';
 import { type SimulatedProcess, Violation, world } from './world.ts';
 

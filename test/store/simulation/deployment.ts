@@ -1,7 +1,7 @@
 /** Three machines whose service manager runs `up --peers` with the same command whenever it has ended. */
-import { methods } from '../../../src/store/messages/index.ts';
-import type { ServerConfig } from '../../../src/store/server/index.ts';
-import { runMember } from '../../../src/store/server/testing.ts';
+import { methods } from '../../../src/libraries/store/messages/index.ts';
+import type { ServerConfig } from '../../../src/libraries/store/server/index.ts';
+import { runMember } from '../../../src/libraries/store/server/testing.ts';
 import { call } from './client-port.ts';
 import { LOCK_SECONDS } from './clients.ts';
 import { Directory, Disk } from './disk.ts';

@@ -2,8 +2,8 @@
  * A disk that several processes share. An open file keeps its inode when its name is replaced. A power cut keeps any subset of the
  * sectors and of the directory changes that were not synced.
  */
-import type { Random } from '../../../src/core/index.ts';
-import type { Files, OpenFile } from '../../../src/host/index.ts';
+import type { Random } from '../../../src/base/core/index.ts';
+import type { Files, OpenFile } from '../../../src/libraries/real-time-host/index.ts';
 import { world } from './world.ts';
 
 const SECTOR_BYTES = 512;

@@ -2,10 +2,10 @@
  * The faults of one seed. Crashes, freezes and cut links come at any time. A disk is lost, damaged or put back only while the others
  * are intact; when more are lost, the store must stay down until a restore.
  */
-import { decode } from '../../../src/store/etcd/index.ts';
-import { methods } from '../../../src/store/messages/index.ts';
-import { backUpFolder } from '../../../src/store/server/index.ts';
-import { SnapshotPart } from '../../../src/store/state/index.ts';
+import { decode } from '../../../src/libraries/store/etcd/index.ts';
+import { methods } from '../../../src/libraries/store/messages/index.ts';
+import { backUpFolder } from '../../../src/libraries/store/server/index.ts';
+import { SnapshotPart } from '../../../src/libraries/store/state/index.ts';
 import { call } from './client-port.ts';
 import { Clients } from './clients.ts';
 import { Deployment, FOLDER, storeIdOn } from './deployment.ts';

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { registerHooks } from 'node:module';
 import { parseArgs } from 'node:util';
-import { hashText } from '../../../src/core/index.ts';
+import { hashText } from '../../../src/base/core/index.ts';
 import { simulatedFiles } from './disk.ts';
 import { mutants } from './mutants.ts';
 import { replacePlatform } from './platform.ts';
@@ -28,7 +28,7 @@ const { values, positionals } = parseArgs({ options, allowPositionals: true });
 const [first = 1, count = 1] = positionals.map(Number);
 /** Each start would allocate megabytes. Data that outgrows these buffers takes the path of large records. */
 const smallBuffers = [
-  ['host/segmented-log.ts', 'allocUnsafeSlow(512 * 1024)', 'allocUnsafeSlow(1024)'],
+  ['real-time-host/segmented-log.ts', 'allocUnsafeSlow(512 * 1024)', 'allocUnsafeSlow(1024)'],
   ['member/storage.ts', 'new Writer(512 * 1024)', 'new Writer(1024)'],
   ['member/connection.ts', 'WRITER_BYTES = 16 * 1024', 'WRITER_BYTES = 256'],
 ] as const;
@@ -50,7 +50,7 @@ registerHooks({
   },
 });
 replacePlatform();
-Object.assign((await import('../../../src/host/index.ts')).systemFiles, simulatedFiles);
+Object.assign((await import('../../../src/libraries/real-time-host/index.ts')).systemFiles, simulatedFiles);
 const { Operator } = await import('./operator.ts');
 if (edits.size > 0) throw new Error(`the source no longer has: ${[...edits].map(([, from]) => from).join(', ')}`);
 process.on('unhandledRejection', (error: Error) => (World.active as World).fail(error));

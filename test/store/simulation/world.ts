@@ -1,5 +1,5 @@
 /** Simulated time. Each event belongs to one process, and runs with all its microtasks before the next one. */
-import { Random } from '../../../src/core/index.ts';
+import { Random } from '../../../src/base/core/index.ts';
 import type { Disk } from './disk.ts';
 import type { Network } from './network.ts';
 

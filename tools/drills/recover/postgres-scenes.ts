@@ -1,7 +1,7 @@
 /** Split brains of PostgreSQL, with and without Patroni. The clients are superusers who override the usual fences. */
 import { spawnSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
-import { withPostgres } from '../../../src/systems/index.ts';
+import { withPostgres } from '../../../src/clusters/adapters/index.ts';
 import { HOST, leader, member, missingForPatroni, request } from '../table/patroni-servers.ts';
 import { PostgresServer } from '../table/postgres-servers.ts';
 import { missingFor, programOf } from '../table/programs.ts';

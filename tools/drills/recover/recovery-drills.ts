@@ -1,5 +1,5 @@
 /** The drills of `lightcone recover`. Each runs three times: undisturbed, killed at every step, and with a full disk. */
-import { exitCodes, LightconeError } from '../../../src/core/index.ts';
+import { exitCodes, LightconeError } from '../../../src/base/core/index.ts';
 import { etcdScenes } from './etcd-scenes.ts';
 import { postgresScenes } from './postgres-scenes.ts';
 import { redisScenes } from './redis-scenes.ts';

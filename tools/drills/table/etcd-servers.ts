@@ -1,6 +1,6 @@
 /** Members of etcd for the drills. */
 import { rmSync } from 'node:fs';
-import { findBinary } from '../../../src/systems/index.ts';
+import { findBinary } from '../../../src/clusters/adapters/index.ts';
 import type { Stage } from './stage.ts';
 
 export const etcdProgram = findBinary({ binary: 'etcd', package: 'etcd-server' });

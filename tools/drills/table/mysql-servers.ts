@@ -1,8 +1,8 @@
 /** MySQL and MariaDB servers with GTID replication, for the drills. The user `watcher` has only the privileges that the guide names. */
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { createConnection } from 'mysql2/promise';
-import { LightconeError } from '../../../src/core/index.ts';
-import { findBinary } from '../../../src/systems/index.ts';
+import { LightconeError } from '../../../src/base/core/index.ts';
+import { findBinary } from '../../../src/clusters/adapters/index.ts';
 import { condaBinary, mariadb } from '../../further-servers.ts';
 import type { Stage } from './stage.ts';
 

@@ -1,6 +1,6 @@
 /** Members of Patroni for the drills. */
 import { dirname, join } from 'node:path';
-import { findBinary } from '../../../src/systems/index.ts';
+import { findBinary } from '../../../src/clusters/adapters/index.ts';
 import { EtcdServer } from './etcd-servers.ts';
 import { missingFor, programOf } from './programs.ts';
 import type { Stage } from './stage.ts';

@@ -1,9 +1,9 @@
 /** PostgreSQL servers and PgBouncer for the drills. The role `watcher` has `pg_monitor`, and logs in by SCRAM. */
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { LightconeError } from '../../../src/core/index.ts';
-import type { ManagedProcess } from '../../../src/nemesis/index.ts';
-import { findBinary, systemNamed, withPostgres } from '../../../src/systems/index.ts';
+import { LightconeError } from '../../../src/base/core/index.ts';
+import { findBinary, systemNamed, withPostgres } from '../../../src/clusters/adapters/index.ts';
+import type { ManagedProcess } from '../../../src/clusters/nemesis/index.ts';
 import { pgbouncer } from '../../servers.ts';
 import { programOf } from './programs.ts';
 import type { Stage } from './stage.ts';

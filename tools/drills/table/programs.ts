@@ -1,6 +1,6 @@
 /** The programs of a system that `lightcone doctor` knows. `LIGHTCONE_POSTGRES_BIN` names the folder of another PostgreSQL. */
 import { join } from 'node:path';
-import { binariesOf, doctor, systemNamed } from '../../../src/systems/index.ts';
+import { binariesOf, doctor, systemNamed } from '../../../src/clusters/adapters/index.ts';
 
 export const missingFor = (system: string): readonly string[] =>
   doctor([systemNamed(system)]).flatMap(({ missing }) => missing.map(({ binary }) => binary));

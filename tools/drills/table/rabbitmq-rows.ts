@@ -1,5 +1,5 @@
 /** The drills of RabbitMQ. */
-import { PortMapper, rabbitmqConfiguration, rabbitmqEnvironment } from '../../../src/systems/testing.ts';
+import { PortMapper, rabbitmqConfiguration, rabbitmqEnvironment } from '../../../src/clusters/adapters/testing.ts';
 import { missingFor, programOf } from './programs.ts';
 import { pages, type SystemDrills } from './row.ts';
 import type { Stage } from './stage.ts';

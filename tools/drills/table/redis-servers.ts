@@ -1,6 +1,6 @@
 /** Redis servers, Sentinels and clusters for the drills. */
 import { mkdirSync } from 'node:fs';
-import { findBinary, RedisConnection, type RedisReply, redisFields } from '../../../src/systems/index.ts';
+import { findBinary, RedisConnection, type RedisReply, redisFields } from '../../../src/clusters/adapters/index.ts';
 import type { Stage } from './stage.ts';
 
 export const redisProgram = findBinary({ binary: 'redis-server', package: 'redis-server' });

@@ -1,5 +1,5 @@
 /** A row of the table of drills: a situation on real servers, and what `lightcone watch` must say about it. */
-import type { State, TroubleKind } from '../../../src/monitor/index.ts';
+import type { State, TroubleKind } from '../../../src/production/watch/index.ts';
 import type { Stage } from './stage.ts';
 
 /** A failure. The alert must fire in time, and nothing may page unless this alert does. */

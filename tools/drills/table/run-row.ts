@@ -1,5 +1,5 @@
 /** Runs one row of the table of drills, and checks that alerts, health, metrics and the exit code of `--once` agree. */
-import { exitCodeOf } from '../../../src/monitor/index.ts';
+import { exitCodeOf } from '../../../src/production/watch/index.ts';
 import type { DrillRow, ExpectedAlert, ExpectedQuiet } from './row.ts';
 import { Stage } from './stage.ts';
 

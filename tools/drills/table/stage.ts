@@ -3,10 +3,10 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { LightconeError } from '../../../src/base/core/index.ts';
 import { commandIn, type Started } from '../../../src/cli/testing.ts';
-import { LightconeError } from '../../../src/core/index.ts';
-import type { ClusterHealth, ConsensusHealth } from '../../../src/monitor/index.ts';
-import { loopbackPorts, type ManagedProcess, managedProcesses, type RunProcesses } from '../../../src/nemesis/index.ts';
+import { loopbackPorts, type ManagedProcess, managedProcesses, type RunProcesses } from '../../../src/clusters/nemesis/index.ts';
+import type { ClusterHealth, ConsensusHealth } from '../../../src/production/watch/index.ts';
 import { goOn, lines } from '../watching.ts';
 
 const POLL_MS = 50;

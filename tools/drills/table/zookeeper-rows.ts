@@ -1,6 +1,6 @@
 /** The drills of ZooKeeper. */
 import { mkdirSync } from 'node:fs';
-import { askZooKeeper } from '../../../src/systems/index.ts';
+import { askZooKeeper } from '../../../src/clusters/adapters/index.ts';
 import { missingFor, programOf } from './programs.ts';
 import { pages, quiet, type SystemDrills, ticket } from './row.ts';
 import type { Stage } from './stage.ts';

@@ -1,5 +1,5 @@
 /** The case study of Bitcoin's chain fork, with a picture of both chains. */
-import { bitcoinFork, type ChainPicture } from '../../../src/cases/index.ts';
+import { bitcoinFork, type ChainPicture } from '../../../src/protocols/case-studies/index.ts';
 import { defineLesson } from '../model/lesson.ts';
 import { calculation, design, recall } from '../model/question.ts';
 import { exerciseOf } from './study-lesson.ts';

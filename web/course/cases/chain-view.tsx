@@ -1,6 +1,6 @@
 /** Two chains that grow from a fork, with the miners that follow each. */
 import type { ComponentType, JSX } from 'preact';
-import { type ChainPicture, type MinedBlock, memos } from '../../../src/cases/index.ts';
+import { type ChainPicture, type MinedBlock, memos } from '../../../src/protocols/case-studies/index.ts';
 import { classes } from '../../shared/drawing.ts';
 import { useSize } from '../../shared/hooks.ts';
 import './drawings.css';

@@ -1,7 +1,7 @@
 /** How many members have the news after each round: as a curve, and as a field in which a dot stands for many members. */
 import type { ComponentType, JSX } from 'preact';
-import type { CurvePicture } from '../../../src/cases/index.ts';
-import { mix32 } from '../../../src/core/index.ts';
+import { mix32 } from '../../../src/base/core/index.ts';
+import type { CurvePicture } from '../../../src/protocols/case-studies/index.ts';
 import { figure } from '../../shared/format.ts';
 import { useSize } from '../../shared/hooks.ts';
 import './drawings.css';

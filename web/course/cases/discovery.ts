@@ -1,5 +1,5 @@
 /** The case study of gossip among 100,000, with the curve of its rounds. */
-import { type CurvePicture, discovery } from '../../../src/cases/index.ts';
+import { type CurvePicture, discovery } from '../../../src/protocols/case-studies/index.ts';
 import { defineLesson } from '../model/lesson.ts';
 import { calculation, design, recall } from '../model/question.ts';
 import { exerciseOf } from './study-lesson.ts';

@@ -1,5 +1,5 @@
 /** A primary with standbys, whose quorums and rules can be set. It opens with a primary that was cut off and replaced. */
-import { failover } from '../../../src/cases/index.ts';
+import { failover } from '../../../src/protocols/case-studies/index.ts';
 import { missedAddition } from '../../lab/model/harm.ts';
 import { labProtocol } from '../../lab/model/lab-protocol.ts';
 import { during, split } from '../../lab/model/story.ts';

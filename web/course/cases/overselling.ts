@@ -1,6 +1,7 @@
 /** The case study of overselling. */
-import { overselling } from '../../../src/cases/index.ts';
-import { oversoldShare } from '../../../src/planner/index.ts';
+
+import { oversoldShare } from '../../../src/production/plan/index.ts';
+import { overselling } from '../../../src/protocols/case-studies/index.ts';
 import { figure } from '../../shared/format.ts';
 import { defineLesson } from '../model/lesson.ts';
 import { calculation, design, recall } from '../model/question.ts';

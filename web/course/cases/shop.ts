@@ -1,5 +1,5 @@
 /** A stock database and its shops. */
-import { shop } from '../../../src/cases/index.ts';
+import { shop } from '../../../src/protocols/case-studies/index.ts';
 import { labProtocol } from '../../lab/model/lab-protocol.ts';
 
 export default labProtocol(shop, {

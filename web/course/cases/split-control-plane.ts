@@ -1,5 +1,5 @@
 /** The case study of a control plane whose minority zone serves old endpoints. */
-import { splitControlPlane } from '../../../src/cases/index.ts';
+import { splitControlPlane } from '../../../src/protocols/case-studies/index.ts';
 import raft from '../../lab/protocols/raft.ts';
 import { defineLesson } from '../model/lesson.ts';
 import { calculation, design, recall } from '../model/question.ts';

@@ -1,5 +1,5 @@
-/** Turns a case study or a failure pattern of `src/cases` into the exercise of a lesson. */
-import type { ClusterPicture, Picture, Study, StudyRun } from '../../../src/cases/index.ts';
+/** Turns a case study or a failure pattern of `src/protocols/case-studies` into the exercise of a lesson. */
+import type { ClusterPicture, Picture, Study, StudyRun } from '../../../src/protocols/case-studies/index.ts';
 import type { LabProtocol } from '../../lab/model/lab-protocol.ts';
 import { type Drawing, type Exercise, isClip, judged, type Variant } from '../model/lesson.ts';
 import { type Clip, runClip } from '../model/runs.ts';

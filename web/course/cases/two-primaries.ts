@@ -1,5 +1,5 @@
 /** The case study of one user name on both coasts. */
-import { twoPrimaries } from '../../../src/cases/index.ts';
+import { twoPrimaries } from '../../../src/protocols/case-studies/index.ts';
 import { defineLesson } from '../model/lesson.ts';
 import { calculation, design, recall } from '../model/question.ts';
 import failover from './failover.ts';

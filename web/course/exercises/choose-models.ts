@@ -1,5 +1,5 @@
 /** Choose a consistency model for each of four products. Each is run through partitions, and judged by what its users see. */
-import type { ScriptedOperation } from '../../../src/scenario/index.ts';
+import type { ScriptedOperation } from '../../../src/verdicts/scenario/index.ts';
 import { during, oneWay, type Story, split } from '../../lab/model/story.ts';
 import failover from '../cases/failover.ts';
 import { listed } from '../model/prose.ts';

@@ -1,6 +1,7 @@
 /** Design a vote on a restaurant. All friends whose phones work must leave (liveness), and for the same place (safety). */
-import type { Fault } from '../../../src/scenario/index.ts';
-import type { Settings } from '../../../src/simulation/index.ts';
+
+import type { Settings } from '../../../src/simulator/index.ts';
+import type { Fault } from '../../../src/verdicts/scenario/index.ts';
 import { during, oneWay, split } from '../../lab/model/story.ts';
 import { namesOf, nodesWhere, runClip } from '../model/runs.ts';
 import restaurantVote, { voteChoices } from '../protocols/restaurant-vote.ts';

@@ -1,5 +1,5 @@
 /** Place the replicas of a bank's ledger. The planner grades the layout, with round trips that it estimates from distances. */
-import { audit, leaderPlaces, type Plan, parsePlan, without } from '../../../src/planner/index.ts';
+import { audit, leaderPlaces, type Plan, parsePlan, without } from '../../../src/production/plan/index.ts';
 import { type Check, defineExercise } from './design-exercise.ts';
 import type { Layout, LayoutCase } from './layout.ts';
 

@@ -3,9 +3,9 @@
  * `failover` does, so that one script runs on both. Each replica repeats its own writes to the others, and relays none.
  */
 
-import { answer, callOf, nameActions, scriptedClient } from '../../../src/cases/index.ts';
-import { type Effects, type Input, type NodeId, StateNode } from '../../../src/core/index.ts';
-import { defineProtocol } from '../../../src/simulation/index.ts';
+import { type Effects, type Input, type NodeId, StateNode } from '../../../src/base/core/index.ts';
+import { answer, callOf, nameActions, scriptedClient } from '../../../src/protocols/case-studies/index.ts';
+import { defineProtocol } from '../../../src/simulator/index.ts';
 import { labProtocol } from '../../lab/model/lab-protocol.ts';
 import { during, split } from '../../lab/model/story.ts';
 

@@ -1,8 +1,9 @@
 /** Choose the quorums and rules of a failover on five nodes. A design must be safe in every split, and keep the larger side writing. */
-import { partition } from '../../../src/cases/index.ts';
-import type { NodeId } from '../../../src/core/index.ts';
-import type { Fault } from '../../../src/scenario/index.ts';
-import type { Settings } from '../../../src/simulation/index.ts';
+
+import type { NodeId } from '../../../src/base/core/index.ts';
+import { partition } from '../../../src/protocols/case-studies/index.ts';
+import type { Settings } from '../../../src/simulator/index.ts';
+import type { Fault } from '../../../src/verdicts/scenario/index.ts';
 import { during, split } from '../../lab/model/story.ts';
 import { contradictionOf } from '../../shared/caption.ts';
 import failover from '../cases/failover.ts';

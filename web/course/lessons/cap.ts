@@ -1,5 +1,5 @@
 /** CAP: a replica on the small side of a partition is asked for a value that the large side has changed. */
-import { lightCone } from '../../../src/report/index.ts';
+import { lightCone } from '../../../src/verdicts/report/index.ts';
 import { during, split } from '../../lab/model/story.ts';
 import quorum from '../../lab/protocols/quorum.ts';
 import { defineLesson, judged, type Variant } from '../model/lesson.ts';

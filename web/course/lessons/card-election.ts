@@ -1,5 +1,5 @@
 /** Leader election: five players in a split network, first all with the same card, then with random ones. */
-import { electionsOf } from '../../../src/report/index.ts';
+import { electionsOf } from '../../../src/verdicts/report/index.ts';
 import { during, split } from '../../lab/model/story.ts';
 import { duration } from '../../shared/drawing.ts';
 import { defineLesson, judged, type Variant } from '../model/lesson.ts';

@@ -1,7 +1,7 @@
 /** Stale news: five friends pass on a change of plan by phone, and the learner chooses the order of the calls. */
 
-import { pairs } from '../../../src/planner/index.ts';
-import { lightCone } from '../../../src/report/index.ts';
+import { pairs } from '../../../src/base/core/index.ts';
+import { lightCone } from '../../../src/verdicts/report/index.ts';
 import { defineLesson, judged, type Variant } from '../model/lesson.ts';
 import { calculation, design, recall } from '../model/question.ts';
 import { type Clip, named, namesOf, nodesWhere, runClip, withLie } from '../model/runs.ts';

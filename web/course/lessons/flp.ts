@@ -1,6 +1,6 @@
 /** FLP: a scheduler that only delays messages keeps a deterministic protocol from deciding. Its choices become delays of a story. */
-import { Random } from '../../../src/core/index.ts';
-import { AsynchronousRun, keepUndecided, type MessageFault, type Process } from '../../../src/simulation/index.ts';
+import { Random } from '../../../src/base/core/index.ts';
+import { AsynchronousRun, keepUndecided, type MessageFault, type Process } from '../../../src/simulator/index.ts';
 import { nodeName } from '../../lab/model/story.ts';
 import { duration } from '../../shared/drawing.ts';
 import { defineLesson, judged, type Variant } from '../model/lesson.ts';

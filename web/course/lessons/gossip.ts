@@ -1,5 +1,5 @@
 /** Gossip: eight people in the simulator, and the same rule for 100,000 in the round model. */
-import { gossipRounds } from '../../../src/planner/index.ts';
+import { gossipRounds } from '../../../src/production/plan/index.ts';
 import { spread } from '../../../src/protocols/gossip/index.ts';
 import { counted, figure } from '../../shared/format.ts';
 import { defineLesson, judged, type Variant } from '../model/lesson.ts';

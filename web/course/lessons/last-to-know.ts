@@ -1,5 +1,5 @@
 /** Split brain: a Raft leader that was replaced is asked for a value. */
-import { lightCone } from '../../../src/report/index.ts';
+import { lightCone } from '../../../src/verdicts/report/index.ts';
 import { during, split } from '../../lab/model/story.ts';
 import raft from '../../lab/protocols/raft.ts';
 import { duration } from '../../shared/drawing.ts';

@@ -1,5 +1,5 @@
 /** Raft's log replication and commit (Ongaro and Ousterhout 2014, 5.3 and 5.4): a leader dies after its entry has reached some followers. */
-import { electionsOf, type RecordedState } from '../../../src/report/index.ts';
+import { electionsOf, type RecordedState } from '../../../src/verdicts/report/index.ts';
 import { during, oneWay } from '../../lab/model/story.ts';
 import raft from '../../lab/protocols/raft.ts';
 import { counted } from '../../shared/format.ts';

@@ -11,7 +11,7 @@ import {
   USUAL_DETOUR,
   usualRoundTripMs,
   vacuumMs,
-} from '../../../src/planner/index.ts';
+} from '../../../src/production/plan/index.ts';
 import { figure } from '../../shared/format.ts';
 import { type Drawing, defineLesson, type Variant } from '../model/lesson.ts';
 import { calculation, design, recall } from '../model/question.ts';

@@ -1,5 +1,5 @@
 /** Vector clocks: a message arrives before one that was sent earlier, and its clock says whether it depends on that one. */
-import { compareVectors, type VersionVector } from '../../../src/clocks/index.ts';
+import { compareVectors, type VersionVector } from '../../../src/base/clocks/index.ts';
 import { during, oneWay } from '../../lab/model/story.ts';
 import causalBroadcast from '../../lab/protocols/causal-broadcast.ts';
 import { duration } from '../../shared/drawing.ts';

@@ -1,5 +1,5 @@
 /** The mastery check: one question from every entry, with the tiers in equal shares. */
-import { Random } from '../../../src/core/index.ts';
+import { Random } from '../../../src/base/core/index.ts';
 import { type Card, cardsOf, type Entry } from './entry.ts';
 import type { MasteryResult } from './progress.ts';
 import { shuffled, tiers } from './question.ts';

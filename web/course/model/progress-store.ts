@@ -2,7 +2,7 @@
  * Keeps progress in the browser's storage. Each change first merges what other tabs have saved. Without storage the course goes on
  * in memory, and `problem` says so.
  */
-import { LightconeError } from '../../../src/core/index.ts';
+import { LightconeError } from '../../../src/base/core/index.ts';
 import { formatProgress, isDamage, merge, noProgress, type Progress, parseProgress, salvageProgress } from './progress.ts';
 
 export const STORAGE_KEY = 'lightcone-course-progress';

@@ -1,6 +1,6 @@
 /** What a learner has done, and its file format. Two copies merge in any order to the same result, so tabs and imports lose nothing. */
-import { LightconeError } from '../../../src/core/index.ts';
-import { show } from '../../../src/scenario/index.ts';
+import { LightconeError } from '../../../src/base/core/index.ts';
+import { show } from '../../../src/verdicts/scenario/index.ts';
 import { type Day, isDay } from './calendar.ts';
 import { hasPassed } from './mastery.ts';
 

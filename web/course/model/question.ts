@@ -1,5 +1,5 @@
 /** Review questions in three tiers: recall, calculation with generated numbers, and design. */
-import type { Random } from '../../../src/core/index.ts';
+import type { Random } from '../../../src/base/core/index.ts';
 
 export const tiers = ['recall', 'calculation', 'design'] as const;
 export type Tier = (typeof tiers)[number];

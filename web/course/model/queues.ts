@@ -1,6 +1,6 @@
 /** The queues of a run of the load balancers over time: as they are, and as a balancer believes them to be. */
-import type { NodeId } from '../../../src/core/index.ts';
-import type { Recording } from '../../../src/report/index.ts';
+import type { NodeId } from '../../../src/base/core/index.ts';
+import type { Recording } from '../../../src/verdicts/report/index.ts';
 
 /** A queue has this length from `atUs` until the next level. */
 export interface Level {

@@ -1,8 +1,15 @@
 /** The part of a run that a page shows, and the questions that lessons ask about it. */
 import type { ComponentChildren, ComponentType } from 'preact';
-import type { NodeId } from '../../../src/core/index.ts';
-import { nameOf, type RecordedMessage, type RecordedOperation, type RecordedState, serversOf, stateAt } from '../../../src/report/index.ts';
-import type { MessageFault } from '../../../src/simulation/index.ts';
+import type { NodeId } from '../../../src/base/core/index.ts';
+import type { MessageFault } from '../../../src/simulator/index.ts';
+import {
+  nameOf,
+  type RecordedMessage,
+  type RecordedOperation,
+  type RecordedState,
+  serversOf,
+  stateAt,
+} from '../../../src/verdicts/report/index.ts';
 import type { LabProtocol } from '../../lab/model/lab-protocol.ts';
 import { emptyStory, nodeName, runStory, type Story, type StoryRun } from '../../lab/model/story.ts';
 import { type Verdict, type Viewpoint, verdictAt } from '../../shared/caption.ts';

@@ -1,5 +1,5 @@
 /** The failure pattern of a server that says wrong things. */
-import { byzantineFailure } from '../../../src/cases/index.ts';
+import { byzantineFailure } from '../../../src/protocols/case-studies/index.ts';
 import { exerciseOf, inPlayground } from '../cases/study-lesson.ts';
 import { defineLesson } from '../model/lesson.ts';
 import { calculation, design, recall } from '../model/question.ts';

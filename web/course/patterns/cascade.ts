@@ -1,5 +1,5 @@
 /** The failure pattern of wrong data that spreads. */
-import { cascade } from '../../../src/cases/index.ts';
+import { cascade } from '../../../src/protocols/case-studies/index.ts';
 import { exerciseOf, inPlayground } from '../cases/study-lesson.ts';
 import { defineLesson } from '../model/lesson.ts';
 import { calculation, design, recall } from '../model/question.ts';

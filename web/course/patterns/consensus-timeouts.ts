@@ -1,5 +1,5 @@
 /** The failure pattern of elections that never finish. */
-import { consensusTimeouts } from '../../../src/cases/index.ts';
+import { consensusTimeouts } from '../../../src/protocols/case-studies/index.ts';
 import { exerciseOf, inPlayground } from '../cases/study-lesson.ts';
 import { defineLesson } from '../model/lesson.ts';
 import { calculation, design, recall } from '../model/question.ts';

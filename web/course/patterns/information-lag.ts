@@ -1,5 +1,5 @@
 /** The failure pattern of a replica that lags. */
-import { informationLag } from '../../../src/cases/index.ts';
+import { informationLag } from '../../../src/protocols/case-studies/index.ts';
 import failover from '../cases/failover.ts';
 import { exerciseOf, inPlayground } from '../cases/study-lesson.ts';
 import { defineLesson } from '../model/lesson.ts';

@@ -1,5 +1,5 @@
 /** Raft whose rewritten messages carry another value, for the playground. */
-import { lyingRaft } from '../../../src/cases/index.ts';
+import { lyingRaft } from '../../../src/protocols/case-studies/index.ts';
 import type { LabProtocol } from '../../lab/model/lab-protocol.ts';
 import raft from '../../lab/protocols/raft.ts';
 

@@ -1,5 +1,5 @@
 /** Services that hand a price to each other, for the playground. */
-import { priceFeed } from '../../../src/cases/index.ts';
+import { priceFeed } from '../../../src/protocols/case-studies/index.ts';
 import { labProtocol } from '../../lab/model/lab-protocol.ts';
 
 export default labProtocol(priceFeed, {

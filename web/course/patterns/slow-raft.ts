@@ -1,5 +1,5 @@
 /** Raft on a congested network, for the playground. */
-import { SLOW_LINK_US, slowRaft, slowRaftSettings } from '../../../src/cases/index.ts';
+import { SLOW_LINK_US, slowRaft, slowRaftSettings } from '../../../src/protocols/case-studies/index.ts';
 import { labProtocol } from '../../lab/model/lab-protocol.ts';
 import raft from '../../lab/protocols/raft.ts';
 

@@ -1,5 +1,5 @@
 /** The failure pattern of two primaries. */
-import { splitBrain } from '../../../src/cases/index.ts';
+import { splitBrain } from '../../../src/protocols/case-studies/index.ts';
 import failover from '../cases/failover.ts';
 import { exerciseOf, inPlayground } from '../cases/study-lesson.ts';
 import { defineLesson } from '../model/lesson.ts';

@@ -1,5 +1,5 @@
 /** From the needs of a system to an architecture, and to the files for `plan`, `simulate` and `watch`. */
-import { leaderPlaces, type Plan, parsePlan, roundTripsOf } from '../../../src/planner/index.ts';
+import { leaderPlaces, type Plan, parsePlan, roundTripsOf } from '../../../src/production/plan/index.ts';
 import { toYaml } from './yaml-text.ts';
 
 export const places = ['virginia', 'ohio', 'oregon', 'sao-paulo', 'ireland', 'frankfurt', 'mumbai', 'singapore', 'tokyo'] as const;

@@ -1,6 +1,6 @@
 /** The playground's shopping cart with the opposite rule: a removal takes only what its device has seen. */
-import { replicatedTypes } from '../../../src/crdt/verify/index.ts';
-import type { ProtocolDefinition } from '../../../src/simulation/index.ts';
+import { replicatedTypes } from '../../../src/libraries/crdt/verify/index.ts';
+import type { ProtocolDefinition } from '../../../src/simulator/index.ts';
 import type { LabProtocol } from '../../lab/model/lab-protocol.ts';
 import cart from '../../lab/protocols/cart.ts';
 

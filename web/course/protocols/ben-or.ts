@@ -1,5 +1,5 @@
 /** Ben-Or's consensus among three nodes that start with 0, 1 and 1. Without its coin it is deterministic. */
-import type { Effects, Input, NodeId } from '../../../src/core/index.ts';
+import type { Effects, Input, NodeId } from '../../../src/base/core/index.ts';
 import { BenOr, type BenOrMessage, type Bit, messageSchema } from '../../../src/protocols/benor/index.ts';
 import { answer, smallProtocol } from './small-protocol.ts';
 

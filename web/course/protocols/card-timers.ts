@@ -2,7 +2,7 @@
  * Raft's election as a card game. Each player draws a card from 1 to 5 and waits that many seconds. Whoever has heard of no leader by
  * then starts a new round and asks for votes. Each player has one vote in a round, and a majority of all players wins.
  */
-import { type Effects, type Input, type NodeId, StateNode } from '../../../src/core/index.ts';
+import { type Effects, type Input, type NodeId, StateNode } from '../../../src/base/core/index.ts';
 import { answer, smallProtocol } from './small-protocol.ts';
 
 type Message = { type: 'ask' | 'vote' | 'lead'; round: number };

@@ -1,5 +1,5 @@
 /** Four services vote on a deployment, with the protocol of `lightcone/vote-http`. A setting says whether `pay` is ready. */
-import { RetryingClient } from '../../../src/ordering/index.ts';
+import { RetryingClient } from '../../../src/base/ordering/index.ts';
 import {
   defaultVoteConfig,
   messageSchema,
@@ -13,7 +13,7 @@ import {
   type VoteRecord,
   voteTimers,
 } from '../../../src/protocols/vote/index.ts';
-import { type AnyNode, oneServer } from '../../../src/simulation/index.ts';
+import { type AnyNode, oneServer } from '../../../src/simulator/index.ts';
 import { smallProtocol } from './small-protocol.ts';
 
 export const services = ['api', 'cart', 'pay', 'mail'] as const;

@@ -1,5 +1,5 @@
 /** Five friends who phone each other about dinner. After a call, both have the newer of their two plans. */
-import { type Effects, type Input, type NodeId, StateNode } from '../../../src/core/index.ts';
+import { type Effects, type Input, type NodeId, StateNode } from '../../../src/base/core/index.ts';
 import { answer, friends, smallProtocol } from './small-protocol.ts';
 
 type Plan = { place: string; version: number };

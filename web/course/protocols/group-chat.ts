@@ -1,7 +1,7 @@
 /** A chat without a server, in which Ben's clock is slow. A setting chooses the order in which a phone shows the messages. */
 
-import { compareTimestamps, HybridClock, type Timestamp } from '../../../src/clocks/index.ts';
-import type { NodeId } from '../../../src/core/index.ts';
+import { compareTimestamps, HybridClock, type Timestamp } from '../../../src/base/clocks/index.ts';
+import type { NodeId } from '../../../src/base/core/index.ts';
 import { during, split } from '../../lab/model/story.ts';
 import { describeLogMessage, type Item, type LogMessage, SharedLog } from './shared-log.ts';
 import { friends, smallProtocol } from './small-protocol.ts';

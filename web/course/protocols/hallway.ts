@@ -1,5 +1,5 @@
 /** Gossip among people in a hallway. Every ten seconds, each one who knows the news tells some others, chosen at random. */
-import { type Effects, type Input, type NodeId, StateNode } from '../../../src/core/index.ts';
+import { type Effects, type Input, type NodeId, StateNode } from '../../../src/base/core/index.ts';
 import { answer, friends, smallProtocol } from './small-protocol.ts';
 
 type Message = { type: 'news'; round: number };

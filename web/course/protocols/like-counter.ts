@@ -1,5 +1,5 @@
 /** Three replicas that count likes, and send their whole state when asked. A setting chooses how they merge. */
-import { type Effects, type Input, type NodeId, StateNode } from '../../../src/core/index.ts';
+import { type Effects, type Input, type NodeId, StateNode } from '../../../src/base/core/index.ts';
 import { answer, smallProtocol } from './small-protocol.ts';
 
 /** Each rule merges two counts. Only `max per node` keeps a count for each node. */

@@ -1,5 +1,5 @@
 /** Three servers report their queues from time to time, and three balancers send them jobs (after Mitzenmacher 2000). */
-import { type Effects, type Input, type NodeId, StateNode } from '../../../src/core/index.ts';
+import { type Effects, type Input, type NodeId, StateNode } from '../../../src/base/core/index.ts';
 import { answer, smallProtocol } from './small-protocol.ts';
 
 export const balancingRules = ['shortest queue', 'better of two', 'in turn'] as const;

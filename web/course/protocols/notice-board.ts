@@ -3,9 +3,9 @@
  * Under `strong`, n1 carries out every operation. Nothing is kept on disk.
  */
 
-import { type Effects, type Input, type NodeId, StateNode } from '../../../src/core/index.ts';
-import { RetryingClient } from '../../../src/ordering/index.ts';
-import { type AnyNode, oneServer } from '../../../src/simulation/index.ts';
+import { type Effects, type Input, type NodeId, StateNode } from '../../../src/base/core/index.ts';
+import { RetryingClient } from '../../../src/base/ordering/index.ts';
+import { type AnyNode, oneServer } from '../../../src/simulator/index.ts';
 import { during, split } from '../../lab/model/story.ts';
 import { smallProtocol } from './small-protocol.ts';
 

@@ -1,6 +1,6 @@
 /** A log of orders on n1, and two views that poll it: the revenue and the largest order. A setting says what a view keeps on disk. */
 
-import { type Effects, type Input, type NodeId, StateNode } from '../../../src/core/index.ts';
+import { type Effects, type Input, type NodeId, StateNode } from '../../../src/base/core/index.ts';
 import { during } from '../../lab/model/story.ts';
 import { answer, smallProtocol } from './small-protocol.ts';
 

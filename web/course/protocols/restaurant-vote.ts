@@ -1,6 +1,6 @@
 /** Five friends text each other their votes for a restaurant. Each leaves as soon as the rules allow, and cannot be called back. */
 
-import { type Effects, type Input, type NodeId, StateNode } from '../../../src/core/index.ts';
+import { type Effects, type Input, type NodeId, StateNode } from '../../../src/base/core/index.ts';
 import { during, split } from '../../lab/model/story.ts';
 import { answer, friends, smallProtocol } from './small-protocol.ts';
 

@@ -1,6 +1,6 @@
 /** A replica of a list that only grows. It sends each new item to all others, and its whole list from time to time. */
-import { type Effects, type Input, type NodeId, type RequestInput, StateNode } from '../../../src/core/index.ts';
-import type { MessageLook } from '../../../src/report/index.ts';
+import { type Effects, type Input, type NodeId, type RequestInput, StateNode } from '../../../src/base/core/index.ts';
+import type { MessageLook } from '../../../src/verdicts/report/index.ts';
 import { answer } from './small-protocol.ts';
 
 export type Item<T> = T & { id: string; author: NodeId };

@@ -1,6 +1,6 @@
 /** The frame of a protocol that exists to show one idea. It has no invariants: its lesson judges the run. */
-import type { Effects, RequestInput, Value } from '../../../src/core/index.ts';
-import { defineProtocol, type ProtocolSpec } from '../../../src/simulation/index.ts';
+import type { Effects, RequestInput, Value } from '../../../src/base/core/index.ts';
+import { defineProtocol, type ProtocolSpec } from '../../../src/simulator/index.ts';
 import { type LabProtocol, labProtocol } from '../../lab/model/lab-protocol.ts';
 
 export function smallProtocol<M, R, I, S extends object, P extends object>(

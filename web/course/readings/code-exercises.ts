@@ -1,5 +1,5 @@
 /** The pages of the exercises in code, which the learner writes in an editor and grades in a terminal. */
-import { bankStages, cartStages, electionStages, type Stage } from '../../../src/exercises/index.ts';
+import { bankStages, cartStages, electionStages, type Stage } from '../../../src/protocols/exercises/index.ts';
 import type { Reading } from './reading.ts';
 
 const exercise = (name: string, stages: readonly Stage[], lessons: readonly string[], introduction: readonly string[]): Reading => ({

@@ -1,7 +1,7 @@
 /** The first page of the course: all entries by section, what is due for review, and export and import of progress. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { LightconeError } from '../../../src/core/index.ts';
+import { LightconeError } from '../../../src/base/core/index.ts';
 import { classes, shortened } from '../../shared/drawing.ts';
 import { OpenButton } from '../../shared/files.tsx';
 import { counted } from '../../shared/format.ts';

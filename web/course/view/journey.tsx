@@ -1,6 +1,6 @@
 /** A write on its way to another city and back: on a globe, and as a space-time diagram with the light cone of the write. */
 import type { JSX } from 'preact';
-import { distanceKm, fibreMs, type Position, usualRoundTripMs, vacuumMs } from '../../../src/planner/index.ts';
+import { distanceKm, fibreMs, type Position, usualRoundTripMs, vacuumMs } from '../../../src/production/plan/index.ts';
 import { clamp } from '../../shared/drawing.ts';
 import { figure } from '../../shared/format.ts';
 import { type Size, useSize } from '../../shared/hooks.ts';

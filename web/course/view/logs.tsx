@@ -1,6 +1,6 @@
 /** The log of each node at the playhead. */
 import type { JSX } from 'preact';
-import { nameOf, serversOf, stateAt } from '../../../src/report/index.ts';
+import { nameOf, serversOf, stateAt } from '../../../src/verdicts/report/index.ts';
 import type { Viewpoint } from '../../shared/caption.ts';
 import { classes, hueOf } from '../../shared/drawing.ts';
 

@@ -1,8 +1,8 @@
 /** The queue of each server up to the playhead, with what a balancer believes about it, and the key to the whole picture. */
 import type { JSX } from 'preact';
 import { useId, useState } from 'preact/hooks';
-import type { NodeId } from '../../../src/core/index.ts';
-import { nameOf, type Recording } from '../../../src/report/index.ts';
+import type { NodeId } from '../../../src/base/core/index.ts';
+import { nameOf, type Recording } from '../../../src/verdicts/report/index.ts';
 import { type Size, useSize } from '../../shared/hooks.ts';
 import type { Chosen } from '../model/lesson.ts';
 import { believedQueue, type Level, levelsUntil, longest, realQueue } from '../model/queues.ts';

@@ -1,7 +1,7 @@
 /** One review question: its options or a field for a number, and after the answer the reason. */
 import type { JSX, TargetedEvent } from 'preact';
 import { useId, useMemo, useState } from 'preact/hooks';
-import { Random } from '../../../src/core/index.ts';
+import { Random } from '../../../src/base/core/index.ts';
 import { figure } from '../../shared/format.ts';
 import type { Card } from '../model/entry.ts';
 import { gradeTyped, shuffled, unitOf } from '../model/question.ts';

@@ -1,7 +1,7 @@
 /** The two pages of questions: the review of what is due, and the mastery check. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
-import { Random } from '../../../src/core/index.ts';
+import { Random } from '../../../src/base/core/index.ts';
 import { counted } from '../../shared/format.ts';
 import { Lazy } from '../../shared/lazy.tsx';
 import { entries } from '../contents.ts';

@@ -1,8 +1,8 @@
 /** A run in pictures: the ring of nodes with room for notes beside it, the space-time diagram and the scrubber. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import type { NodeId } from '../../../src/core/index.ts';
-import { lightCone, nameOf } from '../../../src/report/index.ts';
+import type { NodeId } from '../../../src/base/core/index.ts';
+import { lightCone, nameOf } from '../../../src/verdicts/report/index.ts';
 import { captioned } from '../../lab/model/findings.ts';
 import { fragmentOf } from '../../lab/model/sharing.ts';
 import { addressOf } from '../../lab/view/tabs.tsx';

@@ -1,5 +1,5 @@
 /** How the page names a cluster's state. Colours and marks come from the status that `/health/consensus` reports. */
-import type { PageCluster, PageState } from '../../../src/monitor/index.ts';
+import type { PageCluster, PageState } from '../../../src/production/watch/index.ts';
 import { counted } from '../../shared/format.ts';
 
 /** A cluster as this version of the watch sends it. */

@@ -1,5 +1,5 @@
 /** What the playground says about a run up to the playhead, in the names that are on its screen. */
-import { nameOf, type RecordedViolation, type Recording } from '../../../src/report/index.ts';
+import { nameOf, type RecordedViolation, type Recording } from '../../../src/verdicts/report/index.ts';
 import { contradictionOf, type Verdict, verdictAt } from '../../shared/caption.ts';
 import type { LabProtocol } from './lab-protocol.ts';
 import type { StoryRun } from './story.ts';

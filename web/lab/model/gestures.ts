@@ -1,8 +1,8 @@
 /** What the user does at the playhead. A gesture keeps everything up to that moment, and discards what was to come after it. */
-import type { NodeId } from '../../../src/core/index.ts';
-import type { RecordedMessage } from '../../../src/report/index.ts';
-import type { Fault, FaultAction, ScriptedOperation } from '../../../src/scenario/index.ts';
-import type { MessageFault } from '../../../src/simulation/index.ts';
+import type { NodeId } from '../../../src/base/core/index.ts';
+import type { MessageFault } from '../../../src/simulator/index.ts';
+import type { RecordedMessage } from '../../../src/verdicts/report/index.ts';
+import type { Fault, FaultAction, ScriptedOperation } from '../../../src/verdicts/scenario/index.ts';
 import { LONGEST_MS, nodeName, oneWay, type Story } from './story.ts';
 
 export type Gesture =

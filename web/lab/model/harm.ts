@@ -1,5 +1,5 @@
 /** Harm that a protocol allows. The simulator has no rule against it, but the run must not look like a success. */
-import { nameOf, type RecordedOperation, type Recording } from '../../../src/report/index.ts';
+import { nameOf, type RecordedOperation, type Recording } from '../../../src/verdicts/report/index.ts';
 
 export interface Harm {
   readonly name: string;

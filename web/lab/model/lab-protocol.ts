@@ -1,8 +1,8 @@
 /** What the playground needs of a protocol besides its definition. Each file of `protocols` exports one as its default. */
-import type { NodeId, Value } from '../../../src/core/index.ts';
-import type { Recording } from '../../../src/report/index.ts';
-import type { ScriptedOperation } from '../../../src/scenario/index.ts';
-import { operationNames, type ProtocolDefinition, type Settings } from '../../../src/simulation/index.ts';
+import type { NodeId, Value } from '../../../src/base/core/index.ts';
+import { operationNames, type ProtocolDefinition, type Settings } from '../../../src/simulator/index.ts';
+import type { Recording } from '../../../src/verdicts/report/index.ts';
+import type { ScriptedOperation } from '../../../src/verdicts/scenario/index.ts';
 import type { LegendWords } from '../../shared/caption.ts';
 import type { Harm } from './harm.ts';
 import type { Story } from './story.ts';

@@ -2,9 +2,9 @@
  * Scenes in links and files. Both come from strangers, so a scene must fit a schema that allows only what the playground itself
  * can make, within limits that keep its run short.
  */
-import { LightconeError } from '../../../src/core/index.ts';
-import { type JsonSchema, show, Validator } from '../../../src/scenario/index.ts';
-import { messageFaultsSchema } from '../../../src/simulation/index.ts';
+import { LightconeError } from '../../../src/base/core/index.ts';
+import { messageFaultsSchema } from '../../../src/simulator/index.ts';
+import { type JsonSchema, show, Validator } from '../../../src/verdicts/scenario/index.ts';
 import { treasons } from './gestures.ts';
 import type { LabProtocol } from './lab-protocol.ts';
 import { LONGEST_MS, nodeName, openingOf, runStory, type Scene, type StoryRun } from './story.ts';

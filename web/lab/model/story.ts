@@ -2,8 +2,7 @@
  * A story is all the state of the playground: a seed, settings, faults and operations. Each gesture makes a new story, and the
  * simulator runs that from the start.
  */
-import type { NodeId } from '../../../src/core/index.ts';
-import type { Fault, FaultAction, ScriptedOperation } from '../../../src/scenario/index.ts';
+import type { NodeId } from '../../../src/base/core/index.ts';
 import {
   type MessageFault,
   type Plan,
@@ -13,7 +12,8 @@ import {
   replayOf,
   type Settings,
   scriptedPlan,
-} from '../../../src/simulation/index.ts';
+} from '../../../src/simulator/index.ts';
+import type { Fault, FaultAction, ScriptedOperation } from '../../../src/verdicts/scenario/index.ts';
 import type { LabProtocol } from './lab-protocol.ts';
 
 export interface Story {

@@ -1,6 +1,6 @@
 /** The shopping cart, opening with an item that one side of a partition removes while the other adds to it. */
-import { replicatedTypes } from '../../../src/crdt/verify/index.ts';
-import type { ProtocolDefinition } from '../../../src/simulation/index.ts';
+import { replicatedTypes } from '../../../src/libraries/crdt/verify/index.ts';
+import type { ProtocolDefinition } from '../../../src/simulator/index.ts';
 import { labProtocol } from '../model/lab-protocol.ts';
 import { during, split } from '../model/story.ts';
 

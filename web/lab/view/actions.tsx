@@ -1,9 +1,9 @@
 /** The bar under the stage: what can be done to the selected node, or to the chosen message. */
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import type { NodeId } from '../../../src/core/index.ts';
-import { nameOf, type RecordedMessage, type Recording, serversOf } from '../../../src/report/index.ts';
-import type { Fault, FaultAction } from '../../../src/scenario/index.ts';
+import type { NodeId } from '../../../src/base/core/index.ts';
+import { nameOf, type RecordedMessage, type Recording, serversOf } from '../../../src/verdicts/report/index.ts';
+import type { Fault, FaultAction } from '../../../src/verdicts/scenario/index.ts';
 import { DELAY_MS, type Gesture, treasons } from '../model/gestures.ts';
 import type { OperationButton } from '../model/lab-protocol.ts';
 import { nodeName, oneWay, split } from '../model/story.ts';

@@ -1,7 +1,7 @@
 /** The page of the lab. It opens what the address or a file names, and says why if it cannot. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { LightconeError } from '../../../src/core/index.ts';
+import { LightconeError } from '../../../src/base/core/index.ts';
 import { Boundary } from '../../shared/boundary.tsx';
 import { classes, shortened } from '../../shared/drawing.ts';
 import { type OpenScene, openFile, openFragment, type Shelf } from '../model/sharing.ts';

@@ -1,7 +1,7 @@
 /** The playground for one protocol: the stage with its gestures, what the selected node can know, and the run over time. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { lightCone, nameOf, stateAt } from '../../../src/report/index.ts';
+import { lightCone, nameOf, stateAt } from '../../../src/verdicts/report/index.ts';
 import { Brand } from '../../shared/brand.tsx';
 import { beliefOf, truthOf, type Viewpoint } from '../../shared/caption.ts';
 import { Knowledge, Legend } from '../../shared/knowledge.tsx';

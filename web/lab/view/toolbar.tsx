@@ -1,8 +1,8 @@
 /** The controls that apply to the whole run: its settings and its mutant, undo, and sharing. */
 import type { JSX } from 'preact';
-import type { Value } from '../../../src/core/index.ts';
-import { shellWord } from '../../../src/report/index.ts';
-import type { Settings } from '../../../src/simulation/index.ts';
+import type { Value } from '../../../src/base/core/index.ts';
+import type { Settings } from '../../../src/simulator/index.ts';
+import { shellWord } from '../../../src/verdicts/report/index.ts';
 import { OpenButton, saveFile } from '../../shared/files.tsx';
 import { resized } from '../model/gestures.ts';
 import type { Control } from '../model/lab-protocol.ts';

@@ -1,7 +1,7 @@
 /** The state of the playground: the story with its earlier versions, the playhead, and what is selected. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import type { NodeId } from '../../../src/core/index.ts';
-import type { RecordedMessage } from '../../../src/report/index.ts';
+import type { NodeId } from '../../../src/base/core/index.ts';
+import type { RecordedMessage } from '../../../src/verdicts/report/index.ts';
 import { type Playhead, usePlayhead, wantsMotion } from '../../shared/hooks.ts';
 import { isInFlight } from '../../shared/stage.tsx';
 import { applyGesture, effectMs, type Gesture, toggleLink } from '../model/gestures.ts';

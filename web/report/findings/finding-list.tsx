@@ -1,5 +1,5 @@
 /** The verdict of a search, and a row for each finding: its harm, its place and its best remedy. */
-import type { FindingsPage, PageFinding } from '../../../src/report/index.ts';
+import type { FindingsPage, PageFinding } from '../../../src/verdicts/report/index.ts';
 import { counted } from '../../shared/format.ts';
 import { VerdictBadge } from '../view/checks.tsx';
 import { WithCode } from '../view/with-code.tsx';

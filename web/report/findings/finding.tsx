@@ -1,6 +1,6 @@
 /** One finding: its harm, the lines that cause it, its steps, its remedies and its commands. A simulated run follows. */
 import type { JSX } from 'preact';
-import type { PageFinding, PageMeta, PageStatement } from '../../../src/report/index.ts';
+import type { PageFinding, PageMeta, PageStatement } from '../../../src/verdicts/report/index.ts';
 import { classes } from '../../shared/drawing.ts';
 import { ExplanationView, RoleTag } from '../../shared/explanation.tsx';
 import type { Theme } from '../../shared/palette.ts';

@@ -1,6 +1,6 @@
 /** The page of a search: the list of its findings, or one of them. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { FindingsPage } from '../../../src/report/index.ts';
+import type { FindingsPage } from '../../../src/verdicts/report/index.ts';
 import { keptTheme, useTheme } from '../../shared/theme.ts';
 import { Header } from '../view/header.tsx';
 import type { Store } from '../view/state.ts';

@@ -1,5 +1,5 @@
 /** The remedies of a finding, each with what its trial has shown. */
-import type { PageRemedy } from '../../../src/report/index.ts';
+import type { PageRemedy } from '../../../src/verdicts/report/index.ts';
 import { Copyable } from '../view/copyable.tsx';
 import { WithCode } from '../view/with-code.tsx';
 import { Card } from './card.tsx';

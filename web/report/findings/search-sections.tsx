@@ -1,5 +1,5 @@
 /** What a search says besides its findings: the items to review, what was not tested, and what was covered. */
-import type { FindingsPage } from '../../../src/report/index.ts';
+import type { FindingsPage } from '../../../src/verdicts/report/index.ts';
 import { Copyable } from '../view/copyable.tsx';
 import { WithCode } from '../view/with-code.tsx';
 import { Card } from './card.tsx';

@@ -2,7 +2,7 @@
  * Whether nodes hold the same true: for each stretch of time, do they name one leader in one epoch? A node that was
  * cut off may lead an older epoch for a while; two leaders of one epoch are what a protocol must never have.
  */
-import type { BeliefSegment, ReportBeliefs } from '../../../src/report/index.ts';
+import type { BeliefSegment, ReportBeliefs } from '../../../src/verdicts/report/index.ts';
 
 export type Agreement = 'agree' | 'none' | 'differ' | 'two-leaders' | 'split-brain';
 

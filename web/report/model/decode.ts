@@ -1,5 +1,5 @@
-/** From the text inside the page to the report: base64, gzip, then the parts that `src/report/html-payload.ts` tells. */
-import type { ColumnCoding, ColumnName, PageMeta } from '../../../src/report/index.ts';
+/** From the text inside the page to the report: base64, gzip, then the parts that `src/verdicts/report/html-payload.ts` tells. */
+import type { ColumnCoding, ColumnName, PageMeta } from '../../../src/verdicts/report/index.ts';
 import { type ColumnSet, Operations } from './operations.ts';
 
 export interface Report {

@@ -1,5 +1,5 @@
 /** The operations of a report as columns, and each of them in words. */
-import type { ColumnName, PageMeta } from '../../../src/report/index.ts';
+import type { ColumnName, PageMeta } from '../../../src/verdicts/report/index.ts';
 import { showDuration, showMoment } from '../../shared/format.ts';
 
 export type ColumnSet = { readonly [N in ColumnName]?: Int32Array | Float64Array };

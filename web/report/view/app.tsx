@@ -2,7 +2,7 @@
 
 import { Fragment } from 'preact';
 import { useMemo } from 'preact/hooks';
-import type { PageMeta } from '../../../src/report/index.ts';
+import type { PageMeta } from '../../../src/verdicts/report/index.ts';
 import type { Theme } from '../../shared/palette.ts';
 import { useTheme } from '../../shared/theme.ts';
 import { Beliefs } from './beliefs.tsx';

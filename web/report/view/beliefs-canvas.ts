@@ -1,5 +1,5 @@
 /** The belief matrix as a drawing: above, whether the nodes agree; below, a lane a node with role, leader and epoch. */
-import type { BeliefSegment, ReportBeliefs, ReportFault } from '../../../src/report/index.ts';
+import type { BeliefSegment, ReportBeliefs, ReportFault } from '../../../src/verdicts/report/index.ts';
 import { axisMarks } from '../../shared/format.ts';
 import { faultColour, inkOn, okabeIto, roleColour, type Theme } from '../../shared/palette.ts';
 import { type Agreement, agreementWords, beliefWords, type Stretch } from '../model/beliefs.ts';

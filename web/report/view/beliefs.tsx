@@ -1,6 +1,6 @@
 /** What each node held true over time, on the timeline's stretch of time, and where the nodes disagreed. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import type { ReportBeliefs } from '../../../src/report/index.ts';
+import type { ReportBeliefs } from '../../../src/verdicts/report/index.ts';
 import { counted, showMoment } from '../../shared/format.ts';
 import type { Theme } from '../../shared/palette.ts';
 import { useWidth } from '../../shared/use-width.ts';

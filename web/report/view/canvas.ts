@@ -1,5 +1,5 @@
 /** A canvas that is sharp on every screen, and what all drawings on the time axis share. */
-import type { ReportFault } from '../../../src/report/index.ts';
+import type { ReportFault } from '../../../src/verdicts/report/index.ts';
 import { faultColour, type Theme } from '../../shared/palette.ts';
 
 export const FONT = '12px system-ui, -apple-system, "Segoe UI", Roboto, "Liberation Sans", sans-serif';

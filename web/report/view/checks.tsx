@@ -1,7 +1,7 @@
 /** What was checked, with what outcome, and every anomaly found. */
 import { useState } from 'preact/hooks';
-import type { Verdict } from '../../../src/checkers/index.ts';
-import type { ReportAnomaly, ReportCheck } from '../../../src/report/index.ts';
+import type { Verdict } from '../../../src/verdicts/checkers/index.ts';
+import type { ReportAnomaly, ReportCheck } from '../../../src/verdicts/report/index.ts';
 import { counted, figure, showDuration } from '../../shared/format.ts';
 import { checkFigures } from '../model/check-figures.ts';
 import { goToTimeline } from './counterexample.tsx';

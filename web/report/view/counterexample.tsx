@@ -1,6 +1,6 @@
 /** The counterexample of each violated check: its story, and its operations in order. */
 import { useMemo } from 'preact/hooks';
-import type { ReportCheck } from '../../../src/report/index.ts';
+import type { ReportCheck } from '../../../src/verdicts/report/index.ts';
 import { counted } from '../../shared/format.ts';
 import { everything } from '../model/lanes.ts';
 import { useStore } from './state.ts';

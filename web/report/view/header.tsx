@@ -1,6 +1,6 @@
 /** The head of the page, and the facts of the run: its size, and how to repeat it. */
 
-import type { PageMeta } from '../../../src/report/index.ts';
+import type { PageMeta } from '../../../src/verdicts/report/index.ts';
 import { Brand } from '../../shared/brand.tsx';
 import { counted, figure, showDuration } from '../../shared/format.ts';
 import { keepTheme, type ThemeChoice } from '../../shared/theme.ts';

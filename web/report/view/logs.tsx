@@ -1,6 +1,6 @@
 /** The nodes' logs around a moment: that of the chosen operation, of a fault, or one that is typed in. */
 import { useMemo, useState } from 'preact/hooks';
-import type { PageMeta } from '../../../src/report/index.ts';
+import type { PageMeta } from '../../../src/verdicts/report/index.ts';
 import { openingUs } from '../../shared/excerpt.ts';
 import { counted, showMoment } from '../../shared/format.ts';
 import { useStore } from './state.ts';

@@ -1,6 +1,6 @@
 /** What the report opens with: the verdict, the contradiction in one sentence, and the space-time diagram around it. */
-import type { Verdict } from '../../../src/checkers/index.ts';
-import { type Excerpt, electionsOf, type PageMeta } from '../../../src/report/index.ts';
+import type { Verdict } from '../../../src/verdicts/checkers/index.ts';
+import { type Excerpt, electionsOf, type PageMeta } from '../../../src/verdicts/report/index.ts';
 import { contradictionOf, splitHeadline } from '../../shared/caption.ts';
 import { classes, shortened } from '../../shared/drawing.ts';
 import { excerptNotes, offenceUs, offenderOf } from '../../shared/excerpt.ts';

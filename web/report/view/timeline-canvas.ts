@@ -2,7 +2,7 @@
  * The timeline as a drawing. An operation that is wide enough is a bar of its own; where many fall on one pixel they
  * become one column, in which those that failed (above) and those of unknown outcome (below) are never lost.
  */
-import type { ReportFault } from '../../../src/report/index.ts';
+import type { ReportFault } from '../../../src/verdicts/report/index.ts';
 import { axisMarks } from '../../shared/format.ts';
 import { faultColour, inkOn, statusColours, type Theme } from '../../shared/palette.ts';
 import { before, type Lane, operationAt } from '../model/lanes.ts';

@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { whyNoFence } from '../../../processes/index.ts';
+import { whyNoFence } from '../../../services/real-runner/index.ts';
 import { commandIn } from '../../testing.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-check-operations-'));

@@ -2,8 +2,9 @@
 
 import { dirname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { LightconeError } from '../../../core/index.ts';
-import { type RealFinding, type RealResult, searchProcesses, whyNoFence } from '../../../processes/index.ts';
+import { LightconeError } from '../../../base/core/index.ts';
+import { realProgramOf, type TranslatedProgram } from '../../../services/project-reader/index.ts';
+import { type RealFinding, type RealResult, searchProcesses, whyNoFence } from '../../../services/real-runner/index.ts';
 import {
   checkOnly,
   checkOperationCount,
@@ -12,9 +13,8 @@ import {
   publicNamesOf,
   type Redactor,
   redactError,
-} from '../../../programs/index.ts';
-import { realProgramOf, type TranslatedProgram } from '../../../project/index.ts';
-import { oneLine } from '../../../report/index.ts';
+} from '../../../services/simulated-runner/index.ts';
+import { oneLine } from '../../../verdicts/report/index.ts';
 import { checkOutputFiles } from '../../pull-request/outputs.ts';
 import type { Arguments } from '../../shell/arguments.ts';
 import { warnOfUnprotectedFiles } from '../../shell/no-fence.ts';

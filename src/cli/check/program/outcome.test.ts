@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { RealResult } from '../../../processes/index.ts';
+import type { RealResult } from '../../../services/real-runner/index.ts';
 import { judgeResult } from './outcome.ts';
 
 const gone = { name: 'race:buy+buy', orders: 4 };

@@ -1,7 +1,8 @@
 /** The verdict of a search on real processes. */
-import { conclude } from '../../../checkers/index.ts';
-import type { RealFinding, RealProgram, RealResult } from '../../../processes/index.ts';
-import { FindingList } from '../../../programs/index.ts';
+
+import type { RealFinding, RealProgram, RealResult } from '../../../services/real-runner/index.ts';
+import { FindingList } from '../../../services/simulated-runner/index.ts';
+import { conclude } from '../../../verdicts/checkers/index.ts';
 import type { JudgedSearch } from '../../simulate/findings-files.ts';
 
 export interface Circumstances {

@@ -1,7 +1,7 @@
 /** `--parallel` of `check` for a program with `operations`. */
 import { Worker } from 'node:worker_threads';
-import type { ParallelOptions } from '../../../processes/index.ts';
-import { oneLine } from '../../../report/index.ts';
+import type { ParallelOptions } from '../../../services/real-runner/index.ts';
+import { oneLine } from '../../../verdicts/report/index.ts';
 import type { Arguments } from '../../shell/arguments.ts';
 import { wrapped } from '../../shell/report.ts';
 import type { Io } from '../../shell/verb.ts';

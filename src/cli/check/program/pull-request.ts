@@ -1,5 +1,5 @@
 /** Describes a search on real processes for the outputs of a pull request. */
-import type { RealFinding } from '../../../processes/index.ts';
+import type { RealFinding } from '../../../services/real-runner/index.ts';
 import type { EndedSearch, LocatedStep } from '../../pull-request/search-report.ts';
 import type { Arguments } from '../../shell/arguments.ts';
 import type { JudgedSearch } from '../../simulate/findings-files.ts';

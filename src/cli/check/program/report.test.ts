@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { Remedy } from '../../../comparison/index.ts';
-import type { RealFinding, RealResult } from '../../../processes/index.ts';
+import type { Remedy } from '../../../services/race-search/index.ts';
+import type { RealFinding, RealResult } from '../../../services/real-runner/index.ts';
 import { parseArguments } from '../../shell/arguments.ts';
 import { PrintedFindings } from '../../simulate/printed-findings.ts';
 import { recordingIo } from '../../testing.ts';

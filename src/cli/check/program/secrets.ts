@@ -1,5 +1,11 @@
 /** The secrets that no output of real processes may show. */
-import { createRedactor, type PublicNames, type Redactor, redactorOfSecrets, secretsOfVariable } from '../../../programs/index.ts';
+import {
+  createRedactor,
+  type PublicNames,
+  type Redactor,
+  redactorOfSecrets,
+  secretsOfVariable,
+} from '../../../services/simulated-runner/index.ts';
 import type { Arguments } from '../../shell/arguments.ts';
 import type { Io } from '../../shell/verb.ts';
 

@@ -2,8 +2,8 @@
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { workerData } from 'node:worker_threads';
-import { installFileRedirection, serveSession } from '../../../processes/index.ts';
-import { realProgramOf } from '../../../project/index.ts';
+import { realProgramOf } from '../../../services/project-reader/index.ts';
+import { installFileRedirection, serveSession } from '../../../services/real-runner/index.ts';
 import { defaultExportOf } from '../../shell/user-module.ts';
 
 export interface SessionThreadData {

@@ -1,6 +1,6 @@
 /** The statements and outside calls in the run of a finding, as lines of text. */
-import type { TimelineStep } from '../../../processes/index.ts';
-import { cutTo } from '../../../report/index.ts';
+import type { TimelineStep } from '../../../services/real-runner/index.ts';
+import { cutTo } from '../../../verdicts/report/index.ts';
 
 const STEPS_IN_TERMINAL = 14;
 const SHORTEST_STATEMENT = 48;

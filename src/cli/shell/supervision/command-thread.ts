@@ -1,7 +1,7 @@
 /** The main thread's side of the command's thread: it passes on the output, and ends the command with the right report and exit code. */
 import { fstatSync } from 'node:fs';
 import { SHARE_ENV, Worker } from 'node:worker_threads';
-import { errorKinds, exitCodes } from '../../../core/index.ts';
+import { errorKinds, exitCodes } from '../../../base/core/index.ts';
 import type { Io, PendingReport } from '../verb.ts';
 import type { WorkerMessage, WorkerStart } from '../worker-io.ts';
 import { deliverReport } from './handover.ts';

@@ -6,7 +6,7 @@
  * 3. When the command ends, normally or not, the main thread delivers that report once, and exits with its code.
  */
 
-import { LightconeError } from '../../../core/index.ts';
+import { LightconeError } from '../../../base/core/index.ts';
 import { appendSummary, printAnnotation } from '../github.ts';
 import { writeOutput } from '../output-file.ts';
 import type { Io, PendingReport } from '../verb.ts';

@@ -3,7 +3,7 @@
  * thread keeps on it. A protocol or service that loops blocks its own thread, so only the main thread can end the command.
  */
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
-import { EXPLORING, PULSE_WORDS, readPulse, sharePulse } from '../../../core/index.ts';
+import { EXPLORING, PULSE_WORDS, readPulse, sharePulse } from '../../../base/core/index.ts';
 
 const KEY = 'lightcone.pulses';
 /** Slot 0 is that of the command's thread. The others are for threads that run seeds or experiments. */

@@ -1,5 +1,5 @@
 /** Decides when a simulated run counts as stuck, and what the command then says. */
-import { errorKinds, exitCodes } from '../../../core/index.ts';
+import { errorKinds, exitCodes } from '../../../base/core/index.ts';
 import { notedViolation, PulseWatch, type StuckRun } from './pulses.ts';
 import { describeStuckPlace } from './stuck-place.ts';
 

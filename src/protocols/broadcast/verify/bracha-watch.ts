@@ -3,9 +3,9 @@
  * checked once a node has long heard enough others without delivering. A node is faulty in a broadcast if it is
  * Byzantine or restarted during it. If more than f nodes are faulty, nothing is promised.
  */
-import { fail, type NodeId, type Request } from '../../../core/index.ts';
-import type { WatchedWorld } from '../../../simulation/index.ts';
-import { Invariants, type Reach } from '../../../simulation/index.ts';
+import { fail, type NodeId, type Request } from '../../../base/core/index.ts';
+import type { WatchedWorld } from '../../../simulator/index.ts';
+import { Invariants, type Reach } from '../../../simulator/index.ts';
 import type { BrachaMessage, Deal, Delivered } from '../index.ts';
 
 const PATIENCE_US = 4_000_000;

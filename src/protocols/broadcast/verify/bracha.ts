@@ -2,9 +2,9 @@
  * The definition of Bracha's reliable broadcast for the simulator. It uses no clocks and tolerates any delay, lost
  * messages, and f Byzantine nodes.
  */
-import { checkFields, type NodeId, type OptionFields, type Schema } from '../../../core/index.ts';
-import type { FaultKind } from '../../../scenario/index.ts';
-import { type AnyNode, type Goal, generalGoals, type LyingSpeech, PART_FIELDS, type Subject } from '../../../simulation/index.ts';
+import { checkFields, type NodeId, type OptionFields, type Schema } from '../../../base/core/index.ts';
+import { type AnyNode, type Goal, generalGoals, type LyingSpeech, PART_FIELDS, type Subject } from '../../../simulator/index.ts';
+import type { FaultKind } from '../../../verdicts/scenario/index.ts';
 import { type BrachaConfig, type BrachaMessage, brachaSchema, brachaTimers, GameClient, noRecord, ReliableBroadcast } from '../index.ts';
 import { BrachaWatch, senderDrawn } from './bracha-watch.ts';
 import { drawGameSettings, gameSettings, oralTraitors } from './game-settings.ts';

@@ -1,7 +1,7 @@
 /** The classics in the simulator: replay, one liar too many, what is refused; and four generals explored in full. */
 import { expect, test } from 'vitest';
 import { byLevel } from '../../../../test/support/level.ts';
-import { campaign, drawPlan, exploreProtocol, simulate } from '../../../simulation/index.ts';
+import { campaign, drawPlan, exploreProtocol, simulate } from '../../../simulator/index.ts';
 import { brachaSubject } from './bracha.ts';
 import { senderDrawn } from './bracha-watch.ts';
 import { cardElectionSubject, highestCardSubject } from './cards.ts';

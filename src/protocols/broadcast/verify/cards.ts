@@ -2,8 +2,8 @@
  * The definitions of the card games for the simulator: the highest card with two viewers and a Byzantine player, and
  * the election by random cards.
  */
-import { checkFields, type NodeId, type OptionFields, type Schema } from '../../../core/index.ts';
-import { type AnyNode, type LyingSpeech, PART_FIELDS, type Subject } from '../../../simulation/index.ts';
+import { checkFields, type NodeId, type OptionFields, type Schema } from '../../../base/core/index.ts';
+import { type AnyNode, type LyingSpeech, PART_FIELDS, type Subject } from '../../../simulator/index.ts';
 import {
   type CardClaim,
   CardElection,

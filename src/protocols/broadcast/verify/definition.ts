@@ -2,8 +2,8 @@
  * The classic protocols for agreement with Byzantine nodes as one value each: how they are simulated, explored, tested by
  * mutants and compared.
  */
-import { formula } from '../../../planner/index.ts';
-import { protocolOf, third } from '../../../simulation/index.ts';
+import { formula } from '../../../base/core/index.ts';
+import { protocolOf, third } from '../../../simulator/index.ts';
 import { type BrachaClass, brachaSubject } from './bracha.ts';
 import { type CardElectionClass, cardElectionSubject, type HighestCardClass, highestCardSubject } from './cards.ts';
 import { defaultGameSettings } from './game-settings.ts';

@@ -1,6 +1,6 @@
 /** The settings of the simulated games and of reliable broadcast, in milliseconds and plain words. */
-import type { Random } from '../../../core/index.ts';
-import { type Settings, settingsOf } from '../../../simulation/index.ts';
+import type { Random } from '../../../base/core/index.ts';
+import { type Settings, settingsOf } from '../../../simulator/index.ts';
 
 export interface GameSettings {
   /** The number of Byzantine players that the protocol is configured for. -1: the maximum for the number of players. */

@@ -2,9 +2,9 @@
  * The common part of the definitions of all synchronous games. They tolerate only faulty players, and every other fault
  * makes a player faulty.
  */
-import type { NodeId, Schema, Value } from '../../../core/index.ts';
-import type { AnyNode, Goal, LyingSpeech, PlannedOperation, Settings, Subject } from '../../../simulation/index.ts';
-import { generalGoals } from '../../../simulation/index.ts';
+import type { NodeId, Schema, Value } from '../../../base/core/index.ts';
+import type { AnyNode, Goal, LyingSpeech, PlannedOperation, Settings, Subject } from '../../../simulator/index.ts';
+import { generalGoals } from '../../../simulator/index.ts';
 import { type Deal, GameClient, gameTimers, noRecord } from '../index.ts';
 import { drawGameSettings, type GameSettings, gameSettings } from './game-settings.ts';
 import { type GamePromise, GameWatch } from './game-watch.ts';

@@ -3,9 +3,9 @@
  * restarted during the game, was never told of it, or missed an honest message before it decided (the papers assume
  * synchrony). If more players are faulty than the game tolerates, nothing is promised.
  */
-import { InvariantViolation, type NodeId, type Request, type Schema, type Value } from '../../../core/index.ts';
-import type { WatchedWorld } from '../../../simulation/index.ts';
-import { Invariants, type Reach } from '../../../simulation/index.ts';
+import { InvariantViolation, type NodeId, type Request, type Schema, type Value } from '../../../base/core/index.ts';
+import type { WatchedWorld } from '../../../simulator/index.ts';
+import { Invariants, type Reach } from '../../../simulator/index.ts';
 import type { Decided, GameMessage } from '../index.ts';
 
 /** The known facts about one game. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { exploreProtocol } from '../../../simulation/index.ts';
+import { exploreProtocol } from '../../../simulator/index.ts';
 import { highestCardWorld } from './game-worlds.ts';
 import { gameMutantNamed, highestCardMutants } from './mutants/broadcast-mutants.ts';
 import { signedGeneralsWorld } from './signed-generals-world.ts';

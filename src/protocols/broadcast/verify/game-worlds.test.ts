@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { exploreProtocol } from '../../../simulation/index.ts';
+import { exploreProtocol } from '../../../simulator/index.ts';
 import { cardElectionWorld } from './game-worlds.ts';
 import { cardElectionMutants, gameMutantNamed, signedMutants } from './mutants/broadcast-mutants.ts';
 import { signedGeneralsWorld } from './signed-generals-world.ts';

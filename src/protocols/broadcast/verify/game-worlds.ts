@@ -3,7 +3,7 @@
  * each node something different. The explorer follows every order of messages. There are no clocks: a game ends once
  * every node has sent its messages. The invariant is that no two honest nodes decide differently.
  */
-import type { NodeId, Value } from '../../../core/index.ts';
+import type { NodeId, Value } from '../../../base/core/index.ts';
 import type {
   AnyNode,
   Broken,
@@ -13,8 +13,8 @@ import type {
   Model,
   WorldEvent,
   WorldOptions,
-} from '../../../simulation/index.ts';
-import { HearsayModel, type Lies, Traitor } from '../../../simulation/index.ts';
+} from '../../../simulator/index.ts';
+import { HearsayModel, type Lies, Traitor } from '../../../simulator/index.ts';
 import {
   type BrachaConfig,
   type BrachaMessage,

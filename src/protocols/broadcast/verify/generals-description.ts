@@ -1,7 +1,7 @@
 /** How pictures show the generals with oral messages, and the orders that a chosen commander can give. */
-import type { Value } from '../../../core/index.ts';
-import { SHOWN_ENTRIES, type StateEntry } from '../../../report/index.ts';
-import type { Action, Subject } from '../../../simulation/index.ts';
+import type { Value } from '../../../base/core/index.ts';
+import type { Action, Subject } from '../../../simulator/index.ts';
+import { SHOWN_ENTRIES, type StateEntry } from '../../../verdicts/report/index.ts';
 import type { Decided, OralGenerals, OralMessage } from '../index.ts';
 
 /** By their numbers. */

@@ -3,7 +3,7 @@
  * Pease 1982).
  */
 
-import { checkFields, type NodeId, type OptionFields, type Random, type Schema, type Value } from '../../../core/index.ts';
+import { checkFields, type NodeId, type OptionFields, type Random, type Schema, type Value } from '../../../base/core/index.ts';
 import {
   type AnyNode,
   type Goal,
@@ -12,7 +12,7 @@ import {
   type PlannedOperation,
   type Reach,
   type Subject,
-} from '../../../simulation/index.ts';
+} from '../../../simulator/index.ts';
 import {
   type Deal,
   type OralConfig,

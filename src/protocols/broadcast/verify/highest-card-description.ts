@@ -1,6 +1,7 @@
 /** How pictures show the players of the highest card, and the operation that deals. */
-import type { StateEntry } from '../../../report/index.ts';
-import type { Subject } from '../../../simulation/index.ts';
+
+import type { Subject } from '../../../simulator/index.ts';
+import type { StateEntry } from '../../../verdicts/report/index.ts';
 import { type CardClaim, type Decided, type HighestCard, witnessesOf } from '../index.ts';
 
 export const highestCardDescription: Pick<Subject, 'describe' | 'describeMessage' | 'actions'> = {

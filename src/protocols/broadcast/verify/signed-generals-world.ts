@@ -4,9 +4,9 @@
  * its messages have arrived. Messages therefore arrive in any order while the clocks stand still, and the explorer
  * checks what each general would decide once no message is in flight.
  */
-import type { Effects, NodeId, Value } from '../../../core/index.ts';
-import type { AnyNode, ExploreProtocolOptions, Property, WorldOptions } from '../../../simulation/index.ts';
-import { LiarNode, nameOf, type Saying, WorldModel } from '../../../simulation/index.ts';
+import type { Effects, NodeId, Value } from '../../../base/core/index.ts';
+import type { AnyNode, ExploreProtocolOptions, Property, WorldOptions } from '../../../simulator/index.ts';
+import { LiarNode, nameOf, type Saying, WorldModel } from '../../../simulator/index.ts';
 import { type Decided, type SignedConfig, SignedGenerals, type SignedMessage, signedContent, signedProtocol } from '../index.ts';
 
 type SignedClass = new (id: NodeId, peers: readonly NodeId[], config: SignedConfig) => SignedGenerals;

@@ -1,8 +1,7 @@
 /** Causal broadcast as one value: how it is simulated and explored, and its mutants. */
 
-import { InvariantViolation, type NodeId } from '../../../core/index.ts';
-import { formula } from '../../../planner/index.ts';
-import { type AnyNode, defineProtocol, type HistoryObserver, withoutLeases } from '../../../simulation/index.ts';
+import { formula, InvariantViolation, type NodeId } from '../../../base/core/index.ts';
+import { type AnyNode, defineProtocol, type HistoryObserver, withoutLeases } from '../../../simulator/index.ts';
 import {
   broadcastMessages,
   broadcastRecords,

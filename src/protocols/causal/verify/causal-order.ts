@@ -2,8 +2,8 @@
  * The invariants of causal order, from what nodes say that they have learnt. A node that has an item has everything that
  * the author had (`causal-order`), and shows it or something newer (`complete`).
  */
-import { InvariantViolation, type NodeId } from '../../../core/index.ts';
-import { type Broken, type HistoryObserver, Invariants, type World, type WorldEvent } from '../../../simulation/index.ts';
+import { InvariantViolation, type NodeId } from '../../../base/core/index.ts';
+import { type Broken, type HistoryObserver, Invariants, type World, type WorldEvent } from '../../../simulator/index.ts';
 import type { Item, Learnt, Vector } from '../index.ts';
 
 /** Items with the same key replace each other: the highest stamp wins. */

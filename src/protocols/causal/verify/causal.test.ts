@@ -1,6 +1,6 @@
 import { describe, expect, it, test } from 'vitest';
 import { byLevel } from '../../../../test/support/level.ts';
-import { campaign } from '../../../simulation/index.ts';
+import { campaign } from '../../../simulator/index.ts';
 import { guarantees } from '../index.ts';
 import { causalBroadcast, causalStore } from './index.ts';
 

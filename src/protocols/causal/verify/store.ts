@@ -1,8 +1,8 @@
 /** The causal store as one value: how it is simulated and explored, what its sessions promise, and its mutants. */
-import { type Checker, checkers, defaultBudget } from '../../../checkers/index.ts';
-import type { NodeId, Value } from '../../../core/index.ts';
-import { RetryingClient } from '../../../ordering/index.ts';
-import { formula } from '../../../planner/index.ts';
+
+import type { NodeId, Value } from '../../../base/core/index.ts';
+import { formula } from '../../../base/core/index.ts';
+import { RetryingClient } from '../../../base/ordering/index.ts';
 import {
   type AnyNode,
   defineProtocol,
@@ -10,8 +10,9 @@ import {
   type ProtocolSpec,
   type WorldOptions,
   withoutLeases,
-} from '../../../simulation/index.ts';
-import type { TraceView } from '../../../trace/index.ts';
+} from '../../../simulator/index.ts';
+import { type Checker, checkers, defaultBudget } from '../../../verdicts/checkers/index.ts';
+import type { TraceView } from '../../../verdicts/trace/index.ts';
 import {
   type CausalMessage,
   CausalStore,

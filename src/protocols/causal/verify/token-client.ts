@@ -2,8 +2,8 @@
  * A client that carries the token of its last answer to the next region that it asks. A refused request and a read without an
  * answer go to the next region. A write without an answer may have taken effect, so it is not repeated.
  */
-import type { NodeId, Value } from '../../../core/index.ts';
-import { type ClientRule, type RetryConfig, uniqueId } from '../../../ordering/index.ts';
+import type { NodeId, Value } from '../../../base/core/index.ts';
+import { type ClientRule, type RetryConfig, uniqueId } from '../../../base/ordering/index.ts';
 import type { Guarantee, SessionToken } from '../index.ts';
 
 interface Memory {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { byLevel } from '../../../../test/support/level.ts';
-import { campaign } from '../../../simulation/index.ts';
+import { campaign } from '../../../simulator/index.ts';
 import { chain } from './definition.ts';
 
 describe('chain replication', () => {

@@ -3,7 +3,7 @@
  * depends only on the acceptor's records. It forgets nothing, because Paxos Commit would first have to know that no site
  * will ask again, and the paper does not cover that.
  */
-import type { Value, Writer } from '../../../core/index.ts';
+import type { Value, Writer } from '../../../base/core/index.ts';
 import { keyOf, type Site, type TransactionId } from '../transaction.ts';
 import type { Accepted, AcceptorRecord } from './message.ts';
 

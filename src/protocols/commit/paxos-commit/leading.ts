@@ -3,7 +3,7 @@
  * have promised and accepted, the transactions whose outcome it wants to find out, and the outcomes that it has found
  * out.
  */
-import type { Writer } from '../../../core/index.ts';
+import type { Writer } from '../../../base/core/index.ts';
 import { keyOf, type Site, type TransactionId } from '../transaction.ts';
 import type { Accepted, InstanceVote } from './message.ts';
 

@@ -3,7 +3,7 @@
  * instance of Paxos for each resource manager, and one message covers all instances of a transaction. Ballot 0 belongs
  * to the resource managers.
  */
-import { type Schema, schema } from '../../../core/index.ts';
+import { type Schema, schema } from '../../../base/core/index.ts';
 import {
   type CommitRecord,
   type Part,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { byLevel } from '../../../../test/support/level.ts';
-import { type NodeId, Random, type Reply, type Value, Writer } from '../../../core/index.ts';
+import { type NodeId, Random, type Reply, type Value, Writer } from '../../../base/core/index.ts';
 import { commitProtocol, type PaxosCommit, type PaxosCommitConfig, paxosCommitProtocol } from '../index.ts';
 import { Cluster } from '../testing.ts';
 import { RandomRun } from '../testing-run.ts';

@@ -4,7 +4,7 @@
  * in doubt. With F = 0 it is two-phase commit. One node has all roles: resource manager, acceptor (the first nodes) and
  * leader.
  */
-import type { Input, NodeId, Protocol, Writer } from '../../../core/index.ts';
+import type { Input, NodeId, Protocol, Writer } from '../../../base/core/index.ts';
 import type { Change, Coordinated, Participated } from '../ledger.ts';
 import type { CommitIndication, OutOf } from '../site.ts';
 import { type CommitRecord, keyOf, type Part, type Site, type TransactionId } from '../transaction.ts';

@@ -2,7 +2,7 @@
  * The decisions of Paxos Commit, each in its own method, so that a mutant can change one of them, and the checks of a
  * message's sender and role. Sections are those of Gray, Lamport (2006).
  */
-import type { NodeId } from '../../../core/index.ts';
+import type { NodeId } from '../../../base/core/index.ts';
 import type { Participated } from '../ledger.ts';
 import { LocalNode } from '../local-node.ts';
 import type { DropCode } from '../site.ts';

@@ -1,5 +1,5 @@
 /** The messages, records and settings of three-phase commit. */
-import { type Schema, schema } from '../../../core/index.ts';
+import { type Schema, schema } from '../../../base/core/index.ts';
 import { type CommitConfig, defaultCommitConfig } from '../config.ts';
 import {
   type CommitRecord,

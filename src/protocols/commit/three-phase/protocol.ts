@@ -1,5 +1,5 @@
 /** The three-phase commit protocol for any host. */
-import type { Protocol } from '../../../core/index.ts';
+import type { Protocol } from '../../../base/core/index.ts';
 import type { CommitIndication } from '../site.ts';
 import { type ThreePhaseConfig, type ThreePhaseMessage, type ThreePhaseRecord, threePhaseMessages, threePhaseRecords } from './message.ts';
 import { ThreePhaseCommit, threePhaseTimers } from './three-phase-commit.ts';

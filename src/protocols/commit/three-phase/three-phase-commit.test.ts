@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type NodeId, Random, type Value } from '../../../core/index.ts';
+import { type NodeId, Random, type Value } from '../../../base/core/index.ts';
 import { defaultThreePhaseConfig, type ThreePhaseCommit, threePhaseProtocol } from '../index.ts';
 import { Cluster } from '../testing.ts';
 

@@ -5,7 +5,7 @@
  * distinguish failed sites from slow ones. It is unsafe where they cannot: in a partition, two halves may decide
  * differently.
  */
-import type { Input, NodeId, Value, Writer } from '../../../core/index.ts';
+import type { Input, NodeId, Value, Writer } from '../../../base/core/index.ts';
 import type { Change, Coordinated, Participated } from '../ledger.ts';
 import type { OutOf } from '../site.ts';
 import { type CommitRecord, keyOf, type Site, type TransactionId } from '../transaction.ts';

@@ -3,7 +3,7 @@
  * of a message's sender. The termination rules TR1 to TR4 are those of Bernstein, Hadzilacos, Goodman (1987), 7.5, after
  * Skeen (1981).
  */
-import type { NodeId } from '../../../core/index.ts';
+import type { NodeId } from '../../../base/core/index.ts';
 import type { Coordinated, Participated } from '../ledger.ts';
 import { LocalNode } from '../local-node.ts';
 import type { DropCode } from '../site.ts';

@@ -3,9 +3,9 @@
  * agreement. AC2: stability. AC3: commit only if all voted yes. AC4: abort only for a reason. Each protocol adds the
  * promises of its own messages.
  */
-import { fail, getOrCreate, type NodeId, type Value } from '../../../core/index.ts';
-import type { WatchedWorld } from '../../../simulation/index.ts';
-import { type AnyNode, Invariants, type Reach } from '../../../simulation/index.ts';
+import { fail, getOrCreate, type NodeId, type Value } from '../../../base/core/index.ts';
+import type { WatchedWorld } from '../../../simulator/index.ts';
+import { type AnyNode, Invariants, type Reach } from '../../../simulator/index.ts';
 import { type CommitIndication, type CommitRecord, DecisionWatch, keyOf, Ledger, type TransactionId } from '../index.ts';
 
 interface Begun {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { exploreProtocol } from '../../../simulation/index.ts';
+import { exploreProtocol } from '../../../simulator/index.ts';
 import { paxosCommitMutantNamed } from './mutants/paxos-commit-mutants.ts';
 import { paxosCommitWorld } from './paxos-commit-world.ts';
 import { threePhaseWorld } from './three-phase-world.ts';

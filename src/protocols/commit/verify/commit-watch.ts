@@ -4,9 +4,9 @@
  * AC4: abort only for a reason. After a crash these promises rely on the disk, so a node must write before it speaks,
  * as far as its presumption requires that (Mohan, Lindsay, Obermarck 1986, 3).
  */
-import { fail, type NodeId, type Value } from '../../../core/index.ts';
-import type { WatchedWorld } from '../../../simulation/index.ts';
-import { type AnyNode, Invariants, type Reach } from '../../../simulation/index.ts';
+import { fail, type NodeId, type Value } from '../../../base/core/index.ts';
+import type { WatchedWorld } from '../../../simulator/index.ts';
+import { type AnyNode, Invariants, type Reach } from '../../../simulator/index.ts';
 import {
   type CommitIndication,
   type CommitMessage,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { exploreProtocol } from '../../../simulation/index.ts';
+import { exploreProtocol } from '../../../simulator/index.ts';
 import { commitWorld } from './commit-world.ts';
 
 test('three sites: all 288 states of the specification, and every run of the real nodes within the bounds, agree', () => {

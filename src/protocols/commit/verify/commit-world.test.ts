@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { exploreProtocol } from '../../../simulation/index.ts';
+import { exploreProtocol } from '../../../simulator/index.ts';
 import { commitWorld } from './commit-world.ts';
 import { commitMutantNamed } from './mutants/commit-mutants.ts';
 

@@ -3,7 +3,7 @@
  * one transaction of all sites. The invariant is that no two nodes decide differently (AC1). Here it includes AC2 and
  * AC3, because a site that has not voted yes can be made to abort.
  */
-import type { NodeId, Value } from '../../../core/index.ts';
+import type { NodeId, Value } from '../../../base/core/index.ts';
 import type {
   AnyNode,
   Broken,
@@ -12,7 +12,7 @@ import type {
   HistoryObserver,
   WorldEvent,
   WorldOptions,
-} from '../../../simulation/index.ts';
+} from '../../../simulator/index.ts';
 import { type CommitConfig, commitProtocol, defaultCommitConfig, LocalCommit } from '../index.ts';
 import { TwoPhaseSpecification } from './two-phase-specification.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { campaign } from '../../../simulation/index.ts';
+import { campaign } from '../../../simulator/index.ts';
 import { commitSubject } from './commit.ts';
 
 test('5,000 seeds of two-phase commit under every fault: all or nothing, and progress after each heal', { timeout: 900_000 }, () => {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { byLevel } from '../../../../test/support/level.ts';
-import type { Value } from '../../../core/index.ts';
-import { campaign, drawPlan, type Failure, goalsOf, shrink, simulate } from '../../../simulation/index.ts';
-import { campaignOver, firstSeeds } from '../../../simulation/testing.ts';
+import type { Value } from '../../../base/core/index.ts';
+import { campaign, drawPlan, type Failure, goalsOf, shrink, simulate } from '../../../simulator/index.ts';
+import { campaignOver, firstSeeds } from '../../../simulator/testing.ts';
 import { DoubtWatch, tellDoubt } from '../index.ts';
 import { type CommitClass, commitSubject } from './commit.ts';
 import { commitSettings } from './commit-settings.ts';

@@ -4,8 +4,8 @@
  * blocks: a participant in doubt may wait for ever if no reachable node knows the outcome (Bernstein et al. 1987, 7.4).
  */
 
-import { checkFields, type NodeId, type OptionFields, type Schema } from '../../../core/index.ts';
-import { type AnyNode, type Goal, PART_FIELDS, type Subject, type World, withoutLeases } from '../../../simulation/index.ts';
+import { checkFields, type NodeId, type OptionFields, type Schema } from '../../../base/core/index.ts';
+import { type AnyNode, type Goal, PART_FIELDS, type Subject, type World, withoutLeases } from '../../../simulator/index.ts';
 import {
   CommitClient,
   type CommitClientConfig,

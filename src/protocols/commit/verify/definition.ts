@@ -1,6 +1,6 @@
 /** The protocols of atomic commitment as one value each: how they are simulated, explored, tested by mutants and compared. */
-import { agreementCosts, formula } from '../../../planner/index.ts';
-import { protocolOf } from '../../../simulation/index.ts';
+import { agreementCosts, formula } from '../../../base/core/index.ts';
+import { protocolOf } from '../../../simulator/index.ts';
 import { type CommitClass, commitSubject } from './commit.ts';
 import { defaultCommitSettings } from './commit-settings.ts';
 import { commitWorld } from './commit-world.ts';

@@ -1,8 +1,8 @@
 /** How pictures show the sites of two-phase commit, and its operations through a chosen coordinator. */
-import type { NodeId, Value } from '../../../core/index.ts';
-import type { Asking, ClientRule } from '../../../ordering/index.ts';
-import { SHOWN_ENTRIES, type StateEntry, shortValue } from '../../../report/index.ts';
-import type { Subject } from '../../../simulation/index.ts';
+import type { NodeId, Value } from '../../../base/core/index.ts';
+import type { Asking, ClientRule } from '../../../base/ordering/index.ts';
+import type { Subject } from '../../../simulator/index.ts';
+import { SHOWN_ENTRIES, type StateEntry, shortValue } from '../../../verdicts/report/index.ts';
 import { type CommitMessage, keyOf, type Ledger, type LocalCommit } from '../index.ts';
 
 function entriesOf({ participated }: Ledger): readonly StateEntry[] {

@@ -1,6 +1,6 @@
 /** The settings of a simulated Paxos Commit, in milliseconds and plain words. */
-import type { Random } from '../../../core/index.ts';
-import { type Settings, settingsOf } from '../../../simulation/index.ts';
+import type { Random } from '../../../base/core/index.ts';
+import { type Settings, settingsOf } from '../../../simulator/index.ts';
 
 export interface PaxosCommitSettings {
   /** Between two reminders. */

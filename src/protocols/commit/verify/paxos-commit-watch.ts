@@ -2,9 +2,9 @@
  * Checks the promises of Paxos Commit besides atomicity. Acceptors keep their promises, and report only what is on
  * their disks. A decision needs a quorum of acceptors in one ballot for every resource manager.
  */
-import type { NodeId } from '../../../core/index.ts';
-import { fail } from '../../../core/index.ts';
-import type { AnyNode } from '../../../simulation/index.ts';
+import type { NodeId } from '../../../base/core/index.ts';
+import { fail } from '../../../base/core/index.ts';
+import type { AnyNode } from '../../../simulator/index.ts';
 import { type InstanceVote, keyOf, type PaxosCommitMessage, type PaxosCommitRecord, type TransactionId } from '../index.ts';
 import { AtomicWatch } from './atomic-watch.ts';
 import { acceptorsAmong } from './paxos-commit-settings.ts';

@@ -2,8 +2,8 @@
  * A small world of Paxos Commit, or of a mutant, for the explorer. Every node is a resource manager that may refuse.
  * Three nodes are acceptors.
  */
-import type { NodeId, Value } from '../../../core/index.ts';
-import type { AnyNode, Coverage, ExploreProtocolOptions, WorldOptions } from '../../../simulation/index.ts';
+import type { NodeId, Value } from '../../../base/core/index.ts';
+import type { AnyNode, Coverage, ExploreProtocolOptions, WorldOptions } from '../../../simulator/index.ts';
 import { defaultPaxosCommitConfig, PaxosCommit, type PaxosCommitConfig, paxosCommitProtocol } from '../index.ts';
 import { DecisionObserver } from './commit-world.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { campaign } from '../../../simulation/index.ts';
+import { campaign } from '../../../simulator/index.ts';
 import { paxosCommitSubject } from './paxos-commit.ts';
 
 test('600 seeds of Paxos Commit under every fault: all or nothing, and progress after each heal', { timeout: 900_000 }, () => {

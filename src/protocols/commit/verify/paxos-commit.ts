@@ -2,8 +2,8 @@
  * The definition of Paxos Commit for the simulator. It is the store of the two-phase commit definition: every key at
  * several sites, written by one transaction. It does not block while a majority of the acceptors is up and reachable.
  */
-import { checkFields, type NodeId, type OptionFields, type Schema } from '../../../core/index.ts';
-import { type AnyNode, type Goal, PART_FIELDS, type Subject, type World, withoutLeases } from '../../../simulation/index.ts';
+import { checkFields, type NodeId, type OptionFields, type Schema } from '../../../base/core/index.ts';
+import { type AnyNode, type Goal, PART_FIELDS, type Subject, type World, withoutLeases } from '../../../simulator/index.ts';
 import {
   CommitClient,
   PaxosCommit,

@@ -3,8 +3,8 @@
  * Acknowledged records are on the disk. No site commits while a site that never failed is still uncertain (Skeen's
  * condition: no committable state next to a non-committable one).
  */
-import type { NodeId } from '../../../core/index.ts';
-import { fail } from '../../../core/index.ts';
+import type { NodeId } from '../../../base/core/index.ts';
+import { fail } from '../../../base/core/index.ts';
 import { keyOf, type ThreePhaseMessage, type ThreePhaseRecord, type TransactionId } from '../index.ts';
 import { AtomicWatch } from './atomic-watch.ts';
 

@@ -2,8 +2,8 @@
  * A small world of three-phase commit for the explorer. Here a time-out may fire although the other node is only slow,
  * as in a partition. The protocol does not survive that, and the explorer shows how two halves decide differently.
  */
-import type { NodeId, Value } from '../../../core/index.ts';
-import type { AnyNode, ExploreProtocolOptions, WorldOptions } from '../../../simulation/index.ts';
+import type { NodeId, Value } from '../../../base/core/index.ts';
+import type { AnyNode, ExploreProtocolOptions, WorldOptions } from '../../../simulator/index.ts';
 import { defaultThreePhaseConfig, ThreePhaseCommit, type ThreePhaseConfig, threePhaseProtocol } from '../index.ts';
 import { DecisionObserver } from './commit-world.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { campaign } from '../../../simulation/index.ts';
+import { campaign } from '../../../simulator/index.ts';
 import { threePhaseSubject } from './three-phase.ts';
 
 test('600 seeds of three-phase commit under crashes: all or nothing, and progress after each heal', { timeout: 900_000 }, () => {

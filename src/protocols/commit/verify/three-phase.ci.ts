@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { byLevel } from '../../../../test/support/level.ts';
-import { campaign, drawPlan, goalsOf, simulate } from '../../../simulation/index.ts';
-import { campaignOver, firstSeeds } from '../../../simulation/testing.ts';
+import { campaign, drawPlan, goalsOf, simulate } from '../../../simulator/index.ts';
+import { campaignOver, firstSeeds } from '../../../simulator/testing.ts';
 import { commitSubject } from './commit.ts';
 import { threePhaseSubject } from './three-phase.ts';
 import { defaultThreePhaseSettings, threePhaseSettings } from './three-phase-settings.ts';

@@ -3,9 +3,9 @@
  * not block when sites crash. This holds for crashes alone, if messages and disks are fast enough. If messages are
  * lost, links are cut or nodes are paused, time-outs mislead, and two halves may decide differently.
  */
-import { checkFields, type NodeId, type OptionFields, type Schema } from '../../../core/index.ts';
-import type { FaultKind } from '../../../scenario/index.ts';
-import { type AnyNode, type Goal, PART_FIELDS, type Subject, type World } from '../../../simulation/index.ts';
+import { checkFields, type NodeId, type OptionFields, type Schema } from '../../../base/core/index.ts';
+import { type AnyNode, type Goal, PART_FIELDS, type Subject, type World } from '../../../simulator/index.ts';
+import type { FaultKind } from '../../../verdicts/scenario/index.ts';
 import {
   CommitClient,
   defaultThreePhaseConfig,

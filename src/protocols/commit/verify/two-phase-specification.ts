@@ -4,8 +4,8 @@
  * 1,745,408 states for 3 / 5 / 8 resource managers. The specification is abstract: it has no crashes, no time and no
  * loss, because a message that is never received is as good as lost.
  */
-import { LightconeError } from '../../../core/index.ts';
-import type { ActionList, Model, Property, Successors } from '../../../simulation/index.ts';
+import { LightconeError } from '../../../base/core/index.ts';
+import type { ActionList, Model, Property, Successors } from '../../../simulator/index.ts';
 
 export const WORKING = 0;
 export const PREPARED = 1;

@@ -1,6 +1,6 @@
 /** Membership by gossip as one value: how it is simulated and explored, and its mutants. */
-import type { NodeId } from '../../../core/index.ts';
-import { defineProtocol, type HistoryObserver, type World, withoutLeases } from '../../../simulation/index.ts';
+import type { NodeId } from '../../../base/core/index.ts';
+import { defineProtocol, type HistoryObserver, type World, withoutLeases } from '../../../simulator/index.ts';
 import {
   defaultSwimConfig,
   type Member,

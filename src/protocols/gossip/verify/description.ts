@@ -1,7 +1,7 @@
 /** How pictures show replicas that gossip about key 0. Each value has a colour. */
-import type { Value } from '../../../core/index.ts';
-import { shortValue } from '../../../report/index.ts';
-import type { Subject } from '../../../simulation/index.ts';
+import type { Value } from '../../../base/core/index.ts';
+import type { Subject } from '../../../simulator/index.ts';
+import { shortValue } from '../../../verdicts/report/index.ts';
 import { newestWrite, type Spreading, type SpreadingMessage } from '../index.ts';
 
 const valueIn = (state: Value | undefined): Value => (state === undefined || state === null ? null : newestWrite.read(state));

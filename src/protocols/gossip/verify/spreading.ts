@@ -1,7 +1,6 @@
 /** Rumours, anti-entropy and both together, each as one value: how it is simulated and explored, and its mutants. */
 
-import { equalValues, InvariantViolation, type NodeId, schema, type Value } from '../../../core/index.ts';
-import { formula } from '../../../planner/index.ts';
+import { equalValues, formula, InvariantViolation, type NodeId, schema, type Value } from '../../../base/core/index.ts';
 import {
   type AnyNode,
   type Broken,
@@ -14,7 +13,7 @@ import {
   type World,
   type WorldEvent,
   withoutLeases,
-} from '../../../simulation/index.ts';
+} from '../../../simulator/index.ts';
 import {
   type Entry,
   type Lattice,

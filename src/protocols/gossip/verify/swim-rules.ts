@@ -1,5 +1,5 @@
 /** What must hold in every run of the membership protocol, and in every run of a small world. */
-import { InvariantViolation, type NodeId } from '../../../core/index.ts';
+import { InvariantViolation, type NodeId } from '../../../base/core/index.ts';
 import {
   type AnyNode,
   type Broken,
@@ -8,7 +8,7 @@ import {
   type Reach,
   type WatchedWorld,
   type WorldEvent,
-} from '../../../simulation/index.ts';
+} from '../../../simulator/index.ts';
 import { type Member, replaces, type Swim, type SwimIndication } from '../index.ts';
 
 /** Clocks may differ in speed by a tenth each way. */

@@ -2,7 +2,7 @@
  * Checks blocks against the definition of a valid chain (Nakamoto 2008, sections 4 and 5), with the rules of the node
  * that accepted the block. It shares no code with the protocol's own checks. Parents come before their children.
  */
-import type { NodeId } from '../../../core/index.ts';
+import type { NodeId } from '../../../base/core/index.ts';
 import { type Block, blockId, bodyHash, type ChainConfig, GENESIS, meetsTarget, transactionId } from '../index.ts';
 
 interface Judged {

@@ -1,6 +1,6 @@
 /** The settings of a simulated proof-of-work chain, in milliseconds and plain words. */
-import type { NodeId, Random } from '../../../core/index.ts';
-import { type Settings, settingsOf } from '../../../simulation/index.ts';
+import type { NodeId, Random } from '../../../base/core/index.ts';
+import { type Settings, settingsOf } from '../../../simulator/index.ts';
 import { type ChainConfig, defaultChainConfig, type Fork, rulesOf } from '../index.ts';
 
 export interface ChainSettings {

@@ -2,8 +2,8 @@
  * The lies of a Byzantine node in a proof-of-work chain. Nothing is signed, but a wrong block either costs work or is
  * recognised by its hash. The effective lies are therefore blocks with real work that break one rule each.
  */
-import type { Random } from '../../../core/index.ts';
-import type { LyingSpeech } from '../../../simulation/index.ts';
+import type { Random } from '../../../base/core/index.ts';
+import type { LyingSpeech } from '../../../simulator/index.ts';
 import { type Block, bodyHash, type ChainMessage, makeTransaction, meetsTarget, Puzzle, type Transaction } from '../index.ts';
 
 /** The maximum number of attempts. It is nearly always enough for the difficulties of a simulated network. */

@@ -4,9 +4,9 @@
  * The paper allows reversals after slow blocks (partition, pause, private mining), so they are counted but are no
  * violation.
  */
-import { fail, type NodeId } from '../../../core/index.ts';
-import type { WatchedWorld } from '../../../simulation/index.ts';
-import { type AnyNode, Invariants, type Reach } from '../../../simulation/index.ts';
+import { fail, type NodeId } from '../../../base/core/index.ts';
+import type { WatchedWorld } from '../../../simulator/index.ts';
+import { type AnyNode, Invariants, type Reach } from '../../../simulator/index.ts';
 import {
   type Block,
   blockId,

@@ -1,5 +1,5 @@
 /** The proof-of-work chain as one value: how it is simulated, explored and tested by mutants. */
-import { protocolOf } from '../../../simulation/index.ts';
+import { protocolOf } from '../../../simulator/index.ts';
 import { defaultChainSettings } from './chain-settings.ts';
 import { chainMutants } from './mutants/chain-mutants.ts';
 import { type NakamotoClass, nakamotoSubject } from './nakamoto.ts';

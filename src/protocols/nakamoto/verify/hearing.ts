@@ -1,5 +1,5 @@
 /** Records since when each node has heard each other node without a long silence. */
-import type { NodeId } from '../../../core/index.ts';
+import type { NodeId } from '../../../base/core/index.ts';
 
 interface Ear {
   since: number;

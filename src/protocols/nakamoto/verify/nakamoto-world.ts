@@ -3,7 +3,7 @@
  * of the timers decides which node mines when. The invariants: no node's branch spends a coin twice or has a gap, and no
  * node leaves its branch for one without more work.
  */
-import type { NodeId } from '../../../core/index.ts';
+import type { NodeId } from '../../../base/core/index.ts';
 import type {
   AnyNode,
   Broken,
@@ -12,7 +12,7 @@ import type {
   HistoryObserver,
   WorldEvent,
   WorldOptions,
-} from '../../../simulation/index.ts';
+} from '../../../simulator/index.ts';
 import { type Block, blockId, type ChainConfig, type ChainIndication, defaultChainConfig, Nakamoto, nakamotoProtocol } from '../index.ts';
 
 interface Branches {

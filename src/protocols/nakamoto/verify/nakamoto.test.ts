@@ -1,8 +1,8 @@
 /** The chain in the simulator: replay, what a partition takes back, how slow blocks go stale, what is refused. */
 import { expect, test } from 'vitest';
 import { byLevel } from '../../../../test/support/level.ts';
-import type { Observer, Plan } from '../../../simulation/index.ts';
-import { campaign, drawPlan, simulate } from '../../../simulation/index.ts';
+import type { Observer, Plan } from '../../../simulator/index.ts';
+import { campaign, drawPlan, simulate } from '../../../simulator/index.ts';
 import type { ChainIndication } from '../index.ts';
 import { chainSettings } from './chain-settings.ts';
 import { nakamotoSubject } from './nakamoto.ts';

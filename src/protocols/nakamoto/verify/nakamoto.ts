@@ -4,8 +4,7 @@
  * invariants check them.
  */
 
-import { checkFields, type NodeId, type OptionFields, type Schema, type Value } from '../../../core/index.ts';
-import type { FaultKind } from '../../../scenario/index.ts';
+import { checkFields, type NodeId, type OptionFields, type Schema, type Value } from '../../../base/core/index.ts';
 import {
   type AnyNode,
   type Goal,
@@ -14,7 +13,8 @@ import {
   PART_FIELDS,
   type PlannedOperation,
   type Subject,
-} from '../../../simulation/index.ts';
+} from '../../../simulator/index.ts';
+import type { FaultKind } from '../../../verdicts/scenario/index.ts';
 import { ChainClient, type ChainConfig, chainTimers, messageSchema, Nakamoto, recordSchema } from '../index.ts';
 import { chainConfigOf, chainSettings, drawChainSettings } from './chain-settings.ts';
 import { chainSpeech } from './chain-speech.ts';

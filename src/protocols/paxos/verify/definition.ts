@@ -1,6 +1,6 @@
 /** Multi-Paxos as one value: how it is simulated, explored, tested by mutants and compared. */
-import { agreementCosts } from '../../../planner/index.ts';
-import { comparedTimes, minority, protocolOf } from '../../../simulation/index.ts';
+import { agreementCosts } from '../../../base/core/index.ts';
+import { comparedTimes, minority, protocolOf } from '../../../simulator/index.ts';
 import type { PaxosClass, PaxosReplicaClass } from './mutants/mutant.ts';
 import { paxosMutants } from './mutants/paxos-mutants.ts';
 import { paxosSubject } from './paxos.ts';

@@ -1,7 +1,7 @@
 /** How pictures show the servers and messages of Multi-Paxos. The round of a ballot chooses its colour. */
-import type { KeyValue, Replica } from '../../../ordering/index.ts';
-import { commandEntry, SHOWN_ENTRIES, shortValue } from '../../../report/index.ts';
-import type { Subject } from '../../../simulation/index.ts';
+import type { KeyValue, Replica } from '../../../base/ordering/index.ts';
+import type { Subject } from '../../../simulator/index.ts';
+import { commandEntry, SHOWN_ENTRIES, shortValue } from '../../../verdicts/report/index.ts';
 import { messageNames, type Paxos, type PaxosMessage, type PaxosRecord, roundOf, showBallot } from '../index.ts';
 
 const answers: ReadonlySet<string> = new Set(['heartbeat', 'promise', 'accepted', 'nack', 'readIndexResp']);

@@ -4,10 +4,10 @@
  */
 import { describe, expect, test } from 'vitest';
 import { byLevel } from '../../../../test/support/level.ts';
-import type { Fault } from '../../../scenario/index.ts';
-import type { Observer, Plan, Subject } from '../../../simulation/index.ts';
-import { simulate } from '../../../simulation/index.ts';
-import { calmLinks } from '../../../simulation/testing.ts';
+import type { Observer, Plan, Subject } from '../../../simulator/index.ts';
+import { simulate } from '../../../simulator/index.ts';
+import { calmLinks } from '../../../simulator/testing.ts';
+import type { Fault } from '../../../verdicts/scenario/index.ts';
 import { raftSubject } from '../../raft/verify/index.ts';
 import { paxosSubject } from './paxos.ts';
 

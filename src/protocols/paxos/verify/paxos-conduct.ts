@@ -2,7 +2,7 @@
  * Checks what a server does on its own: when it campaigns, when it must stop leading (Omni-Paxos, 5), what it sends and
  * to whom, and which requests it accepts. The checks use the messages that reached the server, not its own claims.
  */
-import { fail, type NodeId } from '../../../core/index.ts';
+import { fail, type NodeId } from '../../../base/core/index.ts';
 import { type Entry, entryKinds, messageTypes, nodeOf, type Paxos, type PaxosMessage, type Seen, showBallot } from '../index.ts';
 import type { PaxosSettings } from './paxos-settings.ts';
 

@@ -3,7 +3,7 @@
  * arrived, enough members must have acknowledged its ballot to intersect every quorum of phase 1. Alternatively, the
  * read has a slot of its own.
  */
-import { fail, type NodeId, type OrderingIndication, type Request } from '../../../core/index.ts';
+import { fail, type NodeId, type OrderingIndication, type Request } from '../../../base/core/index.ts';
 import { entryKinds, messageTypes, type Paxos, type PaxosMessage, showBallot } from '../index.ts';
 
 /** The newest acknowledgement of a server. */

@@ -1,5 +1,5 @@
 /** The settings of a simulated Multi-Paxos, with times in milliseconds. Missing settings have the defaults of Paxos. */
-import { settingsOf } from '../../../simulation/index.ts';
+import { settingsOf } from '../../../simulator/index.ts';
 import { defaultPaxosConfig } from '../index.ts';
 
 /** The settings and their values. Missing ones have the defaults of Paxos. */

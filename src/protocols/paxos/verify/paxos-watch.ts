@@ -1,8 +1,8 @@
 /** The protocol's own invariants of a simulated Multi-Paxos, and the goals that a run reached. */
-import { InvariantViolation, type NodeId, type OrderingIndication, type Request, type Value } from '../../../core/index.ts';
-import type { Replica } from '../../../ordering/index.ts';
-import { ReadIndexes } from '../../../ordering/verify/index.ts';
-import { type AnyNode, Invariants, type Reach, type Settings } from '../../../simulation/index.ts';
+import { InvariantViolation, type NodeId, type OrderingIndication, type Request, type Value } from '../../../base/core/index.ts';
+import type { Replica } from '../../../base/ordering/index.ts';
+import { ReadIndexes } from '../../../base/ordering/verify/index.ts';
+import { type AnyNode, Invariants, type Reach, type Settings } from '../../../simulator/index.ts';
 import {
   type Configuration,
   entryKinds,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { exploreProtocol } from '../../../simulation/index.ts';
+import { exploreProtocol } from '../../../simulator/index.ts';
 import { paxosWorld } from './paxos-world.ts';
 
 test('Multi-Paxos, 3 nodes: every state within the bounds is seen, and none is broken', { timeout: 600_000 }, () => {

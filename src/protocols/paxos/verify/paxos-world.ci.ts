@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { exploreProtocol } from '../../../simulation/index.ts';
+import { exploreProtocol } from '../../../simulator/index.ts';
 import { paxosMutantNamed } from './mutants/paxos-mutants.ts';
 import { paxosWorld } from './paxos-world.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { exploreProtocol } from '../../../simulation/index.ts';
+import { exploreProtocol } from '../../../simulator/index.ts';
 import { paxosWorld } from './paxos-world.ts';
 
 test('Multi-Paxos, 2 nodes: every state of two small worlds is seen, and none is broken (3 nodes: the campaign)', () => {

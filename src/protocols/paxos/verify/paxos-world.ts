@@ -2,8 +2,8 @@
  * A small world of Multi-Paxos, or of a mutant, for the explorer. Its settings keep the number of states small and the
  * paths to bugs short.
  */
-import { checkFields, type NodeId, type OptionFields } from '../../../core/index.ts';
-import type { AnyNode, ExploreProtocolOptions, WorldOptions } from '../../../simulation/index.ts';
+import { checkFields, type NodeId, type OptionFields } from '../../../base/core/index.ts';
+import type { AnyNode, ExploreProtocolOptions, WorldOptions } from '../../../simulator/index.ts';
 import { defaultPaxosConfig, messageSchema, Paxos, type PaxosConfig, paxosProtocol, recordSchema } from '../index.ts';
 
 type PaxosClass = new (id: NodeId, peers: readonly NodeId[], config: PaxosConfig) => Paxos;

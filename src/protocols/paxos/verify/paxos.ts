@@ -12,9 +12,9 @@ import {
   type Random,
   type Schema,
   type Value,
-} from '../../../core/index.ts';
-import { Client, KeyValue, keyValue, Replica, type ReplicaConfig } from '../../../ordering/index.ts';
-import { referenceDigest, replicaDigest } from '../../../ordering/verify/index.ts';
+} from '../../../base/core/index.ts';
+import { Client, KeyValue, keyValue, Replica, type ReplicaConfig } from '../../../base/ordering/index.ts';
+import { referenceDigest, replicaDigest } from '../../../base/ordering/verify/index.ts';
 import {
   type AnyNode,
   type Beliefs,
@@ -24,7 +24,7 @@ import {
   type Subject,
   type World,
   withoutLeases,
-} from '../../../simulation/index.ts';
+} from '../../../simulator/index.ts';
 import {
   ballots,
   type Configuration,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { explore, WorldModel } from '../../../simulation/index.ts';
+import { explore, WorldModel } from '../../../simulator/index.ts';
 import { synodWorld } from './synod-world.ts';
 
 test('single-decree Paxos, 2 proposers of 2 ballots each and 3 acceptors, unordered and lossy: all 493,886 states', {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { byLevel } from '../../../../test/support/level.ts';
-import { explore, WorldModel } from '../../../simulation/index.ts';
+import { explore, WorldModel } from '../../../simulator/index.ts';
 import { Synod } from '../index.ts';
 import { synodWorld } from './synod-world.ts';
 

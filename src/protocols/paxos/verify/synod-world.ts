@@ -4,8 +4,8 @@
  * The invariants concern what acceptors accept and what proposers decide: Agreement, Validity, and that no two quorums
  * ever choose different values.
  */
-import type { NodeId, Value } from '../../../core/index.ts';
-import type { AnyNode, Broken, HistoryObserver, WorldEvent, WorldOptions } from '../../../simulation/index.ts';
+import type { NodeId, Value } from '../../../base/core/index.ts';
+import type { AnyNode, Broken, HistoryObserver, WorldEvent, WorldOptions } from '../../../simulator/index.ts';
 import { Synod, type SynodConfig, type SynodMessage, synodMessageSchema, synodRecordSchema, synodTimers } from '../index.ts';
 
 interface SynodHistory {

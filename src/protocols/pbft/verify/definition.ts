@@ -1,6 +1,6 @@
 /** PBFT as one value: how it is simulated, explored, tested by mutants and compared. */
-import { agreementCosts } from '../../../planner/index.ts';
-import { comparedTimes, protocolOf, third } from '../../../simulation/index.ts';
+import { agreementCosts } from '../../../base/core/index.ts';
+import { comparedTimes, protocolOf, third } from '../../../simulator/index.ts';
 import { pbftMutants } from './mutants/pbft-mutants.ts';
 import { type PbftClass, type PbftClientClass, pbftSubject } from './pbft.ts';
 import { defaultPbftSettings } from './pbft-settings.ts';

@@ -1,7 +1,7 @@
 /** How pictures show the replicas and messages of PBFT. Views count from 0, and colours from 1. */
-import type { KeyValue } from '../../../ordering/index.ts';
-import { commandEntry, SHOWN_ENTRIES, shortValue } from '../../../report/index.ts';
-import type { Subject } from '../../../simulation/index.ts';
+import type { KeyValue } from '../../../base/ordering/index.ts';
+import type { Subject } from '../../../simulator/index.ts';
+import { commandEntry, SHOWN_ENTRIES, shortValue } from '../../../verdicts/report/index.ts';
 import { type Batch, type Digest, messageTypes, NULL_BATCH, NULL_DIGEST, type Pbft, type PbftMessage } from '../index.ts';
 
 interface ShownSlot {

@@ -1,6 +1,6 @@
 /** The settings of a simulated PBFT, with times in milliseconds. Missing settings have the defaults of PBFT. */
-import type { Random } from '../../../core/index.ts';
-import { type Settings, settingsOf } from '../../../simulation/index.ts';
+import type { Random } from '../../../base/core/index.ts';
+import { type Settings, settingsOf } from '../../../simulator/index.ts';
 import { type Authentication, defaultPbftConfig, type PbftConfig } from '../index.ts';
 
 export interface PbftSettings {

@@ -2,8 +2,8 @@
  * The lies of a Byzantine PBFT replica: what its messages prove, which other messages it could send, and which proofs
  * of others it holds. The protocol itself does not use this file.
  */
-import { contentHash, type NodeId, type Proof, type Random, type Value } from '../../../core/index.ts';
-import type { AnyNode, LyingSpeech } from '../../../simulation/index.ts';
+import { contentHash, type NodeId, type Proof, type Random, type Value } from '../../../base/core/index.ts';
+import type { AnyNode, LyingSpeech } from '../../../simulator/index.ts';
 import {
   type Batch,
   type Body,

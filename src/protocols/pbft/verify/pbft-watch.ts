@@ -1,6 +1,6 @@
 /** PBFT's own invariants in a simulated run, and the goals that the run reached. */
-import type { NodeId, Request, Value } from '../../../core/index.ts';
-import { type AnyNode, type Goal, Invariants, type Reach } from '../../../simulation/index.ts';
+import type { NodeId, Request, Value } from '../../../base/core/index.ts';
+import { type AnyNode, type Goal, Invariants, type Reach } from '../../../simulator/index.ts';
 import { messageTypes, NULL_DIGEST, type Pbft, type PbftIndication, PbftInvariants, type PbftMessage, type PbftRecord } from '../index.ts';
 
 export const pbftGoals: readonly Goal[] = [

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { exploreProtocol } from '../../../simulation/index.ts';
+import { exploreProtocol } from '../../../simulator/index.ts';
 import { pbftMutantNamed } from './mutants/pbft-mutants.ts';
 import { pbftWorld } from './pbft-world.ts';
 

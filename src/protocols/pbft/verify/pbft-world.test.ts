@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { byLevel } from '../../../../test/support/level.ts';
-import { exploreProtocol } from '../../../simulation/index.ts';
+import { exploreProtocol } from '../../../simulator/index.ts';
 import { pbftWorld } from './pbft-world.ts';
 
 describe('exploring PBFT', () => {

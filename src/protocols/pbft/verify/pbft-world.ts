@@ -2,10 +2,10 @@
  * A small world of PBFT, or of a mutant, for the explorer. Its settings keep the number of states small and the paths to
  * bugs short.
  */
-import { checkFields, type NodeId, type OptionFields, type Request, type Value } from '../../../core/index.ts';
-import { KeyValue } from '../../../ordering/index.ts';
-import type { AnyNode, Coverage, ExploreProtocolOptions, WorldOptions } from '../../../simulation/index.ts';
-import { HearsayModel, nameOf } from '../../../simulation/index.ts';
+import { checkFields, type NodeId, type OptionFields, type Request, type Value } from '../../../base/core/index.ts';
+import { KeyValue } from '../../../base/ordering/index.ts';
+import type { AnyNode, Coverage, ExploreProtocolOptions, WorldOptions } from '../../../simulator/index.ts';
+import { HearsayModel, nameOf } from '../../../simulator/index.ts';
 import { defaultPbftConfig, envelope, Pbft, type PbftConfig, type PbftRequest, pbftProtocol, requestContent, unwrapped } from '../index.ts';
 import type { Happening, PbftClass, Replica } from './message-sets/pbft-replica.ts';
 import { PbftViews, type ViewsWorld } from './message-sets/pbft-views.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { campaign } from '../../../simulation/index.ts';
+import { campaign } from '../../../simulator/index.ts';
 import { pbftSubject } from './pbft.ts';
 
 test('600 seeds of PBFT under every fault and up to f liars', { timeout: 900_000 }, () => {

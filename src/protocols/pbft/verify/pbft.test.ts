@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { byLevel } from '../../../../test/support/level.ts';
-import { campaign, drawPlan, goalsOf, simulate } from '../../../simulation/index.ts';
-import { campaignOver, firstSeeds } from '../../../simulation/testing.ts';
+import { campaign, drawPlan, goalsOf, simulate } from '../../../simulator/index.ts';
+import { campaignOver, firstSeeds } from '../../../simulator/testing.ts';
 import { pbftSubject } from './pbft.ts';
 import { pbftSettings } from './pbft-settings.ts';
 

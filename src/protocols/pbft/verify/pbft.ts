@@ -13,8 +13,8 @@ import {
   type Schema,
   type Value,
   Writer,
-} from '../../../core/index.ts';
-import { KeyValue, keyValue } from '../../../ordering/index.ts';
+} from '../../../base/core/index.ts';
+import { KeyValue, keyValue } from '../../../base/ordering/index.ts';
 import {
   type AnyNode,
   type LyingSpeech,
@@ -23,7 +23,7 @@ import {
   type Subject,
   type World,
   withoutLeases,
-} from '../../../simulation/index.ts';
+} from '../../../simulator/index.ts';
 import {
   messageNames,
   messageSchema,

@@ -1,7 +1,7 @@
 /** ABD registers as one value: how they are simulated and explored, and their mutants. */
-import type { NodeId } from '../../../core/index.ts';
-import { formula } from '../../../planner/index.ts';
-import { defineProtocol } from '../../../simulation/index.ts';
+import type { NodeId } from '../../../base/core/index.ts';
+import { formula } from '../../../base/core/index.ts';
+import { defineProtocol } from '../../../simulator/index.ts';
 import { Abd, type AbdMessage, type AbdRecord, type AbdTask, abdMessages, abdRecords } from '../index.ts';
 
 type Out = Parameters<Abd['step']>[1];

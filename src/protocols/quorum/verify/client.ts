@@ -2,9 +2,9 @@
  * A client of the store. Before it writes a key, it reads it, and sends back the context of that read. It chooses a level for
  * each request, and with `anyCopies` the number of copies.
  */
-import type { NodeId, Value } from '../../../core/index.ts';
-import { type ClientConfig, type ClientRule, RetryingClient } from '../../../ordering/index.ts';
-import { type AnyNode, oneServer } from '../../../simulation/index.ts';
+import type { NodeId, Value } from '../../../base/core/index.ts';
+import { type ClientConfig, type ClientRule, RetryingClient } from '../../../base/ordering/index.ts';
+import { type AnyNode, oneServer } from '../../../simulator/index.ts';
 import type { QuorumValues } from '../index.ts';
 
 interface Memory {

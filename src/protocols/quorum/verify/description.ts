@@ -1,7 +1,7 @@
 /** How pictures show the servers of the quorum store, and its named operations. They use key 0. */
-import type { Value } from '../../../core/index.ts';
-import { shortValue } from '../../../report/index.ts';
-import type { Subject } from '../../../simulation/index.ts';
+import type { Value } from '../../../base/core/index.ts';
+import type { Subject } from '../../../simulator/index.ts';
+import { shortValue } from '../../../verdicts/report/index.ts';
 import type { Quorum, QuorumMessage, QuorumValues } from '../index.ts';
 
 const listed = (values: readonly Value[]): string => values.map((value) => shortValue(value)).join(', ');

@@ -1,6 +1,6 @@
 /** The rules of the store, checked while it runs and after the heal. */
-import { InvariantViolation, type NodeId, type Reply, type Request } from '../../../core/index.ts';
-import { type AnyNode, type Broken, type HistoryObserver, Invariants, type World, type WorldEvent } from '../../../simulation/index.ts';
+import { InvariantViolation, type NodeId, type Reply, type Request } from '../../../base/core/index.ts';
+import { type AnyNode, type Broken, type HistoryObserver, Invariants, type World, type WorldEvent } from '../../../simulator/index.ts';
 import type { Quorum } from '../index.ts';
 import { answered, asked, type Judged, missing, unjudged } from './judge.ts';
 

@@ -2,8 +2,8 @@
  * What a store with siblings owes its clients. Each write says which values its client had seen (`seen`), so what replaces
  * what is known without version vectors. Plain data: the explorer keeps it in its states.
  */
-import type { Reply, Request } from '../../../core/index.ts';
-import type { Broken } from '../../../simulation/index.ts';
+import type { Reply, Request } from '../../../base/core/index.ts';
+import type { Broken } from '../../../simulator/index.ts';
 import { type Level, levelOf, type QuorumOp, type QuorumValues, sees } from '../index.ts';
 
 /** `value` of a deletion: a number that names it. */

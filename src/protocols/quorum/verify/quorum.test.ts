@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { campaign } from '../../../simulation/index.ts';
+import { campaign } from '../../../simulator/index.ts';
 import { QuorumInvariants } from './invariants.ts';
 import { quorum } from './quorum.ts';
 

@@ -1,7 +1,7 @@
 /** The store as one value: how it is simulated and explored, and its mutants. */
-import type { Value } from '../../../core/index.ts';
-import { formula } from '../../../planner/index.ts';
-import { type ComparedProtocol, defineProtocol } from '../../../simulation/index.ts';
+import type { Value } from '../../../base/core/index.ts';
+import { formula } from '../../../base/core/index.ts';
+import { type ComparedProtocol, defineProtocol } from '../../../simulator/index.ts';
 import {
   type Copy,
   type LevelName,

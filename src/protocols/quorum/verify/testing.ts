@@ -1,7 +1,6 @@
 /** Measures the store's own nodes: how old what a read finds is, and how long requests take, in a network with given times. */
-import { type NodeId, Random, type Reply, type Value } from '../../../core/index.ts';
-import { TestCluster } from '../../../core/testing.ts';
-import type { MessageTimes } from '../../../planner/index.ts';
+import { type NodeId, Random, type Reply, type Value } from '../../../base/core/index.ts';
+import { TestCluster } from '../../../base/core/testing.ts';
 import { Quorum, type QuorumMessage, type QuorumRecord, type QuorumValues } from '../index.ts';
 
 const servers: readonly NodeId[] = [1, 2, 3, 4];
@@ -10,6 +9,9 @@ const COPIES = 3;
 const NEVER_US = 1e12;
 /** Then a new cluster begins, with an empty network. */
 const TRIALS_EACH = 100;
+
+/** Draws the milliseconds that each kind of message takes. */
+type MessageTimes = Readonly<Record<'write' | 'acknowledgement' | 'read' | 'answer', (random: Random) => number>>;
 
 export interface MeasuredStore {
   /** For each read, how many writes are newer than what it found. */

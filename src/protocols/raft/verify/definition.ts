@@ -1,6 +1,6 @@
 /** Raft as one value: how it is simulated, explored, tested by mutants and compared. */
-import { agreementCosts } from '../../../planner/index.ts';
-import { comparedTimes, minority, protocolOf } from '../../../simulation/index.ts';
+import { agreementCosts } from '../../../base/core/index.ts';
+import { comparedTimes, minority, protocolOf } from '../../../simulator/index.ts';
 import type { RaftClass, ReplicaClass } from './mutants/mutant.ts';
 import { raftMutants } from './mutants/raft-mutants.ts';
 import { raftSubject } from './raft.ts';

@@ -1,7 +1,7 @@
 /** How pictures show the servers and messages of Raft. */
-import { KeyValue, type Replica } from '../../../ordering/index.ts';
-import { commandEntry, SHOWN_ENTRIES, shortValue } from '../../../report/index.ts';
-import type { Subject } from '../../../simulation/index.ts';
+import { KeyValue, type Replica } from '../../../base/ordering/index.ts';
+import type { Subject } from '../../../simulator/index.ts';
+import { commandEntry, SHOWN_ENTRIES, shortValue } from '../../../verdicts/report/index.ts';
 import { messageNames, type Raft, type RaftMessage, type RaftRecord } from '../index.ts';
 
 export const raftDescription: Pick<Subject, 'describe' | 'describeMessage'> = {

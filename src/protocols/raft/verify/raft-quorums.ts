@@ -4,7 +4,7 @@
  * on their configuration, and change it one step at a time (thesis 4). These checks show a bug long before two nodes
  * differ.
  */
-import { fail, type NodeId, type OrderingIndication } from '../../../core/index.ts';
+import { fail, type NodeId, type OrderingIndication } from '../../../base/core/index.ts';
 import {
   type Configuration,
   type ConfigurationAt,

@@ -3,8 +3,8 @@
  * 3.10, 4.2.3, 6.4.1). Each step is checked when it ends, so a wrong decision shows before two servers differ. The
  * checks change nothing.
  */
-import { fail, type NodeId } from '../../../core/index.ts';
-import type { WatchedWorld } from '../../../simulation/index.ts';
+import { fail, type NodeId } from '../../../base/core/index.ts';
+import type { WatchedWorld } from '../../../simulator/index.ts';
 import { isChange, messageTypes, type Raft, type RaftMessage } from '../index.ts';
 
 /** The state of a server before the step that is checked. */

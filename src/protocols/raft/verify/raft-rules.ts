@@ -1,6 +1,6 @@
 /** All rules for a server's behaviour: for messages, for its own actions, and for answers to reads. */
-import type { NodeId, OrderingIndication, Request } from '../../../core/index.ts';
-import type { WatchedWorld } from '../../../simulation/index.ts';
+import type { NodeId, OrderingIndication, Request } from '../../../base/core/index.ts';
+import type { WatchedWorld } from '../../../simulator/index.ts';
 import { messageTypes, type Raft, type RaftMessage } from '../index.ts';
 import { QuorumContact } from './quorum-contact.ts';
 import { RaftConduct, type RaftLimits } from './raft-conduct.ts';

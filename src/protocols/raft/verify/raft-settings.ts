@@ -1,5 +1,5 @@
 /** The settings of a simulated Raft, with times in milliseconds. Missing settings have the defaults of Raft. */
-import { settingsOf } from '../../../simulation/index.ts';
+import { settingsOf } from '../../../simulator/index.ts';
 import { defaultRaftConfig } from '../index.ts';
 
 /** The settings and their values. Missing ones have the defaults of Raft. */

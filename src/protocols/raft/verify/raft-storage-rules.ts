@@ -4,7 +4,7 @@
  * more than its limit.
  */
 
-import { fail } from '../../../core/index.ts';
+import { fail } from '../../../base/core/index.ts';
 import type { Raft } from '../index.ts';
 import type { RaftLimits } from './raft-conduct.ts';
 import type { DiskLog } from './raft-quorums.ts';

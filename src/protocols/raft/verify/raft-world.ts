@@ -2,8 +2,8 @@
  * A small world of Raft, or of a mutant, for the explorer. Its settings keep the number of states small and the paths to
  * bugs short.
  */
-import { checkFields, type NodeId, type OptionFields } from '../../../core/index.ts';
-import type { AnyNode, ExploreProtocolOptions, WorldOptions } from '../../../simulation/index.ts';
+import { checkFields, type NodeId, type OptionFields } from '../../../base/core/index.ts';
+import type { AnyNode, ExploreProtocolOptions, WorldOptions } from '../../../simulator/index.ts';
 import { defaultRaftConfig, messageSchema, Raft, type RaftConfig, raftProtocol, recordSchema } from '../index.ts';
 
 /** One random time-out and no pre-vote. Time is abstract here, so both would only multiply the states. */

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { byLevel } from '../../../../test/support/level.ts';
-import type { NodeId } from '../../../core/index.ts';
-import type { Replica } from '../../../ordering/index.ts';
-import { type AnyNode, campaign, goalsOf, Invariants, recordRun, type Subject, scriptedPlan } from '../../../simulation/index.ts';
-import { campaignOver, firstSeeds } from '../../../simulation/testing.ts';
+import type { NodeId } from '../../../base/core/index.ts';
+import type { Replica } from '../../../base/ordering/index.ts';
+import { type AnyNode, campaign, goalsOf, Invariants, recordRun, type Subject, scriptedPlan } from '../../../simulator/index.ts';
+import { campaignOver, firstSeeds } from '../../../simulator/testing.ts';
 import { type Raft, RaftInvariants, type RaftMessage, type RaftRecord } from '../index.ts';
 import { raft } from './definition.ts';
 

@@ -13,9 +13,9 @@ import {
   type Schema,
   type StateMachine,
   type Value,
-} from '../../../core/index.ts';
-import { Client, KeyValue, keyValue, Replica, type ReplicaConfig } from '../../../ordering/index.ts';
-import { ReadIndexes, referenceDigest, replicaDigest } from '../../../ordering/verify/index.ts';
+} from '../../../base/core/index.ts';
+import { Client, KeyValue, keyValue, Replica, type ReplicaConfig } from '../../../base/ordering/index.ts';
+import { ReadIndexes, referenceDigest, replicaDigest } from '../../../base/ordering/verify/index.ts';
 import {
   type AnyNode,
   type Beliefs,
@@ -28,7 +28,7 @@ import {
   type WatchedWorld,
   type World,
   withLeasesAndVersions,
-} from '../../../simulation/index.ts';
+} from '../../../simulator/index.ts';
 import {
   type Configuration,
   defaultRaftConfig,

@@ -1,6 +1,6 @@
 /** Tendermint as one value: how it is simulated, explored, tested by mutants and compared. */
-import { agreementCosts } from '../../../planner/index.ts';
-import { comparedTimes, protocolOf, third } from '../../../simulation/index.ts';
+import { agreementCosts } from '../../../base/core/index.ts';
+import { comparedTimes, protocolOf, third } from '../../../simulator/index.ts';
 import { lateMutants, tendermintMutants } from './mutants/tendermint-mutants.ts';
 import { type QuorumClientClass, type TendermintClass, tendermintSubject } from './tendermint.ts';
 import { defaultTendermintSettings } from './tendermint-settings.ts';

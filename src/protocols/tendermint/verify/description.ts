@@ -1,7 +1,7 @@
 /** How pictures show the validators and messages of Tendermint. The height chooses the colour. */
-import type { KeyValue, Replica } from '../../../ordering/index.ts';
-import { commandEntry, SHOWN_ENTRIES, type StateEntry, shortValue } from '../../../report/index.ts';
-import type { Subject } from '../../../simulation/index.ts';
+import type { KeyValue, Replica } from '../../../base/ordering/index.ts';
+import type { Subject } from '../../../simulator/index.ts';
+import { commandEntry, SHOWN_ENTRIES, type StateEntry, shortValue } from '../../../verdicts/report/index.ts';
 import type { Block, Tendermint, TendermintMessage, TendermintRecord } from '../index.ts';
 
 function blockEntries({ height, commands }: Block, settled: boolean): StateEntry[] {

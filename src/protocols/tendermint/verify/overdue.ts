@@ -2,7 +2,7 @@
  * The rules of Algorithm 1 ("upon ...") as questions: which of them should have fired at this node, given its messages?
  * They follow the paper and count votes on their own. After a step, no rule may be overdue.
  */
-import type { NodeId } from '../../../core/index.ts';
+import type { NodeId } from '../../../base/core/index.ts';
 import { type RoundLog, type Statement, type Tendermint, timers, type ValidatorSet } from '../index.ts';
 
 /** Returns the voting power of the `votes` for `value`, or of all votes. Each validator counts once. */

@@ -2,7 +2,7 @@
  * Checks the statements of honest validators against all earlier ones: written before sent, one value for each round,
  * the lock rule, a polka behind each precommit and proposal, and a certificate for each decision.
  */
-import { fail, type NodeId } from '../../../core/index.ts';
+import { fail, type NodeId } from '../../../base/core/index.ts';
 import {
   type Block,
   blockId,

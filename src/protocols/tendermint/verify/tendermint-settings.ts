@@ -2,8 +2,8 @@
  * The settings of a simulated Tendermint, with times in milliseconds, and the values that follow from them for a group
  * of some size.
  */
-import type { NodeId, Random } from '../../../core/index.ts';
-import { type Settings, settingsOf } from '../../../simulation/index.ts';
+import type { NodeId, Random } from '../../../base/core/index.ts';
+import { type Settings, settingsOf } from '../../../simulator/index.ts';
 import { defaultTendermintConfig, type PowerChange, type TendermintConfig } from '../index.ts';
 
 export interface TendermintSettings {

@@ -2,9 +2,9 @@
  * The effective lies of a Byzantine Tendermint validator: other blocks, other votes, old locks and invented evidence,
  * all signed only by itself.
  */
-import { contentHash, type NodeId, type Random, type Value } from '../../../core/index.ts';
-import type { Replica } from '../../../ordering/index.ts';
-import type { AnyNode, LyingSpeech } from '../../../simulation/index.ts';
+import { contentHash, type NodeId, type Random, type Value } from '../../../base/core/index.ts';
+import type { Replica } from '../../../base/ordering/index.ts';
+import type { AnyNode, LyingSpeech } from '../../../simulator/index.ts';
 import {
   type Block,
   blockId,

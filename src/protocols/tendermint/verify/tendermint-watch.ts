@@ -1,9 +1,9 @@
 /** Tendermint's own invariants in the simulator, and the goals that a run reached. */
-import type { NodeId } from '../../../core/index.ts';
-import { fail } from '../../../core/index.ts';
-import type { Replica } from '../../../ordering/index.ts';
-import type { WatchedWorld } from '../../../simulation/index.ts';
-import { type AnyNode, Invariants, type Reach } from '../../../simulation/index.ts';
+import type { NodeId } from '../../../base/core/index.ts';
+import { fail } from '../../../base/core/index.ts';
+import type { Replica } from '../../../base/ordering/index.ts';
+import type { WatchedWorld } from '../../../simulator/index.ts';
+import { type AnyNode, Invariants, type Reach } from '../../../simulator/index.ts';
 import {
   blockId,
   hasHonest,

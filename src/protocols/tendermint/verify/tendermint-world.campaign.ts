@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { explore, HearsayModel } from '../../../simulation/index.ts';
+import { explore, HearsayModel } from '../../../simulator/index.ts';
 import { defaultTendermintConfig } from '../index.ts';
 import { TendermintRounds } from './message-sets/tendermint-rounds.ts';
 import { tendermintMutantNamed } from './mutants/tendermint-mutants.ts';

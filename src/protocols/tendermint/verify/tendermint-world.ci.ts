@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { explore, exploreProtocol, HearsayModel, LiarNode } from '../../../simulation/index.ts';
+import { explore, exploreProtocol, HearsayModel, LiarNode } from '../../../simulator/index.ts';
 import { defaultTendermintConfig } from '../index.ts';
 import { TendermintRounds } from './message-sets/tendermint-rounds.ts';
 import { tendermintMutantNamed } from './mutants/tendermint-mutants.ts';

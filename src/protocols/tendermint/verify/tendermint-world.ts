@@ -4,9 +4,9 @@
  * it may vote for each block and for nil, separately to each node. The invariants concern what honest nodes decide and
  * what they sign.
  */
-import type { NodeId, Value } from '../../../core/index.ts';
-import type { AnyNode, Broken, ExploreProtocolOptions, HistoryObserver, WorldEvent, WorldOptions } from '../../../simulation/index.ts';
-import { HearsayModel, LiarNode, type Saying } from '../../../simulation/index.ts';
+import type { NodeId, Value } from '../../../base/core/index.ts';
+import type { AnyNode, Broken, ExploreProtocolOptions, HistoryObserver, WorldEvent, WorldOptions } from '../../../simulator/index.ts';
+import { HearsayModel, LiarNode, type Saying } from '../../../simulator/index.ts';
 import {
   type Block,
   blockId,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { campaign, goalsOf } from '../../../simulation/index.ts';
+import { campaign, goalsOf } from '../../../simulator/index.ts';
 import { tendermintSubject } from './tendermint.ts';
 
 test('400 seeds of Tendermint under every fault, half of them with liars: safe, live after each heal, and every goal reached', {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { byLevel } from '../../../../test/support/level.ts';
-import { type Effects, type Input, Writer } from '../../../core/index.ts';
-import { campaign, drawPlan, goalsOf, simulate } from '../../../simulation/index.ts';
-import { campaignOver, firstSeeds } from '../../../simulation/testing.ts';
+import { type Effects, type Input, Writer } from '../../../base/core/index.ts';
+import { campaign, drawPlan, goalsOf, simulate } from '../../../simulator/index.ts';
+import { campaignOver, firstSeeds } from '../../../simulator/testing.ts';
 import { Tendermint, type TendermintEffects, type TendermintMessage, type TendermintRecord } from '../index.ts';
 import { tendermintSubject } from './tendermint.ts';
 import { liarsSurvived, powersOf, tendermintSettings } from './tendermint-settings.ts';

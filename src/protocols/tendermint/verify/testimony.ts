@@ -3,7 +3,7 @@
  * checked against them. Byzantine validators may have said anything. The voting powers are computed from the decided
  * blocks by the rule of the specification, not by the nodes' code.
  */
-import type { NodeId } from '../../../core/index.ts';
+import type { NodeId } from '../../../base/core/index.ts';
 import {
   type Block,
   changed,

@@ -1,5 +1,5 @@
 /** The vote among services as one value: how it is simulated, explored and tested by mutants. */
-import { protocolOf } from '../../../simulation/index.ts';
+import { protocolOf } from '../../../simulator/index.ts';
 import { voteMutants } from './mutants/vote-mutants.ts';
 import { type VoteClass, voteSubject } from './vote.ts';
 import { defaultVoteSettings } from './vote-settings.ts';

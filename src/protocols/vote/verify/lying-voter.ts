@@ -3,7 +3,7 @@
  * from any asker, it gives one answer, the other one, or none. All its answers are validly signed with its own key. It
  * has no memory, so that worlds stay small.
  */
-import type { Effects, Input, Node, NodeId, Writer } from '../../../core/index.ts';
+import type { Effects, Input, Node, NodeId, Writer } from '../../../base/core/index.ts';
 import { contentOf, type Occasion, type Statement, type VoteIndication, type VoteMessage, type VoteRecord } from '../index.ts';
 
 type Out = Effects<VoteMessage, VoteRecord, VoteIndication>;

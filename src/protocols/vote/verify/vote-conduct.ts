@@ -3,8 +3,8 @@
  * change the result, and ends in time. Agreement does not depend on this. An asker that breaks these rules splits
  * votes, aborts decisions that could succeed, or keeps clients waiting for ever.
  */
-import { getOrCreate, InvariantViolation, type NodeId } from '../../../core/index.ts';
-import type { WatchedWorld } from '../../../simulation/index.ts';
+import { getOrCreate, InvariantViolation, type NodeId } from '../../../base/core/index.ts';
+import type { WatchedWorld } from '../../../simulator/index.ts';
 import { questionKey, type Verdict, type VoteConfig, type VoteMessage, type VoteNode } from '../index.ts';
 
 type Ask = Extract<VoteMessage, { readonly type: 'ask' }>;

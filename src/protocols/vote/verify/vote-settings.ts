@@ -1,6 +1,6 @@
 /** The settings of a simulated vote, in milliseconds and plain words. */
-import type { NodeId, Random } from '../../../core/index.ts';
-import { type Settings, settingsOf } from '../../../simulation/index.ts';
+import type { NodeId, Random } from '../../../base/core/index.ts';
+import { type Settings, settingsOf } from '../../../simulator/index.ts';
 import { defaultVoteConfig, type VoteConfig } from '../index.ts';
 
 export interface VoteSettings {

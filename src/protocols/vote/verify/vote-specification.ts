@@ -4,8 +4,8 @@
  * only what honest voters have said: an answer of each, then a vote of each. The rest (networks, askers, Byzantine
  * answers) is a choice in each step.
  */
-import { getOrCreate, LightconeError } from '../../../core/index.ts';
-import type { ActionList, Model, Property, Successors } from '../../../simulation/index.ts';
+import { getOrCreate, LightconeError } from '../../../base/core/index.ts';
+import type { ActionList, Model, Property, Successors } from '../../../simulator/index.ts';
 import { type Electorate, expectedOf, quorumOf, type SignedAnswer, type Strategy, verdictOf } from '../index.ts';
 
 const SILENT = 0;

@@ -2,8 +2,8 @@
  * The lies of a Byzantine voter: other answers and votes, validly signed in its own name, and incomplete sets of
  * answers.
  */
-import type { NodeId, Random, Value } from '../../../core/index.ts';
-import type { AnyNode, LyingSpeech } from '../../../simulation/index.ts';
+import type { NodeId, Random, Value } from '../../../base/core/index.ts';
+import type { AnyNode, LyingSpeech } from '../../../simulator/index.ts';
 import { contentOf, type SignedAnswer, type VoteMessage, type VoteNode } from '../index.ts';
 
 function* holds(node: AnyNode): Iterable<{ readonly signer: NodeId; readonly content: Value }> {

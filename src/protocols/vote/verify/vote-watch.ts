@@ -4,9 +4,9 @@
  * shown. Certificates consist of votes, and no two possible ones contradict each other. The decision is go only if
  * enough honest services were ready. No honest voter is convicted. The rules for askers are in vote-conduct.ts.
  */
-import { fail, getOrCreate, type NodeId } from '../../../core/index.ts';
-import type { WatchedWorld } from '../../../simulation/index.ts';
-import { type AnyNode, Invariants, type Reach } from '../../../simulation/index.ts';
+import { fail, getOrCreate, type NodeId } from '../../../base/core/index.ts';
+import type { WatchedWorld } from '../../../simulator/index.ts';
+import { type AnyNode, Invariants, type Reach } from '../../../simulator/index.ts';
 import {
   type Answer,
   type Certificate,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { exploreProtocol } from '../../../simulation/index.ts';
+import { exploreProtocol } from '../../../simulator/index.ts';
 import { voteWorld } from './vote-world.ts';
 
 test('four voters, one of them a liar: every run within the bounds agrees', { timeout: 900_000 }, () => {

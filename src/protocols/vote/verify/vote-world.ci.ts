@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { explore, WorldModel } from '../../../simulation/index.ts';
+import { explore, WorldModel } from '../../../simulator/index.ts';
 import { voteWorld } from './vote-world.ts';
 
 test('every run with one asker and one crash agrees', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { explore, exploreProtocol } from '../../../simulation/index.ts';
+import { explore, exploreProtocol } from '../../../simulator/index.ts';
 import { voteMutantNamed } from './mutants/vote-mutants.ts';
 import { VoteSpecification } from './vote-specification.ts';
 import { voteWorld } from './vote-world.ts';

@@ -3,7 +3,7 @@
  * (lying-voter.ts). Whether a voter's service is ready is a choice, and several nodes ask the same question. The
  * invariants: askers never decide differently, and every decision has the votes of a quorum.
  */
-import type { NodeId, Value } from '../../../core/index.ts';
+import type { NodeId, Value } from '../../../base/core/index.ts';
 import type {
   AnyNode,
   Broken,
@@ -12,7 +12,7 @@ import type {
   HistoryObserver,
   WorldEvent,
   WorldOptions,
-} from '../../../simulation/index.ts';
+} from '../../../simulator/index.ts';
 import { defaultVoteConfig, type VoteConfig, type VoteIndication, VoteNode, voteProtocol } from '../index.ts';
 import { LyingVoter } from './lying-voter.ts';
 import { VoteSpecification } from './vote-specification.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { byLevel } from '../../../../test/support/level.ts';
-import { campaign, drawPlan, type Failure, goalsOf, shrink, simulate } from '../../../simulation/index.ts';
-import { campaignOver, firstSeeds } from '../../../simulation/testing.ts';
+import { campaign, drawPlan, type Failure, goalsOf, shrink, simulate } from '../../../simulator/index.ts';
+import { campaignOver, firstSeeds } from '../../../simulator/testing.ts';
 import { voteMutantNamed } from './mutants/vote-mutants.ts';
 import { voteSubject } from './vote.ts';
 import { voteSettings } from './vote-settings.ts';

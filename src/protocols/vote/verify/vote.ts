@@ -3,7 +3,7 @@
  * (n - 1) / 3 may be Byzantine. Several clients ask the same question at nearly the same time. Only its invariants
  * (vote-watch.ts) check it, because clients believe only certificates.
  */
-import { checkFields, type NodeId, type OptionFields, type Schema, type Value } from '../../../core/index.ts';
+import { checkFields, type NodeId, type OptionFields, type Schema, type Value } from '../../../base/core/index.ts';
 import {
   type AnyNode,
   type Goal,
@@ -13,7 +13,7 @@ import {
   type Subject,
   type World,
   withoutLeases,
-} from '../../../simulation/index.ts';
+} from '../../../simulator/index.ts';
 import { expectedOf, messageSchema, recordSchema, VoteClient, type VoteConfig, VoteNode, voteTimers } from '../index.ts';
 import { drawVoteSettings, faultsOf, voteConfigOf, voteSettings } from './vote-settings.ts';
 import { voteSpeech } from './vote-speech.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { explore, HearsayModel } from '../../../../simulation/index.ts';
+import { explore, HearsayModel } from '../../../../simulator/index.ts';
 import { ReliableBroadcast } from '../../index.ts';
 import { brachaMutants, gameMutantNamed } from '../mutants/broadcast-mutants.ts';
 import { BrachaWords, type BroadcastWorld } from './bracha-words.ts';

@@ -4,9 +4,9 @@
  * state and receives enough messages for one rule. Byzantine nodes say both values, send each message twice, and send in
  * the sender's name.
  */
-import type { NodeId, Request } from '../../../../core/index.ts';
-import type { Hearsay, Judgement, Neighbour, Offer } from '../../../../simulation/index.ts';
-import { Life, subsets } from '../../../../simulation/index.ts';
+import type { NodeId, Request } from '../../../../base/core/index.ts';
+import type { Hearsay, Judgement, Neighbour, Offer } from '../../../../simulator/index.ts';
+import { Life, subsets } from '../../../../simulator/index.ts';
 import type { BrachaConfig, BrachaMessage, Broadcast, Delivered, ReliableBroadcast } from '../../index.ts';
 
 export type BrachaClass = new (id: NodeId, peers: readonly NodeId[], config: BrachaConfig) => ReliableBroadcast;

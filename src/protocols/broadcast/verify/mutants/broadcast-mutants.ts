@@ -1,6 +1,6 @@
 /** Mutants of the classic protocols for agreement with Byzantine nodes. The simulator must find each of them. */
 
-import type { KnownBug } from '../../../../simulation/index.ts';
+import type { KnownBug } from '../../../../simulator/index.ts';
 import { type Broadcast, CardElection, type CardShown, HighestCard, OralGenerals, ReliableBroadcast, SignedGenerals } from '../../index.ts';
 import type { BrachaClass } from '../bracha.ts';
 import type { CardElectionClass, HighestCardClass } from '../cards.ts';

@@ -1,5 +1,5 @@
 /** A mutant of an atomic commitment protocol: a class of nodes with one wrong decision. */
-import type { KnownBug } from '../../../../simulation/index.ts';
+import type { KnownBug } from '../../../../simulator/index.ts';
 
 export interface CommitBug<NodeClass> extends KnownBug {
   readonly node: NodeClass;

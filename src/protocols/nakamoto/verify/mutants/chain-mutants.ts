@@ -1,6 +1,6 @@
 /** Mutants of the proof-of-work chain. The simulator must find each of them. */
 
-import type { KnownBug } from '../../../../simulation/index.ts';
+import type { KnownBug } from '../../../../simulator/index.ts';
 import { type Block, type ChainRecord, Nakamoto, type Transaction, type TreeEntry } from '../../index.ts';
 import type { NakamotoClass } from '../nakamoto.ts';
 

@@ -1,7 +1,7 @@
 /** A mutant of Multi-Paxos: the protocol, or the replica above it, with one wrong decision. */
-import type { Node, NodeId, OrderingIndication, StateMachine } from '../../../../core/index.ts';
-import { Replica, type ReplicaConfig, type Sessions } from '../../../../ordering/index.ts';
-import type { KnownBug } from '../../../../simulation/index.ts';
+import type { Node, NodeId, OrderingIndication, StateMachine } from '../../../../base/core/index.ts';
+import { Replica, type ReplicaConfig, type Sessions } from '../../../../base/ordering/index.ts';
+import type { KnownBug } from '../../../../simulator/index.ts';
 import { Paxos, type PaxosConfig, type PaxosMessage, type PaxosRecord } from '../../index.ts';
 
 export type PaxosClass = new (id: NodeId, peers: readonly NodeId[], config: PaxosConfig) => Paxos;

@@ -3,7 +3,7 @@
  * (hunt.ts), without special settings.
  */
 
-import { replicaMutants } from '../../../../ordering/verify/index.ts';
+import { replicaMutants } from '../../../../base/ordering/verify/index.ts';
 import { acceptorMutants } from './acceptor-mutants.ts';
 import { groupMutants } from './group-mutants.ts';
 import { type PaxosMutant, replicaMutant } from './mutant.ts';

@@ -4,8 +4,8 @@
  * view with any choice and any existing view changes. It also sends messages that must never count: in other replicas'
  * names, repeated votes, and batches under wrong digests.
  */
-import type { NodeId, Value } from '../../../../core/index.ts';
-import { nameOf, subsets } from '../../../../simulation/index.ts';
+import type { NodeId, Value } from '../../../../base/core/index.ts';
+import { nameOf, subsets } from '../../../../simulator/index.ts';
 import {
   type Batch,
   batchDigest,

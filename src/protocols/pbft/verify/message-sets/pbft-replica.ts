@@ -4,9 +4,9 @@
  * rule, and crashes. It therefore forgets every message that it did not write down, but it may receive the message
  * again.
  */
-import type { NodeId } from '../../../../core/index.ts';
-import { KeyValue } from '../../../../ordering/index.ts';
-import { Life, nameOf } from '../../../../simulation/index.ts';
+import type { NodeId } from '../../../../base/core/index.ts';
+import { KeyValue } from '../../../../base/ordering/index.ts';
+import { Life, nameOf } from '../../../../simulator/index.ts';
 import {
   messageContent,
   messageTypes,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { explore, exploreProtocol } from '../../../../simulation/index.ts';
+import { explore, exploreProtocol } from '../../../../simulator/index.ts';
 import { NULL_DIGEST, Pbft } from '../../index.ts';
 import { pbftMutantNamed } from '../mutants/pbft-mutants.ts';
 import { pbftViews, pbftWorld } from '../pbft-world.ts';

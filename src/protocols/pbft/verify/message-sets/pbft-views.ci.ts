@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { NodeId } from '../../../../core/index.ts';
-import { explore } from '../../../../simulation/index.ts';
+import type { NodeId } from '../../../../base/core/index.ts';
+import { explore } from '../../../../simulator/index.ts';
 import { type Batch, type Digest, Pbft, type PbftMessage } from '../../index.ts';
 import { pbftViews } from '../pbft-world.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { byLevel } from '../../../../../test/support/level.ts';
-import { explore } from '../../../../simulation/index.ts';
+import { explore } from '../../../../simulator/index.ts';
 import { pbftMutantNamed } from '../mutants/pbft-mutants.ts';
 import { pbftViews } from '../pbft-world.ts';
 

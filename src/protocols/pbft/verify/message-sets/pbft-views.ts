@@ -4,8 +4,8 @@
  * anything (pbft-liar.ts). The model has no slow disks, no checkpoints and states, no further sequence numbers, no
  * batches of several requests, and no keys.
  */
-import type { NodeId } from '../../../../core/index.ts';
-import type { Hearsay, Judgement, Neighbour, Offer } from '../../../../simulation/index.ts';
+import type { NodeId } from '../../../../base/core/index.ts';
+import type { Hearsay, Judgement, Neighbour, Offer } from '../../../../simulator/index.ts';
 import { messageTypes, NULL_DIGEST, type PbftConfig, type PbftMessage, type PbftRequest } from '../../index.ts';
 import { type Heard, heard, PbftLiar, SEQ } from './pbft-liar.ts';
 import { PbftOffers, type Surroundings } from './pbft-offers.ts';

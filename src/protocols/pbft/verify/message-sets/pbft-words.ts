@@ -2,7 +2,7 @@
  * The messages and records of a small PBFT group as text. Two messages that differ only in their sender, or in the
  * replicas that vouch for a choice, have the same text.
  */
-import type { ApplyIndication } from '../../../../core/index.ts';
+import type { ApplyIndication } from '../../../../base/core/index.ts';
 import {
   type Batch,
   batchDigest,

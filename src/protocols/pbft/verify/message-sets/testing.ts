@@ -1,7 +1,7 @@
 /** PBFT's replicas that live on and remember all that they hear, beside those of the model, which forget: do they get elsewhere? */
-import { type NodeId, Random } from '../../../../core/index.ts';
-import { KeyValue } from '../../../../ordering/index.ts';
-import { type Exploration, explore, Life } from '../../../../simulation/index.ts';
+import { type NodeId, Random } from '../../../../base/core/index.ts';
+import { KeyValue } from '../../../../base/ordering/index.ts';
+import { type Exploration, explore, Life } from '../../../../simulator/index.ts';
 import { messageTypes, NULL_DIGEST, Pbft, type PbftIndication, type PbftMessage, type PbftRecord, timers } from '../../index.ts';
 import { pbftRequests, pbftViews, viewsPbftConfig } from '../pbft-world.ts';
 import { type Heard, heard, PbftLiar } from './pbft-liar.ts';

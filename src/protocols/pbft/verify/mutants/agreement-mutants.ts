@@ -1,5 +1,5 @@
 /** Mutants of the normal case: pre-prepare, prepare, commit, execution (OSDI 1999, 4.1 and 4.2). */
-import type { NodeId } from '../../../../core/index.ts';
+import type { NodeId } from '../../../../base/core/index.ts';
 import { type Batch, type Digest, Pbft, type PbftMessage, type PbftRequest, type Slot } from '../../index.ts';
 import { harmlessPbftMutant, type PbftMutant, pbftMutant } from './mutant.ts';
 

@@ -1,6 +1,6 @@
 /** A mutant of PBFT: a replica or a client with one wrong decision. */
-import type { NodeId } from '../../../../core/index.ts';
-import type { KnownBug } from '../../../../simulation/index.ts';
+import type { NodeId } from '../../../../base/core/index.ts';
+import type { KnownBug } from '../../../../simulator/index.ts';
 import { enoughReplies, Pbft, PbftClient, type PbftClientConfig, type PbftDecisions, pbftDecisions } from '../../index.ts';
 import type { PbftClass, PbftClientClass } from '../pbft.ts';
 

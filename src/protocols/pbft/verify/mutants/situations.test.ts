@@ -1,8 +1,8 @@
 /** Situations made for mutants that chance hardly shows: PBFT gets through, and its mutant does not. */
 import { expect, test } from 'vitest';
-import type { PlannedOperation } from '../../../../simulation/index.ts';
-import { simulate } from '../../../../simulation/index.ts';
-import { toyPlan } from '../../../../simulation/testing.ts';
+import type { PlannedOperation } from '../../../../simulator/index.ts';
+import { simulate } from '../../../../simulator/index.ts';
+import { toyPlan } from '../../../../simulator/testing.ts';
 import { pbftSubject } from '../pbft.ts';
 import type { PbftMutant } from './mutant.ts';
 import { pbftMutantNamed } from './pbft-mutants.ts';

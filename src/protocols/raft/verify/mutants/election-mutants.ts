@@ -1,5 +1,5 @@
 /** Mutants of elections, terms and votes (Raft 5.2, 5.4). */
-import type { NodeId } from '../../../../core/index.ts';
+import type { NodeId } from '../../../../base/core/index.ts';
 import { messageTypes, Raft, RaftClock, type RaftEffects, RaftLog, type RaftMessage, type VoteResult } from '../../index.ts';
 import { harmlessMutant, hearing, type Mutant, type RaftInput, Relay, raftMutant, recovering, saying, through } from './mutant.ts';
 

@@ -1,5 +1,5 @@
 /** Mutants of membership changes and leadership transfer (thesis 3.10, 4). */
-import type { NodeId, Value } from '../../../../core/index.ts';
+import type { NodeId, Value } from '../../../../base/core/index.ts';
 import { Group, messageTypes, type Progress, Raft, type RaftEffects } from '../../index.ts';
 import { hearing, type Mutant, mistaking, type RaftInput, Relay, raftMutant, saying } from './mutant.ts';
 

@@ -3,9 +3,9 @@
  * named decision of `Raft`, replaces a part that the node holds, or changes what goes into the node and out of it. The
  * functions below make mutants of the last kind.
  */
-import type { Effects, Input, Node, NodeId, OrderingIndication, Reply, StateMachine } from '../../../../core/index.ts';
-import { Replica, type ReplicaConfig, type Sessions } from '../../../../ordering/index.ts';
-import type { KnownBug } from '../../../../simulation/index.ts';
+import type { Effects, Input, Node, NodeId, OrderingIndication, Reply, StateMachine } from '../../../../base/core/index.ts';
+import { Replica, type ReplicaConfig, type Sessions } from '../../../../base/ordering/index.ts';
+import type { KnownBug } from '../../../../simulator/index.ts';
 import { Raft, type RaftConfig, type RaftEffects, type RaftMessage, type RaftRecord } from '../../index.ts';
 
 export type RaftClass = new (id: NodeId, peers: readonly NodeId[], config: RaftConfig) => Raft;

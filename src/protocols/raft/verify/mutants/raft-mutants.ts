@@ -4,7 +4,7 @@
  * (docs/reference/raft-paper.md).
  */
 
-import { replicaMutants } from '../../../../ordering/verify/index.ts';
+import { replicaMutants } from '../../../../base/ordering/verify/index.ts';
 import { electionMutants } from './election-mutants.ts';
 import { flowMutants } from './flow-mutants.ts';
 import { membershipMutants, transferMutants } from './group-mutants.ts';

@@ -1,6 +1,6 @@
 /** Mutants of linearizable reads (Raft 8; thesis 6.4). */
-import type { NodeId, Reply } from '../../../../core/index.ts';
-import { type PendingRead, ReadQueue } from '../../../../ordering/index.ts';
+import type { NodeId, Reply } from '../../../../base/core/index.ts';
+import { type PendingRead, ReadQueue } from '../../../../base/ordering/index.ts';
 import { messageTypes, Raft, type RaftEffects } from '../../index.ts';
 import { harmlessMutant, type Mutant, mistaking, type RaftInput, Relay, raftMutant, through, withSettings } from './mutant.ts';
 

@@ -3,7 +3,7 @@
  * it has made. The real node makes the transitions: it is put into a state, receives some messages, and its new state is
  * read.
  */
-import type { NodeId } from '../../../../core/index.ts';
+import type { NodeId } from '../../../../base/core/index.ts';
 import type { Block, Proposed, Statement, Step, Tendermint, TendermintConfig, TendermintEffects } from '../../index.ts';
 
 export type TendermintClass = new (id: NodeId, peers: readonly NodeId[], config: TendermintConfig) => Tendermint;

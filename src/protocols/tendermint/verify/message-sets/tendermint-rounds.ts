@@ -5,8 +5,8 @@
  * just enough messages for one rule. A node may thus miss messages that it knew before. A real node cannot, so the model
  * has more runs than the protocol.
  */
-import type { NodeId } from '../../../../core/index.ts';
-import type { Hearsay, Judgement, Neighbour, Offer } from '../../../../simulation/index.ts';
+import type { NodeId } from '../../../../base/core/index.ts';
+import type { Hearsay, Judgement, Neighbour, Offer } from '../../../../simulator/index.ts';
 import {
   type Block,
   blockId,

@@ -2,8 +2,8 @@
  * Mutants of everything around Algorithm 1: the write-ahead log, the checks of messages, validators, snapshots, gossip
  * and clients.
  */
-import type { NodeId } from '../../../../core/index.ts';
-import { QuorumClient, type QuorumClientConfig } from '../../../../ordering/index.ts';
+import type { NodeId } from '../../../../base/core/index.ts';
+import { QuorumClient, type QuorumClientConfig } from '../../../../base/ordering/index.ts';
 import { type Block, type ChainState, Tendermint, type TendermintMessage, type TendermintRecord, type ValidatorSet } from '../../index.ts';
 import { clientMutant, harmlessMutant, mutant, type TendermintMutant } from './mutant.ts';
 

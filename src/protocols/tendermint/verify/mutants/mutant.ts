@@ -1,6 +1,6 @@
 /** A mutant of Tendermint: the protocol, or its client, with one wrong decision. */
-import { QuorumClient } from '../../../../ordering/index.ts';
-import type { KnownBug } from '../../../../simulation/index.ts';
+import { QuorumClient } from '../../../../base/ordering/index.ts';
+import type { KnownBug } from '../../../../simulator/index.ts';
 import { Tendermint } from '../../index.ts';
 import type { QuorumClientClass, TendermintClass } from '../tendermint.ts';
 

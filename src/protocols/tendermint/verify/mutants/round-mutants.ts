@@ -1,5 +1,5 @@
 /** Mutants of Algorithm 1: quorums, locks, proposals, time-outs. */
-import type { NodeId } from '../../../../core/index.ts';
+import type { NodeId } from '../../../../base/core/index.ts';
 import { hasHonest, type Statement, type Step, Tendermint, totalPower, type VoteType } from '../../index.ts';
 import { mutant, type TendermintMutant } from './mutant.ts';
 

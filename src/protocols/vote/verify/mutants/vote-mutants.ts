@@ -1,6 +1,6 @@
 /** Mutants of the vote. The default mutation test must find each of them. */
 
-import type { KnownBug } from '../../../../simulation/index.ts';
+import type { KnownBug } from '../../../../simulator/index.ts';
 import { type Asking, type Occasion, type SignedAnswer, type Verdict, VoteNode, type VoteRecord } from '../../index.ts';
 import type { VoteClass } from '../vote.ts';
 

@@ -1,1 +1,0 @@
-export { type DocumentKind, placeInText, readDocument, textOf } from './yaml-document.ts';

@@ -1,1 +1,0 @@
-export { checkFolderLock, FileLock, isAlive } from './file-lock.ts';

@@ -1,2 +1,0 @@
-export { findJsonError, findMergeConflict, lineAt } from './damage.ts';
-export { fileError, MEGABYTE, readInputFile } from './input-file.ts';

@@ -1,2 +1,0 @@
-/** Dependencies that load when they are first used. */
-export { bson, esbuild, htmlParser, surroundLoads, toughCookie, transformTypeScript } from './lazy-packages.ts';

@@ -1,0 +1,81 @@
+/** The file of `--hosts`: for each server, the commands that act on its host. They are argument lists, and no shell reads them. */
+import { type JsonSchema, Validator } from '../../verdicts/scenario/index.ts';
+
+const actions = {
+  copy: 'PostgreSQL: runs `pg_basebackup` into `{copyFolder}`; without it, `recover` takes the copy itself',
+  stop: 'stops the server',
+  rewind: 'PostgreSQL: runs `pg_rewind --write-recovery-conf` against `{keepHost}` and `{keepPort}`',
+  replace: "moves the server's data folder away; for PostgreSQL, it then runs `pg_basebackup --write-recovery-conf`",
+  configure: "PostgreSQL: runs `sh {script}` as the server's user, which puts its own configuration back before the start",
+  start: 'starts the server, and ends',
+} as const;
+
+export type HostAction = keyof typeof actions;
+export type HostCommands = { readonly [node: string]: { readonly [action in HostAction]?: readonly string[] } };
+
+/** The names that may stand in braces in an argument. The last three are for etcd. */
+const placeholders: readonly string[] = [
+  'host',
+  'port',
+  'keepHost',
+  'keepPort',
+  'copyFolder',
+  'script',
+  'name',
+  'peerUrls',
+  'initialCluster',
+];
+/** `${name}` is left to the shell that the command may start. */
+const PLACEHOLDER = /(?<!\$)\{([A-Za-z]+)\}/g;
+
+const command = (description: string): JsonSchema => ({ type: 'array', minItems: 1, items: { type: 'string' }, description });
+
+const schema: JsonSchema = {
+  type: 'object',
+  properties: {
+    recover: { const: 1 },
+    hosts: {
+      type: 'object',
+      additionalProperties: {
+        type: 'object',
+        properties: Object.fromEntries(Object.entries(actions).map(([name, description]) => [name, command(description)])),
+        additionalProperties: false,
+      },
+    },
+  },
+  required: ['recover', 'hosts'],
+  additionalProperties: false,
+};
+
+/** Errors show the value that is wrong, and a command may hold a password. */
+function withoutTexts(value: unknown): unknown {
+  if (typeof value === 'string') return '...';
+  if (Array.isArray(value)) return value.map(withoutTexts);
+  if (value === null || typeof value !== 'object') return value;
+  return Object.fromEntries(Object.entries(value).map(([field, part]) => [field, withoutTexts(part)]));
+}
+
+/** Throws LC_USAGE. */
+export function parseHostCommands(value: unknown, source: string): HostCommands {
+  const validator = new Validator(source, 'LC_USAGE', 'the file of host commands');
+  validator.check(schema, withoutTexts(value), '');
+  const { hosts } = value as { readonly hosts: HostCommands };
+  for (const [node, commands] of Object.entries(hosts)) {
+    if (!/^[^\s/@]+:\d+$/.test(node)) validator.refuse('hosts', 'must name each server as HOST:PORT', node.replace(/.*@/s, ''));
+    for (const [action, words] of Object.entries(commands))
+      for (const [written, name = ''] of words.join(' ').matchAll(PLACEHOLDER))
+        if (!placeholders.includes(name))
+          validator.refuse(`hosts.${node}.${action}`, `may have only these names in braces: ${placeholders.join(', ')}`, written);
+  }
+  return hosts;
+}
+
+export function withValues(words: readonly string[], values: { readonly [name: string]: string }): readonly string[] {
+  return words.map((word) => word.replace(PLACEHOLDER, (written, name: string) => values[name] ?? written));
+}
+
+/** `HOST:PORT` in its parts. An IPv6 address loses its brackets. */
+export function hostAndPort(node: string): { readonly host: string; readonly port: string } {
+  const colon = node.lastIndexOf(':');
+  return { host: node.slice(0, colon).replace(/^\[|\]$/g, ''), port: node.slice(colon + 1) };
+}

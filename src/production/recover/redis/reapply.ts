@@ -1,0 +1,203 @@
+/** `lightcone recover reapply` for Redis: puts back each saved group whose keys the winner has not written since the save. */
+
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { RespError } from '../../../clusters/adapters/index.ts';
+import { redisServersAt } from '../../watch/index.ts';
+import { OWNER_ONLY, onDisk } from '../saved-files.ts';
+import type { ReapplyRequest } from '../saved-recovery.ts';
+import { refusal } from '../situation.ts';
+import { useCheckpoints } from './checkpoints.ts';
+import { upgradeGroups } from './format-1.ts';
+import { GROUP_FILE, GroupReader, needsBacklog, type SavedGroup, type SaveHeader } from './group-file.ts';
+import { fitsScript, markerOf, SCRIPT, SKIPPED, scriptCall } from './group-script.ts';
+import { Link } from './link.ts';
+import { lockAt } from './lock.ts';
+import { CHANGED, causeOf, MAY_REVIVE, NEEDS_HELD_ID } from './reasons.ts';
+import { KEPT_HISTORY } from './resync.ts';
+import { grantFor, missingRights, TO_COMPARE, TO_REAPPLY } from './rights.ts';
+import { type Point, passesThrough } from './saved-point.ts';
+import { Server } from './server.ts';
+import { quoted, StagedGroup, type Verdict } from './staged-group.ts';
+import { WinnerWrites } from './winner-writes.ts';
+
+/** Redis has no cluster id. The kept process, a history that continues its own, and the marker of an earlier run stand for one. */
+async function checkCluster({ folder, options }: ReapplyRequest, server: Server, header: SaveHeader, hasMarker: boolean): Promise<void> {
+  const info = await server.info();
+  const settled = folder.journal.recall<Point>(KEPT_HISTORY);
+  if (info.master_replid === header.losingHistory && header.losingHistory !== header.position.id)
+    throw refusal(`${server.node} is of the losing side: name the primary that was kept, after the folder`);
+  const continues = [header.position, settled].some((point) => point !== undefined && passesThrough(info, point.id, point.offset));
+  if (info.run_id !== header.run && !continues && !hasMarker && !options.isSameCluster)
+    throw refusal(
+      `nothing shows that ${server.node} is the primary of the recovered cluster: name that after the folder, or add --same-cluster if a restart has erased its history`,
+    );
+}
+
+/** The numbers of the groups that were put back. The winner's marker may be evicted or deleted, so they are also kept in a file. */
+class AppliedGroups {
+  readonly #path: string;
+  readonly #marker: Buffer;
+  readonly #noted: ReadonlySet<string>;
+
+  constructor(groupFile: string, marker: Buffer | null) {
+    const path = join(dirname(groupFile), 'reapplied.txt');
+    this.#path = path;
+    this.#marker = marker ?? Buffer.alloc(0);
+    this.#noted = new Set(existsSync(path) ? onDisk(path, () => readFileSync(path, 'utf8')).split('\n') : []);
+  }
+
+  /** Null: it was not put back. */
+  verdictOn({ number }: SavedGroup): Verdict | null {
+    if (((this.#marker[number >> 3] ?? 0) & (0x80 >> (number & 7))) !== 0) return ['earlier', null];
+    return this.#noted.has(String(number))
+      ? [
+          'skipped',
+          'it was put back earlier, but the winner has lost its marker, and perhaps these writes; if a failover has lost them, remove reapplied.txt',
+        ]
+      : null;
+  }
+
+  note({ number }: SavedGroup): void {
+    if (!this.#noted.has(String(number))) onDisk(this.#path, () => appendFileSync(this.#path, `${number}\n`, { mode: OWNER_ONLY }));
+  }
+}
+
+async function runScript(link: Link, id: string, group: SavedGroup, reader: GroupReader, isDryRun: boolean): Promise<Verdict> {
+  const [reply] = await link.send([await scriptCall(id, group, reader, isDryRun ? 'check' : 'apply')]);
+  if (!(reply instanceof RespError)) return [String(reply) === 'earlier' ? 'earlier' : 'applied', null];
+  if (reply.text.startsWith(SKIPPED)) return ['skipped', reply.text.slice(SKIPPED.length)];
+  throw link.errorOf(`the script of group ${group.number}`, reply);
+}
+
+function conflictSinceSave(writes: WinnerWrites, group: SavedGroup): Verdict | null {
+  if (writes.sweeping !== null) return ['skipped', `the winner has run ${writes.sweeping} since the save, which may touch any key`];
+  const changed = group.keys.find((key) => writes.has(key));
+  if (changed !== undefined) return ['skipped', `${CHANGED}: ${quoted(changed)}`];
+  const shared = writes.findSharedEntity(group.references);
+  if (shared !== null) return ['skipped', shared];
+  return writes.hasGap && needsBacklog(group) ? ['skipped', `${MAY_REVIVE}, which its backlog no longer reaches`] : null;
+}
+
+/** Null: every group that this group needs was put back. */
+function checkNeeds({ needs = [] }: SavedGroup, states: ReadonlyMap<number, Verdict[0]>): Verdict | null {
+  const found = needs.map((number) => states.get(number) ?? 'skipped');
+  if (found.includes('skipped')) return ['skipped', NEEDS_HELD_ID];
+  return found.includes('busy') ? ['busy', 'it contains a number or id from a write that was postponed'] : null;
+}
+
+/** An estimate of memory may be low, and a client's commands take some too. */
+const MEMORY_MARGIN = 1.5;
+
+/** A value is built beside the old one. Beyond `maxmemory`, the winner would evict its own keys for it. */
+class Room {
+  readonly #server: Server;
+  /** What a dry run would have added by now. */
+  #promised = 0;
+  #isUnlimited = false;
+
+  constructor(server: Server) {
+    this.#server = server;
+  }
+
+  /** Null: the group has room. */
+  async verdictOn({ keys }: SavedGroup, isDryRun: boolean): Promise<Verdict | null> {
+    const needed = keys.reduce((sum, { loser }) => sum + loser.bytes, 0);
+    if (this.#isUnlimited || needed === 0) return null;
+    const { maxmemory = '0', used_memory: used, mem_not_counted_for_evict: uncounted = '0' } = await this.#server.info();
+    this.#isUnlimited = maxmemory === '0';
+    if (!this.#isUnlimited && Number(used) - Number(uncounted) + this.#promised + MEMORY_MARGIN * needed > Number(maxmemory))
+      return ['skipped', `its ${needed} bytes would take the winner beyond maxmemory: raise that, and run the command again`];
+    if (isDryRun) this.#promised += Math.max(0, needed - keys.reduce((sum, { winner }) => sum + winner.bytes, 0));
+    return null;
+  }
+}
+
+async function reapplySave(request: ReapplyRequest, server: Server, link: Link, node: string, path: string): Promise<void> {
+  const { isDryRun } = request;
+  let done = 0;
+  const progress = (): void => request.progress(`${isDryRun ? 'checking' : 'putting back'} the writes of ${node}: group ${done + 1}`);
+  const [writes, applied] = await GroupReader.read(path, async (header, reader) => {
+    const [, marker] = await link.callAll([
+      ['SELECT', 0],
+      ['GET', markerOf(header.id)],
+    ]);
+    await checkCluster(request, server, header, marker !== null);
+    const since = new WinnerWrites(server, header.position, markerOf(header.id));
+    for await (const { keys } of reader.groups()) since.track(keys);
+    return [since, new AppliedGroups(path, marker as Buffer | null)] as const;
+  });
+  await link.call(['SCRIPT', 'LOAD', SCRIPT]);
+  const room = new Room(server);
+  const states = new Map<number, Verdict[0]>();
+  useCheckpoints(path, writes, await server.info(), isDryRun);
+  // An interruption must not stop the removal of temporary keys, so this reports no progress.
+  if (!isDryRun) link.afterSend = (bytes) => writes.catchUpIfDue(() => undefined, bytes);
+  await GroupReader.read(path, async ({ id }, reader, version) => {
+    for await (const group of version === 1 ? upgradeGroups(request, server, node, path, reader.groups()) : reader.groups()) {
+      progress();
+      if (group.transactions.length === 0) {
+        states.set(group.number, checkNeeds(group, states)?.[0] ?? 'applied');
+        continue;
+      }
+      await writes.catchUpIfDue(progress);
+      const staged = fitsScript(group) ? null : new StagedGroup(link, id, group, progress);
+      const known: Verdict | null =
+        applied.verdictOn(group) ??
+        (group.reason === null
+          ? (conflictSinceSave(writes, group) ?? checkNeeds(group, states) ?? (await room.verdictOn(group, isDryRun)))
+          : ['skipped', group.reason]);
+      if (known !== null && !isDryRun) await staged?.removeStaged();
+      const [state, reason] =
+        known ??
+        (await (staged === null ? runScript(link, id, group, reader, isDryRun) : isDryRun ? staged.check() : staged.apply(reader)));
+      if (!isDryRun && (state === 'applied' || state === 'earlier')) applied.note(group);
+      const { number, databases, transactions } = group;
+      states.set(number, state);
+      request.report({
+        node,
+        database: `database ${databases.join(' and ') || 0}`,
+        group: number,
+        transactions,
+        writes: group.writes,
+        state,
+        reason,
+        cause: state === 'skipped' ? causeOf(reason ?? '') : undefined,
+      });
+      done++;
+    }
+  });
+}
+
+async function checkPrimary(server: Server, isDryRun: boolean): Promise<void> {
+  const info = await server.info();
+  if (info.role !== 'master') throw refusal(`${server.node} is no primary: name the cluster's primary after the folder`);
+  const missing = (await missingRights(server, [...TO_COMPARE, ...(isDryRun ? [] : TO_REAPPLY), 'GETBIT k 0', 'SCRIPT LOAD x'])) ?? [];
+  if (missing.length > 0)
+    throw refusal(
+      `nothing was changed, because commands are denied or renamed at ${server.node}: restore their names, or ${grantFor(server, missing)}`,
+    );
+}
+
+export async function reapplyRedis(request: ReapplyRequest): Promise<void> {
+  const { folder, saves, address, options, isDryRun } = request;
+  if (!/^rediss?:/.test(address)) throw refusal('these writes are of Redis: name its primary as redis://HOST:PORT');
+  const [parsed] = redisServersAt([address], { ...options, password: options.environment.REDISCLI_AUTH });
+  const server = new Server(parsed as Server['address'], options.timeoutMs);
+  try {
+    await checkPrimary(server, isDryRun);
+    if (!isDryRun) await lockAt(server, 'reapply');
+    const histories = new Set<string>();
+    for (const { node, files } of saves.toReversed()) {
+      const file = files.find(({ path }) => path.endsWith(`/${GROUP_FILE}`));
+      if (file === undefined) continue;
+      const path = folder.files.path(file.path);
+      // A later save of the same history has all the transactions of an earlier one, and later values.
+      const history = await GroupReader.read(path, async ({ losingHistory }) => `${node} ${losingHistory}`);
+      if (!histories.has(history)) await Link.use(server, (link) => reapplySave(request, server, link, node, path));
+      histories.add(history);
+    }
+  } finally {
+    server.close();
+  }
+}

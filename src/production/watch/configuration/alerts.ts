@@ -1,0 +1,128 @@
+/** The section `alerts`: whom to tell, what to keep silent about, and rules of one's own. */
+import type { JsonSchema, Validator } from '../../../verdicts/scenario/index.ts';
+import type { AlertSilence, Receiver } from '../alerts/delivery.ts';
+import { type Objective, usualObjective } from '../alerts/objective.ts';
+import { httpReceiver, type ReceiverKind, receiverKinds } from '../alerts/receivers.ts';
+import type { AlertRule, Threshold } from '../alerts/rule.ts';
+import { type Secrets, secretFields, secretOf, text } from './secret.ts';
+
+interface RuleInput extends Threshold {
+  readonly forMs?: number;
+  readonly severity?: AlertRule['severity'];
+  readonly link?: string;
+}
+
+export interface AlertsInput {
+  readonly to?: { readonly [kind in ReceiverKind]?: { readonly url?: string } };
+  readonly silences?: readonly (Omit<AlertSilence, 'untilMs'> & { readonly until?: string })[];
+  readonly rules?: { readonly [name: string]: RuleInput };
+  readonly objective?: Partial<Objective>;
+}
+
+const receiverSchema: JsonSchema = {
+  type: 'object',
+  description: 'its address',
+  properties: { url: text('the address, if it is not secret'), ...secretFields('url', 'the address') },
+  additionalProperties: false,
+};
+
+const silenceSchema: JsonSchema = {
+  type: 'object',
+  description: 'alerts that fit all of its fields',
+  properties: {
+    alert: text('the name of the alert, such as split-brain'),
+    cluster: text('the name of the cluster'),
+    node: text('a server, as the alert names it; alerts about the whole cluster are still sent'),
+    until: text('when the silence ends, such as 2027-01-31T12:00:00Z; default: never'),
+  },
+  additionalProperties: false,
+};
+
+const ruleSchema: JsonSchema = {
+  type: 'object',
+  description: 'alerts when a measure is beyond a limit; a rule replaces the built-in alert of the same name',
+  properties: {
+    measure: text('the name of a metric without `lightcone_`, such as staleness_seconds'),
+    labels: { type: 'object', description: 'labels that the metric must have', additionalProperties: text('the value of the label') },
+    over: { type: 'number', description: 'alert above it' },
+    below: { type: 'number', description: 'alert below it' },
+    forMs: { type: 'integer', minimum: 0, maximum: 86_400_000, description: 'how long without a break', default: 0 },
+    severity: { enum: ['page', 'ticket'], description: 'page: somebody has to act at once', default: 'ticket' },
+    link: text('the address of a page that says what to do'),
+  },
+  required: ['measure'],
+  additionalProperties: false,
+};
+
+export const alertsSchema: JsonSchema = {
+  type: 'object',
+  description: 'where alerts are sent, besides standard output',
+  properties: {
+    to: {
+      type: 'object',
+      description: `who is told: ${receiverKinds.join(', ')}, each by \`url\`, \`urlFile\` or \`urlVariable\``,
+      additionalProperties: false,
+      properties: Object.fromEntries(receiverKinds.map((kind) => [kind, receiverSchema])),
+    },
+    silences: {
+      type: 'array',
+      maxItems: 1000,
+      items: silenceSchema,
+      description: 'alerts that are not sent, by `alert`, `cluster`, `node` and `until`',
+    },
+    rules: {
+      type: 'object',
+      additionalProperties: ruleSchema,
+      description:
+        'alerts of your own by name, each a `measure` that is `over` or `below` a limit (also `labels`, `forMs`, `severity`, `link`)',
+    },
+    objective: {
+      type: 'object',
+      additionalProperties: false,
+      description: 'the `share` of writes that must be visible everywhere `withinMs`; needs canaries',
+      properties: {
+        share: { type: 'number', minimum: 0.5, maximum: 0.999_999, description: 'a share', default: usualObjective.share },
+        withinMs: { type: 'integer', minimum: 1, maximum: 60_000, description: 'milliseconds', default: usualObjective.withinMs },
+      },
+    },
+  },
+  additionalProperties: false,
+};
+
+export interface AlertsConfiguration {
+  readonly receivers: readonly Receiver[];
+  readonly silences: readonly AlertSilence[];
+  readonly rules: readonly AlertRule[];
+  readonly objective: Objective;
+}
+
+function receiverOf(kind: ReceiverKind, input: { readonly url?: string }, secrets: Secrets, validator: Validator): Receiver {
+  const path = `alerts.to.${kind}`;
+  const address = secretOf('url', { ...input }, path, secrets, validator) ?? input.url;
+  return address === undefined
+    ? validator.refuse(path, 'must have a `url`, `urlFile` or `urlVariable`', input)
+    : httpReceiver(kind, address);
+}
+
+function ruleOf([name, rule]: readonly [string, RuleInput], validator: Validator): AlertRule {
+  const { forMs = 0, severity = 'ticket', link, ...when } = rule;
+  const path = `alerts.rules.${name}`;
+  if (!/^[a-z][a-z0-9]*(-[a-z0-9]+)*$/.test(name)) validator.refuse(path, 'must have a name of lower-case letters and dashes', name);
+  if (when.over === undefined && when.below === undefined) validator.refuse(path, 'must have `over` or `below`', rule);
+  return { name, when, forMs, severity, ...(link === undefined ? {} : { link }) };
+}
+
+/** Throws LC_USAGE for an address, and the validator's error for anything else. */
+export function alertsOf(input: AlertsInput, secrets: Secrets, validator: Validator): AlertsConfiguration {
+  const { to = {}, silences = [], rules = {}, objective = {} } = input;
+  return {
+    receivers: receiverKinds.flatMap((kind) => (to[kind] === undefined ? [] : [receiverOf(kind, to[kind], secrets, validator)])),
+    silences: silences.map(({ until, ...silence }, i) => {
+      const untilMs = until === undefined ? Number.POSITIVE_INFINITY : Date.parse(until);
+      if (Number.isNaN(untilMs)) validator.refuse(`alerts.silences[${i}].until`, 'must be a time such as 2027-01-31T12:00:00Z', until);
+      return { ...silence, untilMs };
+    }),
+    rules: Object.entries(rules).map((entry) => ruleOf(entry, validator)),
+    objective: { ...usualObjective, ...objective },
+  };
+}

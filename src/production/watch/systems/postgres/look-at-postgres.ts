@@ -1,0 +1,232 @@
+/** Asks PostgreSQL servers for their part of the replication graph, all at the same time. It only reads. */
+
+import type { PostgresAddress } from '../../../../clusters/adapters/index.ts';
+import { Deadline, identifier, openPostgres, postgresFailure } from '../../../../clusters/adapters/index.ts';
+import { FENCE_DATABASE, FENCE_STANDBY } from '../../graph/fences.ts';
+import type { Answer, Link, ReportedFault, Silence, View } from '../../polling/view.ts';
+import { KeptSession } from '../kept-session.ts';
+import { type Stall, withStall } from '../stall.ts';
+import { listed } from '../words.ts';
+import { type Admission, readAdmission } from './admission.ts';
+import { commitVerdict, statisticsHidden } from './commit.ts';
+import { limitIn, silenceAfter } from './failures.ts';
+import { Links, type Reporter } from './links.ts';
+import { WriterProgress } from './progress.ts';
+import { isUnread, type Status } from './status.ts';
+import { StatusReader } from './status-reader.ts';
+import { Subscribers } from './subscribers.ts';
+import { findMissingStandbys } from './synchronous-names.ts';
+import { historyOf, receivedBy } from './timelines.ts';
+
+type Report = Silence | { readonly node: string; readonly status: Status; readonly stall?: Stall };
+
+/** `pg_hba.conf` rejects the login, or the role may not log in. */
+const LOGIN_REJECTED = 'SQL_28000';
+
+const archivingFaults = {
+  failing: 'fails to archive its WAL (see pg_stat_archiver and its log)',
+  stalled: 'has archived no WAL for a minute although files wait (see archive_command and its log)',
+} as const;
+
+function faultsOf(status: Status): readonly ReportedFault[] {
+  const { isPaused, archiving, isFull, isStandby, areDatabasesClosed } = status;
+  const commits = !isStandby && commitVerdict(status).commit.can !== 'no';
+  const missing = commits ? findMissingStandbys(status) : [];
+  const lesser = [...(isPaused ? ['has paused its replay of WAL'] : []), ...(archiving == null ? [] : [archivingFaults[archiving]])];
+  if (missing.length > 0)
+    lesser.push(`has no standby named ${listed(missing)}, which synchronous_standby_names lists (check application_name)`);
+  return [
+    ...(commits && areDatabasesClosed === true
+      ? [{ state: 'cannot-write', reason: 'has closed every database of applications to connections' } as const]
+      : []),
+    ...(commits && status.admitsOnlyWatcher === true
+      ? [{ state: 'cannot-write', reason: 'admits nobody but the watcher (pg_hba.conf)' } as const]
+      : []),
+    ...(isFull === true ? [{ state: 'cannot-write', reason: 'takes no more connections, except reserved ones' } as const] : []),
+    ...(lesser.length === 0 ? [] : [{ state: 'degraded', reason: listed(lesser) } as const]),
+  ];
+}
+
+function unknownOf(status: Status): NonNullable<Answer['unknown']> {
+  const isUnknown = {
+    cluster: isUnread(status, 'cluster'),
+    instance: isUnread(status, 'cluster') || isUnread(status, 'started'),
+    position: isUnread(status, status.isStandby ? 'replayed' : 'written'),
+    history: !status.isStandby && status.timeline === null,
+    committed: isUnread(status, 'committed'),
+  };
+  return (['cluster', 'instance', 'position', 'history', 'committed'] as const).filter((field) => isUnknown[field]);
+}
+
+/** A server that hides its identifier is taken to belong to the cluster of the others. One that hides its start is told by its address. */
+function withIdentity(report: Report, all: readonly Report[]): Report {
+  if (!('status' in report) || (report.status.unread ?? []).length === 0) return report;
+  const { node, status } = report;
+  const shown = all.flatMap((other) => ('status' in other && !isUnread(other.status, 'cluster') ? [other.status.cluster] : []));
+  const cluster = isUnread(status, 'cluster') ? (shown[0] ?? '') : status.cluster;
+  return { ...report, status: { ...status, cluster, started: isUnread(status, 'started') ? node : status.started } };
+}
+
+const instanceOf = ({ cluster, started }: Status): string => `${cluster} ${started}`;
+
+/** Two promotions may have given two histories one timeline number. Only a live link or the history files rule that out. */
+function isTimelineAmbiguous({ status }: Reporter, link: Link, all: readonly Reporter[]): boolean {
+  if (status.timeline === 1 || link.state === 'live') return false;
+  return all.some(
+    ({ status: other }) =>
+      !other.isStandby && other.timeline === status.timeline && (status.historyFile === null || other.historyFile === null),
+  );
+}
+
+function standbyFields(reporter: Reporter, follows: Link, all: readonly Reporter[]): Partial<Answer> {
+  const { status } = reporter;
+  const reason = `equal timeline numbers prove nothing (GRANT EXECUTE ON FUNCTION pg_read_file(text) TO ${status.user})`;
+  const history = isTimelineAmbiguous(reporter, follows, all)
+    ? { notCompared: [{ what: 'history', reason }] }
+    : { history: historyOf(status) };
+  return {
+    follows,
+    receives: follows.state !== 'down',
+    received: receivedBy(status),
+    ...(status.timeline === null ? {} : history),
+    ...(status.seesStatistics ? {} : { access: [statisticsHidden(status)] }),
+    ...(status.delayMs === 0 ? {} : { delayMs: status.delayMs }),
+  };
+}
+
+function primaryFields({ status }: Reporter): Partial<Answer> {
+  const { access, ...verdict } = commitVerdict(status);
+  return {
+    ...verdict,
+    ...(isUnread(status, 'committed') ? {} : { committed: status.committed }),
+    ...(status.timeline === null ? {} : { history: historyOf(status) }),
+    ...(access.length === 0 ? {} : { access }),
+    ...(status.seesStatistics || access.length > 0
+      ? {}
+      : { notCompared: [{ what: 'waiting writers', reason: `other sessions are hidden (${statisticsHidden(status).grant})` }] }),
+  };
+}
+
+/** `subscription`: undefined for a server of the cluster itself, and null for the standby of a subscriber. */
+function answerOf(reporter: Reporter, all: readonly Reporter[], links: Links, subscription: Link | null | undefined): Answer {
+  const { node, status } = reporter;
+  const members = links.unconfiguredAt(reporter);
+  const [faults, unknown] = [faultsOf(status), unknownOf(status)];
+  const common: Answer = {
+    node,
+    cluster: status.cluster,
+    instance: instanceOf(status),
+    role: status.isStandby ? 'standby' : 'primary',
+    epoch: status.timeline,
+    position: status.position,
+    heldBack: null,
+    receives: true,
+    ...(members.length === 0 ? {} : { members }),
+    ...(faults.length === 0 ? {} : { faults }),
+    ...(unknown.length === 0 ? {} : { unknown }),
+  };
+  // Applications do not write to a subscriber.
+  if (subscription != null) {
+    const lesser = faults.length === 0 ? {} : { faults: faults.map(({ reason }) => ({ state: 'degraded', reason }) as const) };
+    return { ...common, ...lesser, membership: 'subscriber', follows: subscription, receives: subscription.state === 'live' };
+  }
+  if (!status.isStandby) return { ...common, ...primaryFields(reporter) };
+  return { ...common, ...standbyFields(reporter, links.of(reporter), all), ...(subscription === null ? { membership: 'subscriber' } : {}) };
+}
+
+function withUnread(answer: Answer, { unread = [] }: Status): Answer {
+  if (unread.length === 0) return answer;
+  return { ...answer, notCompared: [...(answer.notCompared ?? []), ...unread.map(({ what, reason }) => ({ what, reason }))] };
+}
+
+/** Turns what each address reported into views, in the same order. */
+export function postgresViews(told: readonly Report[], subscribers = new Subscribers()): readonly View[] {
+  const reports = told.map((report) => withIdentity(report, told));
+  const instances = new Map<string, Reporter & { readonly addresses: string[] }>();
+  for (const report of reports) {
+    if (!('status' in report)) continue;
+    const reporter = instances.get(instanceOf(report.status)) ?? { ...report, addresses: [] };
+    reporter.addresses.push(report.node);
+    instances.set(instanceOf(report.status), reporter);
+  }
+  const reporters = [...instances.values()];
+  const links = new Links(
+    reporters,
+    reports.flatMap((report) => ('status' in report ? [] : [report.node])),
+  );
+  const subscriptions = subscribers.among(reporters);
+  return reports.map((report) => {
+    if (!('status' in report)) return report;
+    const reporter = instances.get(instanceOf(report.status)) as Reporter;
+    const answer = withUnread(answerOf(reporter, reporters, links, subscriptions.get(reporter.node)), reporter.status);
+    return { ...withStall(answer, report.stall ?? 'none', 'see wait_event in pg_stat_activity'), node: report.node };
+  });
+}
+
+/** A fence closes the watcher's database too. It may outlast a resync, on what is then a standby. Null: neither is the case. */
+async function statusBehindFence(server: PostgresAddress, reader: StatusReader, timeoutMs: number): Promise<Status | null> {
+  const deadline = new Deadline(timeoutMs);
+  deadline.begin();
+  try {
+    const session = await openPostgres(server, { ...server.login, database: FENCE_DATABASE }, deadline.left);
+    const status = await reader.read(session.read).finally(session.close);
+    return status.synchronousNames === FENCE_STANDBY || status.isStandby ? status : null;
+  } catch (error) {
+    // The caller reports the refusal of the first login. Only a bug is thrown again.
+    postgresFailure(error);
+    return null;
+  }
+}
+
+function withAdmission(silence: Silence, admission: Admission | undefined, user: string): Silence {
+  if (admission === 'nobody') return { node: silence.node, silence: 'admits nobody (pg_hba.conf, or no role may log in)', cause: 'full' };
+  if (admission !== 'hidden') return silence;
+  return {
+    ...silence,
+    silence: `${silence.silence}, and may refuse everybody; to see that, the watcher needs GRANT EXECUTE ON FUNCTION pg_hba_file_rules() TO ${identifier(user)}`,
+  };
+}
+
+/** Keeps a connection to each server until it is closed, and remembers which of them are logical subscribers. */
+export function postgresCollector(servers: readonly PostgresAddress[]): {
+  look(timeoutMs: number): Promise<readonly View[]>;
+  close(): Promise<void>;
+} {
+  const subscribers = new Subscribers();
+  const kept = servers.map((server) => ({
+    server,
+    reader: new StatusReader(identifier(server.login.user)),
+    progress: new WriterProgress(),
+    session: new KeptSession({
+      open: (timeLeft) => openPostgres(server, server.login, timeLeft),
+      limitIn: (error) => limitIn(error, server.login.user),
+      keepsSessionAfter: ({ code }) => code === LOGIN_REJECTED,
+    }),
+  }));
+  // The latest result holds until a login succeeds, because the old session may end before the rules are repaired.
+  const admissions = new Map<string, Admission>();
+  const ask = async ({ server, reader, session, progress }: (typeof kept)[number], timeoutMs: number): Promise<Report> => {
+    try {
+      const status = await session.poll(timeoutMs, ({ read }) => reader.read(read));
+      admissions.delete(server.node);
+      return { node: server.node, status, stall: progress.observe(status, performance.now()) };
+    } catch (error) {
+      const failure = postgresFailure(error);
+      const step = session.hasFailedAtLogin ? 'login' : reader.wasSearching ? 'search' : 'query';
+      const silence = silenceAfter(server, error, step);
+      if (failure.code !== LOGIN_REJECTED) return silence;
+      const admission = await session.inspect(({ read }) => readAdmission(read)).catch(postgresFailure);
+      if (typeof admission === 'string') admissions.set(server.node, admission);
+      const status = await statusBehindFence(server, reader, timeoutMs);
+      return status === null ? withAdmission(silence, admissions.get(server.node), server.login.user) : { node: server.node, status };
+    }
+  };
+  return {
+    look: async (timeoutMs) => postgresViews(await Promise.all(kept.map((one) => ask(one, timeoutMs))), subscribers),
+    close: async () => void (await Promise.all(kept.map(({ session }) => session.close()))),
+  };
+}
+
+/** Returns the view of each server, in the order of the addresses. A server that does not answer within `timeoutMs` is silent. */
+export const lookAtPostgres = (servers: readonly PostgresAddress[], timeoutMs: number): Promise<readonly View[]> =>
+  postgresCollector(servers).look(timeoutMs);

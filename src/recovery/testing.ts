@@ -1,2 +1,0 @@
-/** For tests: the verification of a base backup, on its own. */
-export { verifyBackup } from './postgres/copy/verify-backup.ts';

@@ -1,0 +1,328 @@
+/** An experiment is plain data: some calls of operations, and how they are ordered or disturbed. Running it gives an outcome. */
+import type { Change, Json } from '../database-changes/index.ts';
+import { type HostRequest, MAIL, type RequestKind } from '../wire/index.ts';
+import type { Patch, PatchReport } from './patches/patch.ts';
+import type { StartingState } from './recorded.ts';
+
+/** One execution of an operation. */
+export interface OperationCall {
+  readonly operation: string;
+  /** The operation's `id`. The calls of the group have 1 to `MOST_CALLS`. */
+  readonly id: number;
+  /** Decides what the operation's `random` picks. Calls with the same variant pick the same. */
+  readonly variant: number;
+  /** Counts the instances that clients ask, from 0, and beyond these the further workers of their clusters. */
+  readonly instance: number;
+  /** The time that its background work needs. */
+  readonly settleMs: number;
+  /** The tables of MySQL that it writes, whose counters are slow to move. Absent: not known. */
+  readonly tables?: readonly string[];
+}
+
+export const MOST_CALLS = 3;
+
+/** Names a step in another run of the same operation. */
+export interface Aim {
+  readonly signature: string;
+  /** How many steps with that signature come first. */
+  readonly occurrence: number;
+  /** The statement of a request is held, and not its answer. That leaves the connections of its earlier steps free. */
+  readonly isBefore?: boolean;
+}
+
+/** The answer to a step is delayed. */
+export interface Hold {
+  readonly aim: Aim;
+  readonly forMs: number;
+}
+
+/** In a serial schedule, one call sends requests while all others wait. */
+export interface Turn {
+  readonly id: number;
+  /** Absent: all that are left. */
+  readonly requests?: number;
+  /** The last of these requests fails in this way. The call's next turn starts the operation again. */
+  readonly loses?: 'request' | 'answer';
+  /** The time before the turn. */
+  readonly pauseMs?: number;
+}
+
+export interface SerialSchedule {
+  readonly kind: 'serial';
+  readonly turns: readonly Turn[];
+  /** Delays a step of the call `id`. The next turn still waits for the end of that call. */
+  readonly hold?: Hold & { readonly id: number };
+  /** Background work waits for the end of the last turn. */
+  readonly postponesBackground?: boolean;
+}
+
+/** The first call is held. After `leadMs` the others run, one after the other. The hold ends with them, or after its time. */
+export interface OverlapSchedule {
+  readonly kind: 'overlap';
+  readonly hold: Hold;
+  readonly leadMs: number;
+  /** The hold ends after the second call. The next such step is then held for the third: that of a retry, or of the call that had waited. */
+  readonly holdsAgain: boolean;
+}
+
+/** One request of each call begins `offsetUs` after that of the call before it. All other requests are sent one after the other. */
+export interface TogetherSchedule {
+  readonly kind: 'together';
+  readonly offsetUs: number;
+  /** For each call, how many of its requests come before that. */
+  readonly leading: readonly number[];
+  /** If present, it is a statement of each of these requests that begins `offsetUs` after the other. */
+  readonly slowRows?: SlowRows;
+}
+
+/** Each call is held before a statement until all calls have reached theirs. The statements then pause after each row that they write. */
+export interface SlowRows {
+  /** The tables whose rows are slow, in lower case and without schema or database. */
+  readonly tables: readonly string[];
+  /** For each call. The occurrences count from the start of the request. */
+  readonly aims: readonly Aim[];
+  /** How long each statement is waited for. A lock of an earlier call may keep it from coming. */
+  readonly waitMs: number;
+}
+
+/** `lag` begins with the call, so that the step reaches no replica for a while. */
+export type Interruption = 'kill' | 'reset' | 'stall' | 'lag';
+
+/** A fault hits the only call after a step. If the call fails, its client tries again after `waitMs`. */
+export interface RetrySchedule {
+  readonly kind: 'retry';
+  readonly aim: Aim;
+  readonly fault: Interruption;
+  readonly waitMs: number;
+}
+
+/** When a request of the first call is delivered again. Requests are counted from 0, and `instance` from that of the original. */
+export type Repetition = { readonly instance: number } & (
+  | { readonly moment: 'together'; readonly request: number }
+  /** While a step is held. The request that is repeated is the one that took the step. */
+  | { readonly moment: 'held'; readonly hold: Hold }
+  /** When the request `after` has been answered, and before the next one. */
+  | { readonly moment: 'between'; readonly request: number; readonly after: number }
+  /** After all calls. */
+  | { readonly moment: 'end'; readonly request: number }
+);
+
+/** The calls run one after the other. Each begins only when the one before it has ended. */
+export interface RedeliverySchedule {
+  readonly kind: 'redelivery';
+  /** The time between two calls. */
+  readonly pauseMs: number;
+  /** The time after the last call, and before a repetition at the end. */
+  readonly lateMs: number;
+  /** Absent in the run with which the others are compared. */
+  readonly repetition?: Repetition;
+}
+
+export type Schedule = SerialSchedule | OverlapSchedule | TogetherSchedule | RetrySchedule | RedeliverySchedule;
+
+export interface Experiment {
+  /** Absent: the state that `prepare` has left. */
+  readonly start?: StartingState;
+  /** These run first, one after the other. */
+  readonly prefix: readonly OperationCall[];
+  /** The group, whose effects are compared. */
+  readonly calls: readonly OperationCall[];
+  readonly schedule: Schedule;
+  /** The time between the last answer and the reading of the databases. */
+  readonly settleMs: number;
+  /** Reads at the end, which show what caches hold. */
+  readonly probes: readonly OperationCall[];
+  /** Sequences are moved only a little, for a service that cannot store long ids. */
+  readonly hasShortIds?: boolean | undefined;
+  /** The same experiment with other random numbers, counters, times and latencies. What differs then is noise. */
+  readonly isTwin?: boolean;
+  /** The remedy that is on trial. Experiments with different patches share neither processes nor databases. */
+  readonly patch?: Patch;
+}
+
+/** Generated ids begin here. They are easy to tell from amounts and counts. */
+const FIRST_ID = 7_310_101;
+const FIRST_SHORT_ID = 101;
+const IDS_BEFORE_TWIN = 500;
+
+/** Where the counters of the databases begin in an experiment. */
+export const firstIdOf = ({ hasShortIds, isTwin }: Pick<Experiment, 'hasShortIds' | 'isTwin'>): number =>
+  (hasShortIds ? FIRST_SHORT_ID : FIRST_ID) + (isTwin ? IDS_BEFORE_TWIN : 0);
+
+/** The rows of a table that a statement selects. */
+export interface RowFilter {
+  /** As in `reads`. */
+  readonly name: string;
+  /** The columns that it compares for equality, each with its alternatives. */
+  readonly equalities: { readonly [column: string]: readonly string[] };
+}
+
+/** A line of the service's own code. */
+export interface SourceLine {
+  /** Relative to the working directory, with forward slashes. */
+  readonly file: string;
+  readonly line: number;
+  /** The text of the line, without its indentation. Null if the file cannot be read, or is minified. */
+  readonly code: string | null;
+}
+
+/** A statement, command or outside call of a service, with its answer. */
+export interface ServiceStep extends Aim {
+  readonly kind: RequestKind;
+  /** The signature that it has when it finds nothing. Absent: the same. */
+  readonly idleSignature?: string;
+  /** The id of the instance that took it. */
+  readonly node: number;
+  /** The database, host or service that it went to, or `sqlite`. */
+  readonly peer: string;
+  readonly text: string;
+  /** SQL: the JSON of its whole text in standard SQL and of its parameters. Absent if that is very long even with shortened values. */
+  readonly sql?: string;
+  /** The database's code, if it has failed. */
+  readonly errorCode?: string;
+  /** Since the start of the group. */
+  readonly atUs: number;
+  /** No client waited for it. */
+  readonly isBackground: boolean;
+  /** Present if a replica answered it. */
+  readonly isOnReplica?: true;
+  /** A transaction is open after it. */
+  readonly isInTransaction: boolean;
+  /** It found nothing and changed nothing. */
+  readonly isEmpty: boolean;
+  /** Present for a write that has failed, or whose condition did not hold. */
+  readonly hasChangedNothing?: true;
+  /** Present for an insert whose rows do not depend on those that exist. */
+  readonly isPlainInsert?: true;
+  /** The rows that it has returned or written, if the server counts them. */
+  readonly rowCount?: number | undefined;
+  /** The error that it got, if it is one that overlapping requests cause. */
+  readonly collision: 'a duplicate key' | 'a deadlock' | null;
+  /** How long the lock lasts that it takes in Redis. */
+  readonly lockMs?: number | undefined;
+  /** Tables, patterns of keys, and hosts, each as `PEER NAME`. The name `*` stands for unknown data. */
+  readonly reads: readonly string[];
+  readonly writes: readonly string[];
+  readonly filters: readonly RowFilter[];
+  /** On real processes: the operation whose request took it, and the place in the code, as far as they are known. */
+  readonly operation?: string | undefined;
+  readonly source?: string | undefined;
+  /** On real processes: tells the calls of one operation apart, and a repeated request from its original. */
+  readonly call?: string | undefined;
+  /** Only on `own` processes: the line that a maintainer would change, and so not that of a shared query function. */
+  readonly line?: SourceLine | undefined;
+}
+
+/** How a call ended. */
+export interface Answer {
+  readonly id: number;
+  readonly ok: boolean;
+  /** Null if there was no response. */
+  readonly status: number | null;
+  /** What the operation returned, or the body of its Response. */
+  readonly body: Json;
+  /** Why it is not `ok`, such as `HTTP_409`. */
+  readonly error: string | null;
+  /** The bytes of each request, without the header that names the instance. */
+  readonly requests: readonly string[];
+  /** The operation used its `random`. */
+  readonly hasChoices: boolean;
+  /** The length of each list from which it picked. */
+  readonly listLengths?: readonly number[];
+  readonly durationMs: number;
+}
+
+/** How services refuse a login that has expired or is unknown. 419 and 440 are those of Laravel's and Microsoft's conventions. */
+const REFUSALS: readonly (number | null)[] = [401, 403, 419, 440];
+export const refusesLogin = (status: number | null): boolean => REFUSALS.includes(status);
+
+export interface Refusal extends Pick<OperationCall, 'operation' | 'instance'> {
+  readonly status: Answer['status'];
+}
+
+/** The calls of an experiment whose login was refused. */
+export function refusalsIn(
+  { prefix, calls, probes }: Experiment,
+  { prefixAnswers, answers, probeAnswers }: Pick<Outcome, 'prefixAnswers' | 'answers' | 'probeAnswers'>,
+): readonly Refusal[] {
+  const refusalOf = (call: OperationCall | undefined, { status }: Answer): readonly Refusal[] =>
+    call !== undefined && refusesLogin(status) ? [{ operation: call.operation, instance: call.instance, status }] : [];
+  const callOf = ({ id }: Answer): OperationCall | undefined => calls.find((call) => call.id === id);
+  return [
+    ...prefixAnswers.flatMap((answer, i) => refusalOf(prefix[i], answer)),
+    ...answers.flatMap((answer) => refusalOf(callOf(answer), answer)),
+    ...probeAnswers.flatMap((answer, i) => refusalOf(probes[i], answer)),
+  ];
+}
+
+export interface OutsideCall extends HostRequest {
+  readonly origin: string;
+}
+
+export interface Crash {
+  readonly service: string;
+  readonly error: string;
+}
+
+export interface Outcome {
+  /** In the order in which the calls ended. A call that was retried has two. */
+  readonly answers: readonly Answer[];
+  /** Of each call of the prefix, with the signatures of its steps. */
+  readonly prefixAnswers: readonly (Answer & { readonly signatures: readonly string[] })[];
+  readonly probeAnswers: readonly Answer[];
+  readonly prefixChanges: readonly Change[];
+  readonly changes: readonly Change[];
+  /** In the order of their arrival, for each host. */
+  readonly outsideCalls: readonly OutsideCall[];
+  /** The final values of the parts of `state` that stubs wrote more than once. */
+  readonly stubState: { readonly [path: string]: Json };
+  readonly steps: readonly ServiceStep[];
+  /** Null if the schedule has no aim, or its step never came. */
+  readonly hit: { readonly step: ServiceStep; readonly request: number } | null;
+  /** How long the first call was held. */
+  readonly heldMs: number;
+  /** Another call could not end while the first was held. */
+  readonly wasBlocked: boolean;
+  /** On real processes: that call had the same login, and waited for the lock of its session. `possible`: it waited before its first step, for an unknown reason. */
+  readonly loginLock?: 'seen' | 'possible' | undefined;
+  /** On real processes: files other than logs and caches have changed. No step shows when. */
+  readonly hasChangedFiles?: boolean;
+  readonly crashes: readonly Crash[];
+  /** Present for a schedule of the kind `redelivery`. */
+  readonly redelivery?: {
+    /** The HTTP requests of the first call to the services. */
+    readonly requests: readonly { readonly text: string; readonly status: number | null }[];
+    /** The index of the repeated request, and the statuses of the repetition and its retries. Null if nothing was repeated. */
+    readonly repeated: { readonly request: number; readonly statuses: readonly (number | null)[] } | null;
+  };
+  /** Present in a program with `prepare`. */
+  readonly prepared?: {
+    /** What `prepare` has left in `state`. */
+    readonly texts: readonly string[];
+    /** A token or cookie had expired at the end of the last call. */
+    readonly hasExpired: boolean;
+    /** A refusal may be due to the age of a login, or to a fault. */
+    readonly mayBeGone: boolean;
+  };
+  /** Why each recorded request before the starting state has not replayed, by its name. Each is a whole clause. */
+  readonly replayFailures?: { readonly [name: string]: string };
+  /** Present if the experiment has a patch. */
+  readonly patchReport?: PatchReport;
+  /** The date at the start of the group. */
+  readonly startMs: number;
+  /** From the start of the prefix to the reading of the databases. */
+  readonly durationMs: number;
+}
+
+/** Whether the step or the request at which the schedule aims never came. */
+export function hasMissedAim({ schedule }: Experiment, { hit, redelivery }: Outcome): boolean {
+  if (schedule.kind === 'redelivery') return schedule.repetition !== undefined && redelivery?.repeated === null;
+  if (schedule.kind === 'together') return schedule.slowRows !== undefined && hit === null;
+  return (schedule.kind === 'overlap' || schedule.kind === 'retry') && hit === null;
+}
+
+/** A mail as an outside call. Its HTML is left out, because its text and its links say the same. */
+export function callOfMail({ from, to, subject, text, links }: Record<'from' | 'to' | 'subject' | 'text' | 'links', Json>): OutsideCall {
+  const body = { to, subject, text, links, from };
+  return { origin: `smtp://${MAIL}`, method: 'SEND', path: '', headers: {}, body, status: 250, answer: '', lost: false };
+}

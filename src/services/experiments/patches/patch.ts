@@ -1,0 +1,52 @@
+/** A patch applies a remedy without a change of the service's code: in its temporary database, or on its connections to that database. */
+import type { JsonObject } from '../../database-changes/index.ts';
+
+export type SqlServer = 'postgres' | 'mysql';
+
+/** Runs after `prepare`, and before the first experiment. */
+export type Migration = { readonly kind: 'migration' } & (
+  | {
+      readonly server: SqlServer | 'sqlite';
+      readonly sql: string;
+      readonly database?: string | undefined;
+      /** If this query finds a row, the migration would be wrong for that reason, and is left out. */
+      readonly veto?: { readonly sql: string; readonly reason: string };
+    }
+  | { readonly server: 'mongodb'; readonly command: JsonObject }
+);
+
+/** A part of a request that gets further statements around it. The service's own statements are named by `shapeOfSql`. */
+export interface Section {
+  readonly first: string;
+  readonly last: string;
+  /** How often these statements come within the section. */
+  readonly firstCount: number;
+  readonly lastCount: number;
+  /** Sent before `first`. */
+  readonly before: readonly string[];
+  /** Sent after `last` and the service's own transaction, or when the request has ended earlier. */
+  readonly after: readonly string[];
+  /** `before` begins a transaction, and `after` commits it. */
+  readonly isTransaction: boolean;
+  /** The service commits a transaction of its own before `last`. Its transactions then become savepoints. */
+  readonly hasInnerCommit?: boolean;
+}
+
+export interface StatementPatch {
+  readonly kind: 'statements';
+  readonly server: SqlServer;
+  /** The shapes of the reads that get FOR UPDATE. */
+  readonly lockedReads: readonly string[];
+  readonly sections: readonly Section[];
+}
+
+export type Patch = Migration | StatementPatch;
+
+/** What became of a patch in one experiment. */
+export interface PatchReport {
+  readonly isApplied: boolean;
+  /** Why the experiment says nothing about the remedy, as a clause. */
+  readonly obstacle: string | null;
+}
+
+export const isSamePatch = (a: Patch | undefined, b: Patch | undefined): boolean => JSON.stringify(a) === JSON.stringify(b);

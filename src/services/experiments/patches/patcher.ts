@@ -1,0 +1,46 @@
+/** Applies one patch for as long as the processes and databases of a runner live, and reports what became of it. */
+import { oneLine } from '../../wire/index.ts';
+import { MysqlWire } from './mysql-wire.ts';
+import type { Migration, Patch, PatchReport } from './patch.ts';
+import { PatchedConnection, type PatchLink, type PatchState } from './patched-connection.ts';
+import { PostgresWire } from './postgres-wire.ts';
+
+const LONGEST_ERROR = 200;
+
+export class Patcher {
+  readonly patch: Patch;
+  readonly #state: PatchState = { openSections: new Set(), isApplied: false, obstacle: null };
+
+  constructor(patch: Patch) {
+    this.patch = patch;
+  }
+
+  /** `run` carries a statement out, and resolves with its rows. If the database refuses it, the experiments report that. */
+  async migrate(run: (migration: Migration) => Promise<unknown>): Promise<void> {
+    if (this.patch.kind !== 'migration') return;
+    try {
+      const veto = 'veto' in this.patch ? this.patch.veto : undefined;
+      const rows = veto && (await run({ ...this.patch, ...veto }));
+      this.#state.obstacle = veto && Array.isArray(rows) && rows.length > 0 ? veto.reason : null;
+      if (this.#state.obstacle === null) await run(this.patch);
+      this.#state.isApplied = this.#state.obstacle === null;
+    } catch (error) {
+      this.#state.obstacle = `the database has refused it (${oneLine((error as Error).message, LONGEST_ERROR)})`;
+    }
+  }
+
+  /** Null if the patch leaves connections to that server alone. `login` is given if the client has logged in already. */
+  connect(server: string, link: PatchLink, login?: Buffer): PatchedConnection | null {
+    if (this.patch.kind !== 'statements' || this.patch.server !== server) return null;
+    const wire = server === 'mysql' ? new MysqlWire() : new PostgresWire();
+    if (login !== undefined && login.length > 0) wire.noteSent(login);
+    return new PatchedConnection(this.patch, this.#state, wire, link);
+  }
+
+  /** Call it at the end of each experiment. */
+  takeReport(): PatchReport {
+    const { isApplied, obstacle } = this.#state;
+    if (this.patch.kind === 'statements') Object.assign(this.#state, { isApplied: false, obstacle: null });
+    return { isApplied, obstacle };
+  }
+}

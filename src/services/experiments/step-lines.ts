@@ -1,0 +1,93 @@
+/**
+ * Chooses, from the stack of each step, the line that a maintainer would change.
+ *
+ * 1. A frame through which different callers send different statements is in a shared helper, and is skipped.
+ * 2. A helper may have only one caller in a run. So of the next frames, the one that spells out the statement is preferred.
+ * 3. A helper spells out BEGIN and COMMIT itself. They get the first frame in a file that has the line of another statement.
+ */
+import { groupBy } from '../../base/core/index.ts';
+import type { Aim, Outcome, ServiceStep } from './experiment.ts';
+import type { SourceFrame } from './source-places.ts';
+
+export interface TracedStep {
+  readonly step: ServiceStep;
+  /** The frames of the service's own code, the innermost first. */
+  readonly stack: readonly SourceFrame[];
+}
+
+/** A statement or an outside call, as far as its line depends on it. */
+export interface TracedStatement extends Pick<TracedStep, 'stack'>, Pick<ServiceStep, 'text' | 'peer'> {
+  /** The same whatever its values are. */
+  readonly shape: string;
+  /** `control` touches no data itself, like BEGIN. */
+  readonly role: 'data' | 'call' | 'control';
+}
+
+/** One stack, with the statements that were sent from it. */
+interface CallPath {
+  readonly positions: readonly string[];
+  readonly statements: readonly string[];
+}
+
+const MOST_HELPER_FRAMES = 3;
+/** A string literal up to its first placeholder. Shorter ones match by chance. */
+const LITERAL = /(?<=['"`}])[^'"`$?%{]{6,40}/g;
+
+const positionsOf = (stack: TracedStep['stack']): readonly string[] => stack.map(({ file, line, column }) => `${file}:${line}:${column}`);
+const keyOf = ({ signature, occurrence }: Aim): string => `${occurrence} ${signature}`;
+const normalize = (text: string): string => text.toLowerCase().replace(/https?:\/\/|\s+/g, '');
+const hasOwnStatement = (a: CallPath, b: CallPath): boolean => a.statements.some((statement) => !b.statements.includes(statement));
+
+/** One call of an ORM may send several statements, but it sends the same ones for each caller. */
+function countHelperFrames(path: CallPath, paths: readonly CallPath[]): number {
+  const forks = paths
+    .filter((other) => hasOwnStatement(path, other) && hasOwnStatement(other, path))
+    .map((other) => path.positions.findIndex((position, i) => position !== (other.positions[i] ?? position)));
+  return Math.max(0, ...forks);
+}
+
+function spellsOut({ call }: SourceFrame, { role, text, peer }: TracedStatement): boolean {
+  const statement = normalize(role === 'call' ? `${text} ${text.replace(/^\S+ /, peer)}` : text);
+  return (call.replace(/\s+/g, ' ').match(LITERAL) ?? []).some((literal) => statement.includes(normalize(literal)));
+}
+
+/** One frame for each statement. Undefined if its stack is empty. */
+export function chooseFrames(statements: readonly TracedStatement[]): readonly (SourceFrame | undefined)[] {
+  const ofData = statements.filter(({ role }) => role !== 'control');
+  const paths = Array.from(groupBy(ofData, ({ stack }) => positionsOf(stack).join()).values(), (members) => ({
+    members,
+    positions: positionsOf(members[0]?.stack ?? []),
+    statements: [...new Set(members.map(({ shape }) => shape))],
+  }));
+  const frames = new Map<TracedStatement, SourceFrame | undefined>();
+  for (const path of paths) {
+    const first = countHelperFrames(path, paths);
+    for (const statement of path.members) {
+      const candidates = statement.stack.slice(first, first + 1 + MOST_HELPER_FRAMES);
+      frames.set(statement, candidates.find((frame) => spellsOut(frame, statement)) ?? candidates[0]);
+    }
+  }
+  const files = new Set(Array.from(frames.values(), (frame) => frame?.file));
+  return statements.map((each) => frames.get(each) ?? each.stack.find(({ file }) => files.has(file)) ?? each.stack[0]);
+}
+
+function statementOf({ step, stack }: TracedStep): TracedStatement {
+  const { kind, text, peer, reads, writes, signature, idleSignature = signature } = step;
+  const isControl = kind === 'commit' || reads.length + writes.length === 0;
+  // A request and a job may send the same statement.
+  const shape = idleSignature.slice(idleSignature.indexOf(': '));
+  return { stack, text, peer, shape, role: isControl ? 'control' : kind === 'call' ? kind : 'data' };
+}
+
+/** `traced` may come from another run of the same experiment. */
+export function withLines(outcome: Outcome, traced: readonly TracedStep[]): Outcome {
+  if (traced.length === 0) return outcome;
+  const chosen = chooseFrames(traced.map(statementOf));
+  const frames = new Map(traced.map(({ step }, i) => [keyOf(step), chosen[i]]));
+  const withLine = (step: ServiceStep): ServiceStep => {
+    const frame = frames.get(keyOf(step));
+    return frame === undefined ? step : { ...step, line: { file: frame.file, line: frame.line, code: frame.code } };
+  };
+  const { steps, hit } = outcome;
+  return { ...outcome, steps: steps.map(withLine), hit: hit && { ...hit, step: withLine(hit.step) } };
+}

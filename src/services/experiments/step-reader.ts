@@ -1,0 +1,208 @@
+/** Describes the statements and calls of a service as steps: which data they touch, and whether they did anything. */
+import {
+  type Access,
+  accessesOf,
+  createDecoder,
+  type Decoder,
+  type Exchange,
+  hasFoundNothing,
+  isSafeMethod,
+  MYSQL_PORT,
+  oneLine,
+  POSTGRES_PORT,
+  REDIS_PORT,
+  requestOfSql,
+  type ServiceRequest,
+  tokensOf,
+  withoutValues,
+} from '../wire/index.ts';
+import type { ServiceStep } from './experiment.ts';
+
+export type StepContent = Omit<ServiceStep, 'signature' | 'idleSignature' | 'occurrence' | 'node' | 'atUs' | 'isBackground'> &
+  Pick<ServiceRequest, 'statement'>;
+
+export const SQLITE = 'sqlite';
+const LONGEST_TEXT = 100;
+/** Bounds the memory of the remembered outcomes. */
+const LONGEST_SQL = 16_000;
+/** The errors of PostgreSQL, MySQL and MongoDB. Another service may pass their texts on. */
+const DEADLOCK = /^(40P01|1213) |deadlock/i;
+const DUPLICATE = /^(23505|1062|11000) |E11000|duplicate (key|entry)/i;
+/** Statements that name no table, and certainly touch none. */
+const WITHOUT_DATA =
+  /^(begin|start transaction|commit|end|rollback|savepoint|release|set |show |pragma |select [^(]*$|multi|exec$|ping|unwatch)/i;
+
+function dataOf(
+  peer: string,
+  { kind, statement }: ServiceRequest,
+  accesses: readonly Access[],
+): Pick<ServiceStep, 'reads' | 'writes' | 'filters' | 'isPlainInsert'> {
+  const anything = [`${peer} *`];
+  if (kind === 'call')
+    return {
+      filters: [],
+      ...(isSafeMethod(statement.split(' ', 1)[0] as string) ? { reads: anything, writes: [] } : { reads: [], writes: anything }),
+    };
+  const isUnknown = kind === 'script' || (accesses.length === 0 && !WITHOUT_DATA.test(statement));
+  const nameOf = ({ name }: Access): string => `${peer} ${name.toLowerCase()}`;
+  const isPlainInsert = accesses.length === 1 && accesses.every(({ insert, hasSubquery }) => insert === 'plain' && !hasSubquery);
+  return {
+    ...(isPlainInsert && { isPlainInsert }),
+    reads: [...accesses.map(nameOf), ...(isUnknown ? anything : [])],
+    writes: accesses.filter(({ writes }) => writes).map(nameOf),
+    filters: accesses.map((access) => ({ name: nameOf(access), equalities: Object.fromEntries(access.where) })),
+  };
+}
+
+/** For the options EX and PX of a SET. */
+function expiryOf({ args = [] }: Exchange): number | undefined {
+  const at = args.findIndex((arg, i) => i > 1 && /^[EP]X$/i.test(arg));
+  return at < 0 ? undefined : Number(args[at + 1]) * (args[at]?.toUpperCase() === 'EX' ? 1000 : 1);
+}
+
+/** The commands of Redis whose answer 0 or nil says that they did not apply. Others answer so with a count or a former value. */
+const CONDITIONAL_COMMAND = /NX$|^(DEL|UNLINK|HDEL|SADD|SREM|ZREM|LREM|GETDEL|[LRS]POP|ZPOPM..)$/;
+
+function changedNothing(exchange: Exchange): boolean {
+  const { failed, command, args = [] } = exchange;
+  const isConditional = command === undefined || CONDITIONAL_COMMAND.test(command) || args.slice(1).some((arg) => /^(NX|XX)$/i.test(arg));
+  return failed || (isConditional && hasFoundNothing(exchange));
+}
+
+const opensTransaction = ({ control, transaction, isInTransaction }: Exchange): boolean =>
+  control === 'begin' || control === 'snapshot' || transaction !== undefined || isInTransaction === true;
+
+function withShortValues(whole: string): string {
+  const [text, parameters] = JSON.parse(whole) as readonly [string, readonly (string | null)[]];
+  const shortened = text.replace(/"[^"]*"|'([^']*)'/g, (quoted, value?: string) =>
+    value === undefined ? quoted : `'${value.slice(0, LONGEST_TEXT)}'`,
+  );
+  return JSON.stringify([shortened, parameters.map((value) => value?.slice(0, LONGEST_TEXT) ?? null)]);
+}
+
+function sqlOf(whole: string | undefined): Pick<ServiceStep, 'sql'> {
+  const sql = whole !== undefined && whole.length > LONGEST_SQL ? withShortValues(whole) : whole;
+  return sql === undefined || sql.length > LONGEST_SQL ? {} : { sql };
+}
+
+/** Reads one connection of a service. */
+export class StepReader {
+  readonly #peer: string;
+  readonly #hasKeys: boolean;
+  readonly #hasSql: boolean;
+  /** Null after bytes that it could not read. */
+  #decoder: Decoder | null;
+  #answered: Exchange[] = [];
+  /** What the open transaction has written. Null: none is open. */
+  #written: string[] | null = null;
+
+  /** `peer`: the name of the database, host or service at `port`. */
+  constructor(peer: string, port: number) {
+    this.#peer = peer;
+    this.#hasKeys = port === REDIS_PORT;
+    this.#hasSql = port === POSTGRES_PORT || port === MYSQL_PORT;
+    this.#decoder = createDecoder(port);
+  }
+
+  /** False after bytes that it could not read. */
+  get isReadable(): boolean {
+    return this.#decoder !== null;
+  }
+
+  /** Returns the exchanges that the bytes begin or end. */
+  add(direction: keyof Decoder, data: Uint8Array): readonly Exchange[] {
+    try {
+      const exchanges = this.#decoder?.[direction](data) ?? [];
+      if (direction === 'received') this.#answered.push(...exchanges);
+      return exchanges;
+    } catch {
+      this.#decoder = null;
+      return [];
+    }
+  }
+
+  /** The step whose answer has just been added. On HTTP/2, the answers of other streams may have come with it. */
+  take(request: ServiceRequest, streamId?: number): StepContent {
+    const exchanges = this.#answered.filter((exchange) => exchange.streamId === streamId);
+    this.#answered = this.#answered.filter((exchange) => exchange.streamId !== streamId);
+    const accesses = exchanges
+      .flatMap((exchange) => exchange.accesses)
+      .map((access) => (this.#hasKeys ? { ...access, name: withoutValues(access.name) } : access));
+    const { writes: own, ...data } = dataOf(this.#peer, request, accesses);
+    const last = exchanges.at(-1);
+    if (exchanges.some(opensTransaction)) this.#written ??= [];
+    this.#written?.push(...own);
+    const writes = request.kind === 'commit' ? (this.#written ?? own) : own;
+    if (exchanges.some(({ control }) => control === 'commit' || control === 'rollback') || last?.isInTransaction === false)
+      this.#written = null;
+    const errors = exchanges.flatMap(({ error }) => (error === undefined ? [] : `${error.code} ${error.message}`));
+    return {
+      kind: request.kind,
+      statement: request.statement,
+      peer: this.#peer,
+      text: oneLine(last?.text || request.statement, LONGEST_TEXT),
+      ...(this.#hasSql && sqlOf(last?.whole)),
+      ...(last?.error?.code !== undefined && { errorCode: last.error.code }),
+      isInTransaction: this.#written !== null,
+      isEmpty:
+        request.kind === 'commit'
+          ? writes.length === 0
+          : (own.length === 0 || request.kind === 'script') && last !== undefined && hasFoundNothing(last),
+      ...(own.length > 0 && last !== undefined && changedNothing(last) && { hasChangedNothing: true }),
+      collision: errors.some((error) => DEADLOCK.test(error))
+        ? 'a deadlock'
+        : errors.some((error) => DUPLICATE.test(error))
+          ? 'a duplicate key'
+          : null,
+      rowCount: last?.rowCount,
+      lockMs: request.kind === 'lock' && last?.command === 'SET' ? expiryOf(last) : undefined,
+      ...data,
+      writes,
+    };
+  }
+}
+
+export function unansweredStep(peer: string, request: ServiceRequest): StepContent {
+  return {
+    ...request,
+    ...dataOf(peer, request, []),
+    peer,
+    text: request.statement,
+    isInTransaction: false,
+    isEmpty: false,
+    collision: null,
+  };
+}
+
+/** SQLite runs within the service, and its results are not seen. */
+export function sqliteStep(sql: string, isInTransaction: boolean): StepContent {
+  const request = requestOfSql(sql);
+  const { own, inner } = accessesOf(tokensOf(sql, []));
+  const data = dataOf(SQLITE, request, [...own, ...inner]);
+  return {
+    ...request,
+    ...data,
+    ...sqlOf(JSON.stringify([sql, []])),
+    peer: SQLITE,
+    text: oneLine(sql, LONGEST_TEXT),
+    isInTransaction,
+    isEmpty: false,
+    collision: null,
+  };
+}
+
+/** A step that reads one of these views may read any table. */
+export function throughViews(step: ServiceStep, views: readonly string[]): ServiceStep {
+  const readsView = step.reads.some((name) => views.includes(name.split(/[ .]/).at(-1) as string));
+  return readsView ? { ...step, reads: [...step.reads, `${step.peer} *`] } : step;
+}
+
+/** Saved runs aim at steps by it. A poll that finds a job is another step than the polls before it. */
+export function signaturesOf(
+  service: string,
+  { statement, isEmpty }: Pick<StepContent, 'statement' | 'isEmpty'>,
+  isBackground: boolean,
+): Required<Pick<ServiceStep, 'signature' | 'idleSignature'>> {
+  const idleSignature = `${service} ${isBackground ? 'idle' : 'request'}: ${statement}`;
+  return { signature: isBackground && !isEmpty ? `${service} background: ${statement}` : idleSignature, idleSignature };
+}

@@ -1,0 +1,192 @@
+/** What `init program` learns from the files of a backend in any language. Nothing is run. */
+import { posix } from 'node:path';
+import { entriesOf } from '../../../base/node/optional-files.ts';
+import type { Variables } from '../../simulated-runner/index.ts';
+import type { DatabaseKind } from '../database-kinds.ts';
+import type { Migrations, SetupStep } from '../migrations.ts';
+import type { Project } from '../project.ts';
+import { findCompose } from '../settings/compose/compose.ts';
+import { findConnections } from '../settings/connections.ts';
+import { type EnvChoice, findEnvChoices, NO_ENV_FILES, readEnvChoice } from '../settings/env-choices.ts';
+import { findSourceVariables, type SourceVariables } from '../settings/source-variables.ts';
+import { findBackendVariables } from './backend-variables.ts';
+import { hasMainDatabase } from './clients.ts';
+import { fixedPortIn } from './command-lines.ts';
+import { type DeclaredCommand, findDeclaredCommands } from './declared-commands.ts';
+import { readGo } from './stacks/go.ts';
+import { readLaravel } from './stacks/laravel.ts';
+import { readNode } from './stacks/node.ts';
+import { readOther } from './stacks/other.ts';
+import { readPython } from './stacks/python.ts';
+import { readRails } from './stacks/rails.ts';
+import { readSpring } from './stacks/spring.ts';
+import { type EmbeddedDatabase, has, type Stack, type StackReader, stepsIn } from './stacks/stack.ts';
+
+/** The values of `--command` and `--migrate`. */
+export interface GivenCommands {
+  readonly command?: string | undefined;
+  readonly migrate?: string | undefined;
+}
+
+export interface BackendStart {
+  readonly command: string;
+  /** A file, `--command`, or `the usual layout`. */
+  readonly source: string;
+  /** It comes from the layout, and not from a file. */
+  readonly isUsual?: boolean;
+  /** Undefined: the service gets its port in `PORT`. */
+  readonly port: number | undefined;
+}
+
+export interface Backend extends Migrations, Pick<Stack, 'name' | 'install' | 'missingBuild'> {
+  /** Where its commands run. */
+  readonly folder: string;
+  /** That folder, and the working directory. */
+  readonly folders: readonly string[];
+  /** Alternatives, the most likely first. There is at least one. */
+  readonly starts: readonly BackendStart[];
+  readonly workers: readonly string[];
+  /** The step that is tried first. Null: there is none, or the service migrates as it starts. */
+  readonly schema: SetupStep | null;
+  readonly databases: readonly DatabaseKind[];
+  readonly embedded: EmbeddedDatabase | undefined;
+  /** Alternatives, the best first. */
+  readonly envChoices: readonly EnvChoice[];
+  /** The variables that its framework needs. */
+  readonly env: Variables;
+  readonly urlSchemes: NonNullable<Stack['urlSchemes']>;
+  readonly source: SourceVariables;
+  readonly notes: readonly string[];
+}
+
+interface Place {
+  readonly folder: string;
+  readonly folders: readonly string[];
+  readonly envChoices: readonly EnvChoice[];
+  /** Those of the compose file and the env file. They only guide the reader, and are never written. */
+  readonly variables: Variables;
+  readonly declared: readonly DeclaredCommand[];
+  readonly containers: readonly DatabaseKind[];
+}
+
+const READERS: readonly StackReader[] = [readRails, readLaravel, readSpring, readGo, readPython];
+const USUAL_SUBFOLDER = /^(back-?end|server|api|app|src|web|service)$/i;
+const CHOOSES_SQLITE = /^(?!.*TEST).*(URL|URI|DSN|ENGINE|TYPE|DRIVER|DIALECT|CLIENT|ADAPTER)=.*sqlite/;
+const MOST_WORKERS = 2;
+
+function readPlace(folder: string): Place {
+  const folders = [...new Set([folder, '.'])];
+  const envChoices = findEnvChoices(folders);
+  const ofFile = readEnvChoice(envChoices[0] ?? NO_ENV_FILES);
+  const { compose } = findCompose(folders, ofFile);
+  return {
+    folder,
+    folders,
+    envChoices,
+    variables: { ...compose?.variables, ...ofFile },
+    declared: findDeclaredCommands(folder, compose),
+    containers: compose?.databases.map(({ kind }) => kind) ?? [],
+  };
+}
+
+/** A backend is often in a subfolder, beside its front end. */
+function candidateFolders(): readonly string[] {
+  const below = entriesOf('.').flatMap((entry) => (entry.isDirectory() && !entry.name.startsWith('.') ? entry.name : []));
+  const withManage = below.filter((name) => has(name, 'manage.py'));
+  const usual = below.filter((name) => USUAL_SUBFOLDER.test(name) && !has(name, '__init__.py'));
+  const isOwnProject = (name: string): boolean => ['pyproject.toml', 'requirements.txt'].some((file) => has(name, file));
+  // The Python reader would find the application of such a subfolder from here too, and start it in the wrong folder.
+  const first = has('.', 'manage.py') ? [] : [...withManage, ...usual.filter(isOwnProject)];
+  const hasOtherStack = ['artisan', 'config/application.rb', 'go.mod', 'pom.xml'].some((file) => has('.', file));
+  return [...new Set([...(hasOtherStack ? [] : first), '.', ...usual])];
+}
+
+function findStack(): { readonly place: Place; readonly stack: Stack } | null {
+  for (const folder of candidateFolders()) {
+    const place = readPlace(folder);
+    for (const read of READERS) {
+      const stack = read(folder, place.variables);
+      if (stack !== null) return { place, stack };
+    }
+  }
+  return null;
+}
+
+/** A declared server knows the project's own module and options. Any other declared command may need a build that only its image has. */
+function startsOf({ declared }: Place, stack: Stack, adapt: (command: string) => string): readonly BackendStart[] {
+  const ofFiles = (areKnown: boolean): readonly BackendStart[] =>
+    declared.flatMap(({ role, main, isKnownServer, source }) =>
+      role === 'web' && main !== null && isKnownServer === areKnown ? { command: adapt(main), source, port: fixedPortIn(main) } : [],
+    );
+  const usual = stack.starts.map((command) => ({ command, source: 'the usual layout', isUsual: true, port: stack.port }));
+  const all = [...ofFiles(true), ...usual, ...ofFiles(false)];
+  return all.filter(({ command }, i) => all.findIndex((other) => other.command === command) === i);
+}
+
+/** A reader that is not certain of SQLite yields to an env file or a compose file that names a server. */
+function embeddedOf({ variables }: Place, { embedded, env = {} }: Stack): EmbeddedDatabase | undefined {
+  const namesServer = findConnections(variables).some(({ kind }) => kind !== undefined && kind !== 'redis');
+  // Lightcone replaces DATABASE_URL.
+  const [name] =
+    Object.entries({ ...variables, ...env }).find(([name, value]) => name !== 'DATABASE_URL' && CHOOSES_SQLITE.test(`${name}=${value}`)) ??
+    [];
+  if (name !== undefined) return embedded ?? { name: 'SQLite', isCertain: false, advice: `Let ${name} name PostgreSQL or MySQL` };
+  return embedded?.isCertain === false && namesServer ? undefined : embedded;
+}
+
+function combine(place: Place, stack: Stack, given: GivenCommands, source: SourceVariables): Backend | null {
+  const { folder, folders, envChoices, declared, containers } = place;
+  const adapt = stack.adapt ?? ((command: string): string => command);
+  // The user's own commands run where the user has typed them.
+  const here = (command: string): string => (folder === '.' ? command : `cd ${posix.relative(folder, '.')} && ${command}`);
+  const starts =
+    given.command === undefined
+      ? startsOf(place, stack, adapt)
+      : [{ command: here(given.command), source: '--command', port: fixedPortIn(given.command) }];
+  if (starts.length === 0) return null;
+  const stepsOf = (kind: 'migrations' | 'seeds'): readonly SetupStep[] =>
+    stepsIn(folder, ...new Set(declared.flatMap((line) => (line[kind].length === 0 ? [] : line[kind].map(adapt).join(' && ')))));
+  const schemas = given.migrate === undefined ? [...stepsOf('migrations'), ...stack.schemas] : stepsIn('.', given.migrate);
+  const workers = declared.flatMap(({ role, main, isKnownServer }) =>
+    role === 'worker' && main !== null && !isKnownServer ? adapt(main) : [],
+  );
+  const isSilent = !hasMainDatabase(stack.databases) && stack.embedded === undefined;
+  return {
+    name: stack.name,
+    install: stack.install,
+    missingBuild: given.command === undefined ? stack.missingBuild : undefined,
+    folder,
+    folders,
+    starts,
+    workers: workers.length > 0 ? [...new Set(workers)].slice(0, MOST_WORKERS) : stack.worker === undefined ? [] : [stack.worker],
+    schema: stack.migratesAtStart === true && given.migrate === undefined ? null : (schemas[0] ?? null),
+    schemas,
+    seeds: [...stepsOf('seeds'), ...(stack.seeds ?? [])],
+    databases: [...new Set([...stack.databases, ...containers.filter((kind) => isSilent || kind === 'redis')])],
+    embedded: embeddedOf(place, stack),
+    envChoices,
+    env: stack.env ?? {},
+    urlSchemes: stack.urlSchemes ?? {},
+    source,
+    notes: given.command === undefined ? (stack.notes ?? []) : [],
+  };
+}
+
+/** A backend that is not written for Node.js. Returns null if nothing says how it starts. Throws LC_FILE for a broken env file. */
+export function readBackend(given: GivenCommands = {}): Backend | null {
+  const found = findStack();
+  const place = found?.place ?? readPlace('.');
+  return combine(place, found?.stack ?? readOther('.', place.variables), given, findBackendVariables(place.folder));
+}
+
+/** A Node.js project as a backend on real processes. Returns null if nothing says how it starts. */
+export function readNodeBackend(project: Project, given: GivenCommands = {}): Backend | null {
+  const folder = project.service?.folder ?? '.';
+  const [found, stack] = [readPlace(folder), readNode(folder, project)];
+  // The scripts of package.json say best how the rest starts.
+  const declared = found.declared.filter(({ role }) => role === 'worker' && stack.worker === undefined);
+  const place = { ...found, folders: project.folders, envChoices: project.envChoices, declared };
+  // Without a package.json, only the sources name the clients.
+  const { databases } = has(folder, 'package.json') ? stack : readOther(folder, place.variables);
+  return combine(place, { ...stack, databases }, given, findSourceVariables(folder));
+}

@@ -1,0 +1,225 @@
+/** The usual layouts of Django, FastAPI and Flask. */
+import { posix } from 'node:path';
+import type { Variables } from '../../../simulated-runner/index.ts';
+import { type DatabaseKind, isSql, kindNamedIn } from '../../database-kinds.ts';
+import { findSqlFiles } from '../../migrations.ts';
+import { findConnections } from '../../settings/connections.ts';
+import { clientsIn, hasMainDatabase, withMainDatabase } from '../clients.ts';
+import { filesBelow, has, quoteWord, type Stack, stepsIn, textIn, textOfAll, withoutComments } from './stack.ts';
+
+interface PythonProject {
+  readonly folder: string;
+  readonly variables: Variables;
+  /** The `bin` folder of its virtual environment, from `folder`. */
+  readonly bin: string | undefined;
+  readonly python: string;
+  /** The text of each source file, by its path from `folder`. */
+  readonly sources: ReadonlyMap<string, string>;
+  /** The text of the files that list its dependencies. Without such files, the lines of its source that import something. */
+  readonly dependencies: string;
+}
+
+const MANIFEST = /^(requirements.*\.(txt|in)|pyproject\.toml|Pipfile|setup\.(py|cfg))$/;
+const VIRTUAL_ENVIRONMENTS = ['.venv', 'venv', 'env', '../.venv', '../venv'];
+const APPLICATION = /^(\w+)(?:\s*:\s*[\w.]+)?\s*=\s*(?:\w+\.)?(FastAPI|Starlette|Litestar|Flask|APIFlask)\(/gm;
+const FACTORY = /^def ((?:create|make|get|build)_app(?:lication)?)\(/m;
+const READS_URL = /DATABASE_URL|dj_database_url|\benv\.db(_url)?\(/i;
+/** As in `if os.getenv("DB") == "postgres":`. */
+const ENGINE_SWITCH = /(?:getenv|environ\.get|env)\(\s*['"](\w+)['"][^)\n]*\)\s*==\s*['"](postgres\w*|mysql|mariadb)['"]/g;
+
+const matching = ({ sources }: PythonProject, path: RegExp): string =>
+  [...sources].flatMap(([name, text]) => (path.test(name) ? text : [])).join('\n');
+
+function readPythonProject(folder: string, variables: Variables): PythonProject | null {
+  const listed = [textOfAll(folder, MANIFEST), textOfAll(posix.join(folder, 'requirements'), /\.(txt|in)$/)].join('');
+  if (listed === '' && textOfAll(folder, /\.py$/) === '') return null;
+  const paths = filesBelow(folder, /^(?!test_|conftest).*(?<!_test)\.py$/).filter((path) => !/(^|\/)(migrations|versions)\//.test(path));
+  const sources = new Map(paths.map((path) => [path, withoutComments(textIn(folder, path))]));
+  const above = folder === '.' ? '' : textOfAll('.', MANIFEST);
+  const imports = (): string => [...sources.values()].flatMap((text) => text.match(/^\s*(import|from) .*/gm) ?? []).join('\n');
+  // A folder above the working directory is not the project's.
+  const bin = VIRTUAL_ENVIRONMENTS.filter((name) => folder !== '.' || !name.startsWith('..'))
+    .map((name) => `${name}/bin`)
+    .find((path) => has(folder, `${path}/python`));
+  return {
+    folder,
+    variables,
+    bin,
+    python: bin === undefined ? 'python3' : `${bin}/python`,
+    sources,
+    dependencies: listed || above || imports(),
+  };
+}
+
+/** Where a file can be imported from: the folder to add to the path, and the name of the module. */
+function moduleOf({ folder }: PythonProject, path: string): { readonly root: string; readonly module: string } {
+  const root = path.startsWith('src/') && !has(folder, 'src/__init__.py') ? 'src' : '.';
+  return {
+    root,
+    module: posix
+      .relative(root, path)
+      .replace(/(\/__init__)?\.py$/, '')
+      .replaceAll('/', '.'),
+  };
+}
+
+/** Celery runs only if its broker can be Redis. */
+function celeryWorkerOf(project: PythonProject, databases: readonly DatabaseKind[]): string | undefined {
+  const [path] = [...project.sources].find(([, text]) => /^\w+\s*=\s*(celery\.)?Celery\(/m.test(text)) ?? [];
+  if (path === undefined || !databases.includes('redis')) return undefined;
+  return `${project.python} -m celery -A ${quoteWord(moduleOf(project, path).module)} worker --concurrency 2`;
+}
+
+function commonFieldsOf({ folder, bin, python }: PythonProject): Pick<Stack, 'install' | 'adapt'> {
+  const tool = has(folder, 'uv.lock')
+    ? 'uv sync'
+    : has(folder, 'poetry.lock')
+      ? 'POETRY_VIRTUALENVS_IN_PROJECT=1 poetry install'
+      : undefined;
+  const what = has(folder, 'requirements.txt') ? '-r requirements.txt' : '-e .';
+  const inEnvironment = (program: string): string => {
+    if (/^python[\d.]*$/.test(program)) return python;
+    if (program.endsWith('.py')) return `${python} ${program}`;
+    return bin !== undefined && has(folder, `${bin}/${program}`) ? `${bin}/${program}` : program;
+  };
+  return {
+    install: tool ?? (bin === undefined ? `python3 -m venv .venv && .venv/bin/pip install ${what}` : `${bin}/pip install ${what}`),
+    adapt: (command) => command.replace(/(?<=^(?:\w+=\S* )*)[^\s=]+(?= |$)/, inEnvironment),
+  };
+}
+
+/** The settings module that `manage.py` uses, with the modules whose names it takes over. If it is not found, all settings files. */
+function djangoSettingsOf(project: PythonProject): string {
+  const { sources, variables } = project;
+  const pathOf = (module: string, base: string): string | undefined =>
+    ['.py', '/__init__.py'].map((ending) => posix.join(base, module.replaceAll('.', '/') + ending)).find((path) => sources.has(path));
+  const byDefault = /DJANGO_SETTINGS_MODULE['"],\s*['"]([\w.]+)/.exec(sources.get('manage.py') ?? '')?.[1] ?? '';
+  const paths = new Set([pathOf(variables.DJANGO_SETTINGS_MODULE ?? byDefault, '.') ?? []].flat());
+  for (const path of paths)
+    for (const [, dot, module = ''] of sources.get(path)?.matchAll(/^\s*from (\.?)(\w[\w.]*) import (?:\*|.*DATABASES)/gm) ?? []) {
+      const imported = pathOf(module, dot === '' ? '.' : posix.dirname(path));
+      if (imported !== undefined) paths.add(imported);
+    }
+  const text = [...paths].map((path) => sources.get(path)).join('\n');
+  return text.includes('DATABASES') ? text : matching(project, /(^|\/)(\w*settings\w*|config)(\.py$|\/(?!test))/);
+}
+
+/** What the settings of Django say about its main database. */
+function djangoDatabasesOf(project: PythonProject): Pick<Stack, 'databases' | 'embedded' | 'env'> {
+  const { variables, dependencies } = project;
+  const settings = djangoSettingsOf(project);
+  const clients = clientsIn(dependencies);
+  const engines = clientsIn(settings.match(/backends\.\w+|django_\w+\.\w+/g)?.join(' ') ?? '').filter(isSql);
+  const switches = [...settings.matchAll(ENGINE_SWITCH)].map(([, name = '', value = '']) => ({ name, value }));
+  const chosen = switches.find(({ name, value }) => variables[name] === value) ?? switches[0];
+  if (chosen !== undefined)
+    return { databases: withMainDatabase(kindNamedIn(chosen.value) as DatabaseKind, clients), env: { [chosen.name]: chosen.value } };
+  const databases = engines.length === 1 ? withMainDatabase(engines[0] as DatabaseKind, clients) : [...new Set([...engines, ...clients])];
+  const isSwitched = Object.entries(variables).some(
+    ([name, value]) => /ENGINE|^DB$|DB_TYPE/.test(name) && kindNamedIn(value) !== undefined,
+  );
+  if (!/sqlite/.test(settings) || (hasMainDatabase(databases) && (READS_URL.test(settings) || isSwitched))) return { databases };
+  const advice =
+    'Let `DATABASES` in its settings read the variable DATABASE_URL, as `dj_database_url.config()` does, and add psycopg or mysqlclient to its dependencies';
+  return {
+    databases,
+    embedded: {
+      name: 'SQLite',
+      isCertain: engines.length === 0 && !/environ|getenv|env\(/.test(/DATABASES[\s\S]{0,400}/.exec(settings)?.[0] ?? ''),
+      advice,
+    },
+  };
+}
+
+function readDjango(project: PythonProject): Stack | null {
+  const { folder, python, sources } = project;
+  if (!/django/i.test(sources.get('manage.py') ?? '')) return null;
+  const { databases, embedded, env } = djangoDatabasesOf(project);
+  const seeds = [...sources.keys()].flatMap((path) => /management\/commands\/(seed(?:_?(?:db|data))?)\.py$/.exec(path)?.[1] ?? []);
+  return {
+    name: 'Django',
+    starts: [`${python} manage.py runserver --noreload 127.0.0.1:$PORT`],
+    worker: celeryWorkerOf(project, databases),
+    schemas: stepsIn(folder, `${python} manage.py migrate --noinput --run-syncdb`),
+    seeds: stepsIn(folder, ...seeds.map((name) => `${python} manage.py ${name}`)),
+    databases,
+    embedded,
+    env: env ?? {},
+    ...commonFieldsOf(project),
+  };
+}
+
+interface Application {
+  readonly path: string;
+  readonly name: string;
+  readonly isFlask: boolean;
+  readonly isFactory: boolean;
+}
+
+function applicationsIn(path: string, text: string, isFlaskProject: boolean): readonly Application[] {
+  const made = [...text.matchAll(APPLICATION)].map(([, name = '', type = '']) => ({ name, isFlask: type.endsWith('Flask') }));
+  const called = /^(app|application)\s*=\s*\w+_app(?:lication)?\(/m.exec(text)?.[1];
+  const instance = made.find(({ name }) => name === 'app') ?? made[0] ?? (called && { name: called, isFlask: isFlaskProject });
+  if (instance) return [{ path, ...instance, isFactory: false }];
+  const factory = FACTORY.exec(text)?.[1];
+  return factory === undefined ? [] : [{ path, name: factory, isFlask: isFlaskProject, isFactory: true }];
+}
+
+function commandOf(project: PythonProject, { path, name, isFlask, isFactory }: Application): string {
+  const { root, module } = moduleOf(project, path);
+  const address = '--host 127.0.0.1 --port $PORT';
+  if (isFlask) return `${project.python} -m flask run --no-reload ${address}`;
+  const options = [...(isFactory ? ['--factory'] : []), ...(root === '.' ? [] : [`--app-dir ${root}`])];
+  return [`${project.python} -m uvicorn`, quoteWord(`${module}:${name}`), ...options, address].join(' ');
+}
+
+/** SQLAlchemy refuses `postgres:`, and takes the driver from the scheme. */
+function urlSchemesOf(dependencies: string, source: string): NonNullable<Stack['urlSchemes']> {
+  if (!/sqlalchemy|sqlmodel/i.test(dependencies)) return {};
+  const drivers = source.includes('create_async_engine')
+    ? { postgresql: ['asyncpg', 'psycopg'], mysql: ['aiomysql', 'asyncmy'] }
+    : { postgresql: ['psycopg2', 'psycopg', 'pg8000'], mysql: ['pymysql'] };
+  const schemeOf = (dialect: keyof typeof drivers): string =>
+    [dialect, drivers[dialect].find((driver) => dependencies.toLowerCase().includes(driver)) ?? []].flat().join('+');
+  return { postgres: schemeOf('postgresql'), mysql: schemeOf('mysql') };
+}
+
+function readApplication(project: PythonProject): Stack | null {
+  const { folder, python, sources, dependencies, variables } = project;
+  const all = [...sources.values()].join('\n');
+  const framework = /^(?:from|import) (fastapi|starlette|litestar|flask)\b/m.exec(all)?.[1];
+  if (framework === undefined) return null;
+  const rank = ({ path }: Application): number => Number(!/(^|\/)(main|app|asgi|wsgi|server|__init__)\.py$/.test(path));
+  const applications = [...sources]
+    .flatMap(([path, text]) => applicationsIn(path, text, framework === 'flask'))
+    .toSorted((a, b) => rank(a) - rank(b));
+  const [first] = applications;
+  if (first === undefined) return null;
+  const databases = clientsIn(dependencies);
+  const alembic = ['alembic.ini', ...filesBelow(folder, /^alembic\.ini$/)].find((path) => has(folder, path));
+  const usesFlaskMigrate = first.isFlask && /flask[-_]migrate/i.test(dependencies);
+  const migrations = [
+    ...(usesFlaskMigrate ? [`${python} -m flask db upgrade`] : []),
+    ...(alembic === undefined ? [] : [`${python} -m alembic${alembic === 'alembic.ini' ? '' : ` -c ${quoteWord(alembic)}`} upgrade head`]),
+    ...(/\baerich\b/.test(dependencies) ? [`${python} -m aerich upgrade`] : []),
+  ];
+  const isSwitched = READS_URL.test(all) || findConnections(variables).some(({ kind }) => kind !== undefined && kind !== 'redis');
+  const usesSqlite = /sqlite(\+\w+)?:\/\/|sqlite3\.connect/.test(all) && !(hasMainDatabase(databases) && isSwitched);
+  const advice = 'Let it read the address of its database from the variable DATABASE_URL, and add psycopg or PyMySQL to its dependencies';
+  return {
+    name: first.isFlask ? 'Flask' : 'FastAPI',
+    starts: [...new Set(applications.slice(0, 2).map((application) => commandOf(project, application)))],
+    worker: celeryWorkerOf(project, databases),
+    schemas: [...stepsIn(folder, ...migrations), ...findSqlFiles(folder)],
+    databases,
+    embedded: usesSqlite ? { name: 'SQLite', isCertain: !hasMainDatabase(databases), advice } : undefined,
+    env: first.isFlask ? { FLASK_APP: `${first.path.replace(/\/__init__\.py$/, '')}:${first.name}` } : {},
+    urlSchemes: urlSchemesOf(dependencies, all),
+    ...commonFieldsOf(project),
+  };
+}
+
+export function readPython(folder: string, variables: Variables): Stack | null {
+  const project = readPythonProject(folder, variables);
+  return project && (readDjango(project) ?? readApplication(project));
+}

@@ -1,0 +1,58 @@
+/** The usual layout of Ruby on Rails. */
+import type { Variables } from '../../../simulated-runner/index.ts';
+import type { DatabaseKind } from '../../database-kinds.ts';
+import { clientsIn, withMainDatabase } from '../clients.ts';
+import { has, type Stack, stepsIn, textIn, withoutComments } from './stack.ts';
+
+const DATABASE_FILES = ['config/database.yml', 'config/database.yml.example', 'config/database.yml.sample', 'config/database.example.yml'];
+const ADVICE =
+  'Set `adapter: postgresql` or `adapter: mysql2` for development in config/database.yml, as `bin/rails db:system:change --to=postgresql` does';
+
+/** The adapter of an environment, or else the first of the file, from which the environments usually inherit. */
+function adapterOf(text: string, environment: string): string {
+  const section = text.split(/^(?=\w)/m).find((part) => part.startsWith(`${environment}:`));
+  const adapterIn = (part = ''): string | undefined => /^\s+adapter:(.*)/m.exec(part)?.[1];
+  return adapterIn(section) ?? adapterIn(text) ?? '';
+}
+
+function workerOf(folder: string, gems: string, bundled: (program: string) => string): string | undefined {
+  const settings = withoutComments(
+    ['application', 'environments/development'].map((name) => textIn(folder, `config/${name}.rb`)).join('\n'),
+  );
+  const adapter = [...settings.matchAll(/queue_adapter\s*=\s*:(\w+)/g)].at(-1)?.[1];
+  if (adapter === 'solid_queue') return `${bundled('rake')} solid_queue:start`;
+  if (adapter === 'good_job') return `${bundled('good_job')} start`;
+  if (adapter === 'delayed_job') return `${bundled('rake')} jobs:work`;
+  return /gem ['"]sidekiq['"]/.test(gems) ? bundled('sidekiq') : undefined;
+}
+
+export function readRails(folder: string, variables: Variables): Stack | null {
+  if (!/Rails::Application/.test(textIn(folder, 'config/application.rb'))) return null;
+  const gems = withoutComments(textIn(folder, 'Gemfile'));
+  const bundled = (program: string): string => (gems === '' ? program : `bundle exec ${program}`);
+  const rails = has(folder, 'bin/rails') ? 'ruby bin/rails' : bundled('rails');
+  const file = DATABASE_FILES.find((path) => has(folder, path));
+  const adapter = adapterOf(withoutComments(textIn(folder, file ?? '')), variables.RAILS_ENV ?? 'development');
+  const main: DatabaseKind | undefined = clientsIn(adapter)[0];
+  const clients = clientsIn(gems);
+  // `db:migrate` would write the schema file again.
+  const hasSchema = has(folder, 'db/schema.rb') || has(folder, 'db/structure.sql');
+  const migrate = hasSchema ? 'db:schema:load' : 'db:migrate';
+  const hasSeeds = withoutComments(textIn(folder, 'db/seeds.rb')).trim() !== '';
+  const usesSqlite = adapter === '' ? /sqlite/.test(gems) : /sqlite/.test(adapter);
+  // Each instance needs a pid file of its own, and a killed instance leaves that file behind.
+  const server = `rm -f "$PIDFILE" && ${rails} server --binding 127.0.0.1 --port $PORT --pid "$PIDFILE"`;
+  return {
+    name: 'Rails',
+    starts: [server],
+    worker: workerOf(folder, gems, bundled),
+    schemas: stepsIn(folder, ...new Set([`${rails} ${migrate}`, `${rails} db:migrate`])),
+    seeds: hasSeeds ? stepsIn(folder, `${rails} db:seed`) : [],
+    databases: main === undefined ? clients : withMainDatabase(main, clients),
+    embedded: usesSqlite ? { name: 'SQLite', isCertain: /^\W*sqlite3\W*$/.test(adapter), advice: ADVICE } : undefined,
+    env: { DISABLE_SPRING: '1' },
+    urlSchemes: { mysql: adapter.includes('trilogy') ? 'trilogy' : 'mysql2' },
+    install: 'bundle install',
+    adapt: (command) => (/\brails (s|server)\b/.test(command) ? server : command.replace(/\bdb:(migrate|prepare|setup)(?!\S)/, migrate)),
+  };
+}

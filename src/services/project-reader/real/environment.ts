@@ -1,0 +1,77 @@
+/** The environment of a real process. Later sources win: the developer's own, `envFile`, what Lightcone sets, the definition's `env`. */
+import { delimiter, dirname, join } from 'node:path';
+import { isFolder } from '../../../base/node/optional-files.ts';
+import type { DatabaseKind, Place } from '../../real-runner/index.ts';
+import { clientVariables, replaceAddresses } from '../../server-addresses/index.ts';
+import {
+  type DatabaseAddresses,
+  databaseVariables,
+  readEnvFiles,
+  type ServiceDefinition,
+  type Variables,
+  variablesOfEnv,
+} from '../../simulated-runner/index.ts';
+
+/** Proxies, the settings of the clients of PostgreSQL and MySQL, and Lightcone's own variables. */
+const NOT_INHERITED = [
+  /^(npm_config_|global_agent_)?((https?|all|ftp|grpc|no)_?)?proxy$/i,
+  /^PG(?!P_)[A-Z][A-Z_]*$/,
+  /^(MYSQL|MARIADB)_(HOST|TCP_PORT|UNIX_PORT|PWD|HOME|GROUP_SUFFIX|TEST_LOGIN_FILE)$/,
+  /^LIGHTCONE_/,
+];
+
+/** The developer's own environment, which tool chains need. */
+export function inheritedVariables(environment: Partial<Variables>): Variables {
+  const isInherited = ([name, value]: [string, string | undefined]): boolean =>
+    value !== undefined && !NOT_INHERITED.some((pattern) => pattern.test(name));
+  return Object.fromEntries(Object.entries(environment).filter(isInherited)) as Variables;
+}
+
+function lightconeVariables(place: Place, databases: readonly DatabaseKind[]): Variables {
+  const { self } = place;
+  return {
+    HOSTNAME: self.name,
+    PORT: String(self.port),
+    DATA_DIR: self.folder,
+    // A second Rails server refuses to start beside the first one's file.
+    PIDFILE: join(self.folder, 'server.pid'),
+    PYTHONUNBUFFERED: '1',
+    ...databaseVariables(databases, place.databases as DatabaseAddresses),
+    ...clientVariables(place.databases, place.isFenced),
+  };
+}
+
+/** Puts the `node_modules/.bin` of the folder and of those above it before the path, as npm does. */
+function withProjectTools(path: string | undefined, cwd: string): string {
+  const folders = [cwd];
+  for (let folder = cwd; folder !== dirname(folder); folder = dirname(folder)) folders.push(dirname(folder));
+  const tools = folders.map((folder) => join(folder, 'node_modules', '.bin')).filter(isFolder);
+  return [...tools, path ?? '/usr/local/bin:/usr/bin:/bin'].join(delimiter);
+}
+
+export interface EnvironmentSources {
+  readonly cwd: string;
+  readonly databases: readonly DatabaseKind[];
+  readonly inherited: Variables;
+  /** What the process may load by itself. */
+  readonly loaded: Variables;
+  readonly envFiles: readonly string[];
+  /** The `env` of the program, of the service and of a setup step. */
+  readonly envs: readonly ServiceDefinition['env'][];
+}
+
+export function environmentAt(place: Place, { cwd, databases, inherited, loaded, envFiles, envs }: EnvironmentSources): Variables {
+  const defined = envs.map((env) => variablesOfEnv(env, place.self, place.all, place.databases as DatabaseAddresses));
+  const set: Variables = Object.assign(lightconeVariables(place, databases), ...defined);
+  const fromFile = readEnvFiles(envFiles, set);
+  const merged = Object.entries({ ...inherited, ...fromFile, ...set }).filter(([, value]) => value !== undefined && value !== null);
+  const variables = Object.fromEntries(merged.map(([name, value]) => [name, String(value)]));
+  const replaced = place.isFenced
+    ? {}
+    : replaceAddresses(
+        { ...loaded, ...variables },
+        { ...place.databases, mail: place.mail },
+        place.all.map(({ port }) => port),
+      );
+  return { ...variables, ...replaced, PATH: withProjectTools(variables.PATH, cwd) };
+}

@@ -1,0 +1,282 @@
+/** Turns a user's definition into the program that the runner of real processes takes. */
+
+import { resolve } from 'node:path';
+import { isFile } from '../../../base/node/optional-files.ts';
+import type { Command, Launch, RealDatabase, RealProgram, RealService, RealSetupStep, Stub } from '../../real-runner/index.ts';
+import { type Address, findAddresses } from '../../server-addresses/index.ts';
+import {
+  type CheckedOperations,
+  checkedOperations,
+  type DatabaseAddresses,
+  envFileOptionsOf,
+  envFilesAround,
+  envFilesOf,
+  givenVariablesOf,
+  hasOwnOperations,
+  type OperationsDefinition,
+  type ProgramFault,
+  packageFolderOf,
+  parseAddress,
+  preloadedFilesOf,
+  readEnvFiles,
+  refuseDefinition,
+  runSqlFiles,
+  type ServiceDefinition,
+  type StartCommand,
+  type Variables,
+} from '../../simulated-runner/index.ts';
+import { findLoadedFiles } from '../settings/env-loaders.ts';
+import { environmentAt, inheritedVariables } from './environment.ts';
+import { nodeCommand } from './node-command.ts';
+import { describeUnguarded, describeUnreplaced, mongodbLogin, readOwnSettings, routesTo } from './own-settings.ts';
+import { serverUrlsOf } from './server-urls.ts';
+import { findSqliteFiles } from './sqlite-files.ts';
+import { usualPortOfService } from './usual-port.ts';
+
+export interface RealProgramOptions {
+  /** The values of `--database`. */
+  readonly databaseUrls?: readonly string[] | undefined;
+  /** The number of instances of the first service. */
+  readonly nodes?: number | undefined;
+  /** The default is true. */
+  readonly isFenced?: boolean | undefined;
+}
+
+/** A program with what its report needs to know of the definition. */
+export interface TranslatedProgram extends RealProgram {
+  /** Undefined if the definition names none. */
+  readonly faults: readonly ProgramFault[] | undefined;
+  /** What the definition asks for and real processes cannot do. */
+  readonly notTested: readonly string[];
+  /** The settings that may lead to a real server. Empty within the fence. */
+  readonly unreplaced: readonly string[];
+  /** The files whose secrets no output may show. */
+  readonly envFiles: readonly string[];
+  /** Where the project's own settings let the first service listen. */
+  readonly usualPort: number | undefined;
+  /** The variables with which the services are started, apart from addresses. */
+  givenVariables(): Partial<Variables>;
+  /** A line for the shell with the environment of the first service, as a `client`. */
+  launchOf(line: string, cwd: string): Launch;
+}
+
+/** One process alone may serve one request after the other, so that nothing overlaps. */
+const DEFAULT_INSTANCES = 2;
+/** The ports of HTTP, of mail and of the services. No database gets them, whatever a setting seems to say. */
+const RESERVED_PORTS = [25, 80, 443, 465, 587, 8080];
+
+type Endpoint = NonNullable<ReturnType<typeof parseAddress>>;
+
+interface Service {
+  readonly name: string;
+  /** What the names of its instances begin with. */
+  readonly prefix: string;
+  readonly entry: URL;
+  readonly start: StartCommand & { readonly cwd: string };
+  readonly env: ServiceDefinition['env'];
+  readonly port: RealService['port'];
+  /** Undefined if the definition names no number. */
+  readonly nodes: number | undefined;
+}
+
+function servicesOf(program: CheckedOperations, given: OperationsDefinition): readonly Service[] {
+  const startOf = ({ entry, command }: Pick<CheckedOperations, 'entry' | 'command'>): Pick<Service, 'entry' | 'start'> => ({
+    entry,
+    start: { ...(command as StartCommand), cwd: command?.cwd ?? packageFolderOf(entry) },
+  });
+  if (given.services === undefined)
+    return [{ name: 'default', prefix: 'n', ...startOf(program), env: undefined, port: given.port, nodes: given.nodes }];
+  return Object.entries(given.services).map(([name, { env, port, nodes }]) => {
+    const instance = program.instances?.find(({ service }) => service === name) as Pick<CheckedOperations, 'entry' | 'command'>;
+    return { name, prefix: `${name}-`, ...startOf(instance), env, port, nodes };
+  });
+}
+
+const shellCommand = (line: string, cwd: string): Command => ({ file: 'sh', args: ['-c', line], cwd });
+
+type LaunchOf = (service: Service, command: Command, env?: Variables) => Launch;
+
+function setupOf(
+  { setupSteps, databases }: CheckedOperations,
+  first: Service,
+  launchOf: LaunchOf,
+  source: string,
+): readonly RealSetupStep[] {
+  const { cwd } = first.start;
+  return (setupSteps?.steps ?? []).map((step): RealSetupStep => {
+    const { label } = step;
+    switch (step.kind) {
+      case 'command':
+        return { label, ...launchOf(first, shellCommand(step.command, step.cwd ?? cwd), step.env) };
+      case 'module':
+        return { label, ...launchOf(first, nodeCommand(step.url, { execArgv: envFileOptionsOf(first.start), args: [], cwd }, source)) };
+      case 'sql':
+        return { label, run: (addresses) => runSqlFiles(step.files, databases, addresses as DatabaseAddresses) };
+      default:
+        return { label, run: (addresses) => step.run(addresses as DatabaseAddresses) };
+    }
+  });
+}
+
+function simulatedOnly({ replicas, engine, check, upgrade }: CheckedOperations): readonly string[] {
+  const parts = [
+    [check, '`check`, which was not run'],
+    [replicas, '`replicas`: lag and fail-over'],
+    [upgrade.from, '`upgradeFrom`: the rollout'],
+    [engine, '`engine`: the databases were real servers'],
+  ] as const;
+  return parts.flatMap(([field, what]) => (field === undefined ? [] : `${what} (only \`simulate\` uses that field)`));
+}
+
+/** Throws LC_USAGE if two services would need the same port of this machine. */
+function checkFixedPorts(services: readonly Service[], source: string): void {
+  const clash = services.find(({ port }, i) => typeof port === 'number' && services.findIndex((other) => other.port === port) < i);
+  if (clash !== undefined)
+    refuseDefinition(source, `without the fence, two services cannot both have \`port\` ${clash.port}: let ${clash.name} listen on PORT`);
+}
+
+/** The variables that the definition gives before any address is known. */
+const staticVariablesOf = (program: CheckedOperations, { env, start }: Service): Variables => {
+  const sources = [readEnvFiles(preloadedFilesOf(start)), ...[program.env, env].filter((each) => typeof each === 'object')];
+  return Object.fromEntries(sources.flatMap(Object.entries).map(([name, value]) => [name, String(value)]));
+};
+
+function databasesOf(
+  program: CheckedOperations,
+  found: readonly Address[],
+  variables: Variables,
+  reserved: readonly number[],
+  serverUrls: ReadonlyMap<string, string>,
+): readonly RealDatabase[] {
+  const { databases, servers } = program;
+  const named = databases.flatMap((kind) =>
+    (servers?.[kind]?.addresses ?? []).map((address) => ({
+      ...(parseAddress(address) as Endpoint),
+      kind,
+      socket: undefined,
+      needsTls: false,
+    })),
+  );
+  const isNamed = (port: number): boolean => named.some((address) => address.port === port);
+  return databases.map((kind) => ({
+    kind,
+    names: servers?.[kind]?.databases ?? [],
+    users: servers?.[kind]?.users ?? [],
+    settings: servers?.[kind]?.settings ?? {},
+    ...routesTo(
+      kind,
+      databases,
+      [...named, ...found],
+      reserved.filter((port) => !isNamed(port)),
+    ),
+    ...(kind === 'mongodb' && mongodbLogin(found, variables)),
+    serverUrl: serverUrls.get(kind),
+  }));
+}
+
+/** How many instances each service gets. Throws LC_USAGE. */
+function planInstances(services: readonly Service[], { nodes, isFenced = true }: RealProgramOptions, source: string) {
+  const front = services.find(({ port }) => port !== null);
+  if (front === undefined)
+    refuseDefinition(source, 'every service has `port: null`, so no operation can reach any: leave that out for the first');
+  if (!isFenced) checkFixedPorts(services, source);
+  const wanted = (service: Service): number => (service === front ? (nodes ?? service.nodes ?? DEFAULT_INSTANCES) : (service.nodes ?? 1));
+  const reduced = services.filter((service) => !isFenced && typeof service.port === 'number' && wanted(service) > 1);
+  return {
+    namesOf: (service: Service): readonly string[] =>
+      Array.from({ length: reduced.includes(service) ? 1 : wanted(service) }, (_, i) => `${service.prefix}${i + 1}`),
+    notTested: reduced.map(
+      ({ name, port }) => `races between instances of ${name}: without the fence, its fixed \`port\` ${port} allows only one`,
+    ),
+  };
+}
+
+/** The fields that real processes take as the simulator does. */
+function clientsAndStubsOf(program: CheckedOperations, found: readonly Address[]): Omit<RealProgram, 'services' | 'databases' | 'setup'> {
+  const { name, state, prepare, operations, check, timeoutMs, settleMs, allowUncaught, atLeastOnce, ignore, accept } = program;
+  return {
+    name,
+    hosts: new Map((program.checkedHosts ?? []).map(({ origin, stub }) => [origin, stub as Stub])),
+    mailHosts: [
+      ...(program.mailHosts ?? []).map(({ address, stub }) => ({ ...(parseAddress(address) as Endpoint), stub: stub as Stub | null })),
+      ...found.flatMap(({ kind, host = 'localhost', port }) => (kind === 'mail' && port !== undefined ? { host, port, stub: null } : [])),
+    ],
+    state,
+    prepare: prepare as RealProgram['prepare'],
+    operations: operations as RealProgram['operations'],
+    recording: program.recording,
+    check,
+    timeoutMs,
+    settleMs,
+    allowUncaught,
+    atLeastOnce,
+    ignore,
+    accept,
+  };
+}
+
+/** Throws LC_USAGE or LC_FILE. `source` names what holds the definition, and relative paths begin at `base`. */
+export function realProgramOf(definition: unknown, source: string, base: URL, options: RealProgramOptions = {}): TranslatedProgram {
+  if (!hasOwnOperations(definition))
+    refuseDefinition(source, 'its default export must be a program with `operations`, and with `command`, `entry` or `services`');
+  const given = definition as OperationsDefinition;
+  const program = checkedOperations({ ...given }, source, base, 'processes');
+  if (given.compare === false)
+    refuseDefinition(
+      source,
+      '`lightcone check` compares with serial runs, which `compare: false` turns off: leave it out, or use `lightcone simulate`',
+    );
+  const { databaseUrls = [], isFenced = true } = options;
+  const { databases, setupSteps, checkedHosts = [] } = program;
+  const services = servicesOf(program, given);
+  const instances = planInstances(services, options, source);
+
+  const setupFolders = (setupSteps?.steps ?? []).flatMap((step) => (step.kind === 'command' ? (step.cwd ?? []) : []));
+  const folders = [...services.map(({ start }) => start.cwd), ...setupFolders];
+  const ofCode = [...new Set(folders)].map((folder) => findLoadedFiles(folder));
+  const envFiles = [
+    ...new Set([
+      ...folders.flatMap(envFilesAround),
+      ...envFilesOf(program),
+      ...ofCode.flatMap(({ paths }) => paths.filter(isFile).map((path) => resolve(path))),
+    ]),
+  ];
+  const inherited = inheritedVariables(process.env);
+  const settings = readOwnSettings(folders, envFiles, inherited);
+  const { loaded } = settings;
+  const defined = services.map((service) => staticVariablesOf(program, service));
+  const variables: Variables = Object.assign({}, inherited, ...defined);
+  const addresses = [...defined.flatMap(findAddresses), ...settings.addresses];
+  const sqliteFiles = isFenced ? [] : findSqliteFiles(folders, { ...loaded, ...variables });
+  const reserved = [...RESERVED_PORTS, ...[...checkedHosts, ...services].flatMap(({ port }) => port ?? [])];
+
+  const sources = { databases, inherited, loaded };
+  const launchOf: LaunchOf = ({ start, env: own }, command, env) => ({
+    command,
+    environment: (place) =>
+      environmentAt(place, { ...sources, cwd: command.cwd, envFiles: preloadedFilesOf(start), envs: [program.env, own, env] }),
+  });
+  const realServiceOf = (service: Service): RealService => {
+    const { name, entry, start, port } = service;
+    const command = start.line === undefined ? nodeCommand(entry, start, source) : shellCommand(start.line, start.cwd);
+    return { name, instances: instances.namesOf(service), port, ...launchOf(service, command) };
+  };
+  const clientOf = (line: string, cwd: string): Launch => launchOf(services[0] as Service, shellCommand(line, cwd));
+  const { tests, path = '' } = program.recording ?? {};
+  return {
+    ...clientsAndStubsOf(program, addresses),
+    services: services.map(realServiceOf),
+    databases: databasesOf(program, addresses, { ...loaded, ...variables }, reserved, serverUrlsOf(databaseUrls, databases, source)),
+    setup: setupOf(program, services[0] as Service, launchOf, source),
+    faults: given.faults,
+    notTested: [...simulatedOnly(program), ...instances.notTested],
+    unreplaced: isFenced
+      ? []
+      : [...describeUnreplaced(settings, variables, databases), ...describeUnguarded(settings, ofCode, sqliteFiles)],
+    envFiles,
+    usualPort: usualPortOfService(realServiceOf(services[0] as Service).command, { ...loaded, ...variables }),
+    client: tests && clientOf(tests.command, resolve(path, '..', tests.cwd)),
+    givenVariables: () => givenVariablesOf(program, 'processes'),
+    launchOf: clientOf,
+  };
+}

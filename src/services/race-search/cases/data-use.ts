@@ -1,0 +1,52 @@
+/** Which tables, keys and hosts an operation reads and writes. Operations that share none of them cannot race. */
+
+import { getOrCreate } from '../../../base/core/index.ts';
+import type { Change } from '../../database-changes/index.ts';
+import type { Outcome, ServiceStep } from '../../experiments/index.ts';
+import { withoutValues } from '../../wire/index.ts';
+import type { Fact } from '../effects/facts.ts';
+
+/** Each name is `PEER NAME`, as in a step. */
+export type DataUse = Pick<ServiceStep, 'reads' | 'writes'>;
+
+export const MEMORY = 'process memory';
+
+const parsedNames = new Map<string, readonly [peer: string, name: string]>();
+
+/** A statement may name a table with its schema, and a change with its database or instance. */
+function parseName(text: string): readonly [peer: string, name: string] {
+  const [peer = '', name = ''] = text.split(/ (.*)/);
+  return [peer, peer === 'redis' ? name : (name.split(/[./]/).at(-1) as string)];
+}
+
+function meet(a: string, b: string): boolean {
+  const [peer, name] = getOrCreate(parsedNames, a, () => parseName(a));
+  const [otherPeer, otherName] = getOrCreate(parsedNames, b, () => parseName(b));
+  return peer === otherPeer && (name === '*' || otherName === '*' || name === otherName);
+}
+
+export const intersects = (names: readonly string[], others: readonly string[]): boolean =>
+  names.some((a) => others.some((b) => meet(a, b)));
+
+export const conflicts = (a: DataUse, b: DataUse): boolean =>
+  intersects(a.writes, [...b.reads, ...b.writes]) || intersects(a.reads, b.writes);
+
+export const joinUses = (uses: readonly DataUse[]): DataUse => ({
+  reads: [...new Set(uses.flatMap(({ reads }) => reads))],
+  writes: [...new Set(uses.flatMap(({ writes }) => writes))],
+});
+
+export const nameOfChange = ({ store, table }: Change): string =>
+  `${store} ${(store === 'redis' ? withoutValues(table) : table).toLowerCase()}`;
+
+export const nameOfFact = ({ store, place }: Fact): string => `${store} ${place.toLowerCase()}`;
+
+/** What was written although no statement names it: by triggers, cascades, functions and scripts. */
+export function hiddenWrites(steps: readonly ServiceStep[], { changes }: Outcome): readonly string[] {
+  const named = joinUses(steps).writes;
+  return [...new Set(changes.map(nameOfChange))].filter((name) => !intersects([name], named));
+}
+
+export const isDeletion = ({ signature }: ServiceStep): boolean => /: (delete|truncate)\b/i.test(signature);
+
+export const isInsert = ({ signature }: ServiceStep): boolean => /: insert\b/i.test(signature);

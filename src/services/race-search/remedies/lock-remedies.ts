@@ -1,0 +1,237 @@
+/** The remedies that add to the service's statements: row locks, transactions, isolation levels and advisory locks. */
+import type { Section, ServiceStep, SqlServer } from '../../experiments/index.ts';
+import { shapeOfSql } from '../../wire/index.ts';
+import { intersects, isInsert } from '../cases/data-use.ts';
+import type { Diagnosis, Party } from './diagnosis.ts';
+import type { Candidate } from './remedy.ts';
+import {
+  filterValuesOf,
+  isRead,
+  isSameStatement,
+  isWrite,
+  mention,
+  objectName,
+  outlineOfStep,
+  overwrites,
+  serverOf,
+  shapeOfStep,
+  subjectOf,
+} from './statements.ts';
+
+/** The part of one operation that a remedy has to protect. `path` has only its steps on that server. */
+interface Span extends Party {
+  readonly from: ServiceStep;
+  readonly to: ServiceStep;
+}
+
+const LOCK_WAIT_SECONDS = 30;
+
+const listOf = (texts: readonly string[]): string => [...new Set(texts)].join(' and ');
+
+/** The same statement may also come earlier in the request, and a patch cannot tell the two apart. */
+const beginningAt = (span: Span, step: ServiceStep): Span => ({
+  ...span,
+  from: span.path.find((each) => shapeOfStep(each) === shapeOfStep(step)) ?? step,
+});
+
+/** That of the blamed call, and that of the other call if it is of another operation. */
+function spansOf({ party, other }: Diagnosis, first: ServiceStep, harmful: ServiceStep): readonly Span[] {
+  const onServer = ({ path }: Party): readonly ServiceStep[] => path.filter(({ peer, kind }) => peer === first.peer && kind !== 'begin');
+  const own = beginningAt({ ...party, path: onServer(party), from: first, to: harmful }, first);
+  const path = onServer(other);
+  const conflicting = path.filter((step) => [first, harmful].some((each) => overwrites(step, each) || overwrites(each, step)));
+  const [from, to] = [conflicting[0], conflicting.findLast(isWrite)];
+  const isSame = other.operation === party.operation && [first, harmful].every((step) => path.some((each) => isSameStatement(step, each)));
+  return from === undefined || to === undefined || isSame ? [own] : [own, { ...other, path, from, to }];
+}
+
+function sectionOf({ path, from, to }: Span, before: readonly string[], after: readonly string[]): Section {
+  const [first, last] = [shapeOfStep(from), shapeOfStep(to)];
+  const shapes = path.slice(path.indexOf(from), path.indexOf(to) + 1).map(shapeOfStep);
+  const countOf = (shape: string): number => shapes.filter((each) => each === shape).length;
+  return {
+    first,
+    last,
+    firstCount: countOf(first),
+    lastCount: countOf(last),
+    hasInnerCommit: shapes.includes(shapeOfSql('COMMIT')),
+    before,
+    after,
+    isTransaction: after.includes('COMMIT'),
+  };
+}
+
+/** Moves the beginning to the first statement of its transaction, whose snapshot begins there. */
+function fromStartOfTransaction(span: Span): Span {
+  const earlier = span.path.slice(0, span.path.indexOf(span.from));
+  const own = earlier.slice(earlier.findLastIndex(({ isInTransaction }) => !isInTransaction) + 1);
+  return { ...span, from: own.find(({ reads }) => reads.length > 0) ?? span.from };
+}
+
+const lacksTransaction = ({ from }: Span): boolean => !from.isInTransaction;
+
+function extentOf({ operation, from, to }: Span): string {
+  if (from !== to && mention(from) === mention(to)) return `all uses of ${mention(from)} by one ${operation}`;
+  return (from === to ? mention(from) : `everything from ${mention(from)} to ${mention(to, from)}`) + (from.line ? '' : ` in ${operation}`);
+}
+
+function transactionAdvice(spans: readonly Span[]): string {
+  const [first, second] = new Set(spans.filter(lacksTransaction).map(extentOf));
+  return first === undefined ? '' : `Run ${first} in one transaction, on one connection${second ? `, and likewise ${second}` : ''}. `;
+}
+
+/** For a sentence that follows `transactionAdvice`. */
+const mentionAll = (steps: readonly ServiceStep[], spans: readonly Span[]): string =>
+  listOf(steps.map((step, i) => mention(step, spans.length === 1 && i === 0 ? spans.find(lacksTransaction)?.to : undefined)));
+
+const candidateOf = (
+  server: SqlServer,
+  text: Omit<Candidate, 'patch'>,
+  sections: readonly Section[],
+  locked: readonly ServiceStep[] = [],
+): Candidate => ({
+  ...text,
+  patch: { kind: 'statements', server, lockedReads: locked.map(shapeOfStep), sections },
+});
+
+const canLockRows = (step: ServiceStep): boolean => isRead(step) && Boolean(step.rowCount) && !outlineOfStep(step).isAggregate;
+
+/** Each span begins with the read that takes the lock. */
+function lockFirstReads(server: SqlServer, kind: string, spans: readonly Span[], purpose: string): Candidate | null {
+  const reads = spans.flatMap(({ path, from }) => path.filter((step) => step.kind !== 'lock' && shapeOfStep(step) === shapeOfStep(from)));
+  const sections = spans.filter(lacksTransaction).map((span) => sectionOf(span, ['BEGIN'], ['COMMIT']));
+  if (reads.length + sections.length === 0) return null;
+  const lock =
+    reads.length === 0 ? 'Outside a transaction, FOR UPDATE keeps no lock.' : `Add FOR UPDATE to ${mentionAll(reads, spans)}${purpose}.`;
+  // Without a line, the statement itself shows which read is meant.
+  const code = reads
+    .filter(({ text, line }) => line === undefined && !text.endsWith('...'))
+    .map(({ text }) => `${text.replace(/;$/, '')} FOR UPDATE`);
+  return candidateOf(server, { kind, advice: transactionAdvice(spans) + lock, code: code.slice(0, 1) }, sections, reads);
+}
+
+/** A call that only writes the row waits for the lock anyway. */
+function rowLock(server: SqlServer, spans: readonly Span[], { rival }: Diagnosis): Candidate | null {
+  const [own] = spans as readonly [Span];
+  if (!canLockRows(own.from) || (rival !== undefined && isInsert(rival) && rival.isPlainInsert)) return null;
+  return lockFirstReads(
+    server,
+    'row-lock',
+    spans.filter(({ from }) => canLockRows(from)),
+    '',
+  );
+}
+
+/**
+ * In MySQL, a plain read uses the snapshot of the transaction's first plain read, even after a lock. FOR UPDATE on that read would see
+ * the current rows too, but its gap locks make unrelated requests deadlock.
+ */
+function readCommitted(server: SqlServer, spans: readonly Span[]): Candidate | null {
+  const [own] = spans as readonly [Span];
+  const earlier = own.path.slice(own.path.indexOf(fromStartOfTransaction(own).from), own.path.indexOf(own.from));
+  if (server !== 'mysql' || own.from.kind !== 'read' || !earlier.some(({ kind }) => kind === 'lock')) return null;
+  const code = ['SET TRANSACTION ISOLATION LEVEL READ COMMITTED'];
+  const operations = listOf(spans.map(({ operation }) => operation));
+  const advice = `The snapshot of ${mention(own.from)} is older than the lock before it. Send this just before the transaction of ${operations} begins:`;
+  const sections = ['BEGIN', 'START TRANSACTION'].map((begin) => ({ ...sectionOf(own, code, []), first: shapeOfSql(begin) }));
+  return candidateOf(server, { kind: 'read-committed', advice, code }, sections);
+}
+
+/** A row that does not exist cannot be locked, but the row that it would belong to can: an event in the place of its tickets. */
+function parentLock(server: SqlServer, spans: readonly Span[]): Candidate | null {
+  const [own] = spans as readonly [Span];
+  const isParent = (step: ServiceStep): boolean =>
+    canLockRows(step) &&
+    step.rowCount === 1 &&
+    step.reads.length === 1 &&
+    !intersects(step.reads, own.from.reads) &&
+    filterValuesOf(step).some((value) => [own.from, own.to].flatMap(filterValuesOf).includes(value));
+  const parents = spans.map(({ path, from }) => path.slice(0, path.indexOf(from)).findLast(isParent));
+  const [parent] = parents;
+  if (parent === undefined || !parents.every((each) => each !== undefined && intersects(each.reads, parent.reads))) return null;
+  const widened = spans.map((span, i) => beginningAt(span, parents[i] as ServiceStep));
+  return lockFirstReads(server, 'parent-lock', widened, `, so that requests for the same row of ${subjectOf(parent)} take turns`);
+}
+
+/** MySQL's level SERIALIZABLE would turn these races into deadlocks. */
+function serializable(server: SqlServer, spans: readonly Span[]): Candidate | null {
+  if (server !== 'postgres' || spans.some(lacksTransaction)) return null;
+  const [code, starts] = [['SET TRANSACTION ISOLATION LEVEL SERIALIZABLE'], spans.map(fromStartOfTransaction)];
+  const advice = `Make the transaction serializable, with this statement before ${listOf(starts.map(({ from }) => mention(from)))}:`;
+  return candidateOf(
+    server,
+    { kind: 'serializable', advice, code },
+    starts.map((span) => sectionOf(span, code, [])),
+  );
+}
+
+function advisoryLock(server: SqlServer, spans: readonly Span[]): Candidate {
+  const [kind, name] = ['advisory-lock', objectName(subjectOf((spans[0] as Span).from))];
+  if (server === 'mysql') {
+    const [take, release] = [`SELECT GET_LOCK('${name}', ${LOCK_WAIT_SECONDS})`, `SELECT RELEASE_LOCK('${name}')`];
+    const starts = spans.map(fromStartOfTransaction);
+    const advice = `Let all these requests take turns: hold this lock on one connection around ${listOf(starts.map(extentOf))}. Go on only if GET_LOCK returns 1, and release the lock after any commit, also on errors:`;
+    return candidateOf(
+      server,
+      { kind, advice, code: [take, release] },
+      starts.map((span) => sectionOf(span, [take], [release])),
+    );
+  }
+  const take = `SELECT pg_advisory_xact_lock(hashtext('${name}'))`;
+  const advice = `${transactionAdvice(spans)}Let all these requests take turns, with this statement before ${mentionAll(
+    spans.map(({ from }) => from),
+    spans,
+  )}:`;
+  const sections = spans.map((span) =>
+    lacksTransaction(span) ? sectionOf(span, ['BEGIN', take], ['COMMIT']) : sectionOf(span, [take], []),
+  );
+  return candidateOf(server, { kind, advice, code: [take] }, sections);
+}
+
+/** The writer needs a transaction too, or the snapshot may fall between its writes. */
+function snapshot(server: SqlServer, [reader, ...writers]: readonly Span[]): Candidate | null {
+  if (reader === undefined || (server === 'mysql' && !lacksTransaction(reader))) return null;
+  const level = 'SET TRANSACTION ISOLATION LEVEL REPEATABLE READ';
+  const code = !lacksTransaction(reader) ? [level] : server === 'mysql' ? [level, 'BEGIN'] : ['BEGIN ISOLATION LEVEL REPEATABLE READ'];
+  const unprotected = writers.filter((span) => lacksTransaction(span) && span.path.filter(isWrite).length > 1);
+  const advice = `${transactionAdvice([reader, ...unprotected])}Let ${reader.operation} read from one snapshot, by beginning with:`;
+  return candidateOf(server, { kind: 'snapshot', advice, code }, [
+    sectionOf(fromStartOfTransaction(reader), code, lacksTransaction(reader) ? ['COMMIT'] : []),
+    ...unprotected.map((span) => sectionOf(span, ['BEGIN'], ['COMMIT'])),
+  ]);
+}
+
+function transaction(server: SqlServer, spans: readonly Span[]): Candidate | null {
+  const unprotected = spans.filter((span) => lacksTransaction(span) && span.from !== span.to);
+  const sections = unprotected.map((span) => sectionOf(span, ['BEGIN'], ['COMMIT']));
+  const advice = transactionAdvice(unprotected).trim();
+  return sections.length === 0 ? null : candidateOf(server, { kind: 'transaction', advice, code: [] }, sections);
+}
+
+/** Those that keep the fewest requests waiting come first. */
+export function lockRemedies(diagnosis: Diagnosis): readonly Candidate[] {
+  const { kind, first, harmful } = diagnosis;
+  const server = first && serverOf(first);
+  if (!server || first.sql === undefined || harmful?.sql === undefined || harmful.peer !== server) return [];
+  const spans = spansOf(diagnosis, first, harmful);
+  const wider = (): readonly (Candidate | null)[] => [
+    readCommitted(server, spans),
+    parentLock(server, spans),
+    serializable(server, spans),
+    advisoryLock(server, spans),
+  ];
+  const byKind: { readonly [each in Diagnosis['kind']]?: () => readonly (Candidate | null)[] } = {
+    'lost update': () => [rowLock(server, spans, diagnosis), ...wider()],
+    'check-then-act': () => [rowLock(server, spans, diagnosis), ...wider()],
+    'write skew': () => [rowLock(server, spans, diagnosis), ...wider()],
+    'check-then-insert': wider,
+    'duplicate number': wider,
+    'stale total': wider,
+    'separate writes': () => [transaction(server, spans), ...wider()],
+    'read skew': () => [snapshot(server, spans)],
+  };
+  const { path } = diagnosis.party;
+  const call = path.slice(path.indexOf(first), path.indexOf(harmful)).find((step) => step.kind === 'call');
+  const caveat = call && `The lock is held during ${mention(call)}, so give that call a timeout.`;
+  return (byKind[kind]?.() ?? []).flatMap((each) => (each === null ? [] : each.kind.endsWith('-lock') ? { ...each, caveat } : each));
+}

@@ -1,0 +1,166 @@
+/** The remedies that are migrations: a unique or partial index for a duplicate row, and a constraint for an amount below zero. */
+import { groupBy } from '../../../base/core/index.ts';
+import { type Migration, type ServiceStep, SQLITE } from '../../experiments/index.ts';
+import type { Condition, SqlName } from '../../wire/index.ts';
+import { intersects, nameOfFact } from '../cases/data-use.ts';
+import type { Line } from '../effects/difference.ts';
+import type { Fact } from '../effects/facts.ts';
+import type { Diagnosis } from './diagnosis.ts';
+import type { Candidate } from './remedy.ts';
+import { isSql, objectName, outlineOfStep, quoteName, quoteText, serverOf } from './statements.ts';
+
+/** Such a column has the same value in each check, even if an ORM sends that value as a parameter. This guess changes only the proposed index. */
+const STATE_COLUMN = /(status|state|kind|type)$/i;
+const REFERENCE = /(^|_)id$|[a-z]I[dD]$/;
+
+const columnOf = (row: Fact['value'], { name }: SqlName): unknown =>
+  row[name] ?? Object.entries(row).find(([column]) => column.toLowerCase() === name.toLowerCase())?.[1];
+
+const rowsIn = (lines: readonly Line[], step: ServiceStep): readonly Fact[] =>
+  lines.flatMap(({ fact }) => (['inserted', 'updated'].includes(fact.kind) && intersects([nameOfFact(fact)], step.reads) ? fact : []));
+
+function hasDuplicates(rows: readonly Fact[], key: readonly Condition[]): boolean {
+  const valuesOf = ({ value }: Fact): readonly unknown[] => key.map(({ column }) => columnOf(value, column) ?? null);
+  const complete = rows.filter((row) => !valuesOf(row).includes(null));
+  return groupBy(complete, (row) => JSON.stringify(valuesOf(row)).toLowerCase()).size < complete.length;
+}
+
+/** The text of MongoDB's filter is all that shows whether it has more than equalities. */
+function conditionsOf(read: ServiceStep): readonly Condition[] | null {
+  if (isSql(read)) return outlineOfStep(read).conditions;
+  if (read.peer !== 'mongodb' || read.filters.length !== 1 || /\$|\bnull\b|\.\.\.$/.test(read.text)) return null;
+  const equalities = Object.entries(read.filters[0]?.equalities ?? {});
+  return equalities.map(([name, values]) => ({ column: { name, isQuoted: false }, operator: '=', values, isLiteral: false }));
+}
+
+/** The table as a statement names it, and its database if a session has to be opened there. */
+function locate({ place }: Fact, table: SqlName, peer: string): { readonly name: string; readonly database: string | undefined } {
+  const [unqualified = '', schema, database] = peer === SQLITE ? [table.name] : place.split('.').reverse();
+  const qualifier = schema === undefined ? '' : `${quoteName({ name: schema, isQuoted: true }, peer)}.`;
+  return { name: qualifier + quoteName({ ...table, name: unqualified }, peer), database };
+}
+
+function expressionOf({ column, caseFunction }: Condition, peer: string): string {
+  return caseFunction === undefined ? quoteName(column, peer) : `${caseFunction}(${quoteName(column, peer)})`;
+}
+
+function predicateOf(condition: Condition, peer: string): string {
+  const values = condition.values
+    .map((value) => (peer === SQLITE && /^\d+$/.test(value ?? '') ? value : quoteText(value ?? '')))
+    .join(', ');
+  return `${expressionOf(condition, peer)} ${condition.operator} ${condition.values.length > 1 ? `(${values})` : values}`.trim();
+}
+
+type Index = Pick<Candidate, 'code' | 'query' | 'patch'>;
+
+/** Finds a column whose default is the empty text, as MySQL, MariaDB and PostgreSQL each show it. */
+function vetoOfEmptyDefault(table: SqlName, key: readonly Condition[]): { readonly sql: string; readonly reason: string } {
+  const columns = key.map(({ column }) => quoteText(column.name)).join(', ');
+  const sql = `SELECT 1 FROM information_schema.columns WHERE table_name = ${quoteText(table.name)} AND column_name IN (${columns})
+    AND (column_default IN ('', ${quoteText("''")}) OR column_default LIKE ${quoteText("''::%")})`;
+  return { sql, reason: 'a column of the index is empty by default, so the index would refuse a second row that leaves it out' };
+}
+
+function sqlIndex(read: ServiceStep, row: Fact, key: readonly Condition[], partial: readonly Condition[]): Index | null {
+  const [{ peer }, { table }] = [read, outlineOfStep(read)];
+  // MySQL has no partial indexes, and MariaDB none on expressions.
+  const isPossible = peer !== 'mysql' || (partial.length === 0 && key.every(({ caseFunction }) => caseFunction === undefined));
+  if (table === null || !isPossible || partial.some(({ values }) => values.includes(null))) return null;
+  const { name, database } = locate(row, table, peer);
+  const columns = key.map((condition) => expressionOf(condition, peer)).join(', ');
+  const predicates = partial.map((condition) => predicateOf(condition, peer));
+  const index = objectName(table.name, ...key.map(({ column }) => column.name), 'unique');
+  const sql = `CREATE UNIQUE INDEX ${index} ON ${name} (${columns})${partial.length === 0 ? '' : ` WHERE ${predicates.join(' AND ')}`};`;
+  const indexed = [...predicates, ...key.map(({ column }) => `${quoteName(column, peer)} IS NOT NULL`)].join(' AND ');
+  return {
+    code: [sql],
+    query: `SELECT ${columns}, count(*) FROM ${name} WHERE ${indexed} GROUP BY ${columns} HAVING count(*) > 1;`,
+    patch: {
+      kind: 'migration',
+      server: serverOf(read) ?? SQLITE,
+      sql,
+      database,
+      ...(peer !== SQLITE && { veto: vetoOfEmptyDefault(table, key) }),
+    },
+  };
+}
+
+function mongodbIndex({ place, value }: Fact, key: readonly Condition[], partial: readonly Condition[]): Index {
+  const names = key.map(({ column }) => column.name);
+  const fields = Object.fromEntries(names.map((name) => [name, 1]));
+  // Two documents that lack a field would otherwise be duplicates.
+  const filter = Object.fromEntries([
+    ...names.map((name) => [name, { $exists: true }]),
+    ...partial.map(({ column: { name } }) => [name, value[name] ?? null]),
+  ]);
+  const options = { name: objectName(...names, 'unique'), unique: true, partialFilterExpression: filter };
+  const pipeline = [
+    { $match: filter },
+    { $group: { _id: names.map((name) => `$${name}`), count: { $sum: 1 } } },
+    { $match: { count: { $gt: 1 } } },
+  ];
+  const collection = `db.getCollection(${JSON.stringify(place)})`;
+  const command = { createIndexes: place, indexes: [{ key: fields, ...options }] };
+  return {
+    code: [`${collection}.createIndex(${JSON.stringify(fields)}, ${JSON.stringify(options)})`],
+    query: `${collection}.aggregate(${JSON.stringify(pipeline)})`,
+    patch: { kind: 'migration', server: 'mongodb', command },
+  };
+}
+
+/** Whether a condition names the row or is the same in each check. A mistake in either direction would give a wrong index that passes its trial. */
+function roleOf({ column, operator, values, isLiteral }: Condition, row: Fact, requests: string): 'key' | 'constant' | 'unclear' {
+  const stored = columnOf(row.value, column);
+  if (values.length === 0 || typeof stored === 'boolean') return 'constant';
+  if (REFERENCE.test(column.name)) return operator === '=' ? 'key' : 'unclear';
+  const isFromClient = values.some((value) => [`"${value}"`, `=${value}`, `/${value}`].some((text) => requests.includes(text)));
+  if (isLiteral || STATE_COLUMN.test(column.name)) return isFromClient ? 'unclear' : 'constant';
+  // MySQL and SQLite store a boolean as a number.
+  const mayBeFlag = (stored === 0 || stored === 1) && ['mysql', SQLITE].includes(row.store);
+  return operator === '=' && !mayBeFlag ? 'key' : 'unclear';
+}
+
+/** True if the service's SELECT counts rows or filters only by a foreign key. It may then enforce a quota instead of uniqueness. */
+export function mayEnforceLimit({ first }: Diagnosis): boolean {
+  if (first === undefined || first.rowCount === undefined) return false;
+  const { isAggregate, conditions } = outlineOfStep(first);
+  return isAggregate || (first.isEmpty && conditions?.length === 1 && conditions.every(({ column }) => REFERENCE.test(column.name)));
+}
+
+/** An index says the same as the service's check only if every part of that check is understood. A range of dates, for example, is not. */
+export function uniqueIndex({ objection, first: read, kind }: Diagnosis): Candidate | null {
+  if (read === undefined || objection.kind !== 'effects' || kind !== 'check-then-insert') return null;
+  const [rows, serialRows] = [rowsIn(objection.difference.actual, read), rowsIn(objection.difference.expected, read)];
+  const [[row], conditions] = [rows, conditionsOf(read)];
+  if (row === undefined || conditions === null || (Boolean(read.rowCount) && !outlineOfStep(read).isAggregate)) return null;
+  const requests = objection.trial.outcome.answers.flatMap((answer) => answer.requests).join();
+  const byRole = groupBy(conditions, (condition) => roleOf(condition, row, requests));
+  const [key = [], partial = []] = [byRole.get('key'), byRole.get('constant')];
+  if (key.length === 0 || byRole.has('unclear') || !hasDuplicates(rows, key) || hasDuplicates(serialRows, key)) return null;
+  const index = read.peer === 'mongodb' ? mongodbIndex(row, key, partial) : sqlIndex(read, row, key, partial);
+  const each = key.map(({ column }) => column.name).join(' and ');
+  const advice = `If ${row.place} may have only one ${partial.length === 0 ? 'row' : 'such row'} for each ${each}, add this index:`;
+  const hasText = key.some(({ column }) => !REFERENCE.test(column.name) && typeof columnOf(row.value, column) === 'string');
+  const blanks = [...(hasText ? ['an empty text'] : []), ...(read.peer === 'mongodb' ? ['a stored null'] : [])];
+  const caveat = blanks.length === 0 ? undefined : `The index also allows ${blanks.join(' or ')} only once.`;
+  return index && { ...index, caveat, kind: partial.length === 0 ? 'unique-index' : 'partial-index', advice };
+}
+
+/** Only an update that the database computes goes below zero. A stale value that the service writes would pass the constraint. */
+export function checkConstraint({ objection, harmful }: Diagnosis): Candidate | null {
+  const server = harmful && serverOf(harmful);
+  if (harmful === undefined || !server || objection.kind !== 'effects') return null;
+  const { table, assignments } = outlineOfStep(harmful);
+  const negativeIn = (lines: readonly Line[], column: SqlName): Fact | undefined =>
+    rowsIn(lines, harmful).find(({ value }) => Number(columnOf(value, column)) < 0);
+  for (const { column } of assignments.filter(({ isRelative }) => isRelative)) {
+    const row = negativeIn(objection.difference.actual, column);
+    if (table === null || row === undefined || negativeIn(objection.difference.expected, column) !== undefined) continue;
+    const [{ name, database }, amount] = [locate(row, table, server), quoteName(column, server)];
+    const sql = `ALTER TABLE ${name} ADD CONSTRAINT ${objectName(table.name, column.name, 'not_negative')} CHECK (${amount} >= 0);`;
+    const patch: Migration = { kind: 'migration', server, sql, database };
+    const advice = `If ${row.place}.${column.name} must never be negative, add this constraint:`;
+    return { kind: 'check-constraint', advice, code: [sql], query: `SELECT * FROM ${name} WHERE ${amount} < 0;`, patch };
+  }
+  return null;
+}

@@ -1,0 +1,72 @@
+/** What the remedies need to know of a single step. */
+import { type ServiceStep, SQLITE, type SqlServer } from '../../experiments/index.ts';
+import { outlineOf, type SqlName, type SqlOutline, shapeOfSql } from '../../wire/index.ts';
+import { intersects } from '../cases/data-use.ts';
+
+const sqlOf = ({ sql = '["", []]' }: ServiceStep): readonly [text: string, parameters: readonly (string | null)[]] => JSON.parse(sql);
+
+/** Empty for a step that is not SQL. */
+export const outlineOfStep = (step: ServiceStep): SqlOutline => outlineOf(...sqlOf(step));
+
+const shapes = new WeakMap<ServiceStep, string>();
+
+export function shapeOfStep(step: ServiceStep): string {
+  if (!shapes.has(step)) shapes.set(step, shapeOfSql(sqlOf(step)[0]));
+  return shapes.get(step) as string;
+}
+
+/** A signature differs if a value is NULL in one run and a number in another. */
+export const isSameStatement = (a: ServiceStep, b: ServiceStep): boolean =>
+  a.signature === b.signature || (isWrite(a) && a.sql !== undefined && shapeOfStep(a) === shapeOfStep(b));
+
+export const serverOf = ({ peer }: ServiceStep): SqlServer | null => (peer === 'postgres' || peer === 'mysql' ? peer : null);
+export const isSql = (step: ServiceStep): boolean => serverOf(step) !== null || step.peer === SQLITE;
+
+/** A COMMIT only repeats the writes of its transaction, but Redis carries them out with its EXEC. */
+export const isWrite = ({ kind, writes, peer }: ServiceStep): boolean => writes.length > 0 && (kind !== 'commit' || peer === 'redis');
+
+/** An advisory lock names no table, and would count as a read of every table. */
+export const isRead = ({ kind, reads, writes, filters }: ServiceStep): boolean =>
+  kind !== 'commit' && (kind === 'lock' ? filters : reads).length > 0 && writes.length === 0;
+
+/** The data that a write only reads, as INSERT ... SELECT does. */
+export const sourcesOf = ({ reads, writes }: ServiceStep): readonly string[] => reads.filter((name) => !writes.includes(name));
+
+/** Whether `write` changes data that `step` uses. */
+export const overwrites = (write: ServiceStep, step: ServiceStep): boolean =>
+  isWrite(write) && (isRead(step) || step.writes.length > 0) && intersects(write.writes, [...step.reads, ...step.writes]);
+
+/** The database computes the new value from the old value, so no update is lost. */
+export const isAtomicUpdate = (step: ServiceStep): boolean =>
+  isSql(step) ? outlineOfStep(step).assignments.some(({ isRelative }) => isRelative) : /^H?(INCR|DECR)|\$inc\b/.test(step.text);
+
+/** Its table, the pattern of its key, or its host. */
+export function subjectOf(step: ServiceStep): string {
+  const name = (step.writes[0] ?? step.reads[0] ?? '').slice(step.peer.length + 1);
+  return outlineOfStep(step).table?.name ?? (name === '' || name === '*' ? step.peer : name);
+}
+
+/** The values by which it selects rows. */
+export const filterValuesOf = ({ filters }: ServiceStep): readonly string[] =>
+  filters.flatMap(({ equalities }) => Object.values(equalities).flat());
+
+export function quoteName({ name, isQuoted }: SqlName, peer: string): string {
+  const quote = peer === 'mysql' ? '`' : '"';
+  return isQuoted ? quote + name.replaceAll(quote, quote + quote) + quote : name;
+}
+
+export const quoteText = (text: string): string => `'${text.replaceAll("'", "''")}'`;
+
+/** For an index, a constraint or a lock. PostgreSQL's names have at most 63 bytes. */
+export const objectName = (...parts: readonly string[]): string =>
+  parts.join('_').toLowerCase().replace(/\W+/g, '_').replace(/^\d/, '_$&').slice(0, 63);
+
+/** Such as `the SELECT at server.js:12`, or without a known line `the SELECT on orders`. The file of `previous` is not named again. */
+export function mention(step: ServiceStep, previous?: ServiceStep): string {
+  const { line } = step;
+  const verb = step.kind === 'call' ? 'call' : ((step.peer === 'mongodb' ? /\w+(?=\()/ : /^\w+/).exec(step.text)?.[0] ?? 'statement');
+  const where = line
+    ? `at ${line.file === previous?.line?.file ? 'line ' : `${line.file}:`}${line.line}`
+    : `${step.kind === 'call' ? 'to' : 'on'} ${subjectOf(step)}`;
+  return `the ${isSql(step) ? verb.toUpperCase() : verb} ${where}`;
+}

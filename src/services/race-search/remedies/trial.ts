@@ -1,0 +1,296 @@
+/**
+ * Tries one remedy on new processes and databases.
+ *
+ * 1. The serial runs of the finding have to end as they did without the remedy.
+ * 2. The calls of the finding overlap as in the finding, and at their other statements, and the judge compares that with serial runs, as in the search.
+ * 3. A migration must not refuse what other operations write into its table.
+ * 4. The pair runs from its other starting states, as far as the budget allows.
+ * 5. Other pairs that show the same cause overlap again. They may need more than this remedy, which the result then says.
+ */
+
+import { plural } from '../../../verdicts/report/index.ts';
+import {
+  abilityNeededBy,
+  type Experiment,
+  hasMissedAim,
+  LostStart,
+  type OperationCall,
+  type Outcome,
+  type Patch,
+  type Work,
+} from '../../experiments/index.ts';
+import { type CaseContext, mergeActions, needsOf } from '../cases/context.ts';
+import { intersects } from '../cases/data-use.ts';
+import { overlapCases } from '../cases/pair-cases.ts';
+import { damageIn } from '../causes/conflicts.ts';
+import { deadlockIn } from '../deadlocks.ts';
+import { operationOf, type Trial } from '../effects/effects.ts';
+import { Examiner, isOfData } from '../examiner.ts';
+import { labelOfExperiment, nameOf, placeOf } from '../finding.ts';
+import type { Objection } from '../judge.ts';
+import { BrokenRun } from '../outcomes.ts';
+import { serialRun, soloRun } from '../serial-orders.ts';
+import { actionsOf, type Survey } from '../survey/survey.ts';
+import { pairUnit } from '../units.ts';
+import type { Advice, TrialResult } from './advice.ts';
+import { differingFacts } from './diagnosis.ts';
+import { shapeOfStep } from './statements.ts';
+
+const MOST_OTHER_WRITERS = 3;
+const MOST_RELATED_PAIRS = 3;
+/** Longer calls are held only at the statements that conflict. */
+const MOST_STEPS_FOR_ALL_HOLDS = 16;
+const OTHER_WRITERS = 'It was not tried with all other operations, whose writes it may refuse.';
+const SERIALIZATION_FAILURE = '40001';
+
+/** Ends a trial early. */
+class Ending extends Error {
+  readonly result: TrialResult;
+
+  constructor(status: 'fails' | 'not-tried', clause: string) {
+    super(clause);
+    this.result = { status, result: `${clause.charAt(0).toUpperCase()}${clause.slice(1)}.` };
+  }
+}
+
+const errorCodesIn = ({ steps }: Pick<Outcome, 'steps'>): readonly string[] => steps.flatMap(({ errorCode }) => errorCode ?? []);
+
+/** The length of a hold makes no other order. */
+const keyOfOrder = ({ prefix, calls, schedule }: Experiment): string =>
+  JSON.stringify([prefix, calls, schedule.kind === 'overlap' ? schedule.hold.aim : schedule]);
+
+export class RemedyTrial {
+  readonly #survey: Survey;
+  readonly #examiner: Examiner;
+  readonly #advice: Advice;
+  /** The other findings of the same operations. They remain, whatever this remedy does. */
+  readonly #others: readonly Advice[];
+  /** The errors that the operations also get without the remedy. */
+  readonly #usualErrors: ReadonlySet<string>;
+  readonly #orders = new Set<string>();
+  /** The new errors of the call that loses the race. */
+  readonly #loserErrors = new Set<string>();
+  #skippedOrders = 0;
+
+  constructor(survey: Survey, advice: Advice, all: readonly Advice[]) {
+    const labelOf = ({ conflict }: Advice): string => labelOfExperiment(conflict.objection.trial.experiment);
+    const paths = [...survey.profiles.values()].flatMap((profile) => profile.paths.flat());
+    this.#survey = survey;
+    this.#examiner = new Examiner(survey.knowledge);
+    this.#advice = advice;
+    this.#others = all.filter((other) => other !== advice && labelOf(other) === labelOf(advice));
+    this.#usualErrors = new Set(errorCodesIn({ steps: [...paths, ...advice.conflict.objection.order.outcome.steps] }));
+  }
+
+  /** The other starting states are left out once the trial has had `budget` experiments. */
+  *run(patch: Patch, budget: number): Work<TrialResult> {
+    const { outcomes } = this.#survey.knowledge;
+    const end = outcomes.count + budget;
+    outcomes.usePatch(patch);
+    try {
+      yield* this.#repeatSerialRuns();
+      yield* this.#repeatOverlaps();
+      const coversWriters = patch.kind !== 'migration' || (yield* this.#runOtherWriters());
+      yield* this.#runOtherStates(() => outcomes.count >= end);
+      const success = `Tried in ${plural(this.#orders.size, 'order')}: ${this.#describeSuccess()}`;
+      return { status: 'works', result: [success, ...(coversWriters ? [] : [OTHER_WRITERS]), ...(yield* this.#repeatRelated())].join(' ') };
+    } catch (error) {
+      if (error instanceof BrokenRun) return new Ending('fails', `with it, ${error.message}`).result;
+      if (error instanceof LostStart) return new Ending('not-tried', error.message).result;
+      if (error instanceof Ending) return error.result;
+      throw error;
+    }
+  }
+
+  #describeSuccess(): string {
+    const skipped =
+      this.#skippedOrders === 0 ? '' : ` (in ${plural(this.#skippedOrders, 'further order')} the remedy could not be applied)`;
+    const gone = (this.#others.length > 0 ? 'this race was gone' : 'the race was gone, with no wrong data') + skipped;
+    if (this.#loserErrors.size === 0) return `${gone}.`;
+    const mustRetry = this.#loserErrors.has(`error ${SERIALIZATION_FAILURE}`);
+    const rollback = this.#advice.diagnosis.harmful?.isInTransaction === true ? 'roll its transaction back, and ' : '';
+    const handling = mustRetry ? 'run its whole transaction again' : `${rollback}answer it as if it had come second`;
+    return `${gone}. The loser now gets ${[...this.#loserErrors].join(' or ')}, so ${handling}.`;
+  }
+
+  #newErrorsIn(outcome: Pick<Outcome, 'steps'>): readonly string[] {
+    return errorCodesIn(outcome).flatMap((code) => (this.#usualErrors.has(code) ? [] : `error ${code}`));
+  }
+
+  /** With `tables`, errors count only there. */
+  *#runSerially(experiment: Experiment, tables?: readonly string[]): Work<Trial> {
+    const trial = yield* this.#survey.runUnlessKnown(experiment);
+    const { obstacle = null } = trial.outcome.patchReport ?? {};
+    if (obstacle !== null) throw new Ending('not-tried', obstacle);
+    const [error] = this.#newErrorsIn({
+      steps: trial.outcome.steps.filter(({ reads }) => tables === undefined || intersects(reads, tables)),
+    });
+    const operations = [...experiment.prefix.slice(-2), ...experiment.calls].map(({ operation }) => operation).join(', then ');
+    if (error !== undefined) throw new Ending('fails', `it breaks a serial run with ${error} (${operations})`);
+    return trial;
+  }
+
+  /** New processes generate other ids and times, so only statuses and the numbers of rows are compared. */
+  *#repeatSerialRuns(): Work<void> {
+    const { solos, conflict } = this.#advice;
+    const endOf = (trial: Trial): string => {
+      const added = this.#survey.knowledge.effects.factsOf(trial).filter(({ kind, store }) => kind !== 'updated' && store !== 'redis');
+      const answers = [...trial.outcome.prefixAnswers, ...trial.outcome.answers];
+      return JSON.stringify([answers.map(({ status }) => status), added.map(({ kind, place }) => `${kind} ${place}`).sort()]);
+    };
+    let isApplied = false;
+    for (const before of [...solos.slice(0, 2), conflict.objection.order]) {
+      const now = yield* this.#runSerially(before.experiment);
+      isApplied ||= now.outcome.patchReport?.isApplied === true;
+      if (endOf(now) !== endOf(before)) throw new Ending('fails', 'it changes the answers or rows of a serial run');
+    }
+    if (!isApplied) throw new Ending('not-tried', 'the proxy could not tell which request sends these statements');
+    this.#orders.add(keyOfOrder(conflict.objection.order.experiment));
+  }
+
+  *#repeatOverlaps(): Work<void> {
+    const { conflict, diagnosis } = this.#advice;
+    const { experiment } = conflict.objection.trial;
+    const decisive = yield* this.#withCurrentAim(conflict.objection.trial);
+    const outcome = yield* this.#attempt(decisive);
+    if (!this.#orders.has(keyOfOrder(decisive)))
+      throw new Ending('not-tried', outcome?.patchReport?.obstacle ?? 'the order of the finding could not be forced again');
+    const pair = serialRun(
+      experiment,
+      experiment.calls.slice(0, 2).map(({ id }) => ({ id })),
+    );
+    yield* overlapCases(this.#contextOf(), pair, diagnosis.party.path.length + diagnosis.other.path.length <= MOST_STEPS_FOR_ALL_HOLDS);
+  }
+
+  /** A read with FOR UPDATE has another signature. */
+  *#withCurrentAim({ experiment, outcome: { hit } }: Trial): Work<Experiment> {
+    const [{ schedule }, held] = [experiment, hit?.step];
+    if (schedule.kind !== 'overlap' || held === undefined) return experiment;
+    const { outcome } = yield* this.#survey.runUnlessKnown(soloRun(experiment, experiment.calls[0] as OperationCall));
+    const { signature } = outcome.steps.find((step) => shapeOfStep(step) === `${shapeOfStep(held)} for update`) ?? held;
+    return { ...experiment, schedule: { ...schedule, hold: { ...schedule.hold, aim: { ...schedule.hold.aim, signature } } } };
+  }
+
+  /**
+   * Each other writer alternates with the racing operation, as when a subscription is cancelled and begun again. An operation that was not
+   * surveyed, as with `only`, may be a writer too. Returns false if some possible writers were left out.
+   */
+  *#runOtherWriters(): Work<boolean> {
+    const survey = this.#survey;
+    const { party, harmful } = this.#advice.diagnosis;
+    const tables = harmful?.writes ?? [];
+    const mayWrite = (operation: string): boolean =>
+      operation !== party.operation && intersects(survey.profiles.get(operation)?.data.writes ?? tables, tables);
+    const writers = survey.starts.isRecorded(party.operation) ? [] : survey.handWritten.filter(mayWrite);
+    for (const writer of writers.slice(0, MOST_OTHER_WRITERS)) {
+      const needs = survey.profilesOf([party.operation, writer]).map((profile) => needsOf(profile));
+      const before = [...mergeActions(survey, ...needs, actionsOf([party.operation]))];
+      for (const action of actionsOf([writer, party.operation, writer])) {
+        yield* this.#runSerially(survey.experimentOf(before, [survey.callOf(action, 1)]), tables);
+        before.push(action);
+      }
+    }
+    const areAllKnown = writers.every((writer) => survey.profiles.has(writer));
+    return areAllKnown && writers.length <= MOST_OTHER_WRITERS && survey.starts.recorded === undefined;
+  }
+
+  /** Each further state of a recording would need a replay. */
+  *#runOtherStates(isOver: () => boolean): Work<void> {
+    const { party, other } = this.#advice.diagnosis;
+    const [first, second = first] = this.#survey.profilesOf([party.operation, other.operation]);
+    const unit = first && second && this.#survey.starts.recorded === undefined ? pairUnit(this.#survey, first, second, false) : null;
+    if (unit !== null) yield* unit.cases(this.#contextOf(isOver));
+  }
+
+  /** Returns a sentence for the other pairs that remain, and a sentence for those that were not tried. */
+  *#repeatRelated(): Work<readonly string[]> {
+    const [remaining, untried] = [[] as string[], [] as string[]];
+    const most = this.#survey.starts.recorded === undefined ? MOST_RELATED_PAIRS : 0;
+    for (const [i, objection] of [...this.#advice.related.values()].entries()) {
+      try {
+        const experiment = i < most ? yield* this.#withCurrentAim(objection.trial) : null;
+        yield* this.#attempt(experiment);
+        if (experiment === null || !this.#orders.has(keyOfOrder(experiment))) untried.push(nameOf(objection));
+      } catch (error) {
+        if (!(error instanceof Ending)) throw error;
+        remaining.push(nameOf(objection));
+      }
+    }
+    return [
+      ...(remaining.length === 0 ? [] : [`It does not end ${remaining.join(', ')}: --only with that name gives its remedy.`]),
+      ...(untried.length === 0
+        ? []
+        : [`It was not tried for ${untried[0]}${untried.length > 1 ? ` and ${untried.length - 1} more` : ''}.`]),
+    ];
+  }
+
+  #contextOf(isOver = () => false): CaseContext {
+    const { runner, knowledge } = this.#survey;
+    const ignore = (): void => undefined;
+    return {
+      survey: this.#survey,
+      outcomes: knowledge.outcomes,
+      instances: runner.frontCount,
+      servesInTurn: () => runner.servesInTurn === true,
+      hasSeveralInstances: runner.hasSeveralInstances,
+      mayStall: false,
+      searchesBlindly: false,
+      isEarly: false,
+      hasFinding: () => false,
+      isOver,
+      addGap: ignore,
+      addLimit: ignore,
+      addPairLimit: ignore,
+      attempt: (experiment) => this.#attempt(isOver() || experiment.calls.length !== 2 ? null : experiment),
+    };
+  }
+
+  *#attempt(experiment: Experiment | null): Work<Outcome | null> {
+    const needed = experiment && abilityNeededBy(experiment);
+    if (experiment === null || (needed !== null && !this.#survey.runner.abilities.includes(needed))) return null;
+    const { outcomes } = this.#survey.knowledge;
+    const outcome = yield* outcomes.of(experiment);
+    const { obstacle = null } = outcome.patchReport ?? {};
+    if (obstacle !== null) this.#skippedOrders++;
+    if (obstacle !== null || hasMissedAim(experiment, outcome) || outcomes.hasLostLogin(outcome)) return outcome;
+    const errors = this.#newErrorsIn(outcome);
+    if (outcome.crashes.length > 0) throw new Ending('fails', `with it, the service crashes${errors[0] ? ` after ${errors[0]}` : ''}`);
+    const stuck = outcome.answers.find(({ error }) => error === 'LC_TIMEOUT');
+    if (stuck !== undefined) throw new Ending('fails', `with it, ${operationOf(experiment, stuck)} gets no answer`);
+    for (const objection of (yield* this.#examiner.judge(experiment)).verdict) this.#weigh(objection);
+    // SQLite's errors are not seen.
+    const hasServerError = outcome.answers.some(({ status }) => status === 500);
+    for (const error of errors.length === 0 && hasServerError ? ['an error'] : errors) this.#loserErrors.add(error);
+    this.#orders.add(keyOfOrder(experiment));
+    return outcome;
+  }
+
+  #isOfOtherFinding(objection: Objection): boolean {
+    const own = this.#advice.conflict;
+    const others = this.#others.map(({ conflict }) => conflict);
+    if (objection.kind !== 'effects')
+      return nameOf(objection) !== nameOf(own.objection) && others.some((other) => nameOf(other.objection) === nameOf(objection));
+    const damage = damageIn(objection.difference);
+    return damage.length > 0 && damage.every((name) => !own.damage.includes(name) && others.some((other) => other.damage.includes(name)));
+  }
+
+  /** Throws unless the objection is only that the loser fails, or was there without the remedy too. */
+  #weigh(objection: Objection): void {
+    const own = this.#advice.conflict.objection;
+    if (this.#isOfOtherFinding(objection)) return;
+    if (deadlockIn(objection.trial.outcome) !== undefined) throw new Ending('fails', 'with it, the calls deadlock');
+    if (objection.kind === 'error' && objection.failure.kind !== 'all' && own.kind !== 'error') return;
+    const placesOf = (each: Objection): readonly string[] =>
+      Object.values(differingFacts(each)).flatMap((facts) => facts.map(({ place }) => place));
+    const isOwnDamage = isOfData(objection)
+      ? placesOf(objection).some((place) => placesOf(own).includes(place))
+      : objection.kind === own.kind;
+    const hasFailure = this.#newErrorsIn(objection.trial.outcome).length > 0;
+    if (objection.excuse !== undefined && !(isOwnDamage && (hasFailure || placeOf(objection) === placeOf(own)))) return;
+    const place = placeOf(objection);
+    throw new Ending(
+      'fails',
+      objection.kind === 'effects' ? `with it, ${place} is still wrong` : 'with it, a call still gets a wrong answer',
+    );
+  }
+}

@@ -1,0 +1,358 @@
+/** Runs and judges the experiments of units, and keeps what they have shown: findings, gaps, and what was not tested. */
+
+import { getOrCreate } from '../../base/core/index.ts';
+import { plural } from '../../verdicts/report/index.ts';
+import { abilityNeededBy, type Experiment, hasMissedAim, type Outcome, type Runner, type Work } from '../experiments/index.ts';
+import type { CaseContext } from './cases/context.ts';
+import { Findings } from './causes/findings.ts';
+import { crashName } from './crash-name.ts';
+import { deadlockTablesIn } from './deadlocks.ts';
+import { Examiner, findingOfBreakdown, isOfData } from './examiner.ts';
+import { EXCUSES, type ExcuseId, isGuess } from './excuses/table.ts';
+import { labelOf, nameOf } from './finding.ts';
+import type { Knowledge, Objection } from './judge.ts';
+import type { FixCheck } from './order/fix-check.ts';
+import { BrokenRun } from './outcomes.ts';
+import { MOST_POINTS } from './reduction/hold-points.ts';
+import type { ComparisonOptions } from './result.ts';
+import type { Survey } from './survey/survey.ts';
+import type { UnitReport } from './unit-report.ts';
+import type { Unit } from './units.ts';
+
+const MOST_LABELS = 4;
+const GUESSES = (Object.keys(EXCUSES) as ExcuseId[]).filter(isGuess);
+
+const ABILITY_WORDS = {
+  together: 'with requests that begin together',
+  'slow-rows': 'with single statements that overlap and may deadlock',
+  kill: 'with a process that is killed',
+  reset: 'with an answer that is lost',
+  stall: 'with a step that stalls',
+  lag: 'with replication lag',
+  redelivery: 'with a repeated request',
+} as const;
+
+const PAIR_LIMITS = {
+  'no-state': ', whose requests succeed together in no state of the recording',
+  'one-instance': ' on two instances, because only the first has the logins or files of the replay',
+  'many-steps': ` at every conflicting statement: there are more than ${MOST_POINTS}, so only the likeliest were held`,
+} as const;
+
+/** What is known of the unit that is being tried. */
+interface UnitState {
+  readonly label: string;
+  /** It has a finding that the definition does not accept. */
+  hasFinding: boolean;
+  /** Wrong answers and errors. They are examined last, because wrong data would probably be their cause. */
+  readonly lesser: Objection[];
+  /** Some of its cases were left out, because another unit has a finding. */
+  hasLeftOutCases?: boolean;
+  /** False: objections are only collected in `postponed`. */
+  mayExamine(): boolean;
+  readonly postponed: Objection[];
+  /** The user has asked for one of its findings. */
+  readonly isNamed?: boolean | undefined;
+  /** It stops as soon as the lock of a login keeps its calls apart, and is then `isBehindLogin`. */
+  readonly stopsAtLoginLock?: boolean;
+  isBehindLogin?: boolean;
+}
+
+const newState = ({ label, isNamed }: Pick<Unit, 'label' | 'isNamed'>, mayExamine = () => true): UnitState => ({
+  label,
+  isNamed,
+  mayExamine,
+  hasFinding: false,
+  lesser: [],
+  postponed: [],
+});
+
+/** Several triples may have the same label. */
+const keyOfUnit = ({ kind, label }: Unit): string | null => (kind === 'triples' ? null : `${kind} ${label}`);
+
+/** After a finding, a pair goes on in search of another cause. Further calls, interruptions and repetitions would only show the same. */
+const mayShowAnotherCause = ({ calls, schedule }: Experiment): boolean =>
+  (schedule.kind === 'overlap' || schedule.kind === 'together') && calls.length <= 2;
+
+const overlapsOnOneInstance = ({ calls, schedule }: Experiment): boolean =>
+  schedule.kind !== 'redelivery' && calls.length > 1 && calls.every(({ instance }) => instance === calls[0]?.instance);
+
+export function listLabels(labels: ReadonlySet<string>): string {
+  const named = [...labels].slice(0, MOST_LABELS).join(', ');
+  return labels.size > MOST_LABELS ? `${named} and ${labels.size - MOST_LABELS} more` : named;
+}
+
+function isAlike(a: Objection, b: Objection): boolean {
+  const keyOf = (objection: Objection): string =>
+    JSON.stringify([
+      nameOf(objection),
+      objection.excuse,
+      deadlockTablesIn(objection.trial.outcome),
+      objection.trial.outcome.steps.find(({ collision }) => collision !== null)?.writes,
+      'failure' in objection ? objection.failure : 'wrong' in objection && objection.wrong.id,
+    ]);
+  return keyOf(a) === keyOf(b);
+}
+
+export class UnitRunner {
+  readonly findings: Findings;
+  readonly gaps = new Set<string>();
+  readonly done = { pairs: 0, triples: 0, retries: 0, redeliveries: 0 };
+  readonly #request: ComparisonOptions;
+  readonly #runner: Runner;
+  readonly #knowledge: Knowledge;
+  readonly #survey: Survey;
+  readonly #examiner: Examiner;
+  readonly #fixCheck: FixCheck | null;
+  /** The keys of the units that are done. */
+  readonly #compared = new Set<string | null>();
+  /** The labels of the units that have a finding, also an accepted one. */
+  readonly #racing = new Set<string>();
+  /** The names of the findings to which each objection has led. A unit that was brought forward meets its objections again. */
+  readonly #examined = new Map<string, readonly string[]>();
+  readonly #examinedCrashes = new Set<string>();
+  /** For each gap that is due to an unconfirmed crash, the name of that crash. */
+  readonly #crashOfGap = new Map<string, string>();
+  readonly #limits = new Set<string>();
+  /** In real time: for each ability that the runner lacks, the labels of the units that need it. */
+  readonly #unarranged = new Map<keyof typeof ABILITY_WORDS, Set<string>>();
+  readonly #pairLimits = new Map<string, Set<string>>();
+  /** The experiments whose step did not come, here and on other machines. */
+  readonly #missedAims = new Set<string>();
+  #missedElsewhere = 0;
+  /** The labels of the units with an experiment that lost its login. */
+  readonly #withoutLogin = new Set<string>();
+
+  constructor(survey: Survey, request: ComparisonOptions, fixCheck: FixCheck | null = null) {
+    this.#fixCheck = fixCheck;
+    this.#survey = survey;
+    this.#request = request;
+    this.#runner = survey.runner;
+    this.#knowledge = survey.knowledge;
+    this.#examiner = new Examiner(survey.knowledge);
+    this.findings = new Findings(survey, this.#examiner, request);
+  }
+
+  get hasToStop(): boolean {
+    return this.findings.hasToStop;
+  }
+
+  get #limitsOfUnits(): readonly string[] {
+    return [...this.#limits, ...[...this.#pairLimits].map(([why, labels]) => listLabels(labels) + why)];
+  }
+
+  get notTested(): readonly string[] {
+    const reported = new Set(this.findings.all.flatMap(({ name, aliases = [] }) => [name, ...aliases]));
+    const missed = this.#missedAims.size + this.#missedElsewhere;
+    return [
+      ...this.#limitsOfUnits,
+      ...[...this.#unarranged].map(
+        ([needed, labels]) => `${listLabels(labels)} ${ABILITY_WORDS[needed]}, which this runner cannot arrange`,
+      ),
+      ...this.#examiner.limits,
+      ...[...this.#examiner.unconfirmed].flatMap(([name, why]) => (reported.has(name) ? [] : `${name}, ${why}`)),
+      ...(this.#withoutLogin.size > 0
+        ? [`some cases of ${[...this.#withoutLogin].join(', ')}, in which a login of \`prepare\` expired or was lost with a process`]
+        : []),
+      ...(missed > 0 ? [`${plural(missed, 'step')} that did not come again when an operation was repeated`] : []),
+    ];
+  }
+
+  /** The finding that the user asks for must not pass while it is in doubt. */
+  get doubtsAboutOnly(): readonly string[] {
+    const isAskedFor = ([name]: readonly [string, string]): boolean => `${this.#request.only}:`.startsWith(`${name}:`);
+    return this.hasToStop
+      ? []
+      : [...this.#examiner.unconfirmed].filter(isAskedFor).map(([name, why]) => `there is doubt about ${name}, ${why}`);
+  }
+
+  #isDone(unit: Unit): boolean {
+    return keyOfUnit(unit) !== null && this.#compared.has(keyOfUnit(unit));
+  }
+
+  /** Whether the unit is done, or would only show the finding of another unit again. */
+  skips(unit: Unit): boolean {
+    return this.#isDone(unit) || unit.parts.some((part) => this.#racing.has(part));
+  }
+
+  /** Runs the cases up to the first objections that could be findings, and returns those without examining them. */
+  *screen(cases: (context: CaseContext) => Work<void>): Work<readonly Objection[]> {
+    const [examiner, runner, { strict }] = [this.#examiner, this.#runner, this.#request];
+    const objections: Objection[] = [];
+    const isOver = (): boolean => this.hasToStop || objections.length > 0;
+    function* attempt(experiment: Experiment): Work<Outcome | null> {
+      const needed = abilityNeededBy(experiment);
+      const isPossible =
+        (needed === null || runner.abilities.includes(needed)) && !(runner.servesInTurn && overlapsOnOneInstance(experiment));
+      if (isOver() || !isPossible) return null;
+      const { outcome, verdict } = yield* examiner.judge(experiment, strict === true ? [] : GUESSES);
+      objections.push(...verdict);
+      return outcome;
+    }
+    yield* this.guarded(cases({ ...this.#contextOf(newState({ label: '' })), isOver, attempt }));
+    return objections;
+  }
+
+  /** Compares a unit with what the survey knows so far. It is not done after that. */
+  *compareEarly(unit: Unit): Work<void> {
+    yield* this.#run(unit, newState(unit), unit.isNamed !== true);
+  }
+
+  *#run(unit: Unit, state: UnitState, isEarly: boolean): Work<void> {
+    if (!this.hasToStop && !this.skips(unit)) yield* this.guarded(this.#tryUnit(state, unit.cases({ ...this.#contextOf(state), isEarly })));
+  }
+
+  /** The unit is done unless it has `postponed` objections, or `isBehindLogin`. */
+  *compare(unit: Unit, mayExamine?: () => boolean, stopsAtLoginLock = false): Work<UnitState> {
+    const state = { ...newState(unit, mayExamine), stopsAtLoginLock };
+    if (this.hasToStop || this.#isDone(unit)) return state;
+    yield* this.#run(unit, state, false);
+    if (state.postponed.length > 0 || state.isBehindLogin === true) return state;
+    this.#compared.add(keyOfUnit(unit));
+    this.done[unit.kind]++;
+    return state;
+  }
+
+  /** Judges a single experiment. Returns false if its step did not come. */
+  *repeat(experiment: Experiment): Work<boolean> {
+    const state = newState({ label: '' });
+    const work = experiment.schedule.kind === 'serial' ? this.#knowledge.outcomes.of(experiment, true) : this.#attempt(state, experiment);
+    yield* this.guarded(this.#tryUnit(state, work));
+    return this.#missedAims.size === 0;
+  }
+
+  /** On a worker of a queue: compares this runner's only unit. */
+  *report(unit: Unit): Work<UnitReport> {
+    const { outcomes, effects } = this.#knowledge;
+    const earlier = outcomes.count;
+    yield* this.compare(unit);
+    return {
+      findings: this.findings.all.map(({ name }) => name),
+      hasReview: this.findings.review.length > 0,
+      experiments: outcomes.count - earlier,
+      missedSteps: this.#missedAims.size,
+      hasLostLogin: this.#withoutLogin.size > 0,
+      gaps: [...this.gaps].map((text) => ({ text, crash: this.#crashOfGap.get(text) ?? null })),
+      limits: [...this.#limitsOfUnits, ...[...this.#examiner.unconfirmed].map((entry) => entry.join(', '))],
+      unusedPatterns: effects.exclusions.unusedPatterns,
+      refusals: outcomes.preparedRuns.usualRefusals,
+    };
+  }
+
+  /**
+   * On the asking machine: takes the report of the next unit. If the worker found anything new, the unit is compared here,
+   * so that findings and their duplicates follow the same rules as without workers. So is a unit without a report, or of `only`.
+   */
+  *merge(unit: Unit, report: UnitReport | null): Work<void> {
+    if (report === null || this.#fixCheck !== null || this.skips(unit)) return void (yield* this.compare(unit));
+    for (const { text, crash } of report.gaps) if (crash === null || !this.findings.has(crash)) this.gaps.add(text);
+    const isKnownCrash = (name: string): boolean => this.findings.has(name) && /^(crash|stays-down):/.test(name);
+    if (!report.hasReview && report.findings.every(isKnownCrash)) return this.#adopt(unit, report);
+    const { hasLeftOutCases } = yield* this.compare(unit);
+    if (hasLeftOutCases === true || this.hasToStop || this.#racing.has(unit.label)) return;
+    for (const name of report.findings)
+      if (!this.findings.all.some(({ name: own, aliases = [] }) => [own, ...aliases].includes(name)) && !this.#knowledge.isAccepted(name))
+        this.gaps.add(`a worker found ${name}, which did not come again here`);
+  }
+
+  #adopt({ kind, label }: Unit, report: UnitReport): void {
+    const { outcomes, effects } = this.#knowledge;
+    outcomes.count += report.experiments;
+    outcomes.preparedRuns.adoptRefusals(report.refusals);
+    effects.exclusions.adoptUse(report.unusedPatterns);
+    this.#missedElsewhere += report.missedSteps;
+    if (report.hasLostLogin) this.#withoutLogin.add(label);
+    for (const limit of report.limits) this.#limits.add(limit);
+    this.done[kind]++;
+  }
+
+  #contextOf(state: UnitState): CaseContext {
+    return {
+      survey: this.#survey,
+      outcomes: this.#knowledge.outcomes,
+      instances: this.#runner.frontCount,
+      servesInTurn: () => this.#runner.servesInTurn === true,
+      hasSeveralInstances: this.#runner.hasSeveralInstances,
+      addGap: (reason) => this.gaps.add(reason),
+      addLimit: (limit) => this.#limits.add(limit),
+      addPairLimit: (limit) => {
+        const isAskedFor = limit === 'no-state' && this.#request.only?.split(':')[1] === state.label;
+        if (isAskedFor) this.gaps.add(`nothing was compared for ${state.label}${PAIR_LIMITS[limit]}`);
+        else getOrCreate(this.#pairLimits, PAIR_LIMITS[limit], () => new Set()).add(state.label);
+      },
+      searchesBlindly: this.#survey.searchesBlindly || state.isNamed === true,
+      isEarly: false,
+      mayStall: this.#request.interruptions.includes('stall'),
+      hasFinding: (...operations) => {
+        const hasFinding = this.#racing.has(labelOf(operations));
+        state.hasLeftOutCases ||= hasFinding;
+        return hasFinding;
+      },
+      isOver: () => this.hasToStop || state.isBehindLogin === true,
+      attempt: (experiment) => this.#attempt(state, experiment),
+    };
+  }
+
+  /** Returns false if a service has ended a run, which is then a finding. */
+  *guarded(work: Work<void>): Work<boolean> {
+    try {
+      yield* work;
+      yield* this.#examineCrashes();
+      return true;
+    } catch (error) {
+      if (!(error instanceof BrokenRun)) throw error;
+      this.findings.addBreakdown(findingOfBreakdown(error.breakdown, error.evidence));
+      return false;
+    }
+  }
+
+  *#tryUnit(state: UnitState, cases: Work<unknown>): Work<void> {
+    yield* cases;
+    for (const objection of state.lesser) if (!this.hasToStop) yield* this.#examine(state, objection);
+  }
+
+  *#attempt(state: UnitState, experiment: Experiment): Work<Outcome | null> {
+    if (this.hasToStop || state.isBehindLogin === true || (state.hasFinding && !mayShowAnotherCause(experiment))) return null;
+    const needed = abilityNeededBy(experiment);
+    if (needed !== null && !this.#runner.abilities.includes(needed)) {
+      const limit = `${state.label} ${ABILITY_WORDS[needed]}, which this runner cannot arrange`;
+      if (this.#runner.isRealTime) getOrCreate(this.#unarranged, needed, () => new Set()).add(state.label);
+      else this.#limits.add(limit);
+      return null;
+    }
+    if (this.#runner.servesInTurn && overlapsOnOneInstance(experiment)) return null;
+    const { outcome, verdict } = yield* this.#examiner.judge(experiment, this.findings.listedGuessesFor(experiment));
+    this.#fixCheck?.record({ experiment, outcome });
+    if (hasMissedAim(experiment, outcome)) this.#missedAims.add(JSON.stringify(experiment));
+    if (this.#knowledge.outcomes.hasLostLogin(outcome)) this.#withoutLogin.add(state.label);
+    for (const objection of verdict) {
+      if (isOfData(objection)) yield* this.#examine(state, objection);
+      else if (!state.lesser.some((other) => isAlike(other, objection))) state.lesser.push(objection);
+    }
+    yield* this.#examineCrashes();
+    state.isBehindLogin = state.stopsAtLoginLock === true && outcome.loginLock === 'seen';
+    return this.hasToStop || state.isBehindLogin ? null : outcome;
+  }
+
+  *#examine(state: UnitState, objection: Objection): Work<void> {
+    if (state.postponed.length > 0 || !state.mayExamine()) return void state.postponed.push(objection);
+    const key = JSON.stringify([objection.trial.experiment, objection.excuse, nameOf(objection)]);
+    const names = this.#examined.get(key) ?? (yield* this.findings.examine(objection));
+    this.#examined.set(key, names);
+    if (names.length > 0) this.#racing.add(state.label);
+    state.hasFinding ||= names.some((name) => this.findings.isOpen(name));
+  }
+
+  *#examineCrashes(): Work<void> {
+    for (const { service, error, experiment } of this.#knowledge.outcomes.crashes.splice(0)) {
+      const name = crashName(service, error);
+      if (this.findings.has(name) || this.#examinedCrashes.has(name + JSON.stringify(experiment))) continue;
+      this.#examinedCrashes.add(name + JSON.stringify(experiment));
+      const finding = yield* this.#examiner.confirmCrash(experiment);
+      const gap = `a process that had served earlier experiments crashed (${error}), but a fresh one did not`;
+      this.#crashOfGap.set(gap, name);
+      if (finding !== null) this.findings.addBreakdown(finding);
+      if (this.findings.has(name)) this.gaps.delete(gap);
+      else if (!this.#knowledge.isAccepted(name)) this.gaps.add(gap);
+    }
+  }
+}

@@ -1,0 +1,85 @@
+/** Runs the serial comparison in a session, and adds what only real processes know to its result. */
+
+import type { Experiment, Outcome, RecordedOperations } from '../experiments/index.ts';
+import { Comparison, type ComparisonFinding, hasPendingRemedy, intersects } from '../race-search/index.ts';
+import { Limits, type ObservedRunner } from './limits.ts';
+import { compareInSessions } from './parallel/compare-in-sessions.ts';
+import type { RealFinding, RealResult, SearchOptions, TimelineStep } from './results.ts';
+import { RealRunner } from './run/runner.ts';
+import type { Session } from './run/session.ts';
+
+export interface ComparedRunner extends ObservedRunner {
+  onOutcome(experiment: Experiment, outcome: Outcome): void;
+  linger(): Promise<void>;
+}
+
+function timelineOf(
+  { deployment: { tap, everyInstance } }: Session,
+  { outcome, damaged = '' }: ComparisonFinding['evidence'],
+): readonly TimelineStep[] {
+  const hit = outcome?.hit?.step;
+  return (outcome?.steps ?? [])
+    .filter((step) => !tap.routine.hasStep(step))
+    .map(({ node, operation, call, isBackground, text, source, line, signature, occurrence, reads, writes }) => ({
+      instance: everyInstance[node - 1]?.name ?? '',
+      operation: isBackground ? null : (operation ?? null),
+      call,
+      text,
+      source: line === undefined ? (source ?? null) : `${line.file}:${line.line}`,
+      isHit: signature === hit?.signature && occurrence === hit.occurrence,
+      relevance: Number(writes.length > 0) + Number(intersects([damaged], [...reads, ...writes])),
+    }));
+}
+
+export async function compare(
+  session: Session,
+  runner: ComparedRunner,
+  recorded: RecordedOperations | undefined,
+  options: SearchOptions,
+): Promise<RealResult> {
+  const { program, deployment } = session;
+  const limits = new Limits(session, runner);
+  runner.onOutcome = limits.observe.bind(limits);
+  const withRun = ({ evidence, ...finding }: ComparisonFinding): RealFinding => ({
+    ...finding,
+    repeats: evidence.repeats ?? { seen: 1, tried: 1 },
+    timeline: timelineOf(session, evidence),
+  });
+  let beforeTrials: RealResult | undefined;
+  const resultNow = (): RealResult => {
+    const { result } = comparison;
+    if (beforeTrials !== undefined) return { ...beforeTrials, findings: result.findings.map(withRun) };
+    return {
+      ...result,
+      findings: result.findings.map(withRun),
+      gaps: [...result.gaps, ...limits.gaps],
+      notTested: [...result.notTested, ...limits.notTested],
+      servers: [...deployment.servers.values()].map(({ label }) => label),
+    };
+  };
+  // A `check` is not run here, so it cannot make up for operations without effects.
+  const compared = {
+    ...program,
+    recorded,
+    check: undefined,
+    compare: true,
+    comparesRedelivery: program.atLeastOnce.length > 0,
+  };
+  const comparison: Comparison = new Comparison(compared, runner, {
+    ...options,
+    onFinding: (finding) => options.onFinding?.(withRun(finding), resultNow()),
+  });
+  const goesOn = (): boolean => options.onProgress?.(comparison.coverage, comparison.share) !== false;
+  try {
+    if (options.parallel !== undefined && runner instanceof RealRunner)
+      await compareInSessions(comparison, { session, runner, limits }, options.parallel, goesOn);
+    else await runner.run(comparison.run(), goesOn);
+    await runner.linger();
+    beforeTrials = resultNow();
+    const { triesRemedies = () => false } = options;
+    if (beforeTrials.findings.some(hasPendingRemedy) && triesRemedies()) await comparison.tryRemedies(triesRemedies);
+  } catch (error) {
+    if (options.signal?.aborted !== true) throw error;
+  }
+  return resultNow();
+}

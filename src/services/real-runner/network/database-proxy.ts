@@ -1,0 +1,128 @@
+/** Stands in one connection between an instance and a database. Each request and each whole answer passes the tap, in their order. */
+import { pipeline } from 'node:stream';
+import { StepReader } from '../../experiments/index.ts';
+import type { Exchange } from '../../wire/index.ts';
+import type { DatabaseKind } from '../program.ts';
+import type { Admission } from '../servers/server.ts';
+import type { StepOrigin } from '../sources/sources.ts';
+import { withoutColumnOrder } from './column-order.ts';
+import { type Framing, PROTOCOLS, type Sent } from './protocols.ts';
+import type { Asked, Link, Tap } from './tap.ts';
+
+/** A request whose answer is not complete. */
+interface Pending extends Sent {
+  readonly exchange: Exchange | undefined;
+  asked?: Asked;
+  origin?: StepOrigin;
+}
+
+/** For connections whose statements are no steps, such as those of `setup`. */
+export function passThrough({ client, server }: Admission): void {
+  pipeline(client, server, client, () => undefined);
+}
+
+export class DatabaseProxy {
+  readonly #tap: Tap;
+  readonly #link: Link;
+  readonly #streams: Admission;
+  readonly #framing: Framing;
+  readonly #reader: StepReader;
+  readonly #pending: Pending[] = [];
+  #answer: Buffer[] = [];
+  /** The server has yet to answer a message that ends no request, such as one that prepares a statement. */
+  #awaitsInterim = false;
+  #upstream = Promise.resolve();
+  #downstream = Promise.resolve();
+
+  constructor(tap: Tap, link: Link, kind: DatabaseKind, admission: Admission) {
+    const { client, server, login } = admission;
+    this.#tap = tap;
+    this.#link = link;
+    this.#streams = admission;
+    this.#framing = PROTOCOLS[kind].createFraming();
+    this.#reader = new StepReader(kind, PROTOCOLS[kind].port);
+    this.#reader.add('sent', login);
+    link.isAwaiting = false;
+    client.on('data', (data: Buffer) => this.#read(() => this.#fromClient(data)));
+    server.on('data', (data: Buffer) => this.#read(() => this.#fromServer(data)));
+    client.on('error', () => undefined).once('close', () => void this.#upstream.then(() => this.#close()));
+    server.on('error', () => undefined).once('close', () => void this.#downstream.then(() => client.end()));
+    client.once('end', () => void this.#upstream.then(() => this.#close()));
+    for (const stream of [client, server]) stream.resume();
+    if (client.destroyed || server.destroyed) this.#close();
+  }
+
+  #close(): void {
+    this.#tap.links.delete(this.#link);
+    this.#streams.server.end(() => this.#streams.server.destroy());
+    this.#streams.client.destroy();
+  }
+
+  /** Traffic that cannot be read cannot be held either, so the search has to know of it. */
+  #read(work: () => void): void {
+    try {
+      work();
+      if (!this.#reader.isReadable) throw new Error('the decoder has failed');
+      this.#link.isAwaiting = this.#awaitsInterim || this.#pending[0]?.isAnsweredAtOnce === true;
+      this.#link.waitsForWork = this.#pending[0]?.isAnsweredAtOnce === false && this.#pending[0].request?.kind === 'job';
+    } catch {
+      this.#tap.unreadable.add(this.#link.peer);
+      this.#close();
+    }
+  }
+
+  #fromClient(data: Buffer): void {
+    const { database } = this.#streams;
+    if (database !== undefined) {
+      this.#link.instance.databaseNames.delete(database);
+      this.#link.instance.databaseNames.add(database);
+    }
+    let batch: Buffer[] = [];
+    const send = (pending?: Pending): void => {
+      const bytes = Buffer.concat(batch);
+      batch = [];
+      if (pending?.request) pending.origin = this.#link.instance.sources.of(bytes, pending.exchange);
+      this.#upstream = this.#upstream.then(async () => {
+        if (pending?.request) pending.asked = await this.#tap.ask(this.#link, pending.request);
+        this.#streams.server.write(bytes);
+      });
+    };
+    for (const message of this.#framing.fromClient(data)) {
+      const exchange = this.#reader.add('sent', message).at(-1);
+      const sent = this.#framing.sent(message, exchange !== undefined);
+      batch.push(message);
+      if (!sent.endsRequest) {
+        this.#awaitsInterim ||= sent.isAnsweredAtOnce;
+        continue;
+      }
+      const pending = { ...sent, request: sent.request && withoutColumnOrder(sent.request), exchange };
+      this.#pending.push(pending);
+      send(pending);
+    }
+    if (batch.length > 0) send();
+  }
+
+  #fromServer(data: Buffer): void {
+    this.#awaitsInterim = false;
+    for (const message of this.#framing.fromServer(data)) {
+      const [pending] = this.#pending;
+      const ended = this.#reader.add('received', message);
+      const role = this.#framing.received(message, pending?.exchange !== undefined && ended.includes(pending.exchange));
+      this.#answer.push(message);
+      if (role === 'interim') this.#deliver();
+      else if (role === 'end') this.#deliver(this.#pending.shift());
+    }
+    if (this.#pending.length === 0 && this.#answer.length > 0) this.#deliver();
+  }
+
+  #deliver(pending?: Pending): void {
+    const bytes = Buffer.concat(this.#answer);
+    this.#answer = [];
+    const content = pending?.request ? { ...this.#reader.take(pending.request), ...pending.origin } : null;
+    this.#downstream = this.#downstream.then(async () => {
+      if (content === null || pending?.asked === undefined || (await this.#tap.answer(this.#link, pending.asked, content)))
+        this.#streams.client.write(bytes);
+      else this.#close();
+    });
+  }
+}

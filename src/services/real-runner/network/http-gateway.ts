@@ -1,0 +1,129 @@
+/**
+ * Takes the HTTP calls of one instance: to outside hosts and to other services. In the fence they arrive here whatever their address.
+ * Without it they come as requests to a proxy. Each call is a step.
+ */
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+import { TLSSocket } from 'node:tls';
+import { getOrCreate } from '../../../base/core/index.ts';
+import { StepReader } from '../../experiments/index.ts';
+import { HttpRequests, SEND_MAIL } from '../../wire/index.ts';
+import type { Authority } from './certificates.ts';
+import {
+  type HttpRequest,
+  type HttpResponse,
+  type HttpTarget,
+  readRequest,
+  sendTo,
+  textOfRequest,
+  writeResponse,
+} from './http-messages.ts';
+import type { Outside } from './outside.ts';
+import type { Link, Owner, Tap, TappedInstance } from './tap.ts';
+
+export interface GatewayParts {
+  readonly tap: Tap;
+  readonly outside: Outside;
+  readonly authority: Authority;
+  isTlsPort(port: number): boolean;
+  /** The instance that takes the calls of `caller` to this address, if that is one of a service. */
+  serviceAt(url: URL, caller: TappedInstance): (HttpTarget & { readonly service: string }) | undefined;
+}
+
+/** The address that a client has connected to. */
+export const localHostOf = ({ localAddress = '' }: Socket): string => localAddress.replace(/^::ffff:/, '');
+
+/** Takes over a connection whose client begins a handshake of TLS. */
+export function acceptTls(socket: Socket, authority: Authority, host = localHostOf(socket)): TLSSocket {
+  return new TLSSocket(socket, {
+    isServer: true,
+    secureContext: authority.contextFor(host),
+    SNICallback: (name, done) => done(null, authority.contextFor(name)),
+  });
+}
+
+export class HttpGateway {
+  readonly #parts: GatewayParts;
+  readonly #instance: TappedInstance;
+  readonly #server: Server;
+
+  constructor(parts: GatewayParts, instance: TappedInstance) {
+    this.#parts = parts;
+    this.#instance = instance;
+    this.#server = createServer({ keepAliveTimeout: 0, noDelay: true }, (incoming, outgoing) => void this.#serve(incoming, outgoing));
+    this.#server.on('connect', ({ url = '' }: IncomingMessage, socket: Socket) => {
+      const target = URL.canParse(`tunnel://${url}`) ? new URL(`tunnel://${url}`) : undefined;
+      socket.on('error', () => undefined).write('HTTP/1.1 200 OK\r\n\r\n');
+      this.accept(socket, Number(target?.port), target?.hostname);
+    });
+  }
+
+  /** `port` and `host` are those that the client means. */
+  accept(socket: Socket, port: number, host?: string): void {
+    socket.setNoDelay(true);
+    if (!this.#parts.isTlsPort(port)) return void this.#server.emit('connection', socket);
+    const secure = acceptTls(socket, this.#parts.authority, host);
+    let isTrusted = false;
+    secure.once('secure', () => {
+      isTrusted = true;
+    });
+    secure.once('close', () => {
+      const { servername } = secure as { readonly servername?: unknown };
+      if (!isTrusted && typeof servername === 'string') this.#parts.outside.distrusted.add(servername);
+    });
+    this.#server.emit('connection', secure);
+  }
+
+  async #serve(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
+    const { socket } = incoming;
+    const given = await readRequest(incoming);
+    const base = `${socket instanceof TLSSocket ? 'https' : 'http'}://${incoming.headers.host}`;
+    const url = given && URL.canParse(base) ? new URL(given.path.startsWith('/') ? base + given.path : given.path, base) : null;
+    const response = given && url && (await this.#call(url, { ...given, path: url.pathname + url.search }).catch(() => null));
+    if (response === null) socket.destroy();
+    else writeResponse(outgoing, response);
+  }
+
+  /** Null: the caller gets no answer. */
+  async #call(url: URL, message: HttpRequest): Promise<HttpResponse | null> {
+    const { tap, outside, serviceAt } = this.#parts;
+    const target = serviceAt(url, this.#instance);
+    const link = tap.open(this.#instance, target?.service ?? url.hostname);
+    getOrCreate(outside.callers, url.origin, () => new Set()).add(this.#instance.id);
+    // The other service shows for itself whether it is at work.
+    link.isAwaiting = target === undefined;
+    const headers = { ...message.headers, 'content-length': String(message.body.length) };
+    const carryOut = (owner: Owner | null) =>
+      target === undefined
+        ? outside.answer(url.origin, message)
+        : sendTo(target, message, { operation: owner?.operation, call: owner?.call });
+    return asStep(tap, link, textOfRequest({ ...message, headers }), carryOut);
+  }
+}
+
+/** Passes a call in the form of HTTP through the tap, and closes its link. Resolves with null if there is no answer, or if it is lost. */
+export async function asStep<Answer extends Pick<HttpResponse, 'status' | 'body'>>(
+  tap: Tap,
+  link: Link,
+  text: string,
+  carryOut: (owner: Owner | null) => Promise<Answer | null>,
+): Promise<Answer | null> {
+  try {
+    const bytes = Buffer.from(text, 'latin1');
+    const request = new HttpRequests().read(bytes) ?? { kind: 'call', statement: text.split(' ', 1).join() };
+    const line = text.slice(0, text.indexOf(' HTTP/1.1'));
+    const stepOrigin = link.instance.sources.of(Buffer.from(line === SEND_MAIL ? 'MAIL FROM:' : `${line} HTTP/1.1`, 'latin1'));
+    const asked = await tap.ask(link, request);
+    const answer = await carryOut(asked.owner);
+    if (answer === null) return null;
+    const reader = new StepReader(link.peer, 0);
+    reader.add('sent', bytes);
+    reader.add(
+      'received',
+      Buffer.concat([Buffer.from(`HTTP/1.1 ${answer.status}\r\ncontent-length: ${answer.body.length}\r\n\r\n`), answer.body]),
+    );
+    return (await tap.answer(link, asked, { ...reader.take(request), ...stepOrigin })) ? answer : null;
+  } finally {
+    tap.links.delete(link);
+  }
+}

@@ -1,0 +1,282 @@
+/**
+ * Sees each statement and outside call of the services, says whose it is, and holds or breaks the step that is aimed at.
+ *
+ * No statement names its request. But only one call moves at a time, and each instance has listeners of its own. So a statement belongs
+ * to a request that its instance is serving, unless `Routine` takes it for a poll. All others are background work.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import {
+  type Aim,
+  type OpenRequest,
+  type Patcher,
+  type ServiceStep,
+  type StepContent,
+  type StepControl,
+  signaturesOf,
+  type TracedStep,
+  unansweredStep,
+} from '../../experiments/index.ts';
+import type { ServiceRequest } from '../../wire/index.ts';
+import type { Sources, StepOrigin } from '../sources/sources.ts';
+import { isHousekeeping } from './housekeeping.ts';
+import { Routine } from './routine.ts';
+
+/** On whose behalf a request is served. The operation is unknown for `prepare` and for the background work of another service. */
+export interface Owner {
+  readonly operation: string | undefined;
+  /** As in a step. */
+  readonly call?: string | undefined;
+}
+
+export interface TappedInstance {
+  readonly id: number;
+  readonly service: string;
+  /** The requests that it is serving, the oldest first, each with the time of its arrival. */
+  readonly serving: ReadonlyMap<Owner, number>;
+  /** It has served a request or taken a step since its start, so its memory may hold something of that. */
+  isUsed: boolean;
+  /** The signatures of its background writes since its start. */
+  readonly backgroundWrites: Set<string>;
+  /** The databases of PostgreSQL to which it has sent statements, the latest last. */
+  readonly databaseNames: Set<string>;
+  readonly sources: Sources;
+  /** Kills its processes. */
+  stop(): Promise<void>;
+}
+
+/** A connection to a database, or one outside call. */
+export interface Link {
+  readonly instance: TappedInstance;
+  readonly peer: string;
+  /** Its peer is expected to say something. */
+  isAwaiting: boolean;
+  isDelayed?: boolean;
+  /** It has sent a blocking command, such as BRPOP. */
+  waitsForWork?: boolean;
+  /** Its latest request is no background work. */
+  isForRequest: boolean;
+  /** The number of its requests and answers that are held. */
+  holds: number;
+  /** Absent outside a transaction. `begin` waits for the next statement, which shows whose the transaction is. */
+  transaction?: { readonly begin?: StepContent; readonly owner?: Owner | null } | undefined;
+}
+
+export interface Asked {
+  /** Null: background work. */
+  readonly owner: Owner | null;
+  /** It came between two experiments, and is no routine. */
+  readonly isLate: boolean;
+}
+
+interface Armed extends Aim {
+  readonly effect: 'hold' | 'kill' | 'reset';
+  readonly onHit: (step: ServiceStep) => void;
+}
+
+const TWIN_DELAY_MS = 3;
+
+export class Tap implements StepControl {
+  /** Since `beginPhase`. */
+  steps: ServiceStep[] = [];
+  /** Those of `steps` whose stacks are known. */
+  traced: TracedStep[] = [];
+  postponesBackground = false;
+  readonly routine = new Routine();
+  /** Present during the trial of a remedy. It applies to the connections that are opened from then on. */
+  patcher: Patcher | null = null;
+  /** While it is true, steps are those of processes that start. */
+  isStarting = false;
+  /** While it is true, each answer takes a little longer, so that measured durations show as noise. */
+  isSlow = false;
+  /** Since `pause`, a statement has come that is no routine. */
+  hasLateWork = false;
+  /** The texts of the steps that came between experiments, by their statements. */
+  readonly lateSteps = new Map<string, string>();
+  /** The peers whose traffic could not be read. */
+  readonly unreadable = new Set<string>();
+  readonly links = new Set<Link>();
+  readonly #occurrences = new Map<string, number>();
+  /** Those that have sent a statement since `beginPhase`. */
+  readonly #operations = new Set<string>();
+  readonly #held: (() => void)[] = [];
+  readonly #heldOwners = new Set<Owner | null>();
+  #paused: (() => void)[] | null = null;
+  #suspended = { instances: [] as readonly TappedInstance[], held: [] as (() => void)[] };
+  #armed: Armed | null = null;
+  #startMs = 0;
+
+  /** Whether the workers have no job left. */
+  get isDrained(): boolean {
+    return this.routine.isDrained([...this.links].flatMap(({ waitsForWork, instance }) => (waitsForWork ? instance.service : [])));
+  }
+
+  /** The links whose peers are at work, or wait for a lock. */
+  get awaitingLinks(): readonly Link[] {
+    return [...this.links].filter(({ isAwaiting, isDelayed, holds }) => isDelayed || (isAwaiting && holds === 0));
+  }
+
+  open(instance: TappedInstance, peer: string): Link {
+    const link = { instance, peer, isAwaiting: true, isForRequest: false, holds: 0 };
+    this.links.add(link);
+    return link;
+  }
+
+  beginPhase(): void {
+    this.steps = [];
+    this.traced = [];
+    this.#occurrences.clear();
+    this.routine.beginPhase(this.#operations);
+    this.#operations.clear();
+    this.#armed = null;
+    this.#startMs = performance.now();
+  }
+
+  arm(aim: Aim, effect: Armed['effect'], onHit: Armed['onHit']): void {
+    this.#armed = { ...aim, occurrence: aim.occurrence + (this.#occurrences.get(aim.signature) ?? 0), effect, onHit };
+  }
+
+  get heldCount(): number {
+    return this.#held.length;
+  }
+
+  releaseFirst(): void {
+    this.#held.shift()?.();
+  }
+
+  release(): void {
+    this.#armed = null;
+    this.postponesBackground = false;
+    for (const release of this.#held.splice(0)) release();
+  }
+
+  delayReplication(): void {
+    throw new Error('real processes have no replicas');
+  }
+
+  /** Until `resume`, only open transactions go on. */
+  pause(): void {
+    this.#paused ??= [];
+  }
+
+  /** Returns whether work other than routine has had to wait. */
+  resume(): boolean {
+    const { hasLateWork } = this;
+    for (const resume of this.#paused ?? []) resume();
+    [this.#paused, this.hasLateWork] = [null, false];
+    return hasLateWork;
+  }
+
+  /** Until the next call, only the open transactions of these instances go on. */
+  suspend(instances: readonly TappedInstance[]): void {
+    const { held } = this.#suspended;
+    this.#suspended = { instances, held: [] };
+    for (const release of held) release();
+  }
+
+  /** The request that a statement of the instance would now belong to. */
+  movingRequestOf({ serving }: TappedInstance): OpenRequest | null {
+    const owner = [...serving.keys()].findLast((each) => !this.#heldOwners.has(each));
+    const arrivalMs = owner && serving.get(owner);
+    return owner === undefined ? null : { hasEnded: () => serving.get(owner) !== arrivalMs };
+  }
+
+  #ownerOf({ instance, transaction }: Link, { statement }: ServiceRequest): Owner | null {
+    if (transaction?.owner !== undefined) return transaction.owner;
+    const serving = [...instance.serving.keys()];
+    const moving = serving.findLast((owner) => !this.#heldOwners.has(owner));
+    if (!this.routine.hasStatement(instance.service, statement)) return moving ?? serving.at(-1) ?? null;
+    if (moving?.operation === undefined) return null;
+    const servedMs = performance.now() - (instance.serving.get(moving) as number);
+    return this.routine.isAlsoOf(moving.operation, instance.service, statement, servedMs) ? moving : null;
+  }
+
+  /** Resolves when the request may go to its peer. */
+  async ask(link: Link, request: ServiceRequest): Promise<Asked> {
+    const { service, id: node } = link.instance;
+    while (this.#suspended.instances.includes(link.instance) && link.transaction === undefined)
+      await this.#hold(link, null, this.#suspended.held);
+    const owner = this.#ownerOf(link, request);
+    const isBackground = owner === null;
+    link.isForRequest = !isBackground;
+    if (owner?.operation !== undefined) this.#operations.add(owner.operation);
+    const paused = link.transaction === undefined ? this.#paused : null;
+    const isLate =
+      this.#paused !== null &&
+      !this.routine.isLearning &&
+      link.transaction?.owner === undefined &&
+      !this.routine.hasStatement(service, request.statement);
+    this.hasLateWork ||= isLate && request.kind !== 'begin';
+    if (paused !== null) await this.#hold(link, owner, paused);
+    const signatures = signaturesOf(service, { ...request, isEmpty: false }, isBackground);
+    const place = { ...signatures, node, occurrence: this.#occurrences.get(signatures.signature) ?? 0, isBackground, atUs: 0 };
+    const isAimedAt = this.#armed?.isBefore === true && this.#hits({ ...unansweredStep(link.peer, request), ...place }) !== null;
+    if (isAimedAt || (isBackground && this.postponesBackground)) await this.#hold(link, owner, this.#held);
+    return { owner, isLate };
+  }
+
+  /** Resolves when the answer may go to the service, with false if it is lost. */
+  async answer(link: Link, { owner, isLate }: Asked, content: StepContent & StepOrigin): Promise<boolean> {
+    if (isHousekeeping(content)) {
+      // `SET autocommit = 1` commits.
+      if (!content.isInTransaction) link.transaction = undefined;
+      return true;
+    }
+    if (isLate && content.kind !== 'begin') this.lateSteps.set(content.statement, content.text);
+    if (content.kind === 'begin' && content.isInTransaction) {
+      link.transaction = { begin: content };
+      return true;
+    }
+    if (link.transaction?.begin !== undefined) this.#add(link, owner, link.transaction.begin, false);
+    const opensWork = link.transaction?.owner === undefined;
+    link.transaction = content.isInTransaction ? { owner } : undefined;
+    const effect = this.#hits(this.#add(link, owner, content, opensWork))?.effect;
+    if (effect === 'hold') await this.#hold(link, owner, this.#held);
+    if (effect === undefined && this.isSlow) await this.#delay(link);
+    // A process that saw its connection break would still answer its client with status 500.
+    if (effect === 'kill') await link.instance.stop();
+    return effect !== 'kill' && effect !== 'reset';
+  }
+
+  #add(
+    { instance }: Link,
+    owner: Owner | null,
+    { statement, stack, ...content }: StepContent & StepOrigin,
+    opensWork: boolean,
+  ): ServiceStep {
+    const isBackground = owner === null;
+    const { signature, idleSignature } = signaturesOf(instance.service, { statement, ...content }, isBackground);
+    const occurrence = this.#occurrences.get(signature) ?? 0;
+    this.#occurrences.set(signature, occurrence + 1);
+    const atUs = Math.round(1000 * (performance.now() - this.#startMs));
+    const step = { ...content, node: instance.id, signature, idleSignature, occurrence, isBackground, atUs, ...owner };
+    this.routine.note(instance.service, statement, step, opensWork);
+    instance.isUsed ||= !this.isStarting && !this.routine.hasStep(step);
+    if (isBackground && step.writes.length > 0) instance.backgroundWrites.add(idleSignature);
+    this.steps.push(step);
+    if (stack !== undefined) this.traced.push({ step, stack });
+    return step;
+  }
+
+  #hits(step: ServiceStep): Armed | null {
+    const armed = this.#armed;
+    if (armed?.signature !== step.signature || armed.occurrence !== step.occurrence) return null;
+    this.#armed = null;
+    armed.onHit(step);
+    return armed;
+  }
+
+  async #delay(link: Link): Promise<void> {
+    link.isDelayed = true;
+    await sleep(TWIN_DELAY_MS);
+    link.isDelayed = false;
+  }
+
+  async #hold(link: Link, owner: Owner | null, queue: (() => void)[]): Promise<void> {
+    link.holds++;
+    this.#heldOwners.add(owner);
+    await new Promise<void>((resolve) => queue.push(resolve));
+    this.#heldOwners.delete(owner);
+    link.holds--;
+  }
+}

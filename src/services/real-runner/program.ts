@@ -1,0 +1,127 @@
+/** What the runner of real processes needs to know of a program. The module `project` makes it from a user's definition. */
+import type { Random } from '../../base/core/index.ts';
+import type { Entry, RecordedProgram, TestCommand } from '../recording/index.ts';
+
+export type Variables = { readonly [name: string]: string };
+export type DatabaseKind = 'postgres' | 'mysql' | 'redis' | 'mongodb';
+
+export interface Command {
+  /** A path, or a name to look for in `PATH`. A line for the shell is `sh` with `-c`. */
+  readonly file: string;
+  readonly args: readonly string[];
+  /** An absolute path. */
+  readonly cwd: string;
+}
+
+export interface Endpoint {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** An instance, as the `env` of a definition sees it. */
+export interface InstanceAddress extends Endpoint {
+  readonly name: string;
+  readonly url: string;
+  /** For its own data. It is empty at first and survives restarts. */
+  readonly folder: string;
+}
+
+export interface DatabaseAddress extends Endpoint {
+  readonly name: DatabaseKind;
+  readonly url: string;
+  /** The URL of each of the `names` of the database. */
+  readonly urls?: { readonly [database: string]: string };
+}
+
+export type DatabaseAddresses = { readonly [kind in DatabaseKind]?: DatabaseAddress };
+
+/** Where a process runs, and what it can reach. */
+export interface Place {
+  readonly self: InstanceAddress;
+  readonly all: readonly InstanceAddress[];
+  readonly databases: DatabaseAddresses;
+  /** The built-in mail server. */
+  readonly mail: Endpoint;
+  /** False: the addresses of the project's own settings lead to the real servers, so the environment has to replace them. */
+  readonly isFenced: boolean;
+}
+
+export interface Launch {
+  readonly command: Command;
+  /** The whole environment. The runner adds only what outside calls and source lines need. */
+  environment(place: Place): Variables;
+}
+
+export interface RealService extends Launch {
+  readonly name: string;
+  /** One name for each instance. */
+  readonly instances: readonly string[];
+  /** Undefined: it finds a port in `PORT`, and may listen on another or, unless it is the first service, on none. Null: it is a worker. */
+  readonly port: number | null | undefined;
+}
+
+/** `label` is how the output names the step. `run` is called in Lightcone's own process, with addresses that hold there. */
+export type RealSetupStep = { readonly label: string } & (Launch | { run(databases: DatabaseAddresses): unknown });
+
+export interface RealDatabase {
+  readonly kind: DatabaseKind;
+  /** The databases to create. The first takes the place of the usual one. */
+  readonly names: readonly string[];
+  /** The users to create. Any other user can log in too. */
+  readonly users: readonly string[];
+  readonly settings: { readonly [name: string]: string | number | boolean };
+  /** Within the fence, these ports lead to it at any host, besides its usual port. */
+  readonly ports: readonly number[];
+  /** Within the fence, these Unix sockets lead to it, besides its usual ones. */
+  readonly socketPaths: readonly string[];
+  /** The project's settings demand TLS. */
+  readonly needsTls: boolean;
+  /** MongoDB only: the `replicaSet` of the project's own settings. A driver refuses a server whose set has another name. */
+  readonly replicaSet?: string | undefined;
+  /** MongoDB only: the passwords in the project's own settings, decoded. With SCRAM the server has to prove that it knows the password. */
+  readonly passwords?: readonly string[] | undefined;
+  /** From `--database`: Lightcone makes a database of its own on that server, and starts no temporary one. */
+  readonly serverUrl?: string | undefined;
+}
+
+export type Stub = (request: Request, context: { readonly state: unknown; readonly random: Random }) => Response | Promise<Response>;
+
+export interface RealProgram {
+  readonly name: string;
+  /** Clients ask the first service that listens. */
+  readonly services: readonly RealService[];
+  readonly databases: readonly RealDatabase[];
+  readonly setup: readonly RealSetupStep[];
+  /** By origin, such as `https://payments.example`. */
+  readonly hosts: ReadonlyMap<string, Stub>;
+  /** Answers for the origins that `hosts` lacks. Absent: calls to these fail. */
+  readonly anyHost?: Stub | undefined;
+  /** The mail servers that the definition and the settings name, besides those on the usual ports. */
+  readonly mailHosts: readonly (Endpoint & { readonly stub: Stub | null })[];
+  readonly state?: (() => unknown) | undefined;
+  /** These get the contexts that `defineProgram` documents. */
+  readonly prepare?: ((context: object) => unknown) | undefined;
+  readonly operations: { readonly [name: string]: (context: object) => unknown };
+  /** `program` has the operations of a recording of clicks, which are among the `operations`. With `tests` they are not known yet. */
+  readonly recording?:
+    | {
+        readonly path: string;
+        readonly skip: readonly string[];
+        readonly tests?: TestCommand;
+        readonly saved?: readonly Entry[];
+        readonly program?: RecordedProgram;
+      }
+    | undefined;
+  /** A command that uses the services, or the project's tests. It gets a fence of its own. */
+  readonly client?: Launch | undefined;
+  /** The `client` is the project's test command, so the services start only when they are needed. */
+  readonly runsTests?: boolean;
+  readonly check?: unknown;
+  readonly timeoutMs: number;
+  readonly settleMs?: number | undefined;
+  /** A process whose last output matches, or any if it is true, may end by itself. It is then restarted. */
+  readonly allowUncaught?: boolean | RegExp | undefined;
+  readonly atLeastOnce: readonly string[];
+  readonly ignore: readonly string[];
+  readonly accept: { readonly [finding: string]: string };
+}

@@ -1,0 +1,274 @@
+/**
+ * The proxy that records. Requests take turns, so that each change of data belongs to one of them.
+ *
+ * 1. What has changed since the previous turn is late work of the latest write.
+ * 2. The request is passed on. If the service leaves it waiting, as it does a long poll, its turn ends, and it gets another later.
+ * 3. When the services are at rest, the request is recorded with what has changed.
+ *
+ * A request or an answer that exceeds a limit is named and left out, and the recording goes on.
+ */
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { MEGABYTE } from '../../../base/node/input-file.ts';
+import { MOST_CHANGES } from '../../database-changes/index.ts';
+import {
+  describeRequest,
+  type Effect,
+  type Entry,
+  isReading,
+  limitExceededBy,
+  listHeaders,
+  MOST_BODY_BYTES,
+  MOST_BYTES,
+  MOST_ENTRIES,
+  type RecordedMail,
+  type RequestMessage,
+  type ResponseMessage,
+  requestBodyOf,
+  serverActionsIn,
+} from '../../recording/index.ts';
+import type { Instance } from '../run/instance.ts';
+import { errorIn, explainLayerError } from '../run/output.ts';
+import type { Session } from '../run/session.ts';
+import { EffectReader, type Observed } from './effect-reader.ts';
+import { declineUpgrade, forward, recordedHeadersOf, refuse, tunnel } from './forward.ts';
+
+export interface RecorderListener {
+  /** Called again for an entry whose effects came late. `error` is what the service has printed about a server error. */
+  onEntry(entry: Entry, error: string | undefined): void;
+  onMail(mail: RecordedMail): void;
+  /** Something exceeds a limit, and is not recorded. `text` names it, and says what to do. */
+  onLeftOut(text: string): void;
+  /** The recording is full, or cannot go on. */
+  onEnd(reason: unknown): void;
+}
+
+/** Answers with the mail so far, for a script that has to confirm an account. */
+const MAIL_PATH = '/__lightcone/mail';
+const ASSET = /\.(m?js|css|map|png|jpe?g|gif|svg|ico|webp|avif|woff2?|ttf|otf|eot|mp[34]|webm|wasm|webmanifest)$/i;
+const ASSET_DESTINATION = /^(script|style|image|font|audio|video|manifest|\w*worker)$/;
+/** The polls that stand in for a WebSocket, and the requests of development servers. */
+const SOCKET_PATH = /\/(socket\.io|sockjs[\w-]*|engine\.io)\/|^\/(__webpack|__vite|__nextjs|@vite)/;
+/** How long an idle service may leave a request unanswered before the next request gets its turn. */
+const TURN_MS = { reading: 300, writing: 5000 };
+/** A reading request that has waited for longer is a long poll, for which no replay should wait. */
+const LONG_POLL_MS = 5000;
+/** How long the first effect of a write is waited for after its answer, and how long after it an effect still belongs to it. */
+const LATE_MS = { usual: 150, accepted: 1500, longest: 7000 };
+const TOO_MANY_CHANGES = `wrote more than ${MOST_CHANGES.toLocaleString('en-US')} rows or keys`;
+/** The file is larger than its bodies. */
+const MOST_KEPT = MOST_BYTES / 2;
+
+type OpenEntry = { -readonly [Field in keyof Entry]: Entry[Field] };
+
+function isAsset({ method, url = '', headers }: IncomingMessage): boolean {
+  const destination = String(headers['sec-fetch-dest']);
+  return (
+    method === 'GET' &&
+    (ASSET_DESTINATION.test(destination) || (!/empty|document/.test(destination) && ASSET.test(url.split('?', 1).join())))
+  );
+}
+
+/** Keeps just enough of a huge body to show that it is too large. Rejects if the client goes away. */
+async function readBody(incoming: IncomingMessage): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of incoming as AsyncIterable<Buffer>) {
+    if (size <= MOST_BODY_BYTES.request) chunks.push(chunk);
+    size += chunk.length;
+  }
+  return Buffer.concat(chunks);
+}
+
+const sizeOf = ({ request, response }: Entry): number =>
+  request.body.length + response.body.length + 2 * String([request.headers, response.headers]).length;
+
+export class Recorder {
+  /** It listens nowhere, and is handed its connections. */
+  readonly server: Server;
+  readonly entries: OpenEntry[] = [];
+  readonly reader: EffectReader;
+  readonly notTested = new Set<string>();
+  readonly #session: Session;
+  readonly #front: Instance;
+  readonly #listener: RecorderListener;
+  readonly #room: { entries: number; bytes: number };
+  /** For each request whose turn has ended before its answer: what was observed since its start. */
+  readonly #waiting = new Set<{ readonly reads: boolean; readonly effects: Effect[]; hasTooManyChanges: boolean }>();
+  #turn = Promise.resolve();
+  #latestWrite: OpenEntry | null = null;
+
+  /** `earlier` are the entries that the file has already. */
+  constructor(session: Session, earlier: readonly Entry[], listener: RecorderListener) {
+    this.#session = session;
+    this.#front = session.deployment.fronts[0] as Instance;
+    this.#listener = listener;
+    this.#room = { entries: MOST_ENTRIES - earlier.length, bytes: earlier.reduce((left, entry) => left - sizeOf(entry), MOST_KEPT) };
+    this.reader = new EffectReader(session);
+    this.server = createServer({ requestTimeout: 0, keepAliveTimeout: 0, maxHeaderSize: 1 << 20 });
+    this.server.on('request', (incoming, outgoing) => void this.#serve(incoming, outgoing).catch(() => outgoing.destroy()));
+    this.server.on('upgrade', (incoming, socket, head) => {
+      if (incoming.headers.upgrade === 'h2c') return declineUpgrade(this.server, incoming, socket, head);
+      this.#noteSocket(incoming);
+      void tunnel(this.#front, incoming, socket, head);
+    });
+  }
+
+  #noteSocket({ url = '', headers }: IncomingMessage): void {
+    if (!/hmr|vite|webpack|nextjs/.test(`${url} ${headers['sec-websocket-protocol']}`))
+      this.notTested.add('messages over WebSockets, which are not recorded');
+  }
+
+  #leaveOut(what: string, advice: string): void {
+    this.notTested.add(what);
+    this.#listener.onLeftOut(`${what}: ${advice}`);
+  }
+
+  #leaveOutBulkWrite(request: RequestMessage): void {
+    const advice = 'let it change less, or make that change in `setup` if later requests need it';
+    this.#leaveOut(`${describeRequest(request)}, which ${TOO_MANY_CHANGES}`, advice);
+    this.#latestWrite = null;
+  }
+
+  #withoutHugeBody(request: RequestMessage, response: ResponseMessage): ResponseMessage {
+    const limit = limitExceededBy(response);
+    if (limit === null) return response;
+    const advice = 'ask for less data if a later request needs a value from it';
+    this.#leaveOut(`the answer to ${describeRequest(request)}, whose body had more than ${limit}`, advice);
+    return { ...response, body: '', isBinary: false };
+  }
+
+  #inTurn(work: () => Promise<void>): Promise<void> {
+    this.#turn = this.#turn.then(work).catch(this.#listener.onEnd);
+    return this.#turn;
+  }
+
+  /** Resolves when the requests so far have had their turns. */
+  collectLateWork(): Promise<void> {
+    return this.#inTurn(() => this.#takeLateWork());
+  }
+
+  /** Whether work that comes after `write` may as well be the job of a write before it. The effects of `write` are then unknown. */
+  #mayBeOfEarlierWrite(write: Entry): boolean {
+    const earlier = this.entries.findLast((each) => each !== write && !isReading(each.request) && each.effects?.length !== 0);
+    return write.response.status !== 202 && earlier !== undefined && write.startedMs - earlier.startedMs < LATE_MS.longest;
+  }
+
+  async #takeLateWork(): Promise<void> {
+    const { effects, mail, hasTooManyChanges } = await this.reader.take();
+    for (const seen of this.#waiting) {
+      seen.effects.push(...effects);
+      seen.hasTooManyChanges ||= hasTooManyChanges && !seen.reads;
+    }
+    const write = this.#latestWrite;
+    const isRecent = write !== null && Date.now() - write.startedMs < LATE_MS.longest;
+    if (hasTooManyChanges && [...this.#waiting].every(({ reads }) => reads)) {
+      // The work may as well be periodic, so no recorded request is removed for it.
+      const work = write === null ? 'background work' : `background work after ${describeRequest(write.request)}`;
+      this.#leaveOut(`${work}, which ${TOO_MANY_CHANGES}`, 'let it change less, or name the request that starts it in `recording.skip`');
+    } else if (isRecent && write.effects?.length === 0 && effects.length > 0 && this.#waiting.size === 0) {
+      write.effects = this.#mayBeOfEarlierWrite(write) ? undefined : effects;
+      this.#listener.onEntry(write, undefined);
+    }
+    const sender = write ?? this.entries.at(-1);
+    if (sender !== undefined) sender.mail = [...sender.mail, ...mail];
+    for (const each of mail) this.#listener.onMail(each);
+  }
+
+  async #serve(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
+    const { method = 'GET', url: path = '/', headers } = incoming;
+    if (path === MAIL_PATH)
+      return void outgoing.setHeader('content-type', 'application/json').end(JSON.stringify(this.#session.test.mail.mailbox));
+    const body = await readBody(incoming);
+    const request = {
+      method,
+      path,
+      origin: `http://${headers.host ?? 'localhost'}`,
+      headers: listHeaders(recordedHeadersOf(incoming)),
+      ...requestBodyOf(headers, body),
+    };
+    const limit = limitExceededBy(request);
+    if (limit !== null) {
+      this.#leaveOut(`${describeRequest(request)}, whose body had more than ${limit}`, 'send less data');
+      return refuse(outgoing, 413, `a recorded request may have ${limit}: send less data`);
+    }
+    const pass = (): Promise<ResponseMessage | null> => forward(this.#front, incoming, body, outgoing);
+    if (SOCKET_PATH.test(path)) this.#noteSocket(incoming);
+    else if (method !== 'OPTIONS' && !isAsset(incoming)) return this.#inTurn(() => this.#record(request, pass));
+    const response = await pass();
+    // An asset may start the session, and a script may have the ids of server actions.
+    const isUsed = response?.headers.some(([name]) => name === 'set-cookie') || serverActionsIn(response?.body ?? '').length > 0;
+    if (response !== null && isUsed && isAsset(incoming)) this.#add({ startedMs: Date.now(), request, response, effects: [], mail: [] });
+  }
+
+  async #record(request: RequestMessage, pass: () => Promise<ResponseMessage | null>): Promise<void> {
+    const { waiting, deployment } = this.#session;
+    await deployment.start();
+    await this.#takeLateWork();
+    const [startedMs, reads] = [Date.now(), isReading(request)];
+    let isAnswered = false;
+    const passing = pass().finally(() => {
+      isAnswered = true;
+      waiting.changed();
+    });
+    if (await waiting.until(() => isAnswered, TURN_MS[reads ? 'reading' : 'writing']))
+      return this.#finish(startedMs, request, await passing);
+    const own = await this.reader.take();
+    const seen = { ...own, reads, effects: [...own.effects] };
+    this.#waiting.add(seen);
+    for (const mail of own.mail) this.#listener.onMail(mail);
+    void passing.then((response) => {
+      const isLongPoll = reads && Date.now() - startedMs > LONG_POLL_MS;
+      if (isLongPoll && own.effects.length > 0) this.notTested.add(`${describeRequest(request)}, which was taken for a long poll`);
+      return this.#inTurn(async () => {
+        this.#waiting.delete(seen);
+        if (!isLongPoll) await this.#finish(startedMs, request, response, seen);
+      });
+    });
+  }
+
+  async #finish(startedMs: number, request: RequestMessage, response: ResponseMessage | null, earlier?: Observed): Promise<void> {
+    const { waiting, program } = this.#session;
+    const writes = !isReading(request);
+    if (response === null)
+      return void (writes && this.notTested.add(`${describeRequest(request)}, which got no answer when it was recorded`));
+    await waiting.rest();
+    let seen = await this.reader.take(earlier);
+    const mayWriteLate = writes && seen.effects.length === 0 && !seen.hasTooManyChanges && response.status < 400;
+    if (mayWriteLate) {
+      await waiting.sleep(LATE_MS[response.status === 202 ? 'accepted' : 'usual']);
+      seen = await this.reader.take();
+    }
+    // What a service without a database keeps in its memory or in files cannot be seen.
+    const entry: OpenEntry = {
+      startedMs,
+      request,
+      response,
+      effects: seen.effects,
+      mail: seen.mail,
+      ...(program.databases.length === 0 && seen.effects.length === 0 && { effects: undefined }),
+    };
+    if (mayWriteLate && seen.effects.length > 0 && this.#mayBeOfEarlierWrite(entry)) entry.effects = undefined;
+    if (writes) this.#latestWrite = entry;
+    if (seen.hasTooManyChanges) this.#leaveOutBulkWrite(request);
+    else this.#add(entry);
+    for (const mail of seen.mail.slice(earlier?.mail.length)) this.#listener.onMail(mail);
+  }
+
+  #add(entry: OpenEntry): void {
+    entry.response = this.#withoutHugeBody(entry.request, entry.response);
+    this.#room.entries--;
+    this.#room.bytes -= sizeOf(entry);
+    if (this.#room.entries < 0 || this.#room.bytes < 0) {
+      this.#listener.onEnd(new Error(`the recording has reached its limit of ${MOST_ENTRIES} requests or ${MOST_KEPT / MEGABYTE} MB`));
+      return;
+    }
+    this.entries.push(entry);
+    const printed = this.#front.output.take();
+    this.#listener.onEntry(
+      entry,
+      entry.response.status >= 500
+        ? (explainLayerError(printed) ?? errorIn(printed) ?? printed.findLast((line) => /error|exception/i.test(line)))
+        : undefined,
+    );
+  }
+}

@@ -1,0 +1,84 @@
+/** What a search on real processes is asked to do, and what it gives. */
+import type { Worker } from 'node:worker_threads';
+import type { ComparisonCoverage, ComparisonOptions, ComparisonResult, DescribedFinding } from '../race-search/index.ts';
+
+export interface WrittenFile {
+  readonly path: string;
+  /** Where its bytes can be read until the session ends. */
+  readonly source: string;
+}
+
+export interface RunOptions {
+  /** False only with `--no-fence`. */
+  readonly isFenced: boolean;
+  /** Ends all waiting. The processes, databases and folders are removed in any case. */
+  readonly signal?: AbortSignal | undefined;
+  /** Gets what is being waited for, such as `setup: python3 manage.py migrate`. */
+  onStep?(text: string): void;
+  /** Gets a sentence that the user should see at once, such as that a folder is read-only. */
+  onNotice?(text: string): void;
+  /** For a recording in the fence: gets the files that were written while the `client` ran. */
+  onClientFiles?(files: readonly WrittenFile[]): void;
+}
+
+export interface ParallelOptions {
+  /** Undefined: as many as the cores, the memory and the remaining work justify. */
+  readonly workers: number | undefined;
+  /** The thread loads the same program, and calls `serveSession`. */
+  startThread(): Worker;
+  onFewerWorkers(reason: string): void;
+}
+
+/** A statement or outside call in the run of a finding. */
+export interface TimelineStep {
+  readonly instance: string;
+  /** The operation of the call that took it. Null for background work. */
+  readonly operation: string | null;
+  /** Tells the calls of one operation apart. */
+  readonly call?: string | undefined;
+  readonly text: string;
+  /** Such as `shop/views.py:31`, or a controller and its action. Null if it is not known. */
+  readonly source: string | null;
+  /** Its answer was held or lost, or its process was killed. */
+  readonly isHit: boolean;
+  /** For a timeline that has to be shortened: 2 for a write of the damaged data, 1 for a read of it or another write, and otherwise 0. */
+  readonly relevance: number;
+}
+
+export interface RealFinding extends DescribedFinding {
+  /** Of `tried` runs of its experiment, `seen` gave the finding. */
+  readonly repeats: { readonly seen: number; readonly tried: number };
+  /** In the order of the answers, without polls and driver housekeeping. */
+  readonly timeline: readonly TimelineStep[];
+  /** Present for a request of the project's tests. True: it was raced in the test's own process, with the mocks of that test. */
+  readonly isInTestProcess?: boolean;
+}
+
+export interface RealResult extends ComparisonResult<RealFinding> {
+  /** Such as `PostgreSQL 15.8`. */
+  readonly servers: readonly string[];
+}
+
+export interface SearchOptions extends RunOptions, Omit<ComparisonOptions, 'onFinding'> {
+  /** Called after each experiment, with the estimated share of the work that is done. False ends the search. */
+  onProgress?(coverage: ComparisonCoverage, share: number): boolean;
+  /** Called when a finding, also an accepted one, is confirmed or renamed. `sofar` is the result if the search ended now. */
+  onFinding?(finding: RealFinding, sofar: RealResult): void;
+  /** Asked when the search has ended, and after each experiment that tries a remedy. Absent: no remedy is tried. */
+  readonly triesRemedies?: () => boolean;
+  /** Absent: one worker. */
+  readonly parallel?: ParallelOptions | undefined;
+}
+
+/** An error of the run is part of the result. */
+export type RealTrial<T> = ({ readonly value: T } | { readonly error: unknown }) & {
+  /** The outside hosts without a stub that the services called. */
+  readonly origins: readonly string[];
+  /** The `wantedName` of PostgreSQL. */
+  readonly postgresName?: string | undefined;
+};
+
+export interface TrialListener {
+  /** Gets what a service prints. */
+  onPrinted(text: string): void;
+}

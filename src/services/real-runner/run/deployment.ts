@@ -1,0 +1,298 @@
+/** All that runs for one search: the database servers, and the instances with their fences and listeners. */
+
+import { once } from 'node:events';
+import { mkdirSync, statfsSync } from 'node:fs';
+import { type AddressInfo, createServer, type Server } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { LightconeError } from '../../../base/core/index.ts';
+import type { Crash } from '../../experiments/index.ts';
+import { attempt } from '../attempt.ts';
+import { LOOPBACK } from '../fence/machine.ts';
+import { whyNoFence } from '../fence/namespaces.ts';
+import { OuterSockets, serverSocketsBelow } from '../fence/outer-sockets.ts';
+import type { ProcessView } from '../fence/process-view.ts';
+import { PrivateFiles } from '../files/private-files.ts';
+import { withFilesAt } from '../files/redirect.ts';
+import { startKeeper } from '../keeper/keeper.ts';
+import { Authority } from '../network/certificates.ts';
+import { passThrough } from '../network/database-proxy.ts';
+import type { Outside } from '../network/outside.ts';
+import { PROTOCOLS } from '../network/protocols.ts';
+import { Tap } from '../network/tap.ts';
+import type { DatabaseAddresses, DatabaseKind, Endpoint, Launch, RealProgram, Variables } from '../program.ts';
+import { openServer } from '../servers/open-server.ts';
+import type { DatabaseServer } from '../servers/server.ts';
+import { addressOf, choosePort, instancesAt, servicePortsOf } from './addresses.ts';
+import { type TrustFiles, withOutsideCalls, writeTrustFiles } from './environment.ts';
+import { FileStates } from './file-states.ts';
+import { Instance } from './instance.ts';
+import type { Destination } from './user-code.ts';
+import { admit, portOfOrigin, portsOf, Wiring, type WiringParts } from './wiring.ts';
+
+/** How often the user's system is searched for new Unix sockets. */
+const SOCKET_WATCH_MS = 100;
+const LEAST_FREE_BYTES = 1 << 20;
+
+export interface DeploymentParts {
+  readonly program: RealProgram;
+  readonly isFenced: boolean;
+  readonly outside: Outside;
+  readonly signal: AbortSignal;
+  /** Ends the search. */
+  fail(error: unknown): void;
+}
+
+export class Deployment {
+  readonly tap = new Tap();
+  readonly files: PrivateFiles;
+  readonly fileStates = new FileStates(this);
+  readonly servers = new Map<DatabaseKind, DatabaseServer>();
+  /** The crashes that no outcome has yet. */
+  readonly crashes: Crash[] = [];
+  /** The databases to which a process has logged in. */
+  readonly usedDatabases = new Set<DatabaseKind>();
+  /** Where the program's `client` runs. It is none of the `instances`, so `start` leaves it alone. */
+  client: Instance | null = null;
+  /** While it is true, the `client` takes the place of all instances: requests go to the application in a test's process. */
+  isClientFront = false;
+  /** The services get these on top of their own. */
+  addedVariables: Variables = {};
+  startCount = 0;
+  /** While it is true, statements are no steps. */
+  isSettingUp = false;
+  readonly #parts: DeploymentParts;
+  readonly #instances: Instance[] = [];
+  readonly #authority = new Authority();
+  readonly #wirings = new Map<Instance, Wiring>();
+  /** Where the code of the test reaches each database. */
+  readonly #ownListeners = new Map<DatabaseKind, Server>();
+  readonly #outerSockets = new OuterSockets();
+  #keeper: Awaited<ReturnType<typeof startKeeper>> | null = null;
+  #trustFiles: TrustFiles = { certificate: '', javaStore: '' };
+  #socketWatch: NodeJS.Timeout | undefined;
+  #covering = Promise.resolve();
+
+  constructor(parts: DeploymentParts) {
+    this.#parts = parts;
+    this.files = new PrivateFiles(parts.program);
+  }
+
+  get instances(): readonly Instance[] {
+    return this.isClientFront ? [this.client as Instance] : this.#instances;
+  }
+
+  /** The instances that clients ask. */
+  get fronts(): readonly Instance[] {
+    return this.instances.filter(({ service }) => service === this.#frontService?.name);
+  }
+
+  /** With the `client`. */
+  get everyInstance(): readonly Instance[] {
+    return this.client === null ? this.#instances : [...this.#instances, this.client];
+  }
+
+  /** Of all fences. Without them it is 0. */
+  countOfTcp(name: Parameters<ProcessView['countOfTcp']>[0]): number {
+    const instances = this.#parts.program.runsTests ? this.everyInstance : this.instances;
+    return instances.reduce((sum, { machine }) => sum + (machine.view?.countOfTcp(name) ?? 0), 0);
+  }
+
+  get isDiskFull(): boolean {
+    const folders = [this.#keeper?.folder ?? tmpdir(), ...this.#instances.map(({ dataFolder }) => this.files.root + dataFolder)];
+    return folders.flatMap((path) => attempt(() => statfsSync(path)) ?? []).some(({ bavail, bsize }) => bavail * bsize < LEAST_FREE_BYTES);
+  }
+
+  get #frontService(): RealProgram['services'][number] | undefined {
+    return this.#parts.program.services.find(({ port }) => port !== null);
+  }
+
+  /** Starts the servers and builds the fences. Call `close` even if it rejects. */
+  async open(): Promise<void> {
+    const { program, isFenced } = this.#parts;
+    const reason = isFenced ? whyNoFence() : null;
+    if (reason !== null) throw new LightconeError('LC_ENVIRONMENT', reason);
+    if (this.#frontService === undefined)
+      throw new LightconeError('LC_USAGE', 'every service has `port: null`: clients need one that listens');
+    const keeper = await startKeeper();
+    this.#keeper = keeper;
+    const folder = join(keeper.folder, 'run');
+    mkdirSync(folder, { mode: 0o700 });
+    this.#trustFiles = writeTrustFiles(this.#authority, folder);
+    const opening = program.databases.map(async (database) => void this.servers.set(database.kind, await openServer(database, keeper)));
+    // Nothing may still be starting when the search is closed.
+    const failure = (await Promise.allSettled([...opening, this.#openInstances(folder)])).find(({ status }) => status === 'rejected');
+    if (failure?.status === 'rejected') throw failure.reason;
+    for (const { kind } of program.databases) await this.#listenForTest(kind);
+    if (!isFenced) return;
+    const shared = serverSocketsBelow(program.services.map(({ command }) => command.cwd));
+    await Promise.all([...this.#wirings.values()].map((wiring) => wiring.coverSockets(shared)));
+    this.#socketWatch = setInterval(() => void this.coverSockets(), SOCKET_WATCH_MS);
+  }
+
+  async #openInstances(folder: string): Promise<void> {
+    const { program, isFenced } = this.#parts;
+    const { files } = this;
+    await files.open(folder, isFenced);
+    const onCrash = ({ service }: Instance, error: string): void => {
+      // The services take no part in those experiments.
+      if (this.isClientFront) return;
+      const { allowUncaught = false } = program;
+      if (!(typeof allowUncaught === 'boolean' ? allowUncaught : error.search(allowUncaught) >= 0)) this.crashes.push({ service, error });
+    };
+    for (const definition of program.services)
+      for (const name of definition.instances) {
+        const [id, port] = [this.instances.length + 1, await choosePort(program, definition, isFenced)];
+        const mustListen = definition === this.#frontService || typeof definition.port === 'number';
+        this.#instances.push(
+          new Instance({ id, name, definition, port, mustListen, isFenced, folder: join(folder, String(id)), files, onCrash }),
+        );
+      }
+    if (program.client !== undefined) {
+      const [id, { port }] = [this.instances.length + 1, (this.fronts[0] as Instance).options];
+      // The tests run the code of the service, so their steps get the same signatures.
+      const [name, service] = program.runsTests ? ['test', (this.fronts[0] as Instance).service] : ['client', 'client'];
+      const definition = { ...program.client, name: service, instances: [name], port: null };
+      this.client = new Instance({
+        id,
+        name,
+        definition,
+        port,
+        mustListen: false,
+        isFenced,
+        folder: join(folder, String(id)),
+        files,
+        onCrash,
+      });
+    }
+    await this.fileStates.save('original');
+    const parts = this.#wiringParts();
+    for (const instance of this.everyInstance) this.#wirings.set(instance, new Wiring(parts, instance));
+    await Promise.all([...this.#wirings.values()].map((wiring) => (isFenced ? wiring.openFence() : wiring.openWithoutFence())));
+  }
+
+  #wiringParts(): WiringParts {
+    const { program, outside } = this.#parts;
+    const tlsPorts = [
+      443,
+      ...[...program.hosts.keys()].flatMap((origin) => (origin.startsWith('https:') ? portOfOrigin(new URL(origin)) : [])),
+    ];
+    return {
+      program,
+      outside,
+      tap: this.tap,
+      authority: this.#authority,
+      certificate: this.#trustFiles.certificate,
+      servicePorts: servicePortsOf(program),
+      isTlsPort: (port) => tlsPorts.includes(port),
+      serverOf: (kind) => this.servers.get(kind) as DatabaseServer,
+      serviceAt: (url, caller) => {
+        const targets = program.hosts.has(url.origin) ? [] : instancesAt(this.instances, url.hostname, portOfOrigin(url));
+        const running = targets.filter(({ isUp }) => isUp);
+        return running[caller.id % running.length] ?? targets[0];
+      },
+      onLogin: (kind) => {
+        this.usedDatabases.add(kind);
+        return !this.isSettingUp;
+      },
+    };
+  }
+
+  async #listenForTest(kind: DatabaseKind): Promise<void> {
+    const parts = { authority: this.#authority, serverOf: () => this.servers.get(kind) as DatabaseServer };
+    const server = createServer((socket) => void admit(parts, kind, socket).then((admission) => admission && passThrough(admission)));
+    this.#ownListeners.set(kind, server);
+    await once(server.listen(0, LOOPBACK), 'listening');
+  }
+
+  #ownEndpointOf(kind: DatabaseKind): Endpoint {
+    return { host: LOOPBACK, port: ((this.#ownListeners.get(kind) as Server).address() as AddressInfo).port };
+  }
+
+  /** Hides the Unix sockets that have appeared on the user's system. Resolves when all that are known are hidden. */
+  coverSockets(): Promise<void> {
+    if (!this.#parts.isFenced) return this.#covering;
+    const cover = async (): Promise<void> => {
+      const paths = this.#outerSockets.takeNew().filter((path) => !path.startsWith(`${this.#keeper?.folder}/`));
+      await Promise.all([...this.#wirings.values()].map((wiring) => wiring.coverSockets(paths)));
+    };
+    this.#covering = this.#covering.then(cover).catch(this.#parts.fail);
+    return this.#covering;
+  }
+
+  #addressesAt(endpointOf: (kind: DatabaseKind) => Endpoint): DatabaseAddresses {
+    const entries = this.#parts.program.databases.map(({ kind, names }) => {
+      const [endpoint, server] = [endpointOf(kind), this.servers.get(kind) as DatabaseServer];
+      const urls = Object.fromEntries(names.map((name) => [name, server.urlAt(endpoint, name)]));
+      return [kind, { name: kind, ...endpoint, url: server.urlAt(endpoint), ...(names.length > 0 && { urls }) }];
+    });
+    return Object.fromEntries(entries) as DatabaseAddresses;
+  }
+
+  /** For the code of the test. */
+  get ownAddresses(): DatabaseAddresses {
+    return this.#addressesAt((kind) => this.#ownEndpointOf(kind));
+  }
+
+  /** Where a connection of the test's code goes, if it is meant for a database. */
+  routeToDatabase(destination: Destination): Endpoint | null {
+    const database = this.#parts.program.databases.find((each) =>
+      'path' in destination
+        ? PROTOCOLS[each.kind].socketName.test(destination.path)
+        : [...portsOf(each), this.#ownEndpointOf(each.kind).port].includes(destination.port),
+    );
+    return database === undefined ? null : this.#ownEndpointOf(database.kind);
+  }
+
+  environmentOf(launch: Launch, instance: Instance): Variables {
+    const { databases, mail, proxy } = this.#wirings.get(instance) as Wiring;
+    const place = {
+      self: { ...addressOf(instance), port: instance.options.port },
+      all: this.instances.map(addressOf),
+      databases: this.#addressesAt((kind) => databases.get(kind) as Endpoint),
+      mail,
+      isFenced: this.#parts.isFenced,
+    };
+    const { root, temporaryFolder } = this.files;
+    // A step of `setup` may have written the env file.
+    const env = withFilesAt(root, () => launch.environment(place));
+    const isMoved = temporaryFolder !== null && env.TMPDIR === process.env.TMPDIR;
+    return withOutsideCalls({ ...env, ...(isMoved && { TMPDIR: temporaryFolder }) }, this.#trustFiles, proxy);
+  }
+
+  /** Starts those of the instances that are down. Rejects with LC_USAGE. */
+  async start(instances: readonly Instance[] = this.instances): Promise<void> {
+    const down = instances.filter(({ isUp }) => !isUp);
+    if (down.length === 0) return;
+    this.startCount++;
+    await this.coverSockets();
+    this.#parts.signal.throwIfAborted();
+    const starts = down.map((instance) =>
+      instance.start({ ...this.environmentOf(instance.options.definition, instance), ...this.addedVariables }, this.#parts.signal),
+    );
+    const failure = (await Promise.allSettled(starts)).find(({ status }) => status === 'rejected');
+    if (failure?.status === 'rejected') throw failure.reason;
+  }
+
+  /** Ends the instances, discards what they have written to files, and empties the databases. */
+  async reset(): Promise<void> {
+    await Promise.all(this.instances.map((instance) => instance.stop()));
+    this.tap.release();
+    this.tap.resume();
+    this.crashes.length = 0;
+    await this.fileStates.restore('original');
+    await Promise.all([...this.servers.values()].map((server) => server.reset()));
+  }
+
+  async close(): Promise<void> {
+    clearInterval(this.#socketWatch);
+    await this.#covering;
+    this.tap.release();
+    this.tap.resume();
+    for (const server of this.#ownListeners.values()) server.close();
+    await Promise.allSettled(this.everyInstance.map((instance) => instance.stop().then(() => instance.machine.close())));
+    await Promise.allSettled([...this.servers.values()].map((server) => server.close()));
+    await this.files.close();
+    await this.#keeper?.close();
+  }
+}

@@ -1,0 +1,303 @@
+/** Real processes as a runner of experiments. Starts are slow, so the processes live on as long as the comparison allows it. */
+import { LightconeError } from '../../../base/core/index.ts';
+import {
+  type Ability,
+  type Experiment,
+  type ExperimentReply,
+  type ExperimentRequest,
+  type Outcome,
+  type Runner,
+  refusalsIn,
+  type Timing,
+  type Work,
+} from '../../experiments/index.ts';
+import type { LearntRoutine } from '../network/routine.ts';
+import type { Instance } from './instance.ts';
+import { ReplayedStates } from './replayed-states.ts';
+import type { Session } from './session.ts';
+import { type Observations, RealStage } from './stage.ts';
+import { CurrentStart, type Effort, type StartingStates } from './starting-states.ts';
+
+const LONG_WAIT_MS = 1500;
+/** Sees two polls of a worker that asks every three seconds. */
+const LONG_WAIT_WITH_WORKERS_MS = 7000;
+/** Outlasts a lease or a sweeper of one minute. */
+const RECOVERY_MS = 65_000;
+/** Times in whole seconds have to differ between a run and its twin. */
+const TWIN_SHIFT_MS = 1000;
+/** A login that expires sooner is renewed before an experiment. */
+const LOGIN_MARGIN_MS = 10_000;
+
+const LINGER_MS = 200;
+const LONGEST_SILENT_START_MS = 3000;
+
+const keyOfTwins = ({ prefix, calls, schedule }: Experiment): string =>
+  JSON.stringify([[prefix, calls].map((list) => list.map(({ operation, id }) => [operation, id])), schedule]);
+
+/** What experiments have shown about the services, as plain data. It holds in every session of the program. */
+export interface LearntBehaviour {
+  readonly routine: LearntRoutine;
+  readonly drains: ReadonlyMap<string, boolean>;
+  readonly servesInTurn: boolean | undefined;
+}
+
+/** Opens the session. Close the session even if it rejects. */
+export async function openRunner(session: Session): Promise<RealRunner> {
+  await session.open();
+  await session.watchContents();
+  const recorded = session.program.recording?.program;
+  return new RealRunner(session, session.startMs, recorded && new ReplayedStates(session, recorded));
+}
+
+export class RealRunner implements Runner {
+  readonly abilities: readonly Ability[] = ['kill', 'reset', 'together', 'slow-rows', 'redelivery'];
+  readonly isRealTime = true;
+  readonly timing: Timing;
+  readonly instanceNames: readonly string[];
+  readonly frontCount: number;
+  readonly hasSeveralInstances: boolean;
+  readonly observations: Observations = { hasGotPage: false, drains: new Map(), count: 0 };
+  /** Undefined without a recording. */
+  readonly states: StartingStates | undefined;
+  /** Told of each outcome. */
+  onOutcome = (_experiment: Experiment, _outcome: Outcome): void => undefined;
+  readonly #session: Session;
+  /** Null without a recording. */
+  readonly #start: CurrentStart | null;
+  readonly #groupEnds = new Map<string, number>();
+  /** The refusals that operations also get with a new login. */
+  readonly #usualRefusals = new Set<string>();
+  /** The processes have served no experiment. */
+  #isFresh = true;
+  /** A process may still be working on a request that was given up, or may depend on files that are to be put back. */
+  #needsRestart = false;
+  /** A process has ended since `prepare`. */
+  #hasRestarted = false;
+  /** The latest experiment has left files that can be put back only while all instances are down. */
+  #mustStopForFiles = false;
+  #keepsLoginsInMemory = false;
+  #isCarryingOut = false;
+  /** The signatures of what each instance wrote by itself before the first experiment. */
+  #writesOfStart: readonly (readonly [Instance, string])[];
+
+  /** `startMs` is the date before `setup`. */
+  constructor(session: Session, startMs: number, states?: StartingStates) {
+    const { program, deployment, waiting } = session;
+    this.#session = session;
+    this.states = states;
+    this.#start = states === undefined ? null : new CurrentStart(states);
+    this.#writesOfStart = deployment.instances.flatMap((instance) =>
+      [...instance.backgroundWrites].map((signature) => [instance, signature] as const),
+    );
+    this.instanceNames = deployment.instances.map(({ name }) => name);
+    this.frontCount = deployment.fronts.length;
+    this.hasSeveralInstances = program.services.some(({ instances }) => instances.length > 1);
+    const hasWorkers = deployment.instances.some(({ endpoint }) => endpoint === null);
+    this.timing = {
+      setupDateMs: startMs - TWIN_SHIFT_MS,
+      roundTripMs: 5,
+      quietMs: waiting.quietMs,
+      slackMs: 50 + 6 * waiting.quietMs,
+      retryMs: 100,
+      longestHoldMs: 3000,
+      stallMs: 8000,
+      lagMs: 0,
+      get longWaitMs() {
+        return Math.max(program.settleMs ?? 0, hasWorkers || !deployment.tap.routine.isEmpty ? LONG_WAIT_WITH_WORKERS_MS : LONG_WAIT_MS);
+      },
+      recoveryMs: RECOVERY_MS,
+    };
+  }
+
+  get servesInTurn(): boolean {
+    return this.observations.servesInTurn === true;
+  }
+
+  get learnt(): LearntBehaviour {
+    const { drains, servesInTurn } = this.observations;
+    return { routine: this.#session.deployment.tap.routine.learnt, drains, servesInTurn };
+  }
+
+  /** Adds what another session has learnt. */
+  adopt({ routine, drains, servesInTurn }: LearntBehaviour): void {
+    const { observations } = this;
+    this.#session.deployment.tap.routine.adopt(routine);
+    for (const [operation, isDrained] of drains)
+      if (observations.drains.get(operation) !== false) observations.drains.set(operation, isDrained);
+    if (servesInTurn !== undefined) observations.servesInTurn ??= servesInTurn;
+  }
+
+  usesUpStart(operation: string): boolean {
+    return this.#start?.isUsedUpBy(operation) === true;
+  }
+
+  async run(work: Work<void>, goesOn: () => boolean): Promise<void> {
+    for (let next = work.next(); !next.done; ) {
+      next = work.next(await this.reply(next.value));
+      if (!goesOn()) return;
+    }
+  }
+
+  /** After the last experiment: sees whether work of earlier ones is still coming. */
+  async linger(): Promise<void> {
+    const { waiting, deployment } = this.#session;
+    await waiting.sleep(LINGER_MS);
+    if (deployment.tap.resume()) await waiting.rest();
+  }
+
+  async reply({ experiment, processes }: ExperimentRequest): Promise<ExperimentReply> {
+    try {
+      if (experiment.patch !== undefined && this.#session.usePatch(experiment.patch)) await this.#beginAgain();
+      let reply = await this.#attempt(experiment, processes);
+      while (reply === null) reply = await this.#attempt(experiment, processes);
+      this.onOutcome(experiment, reply.outcome);
+      return reply;
+    } catch (error) {
+      const instance = this.#session.deployment.instances.find(({ name }) => error instanceof LightconeError && error.data.node === name);
+      // An instance that stays down after an experiment is a finding. One that does not start on restored data ends the search.
+      if (instance === undefined || !this.#isCarryingOut) throw error;
+      this.#isCarryingOut = false;
+      await this.#renew();
+      const summary = (error as Error).message
+        .split('\n', 1)
+        .join()
+        .replace(/; [^;]*$/, '')
+        .replace('does not start', 'does not start again');
+      return { outcome: null, isFresh: true, breakdown: { kind: 'stays-down', service: instance.service, error: '', summary } };
+    }
+  }
+
+  /** What a service writes as it starts is no effect of a call. A worker may be silent for a moment before it has written all of that. */
+  async #awaitWritesOfStart(): Promise<void> {
+    const { waiting, contents, deployment } = this.#session;
+    const hasCome = ([instance, signature]: readonly [Instance, string]): boolean => instance.backgroundWrites.has(signature);
+    deployment.tap.isStarting = true;
+    await waiting.until(() => this.#writesOfStart.every(hasCome), LONGEST_SILENT_START_MS);
+    await waiting.rest();
+    deployment.tap.isStarting = false;
+    // The others were jobs of `prepare`.
+    this.#writesOfStart = this.#writesOfStart.filter(hasCome);
+    await contents?.takeChanges();
+  }
+
+  async #renew(): Promise<void> {
+    await (this.#start?.build('restart') ?? this.#session.renew());
+    await this.#awaitWritesOfStart();
+    [this.#isFresh, this.#needsRestart, this.#hasRestarted] = [true, false, false];
+  }
+
+  /** Unlike `#renew`, it always runs `setup` again, and leaves the starting state to the next experiment. */
+  async #beginAgain(): Promise<void> {
+    await this.#session.renew();
+    await this.#awaitWritesOfStart();
+    this.#start?.forget();
+    this.#noteBuilt('restart');
+  }
+
+  async #restart(): Promise<boolean> {
+    const session = this.#session;
+    const { instances, fileStates } = session.deployment;
+    await Promise.all(instances.filter(({ isUsed }) => isUsed || this.#mustStopForFiles).map((instance) => instance.stop()));
+    if (!(await session.restore()) || !(await session.startOnRestoredFiles())) return false;
+    await this.#awaitWritesOfStart();
+    await fileStates.saveAfterRestart();
+    [this.#isFresh, this.#needsRestart, this.#hasRestarted] = [true, false, true];
+    return true;
+  }
+
+  #noteBuilt(effort: Effort | null): void {
+    if (effort !== null) [this.#isFresh, this.#needsRestart, this.#hasRestarted] = [effort === 'restart', false, false];
+  }
+
+  /** Returns false if the outcome may be due to a starting state that was used up. That state has then been built again. */
+  async #holdsOnStart(start: CurrentStart, experiment: Experiment, outcome: Outcome, wasRestarted: boolean): Promise<boolean> {
+    const effort = start.judge(experiment, outcome);
+    if (effort === null) return true;
+    this.#keepsLoginsInMemory ||= wasRestarted && refusalsIn(experiment, outcome).length > 0;
+    const needed = wasRestarted || this.#needsRestart ? 'restart' : effort;
+    await start.build(needed);
+    this.#noteBuilt(needed);
+    return false;
+  }
+
+  /** Brings the program into its first state. */
+  async #reset(mustBeFresh: boolean): Promise<void> {
+    if (this.#isFresh) return;
+    const session = this.#session;
+    const restarts = mustBeFresh || this.#needsRestart || session.deployment.instances.some(({ isUp }) => !isUp);
+    const hasLostLogins = this.#keepsLoginsInMemory && (restarts || this.#hasRestarted);
+    const needsPrepare = hasLostLogins || session.test.logins?.hasExpired(Date.now() + LOGIN_MARGIN_MS) === true;
+    if (needsPrepare || !(await (restarts ? this.#restart() : session.restore()))) await this.#renew();
+  }
+
+  /** Null: the experiment has to be carried out again. */
+  async #attempt(
+    experiment: Experiment,
+    processes: ExperimentRequest['processes'],
+  ): Promise<{ readonly outcome: Outcome; readonly isFresh: boolean } | null> {
+    const session = this.#session;
+    const key = keyOfTwins(experiment);
+    const shiftMs = experiment.isTwin === true ? (this.#groupEnds.get(key) ?? 0) + TWIN_SHIFT_MS - Date.now() : 0;
+    if (shiftMs > 0) await session.waiting.sleep(shiftMs);
+    const effort = this.#needsRestart ? 'restart' : this.#hasRestarted ? 'rebuild' : 'continue';
+    this.#noteBuilt((await this.#start?.enter(experiment, effort)) ?? null);
+    await this.#reset(processes !== 'any');
+    // Its outcome may become the evidence of a finding.
+    const traced = processes === 'own' ? session.deployment.instances : [];
+    for (const { sources } of traced) sources.startTracing();
+    if (traced.length > 0) await session.waiting.rest();
+    const [isFresh, wasRestarted, starts] = [this.#isFresh, this.#hasRestarted, session.deployment.startCount];
+    const stage = new RealStage(session, experiment, this.timing, this.observations);
+    const isIdle = experiment.prefix.length + experiment.calls.length === 0;
+    this.#isCarryingOut = true;
+    const observed = await (isIdle ? this.#watchIdle(experiment) : stage.carryOut());
+    this.#isCarryingOut = false;
+    for (const { sources } of traced) sources.stopTracing();
+    const hasLostProcess = session.deployment.startCount > starts;
+    const { mustRepeat, mustRestart, hasChangedFiles } = await session.fileReview.review(experiment, observed, hasLostProcess);
+    const outcome = { ...observed, hasChangedFiles };
+    this.#isFresh = false;
+    this.#hasRestarted ||= hasLostProcess;
+    this.#needsRestart = [outcome.answers, outcome.prefixAnswers, outcome.probeAnswers].flat().some(({ error }) => error === 'LC_TIMEOUT');
+    if (experiment.isTwin !== true) this.#groupEnds.set(key, stage.groupEndMs);
+    this.#mustStopForFiles = mustRestart;
+    this.#needsRestart ||= mustRestart;
+    if (stage.isSpoiled || mustRepeat) return null;
+    const { logins } = session.test;
+    if (logins === null) return { outcome, isFresh };
+    const prepared = { texts: logins.texts, hasExpired: logins.hasExpired(stage.groupEndMs), mayBeGone: hasLostProcess };
+    if (this.#start !== null && experiment.start !== undefined) {
+      const replayFailures = this.#start.failures ?? {};
+      return (await this.#holdsOnStart(this.#start, experiment, outcome, wasRestarted))
+        ? { outcome: { ...outcome, prepared, replayFailures }, isFresh }
+        : null;
+    }
+    const refusals = refusalsIn(experiment, outcome).map((refusal) => JSON.stringify(refusal));
+    const isUnusual = refusals.some((refusal) => !this.#usualRefusals.has(refusal));
+    if (isUnusual && logins.mayBeGone([401], Date.now(), wasRestarted) && !hasLostProcess)
+      return this.#attemptWithNewLogins(experiment, refusals, wasRestarted);
+    if (!hasLostProcess) for (const refusal of refusals) this.#usualRefusals.add(refusal);
+    return { outcome: { ...outcome, prepared }, isFresh };
+  }
+
+  /** The logins of `prepare` may have gone with a process, or with time. */
+  async #attemptWithNewLogins(experiment: Experiment, refusals: readonly string[], wasRestarted: boolean) {
+    await this.#renew();
+    const reply = await this.#attempt(experiment, 'fresh');
+    this.#keepsLoginsInMemory ||= wasRestarted && refusals.some((refusal) => !this.#usualRefusals.has(refusal));
+    return reply;
+  }
+
+  /** Learns the polls and heartbeats. If there are any, slower ones are likely too. */
+  async #watchIdle(experiment: Experiment): Promise<Omit<Outcome, 'prepared'>> {
+    const { tap } = this.#session.deployment;
+    const watch = (settleMs: number) =>
+      new RealStage(this.#session, { ...experiment, settleMs }, this.timing, this.observations).carryOut();
+    tap.routine.isLearning = true;
+    const short = await watch(experiment.settleMs);
+    tap.resume();
+    const outcome = this.timing.longWaitMs > experiment.settleMs ? await watch(this.timing.longWaitMs) : short;
+    tap.routine.isLearning = false;
+    return outcome === short ? short : { ...outcome, crashes: [...short.crashes, ...outcome.crashes] };
+  }
+}

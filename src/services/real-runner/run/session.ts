@@ -1,0 +1,311 @@
+/** The running program of one search: brings it into its first state, and lets the calls of the test reach it. */
+
+import { LightconeError } from '../../../base/core/index.ts';
+import { type Contents, joinStores } from '../../database-changes/index.ts';
+import { isSamePatch, type Migration, type OperationCall, type Patch, Patcher } from '../../experiments/index.ts';
+import { isSafeMethod, oneLine } from '../../wire/index.ts';
+import { type HttpRequest, type HttpResponse, sendTo } from '../network/http-messages.ts';
+import { Outside } from '../network/outside.ts';
+import type { RealProgram } from '../program.ts';
+import type { RunOptions } from '../results.ts';
+import { Caller } from './caller.ts';
+import { Deployment } from './deployment.ts';
+import { FileReview } from './file-review.ts';
+import { Fronts } from './fronts.ts';
+import type { Instance } from './instance.ts';
+import { describeOutput } from './output.ts';
+import { runSetup } from './setup.ts';
+import { TestCode } from './test-code.ts';
+import { abortable, Waiting } from './waiting.ts';
+
+/** For the work that a service goes on with after it listens, or after its last answer to `prepare`. */
+const SETTLE_MS = 100;
+const LONGEST_PREPARE_MS = 3_600_000;
+const LONGEST_ANSWER = 1000;
+/** How often open transactions are waited for before the databases are put back. */
+const TRANSACTION_WAITS = 50;
+
+const MOST_RESTORES = 3;
+/** An open transaction of a service can keep the index of a remedy waiting. */
+const LONGEST_MIGRATION_MS = 30_000;
+
+export interface CallOptions {
+  readonly state: unknown;
+  readonly streamName: string;
+  /** Is added to the client's timeout. */
+  readonly delayMs: number;
+}
+
+export class Session {
+  readonly program: RealProgram;
+  /** The date before `setup`. */
+  readonly startMs = Date.now();
+  readonly deployment: Deployment;
+  readonly fileReview: FileReview;
+  readonly waiting: Waiting;
+  readonly outside: Outside;
+  readonly test: TestCode;
+  /** Its reason is the error that has ended the search. */
+  readonly signal: AbortSignal;
+  /** Null until `watchContents`. */
+  contents: Contents | null = null;
+  views: readonly string[] = [];
+  /** Called after each answer to the test. */
+  onAnswer = (): void => undefined;
+  readonly #options: RunOptions;
+  readonly #failure = new AbortController();
+  readonly #fronts: Fronts;
+  /** The calls that have not ended, by their ids, the oldest first. */
+  readonly #callers = new Map<string, Caller>();
+  #rewindTest = (): boolean => false;
+  #nextCallId = 0;
+  #latestRequest = 'It had sent no request.';
+
+  constructor(program: RealProgram, options: RunOptions) {
+    this.program = program;
+    this.#options = options;
+    this.signal = AbortSignal.any([this.#failure.signal, ...(options.signal === undefined ? [] : [options.signal])]);
+    const [{ signal }, { isFenced }] = [this, options];
+    const fail = (error: unknown): void => this.#failure.abort(error);
+    const refuseHttp2 = (): void =>
+      fail(new LightconeError('LC_USAGE', 'an operation speaks HTTP/2, which only `simulate` can order: use HTTP/1 here'));
+    this.#fronts = new Fronts(this.#atGate.bind(this), refuseHttp2);
+    this.test = new TestCode({
+      program,
+      route: (destination) => this.#fronts.route(destination) ?? this.deployment.routeToDatabase(destination),
+      filesRoot: () => this.deployment.files.root,
+      serverOf: (kind) => this.deployment.servers.get(kind),
+      urls: () =>
+        Object.fromEntries(program.services.map(({ name }) => [name, this.#instancesOf(name).map((each) => this.#fronts.urlOf(each))])),
+      fail,
+    });
+    this.outside = new Outside({ program, mail: this.test.mail, runStub: (work) => this.test.run(work), fail });
+    this.deployment = new Deployment({ program, isFenced, outside: this.outside, signal, fail });
+    this.fileReview = new FileReview(this.deployment, options.onNotice);
+    this.waiting = new Waiting(this.deployment, isFenced, signal);
+  }
+
+  /** Where the code of the test reaches the first instance. */
+  get frontUrl(): string {
+    return this.#fronts.urlOf(this.deployment.fronts[0] as Instance);
+  }
+
+  #instancesOf(service: string): readonly Instance[] {
+    return this.deployment.instances.filter((instance) => instance.service === service);
+  }
+
+  /** Runs `setup`, starts the services and runs `prepare`. Call `close` even if it rejects. */
+  async open(): Promise<void> {
+    this.#options.onStep?.('starting the databases');
+    await this.deployment.open();
+    for (const path of this.deployment.files.readOnlyPlaces)
+      this.#options.onNotice?.(`${path} is read-only in the fence, because it can have no copy-on-write layer on this system.`);
+    await this.#fronts.open(this.program.runsTests ? this.deployment.everyInstance : this.deployment.instances);
+    try {
+      await this.#launch();
+    } catch (error) {
+      if (this.signal.aborted || ![...this.deployment.servers.values()].some(({ hasLearnedTls }) => hasLearnedTls)) throw error;
+      await this.deployment.reset();
+      await this.#launch();
+    }
+  }
+
+  /** Begins again from empty databases. */
+  async renew(): Promise<void> {
+    await this.deployment.reset();
+    await this.#launch();
+    await this.watchContents();
+  }
+
+  async #launch(): Promise<void> {
+    const { deployment, program, test, signal } = this;
+    test.begin();
+    this.outside.beginExperiment(test.state, 0);
+    await runSetup(program, deployment, signal, this.#options.onStep);
+    deployment.usedDatabases.clear();
+    if (program.runsTests) return;
+    await this.startInOrder();
+    if (program.prepare !== undefined) await this.#prepare();
+    this.#rewindTest = test.remember();
+  }
+
+  /** A service may migrate its database as it starts. And the first is likely to call the others. */
+  async startInOrder(): Promise<void> {
+    this.#options.onStep?.('starting the services');
+    const [first, ...others] = this.program.services.map(({ name }) => this.#instancesOf(name)[0] as Instance);
+    await this.deployment.start(others.filter(({ options }) => options.mustListen));
+    await this.start([first as Instance]);
+    await this.start();
+  }
+
+  /** Starts the instances that are down, and waits until they are at rest. */
+  async start(instances?: readonly Instance[]): Promise<void> {
+    const { deployment, waiting } = this;
+    deployment.tap.resume();
+    deployment.tap.isStarting = true;
+    await deployment.start(instances);
+    await waiting.rest();
+    if (instances === undefined) await waiting.sleep(SETTLE_MS);
+    deployment.tap.isStarting = false;
+  }
+
+  /** Resolves with false if a service does not start. The files were saved while it ran, so it may refuse its own pid file. */
+  async startOnRestoredFiles(): Promise<boolean> {
+    try {
+      await this.start();
+      return true;
+    } catch (error) {
+      if (this.signal.aborted || !(error instanceof LightconeError) || error.data.node === undefined) throw error;
+      return false;
+    }
+  }
+
+  async #prepare(): Promise<void> {
+    this.#options.onStep?.('running `prepare`');
+    const front = this.deployment.fronts[0] as Instance;
+    front.output.take();
+    try {
+      await abortable(
+        this.test.prepare(this.#fronts.urlOf(front)),
+        AbortSignal.any([this.signal, AbortSignal.timeout(LONGEST_PREPARE_MS)]),
+      );
+    } catch (error) {
+      this.signal.throwIfAborted();
+      const what = error instanceof Error ? error.message : String(error);
+      const output = describeOutput(front.output.take())
+        .replace('Its last lines', `The last lines of ${front.name}`)
+        .replace('It printed', `${front.name} printed`);
+      throw new LightconeError('LC_USAGE', `\`prepare\` failed: ${what}\n${this.#latestRequest}${output}`, {}, error);
+    }
+    await this.waiting.sleep(SETTLE_MS);
+  }
+
+  /** Returns false if that patch is in use already. Otherwise it applies once the program has begun again from empty databases. */
+  usePatch(patch: Patch | undefined): boolean {
+    const { tap } = this.deployment;
+    if (isSamePatch(patch, tap.patcher?.patch)) return false;
+    tap.patcher = patch === undefined ? null : new Patcher(patch);
+    return true;
+  }
+
+  async #migrate(migration: Migration): Promise<unknown> {
+    const server = migration.server === 'sqlite' ? undefined : this.deployment.servers.get(migration.server);
+    const running =
+      migration.server === 'mongodb' ? server?.mongodb?.(migration.command) : server?.sql?.(migration.sql, [], migration.database);
+    if (running === undefined) throw new Error(`the program has no server of ${migration.server}`);
+    return await abortable(running, AbortSignal.any([this.signal, AbortSignal.timeout(LONGEST_MIGRATION_MS)]));
+  }
+
+  async watchContents(): Promise<void> {
+    await this.pause();
+    await this.deployment.tap.patcher?.migrate((migration) => this.#migrate(migration));
+    const stores = await Promise.all([...this.deployment.servers.values()].map((server) => server.openStores()));
+    this.contents = joinStores(stores.flat());
+    this.views = await this.contents.viewNames();
+    await this.deployment.fileStates.save('first');
+    this.deployment.tap.resume();
+  }
+
+  /** Stops the pollers, which would otherwise keep their tables busy, and take jobs that belong to no experiment. */
+  async pause(): Promise<void> {
+    const { tap } = this.deployment;
+    const isBusy = (): boolean => tap.awaitingLinks.length > 0 || [...tap.links].some(({ transaction }) => transaction !== undefined);
+    tap.pause();
+    for (let waits = 0; waits < TRANSACTION_WAITS && isBusy(); waits++) await this.waiting.pause();
+  }
+
+  /** Puts the databases, the files and the state of the test back, and ends the pause. False: that was not possible. */
+  async restore(): Promise<boolean> {
+    const { tap } = this.deployment;
+    for (let round = 1; ; round++) {
+      await this.pause();
+      if (!(await abortable((this.contents as Contents).restore(), this.signal))) return false;
+      if (!(await this.deployment.fileStates.restore('checkpoint'))) return false;
+      if (!tap.resume() || round === MOST_RESTORES) return this.test.restore();
+      // Late work of an earlier experiment must not count for the next.
+      await this.waiting.rest();
+    }
+  }
+
+  /** From now on, `restore` returns to this moment. */
+  async checkpoint(): Promise<void> {
+    await this.pause();
+    await abortable((this.contents as Contents).checkpoint(), this.signal);
+    this.test.remember();
+    await this.deployment.fileStates.save('checkpoint');
+    this.deployment.tap.resume();
+  }
+
+  /** Forgets the checkpoint, and returns to the state after `prepare`. New processes may need the logins of `prepare` made again. */
+  async rewind(restarts: boolean): Promise<void> {
+    const { instances, fileStates } = this.deployment;
+    if (restarts && this.program.prepare !== undefined) return this.renew();
+    if (restarts) await Promise.all(instances.map((instance) => instance.stop()));
+    await this.pause();
+    const isRewound =
+      (await abortable((this.contents as Contents).rewind(), this.signal)) &&
+      this.#rewindTest() &&
+      (await fileStates.restore('first')) &&
+      (await this.restore());
+    if (!isRewound) return this.renew();
+    if (instances.every(({ isUp }) => isUp)) return;
+    await ((await this.startOnRestoredFiles()) ? fileStates.save('first') : this.renew());
+  }
+
+  /** Starts the operation. Its first request waits at the gate. */
+  call(call: OperationCall, { state, streamName, delayMs }: CallOptions): Caller {
+    const { fronts } = this.deployment;
+    const [callId, url] = [String(this.#nextCallId++), this.#fronts.urlOf(fronts[call.instance % fronts.length] as Instance)];
+    for (const [id, { answer }] of this.#callers) if (answer !== null) this.#callers.delete(id);
+    const caller = new Caller(call, {
+      timeoutMs: this.program.timeoutMs + delayMs,
+      perform: (random) => this.test.perform({ operation: call.operation, id: call.id, url, state, random, callId, streamName }),
+      instanceAfter: (instance, offset) => {
+        const all = this.#instancesOf(instance.service);
+        return all[(all.indexOf(instance) + offset) % all.length] as Instance;
+      },
+      isComputing: () => this.waiting.isComputing,
+      changed: () => this.waiting.changed(),
+      fail: (error) => this.#failure.abort(error),
+    });
+    this.#callers.set(callId, caller);
+    return caller;
+  }
+
+  async #atGate(request: HttpRequest, instance: Instance, callId: string | undefined): Promise<HttpResponse | null> {
+    // A request that does not name its call, such as that of a child process, comes from the call that is moving.
+    const caller =
+      callId === undefined ? [...this.#callers.values()].findLast(({ isBetweenRequests }) => isBetweenRequests) : this.#callers.get(callId);
+    if (caller === undefined && callId !== undefined) return null;
+    const response = await (caller?.send(request, instance) ?? sendTo(instance, request, { operation: undefined }));
+    // The body of a success may hold a token.
+    const body = response !== null && response.status >= 400 ? `: ${oneLine(String(response.body), LONGEST_ANSWER)}` : '';
+    const ending = response === null ? 'got no answer' : `got status ${response.status}${body}`;
+    this.#latestRequest = `Its last request, ${request.method} ${request.path.split('?', 1)[0]}, ${ending}`;
+    if (response !== null && response.status < 400 && !isSafeMethod(request.method)) this.#demandDatabase();
+    this.onAnswer();
+    return response;
+  }
+
+  /** Without the fence, a service that has taken a write but has not logged in here may be writing to a real database. */
+  #demandDatabase(): void {
+    const kinds = this.program.databases.map(({ kind }) => kind);
+    const main = kinds.find((kind) => kind !== 'redis') ?? kinds[0];
+    if (this.#options.isFenced || main === undefined || this.deployment.usedDatabases.has(main)) return;
+    const advice = 'let it read the address from the environment, or use the fence';
+    const message = `the service has answered a writing request without using the temporary ${main}, so it may be using a real database: ${advice}`;
+    this.#failure.abort(new LightconeError('LC_USAGE', message, { database: main }));
+  }
+
+  /** Call it when the `client` has ended. It does not reject, so that the recording is still saved. */
+  async handOverClientFiles(): Promise<void> {
+    const { isFenced, onClientFiles, onNotice } = this.#options;
+    if (isFenced && this.deployment.client !== null)
+      await this.deployment.files.listWrittenFiles().then(onClientFiles, (error: Error) => onNotice?.(error.message));
+  }
+
+  async close(): Promise<void> {
+    this.#fronts.close();
+    await this.deployment.close();
+  }
+}

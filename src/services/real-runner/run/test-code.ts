@@ -1,0 +1,136 @@
+/** The side of the test: its `state` and mail, and the contexts that `prepare`, the operations and the stubs get. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { checkFields, isError, LightconeError, Random } from '../../../base/core/index.ts';
+import { Logins, MailStore, resetState, snapshotState } from '../../experiments/index.ts';
+import type { DatabaseKind, RealProgram } from '../program.ts';
+import type { DatabaseServer, ServerQueries } from '../servers/server.ts';
+import { asLightcone, currentCallId, runUserCode, type UserContext } from './user-code.ts';
+
+export interface TestParts {
+  readonly program: RealProgram;
+  readonly route: UserContext['route'];
+  filesRoot(): string;
+  serverOf(kind: DatabaseKind): DatabaseServer | undefined;
+  /** The addresses of the instances, by service. */
+  urls(): { readonly [service: string]: readonly string[] };
+  /** Ends the search. */
+  fail(error: LightconeError): void;
+}
+
+export interface CallContext {
+  readonly operation: string;
+  readonly id: number;
+  readonly url: string;
+  readonly state: unknown;
+  readonly random: Random;
+  /** Its requests carry it. */
+  readonly callId: string;
+  /** Calls with the same name draw the same numbers from `Math.random` and `crypto`. */
+  readonly streamName: string;
+}
+
+type SqlOptions = { readonly database?: string; readonly server?: 'postgres' | 'mysql' };
+
+export class TestCode {
+  readonly mail: MailStore;
+  state: unknown;
+  /** Null without `prepare`. */
+  logins: Logins | null = null;
+  readonly #parts: TestParts;
+  #restoreState: (() => boolean) | null = null;
+  #restoreMail: () => void;
+  readonly #emptyMail: () => void;
+
+  constructor(parts: TestParts) {
+    this.#parts = parts;
+    this.mail = new MailStore({
+      isInOperation: () => currentCallId() !== undefined,
+      nowUs: () => 1000 * performance.now(),
+      sleep: (ms) => sleep(ms, undefined, { ref: false }),
+      checkFields,
+      refuse: (message) => this.#refuse(message),
+    });
+    this.#emptyMail = this.mail.snapshot();
+    this.#restoreMail = this.#emptyMail;
+  }
+
+  #refuse(message: string): LightconeError {
+    const error = new LightconeError('LC_USAGE', message);
+    this.#parts.fail(error);
+    return error;
+  }
+
+  run<T>(work: () => T, more: Partial<UserContext> = {}): T {
+    return runUserCode({ route: this.#parts.route, filesRoot: this.#parts.filesRoot(), ...more }, work);
+  }
+
+  #newState(): unknown {
+    const { state } = this.#parts.program;
+    return state === undefined ? {} : this.run(state);
+  }
+
+  #query<Name extends keyof ServerQueries>(name: Name, kind: DatabaseKind): NonNullable<ServerQueries[Name]> {
+    const server = this.#parts.serverOf(kind);
+    const query = server?.[name] as ((...args: unknown[]) => unknown) | undefined;
+    if (query === undefined) throw this.#refuse(`\`${name}\` needs \`databases: ['${kind}']\``);
+    return ((...args: unknown[]) => asLightcone(() => query.apply(server, args))) as NonNullable<ServerQueries[Name]>;
+  }
+
+  #surroundings(url: string, state: unknown): object {
+    const sqlKind = this.#parts.program.databases.find(({ kind }) => kind === 'postgres' || kind === 'mysql')?.kind ?? 'postgres';
+    return {
+      sql: async (text: string, values: readonly unknown[] = [], { database, server }: SqlOptions = {}) => {
+        if (typeof text !== 'string') throw this.#refuse("`sql` is a function and no template tag: write sql('select $1', [value])");
+        return this.#query('sql', server ?? sqlKind)(text, values, database);
+      },
+      redis: async (...words: readonly (string | number | readonly (string | number)[])[]) => this.#query('redis', 'redis')(words.flat()),
+      mongodb: async (command: { readonly [field: string]: unknown }) => this.#query('mongodb', 'mongodb')(command),
+      url,
+      urls: this.#parts.urls(),
+      state,
+      mail: this.mail.mailbox,
+    };
+  }
+
+  /** For services that start on empty databases. */
+  begin(): void {
+    this.#emptyMail();
+    this.state = this.#newState();
+    this.logins = null;
+  }
+
+  /** Rejects with the error of `prepare`. */
+  async prepare(url: string): Promise<void> {
+    const result = await this.run(async () => this.#parts.program.prepare?.(this.#surroundings(url, this.state)));
+    if (isError(result)) throw result;
+    if (result instanceof Response && result.status >= 400) throw new Error(`it returned a response with status ${result.status}`);
+  }
+
+  /** `restore` returns to this moment. So does the returned function, also after later calls. */
+  remember(): () => boolean {
+    const { prepare, recording } = this.#parts.program;
+    const hasPrepare = (prepare ?? recording) !== undefined;
+    this.logins = hasPrepare ? new Logins(this.state, Date.now()) : null;
+    this.#restoreState = hasPrepare ? snapshotState(this.state) : null;
+    this.#restoreMail = this.mail.snapshot();
+    const remembered = [this.logins, this.#restoreState, this.#restoreMail] as const;
+    return () => {
+      [this.logins, this.#restoreState, this.#restoreMail] = remembered;
+      return this.restore();
+    };
+  }
+
+  /** False: `prepare` has to run again. */
+  restore(): boolean {
+    this.#restoreMail();
+    if (this.#restoreState !== null) return this.#restoreState();
+    const fresh = this.#newState();
+    if (!resetState(this.state, fresh)) this.state = fresh;
+    return true;
+  }
+
+  perform({ operation, id, url, state, random, callId, streamName }: CallContext): unknown {
+    const context = { ...this.#surroundings(url, state), round: 1, id, random };
+    return this.run(() => this.#parts.program.operations[operation]?.(context), { callId, random: new Random(0, 'client', streamName) });
+  }
+}

@@ -1,0 +1,106 @@
+/** What all temporary servers share: their binary, their private folder, their user, and the wait until they answer. */
+import { chownSync, mkdirSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { LightconeError } from '../../../base/core/index.ts';
+import { findServer, type InstalledServer, isRoot, NOBODY, type ServerProgram } from '../../../clusters/adapters/index.ts';
+import { withoutNetwork } from '../fence/namespaces.ts';
+import type { Command, RealDatabase } from '../program.ts';
+import type { Keeper, KeptOptions, KeptProcess } from './server.ts';
+
+const START_LIMIT_MS = 120_000;
+const POLL_MS = 10;
+const SHOWN_LENGTH = 400;
+
+/** Throws LC_ENVIRONMENT. `alternative` is what else the user can do, such as `use --database URL`. */
+export function requireServer(program: ServerProgram, alternative?: string): InstalledServer {
+  try {
+    return findServer(program);
+  } catch (error) {
+    const advice = alternative === undefined ? '' : `; or ${alternative}`;
+    throw new LightconeError('LC_ENVIRONMENT', `no temporary ${program.title} can be started: ${(error as Error).message}${advice}`);
+  }
+}
+
+/** For a server on which the services could not be kept away from the user's own data. Throws LC_USAGE. */
+export function refuseServerUrl({ serverUrl }: RealDatabase, { title }: ServerProgram, reason: string): void {
+  if (serverUrl === undefined) return;
+  const advice = `leave that URL out and install ${title}, so that Lightcone can start a temporary server`;
+  throw new LightconeError('LC_USAGE', `--database cannot name a server of ${title}, because ${reason}: ${advice}`);
+}
+
+/** Under root, makes the server's user the owner of a file or folder. */
+export function giveToServer(path: string): void {
+  if (isRoot()) chownSync(path, NOBODY, NOBODY);
+}
+
+/** Creates a folder in the keeper's folder that only the server's user and Lightcone can enter. Its Unix socket needs no password. */
+export function createServerFolder(keeper: Keeper, name: string): string {
+  const path = join(keeper.folder, name);
+  mkdirSync(path, { mode: 0o700 });
+  giveToServer(path);
+  return path;
+}
+
+/** The environment is small by default, because variables such as `PGPORT` would change the server. */
+export type ServerProcessOptions = Partial<Pick<KeptOptions, 'env' | 'signal' | 'input'>> & {
+  /** A migration can make the server itself connect to others, as with dblink. */
+  readonly isOffline?: boolean;
+};
+
+function spawnAsServerUser(keeper: Keeper, command: Command, { isOffline, ...options }: ServerProcessOptions): KeptProcess {
+  // Without a valid locale, PostgreSQL refuses to start on macOS.
+  const env = { PATH: '/usr/bin:/bin', TZ: 'UTC', LC_ALL: 'C', ...options.env };
+  const { words = [], changesUser = false } = isOffline ? withoutNetwork(NOBODY) : {};
+  const [file = '', ...args] = [...words, command.file, ...command.args];
+  const user = isRoot() && !changesUser ? { uid: NOBODY, gid: NOBODY } : undefined;
+  return keeper.spawn({ ...command, file, args }, { ...options, env, user });
+}
+
+/** The line of the output that most likely says why the process has failed. */
+function causeIn(output: string): string {
+  const lines = output.split('\n').filter((line) => line.trim() !== '');
+  // Redis puts the cause last, below a heading.
+  const line = lines.find((each) => /\b(error|fatal|panic)\b|"s":"[EF]"/i.test(each) && !each.startsWith('***'));
+  const cause = line ?? lines.slice(-2).join(' ');
+  return cause.trim().slice(0, SHOWN_LENGTH) || 'it printed nothing';
+}
+
+const cannotStart = (title: string, reason: string): LightconeError =>
+  new LightconeError('LC_ENVIRONMENT', `the temporary ${title} does not start: ${reason}`);
+
+/** Runs a tool such as `initdb` as the server's user. Rejects with LC_ENVIRONMENT unless it succeeds. */
+export async function runServerTool(keeper: Keeper, title: string, command: Command, options: ServerProcessOptions = {}): Promise<void> {
+  const tool = spawnAsServerUser(keeper, command, options);
+  const status = await tool.ended;
+  if (status !== 0) throw cannotStart(title, `${basename(command.file)} ended with ${status}: ${causeIn(tool.output())}`);
+}
+
+/** Starts a server as the server's user, and repeats `probe` until that resolves. Rejects with LC_ENVIRONMENT. */
+export async function startServer(
+  keeper: Keeper,
+  title: string,
+  command: Command,
+  probe: () => Promise<unknown>,
+  options: ServerProcessOptions = {},
+): Promise<KeptProcess> {
+  const server = spawnAsServerUser(keeper, command, options);
+  let hasEnded = false;
+  void server.ended.then(() => {
+    hasEnded = true;
+  });
+  const deadlineMs = performance.now() + START_LIMIT_MS;
+  for (;;) {
+    try {
+      await probe();
+      return server;
+    } catch (error) {
+      if (hasEnded) throw cannotStart(title, causeIn(server.output()));
+      if (performance.now() > deadlineMs) {
+        await server.stop();
+        throw cannotStart(title, `it has not answered for ${START_LIMIT_MS / 1000} s (${(error as Error).message})`);
+      }
+    }
+    await sleep(POLL_MS);
+  }
+}

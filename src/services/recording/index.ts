@@ -1,0 +1,46 @@
+/** Recordings: their HAR files, their operations, and their replay. */
+export { limitExceededBy, MOST_BODY_BYTES } from './body-limits.ts';
+export {
+  bodyOf,
+  bytesOf,
+  describeRequest,
+  type Effect,
+  type Entry,
+  listHeaders,
+  type RecordedMail,
+  type Recording,
+  type RequestMessage,
+  type ResponseMessage,
+  type TestCommand,
+} from './entry.ts';
+export { variablesOfAccount } from './foreign/accounts.ts';
+export { type ForeignHar, type LocalSettings, readForeignHar } from './foreign/foreign-har.ts';
+export { formatHar, MOST_BYTES, MOST_ENTRIES, readHar, writeHar } from './har.ts';
+export { isReading, nameOfRequest, routeOf, selectorsOf } from './names.ts';
+export { type EnvValues, fillEnvValues, findSecretTraces, hideEnvValues, insertPlaceholders, placeholderNamesOf } from './placeholders.ts';
+export { RecordedProgram } from './recorded-program.ts';
+export { operationResultOf, refusalOf } from './refusals.ts';
+export { requestBodyOf, responseOf, sendRequest } from './replay/send.ts';
+export { type Role, Roles } from './roles.ts';
+export { isActionWord, nameEndpoints, nameFromPath } from './route-words/endpoint-names.ts';
+export {
+  camelCase,
+  claimName,
+  flatten,
+  isCsrfName,
+  isParameter,
+  isPasswordName,
+  isSecretName,
+  namedSegments,
+  singular,
+  splitPath,
+  splitWords,
+} from './route-words/words.ts';
+export { type Addition, prepareAddition } from './saving/addition.ts';
+export { findUnneededCredentials, type ObservedReplay, type TrialResult } from './saving/credential-trial.ts';
+export { type Credentials, omitCredentials, withheldVariableOf, withholdCredentials } from './saving/credentials.ts';
+export { FormerNames } from './saving/former-names.ts';
+export { RecordingFile } from './saving/recording-file.ts';
+export { outlineOfTestEntry } from './saving/test-entries.ts';
+export { serverActionsIn } from './values/answer-values.ts';
+export { looksGenerated } from './values/place.ts';

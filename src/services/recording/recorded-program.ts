@@ -1,0 +1,130 @@
+/** A recording as operations of a program. The progress of its replay is a hidden part of `state`, so it is put back with that. */
+import { LightconeError, type Random } from '../../base/core/index.ts';
+import { type RecordedOperation, type RecordedOperations, type StartingState, stateBefore } from '../experiments/index.ts';
+import { describeRequest, type Recording } from './entry.ts';
+import { describeHiddenValues } from './placeholders.ts';
+import { operationResultOf } from './refusals.ts';
+import { VARIANT_COUNT } from './replay/own-keys.ts';
+import { type Plan, type PlannedRequest, planReplay } from './replay/plan.ts';
+import { Replay, type ReplayContext } from './replay/replay.ts';
+import { isOfSessionOrCache } from './roles.ts';
+
+const FIELD = 'lightcone.replay';
+const MOST_NAMED = 5;
+
+type Operation = (context: { readonly url: string; readonly state: unknown; readonly random: Random }) => Promise<Response>;
+
+export interface RecordingOptions {
+  /** Those of the operations that were written by hand. */
+  readonly takenNames: readonly string[];
+  /** Such a request is still replayed for the requests after it. */
+  isSkipped(name: string): boolean;
+}
+
+const isUntestedWrite = ({ isOperation, isReading, winners }: PlannedRequest): boolean =>
+  !isOperation && !isReading && winners.length === 0;
+
+/** A name that Lightcone has chosen gets a number if it is taken. */
+const isRenamed = ({ entry: { name = '' }, kind }: PlannedRequest): boolean => !new RegExp(`^(get)?${kind}\\d*$`, 'i').test(name);
+
+function listNames(names: readonly string[]): string {
+  const all = [...new Set(names)];
+  return all.slice(0, MOST_NAMED).join(', ') + (all.length > MOST_NAMED ? ` and ${all.length - MOST_NAMED} more` : '');
+}
+
+export class RecordedProgram implements RecordedOperations {
+  readonly isForwardOnly = false;
+  readonly operations: readonly RecordedOperation[];
+  readonly functions: { readonly [name: string]: Operation };
+  /** Of all requests that are replayed. */
+  readonly names: readonly string[];
+  /** A name that the user has given to a request, and that an operation of the definition has too. */
+  readonly clashingName: string | undefined;
+  readonly ambientEffects: RecordedOperations['ambientEffects'];
+  readonly notTested: readonly string[];
+  readonly end: StartingState;
+  readonly #plan: Plan;
+  readonly #isSkipped: RecordingOptions['isSkipped'];
+
+  constructor({ entries, notTested }: Recording, { takenNames, isSkipped }: RecordingOptions) {
+    this.#plan = planReplay(entries, takenNames);
+    this.#isSkipped = isSkipped;
+    const { requests, ambientEffects } = this.#plan;
+    const ambientPlaces = ambientEffects.map(({ place }) => place);
+    const namesOf = (matches: (request: PlannedRequest) => boolean): readonly string[] => requests.filter(matches).map(({ name }) => name);
+    const chosen = requests.filter(({ isOperation, name, winners }) => (isOperation || winners.length > 0) && !isSkipped(name));
+    this.operations = chosen.map(
+      ({ name, entry: { request, effects, variables }, isRefused, isAction, isLogin, isLogout, hasOwnEffects, winners }) => ({
+        name,
+        request: describeRequest(request),
+        failureHint: describeHiddenValues(request, variables),
+        isMinor:
+          !isAction || isLogin || isLogout || (effects?.every(isOfSessionOrCache) === true && !hasOwnEffects && winners.length === 0),
+        isPageView: !isAction,
+        isRefusal: isRefused,
+        mustChangeData: isAction && hasOwnEffects,
+        ...(winners.length > 0 && { isRefusal: false, mustChangeData: true, winners: winners.map((winner) => winner.name) }),
+      }),
+    );
+    this.functions = Object.fromEntries(chosen.map((request) => [request.name, this.#operationOf(request)]));
+    this.names = namesOf(() => true);
+    this.clashingName = requests.find((each) => takenNames.includes(each.entry.name ?? '') && isRenamed(each))?.entry.name;
+    this.ambientEffects = ambientEffects;
+    this.end = { before: null, without: namesOf(({ isLogout }) => isLogout) };
+    const lists = [
+      [
+        namesOf(({ name, isOperation, winners }) => (isOperation || winners.length > 0) && isSkipped(name)),
+        'which `recording.skip` leaves out',
+      ],
+      [namesOf((each) => isUntestedWrite(each) && each.isRefused), 'which failed when they were recorded'],
+      [namesOf((each) => isUntestedWrite(each) && !each.isRefused), 'which changed no data when they were recorded'],
+      [namesOf((each) => !each.isOperation && each.isReading && each.hasOwnEffects), 'which repeat a reading request that is tested'],
+    ] as const;
+    this.notTested = [
+      ...notTested,
+      ...lists.flatMap(([names, why]) => (names.length === 0 ? [] : `the requests ${listNames(names)}, ${why}`)),
+      ...(ambientPlaces.length === 0
+        ? []
+        : [`races between different reading requests in ${listNames(ambientPlaces)}, which several of them change`]),
+    ];
+  }
+
+  #replayIn(state: unknown): Replay {
+    return (Object(state) as { readonly [FIELD]?: { readonly replay: Replay } })[FIELD]?.replay ?? new Replay(this.#plan);
+  }
+
+  #operationOf(request: PlannedRequest): Operation {
+    return async ({ url, state, random }) => {
+      const variant = request.ownKeys.size === 0 ? 0 : random.below(VARIANT_COUNT);
+      const { response, refusal } = await this.#replayIn(state).send(request, url, variant);
+      return operationResultOf(response, refusal);
+    };
+  }
+
+  /** First the state in which neither has happened. If the later request needs the earlier one, that is sent a second time. */
+  startsOf(earlier: string, later: string): readonly StartingState[] {
+    const between = this.#plan.requests.slice(this.names.indexOf(earlier) + 1, this.names.indexOf(later));
+    const logouts = between.flatMap(({ name, isLogout }) => (isLogout ? name : []));
+    return [[earlier, ...logouts], logouts].map((without) => ({ ...stateBefore(later), without }));
+  }
+
+  /** Whether the replay in `state` can go on to `start`. */
+  canReach(state: unknown, start: StartingState): boolean {
+    return this.#replayIn(state).canReach(start);
+  }
+
+  /** The status of each request that the replay in `state` has sent, by its name. */
+  statusesIn(state: unknown): ReadonlyMap<string, number> {
+    return this.#replayIn(state).statuses;
+  }
+
+  /** Goes on with the replay in `state`. Resolves with the `replayFailures` of an outcome. */
+  async replayTo(start: StartingState, state: unknown, context: ReplayContext): Promise<{ readonly [name: string]: string }> {
+    if (!Object.isExtensible(state))
+      throw new LightconeError('LC_USAGE', 'with a recording, `state` must return an object that is not frozen');
+    const replay = this.#replayIn(state).copy();
+    await replay.advance(start, context);
+    Object.defineProperty(state, FIELD, { value: { replay, texts: replay.texts }, configurable: true });
+    return Object.fromEntries([...replay.failures].filter(([name]) => !this.#isSkipped(name)));
+  }
+}

@@ -1,0 +1,281 @@
+/**
+ * Replays a recording up to a starting state.
+ *
+ * 1. The next request gets the values and cookies that this replay's own answers had in the places of the recorded ones.
+ * 2. It is sent, unless the state leaves it out. A refusal is noted, and the replay goes on.
+ * 3. The request before which the state ends is prepared but not sent. Operations send the prepared requests.
+ */
+import { percentDecode } from '../../../base/core/index.ts';
+import type { StartingState } from '../../experiments/index.ts';
+import { describeRequest, type RecordedMail, type RequestMessage, type ResponseMessage } from '../entry.ts';
+import { describeHiddenValues, unsetVariablesOf } from '../placeholders.ts';
+import { type Refusal, refusalOf } from '../refusals.ts';
+import { isCsrfName, isSecretName } from '../route-words/words.ts';
+import { omitWithheld } from '../saving/credentials.ts';
+import { type FoundValue, valuesOfMail, valuesOfResponse } from '../values/answer-values.ts';
+import { digestOf, digestOfSubject } from '../values/digests.ts';
+import { isIdPlace, looksGenerated, nounOf, type Visit } from '../values/place.ts';
+import { rewriteRequest } from '../values/request-values.ts';
+import { findAssumedValue, isAssumed } from './assumed-mail.ts';
+import { cookiesOf, type Jar, jarAfter, withCookies } from './cookies.ts';
+import { mayHavePassedDate, shiftDates } from './dates.ts';
+import { locateValues } from './locate.ts';
+import type { Origin } from './origins.ts';
+import { withOtherKeys } from './own-keys.ts';
+import { type Plan, type PlannedRequest, rewriteCookie, slotOf } from './plan.ts';
+import { sendRequest } from './send.ts';
+
+/** What a replay needs of its runner. */
+export interface ReplayContext {
+  readonly url: string;
+  readonly mail: readonly RecordedMail[];
+  /** Waits for the background work of the request with that name. */
+  settle(name: string): Promise<unknown>;
+  sleep(ms: number): Promise<unknown>;
+}
+
+interface PreparedRequest {
+  readonly request: RequestMessage;
+  /** The same with its dates moved forward. Null if none of them has passed. */
+  readonly shifted: RequestMessage | null;
+  /** `request` and `shifted` for each of the entry's alternatives. */
+  readonly alternatives: readonly (RequestMessage | null)[];
+  /** What could not be taken anew, and may be why the request is refused. */
+  readonly doubts: readonly string[];
+  /** The values that it sends, other than ids, by the names of their fields. */
+  readonly fields: ReadonlyMap<string, string>;
+}
+
+interface ReplayedAnswer {
+  readonly response: ResponseMessage;
+  readonly refusal: Refusal | null;
+}
+
+const CONFLICT = 409;
+const TIMEOUT_MS = 120_000;
+const MAIL_POLL_MS = 100;
+/** Such a mail may never have been sent. */
+const ASSUMED_MAIL_WAIT_MS = 10_000;
+/** The first outlasts a job of each minute. The second is for a mail whose request may have been left out. */
+const MAIL_WAIT_MS = { usual: 70_000, doubtful: 1000 };
+
+export class Replay {
+  /** Why each request has not replayed, by its name. After a request that was left out for a pair, refusals are expected and not listed. */
+  failures = new Map<string, string>();
+  /** The status of each request that has been replayed, or the status that its refusal stands for. It is 0 without an answer. */
+  statuses = new Map<string, number>();
+  readonly #plan: Plan;
+  #values = new Map<Origin, string>();
+  #jars = new Map<PlannedRequest, Jar>();
+  #prepared = new Map<PlannedRequest, PreparedRequest>();
+  #omitted = new Set<string>();
+  /** For each request that has succeeded: the position of the form that worked, among the request and its fallbacks. */
+  #workingForms = new Map<PlannedRequest, number>();
+  /** The position in the plan. */
+  #next = 0;
+
+  constructor(plan: Plan) {
+    this.#plan = plan;
+  }
+
+  /** A replay that goes on from here, and leaves this replay as it is. */
+  copy(): Replay {
+    const copy = new Replay(this.#plan);
+    copy.failures = new Map(this.failures);
+    copy.statuses = new Map(this.statuses);
+    copy.#values = new Map(this.#values);
+    copy.#jars = new Map(this.#jars);
+    copy.#prepared = new Map(this.#prepared);
+    copy.#omitted = new Set(this.#omitted);
+    copy.#workingForms = new Map(this.#workingForms);
+    copy.#next = this.#next;
+    return copy;
+  }
+
+  /** The ids, tokens and cookies of this replay, in the same order in each. */
+  get texts(): readonly string[] {
+    return [...this.#values.values(), ...[...this.#jars.values()].flatMap((jar) => [...jar.values()])];
+  }
+
+  /** Whether the state lies ahead. */
+  canReach({ before, without }: StartingState): boolean {
+    return this.#plan.requests
+      .slice(0, this.#next)
+      .every(({ name }) => name !== before && without.includes(name) === this.#omitted.has(name));
+  }
+
+  async advance({ before, without }: StartingState, context: ReplayContext): Promise<void> {
+    for (const planned of this.#plan.requests.slice(this.#next)) {
+      await this.#readMail(planned, context);
+      const prepared = this.#prepare(planned);
+      this.#prepared.set(planned, prepared);
+      if (planned.name === before) return;
+      if (without.includes(planned.name)) this.#omit(planned, cookiesOf(prepared.request));
+      else await this.#replay(planned, cookiesOf(prepared.request), context, before === null || this.#omitted.size === 0);
+      this.#next++;
+    }
+  }
+
+  /** Sends a prepared request. Until it has succeeded once, a refusal is followed by its fallbacks. Rejects if no answer comes. */
+  async send(planned: PlannedRequest, url: string, variant: number, timeoutMs?: number): Promise<ReplayedAnswer> {
+    const { request, shifted, alternatives, doubts } = this.#prepared.get(planned) ?? this.#prepare(planned);
+    const success = planned.winners.find(({ kind }) => kind === planned.kind) ?? (planned.isRefused ? undefined : planned);
+    const forms = [request, shifted, ...alternatives];
+    const attempt = async (message: RequestMessage): Promise<ReplayedAnswer> => {
+      const response = await sendRequest(url, withOtherKeys(message, planned.ownKeys, variant), timeoutMs);
+      const refusal = refusalOf(message, response, success?.entry.response);
+      if (refusal === null) this.#workingForms.set(planned, forms.indexOf(message));
+      return { response, refusal: refusal && { ...refusal, reason: [refusal.reason, ...doubts.slice(0, 1)].join(', and ') } };
+    };
+    const isUntried = !this.#workingForms.has(planned);
+    let answer = await attempt(forms[this.#workingForms.get(planned) ?? 0] ?? request);
+    if (success === undefined || answer.refusal?.status === CONFLICT) return answer;
+    if (shifted !== null && !this.#workingForms.has(planned)) answer = await attempt(shifted);
+    // A request that was recorded with this refusal may send a wrong key on purpose.
+    if (!isUntried || answer.refusal === null || answer.refusal.status === planned.entry.response.status) return answer;
+    for (const message of alternatives.filter((each) => each !== null)) {
+      // An overlapping request has shown that the first form is right.
+      if (this.#workingForms.get(planned) === 0) break;
+      const other = await attempt(message);
+      if (other.refusal === null || other.refusal.status === CONFLICT) return other;
+    }
+    return answer;
+  }
+
+  /** After a logout that is left out, the client goes on as a new visitor, and the login stays valid. */
+  #omit(planned: PlannedRequest, sent: Jar): void {
+    this.#omitted.add(planned.name);
+    this.#jars.set(
+      planned,
+      planned.isLogout ? new Map([...sent].filter(([name, value]) => isCsrfName(name) || !looksGenerated(percentDecode(value)))) : sent,
+    );
+  }
+
+  async #replay(planned: PlannedRequest, sent: Jar, context: ReplayContext, mustSucceed: boolean): Promise<void> {
+    const { name, entry, isReading, isOperation, isRefused } = planned;
+    const { response, refusal } = await this.send(planned, context.url, 0, TIMEOUT_MS).catch((error: Error) => ({
+      response: null,
+      refusal: { status: 0, reason: `no answer (${error.message})` },
+    }));
+    this.statuses.set(name, refusal?.status ?? response?.status ?? 0);
+    this.#jars.set(planned, response === null ? sent : jarAfter(sent, response, Date.now()));
+    const origins = [...planned.provides].filter(({ mail }) => mail === undefined);
+    if (response !== null && origins.length > 0)
+      this.#take(
+        origins,
+        valuesOfResponse(
+          response,
+          origins.map(({ place }) => place),
+        ),
+        entry.response,
+      );
+    if (isReading && !isOperation) return;
+    if (refusal !== null && !isRefused && planned.winners.length === 0 && mustSucceed) {
+      const hidden = describeHiddenValues(this.#prepared.get(planned)?.request ?? entry.request, entry.variables);
+      this.failures.set(name, `${name} (${describeRequest(entry.request)}) no longer replays: it got ${refusal.reason}${hidden}`);
+    }
+    await context.settle(name);
+  }
+
+  #take(origins: readonly Origin[], values: readonly FoundValue[], recorded?: ResponseMessage): void {
+    for (const [origin, value] of locateValues(origins, values, recorded)) this.#values.set(origin, value);
+  }
+
+  #sourceOf({ index }: Origin): PlannedRequest {
+    return this.#plan.requests.find((each) => each.index === index) as PlannedRequest;
+  }
+
+  /** The mail that stands for a recorded one: the same in the order of those with its recipients and, unless that has changed, its subject. */
+  #findMail(origin: Origin, mailbox: readonly RecordedMail[]): RecordedMail | undefined {
+    const recorded = this.#sourceOf(origin).entry.mail[origin.mail as number] as RecordedMail;
+    const all = this.#plan.requests.flatMap(({ name, entry }) => (this.#omitted.has(name) ? [] : entry.mail));
+    const findBy = (keyOf: (mail: RecordedMail) => string): RecordedMail | undefined => {
+      const isAlike = (mail: RecordedMail): boolean => keyOf(mail) === keyOf(recorded);
+      return mailbox.filter(isAlike)[all.filter(isAlike).indexOf(recorded)];
+    };
+    return findBy((mail) => `${mail.to.map(digestOf)} ${digestOfSubject(mail.subject)}`) ?? findBy(({ to }) => String(to.map(digestOf)));
+  }
+
+  async #readMail({ origins }: PlannedRequest, { mail, sleep }: ReplayContext): Promise<void> {
+    let leftMs = MAIL_WAIT_MS[this.#omitted.size + this.failures.size > 0 ? 'doubtful' : 'usual'];
+    for (const candidates of origins.values())
+      for (const origin of candidates) {
+        if (this.#values.has(origin)) break;
+        if (origin.mail === undefined) continue;
+        const recorded = this.#sourceOf(origin).entry.mail[origin.mail] as RecordedMail;
+        if (isAssumed(recorded)) {
+          const find = (): string | undefined => findAssumedValue(origin, recorded, mail, new Set(this.#values.values()));
+          for (leftMs = Math.min(leftMs, ASSUMED_MAIL_WAIT_MS); leftMs > 0 && !find(); leftMs -= MAIL_POLL_MS) await sleep(MAIL_POLL_MS);
+          const value = find();
+          if (value !== undefined) this.#values.set(origin, value);
+          continue;
+        }
+        const isOnlyInMail = !candidates.some((each) => this.#values.has(each));
+        for (; isOnlyInMail && leftMs > 0 && this.#findMail(origin, mail) === undefined; leftMs -= MAIL_POLL_MS) await sleep(MAIL_POLL_MS);
+        const found = this.#findMail(origin, mail);
+        if (found !== undefined) this.#take([origin], valuesOfMail(found));
+      }
+  }
+
+  #cookiesFor(planned: PlannedRequest, visit: Visit): Jar {
+    const { cookieNames, requests } = this.#plan;
+    const [recorded, jar] = [[...cookiesOf(planned.entry.request)], new Map<string, string>()];
+    for (const [name, value] of recorded) {
+      const source = planned.cookieSources.get(name);
+      const current = source === undefined ? rewriteCookie(name, value, visit) : this.#jars.get(source)?.get(name);
+      if (current !== undefined) jar.set(name, current);
+    }
+    // A cookie that the service has added or renamed since follows the session, whose cookie is the longest.
+    const [session] = recorded.sort(([, a], [, b]) => b.length - a.length).flatMap(([name]) => planned.cookieSources.get(name) ?? []);
+    const wereCookiesRemoved = cookieNames.size === 0 && planned.entry.effects === undefined;
+    const previous = wereCookiesRemoved ? requests[this.#next - 1] : session;
+    for (const [name, value] of (previous && this.#jars.get(previous)) ?? []) if (!cookieNames.has(name)) jar.set(name, value);
+    return jar;
+  }
+
+  /** A request that was left out has handed out no new version or token, so the one that it would have sent still holds. */
+  #unusedValueOf(origin: Origin, field: string): string | undefined {
+    const source = this.#sourceOf(origin);
+    return this.#omitted.has(source.name) ? this.#prepared.get(source)?.fields.get(field) : undefined;
+  }
+
+  #prepare(planned: PlannedRequest): PreparedRequest {
+    const { entry } = planned;
+    const doubts = unsetVariablesOf(entry).map((name) => `the variable ${name} is not set`);
+    const fields = new Map<string, string>();
+    const takeAnew: Visit = (value, place) => {
+      const origins = planned.origins.get(slotOf(value, place)) ?? [];
+      const [[first], field] = [origins, `${place.name} ${nounOf(place)}`];
+      const current =
+        origins.map((origin) => this.#values.get(origin)).find((each) => each !== undefined) ??
+        (first && this.#unusedValueOf(first, field));
+      if (!isIdPlace(place) || isSecretName(place.name)) fields.set(field, current ?? value);
+      if (current === undefined && first !== undefined) {
+        const source = `${first.mail === undefined ? 'the answer to' : 'a mail after'} ${describeRequest(this.#sourceOf(first).entry.request)}`;
+        doubts.push(`its ${place.name || 'value'} was not found in ${source}`);
+      }
+      return current;
+    };
+    const jar = this.#cookiesFor(planned, takeAnew);
+    const recorded = [...cookiesOf(entry.request)];
+    // A script copies its CSRF token from a cookie.
+    const copyCookie: Visit = (value, place) => {
+      const isGuessed = this.#plan.cookieNames.size === 0 && isCsrfName(place.name) && !planned.origins.has(slotOf(value, place));
+      const name = isGuessed ? [...jar.keys()].find(isCsrfName) : recorded.find(([, each]) => percentDecode(each) === value)?.[0];
+      const current = name !== undefined && looksGenerated(value) ? jar.get(name) : undefined;
+      return current && percentDecode(current);
+    };
+    const renew: Visit = (value, place) => copyCookie(value, place) ?? takeAnew(value, place);
+    const recordedRequest = omitWithheld(withCookies(entry.request, jar));
+    const alternatives = (entry.alternatives ?? []).map((request) =>
+      this.#prepare({ ...planned, entry: { ...entry, request, alternatives: [] } }),
+    );
+    return {
+      request: rewriteRequest(recordedRequest, renew),
+      shifted: shiftDates(recordedRequest, renew, entry.startedMs, Date.now()),
+      alternatives: alternatives.flatMap(({ request, shifted }) => [request, shifted]),
+      doubts: mayHavePassedDate(entry, Date.now()) ? [...doubts, 'a date in it may have passed'] : doubts,
+      fields,
+    };
+  }
+}

@@ -1,0 +1,127 @@
+/** The databases that a program can ask for, and the choice of their engines. Each is a node that serves the others under its name. */
+import { LightconeError } from '../../../base/core/index.ts';
+import type { Plan } from '../../../simulator/index.ts';
+import { SENTINEL_PORT } from '../../wire/index.ts';
+import type { Database, SqlClient } from './database.ts';
+import type { Engine } from './engine.ts';
+import { realEngine } from './lockstep/engine.ts';
+import { RealServer } from './lockstep/real-server.ts';
+import { mongodb } from './mongodb/database.ts';
+import { mysql } from './mysql/database.ts';
+import { postgres } from './postgres/database.ts';
+import { redis } from './redis/database.ts';
+
+/** The order is that of lists in messages. */
+export const databases = {
+  redis,
+  postgres,
+  mysql,
+  mongodb,
+};
+
+export type DatabaseName = keyof typeof databases;
+export const databaseNames = Object.keys(databases) as readonly DatabaseName[];
+
+/** Those that take a `setup` of SQL files. */
+export const sqlDatabases = databaseNames.filter((name) => databases[name].sql !== undefined);
+
+/** The first of a program's databases that takes SQL files. `checkedSetup` has made sure that there is one. */
+export function sqlTargetOf(names: readonly DatabaseName[]): SqlClient & { readonly name: DatabaseName } {
+  const name = names.find((each) => sqlDatabases.includes(each)) as DatabaseName;
+  return { ...(databases[name].sql as SqlClient), name };
+}
+
+/** The kind of database that clients reach at that port. */
+export const databaseAtPort = (port: number): Database | undefined =>
+  port === SENTINEL_PORT ? redis : Object.values(databases).find((database) => database.port === port);
+
+type EngineName = 'real' | 'stand-in';
+/** For all databases, or for each. */
+export type EngineChoice = EngineName | { readonly [name in DatabaseName]?: EngineName };
+
+const VARIABLE = 'LIGHTCONE_ENGINE';
+const isEngineName = (value: unknown): value is EngineName => value === 'real' || value === 'stand-in';
+
+export const isEngineChoice = (value: unknown): boolean =>
+  typeof value === 'object' && value !== null
+    ? Object.entries(value).every(([name, engine]) => Object.hasOwn(databases, name) && isEngineName(engine))
+    : isEngineName(value);
+
+function engineFromEnvironment(): EngineName | undefined {
+  const value = process.env[VARIABLE] || undefined;
+  if (value === undefined || isEngineName(value)) return value;
+  throw new LightconeError('LC_USAGE', `${VARIABLE} must be real or stand-in, not ${JSON.stringify(value)}`, { value });
+}
+
+/** The real server where it can run, unless one was chosen. Throws LC_USAGE or LC_ENVIRONMENT. */
+export function chooseEngine(
+  name: DatabaseName,
+  choice: EngineChoice | undefined,
+  { server, standIn }: Database = databases[name],
+): Engine {
+  const chosen = (typeof choice === 'object' ? choice[name] : choice) ?? (standIn && engineFromEnvironment());
+  if (chosen === 'stand-in') {
+    if (standIn !== undefined) return standIn;
+    throw new LightconeError('LC_USAGE', `${name} has no stand-in: choose \`engine: { ${name}: 'real' }\``, { database: name });
+  }
+  const real = realEngine(server);
+  if (!(real instanceof Error)) return real;
+  const reason = `the real ${server.title} cannot run here: ${real.message}`;
+  // Who names a binary wants that one.
+  if (standIn === undefined || chosen === 'real' || process.env[server.variable])
+    throw new LightconeError('LC_ENVIRONMENT', reason, { database: name });
+  const prepare = async (): Promise<void> => {
+    await standIn.prepare?.().catch((error: Error) => {
+      throw new LightconeError('LC_ENVIRONMENT', `${error.message}; ${reason}`, { database: name }, error);
+    });
+  };
+  return { ...standIn, prepare, notTested: `${standIn.notTested}; ${reason}` };
+}
+
+/** The settings of a plan name its real servers. Runs that were saved before there were any name none. */
+export const enginesOfPlan = ({ backends = [], settings }: Plan): EngineChoice =>
+  Object.fromEntries(databaseNames.filter((name) => backends.includes(name)).map((name) => [name, name in settings ? 'real' : 'stand-in']));
+
+export interface EngineDiagnosis {
+  readonly database: DatabaseName;
+  /** The real server if it can run, or else its stand-in, or null. */
+  readonly engine: string | null;
+  /** Why the real server cannot run; null if it can. */
+  readonly lacks: string | null;
+}
+
+/** For `doctor`. Compiles the C code if that has not been done, and starts the server once. */
+export function diagnoseEngine(database: DatabaseName): EngineDiagnosis {
+  const { server, standIn } = databases[database];
+  try {
+    const real = new RealServer(server);
+    real.tryOut();
+    return { database, engine: real.label, lacks: null };
+  } catch (error) {
+    return { database, engine: standIn?.label ?? null, lacks: (error as Error).message };
+  }
+}
+
+const needed = new Set<Engine>();
+
+/** The next runs need these. */
+export function needEngines(engines: Iterable<Engine>): void {
+  for (const engine of engines) needed.add(engine);
+}
+
+/** Rejects with LC_ENVIRONMENT where one cannot run. */
+export async function databasesReady(): Promise<void> {
+  for (const engine of needed) {
+    try {
+      await engine.prepare?.();
+    } catch (error) {
+      // Later programs of this process may not need it.
+      needed.delete(engine);
+      throw error;
+    }
+  }
+}
+
+export function stopDatabases(): void {
+  for (const engine of needed) engine.stop?.();
+}

@@ -1,0 +1,82 @@
+/** The routes by which a project's own settings reach the databases of a program: any host, user and password, with or without TLS. */
+import { bson } from '../../../../base/node/lazy-packages.ts';
+import { SENTINEL_PORT } from '../../../wire/index.ts';
+import type { AdapterLink, ClientAdapter, Route } from '../../runtime/network/routes.ts';
+import { hostOf } from '../../runtime/network/tcp-handle.ts';
+import type { Life } from '../../runtime/process/life.ts';
+import type { ProgramDatabases } from '../addresses.ts';
+import { type DatabaseName, databases } from '../databases.ts';
+import { DEFAULT_DATABASE as MONGODB_DATABASE } from '../mongodb/server.ts';
+import { DEFAULT_DATABASE as MYSQL_DATABASE } from '../mysql/server.ts';
+import { nodesOf } from '../replicas/layout.ts';
+import { Logins } from './logins.ts';
+import { MongodbLogin } from './mongodb-login.ts';
+import { MysqlLogin } from './mysql-login.ts';
+import { PostgresLogin } from './postgres-login.ts';
+import { createRedisLogin } from './redis-login.ts';
+
+interface Protocol {
+  readonly usualDatabase: string;
+  readonly socketPath: RegExp;
+  readonly srvPrefix?: string;
+  createAdapter(link: AdapterLink, logins: Logins): ClientAdapter;
+}
+
+const PROTOCOLS: { readonly [name in DatabaseName]: Protocol } = {
+  redis: { usualDatabase: '0', socketPath: /\/(redis|valkey)[\w-]*\.sock$/, createAdapter: createRedisLogin },
+  postgres: {
+    usualDatabase: 'postgres',
+    socketPath: /\/\.s\.PGSQL\.\d+$/,
+    createAdapter: (link, logins) => new PostgresLogin(link, logins),
+  },
+  mysql: {
+    usualDatabase: MYSQL_DATABASE,
+    socketPath: /\/(mysql|mariadb)d?\.sock$/,
+    createAdapter: (link, logins) => new MysqlLogin(link, logins),
+  },
+  mongodb: {
+    usualDatabase: MONGODB_DATABASE,
+    socketPath: /\/mongodb-\d+\.sock$/,
+    srvPrefix: '_mongodb._tcp.',
+    createAdapter: (link, logins) => new MongodbLogin(link, logins),
+  },
+};
+
+interface DatabaseRoute extends Route {
+  readonly logins: Logins;
+}
+
+function createRoute(name: DatabaseName, program: ProgramDatabases, isSetup: boolean): DatabaseRoute {
+  const { usualDatabase, socketPath, srvPrefix, createAdapter } = PROTOCOLS[name];
+  const { databases: listed = [], addresses } = program.servers?.[name] ?? {};
+  const logins = new Logins({ server: name, usualDatabase, listed, isSetup });
+  const { port } = databases[name];
+  // On first use within a service, the library would land in that process's module cache, and the run would not repeat.
+  if (name === 'mongodb') bson();
+  return {
+    node: name,
+    port,
+    usualPorts: [port],
+    addresses,
+    members: nodesOf(name, program),
+    socketPath,
+    srvPrefix,
+    logins,
+    createAdapter: (link) => createAdapter(link, logins),
+  };
+}
+
+/** For one run, whose processes share what is known about users and database names. */
+export function createDatabaseRoutes(program: ProgramDatabases, isSetup = false): readonly Route[] {
+  const sentinels = program.clusters?.flatMap((cluster) => cluster.sentinels) ?? [];
+  return [
+    ...program.databases.map((name) => createRoute(name, program, isSetup)),
+    ...sentinels.map((node) => ({ node, port: SENTINEL_PORT, usualPorts: [], createAdapter: createRedisLogin })),
+  ];
+}
+
+/** The database that the services use. Undefined in runs that earlier releases saved. Throws LC_USAGE if it is unclear. */
+export function databaseOfServices(life: Life, name: DatabaseName): string | undefined {
+  const route = hostOf(life).router.routes.find((each): each is DatabaseRoute => each.node === name && 'logins' in each);
+  return route?.logins.databaseOfQueries();
+}

@@ -1,0 +1,76 @@
+/** The sentences about a search that the command and `checkProgram` both print. */
+
+import { oneLine, plural } from '../../../../verdicts/report/index.ts';
+import { type ComparisonCoverage, headlineOf, type ReviewItem } from '../../../race-search/index.ts';
+import { describeRollouts } from '../rollouts/rollout-coverage.ts';
+import type { SearchOutcome } from './outcome.ts';
+
+export function describeComparison({
+  operations,
+  pairs,
+  skippedPairs,
+  triples,
+  retries,
+  redeliveries,
+  experiments,
+}: ComparisonCoverage): string {
+  return [
+    `${operations.done} of ${plural(operations.total, 'operation')}`,
+    ...(pairs.total + skippedPairs === 0 ? [] : [`${pairs.done} of ${plural(pairs.total, 'pair')}`]),
+    ...(skippedPairs === 0 ? [] : [`${plural(skippedPairs, 'pair')} without shared data skipped`]),
+    ...(triples.total === 0 ? [] : [`${triples.done} of ${plural(triples.total, 'triple')}`]),
+    ...(retries.total === 0 ? [] : [`${retries.done} of ${retries.total} interrupted and retried`]),
+    ...(redeliveries === undefined || redeliveries.total === 0 ? [] : [`${redeliveries.done} of ${redeliveries.total} delivered again`]),
+    plural(experiments, 'experiment'),
+  ].join(', ');
+}
+
+/** One line, whatever line breaks and control characters the user's data has. */
+export const describeReviewItem = (item: ReviewItem): string =>
+  oneLine(`${item.name}: ${headlineOf(item)} (may be harmless: ${item.reason})`);
+
+/** `strictOption` is `--strict` for the command. */
+export const howToSettle = (strictOption: string): string =>
+  `To settle one, add its name to \`accept\` or its data to \`ignore\`; ${strictOption} makes them findings.`;
+
+/** The end of the line with the verdict. Empty if there is nothing to review. */
+export const reviewCount = (review: readonly ReviewItem[] = []): string => (review.length === 0 ? '' : `; ${review.length} to review`);
+
+/** The section "To review" of `checkProgram`. Empty if there is nothing to review. */
+export function reviewSection({ review = [] }: SearchOutcome): readonly string[] {
+  if (review.length === 0) return [];
+  return ['To review:', ...review.map((item) => `  ${describeReviewItem(item)}`), howToSettle('`strict: true`')];
+}
+
+/** Everything but the findings and the items to review. */
+export function outcomeLines({
+  findings,
+  unconfirmed,
+  accepted,
+  acceptedNotSeen,
+  comparison,
+  rollouts,
+  left,
+  error,
+}: SearchOutcome<unknown>): readonly string[] {
+  // Without findings, these are the reason of the verdict.
+  const gaps = [
+    ...(rollouts?.gaps ?? []).map((gap) => `note: ${gap}`),
+    ...(comparison?.gaps ?? []).map((gap) => `not compared: ${gap}`),
+    ...(left.length === 0 ? [] : [`not covered yet: ${left.join(', ')}`]),
+  ];
+  const gone = comparison?.gone;
+  return [
+    ...(gone === undefined ? [] : [`${gone.name} is gone: tried in ${plural(gone.orders, 'order')}`]),
+    ...unconfirmed.map(({ finding: { name, summary, failure }, reason }) =>
+      [`seen in seed ${failure.seed}, but not confirmed: ${name}: ${summary}`, ...(findings.length > 0 ? [reason] : [])].join('; '),
+    ),
+    ...(rollouts === undefined ? [] : describeRollouts(rollouts)),
+    ...(comparison === undefined ? [] : [`compared with serial runs: ${describeComparison(comparison.coverage)}`]),
+    ...(comparison?.notes ?? []).map((note) => `note: ${note}`),
+    ...accepted.map(({ name, reason }) => `accepted: ${name} (${reason})`),
+    ...acceptedNotSeen.map((entry) => `accepted, but no longer found: ${entry}`),
+    ...(findings.length > 0 ? gaps : []),
+    ...(error === undefined ? [] : [`an error ended the search early: ${error}`]),
+  ].map(oneLine);
+}
