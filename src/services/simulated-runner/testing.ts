@@ -8,7 +8,7 @@ import type { FaultKind } from '../../verdicts/scenario/index.ts';
 import { type DatabaseName, databases } from './databases/databases.ts';
 import { realEngine } from './databases/lockstep/engine.ts';
 import { NO_FILES, restoreFolder } from './databases/lockstep/folders.ts';
-import type { ProgramDefinition } from './definition/definition.ts';
+import type { ProgramDefinition } from '../definition/definition.ts';
 import { TRIED } from './run/node-version/self-test.ts';
 import { inTurn, simulatedProgram } from './run/simulation.ts';
 import { drawProgramPlan } from './run/subject.ts';
@@ -108,7 +108,7 @@ export function installedServer(name: DatabaseName): { binary: string; args: rea
 // For the benchmark real-bugs, which checks definitions and runs them on real processes.
 export { databases } from './databases/databases.ts';
 export { accepts, HOST } from './databases/listening.ts';
-export { checkedOperations } from './definition/operations.ts';
+export { checkedOperations } from '../definition/operations.ts';
 // For `npm run docs`, which copies their words.
 export { effects } from './faults/kinds.ts';
 export { stepWords } from './run/rollout/settings.ts';

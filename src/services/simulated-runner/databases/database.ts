@@ -6,7 +6,7 @@ import type { RequestReader } from '../../wire/index.ts';
 import type { Engine } from './engine.ts';
 import type { RealServer } from './lockstep/real-server.ts';
 import type { ServerKind } from './lockstep/servers.ts';
-import type { SqlFile } from './migrations.ts';
+import type { SqlFile } from '../../definition/sql-files/migrations.ts';
 import type { Replication } from './replication.ts';
 
 /** How long a database has to start. */

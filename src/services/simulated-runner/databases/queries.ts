@@ -7,7 +7,7 @@ import { isDocument, MONGODB_PORT, REDIS_PORT } from '../../wire/index.ts';
 import { hostOf } from '../runtime/network/tcp-handle.ts';
 import { checkFieldsInRun } from '../runtime/process/check-fields.ts';
 import { current, type Life, stopRun } from '../runtime/process/life.ts';
-import type { ProgramDatabases } from './addresses.ts';
+import type { ProgramDatabases } from '../../definition/databases/addresses.ts';
 import { type DatabaseName, databases, sqlDatabases } from './databases.ts';
 import { databaseOfServices } from './logins/database-routes.ts';
 import { DEFAULT_DATABASE } from './mongodb/server.ts';

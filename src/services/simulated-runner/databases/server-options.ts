@@ -1,6 +1,6 @@
 /** The `servers` of a program: settings of its database servers, and the databases that they hold. */
 import { type DatabaseName, databases } from './databases.ts';
-import type { SqlFile } from './migrations.ts';
+import type { SqlFile } from '../../definition/sql-files/migrations.ts';
 
 export interface ServerOptions {
   /** As in the server's configuration file: `{ max_connections: 20 }`, `{ 'min-replicas-to-write': 1 }`. */

@@ -5,7 +5,7 @@
 import type { Random } from '../../../base/core/index.ts';
 import type { Fault, FaultAction } from '../../../verdicts/scenario/index.ts';
 import type { ServiceRequest } from '../../wire/index.ts';
-import type { ClusterLayout } from '../databases/replicas/layout.ts';
+import type { ClusterLayout } from '../../definition/databases/layout.ts';
 import type { EffectContext, Hit, Target } from './effect-context.ts';
 import type { Incident, Moment } from './incident.ts';
 import type { Place } from './survey.ts';

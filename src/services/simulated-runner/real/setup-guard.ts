@@ -3,7 +3,7 @@
  * read an env file past them, as with dotenv's `override`. This guards against accidents in Node.js, and does not see native drivers.
  */
 import { databaseKinds, findAddresses, usualPortOf } from '../../server-addresses/index.ts';
-import { variablesOfFile } from '../definition/loaded-variables.ts';
+import { variablesOfFile } from '../../definition/loaded-variables.ts';
 
 const guardSource = (ports: readonly number[]): string => `
 import { Socket } from 'node:net';

@@ -1,9 +1,9 @@
 /** The environment variables of an instance. */
 import { type NodeId, synchronous } from '../../../base/core/index.ts';
-import { type DatabaseAddresses, databaseAddressesOf, databaseVariables } from '../databases/addresses.ts';
-import type { CheckedService, NodeAddress } from '../definition/definition.ts';
-import { PORT } from '../definition/deployment.ts';
-import { numbersAsText, type Variables } from '../definition/env-file.ts';
+import { type DatabaseAddresses, databaseAddressesOf, databaseVariables } from '../../definition/databases/addresses.ts';
+import type { CheckedService, NodeAddress } from '../../definition/definition.ts';
+import { PORT } from '../../definition/deployment.ts';
+import { numbersAsText, type Variables } from '../../definition/env-file.ts';
 import { DATA_FOLDER, HOME_FOLDER } from '../runtime/disk/disk.ts';
 import { instancesOf, urlOfInstance } from './start-command.ts';
 

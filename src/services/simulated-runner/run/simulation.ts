@@ -5,7 +5,7 @@ import { LightconeError } from '../../../base/core/index.ts';
 import { surroundLoads } from '../../../base/node/lazy-packages.ts';
 import type { Subject } from '../../../simulator/index.ts';
 import { databasesReady, stopDatabases } from '../databases/databases.ts';
-import { type CheckedProgram, checkedProgram } from '../definition/definition.ts';
+import { type CheckedProgram, checkedProgram } from '../../definition/definition.ts';
 import { readLog } from '../runtime/cache/results.ts';
 import { simulateChildProcesses } from '../runtime/children/child-processes.ts';
 import { simulateContainer } from '../runtime/container/container.ts';

@@ -15,9 +15,9 @@ import { type Fault, resolveFault, targetResolver } from '../../../verdicts/scen
 import { chooseEngine, type DatabaseName, databases } from '../databases/databases.ts';
 import { serverNodeOf } from '../databases/lockstep/server-node.ts';
 import { createDatabaseRoutes } from '../databases/logins/database-routes.ts';
-import { databaseNodesOf } from '../databases/replicas/layout.ts';
-import type { CheckedProgram, CheckedService } from '../definition/definition.ts';
-import type { Instance } from '../definition/deployment.ts';
+import { databaseNodesOf } from '../../definition/databases/layout.ts';
+import type { CheckedProgram, CheckedService } from '../../definition/definition.ts';
+import type { Instance } from '../../definition/deployment.ts';
 import type { FaultTargets } from '../faults/fault-kind.ts';
 import { LOSE_ANSWER } from '../faults/incident.ts';
 import { setFirstDate } from '../faults/kinds/calendar.ts';

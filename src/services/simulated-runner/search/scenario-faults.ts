@@ -2,7 +2,7 @@
 
 import { LightconeError, Random } from '../../../base/core/index.ts';
 import { defineScenario, type Fault, type FaultAction, resolveFault, targetResolver } from '../../../verdicts/scenario/index.ts';
-import { checkedFaults } from '../definition/faults.ts';
+import { checkedFaults } from '../../definition/faults.ts';
 import type { FaultTargets } from '../faults/fault-kind.ts';
 import { LOSE_ANSWER } from '../faults/incident.ts';
 import { CALENDAR, edgesOfProgram, meetEdge } from '../faults/kinds/calendar.ts';

@@ -8,7 +8,7 @@ import { type CampaignResult, evidenceIn, noResults, type Plan, type RunResult }
 import { plural } from '../../../verdicts/report/index.ts';
 import { hasPendingRemedy } from '../../race-search/index.ts';
 import { statusOfCode } from '../../wire/index.ts';
-import { hasComparison } from '../definition/operations.ts';
+import { hasComparison } from '../../definition/operations.ts';
 import { Complaints } from '../run/complaints.ts';
 import type { UpgradedProgram } from '../run/releases/release.ts';
 import { inTurn, type SimulatedProgram } from '../run/simulation.ts';

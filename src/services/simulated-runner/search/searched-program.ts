@@ -1,9 +1,9 @@
 /** A program of either form, ready for a search: with `model`, `write` and `read`, or with its own `operations`. */
 import type { RunResult, Subject } from '../../../simulator/index.ts';
-import { type CheckedProgram, type CheckedService, hasOwnOperations } from '../definition/definition.ts';
-import { checkedOperations } from '../definition/operations.ts';
-import { shareRedactor } from '../definition/secrets/env-secrets.ts';
-import { checkedSetup } from '../definition/setup.ts';
+import { type CheckedProgram, type CheckedService, hasOwnOperations } from '../../definition/definition.ts';
+import { checkedOperations } from '../../definition/operations.ts';
+import { shareRedactor } from '../../definition/secrets/env-secrets.ts';
+import { checkedSetup } from '../../definition/setup.ts';
 import type { ProgramFault } from '../faults/kinds.ts';
 import type { Complaints } from '../run/complaints.ts';
 import { operationsSubjects, type Subjects } from '../run/operations/subject.ts';

@@ -5,7 +5,7 @@ import { commandOfTest } from '../../../clusters/suites/index.ts';
 import type { Subject } from '../../../simulator/index.ts';
 import { plural, shellWord } from '../../../verdicts/report/index.ts';
 import { replicaLines } from '../databases/replicas/coverage.ts';
-import type { Redactor } from '../definition/secrets/redactor.ts';
+import type { Redactor } from '../../definition/secrets/redactor.ts';
 import { effectLines, type FaultCoverage } from '../faults/fault-coverage.ts';
 import { parseShard, seedsOfShard } from './shards.ts';
 import { vitestTimeoutMs } from './time-in-vitest.ts';

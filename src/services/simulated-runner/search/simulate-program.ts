@@ -10,7 +10,7 @@ import { type AnyNode, type Plan, type RunControls, type RunResult, type Subject
 import { faultInWords, indentRest } from '../../../verdicts/report/index.ts';
 import type { FaultAction } from '../../../verdicts/scenario/index.ts';
 import type { HostRequest } from '../../wire/index.ts';
-import { addressIn, databaseAddressesOf } from '../databases/addresses.ts';
+import { addressIn, databaseAddressesOf } from '../../definition/databases/addresses.ts';
 import { createQueries, type Queries } from '../databases/queries.ts';
 import type { Failover } from '../databases/replicas/cluster.ts';
 import {
@@ -19,10 +19,10 @@ import {
   DEPLOYMENT_FIELDS,
   type DeploymentDefinition,
   type ServiceDefinition,
-} from '../definition/definition.ts';
-import { checkDefinitionFields } from '../definition/deployment.ts';
-import { redactorOf } from '../definition/secrets/env-secrets.ts';
-import { forPrinting, redactError } from '../definition/secrets/redactor.ts';
+} from '../../definition/definition.ts';
+import { checkDefinitionFields } from '../../definition/deployment.ts';
+import { redactorOf } from '../../definition/secrets/env-secrets.ts';
+import { forPrinting, redactError } from '../../definition/secrets/redactor.ts';
 import type { FaultTargets } from '../faults/fault-kind.ts';
 import { CALENDAR } from '../faults/kinds/calendar.ts';
 import { drawFault, type ProgramFault } from '../faults/kinds.ts';

@@ -4,7 +4,7 @@ import { MYSQL_PORT, MysqlRequests, mysqlInWords } from '../../../wire/index.ts'
 import type { Database } from '../database.ts';
 import { connectMysql, loadMysql, MYSQL_LIBRARY } from './queries.ts';
 import { DEFAULT_DATABASE, mysqlServer } from './server.ts';
-import { runSqlFiles } from './setup-sql.ts';
+import { runSqlFiles } from '../../../definition/sql-files/send-mysql.ts';
 
 /** Where the server listens and keeps its files, what its first files depend on, and what keeps its runs repeatable. */
 const RESERVED_SETTINGS = [

@@ -7,7 +7,7 @@ import { type Database, START_MS } from '../database.ts';
 import { connectPostgres } from './queries.ts';
 import { postgresReplication } from './replication.ts';
 import { postgresServer } from './server.ts';
-import { runSqlFiles } from './setup-sql.ts';
+import { runSqlFiles } from '../../../definition/sql-files/send-postgres.ts';
 import { postgresStandIn } from './stand-in/stand-in.ts';
 
 const system = systemNamed('postgres');

@@ -15,7 +15,7 @@ import type { RealServer } from '../lockstep/real-server.ts';
 import { type ClientWatcher, type Membership, ServerNode } from '../lockstep/server-node.ts';
 import type { Agent, MemberSetup, Replication } from '../replication.ts';
 import { type ReplicaEvent, replicaGoal } from './coverage.ts';
-import { type ClusterLayout, orchestratorOf } from './layout.ts';
+import { type ClusterLayout, orchestratorOf } from '../../../definition/databases/layout.ts';
 import { type AcknowledgedWrite, Ledger, type StaleRead } from './ledger.ts';
 import { type Administered, onNode, type Procedure } from './procedure.ts';
 

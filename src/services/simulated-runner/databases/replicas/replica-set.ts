@@ -3,7 +3,7 @@ import { type Life, stopRun } from '../../runtime/process/life.ts';
 import { Cluster, type ClusterParts, type Member } from './cluster.ts';
 import { Elections } from './elections.ts';
 import type { FailoverRequest, Orchestrator } from './failover-steps.ts';
-import { orchestratorOf } from './layout.ts';
+import { orchestratorOf } from '../../../definition/databases/layout.ts';
 import { ManagedFailover } from './managed-failover.ts';
 import { type Procedure, runProcedure, waitUntil } from './procedure.ts';
 import { Sentinels } from './sentinels.ts';

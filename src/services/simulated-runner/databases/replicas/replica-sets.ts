@@ -2,7 +2,7 @@
 import type { NodeId } from '../../../../base/core/index.ts';
 import type { Life } from '../../runtime/process/life.ts';
 import type { ClusterParts, Failover } from './cluster.ts';
-import { readerEndpointOf } from './layout.ts';
+import { readerEndpointOf } from '../../../definition/databases/layout.ts';
 import { ReplicaSet } from './replica-set.ts';
 
 export class ReplicaSets {

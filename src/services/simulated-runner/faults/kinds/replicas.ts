@@ -4,7 +4,7 @@ import type { FaultAction } from '../../../../verdicts/scenario/index.ts';
 import type { Member } from '../../databases/replicas/cluster.ts';
 import type { FailoverRequest } from '../../databases/replicas/failover-steps.ts';
 import { holdStream, pauseReplay } from '../../databases/replicas/lag.ts';
-import type { ClusterLayout } from '../../databases/replicas/layout.ts';
+import type { ClusterLayout } from '../../../definition/databases/layout.ts';
 import type { ReplicaSet } from '../../databases/replicas/replica-set.ts';
 import type { EffectContext, Target } from '../effect-context.ts';
 import { type Hit, hitOn } from '../effect-context.ts';

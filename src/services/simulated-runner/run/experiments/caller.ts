@@ -14,7 +14,7 @@ import {
 import { asUtf8, bodyInWords, type Http2Call, HttpMessage, HttpReader, requestLineOf, statusOfCode } from '../../../wire/index.ts';
 import { databaseAtPort } from '../../databases/databases.ts';
 import { createQueries, type Queries } from '../../databases/queries.ts';
-import type { CheckedOperations } from '../../definition/operations.ts';
+import type { CheckedOperations } from '../../../definition/operations.ts';
 import { Middlebox, type Passage, type Route, type Wiring } from '../../faults/middlebox.ts';
 import { parseBody } from '../../runtime/network/stubbed-host.ts';
 import type { Life, Scheduled } from '../../runtime/process/life.ts';

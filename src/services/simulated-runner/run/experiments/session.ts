@@ -22,7 +22,7 @@ import {
   throughViews,
 } from '../../../experiments/index.ts';
 import { openContents } from '../../databases/open-contents.ts';
-import { type CheckedOperations, needsPreparation } from '../../definition/operations.ts';
+import { type CheckedOperations, needsPreparation } from '../../../definition/operations.ts';
 import type { Wiring } from '../../faults/middlebox.ts';
 import { Kernel } from '../../runtime/network/kernel.ts';
 import { EPOCH_MS, type Life, outside, sleep, stopRun } from '../../runtime/process/life.ts';

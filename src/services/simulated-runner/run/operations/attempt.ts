@@ -2,7 +2,7 @@
 
 import { isError, LightconeError } from '../../../../base/core/index.ts';
 import { statusOfCode } from '../../../wire/index.ts';
-import type { OperationResult } from '../../definition/operations.ts';
+import type { OperationResult } from '../../../definition/operations.ts';
 import { parseBody } from '../../runtime/network/stubbed-host.ts';
 import { stopRun } from '../../runtime/process/life.ts';
 import { codeOf, type Requests, withRequests } from '../operation.ts';

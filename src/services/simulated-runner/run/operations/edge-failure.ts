@@ -3,7 +3,7 @@ import type { InvariantViolation } from '../../../../base/core/index.ts';
 import { plainValue } from '../../../experiments/index.ts';
 
 import { oneLine } from '../../../wire/index.ts';
-import type { OperationResult } from '../../definition/operations.ts';
+import type { OperationResult } from '../../../definition/operations.ts';
 import { formatDate } from '../../faults/kinds/calendar-edges.ts';
 import type { RunOfProgram } from '../run-of-program.ts';
 import { createViolation } from '../violations.ts';

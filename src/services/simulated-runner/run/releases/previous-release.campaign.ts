@@ -87,7 +87,7 @@ describe('the cache', () => {
   function startProcess(project: TestProject) {
     const [started, go] = [join(project.outer, 'started'), join(project.outer, 'go')];
     const build = `echo >> ${started}; while [ ! -e ${go} ]; do sleep 0.1; done`;
-    const script = `import { checkedOperations } from ${JSON.stringify(new URL('../../definition/operations.ts', import.meta.url))};
+    const script = `import { checkedOperations } from ${JSON.stringify(new URL('../../../definition/operations.ts', import.meta.url))};
       import { previousReleaseOf } from ${JSON.stringify(new URL('./previous-release.ts', import.meta.url))};
       const given = { entry: 'server.js', operations: { ping() {} }, upgradeFrom: { from: 'main', build: ${JSON.stringify(build)} } };
       previousReleaseOf(given, checkedOperations(given, 'test', import.meta.url), 'test', import.meta.url);`;

@@ -7,7 +7,7 @@ import { fileSystemOf } from '../../runtime/disk/file-system.ts';
 import { tsconfigOptionIn } from '../../runtime/modules/tsx-process.ts';
 import { resolveInProject } from '../../runtime/modules/typescript-project.ts';
 import type { Life } from '../../runtime/process/life.ts';
-import { parseNodeOptions } from '../../runtime/start/node-options.ts';
+import { parseNodeOptions } from '../../../definition/node-options.ts';
 import { ancestorsOf } from '../releases/paths.ts';
 import { runStartCommand } from '../start-command.ts';
 import { adaptTypeScriptTools } from './typescript-tools.ts';

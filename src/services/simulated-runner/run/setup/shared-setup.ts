@@ -3,7 +3,7 @@ import type { DatabaseName } from '../../databases/databases.ts';
 import type { Snapshot } from '../../databases/engine.ts';
 import type { RealEngine } from '../../databases/lockstep/engine.ts';
 import type { FileTree } from '../../databases/lockstep/folders.ts';
-import type { CheckedService } from '../../definition/definition.ts';
+import type { CheckedService } from '../../../definition/definition.ts';
 import { CachedResult, readLog } from '../../runtime/cache/results.ts';
 import { type PendingSetup, pendingSetupOf, type SetupResult } from '../backends.ts';
 import { keyOfProgram } from './cache-key.ts';

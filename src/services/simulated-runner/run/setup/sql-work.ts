@@ -1,10 +1,10 @@
 /** The SQL that a setup sends by itself, with the client of each database. */
 import { pathToFileURL } from 'node:url';
-import { addressIn, databaseAddressesOf, type ProgramDatabases } from '../../databases/addresses.ts';
+import { addressIn, databaseAddressesOf, type ProgramDatabases } from '../../../definition/databases/addresses.ts';
 import type { SqlClient } from '../../databases/database.ts';
 import { type DatabaseName, databases } from '../../databases/databases.ts';
 import { libraryPath } from '../../databases/libraries.ts';
-import type { SqlFile } from '../../databases/migrations.ts';
+import type { SqlFile } from '../../../definition/sql-files/migrations.ts';
 import { creationsOf } from '../../databases/server-options.ts';
 import { load } from '../../runtime/modules/load.ts';
 

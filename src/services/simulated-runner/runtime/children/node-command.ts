@@ -6,8 +6,8 @@ import { type Life, outside, refuse } from '../process/life.ts';
 import { setArguments } from '../process/process.ts';
 import { evaluate, findEntry } from '../start/entry.ts';
 import { launch, loadEnvFiles } from '../start/launch.ts';
-import { type NodeOption, parseNodeOptions } from '../start/node-options.ts';
-import { describeUnknownOption } from '../start/unknown-options.ts';
+import { type NodeOption, parseNodeOptions } from '../../../definition/node-options.ts';
+import { describeUnknownOption } from '../../../definition/unknown-options.ts';
 
 /** As Node.js hands them to libuv. `args` begins with the name of the program. */
 export interface SpawnOptions {

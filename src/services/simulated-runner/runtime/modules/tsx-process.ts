@@ -7,7 +7,7 @@ import { parseScript, wordsOfCommands } from '../../../../base/node/shell-syntax
 import { workingDirectoryOf } from '../container/working-directory.ts';
 import { afterRun } from '../process/after-run.ts';
 import { type Life, outside, stopRun } from '../process/life.ts';
-import type { NodeOption } from '../start/node-options.ts';
+import type { NodeOption } from '../../../definition/node-options.ts';
 import { manifestOf, resolveInProject, type TsxSettings } from './typescript-project.ts';
 
 const TSX = /(^|=|\/node_modules\/|\.bin\/)tsx([/@]|$)/;

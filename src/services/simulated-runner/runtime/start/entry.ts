@@ -8,7 +8,7 @@ import { transformTypeScript } from '../../../../base/node/lazy-packages.ts';
 import { isProjectFile, resolveInProject } from '../modules/typescript-project.ts';
 import { outside } from '../process/life.ts';
 import { internalBinding, requireInternal } from '../process/node-builtins.ts';
-import type { NodeOption } from './node-options.ts';
+import type { NodeOption } from '../../../definition/node-options.ts';
 
 interface Loader {
   eval(source: string, url: string, isEntryPoint: boolean): Promise<unknown>;

@@ -9,8 +9,8 @@ import { load } from '../modules/load.ts';
 import { isTypeScriptLoader, registerAsyncHooks } from '../modules/module-hooks.ts';
 import { detectTsx } from '../modules/tsx-process.ts';
 import { type Life, outside, refuse, stopRun } from '../process/life.ts';
-import { canBeSimulated, type NodeOption, parseNodeOptions, splitNodeOptions } from './node-options.ts';
-import { describeUnknownOption } from './unknown-options.ts';
+import { canBeSimulated, type NodeOption, parseNodeOptions, splitNodeOptions } from '../../../definition/node-options.ts';
+import { describeUnknownOption } from '../../../definition/unknown-options.ts';
 
 const optionsIn = (words: readonly string[]): readonly NodeOption[] => parseNodeOptions(words).options;
 

@@ -5,7 +5,7 @@ import type { Life } from '../process/life.ts';
 import { setArguments } from '../process/process.ts';
 import { evaluate, findEntry } from '../start/entry.ts';
 import { launch } from '../start/launch.ts';
-import { namesFile, parseNodeOptions } from '../start/node-options.ts';
+import { namesFile, parseNodeOptions } from '../../../definition/node-options.ts';
 import type { ThreadOptions } from './worker-options.ts';
 
 const EVAL_NAME = '[worker eval]';

@@ -3,7 +3,7 @@ import { isAbsolute, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type ResourceLimits, SHARE_ENV, type WorkerOptions } from 'node:worker_threads';
 import { internalBinding, requireInternal } from '../process/node-builtins.ts';
-import { type NodeOption, parseNodeOptions } from '../start/node-options.ts';
+import { type NodeOption, parseNodeOptions } from '../../../definition/node-options.ts';
 import { nodeError } from './node-errors.ts';
 
 export interface Entry {

@@ -11,8 +11,8 @@ import {
   type Extent,
   parseFindingName,
 } from '../../../race-search/index.ts';
-import type { CheckedOperations } from '../../definition/operations.ts';
-import { MOST_OPERATIONS } from '../../definition/recording.ts';
+import type { CheckedOperations } from '../../../definition/operations.ts';
+import { MOST_OPERATIONS } from '../../../definition/recording.ts';
 import type { ProgramFault } from '../../faults/kinds.ts';
 import { experimentIn } from '../../run/experiments/subject.ts';
 import { inTurn } from '../../run/simulation.ts';

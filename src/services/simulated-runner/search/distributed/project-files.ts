@@ -7,9 +7,9 @@ import { basename, dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { entriesOf, isFolder, statOf } from '../../../../base/node/optional-files.ts';
 import { matchesPattern } from '../../../race-search/index.ts';
-import type { CheckedService } from '../../definition/definition.ts';
-import { envFilesAround, envFilesOf, foldersUpFrom } from '../../definition/secrets/env-secrets.ts';
-import { startFolderOf } from '../../definition/start-fields.ts';
+import type { CheckedService } from '../../../definition/definition.ts';
+import { envFilesAround, envFilesOf, foldersUpFrom } from '../../../definition/secrets/env-secrets.ts';
+import { startFolderOf } from '../../../definition/start-fields.ts';
 import { textOf } from '../../run/releases/files.ts';
 import { ancestorsOf, isInPackages, isInside } from '../../run/releases/paths.ts';
 

@@ -3,9 +3,9 @@
 import type { SmallFailure } from '../../../../clusters/suites/index.ts';
 import type { Failure } from '../../../../simulator/index.ts';
 import { oneLine } from '../../../../verdicts/report/index.ts';
-import { redactorOf } from '../../definition/secrets/env-secrets.ts';
-import { publicNamesOf } from '../../definition/secrets/public-names.ts';
-import { redactValue } from '../../definition/secrets/redactor.ts';
+import { redactorOf } from '../../../definition/secrets/env-secrets.ts';
+import { publicNamesOf } from '../../../definition/secrets/public-names.ts';
+import { redactValue } from '../../../definition/secrets/redactor.ts';
 import { type ExplainedRun, explainRun } from '../../explanation/explain-run.ts';
 import { inTurn } from '../../run/simulation.ts';
 import type { Finding } from '../finding.ts';

@@ -2,8 +2,8 @@
 
 import { oneLine } from '../../../../verdicts/report/index.ts';
 import { acceptedReason, type DescribedFinding, findingKinds, type ReviewItem, unusedEntries } from '../../../race-search/index.ts';
-import { type PublicNames, publicNamesOf } from '../../definition/secrets/public-names.ts';
-import { redactValue } from '../../definition/secrets/redactor.ts';
+import { type PublicNames, publicNamesOf } from '../../../definition/secrets/public-names.ts';
+import { redactValue } from '../../../definition/secrets/redactor.ts';
 import type { Finding } from '../finding.ts';
 import { namesInFinding } from './finding-names.ts';
 import type { AcceptedFinding } from './outcome.ts';

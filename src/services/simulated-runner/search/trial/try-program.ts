@@ -2,7 +2,7 @@
 import type { NodeId } from '../../../../base/core/index.ts';
 import type { Plan, Subject } from '../../../../simulator/index.ts';
 import { type ExperimentReply, rehearseOperations } from '../../../experiments/index.ts';
-import { type CheckedOperations, checkedOperations, type PrepareContext } from '../../definition/operations.ts';
+import { type CheckedOperations, checkedOperations, type PrepareContext } from '../../../definition/operations.ts';
 import { setupLinesOf } from '../../run/backends.ts';
 import { withRequests } from '../../run/operation.ts';
 import { operationsSubjects, type Subjects } from '../../run/operations/subject.ts';

@@ -2,7 +2,7 @@
 
 import type { InvariantViolation } from '../../../../../base/core/index.ts';
 import { acceptedReason } from '../../../../race-search/index.ts';
-import type { CheckedOperations } from '../../../definition/operations.ts';
+import type { CheckedOperations } from '../../../../definition/operations.ts';
 import { goalsWith } from '../../../faults/fault-coverage.ts';
 import { type Life, sleep } from '../../../runtime/process/life.ts';
 import type { RunOfProgram } from '../../run-of-program.ts';

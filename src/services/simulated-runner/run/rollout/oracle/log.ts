@@ -2,7 +2,7 @@
 import type { NodeId } from '../../../../../base/core/index.ts';
 import type { FaultControls } from '../../../../../simulator/index.ts';
 import { createDecoder, type Decoder, type Exchange, HttpDecoder } from '../../../../wire/index.ts';
-import type { OperationResult } from '../../../definition/operations.ts';
+import type { OperationResult } from '../../../../definition/operations.ts';
 import type { MiddleboxListener, Route } from '../../../faults/middlebox.ts';
 import { currentFlow } from '../../../runtime/network/flows.ts';
 import type { Life } from '../../../runtime/process/life.ts';

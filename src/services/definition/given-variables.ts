@@ -1,0 +1,35 @@
+/** The variables with which the services are started, as far as they are known before any service has an address. */
+import { resolve } from 'node:path';
+import { isFile } from '../../base/node/optional-files.ts';
+import { databaseAddressesOf } from './databases/addresses.ts';
+import type { CheckedService, Runner } from './definition.ts';
+import { PORT } from './deployment.ts';
+import { numbersAsText, readDotenv, readEnvFiles, type Variables } from './env-file.ts';
+import { nodeOptionsOf, PLAIN_START, preloadedFilesOf, startFolderOf } from './start-fields.ts';
+
+function evaluateEnv(env: CheckedService['env'], program: CheckedService): Variables {
+  if (typeof env !== 'function') return numbersAsText(env);
+  const names = program.instances?.map(({ name }) => name) ?? Array.from({ length: program.nodes }, (_, i) => `n${i + 1}`);
+  const addressOf = (name = 'n1') => ({ name, host: name, port: PORT, url: `http://${name}:${PORT}`, folder: '/data' });
+  try {
+    return numbersAsText(env(addressOf(names[0]), names.map(addressOf), databaseAddressesOf(program)));
+  } catch {
+    // The start of the service reports the error, if the real addresses cause it too.
+    return {};
+  }
+}
+
+/** The first service wins, because clients ask it. A simulated service does not inherit the developer's environment. */
+export function givenVariablesOf(program: CheckedService, runner: Runner | undefined): Partial<Variables> {
+  const shared = evaluateEnv(program.env, program);
+  const services = (program.instances ?? [{ ...program, env: undefined }]).map(({ entry, command = PLAIN_START, env }) => {
+    const defined = { ...shared, ...evaluateEnv(env, program) };
+    const preloaded = readEnvFiles(preloadedFilesOf(command).filter(isFile), defined);
+    const ofNode = nodeOptionsOf(command)
+      .flatMap(({ name, value }) => (name.startsWith('--env-file') ? resolve(startFolderOf(entry, command) ?? '.', value ?? '') : []))
+      .filter(isFile)
+      .map(readDotenv);
+    return runner === 'processes' ? [...ofNode, process.env, preloaded, defined] : [preloaded, ...ofNode, defined];
+  });
+  return Object.assign({}, ...services.toReversed().flat());
+}
