@@ -2,7 +2,8 @@
  * What a rollout adds to a seed. Each seed runs as a rollout and, in turn, as an ordinary seed of the new release with the default
  * faults. The servers' CPU time is included. The runs that learn each release come once in a search, and are given apart.
  */
-import { type OperationsDefinition, searchedProgram, seedsInThisThread } from '../src/services/simulated-runner/index.ts';
+import type { OperationsDefinition } from '../src/services/definition/index.ts';
+import { searchedProgram, seedsInThisThread } from '../src/services/simulated-runner/index.ts';
 import { cpuMs } from './cpu-of-family.ts';
 import type { Figure } from './measure.ts';
 

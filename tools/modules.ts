@@ -74,13 +74,14 @@ const LAYERS: { readonly [module: string]: number } = {
   'services/experiments': 7,
   'services/race-search': 8,
   'services/recording': 8,
-  'services/real-runner': 9,
-  'services/simulated-runner': 9,
-  'services/project-reader': 10,
+  'services/definition': 9,
+  'services/real-runner': 11,
+  'services/simulated-runner': 11,
+  'services/project-reader': 12,
   'api/built-in-protocols': 8,
-  'api/validator': 11,
-  api: 12,
-  cli: 12,
+  'api/validator': 14,
+  api: 15,
+  cli: 15,
 };
 
 /** The modules without an `index.ts`, whose files are imported directly: utilities, and the entry points. */
@@ -88,11 +89,13 @@ export const PLAIN_FILE_MODULES: readonly string[] = ['base/node', 'api'];
 
 /** The folders of a module that has layers of its own, highest first. Each imports only from those after it, types included. */
 export const FOLDER_LAYERS: { readonly [module: string]: readonly string[] } = {
-  'services/simulated-runner': ['search', 'real', 'explanation', 'run', 'definition', 'faults', 'databases', 'runtime'],
+  'services/simulated-runner': ['search', 'real', 'explanation', 'run', 'faults', 'databases', 'runtime'],
 };
 
 /** The modules that work on real processes. None imports the simulator, not even through another module. */
 export const WITHOUT_SIMULATOR: readonly string[] = [
+  'services/real-runner',
+  'services/definition',
   'services/race-search',
   'services/recording',
   'services/experiments',

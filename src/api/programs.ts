@@ -1,42 +1,40 @@
 /** The entry point `lightcone/programs`. */
+
 export {
   type CheckContext,
   /** @deprecated Internal. */
   type CheckedProgram,
-  type CheckProgramOptions,
-  type Client,
-  type ClientOptions,
-  checkProgram,
-  createClient,
   defaultFaults,
   defineProgram,
+  type HostStub,
+  /** @deprecated Internal. */
+  isProgram,
+  type NodeAddress,
+  type OperationContext,
+  type OperationResult,
+  type OperationsDefinition,
+  type PrepareContext,
+  type ProgramDefinition,
+  programFaults,
+  type ServiceDefinition,
+} from '../services/definition/index.ts';
+export { type Client, type ClientOptions, createClient, type Mail, type Mailbox } from '../services/experiments/index.ts';
+export {
+  type CheckProgramOptions,
+  checkProgram,
   /** @deprecated Internal. */
   drawProgramPlan,
-  type HostRequest,
-  type HostStub,
   /** @deprecated Internal. */
   hasStayedInUtc,
   /** @deprecated Internal. */
   inTurn,
   /** @deprecated Internal. */
-  isProgram,
-  type Mail,
-  type Mailbox,
-  type NodeAddress,
-  type OperationContext,
-  type OperationResult,
-  type OperationsDefinition,
-  /** @deprecated Internal. */
   PROGRAM_SEEDS,
-  type PrepareContext,
-  type ProgramDefinition,
-  programFaults,
   /** @deprecated Internal. */
   programSystem,
   type RunOptions,
   type RunSeeds,
   type SeedsResult,
-  type ServiceDefinition,
   type SimulatedProgram,
   type SimulateProgramOptions,
   type Simulation,
@@ -47,3 +45,4 @@ export {
   /** @deprecated Internal. */
   smallFailure,
 } from '../services/simulated-runner/index.ts';
+export type { HostRequest } from '../services/wire/index.ts';

@@ -1,13 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
-import {
-  defineProgram,
-  drawProgramPlan,
-  inTurn,
-  type ProgramDefinition,
-  simulatedProgram,
-  simulateProgram,
-} from '../../src/services/simulated-runner/index.ts';
+import { defineProgram, type ProgramDefinition } from '../../src/services/definition/index.ts';
+import { drawProgramPlan, inTurn, simulatedProgram, simulateProgram } from '../../src/services/simulated-runner/index.ts';
 import { type RunResult, simulate } from '../../src/simulator/index.ts';
 import { folder, installFrameworks } from '../frameworks/install.ts';
 import { careful, careless, firstLoss, libraries, runOfNotes } from './sqlite-notes.ts';

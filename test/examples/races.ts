@@ -1,6 +1,7 @@
 /** The double charge and the gallery of races: each bug with the words of its finding. */
 import { expect } from 'vitest';
-import { type OperationsDefinition, searchedProgram, searchProgram } from '../../src/services/simulated-runner/index.ts';
+import type { OperationsDefinition } from '../../src/services/definition/index.ts';
+import { searchedProgram, searchProgram } from '../../src/services/simulated-runner/index.ts';
 
 export const races: readonly (readonly [folder: string, finding: RegExp])[] = [
   ['checkout', /order \d+ was charged \d times/],

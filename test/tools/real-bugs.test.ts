@@ -13,7 +13,7 @@ import { readSettings } from '../../bench/real-bugs/settings.ts';
 import { type Program, programFields } from '../../bench/real-bugs/stress/program.ts';
 import { summarize } from '../../bench/real-bugs/summary.ts';
 import { upgrades, upgradesFolder } from '../../bench/real-bugs/upgrades.ts';
-import { defaultFaults } from '../../src/services/simulated-runner/index.ts';
+import { defaultFaults } from '../../src/services/definition/index.ts';
 import { checkedOperations } from '../../src/services/simulated-runner/testing.ts';
 import { newestRecords, rowOfFigure } from '../../tools/bench-record.ts';
 

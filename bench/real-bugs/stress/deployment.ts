@@ -7,8 +7,9 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../../../src/base/core/index.ts';
-import type { HostRequest, HostStub } from '../../../src/services/simulated-runner/index.ts';
+import type { HostStub } from '../../../src/services/definition/index.ts';
 import { accepts, HOST, parseBody } from '../../../src/services/simulated-runner/testing.ts';
+import type { HostRequest } from '../../../src/services/wire/index.ts';
 import type { FreshDatabases, Machine } from './machine.ts';
 import type { Program } from './program.ts';
 

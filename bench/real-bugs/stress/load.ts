@@ -1,7 +1,7 @@
 /** The clients of a stress test: rounds of simultaneous operations as fast as they go, and then the program's `check`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../../../src/base/core/index.ts';
-import type { CheckContext, OperationContext, OperationResult } from '../../../src/services/simulated-runner/index.ts';
+import type { CheckContext, OperationContext, OperationResult } from '../../../src/services/definition/index.ts';
 import { parseBody } from '../../../src/services/simulated-runner/testing.ts';
 import type { Deployment } from './deployment.ts';
 import type { Queries } from './machine.ts';

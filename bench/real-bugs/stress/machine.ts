@@ -8,7 +8,7 @@ import { Redis } from 'ioredis';
 import pg from 'pg';
 import { findBinary, type StartContext } from '../../../src/clusters/adapters/index.ts';
 import { loopbackPorts, managedProcesses, proxyLinks } from '../../../src/clusters/nemesis/index.ts';
-import type { CheckContext } from '../../../src/services/simulated-runner/index.ts';
+import type { CheckContext } from '../../../src/services/definition/index.ts';
 import { databases, HOST } from '../../../src/services/simulated-runner/testing.ts';
 import type { Program } from './program.ts';
 

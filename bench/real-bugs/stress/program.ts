@@ -1,5 +1,5 @@
 /** The part of a program's definition that the benchmark's programs use. Paths are relative to the program's file. */
-import type { HostStub, OperationsDefinition } from '../../../src/services/simulated-runner/index.ts';
+import type { HostStub, OperationsDefinition } from '../../../src/services/definition/index.ts';
 
 export interface Program extends Pick<OperationsDefinition<unknown>, 'operations' | 'check'> {
   readonly services: { readonly [name: string]: { readonly entry: string; readonly nodes?: number; readonly port?: number | null } };

@@ -12,7 +12,8 @@ import {
   simulatedTarget,
   systemTarget,
 } from '../../clusters/suites/index.ts';
-import { inTurn, isProgram, type ProgramDefinition, simulatedProgram } from '../../services/simulated-runner/index.ts';
+import { isProgram, type ProgramDefinition } from '../../services/definition/index.ts';
+import { inTurn, simulatedProgram } from '../../services/simulated-runner/index.ts';
 import { isProtocol, type ProtocolDefinition } from '../../simulator/index.ts';
 import { isSymbolic } from '../../verdicts/scenario/index.ts';
 import { shownArgument } from './arguments.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { type Effects, type Input, type NodeId, StateNode } from '../../base/core/index.ts';
-import { defineProgram } from '../../services/simulated-runner/index.ts';
+import { defineProgram } from '../../services/definition/index.ts';
 import { defineProtocol, Invariants, type ProtocolDefinition } from '../../simulator/index.ts';
 import { protocols } from '../built-in-protocols/index.ts';
 import { ConsensusTestFramework, DistributedKnowledgeValidator } from './index.ts';

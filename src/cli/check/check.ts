@@ -1,6 +1,6 @@
 /** `lightcone check` finds races in a service on real processes, or checks whether a real system or a recorded history keeps its promise. */
 
-import { hasOwnOperations, isProgram } from '../../services/simulated-runner/index.ts';
+import { hasOwnOperations, isProgram } from '../../services/definition/index.ts';
 import { isolationLevels, modelCheckers, models } from '../../verdicts/checkers/index.ts';
 import { timeUnits, traceFormats } from '../../verdicts/trace/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';

@@ -5,7 +5,8 @@
 import { exitCodes } from '../../base/core/index.ts';
 import { doctor, systems } from '../../clusters/adapters/index.ts';
 import { faultTools } from '../../clusters/nemesis/index.ts';
-import { databaseNames, diagnoseEngine, type EngineDiagnosis } from '../../services/simulated-runner/index.ts';
+import { databaseNames } from '../../services/definition/index.ts';
+import { diagnoseEngine, type EngineDiagnosis } from '../../services/simulated-runner/index.ts';
 import { type Arguments, suggestion, usageError } from '../shell/arguments.ts';
 import { listed } from '../shell/listed.ts';
 import { wrapped } from '../shell/report.ts';

@@ -1,6 +1,8 @@
 /** The file of `--html` for a search of either runner. */
-import { type DescribedFinding, headlineOf } from '../../services/race-search/index.ts';
-import { acceptLine, outcomeLines, type Redactor, redactValue } from '../../services/simulated-runner/index.ts';
+
+import { type Redactor, redactValue } from '../../services/definition/index.ts';
+import { acceptLine, type DescribedFinding, headlineOf } from '../../services/race-search/index.ts';
+import { outcomeLines } from '../../services/simulated-runner/index.ts';
 import { type Explanation, oneLine, type PageFinding } from '../../verdicts/report/index.ts';
 import { htmlFindings } from '../../verdicts/report/node/index.ts';
 import type { JudgedSearch } from '../simulate/findings-files.ts';

@@ -1,15 +1,10 @@
 /** What each runner adds to a finding on the page. */
 
 import { explainedDocument } from '../../clusters/suites/index.ts';
+import { redactorOf, redactValue } from '../../services/definition/index.ts';
+import { acceptLine } from '../../services/race-search/index.ts';
 import type { RealFinding } from '../../services/real-runner/index.ts';
-import {
-  acceptLine,
-  type ExplainedRun,
-  ownOperationsOf,
-  redactorOf,
-  redactValue,
-  type SearchedProgram,
-} from '../../services/simulated-runner/index.ts';
+import { type ExplainedRun, ownOperationsOf, type SearchedProgram } from '../../services/simulated-runner/index.ts';
 import { type PageCommand, plural, withoutControls } from '../../verdicts/report/index.ts';
 import { packReport } from '../../verdicts/report/node/index.ts';
 import type { ReportedFinding } from '../simulate/findings-json.ts';

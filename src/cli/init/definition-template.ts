@@ -1,7 +1,7 @@
 /** The text of the definitions that `init program` writes for a service with its own operations. */
 
+import { stubAnswerOf } from '../../services/definition/index.ts';
 import { DEFINITION, type Fields, type RenderedWorkflow } from '../../services/project-reader/index.ts';
-import { stubAnswerOf } from '../../services/simulated-runner/index.ts';
 import { fieldSource, quote, sourceOf } from './source-text.ts';
 
 export const OPERATIONS = 'lightcone/operations.mjs';

@@ -1,6 +1,7 @@
 /** `lightcone init program`: reads the project, and chooses between the simulator, real processes and the example. */
 import { existsSync } from 'node:fs';
 import { LightconeError } from '../../base/core/index.ts';
+import { createRedactor, envFilesAround } from '../../services/definition/index.ts';
 import {
   type Backend,
   countReplayed,
@@ -17,7 +18,6 @@ import {
   repairDefinition,
   unreplacedSettingsOf,
 } from '../../services/project-reader/index.ts';
-import { createRedactor, envFilesAround } from '../../services/simulated-runner/index.ts';
 import { importGuarded } from '../check/import-guard.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';

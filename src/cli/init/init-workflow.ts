@@ -1,8 +1,8 @@
 /** `lightcone init program --workflow` writes a GitHub workflow for a definition that exists. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { isProgram } from '../../services/definition/index.ts';
 import { DEFINITION, type Fields, findCiSetup } from '../../services/project-reader/index.ts';
-import { isProgram } from '../../services/simulated-runner/index.ts';
 import { importGuarded } from '../check/import-guard.ts';
 import { pathWithin, relativePath, repositoryRoot } from '../pull-request/repository.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';

@@ -6,7 +6,7 @@ import { createHash, type Hash } from 'node:crypto';
 import { readFileSync, realpathSync } from 'node:fs';
 import { delimiter, dirname, join, resolve, sep } from 'node:path';
 import { entriesOf, isFile, statOf } from '../../base/node/optional-files.ts';
-import { envFilesAround, foldersUpFrom } from '../../services/simulated-runner/index.ts';
+import { envFilesAround, foldersUpFrom } from '../../services/definition/index.ts';
 
 /** What version control, editors, caches, logs and an unfinished write leave. */
 const IRRELEVANT = /^\.(git|hg|svn|jj|lightcone|cache|idea|vscode|DS_Store)$|^(__pycache__|nohup\.out)$|\.(log|pid|swp|partial)$/;

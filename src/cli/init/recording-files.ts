@@ -1,8 +1,8 @@
 /** What `init program --har` writes besides the start of the services: the recording, and the field that names it. */
 import { basename } from 'node:path';
+import { MOST_OPERATIONS } from '../../services/definition/index.ts';
 import type { HarReplay, RenderedWorkflow } from '../../services/project-reader/index.ts';
 import { formatHar } from '../../services/recording/index.ts';
-import { MOST_OPERATIONS } from '../../services/simulated-runner/index.ts';
 import { sourceOf } from './source-text.ts';
 import type { Files } from './templates.ts';
 

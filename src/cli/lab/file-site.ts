@@ -17,7 +17,7 @@ const withFile = (site: Site, file: LabFile): Map<string, Uint8Array> => new Map
 async function protocolSite(path: string): Promise<Site> {
   const exported = await defaultExportOf(path);
   if (!isProtocol(exported)) {
-    const { isProgram } = await import('../../services/simulated-runner/index.ts');
+    const { isProgram } = await import('../../services/definition/index.ts');
     if (!isProgram(exported)) throw usageError(`${path} needs \`export default defineProtocol({ ... })\``, { path });
     const save = rerunCommand(['simulate', path], { save: 'run.json' });
     throw usageError(`${path} is a service, which cannot run in a browser: save a failure with \`${save}\`, and open that`, { path });

@@ -53,7 +53,8 @@ async function traceSaved(
     checkName(path, saved, exported.name);
     return traceProtocol(exported, saved);
   }
-  const { checkSavedServers, enginesOfPlan, explainRun, inTurn, isProgram, releaseOfSavedRun, searchedProgram } = await import(
+  const { isProgram } = await import('../../services/definition/index.ts');
+  const { checkSavedServers, enginesOfPlan, explainRun, inTurn, releaseOfSavedRun, searchedProgram } = await import(
     '../../services/simulated-runner/index.ts'
   );
   if (!isProgram(exported))

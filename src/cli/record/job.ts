@@ -2,6 +2,7 @@
 
 import { relative } from 'node:path';
 import { exitCodes } from '../../base/core/index.ts';
+import type { Redactor } from '../../services/definition/index.ts';
 import type { TranslatedProgram } from '../../services/project-reader/index.ts';
 import { matchesPattern } from '../../services/race-search/index.ts';
 import {
@@ -14,7 +15,6 @@ import {
   type Recording,
   type RecordingFile,
 } from '../../services/recording/index.ts';
-import type { Redactor } from '../../services/simulated-runner/index.ts';
 import { oneLine } from '../../verdicts/report/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { wrapped } from '../shell/report.ts';

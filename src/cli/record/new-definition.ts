@@ -2,6 +2,7 @@
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { LightconeError } from '../../base/core/index.ts';
+import { createRedactor } from '../../services/definition/index.ts';
 import {
   type Backend,
   backendFieldsOf,
@@ -14,7 +15,6 @@ import {
   readNodeBackend,
   readProject,
 } from '../../services/project-reader/index.ts';
-import { createRedactor } from '../../services/simulated-runner/index.ts';
 import { adviceFor, describeBackend } from '../init/backend-report.ts';
 import { definitionSource } from '../init/definition-template.ts';
 import { createTrialRunner, obstacleOf } from '../init/init-backend.ts';

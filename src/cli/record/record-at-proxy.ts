@@ -4,6 +4,7 @@ import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
 import { exitCodes } from '../../base/core/index.ts';
+import { MOST_OPERATIONS, stubAnswerOf } from '../../services/definition/index.ts';
 import { type RealProgram, type RecordedSession, recordRequests, type Stub } from '../../services/real-runner/index.ts';
 import {
   type Addition,
@@ -13,7 +14,6 @@ import {
   type TrialResult,
   withholdCredentials,
 } from '../../services/recording/index.ts';
-import { MOST_OPERATIONS, stubAnswerOf } from '../../services/simulated-runner/index.ts';
 import { oneLine } from '../../verdicts/report/index.ts';
 import { counted } from '../shell/report.ts';
 import { deliverCommandOutput } from './command-output.ts';

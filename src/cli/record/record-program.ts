@@ -5,8 +5,6 @@ import { isIP } from 'node:net';
 import { dirname, relative, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { LightconeError } from '../../base/core/index.ts';
-import { DEFINITION, type Fields, realProgramOf } from '../../services/project-reader/index.ts';
-import { type EnvValues, fillEnvValues, placeholderNamesOf, type Recording, RecordingFile } from '../../services/recording/index.ts';
 import {
   envFilesAround,
   hasOwnOperations,
@@ -16,7 +14,9 @@ import {
   redactorOfSecrets,
   refuseDefinition,
   secretsOfVariable,
-} from '../../services/simulated-runner/index.ts';
+} from '../../services/definition/index.ts';
+import { DEFINITION, type Fields, realProgramOf } from '../../services/project-reader/index.ts';
+import { type EnvValues, fillEnvValues, placeholderNamesOf, type Recording, RecordingFile } from '../../services/recording/index.ts';
 import { oneLine } from '../../verdicts/report/index.ts';
 import { importGuarded } from '../check/import-guard.ts';
 import { mayBeSecretVariable, redactorFor } from '../check/program/secrets.ts';

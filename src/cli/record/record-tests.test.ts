@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { writeProject } from '../../../test/processes/projects.ts';
+import { PlaceholderValues } from '../../services/definition/index.ts';
 import { fillEnvValues, RecordingFile, readHar } from '../../services/recording/index.ts';
-import { PlaceholderValues } from '../../services/simulated-runner/index.ts';
 import { saveRecording } from './job.ts';
 import { startsTestRunner } from './record-tests.ts';
 

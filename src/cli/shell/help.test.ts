@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { allProgramFaults } from '../../services/simulated-runner/index.ts';
+import { allProgramFaults } from '../../services/definition/index.ts';
 import { check } from '../check/check.ts';
 import { refuseOtherOptions } from '../check/program/options.ts';
 import { simulateVerb } from '../simulate/simulate.ts';

@@ -1,14 +1,8 @@
 /** The file of `--junit` for the search of a program. */
 
+import { forPrinting, type Redactor, redactValue } from '../../services/definition/index.ts';
 import type { DescribedFinding } from '../../services/race-search/index.ts';
-import {
-  describeReviewItem,
-  forPrinting,
-  outcomeLines,
-  type Redactor,
-  redactValue,
-  type SearchOutcome,
-} from '../../services/simulated-runner/index.ts';
+import { describeReviewItem, outcomeLines, type SearchOutcome } from '../../services/simulated-runner/index.ts';
 import type { Conclusion } from '../../verdicts/checkers/index.ts';
 import { type CheckOutcome, renderJunitSuite } from '../../verdicts/report/index.ts';
 import type { ReportedFinding } from './findings-json.ts';

@@ -1,7 +1,6 @@
 /** The findings of a program in the terminal. */
-import { type DescribedFinding, headlineOf } from '../../services/race-search/index.ts';
+import { acceptLine, type DescribedFinding, headlineOf } from '../../services/race-search/index.ts';
 import {
-  acceptLine,
   type Finding,
   outcomeLines,
   placesOfCause,

@@ -1,6 +1,7 @@
 /** The commands that the report of a simulated program offers. */
 
-import { type Finding, ownOperationsOf, PROGRAM_SEEDS, redactorOf, type SearchedProgram } from '../../services/simulated-runner/index.ts';
+import { redactorOf } from '../../services/definition/index.ts';
+import { type Finding, ownOperationsOf, PROGRAM_SEEDS, type SearchedProgram } from '../../services/simulated-runner/index.ts';
 import type { PageCommand } from '../../verdicts/report/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import { type Command, commandLine } from '../shell/rerun.ts';

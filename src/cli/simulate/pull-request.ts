@@ -1,5 +1,7 @@
 /** Describes a simulated search for the outputs of a pull request. */
-import { type ExplainedFinding, type JudgedProgram, redactorOf } from '../../services/simulated-runner/index.ts';
+
+import { redactorOf } from '../../services/definition/index.ts';
+import type { ExplainedFinding, JudgedProgram } from '../../services/simulated-runner/index.ts';
 import type { ExplainedStep } from '../../verdicts/report/index.ts';
 import type { EndedSearch, LocatedStep } from '../pull-request/search-report.ts';
 import { fixCheckOf, type Invocation, simulateCommand } from './program-commands.ts';

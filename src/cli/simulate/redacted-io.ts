@@ -1,6 +1,6 @@
 /** The edge for all that a command prints about a program: it hides secrets, and keeps the text of the services from acting as anything else. */
 
-import { type Redactor, redactValue } from '../../services/simulated-runner/index.ts';
+import { type Redactor, redactValue } from '../../services/definition/index.ts';
 import { oneLine, plainJson, plainText } from '../../verdicts/report/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import type { Io, PendingReport } from '../shell/verb.ts';

@@ -4,6 +4,7 @@
  */
 
 import { exitCodes } from '../../base/core/index.ts';
+import { redactorOf } from '../../services/definition/index.ts';
 import {
   causeKeyOf,
   type ExplainedFinding,
@@ -11,7 +12,6 @@ import {
   type Finding,
   type JudgedProgram,
   ownOperationsOf,
-  redactorOf,
   type SearchedProgram,
   shrinkLimitMs,
   unexplainedFinding,

@@ -3,7 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
-import { checkProgram, type OperationContext } from '../../services/simulated-runner/index.ts';
+import type { OperationContext } from '../../services/definition/index.ts';
+import { checkProgram } from '../../services/simulated-runner/index.ts';
 import { runInProcess } from '../testing.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'lightcone-text-'));

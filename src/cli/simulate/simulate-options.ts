@@ -1,5 +1,6 @@
 /** The options of `simulate`, grouped by what they apply to. */
-import { allProgramFaults, PROGRAM_SEEDS } from '../../services/simulated-runner/index.ts';
+import { allProgramFaults } from '../../services/definition/index.ts';
+import { PROGRAM_SEEDS } from '../../services/simulated-runner/index.ts';
 import { huntBudget } from '../../simulator/index.ts';
 import { faultKinds } from '../../verdicts/scenario/index.ts';
 import { pullRequestOptions } from '../pull-request/options.ts';

@@ -4,19 +4,21 @@ import { dirname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import {
   allProgramFaults,
-  applicableFaults,
   createRedactor,
   envFilesAround,
+  type ProgramFault,
+  publicNamesOf,
+  redactError,
+  redactorOf,
+} from '../../services/definition/index.ts';
+import {
+  applicableFaults,
   type Finding,
   inTurn,
   type JudgedProgram,
   outcomeLines,
   ownOperationsOf,
-  type ProgramFault,
-  publicNamesOf,
   type ReleaseOptions,
-  redactError,
-  redactorOf,
   type SearchedProgram,
   searchedProgram,
   searchWith,

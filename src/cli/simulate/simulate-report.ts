@@ -1,6 +1,7 @@
 /** The output of `simulate`: a pass with its coverage, or a failure that was shrunk and is explained. */
 
 import type { SmallFailure } from '../../clusters/suites/index.ts';
+import type { ReviewItem } from '../../services/race-search/index.ts';
 import {
   describeReviewItem,
   type ExplainedRun,
@@ -8,7 +9,6 @@ import {
   type FaultCoverage,
   howToSettle,
   type ReplicaCoverage,
-  type ReviewItem,
   replicaLines,
   reviewCount,
 } from '../../services/simulated-runner/index.ts';

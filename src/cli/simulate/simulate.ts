@@ -6,7 +6,8 @@
 import { exitCodes } from '../../base/core/index.ts';
 import { failureDocument, makeSmall } from '../../clusters/suites/index.ts';
 import { isExercise } from '../../protocols/exercises/index.ts';
-import { allProgramFaults, isProgram, PROGRAM_SEEDS, startReadLog, tooFewSeeds } from '../../services/simulated-runner/index.ts';
+import { allProgramFaults, isProgram } from '../../services/definition/index.ts';
+import { PROGRAM_SEEDS, startReadLog, tooFewSeeds } from '../../services/simulated-runner/index.ts';
 import {
   type CampaignResult,
   concludeCampaign,

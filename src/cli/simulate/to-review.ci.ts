@@ -4,8 +4,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
+import type { OperationContext } from '../../services/definition/index.ts';
 import { Comparison } from '../../services/race-search/index.ts';
-import { checkProgram, type OperationContext } from '../../services/simulated-runner/index.ts';
+import { checkProgram } from '../../services/simulated-runner/index.ts';
 import { readFindingsPage } from '../findings-page/testing.ts';
 import { rerunOf, runInProcess } from '../testing.ts';
 

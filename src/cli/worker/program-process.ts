@@ -9,16 +9,8 @@ import { pathToFileURL } from 'node:url';
 import { getHeapStatistics } from 'node:v8';
 import { exitCodes, LightconeError } from '../../base/core/index.ts';
 import type { DescribedSearch } from '../../clusters/suites/index.ts';
-import {
-  createRedactor,
-  envFilesAround,
-  listProject,
-  ownOperationsOf,
-  redactorOf,
-  searchedProgram,
-  stampsOf,
-  TaskRunner,
-} from '../../services/simulated-runner/index.ts';
+import { createRedactor, envFilesAround, redactorOf } from '../../services/definition/index.ts';
+import { listProject, ownOperationsOf, searchedProgram, stampsOf, TaskRunner } from '../../services/simulated-runner/index.ts';
 import { defaultExportOf } from '../shell/user-module.ts';
 import { refuseRollouts } from '../simulate/program-queue.ts';
 

@@ -20,7 +20,7 @@ import {
   systemToken,
   type WorkerSystem,
 } from '../../clusters/suites/index.ts';
-import { hasOwnOperations, isProgram } from '../../services/simulated-runner/index.ts';
+import { hasOwnOperations, isProgram } from '../../services/definition/index.ts';
 import { systemOf } from '../check/system-module.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { parseTime } from '../shell/duration.ts';

@@ -1,4 +1,4 @@
-/** A program to be simulated, as its user describes it: a file's default export, or an argument in a test. */
+/** A program as its user describes it: a file's default export, or an argument in a test. */
 
 import { basename } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -6,11 +6,11 @@ import { types } from 'node:util';
 import type { FieldTable, OptionFields } from '../../base/core/index.ts';
 import type { FaultKind } from '../../verdicts/scenario/index.ts';
 import type { DatabaseAddresses } from './databases/addresses.ts';
-import { type DatabaseName, databaseNames, type EngineChoice, isEngineChoice } from '../simulated-runner/databases/databases.ts';
+import { type DatabaseName, databaseNames, type EngineChoice, isEngineChoice } from './databases/kinds.ts';
 import { type ClusterLayout, hostNamesOf, type ReplicasDefinition } from './databases/layout.ts';
-import type { ServersDefinition } from '../simulated-runner/databases/server-options.ts';
-import { defaultKeyValueFaults, isGeneralFault, type ProgramFault } from '../simulated-runner/faults/kinds.ts';
-import type { CheckedHost, HostStub } from '../simulated-runner/runtime/network/stubbed-host.ts';
+import { checkedClusters } from './databases/replicas.ts';
+import type { ServersDefinition } from './databases/servers.ts';
+import { checkServers, needsCreations } from './databases/servers.ts';
 import {
   checkDefinitionFields,
   checkEnv,
@@ -21,11 +21,10 @@ import {
   type NamedService,
   refuseDefinition as refuse,
 } from './deployment.ts';
-import { checkedFaults } from './faults.ts';
+import { checkedFaults, defaultKeyValueFaults, isGeneralFault, type ProgramFault } from './faults.ts';
+import type { CheckedHost, HostStub } from './hosts.ts';
 import { checkedMailHosts, type MailHost } from './mail.ts';
 import type { OperationsDefinition } from './operations.ts';
-import { checkedClusters } from './databases/replicas.ts';
-import { checkServers, serversForEngines } from './databases/servers.ts';
 import { checkedSetup, emptySetup, type Setup, type SetupStep, type SingleSetup, singleSetupOf } from './setup.ts';
 import { START_FIELDS, type StartCommand, type StartFields } from './start-fields.ts';
 
@@ -40,8 +39,6 @@ export interface NodeAddress {
 }
 
 type Environment = { readonly [name: string]: string | number };
-
-export type { DatabaseAddresses };
 
 /** How a program is started. */
 export interface ServiceDefinition extends StartFields {
@@ -181,7 +178,7 @@ export const hasOwnOperations = (value: unknown): boolean =>
   (['operations', 'recording', 'check', 'services', 'prepare'].some((field) => field in (value as object)) ||
     ['model', 'write', 'read'].every((field) => !(field in (value as object))));
 
-/** Only real processes can run a `command`, and only the simulator has engines. */
+/** Only real processes can run a `command`. */
 export type Runner = 'simulator' | 'processes';
 
 type Given = { readonly [field: string]: unknown };
@@ -242,14 +239,7 @@ function refuseCommands(given: Given, source: string): void {
 }
 
 /** `taken`: the names of the services and their instances. */
-function checkedDatabases(
-  given: Given,
-  databases: readonly DatabaseName[],
-  taken: readonly unknown[],
-  source: string,
-  base: URL,
-  runner: Runner,
-) {
+function checkedDatabases(given: Given, databases: readonly DatabaseName[], taken: readonly unknown[], source: string, base: URL) {
   if (given.servers !== undefined) checkServers(given.servers, databases, source);
   const clusters = given.replicas === undefined ? undefined : checkedClusters(given.replicas, databases, source);
   const hostNames = databases.flatMap((name) => hostNamesOf(name, { clusters }));
@@ -259,11 +249,8 @@ function checkedDatabases(
       source,
       `${clash} is a host name of ${databases.some((name) => name === clash) ? 'a database' : 'the `replicas`'}: give the service another name`,
     );
-  const named = given.servers as ServersDefinition | undefined;
-  const servers = named === undefined || runner === 'processes' ? named : serversForEngines(named, given.engine as EngineChoice);
-  // The databases and users that `servers` names are created by the setup.
-  const namesDatabases = Object.values(servers ?? {}).some(({ databases, users }) => databases ?? users);
-  const withoutSteps = namesDatabases ? emptySetup<DatabaseAddresses>() : undefined;
+  const servers = given.servers as ServersDefinition | undefined;
+  const withoutSteps = needsCreations(servers) ? emptySetup<DatabaseAddresses>() : undefined;
   const setup = given.setup === undefined ? withoutSteps : checkedSetup<DatabaseAddresses>(given.setup, databases, source, base);
   return {
     hostNames,
@@ -300,7 +287,7 @@ export function checkedService(
     return refuse(source, `\`allowUncaught\` must be true, false or a regular expression, not ${JSON.stringify(given.allowUncaught)}`);
   const processes = checkedProcesses(given, source, base);
   const services = (processes.instances ?? []).flatMap(({ name, service }) => [name, service]);
-  const { hostNames, checked } = checkedDatabases(given, databases, services, source, base, runner);
+  const { hostNames, checked } = checkedDatabases(given, databases, services, source, base);
   const taken = [...hostNames, ...services] as readonly string[];
   return {
     ...(given as unknown as ServiceDefinition),

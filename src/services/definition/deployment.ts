@@ -4,9 +4,9 @@ import { isIP } from 'node:net';
 import { resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { type FieldTable, findFieldMistake, LightconeError, type OptionFields } from '../../base/core/index.ts';
-import { describesMachine } from '../simulated-runner/runtime/disk/machine-files.ts';
-import type { CheckedHost, HostStub } from '../simulated-runner/runtime/network/stubbed-host.ts';
 import type { ServiceDefinition } from './definition.ts';
+import type { CheckedHost, HostStub } from './hosts.ts';
+import { describesMachine } from './machine-paths.ts';
 import { checkedCommand, checkedShellCommand, START_FIELDS, type StartCommand, type StartFields } from './start-fields.ts';
 
 /** One of several services of a program. Its instances are named `api-1`, `api-2` and so on. */

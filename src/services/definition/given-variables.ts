@@ -1,8 +1,10 @@
 /** The variables with which the services are started, as far as they are known before any service has an address. */
+
 import { resolve } from 'node:path';
+import { synchronous } from '../../base/core/index.ts';
 import { isFile } from '../../base/node/optional-files.ts';
-import { databaseAddressesOf } from './databases/addresses.ts';
-import type { CheckedService, Runner } from './definition.ts';
+import { type DatabaseAddresses, databaseAddressesOf } from './databases/addresses.ts';
+import type { CheckedService, NodeAddress, Runner } from './definition.ts';
 import { PORT } from './deployment.ts';
 import { numbersAsText, readDotenv, readEnvFiles, type Variables } from './env-file.ts';
 import { nodeOptionsOf, PLAIN_START, preloadedFilesOf, startFolderOf } from './start-fields.ts';
@@ -32,4 +34,14 @@ export function givenVariablesOf(program: CheckedService, runner: Runner | undef
     return runner === 'processes' ? [...ofNode, process.env, preloaded, defined] : [preloaded, ...ofNode, defined];
   });
   return Object.assign({}, ...services.toReversed().flat());
+}
+
+/** What the `env` of a definition gives to one instance. */
+export function variablesOfEnv(
+  env: CheckedService['env'],
+  self: NodeAddress,
+  all: readonly NodeAddress[],
+  databases: DatabaseAddresses,
+): Variables {
+  return numbersAsText(typeof env === 'function' ? synchronous(env(self, all, databases), '`env` of a program') : env);
 }

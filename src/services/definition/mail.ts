@@ -1,7 +1,8 @@
 /** The entries of `hosts` that name further mail servers. */
-import { parseAddress } from '../simulated-runner/runtime/network/routes.ts';
-import type { HostStub } from '../simulated-runner/runtime/network/stubbed-host.ts';
+
 import { isMailOrigin, refuseDefinition } from './deployment.ts';
+import type { HostStub } from './hosts.ts';
+import { parseAddress } from './hosts.ts';
 
 export interface MailHost {
   /** As the definition has it. */

@@ -58,3 +58,9 @@ export const splitNodeOptions = (text: string): readonly string[] =>
   (text.match(/(?:[^ "]|"(?:\\.|[^"\\])*")+/gs) ?? []).map((word) =>
     word.replace(/"((?:\\.|[^"\\])*)"/gs, (_, quoted: string) => quoted.replace(/\\(.)/gs, '$1')),
   );
+
+/** The simulator compiles TypeScript itself. */
+const TYPESCRIPT_LOADER =
+  /(^|\/node_modules\/)(tsx|ts-node|ts-node-maintained|@poppinss\/ts-exec|@swc-node\/register|@swc\/register|esbuild-register|tsconfig-paths)(\/|$)/;
+
+export const isTypeScriptLoader = (specifier: string): boolean => TYPESCRIPT_LOADER.test(specifier);

@@ -3,13 +3,12 @@
 import { type AddedField, isObject, type OptionFields, type Random } from '../../base/core/index.ts';
 import type { Mailbox } from '../experiments/index.ts';
 import type { HostRequest } from '../wire/index.ts';
-import type { Queries } from '../simulated-runner/databases/queries.ts';
-import type { Failover } from '../simulated-runner/databases/replicas/cluster.ts';
-import { defaultFaults, type ProgramFault } from '../simulated-runner/faults/kinds.ts';
 import { checkedAtLeastOnce } from './at-least-once.ts';
+import type { Failover } from './databases/layout.ts';
+import type { Queries } from './databases/queries.ts';
 import { type CheckedService, checkedService, DEPLOYMENT_FIELDS, type DeploymentDefinition, type Runner } from './definition.ts';
 import { namedIn, refuseDefinition } from './deployment.ts';
-import { checkedFaults } from './faults.ts';
+import { checkedFaults, defaultFaults, type ProgramFault } from './faults.ts';
 import { type CheckedRecording, checkedRecording, type RecordingField } from './recording.ts';
 import { checkedUpgrade, type UpgradeFrom, type UpgradeOptions } from './upgrade.ts';
 

@@ -3,11 +3,11 @@ import { realpathSync, statSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { isObject, LightconeError, type OptionFields } from '../../base/core/index.ts';
-import { type DatabaseName, sqlDatabases, sqlTargetOf } from '../simulated-runner/databases/databases.ts';
-import { type Dialect, readMigrations, type SqlFile } from './sql-files/migrations.ts';
-import { SQL_FILE } from './sql-files/folder.ts';
+import { type DatabaseName, sqlDatabases, sqlTargetOf } from './databases/kinds.ts';
 import { checkDefinitionFields } from './deployment.ts';
 import { numbersAsText } from './env-file.ts';
+import { SQL_FILE } from './sql-files/folder.ts';
+import { readMigrations, type SqlFile } from './sql-files/migrations.ts';
 
 /** One of the project's own commands as a step of `setup`. `simulate` runs Node.js tools like a service, and `check` runs any command. */
 export interface SetupCommand {
@@ -107,7 +107,7 @@ function checkedPathStep(given: string | URL, databases: readonly DatabaseName[]
     const forSqlite = databases.length === 0 ? '. For SQLite, name the script or the { command } that applies it' : '';
     throw invalid(place, `${String(given)} is SQL, but \`databases\` does not have ${sqlDatabases.join(' or ')}${forSqlite}`);
   }
-  const { files, notes } = readMigrations(path, sqlTargetOf(databases).name as Dialect);
+  const { files, notes } = readMigrations(path, sqlTargetOf(databases));
   if (files.length === 0)
     throw invalid(
       place,

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { posix, relative, resolve, sep } from 'node:path';
 import { entriesOf, isFile, isReadable, namesIn, readSavedText } from '../../base/node/optional-files.ts';
-import { foldersUpFrom } from '../simulated-runner/index.ts';
+import { foldersUpFrom } from '../definition/index.ts';
 
 export const MAX_FILE_BYTES = 512 * 1024;
 const MOST_SOURCE_FILES = 5000;

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
 import { parseDotenvCommand, parseManagerCommand, parseOptions } from '../../base/node/launchers.ts';
 import { parseScript, type ShellCommand, splitAssignments, unquote, wordsOfCommands } from '../../base/node/shell-syntax.ts';
-import { isTypeScriptLoader, namesFile, parseNodeOptions, splitNodeOptions } from '../simulated-runner/index.ts';
+import { isTypeScriptLoader, namesFile, parseNodeOptions, splitNodeOptions } from '../definition/index.ts';
 import { textOfFile } from './files.ts';
 import { findMember, type Names, type Package, readPackage, type Workspace } from './workspaces.ts';
 

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { type Plan, type RunResult, simulate } from '../../simulator/index.ts';
 import type { FaultKind } from '../../verdicts/scenario/index.ts';
-import { type DatabaseName, databases } from './databases/databases.ts';
+import type { DatabaseName, ProgramDefinition } from '../definition/index.ts';
+import { databases } from './databases/databases.ts';
 import { realEngine } from './databases/lockstep/engine.ts';
 import { NO_FILES, restoreFolder } from './databases/lockstep/folders.ts';
-import type { ProgramDefinition } from '../definition/definition.ts';
 import { TRIED } from './run/node-version/self-test.ts';
 import { inTurn, simulatedProgram } from './run/simulation.ts';
 import { drawProgramPlan } from './run/subject.ts';
@@ -105,10 +105,10 @@ export function installedServer(name: DatabaseName): { binary: string; args: rea
   return { binary: server.installed.binary, args: server.kind.args, writeFirstFiles };
 }
 
+export { checkedOperations } from '../definition/index.ts';
 // For the benchmark real-bugs, which checks definitions and runs them on real processes.
 export { databases } from './databases/databases.ts';
 export { accepts, HOST } from './databases/listening.ts';
-export { checkedOperations } from '../definition/operations.ts';
 // For `npm run docs`, which copies their words.
 export { effects } from './faults/kinds.ts';
 export { stepWords } from './run/rollout/settings.ts';

@@ -3,17 +3,10 @@
 import { dirname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { LightconeError } from '../../../base/core/index.ts';
+import { envFilesAround, publicNamesOf, type Redactor, redactError } from '../../../services/definition/index.ts';
 import { realProgramOf, type TranslatedProgram } from '../../../services/project-reader/index.ts';
 import { type RealFinding, type RealResult, searchProcesses, whyNoFence } from '../../../services/real-runner/index.ts';
-import {
-  checkOnly,
-  checkOperationCount,
-  describeComparison,
-  envFilesAround,
-  publicNamesOf,
-  type Redactor,
-  redactError,
-} from '../../../services/simulated-runner/index.ts';
+import { checkOnly, checkOperationCount, describeComparison } from '../../../services/simulated-runner/index.ts';
 import { oneLine } from '../../../verdicts/report/index.ts';
 import { checkOutputFiles } from '../../pull-request/outputs.ts';
 import type { Arguments } from '../../shell/arguments.ts';

@@ -1,6 +1,8 @@
 /** The options of `check` for a program with `operations`, and what they ask of the search. */
+
+import { allProgramFaults, type ProgramFault } from '../../../services/definition/index.ts';
 import type { Interruption } from '../../../services/experiments/index.ts';
-import { allProgramFaults, interruptionsOf, type ProgramFault } from '../../../services/simulated-runner/index.ts';
+import { interruptionsOf } from '../../../services/simulated-runner/index.ts';
 import { pullRequestOptions } from '../../pull-request/options.ts';
 import { type Arguments, usageError } from '../../shell/arguments.ts';
 import { parseTime } from '../../shell/duration.ts';

@@ -1,7 +1,8 @@
 /** The whole report of a search on real processes, in the forms that `simulate` has: text, JSON, JUnit and HTML. */
 
+import { type Redactor, redactValue } from '../../../services/definition/index.ts';
 import type { RealFinding } from '../../../services/real-runner/index.ts';
-import { outcomeLines, type Redactor, redactValue, reviewCount } from '../../../services/simulated-runner/index.ts';
+import { outcomeLines, reviewCount } from '../../../services/simulated-runner/index.ts';
 import { exitCodeOf, oneLine } from '../../../verdicts/report/index.ts';
 import { findingsHtml } from '../../findings-page/findings-page.ts';
 import { shownReal } from '../../findings-page/shown-findings.ts';

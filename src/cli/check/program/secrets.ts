@@ -5,7 +5,7 @@ import {
   type Redactor,
   redactorOfSecrets,
   secretsOfVariable,
-} from '../../../services/simulated-runner/index.ts';
+} from '../../../services/definition/index.ts';
 import type { Arguments } from '../../shell/arguments.ts';
 import type { Io } from '../../shell/verb.ts';
 

@@ -1,10 +1,10 @@
 /** Where the services of a program find its databases. */
+
 import type { AddedField } from '../../../base/core/index.ts';
 import { SENTINEL_PORT } from '../../wire/index.ts';
-import { type DatabaseName, databaseNames, databases } from '../../simulated-runner/databases/databases.ts';
-import { SENTINEL_NAME } from '../../simulated-runner/databases/redis/sentinel.ts';
+import { type DatabaseName, databaseNames, databaseTraits, SENTINEL_NAME } from './kinds.ts';
 import { type ClusterLayout, readerEndpointOf } from './layout.ts';
-import type { ServersDefinition } from '../../simulated-runner/databases/server-options.ts';
+import type { ServersDefinition } from './servers.ts';
 
 export interface ServerAddress {
   readonly name: string;
@@ -39,13 +39,13 @@ export interface ProgramDatabases {
 }
 
 function addressOf(database: DatabaseName, { servers, clusters }: ProgramDatabases): DatabaseAddress {
-  const { url: plainUrl, port: usualPort, replication } = databases[database];
+  const { url: plainUrl, port: usualPort, replicas } = databaseTraits[database];
   const names = servers?.[database]?.databases;
   const cluster = clusters?.find((each) => each.database === database);
   const url = (host: string, port: number, name?: string): string => {
-    if (cluster === undefined || replication?.url === undefined) return plainUrl(host, port, name);
-    if (cluster.members.includes(host)) return replication.url('member', [host], name);
-    return replication.url(host === database ? 'primary' : 'replica', cluster.members, name);
+    if (cluster === undefined || replicas?.url === undefined) return plainUrl(host, port, name);
+    if (cluster.members.includes(host)) return replicas.url('member', [host], name);
+    return replicas.url(host === database ? 'primary' : 'replica', cluster.members, name);
   };
   const at = (host: string, port = usualPort): ServerAddress => ({
     name: host,
@@ -72,10 +72,10 @@ export function databaseVariables(names: readonly DatabaseName[], addresses: Dat
   const variables: { [name: string]: string } = {};
   for (const name of names) {
     const { url, replica, sentinels } = addressIn(addresses, name);
-    const { urlVariable, replication } = databases[name];
+    const { urlVariable, replicas } = databaseTraits[name];
     variables[urlVariable] = url;
     if (name !== 'redis' && names.every((other) => other === name || other === 'redis')) variables.DATABASE_URL = url;
-    if (replica !== undefined && replication !== undefined) variables[replication.urlVariable] = replica.url;
+    if (replica !== undefined && replicas !== undefined) variables[replicas.urlVariable] = replica.url;
     if (sentinels === undefined) continue;
     variables.REDIS_SENTINELS = sentinels.map(({ host, port }) => `${host}:${port}`).join();
     variables.REDIS_SENTINEL_NAME = SENTINEL_NAME;

@@ -1,5 +1,5 @@
 /** The `replicas` of a program, as its user gives them, and the nodes that follow from them. */
-import type { DatabaseName } from '../../simulated-runner/databases/databases.ts';
+import type { DatabaseName } from './kinds.ts';
 
 export interface ReplicaOptions {
   /** The number of replicas. The default is 1. */
@@ -47,4 +47,17 @@ export const databaseNodesOf = (program: WithClusters): readonly string[] => pro
 export function hostNamesOf(database: DatabaseName, program: Pick<WithClusters, 'clusters'>): readonly string[] {
   const nodes = nodesOf(database, program);
   return nodes.length === 1 ? nodes : [database, readerEndpointOf(database), ...nodes];
+}
+
+/** A change of the primary. */
+export interface Failover {
+  readonly database: DatabaseName;
+  /** `failover`: the primary had crashed. `split-brain`: it ran on behind a partition. `switchover`: it was planned. */
+  readonly kind: 'failover' | 'split-brain' | 'switchover';
+  /** The old primary, and the new one. They are the same if a primary has lost writes in a crash, and is the primary again. */
+  readonly from: string;
+  readonly to: string;
+  readonly atMs: number;
+  /** The number of commits or commands that the old primary acknowledged, and that the new one does not have. */
+  readonly lostWrites: number;
 }

@@ -1,8 +1,9 @@
 /** Checks the `replicas` of a program. */
+
 import type { OptionFields } from '../../../base/core/index.ts';
-import { type DatabaseName, databases } from '../../simulated-runner/databases/databases.ts';
-import type { ClusterLayout, ReplicaOptions } from './layout.ts';
 import { checkDefinitionFields, namedIn, refuseDefinition } from '../deployment.ts';
+import { type DatabaseName, databaseTraits } from './kinds.ts';
+import type { ClusterLayout, ReplicaOptions } from './layout.ts';
 
 const MOST_REPLICAS = 4;
 const MOST_SENTINELS = 5;
@@ -13,8 +14,8 @@ const numbered = (name: string, count: number): readonly string[] => Array.from(
 /** Null: it has no replicas. */
 function checkedLayout(database: DatabaseName, given: unknown, source: string): ClusterLayout | null {
   const path = `replicas.${database}`;
-  const { replication } = databases[database];
-  if (replication === undefined) return refuseDefinition(source, `\`${path}\` cannot be set: replicas of ${database} are not simulated`);
+  const { replicas } = databaseTraits[database];
+  if (replicas === undefined) return refuseDefinition(source, `\`${path}\` cannot be set: replicas of ${database} are not simulated`);
   const isObject = typeof given === 'object' && given !== null && !Array.isArray(given);
   const options = (isObject ? given : { count: given }) as { readonly [field: string]: unknown };
   checkDefinitionFields(source, path, options, REPLICA_FIELDS);
@@ -26,7 +27,7 @@ function checkedLayout(database: DatabaseName, given: unknown, source: string): 
   const count = wholeNumber('count', givenCount, MOST_REPLICAS);
   const synchronous = wholeNumber('synchronous', typeof waits === 'boolean' ? Number(waits) : waits, count);
   const sentinels = wholeNumber('sentinels', givenSentinels, count === 0 ? 0 : MOST_SENTINELS);
-  const instead = replication.insteadOfSynchronous;
+  const instead = replicas.insteadOfSynchronous;
   if (synchronous > 0 && instead !== undefined)
     refuseDefinition(source, `\`${path}.synchronous\` cannot be set, because ${database} has no such replication: ${instead}`);
   if (sentinels > 0 && database !== 'redis') refuseDefinition(source, `\`${path}.sentinels\` cannot be set: only redis has Sentinels`);

@@ -1,9 +1,22 @@
 /** Checks the `servers` of a program. */
+
 import type { OptionFields } from '../../../base/core/index.ts';
-import { chooseEngine, type DatabaseName, databases, type EngineChoice } from '../../simulated-runner/databases/databases.ts';
-import type { ServerOptions, ServersDefinition } from '../../simulated-runner/databases/server-options.ts';
-import { canonicalAddress, parseAddress } from '../../simulated-runner/runtime/network/routes.ts';
 import { checkDefinitionFields, namedIn, refuseDefinition } from '../deployment.ts';
+import { canonicalAddress, parseAddress } from '../hosts.ts';
+import { type DatabaseName, databaseTraits, sqlDatabases } from './kinds.ts';
+
+export interface ServerOptions {
+  /** As in the server's configuration file: `{ max_connections: 20 }`, `{ 'min-replicas-to-write': 1 }`. */
+  readonly settings?: { readonly [name: string]: string | number | boolean };
+  /** The databases to create, except on Redis. The first takes the place of the usual one in URLs, in `setup` and in queries. */
+  readonly databases?: readonly string[];
+  /** Further addresses that lead to it: `['localhost:5433']`. Its usual port does so at any host, without this setting. */
+  readonly addresses?: readonly string[];
+  /** The users to create, with all privileges, on PostgreSQL and MySQL. Any user can log in; list those that statements name. */
+  readonly users?: readonly string[];
+}
+
+export type ServersDefinition = { readonly [name in DatabaseName]?: ServerOptions };
 
 const SERVER_FIELDS: OptionFields<ServerOptions> = { settings: 'refuse', databases: 'refuse', addresses: 'refuse', users: 'refuse' };
 
@@ -29,7 +42,7 @@ function checkSettings(settings: unknown, database: DatabaseName, source: string
   if (entries.length > MOST_SETTINGS) refuseDefinition(source, `\`${path}\` has ${entries.length} fields; the limit is ${MOST_SETTINGS}`);
   for (const [name, value] of entries) {
     if (!/^[a-z][\w.-]*$/i.test(name)) refuseDefinition(source, `\`${path}\` has ${JSON.stringify(name)}, which is no name of a setting`);
-    if (databases[database].settings.reserved.test(name.replaceAll('-', '_')))
+    if (databaseTraits[database].reservedSettings.test(name.replaceAll('-', '_')))
       refuseDefinition(source, `\`${path}\` cannot have ${name}, which the simulation depends on: leave it out`);
     // Redis would take a value that begins with two dashes for the next setting.
     if (typeof value === 'string' ? /^--|[\0\n]/.test(value) : typeof value !== 'boolean' && !Number.isFinite(value))
@@ -46,7 +59,7 @@ function checkDatabases(names: unknown, database: DatabaseName, source: string):
 
 function checkUsers(names: unknown, database: DatabaseName, source: string): void {
   const path = `servers.${database}.users`;
-  if (databases[database].sql === undefined) refuseDefinition(source, `\`${path}\` is not needed: any user can log in`);
+  if (!sqlDatabases.includes(database)) refuseDefinition(source, `\`${path}\` is not needed: any user can log in`);
   if (!isListOfNames(names, NAME))
     refuseDefinition(source, `\`${path}\` must list 1 to ${MOST_DATABASES} different names such as "app", not ${JSON.stringify(names)}`);
 }
@@ -67,11 +80,9 @@ function checkAddresses(addresses: unknown, database: DatabaseName, owners: Map<
   }
 }
 
-/** The stand-in of PostgreSQL has one database, to which any one name leads. So a single name is dropped for it. Throws as `chooseEngine`. */
-export function serversForEngines(servers: ServersDefinition, engine: EngineChoice | undefined): ServersDefinition {
-  const { databases: names, ...others } = servers.postgres ?? {};
-  return names?.length === 1 && !chooseEngine('postgres', engine).isReal ? { ...servers, postgres: others } : servers;
-}
+/** Whether `servers` names databases or users, which the setup then creates. */
+export const needsCreations = (servers: ServersDefinition | undefined): boolean =>
+  Object.values(servers ?? {}).some(({ databases, users }) => databases ?? users);
 
 /** Throws LC_USAGE. */
 export function checkServers(servers: unknown, available: readonly DatabaseName[], source: string): void {

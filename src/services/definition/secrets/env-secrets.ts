@@ -6,14 +6,13 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseEnv } from 'node:util';
 import { isFile, namesIn } from '../../../base/node/optional-files.ts';
-import { unlogged } from '../../simulated-runner/runtime/cache/results.ts';
-import { outside } from '../../simulated-runner/runtime/process/life.ts';
 import type { CheckedService } from '../definition.ts';
 import { readDotenv, readEnvFile, type Variables } from '../env-file.ts';
 import { nodeOptionsOf, PLAIN_START, preloadedFilesOf, startFolderOf } from '../start-fields.ts';
 import { type PublicNames, publicNamesOf } from './public-names.ts';
 import { type Redactor, redactorOfSecrets } from './redactor.ts';
 import { secretsOfVariable } from './secret-values.ts';
+import { unobserved } from './unobserved.ts';
 
 /** `.env`, `.env.local`, `.envrc`, `app.env`. */
 export const ENV_FILE = /^\.env(rc|[._-].*)?$|\.env$/;
@@ -63,8 +62,7 @@ export function foldersUpFrom(start: string): readonly string[] {
 
 /** The env files of the project that holds this folder. */
 export const envFilesAround = (folder: string): readonly string[] =>
-  // They only decide what a report hides, so a new file beside them must not outdate a cached result.
-  unlogged(() => foldersUpFrom(resolve(folder)).flatMap((each) => SUBFOLDERS.flatMap((name) => envFilesIn(join(each, name)))));
+  unobserved(() => foldersUpFrom(resolve(folder)).flatMap((each) => SUBFOLDERS.flatMap((name) => envFilesIn(join(each, name)))));
 
 export function envFilesOf(program: CheckedService): readonly string[] {
   return (program.instances ?? [program]).flatMap(({ entry, command = PLAIN_START }) => {
@@ -81,7 +79,7 @@ export function envFilesOf(program: CheckedService): readonly string[] {
 type Releases = readonly [current: CheckedService, ...earlier: CheckedService[]];
 
 const redactorOfReleases = (releases: Releases): Redactor =>
-  outside(() => createRedactor([...releases.flatMap(envFilesOf), ...envFilesAround(process.cwd())], publicNamesOf(releases[0])));
+  unobserved(() => createRedactor([...releases.flatMap(envFilesOf), ...envFilesAround(process.cwd())], publicNamesOf(releases[0])));
 
 const redactors = new WeakMap<CheckedService, Redactor>();
 

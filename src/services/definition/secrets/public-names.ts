@@ -9,9 +9,8 @@
 
 import { statOf } from '../../../base/node/optional-files.ts';
 import { findingKinds } from '../../race-search/index.ts';
-import { unlogged } from '../../simulated-runner/runtime/cache/results.ts';
-import { outside } from '../../simulated-runner/runtime/process/life.ts';
 import { looksRandom } from './secret-values.ts';
+import { unobserved } from './unobserved.ts';
 
 const OWN_WORDS = ['lightcone', 'simulate', 'accept', 'deadlock', 'redacted', ...findingKinds];
 /** How many characters are read on each side of a match. */
@@ -34,7 +33,7 @@ function isWithinName(name: string, before: string, match: string, after: string
 
 function isWithinPath(before: string, match: string, after: string): boolean {
   const path = `${/[\w@./[\]-]*$/.exec(before)?.[0]}${match}${/^[\w@./[\]-]*/.exec(after)?.[0]}`.replace(/\.+$/, '');
-  return /[./]/.test(path) && outside(() => unlogged(() => statOf(path))) !== undefined;
+  return /[./]/.test(path) && unobserved(() => statOf(path)) !== undefined;
 }
 
 export class PublicNames {

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { Random } from '../../../base/core/index.ts';
-import { namesInFinding } from '../../simulated-runner/search/findings/finding-names.ts';
 import { createRedactor, envFilesAround } from './env-secrets.ts';
+import { namesInFinding } from './finding-names.ts';
 import { PublicNames } from './public-names.ts';
 import { redactError, redactorOfSecrets, redactValue } from './redactor.ts';
 import { isSecretVariable, secretsOfVariable } from './secret-values.ts';
@@ -144,7 +144,7 @@ describe('a key in a URL', () => {
 describe('a secret that is spelled like a name', () => {
   const KEY = 'Zq7kW9xLm2RtVb4Hn6Jc8Pd';
   const names = new PublicNames();
-  const redact = redactorOfSecrets(['orders', 'shop', 'hunter', 'unique', 'only', 'programs', 'billing-service-pw7', KEY], names);
+  const redact = redactorOfSecrets(['orders', 'shop', 'hunter', 'unique', 'only', 'services', 'billing-service-pw7', KEY], names);
   const code = ['CREATE UNIQUE INDEX orders_key ON "orders" (shop_id) WHERE a = "hunter" OR b = \'hunter\''];
   const remedies = [{ kind: 'unique-index', status: 'works', advice: '', result: '', code }] as const;
   names.add(namesInFinding({ identifiers: ['orders', 'shop_id', 'billing-service', KEY], remedies }));
@@ -166,7 +166,7 @@ describe('a secret that is spelled like a name', () => {
     ['it is *', 'shop'],
     ['it is *', 'billing-service-pw7'],
     ["WHERE b = '*'", 'hunter'],
-    ['GET /v1/*/index.ts', 'programs'],
+    ['GET /v1/*/index.ts', 'services'],
     ['race:a+a:*', KEY],
   ])('is hidden in %s (%s)', (text, secret) => expect(redact(text.replace('*', secret))).toBe(text.replace('*', '[redacted]')));
 });

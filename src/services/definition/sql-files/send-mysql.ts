@@ -75,7 +75,7 @@ async function describeStandIn(connection: Connection): Promise<string> {
 }
 
 /** Runs each file in a new session, and names the file and line of an error. */
-export async function runSqlFiles(files: readonly SqlFile[], url: string, mysql2: Mysql2): Promise<void> {
+export async function sendToMysql(files: readonly SqlFile[], url: string, mysql2: Mysql2): Promise<void> {
   for (const { path, sql: decoded, bytes } of files) {
     const text = bytes === undefined ? decoded : decodeWithBinaryStrings(bytes);
     const connection = await mysql2.createConnection({ uri: url, multipleStatements: true });

@@ -126,7 +126,7 @@ async function runSession(pg: Pg, url: string, parts: readonly SqlFile[]): Promi
 }
 
 /** Runs each file in a new session, and names the file and line of an error. */
-export async function runSqlFiles(files: readonly SqlFile[], url: string, pg: Pg): Promise<void> {
+export async function sendToPostgres(files: readonly SqlFile[], url: string, pg: Pg): Promise<void> {
   const sessions: SqlFile[][] = [];
   for (const file of files) {
     if (file.continuesSession === true) sessions.at(-1)?.push(file);

@@ -1,7 +1,7 @@
 /** What `init program` learns from the files of a backend in any language. Nothing is run. */
 import { posix } from 'node:path';
 import { entriesOf } from '../../../base/node/optional-files.ts';
-import type { Variables } from '../../simulated-runner/index.ts';
+import type { Variables } from '../../definition/index.ts';
 import type { DatabaseKind } from '../database-kinds.ts';
 import type { Migrations, SetupStep } from '../migrations.ts';
 import type { Project } from '../project.ts';

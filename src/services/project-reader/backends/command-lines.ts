@@ -5,7 +5,7 @@
 import { posix } from 'node:path';
 import { isFile } from '../../../base/node/optional-files.ts';
 import { isRedirection, parseScript, type ShellCommand, splitAssignments, unquote } from '../../../base/node/shell-syntax.ts';
-import { isSecretVariable } from '../../simulated-runner/index.ts';
+import { isSecretVariable } from '../../definition/index.ts';
 import { has, textIn } from './stacks/stack.ts';
 
 type Words = readonly string[];

@@ -1,8 +1,6 @@
 /** The environment of a real process. Later sources win: the developer's own, `envFile`, what Lightcone sets, the definition's `env`. */
 import { delimiter, dirname, join } from 'node:path';
 import { isFolder } from '../../../base/node/optional-files.ts';
-import type { DatabaseKind, Place } from '../../real-runner/index.ts';
-import { clientVariables, replaceAddresses } from '../../server-addresses/index.ts';
 import {
   type DatabaseAddresses,
   databaseVariables,
@@ -10,7 +8,9 @@ import {
   type ServiceDefinition,
   type Variables,
   variablesOfEnv,
-} from '../../simulated-runner/index.ts';
+} from '../../definition/index.ts';
+import type { DatabaseKind, Place } from '../../real-runner/index.ts';
+import { clientVariables, replaceAddresses } from '../../server-addresses/index.ts';
 
 /** Proxies, the settings of the clients of PostgreSQL and MySQL, and Lightcone's own variables. */
 const NOT_INHERITED = [

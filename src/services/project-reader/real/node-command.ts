@@ -3,8 +3,8 @@ import { createRequire } from 'node:module';
 import { join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { LightconeError } from '../../../base/core/index.ts';
+import { isTypeScriptLoader, packageFolderOf, parseNodeOptions } from '../../definition/index.ts';
 import type { Command } from '../../real-runner/index.ts';
-import { isTypeScriptLoader, packageFolderOf, parseNodeOptions } from '../../simulated-runner/index.ts';
 import { textOfFile } from '../files.ts';
 
 /** Enums, namespaces, decorators, parameter properties, and relative imports without an extension. Node.js only strips types. */

@@ -1,6 +1,7 @@
 /** What the project's own settings say about its servers: the environment, env files, compose files and configuration files. */
 
 import { relative } from 'node:path';
+import { loadedVariables, type Variables, variablesOfFile } from '../../definition/index.ts';
 import type { DatabaseKind, RealDatabase } from '../../real-runner/index.ts';
 import {
   type Address,
@@ -11,7 +12,6 @@ import {
   resolveKind,
   usualPortOf,
 } from '../../server-addresses/index.ts';
-import { loadedVariables, type Variables, variablesOfFile } from '../../simulated-runner/index.ts';
 import { findCompose } from '../settings/compose/compose.ts';
 import type { LoadedFiles } from '../settings/env-loaders.ts';
 

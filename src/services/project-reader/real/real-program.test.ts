@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
+import { checkedOperations } from '../../definition/index.ts';
 import type { Launch, Place } from '../../real-runner/index.ts';
-import { checkedOperations } from '../../simulated-runner/index.ts';
 import { type RealProgramOptions, realProgramOf } from './real-program.ts';
 
 const root = realpathSync(mkdtempSync(join(tmpdir(), 'lightcone-real-program-')));

@@ -2,8 +2,6 @@
 
 import { resolve } from 'node:path';
 import { isFile } from '../../../base/node/optional-files.ts';
-import type { Command, Launch, RealDatabase, RealProgram, RealService, RealSetupStep, Stub } from '../../real-runner/index.ts';
-import { type Address, findAddresses } from '../../server-addresses/index.ts';
 import {
   type CheckedOperations,
   checkedOperations,
@@ -24,7 +22,9 @@ import {
   type ServiceDefinition,
   type StartCommand,
   type Variables,
-} from '../../simulated-runner/index.ts';
+} from '../../definition/index.ts';
+import type { Command, Launch, RealDatabase, RealProgram, RealService, RealSetupStep, Stub } from '../../real-runner/index.ts';
+import { type Address, findAddresses } from '../../server-addresses/index.ts';
 import { findLoadedFiles } from '../settings/env-loaders.ts';
 import { environmentAt, inheritedVariables } from './environment.ts';
 import { nodeCommand } from './node-command.ts';

@@ -3,7 +3,7 @@ import { closeSync, openSync, readSync, realpathSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { isFile, isFolder, statOf } from '../../../base/node/optional-files.ts';
-import { foldersUpFrom, type Variables } from '../../simulated-runner/index.ts';
+import { foldersUpFrom, type Variables } from '../../definition/index.ts';
 import { filesIn, pathsBelow, textOfFile } from '../files.ts';
 
 const HEADER = 'SQLite format 3\0';

@@ -1,7 +1,7 @@
 /** The port at which a developer usually opens the service. Its front end, its links and its tests are likely to name that port. */
 import { resolve } from 'node:path';
+import type { Variables } from '../../definition/index.ts';
 import type { Command } from '../../real-runner/index.ts';
-import type { Variables } from '../../simulated-runner/index.ts';
 import { textOfFile } from '../files.ts';
 
 const DEFAULT_IN_CODE = /\bPORT\b['"\])]{0,3}\s*(?:\|\||\?\?|,|:-)\s*['"]?(\d{4,5})\b/;

@@ -1,5 +1,5 @@
 /** Where the variables of a project say that its databases are. Users and passwords are not read, because any login is accepted. */
-import type { Variables } from '../../simulated-runner/index.ts';
+import type { Variables } from '../../definition/index.ts';
 import { type DatabaseKind, kindAtPort, kindNamedIn, usualPortOf } from '../database-kinds.ts';
 
 export interface Connection {

@@ -3,7 +3,7 @@
  * Next.js or Compose. It leaves the others to the service's own loader, because a variable that is already set would overrule them.
  */
 import { posix } from 'node:path';
-import { parseNodeOptions, readEnvFiles, type Variables } from '../../simulated-runner/index.ts';
+import { parseNodeOptions, readEnvFiles, type Variables } from '../../definition/index.ts';
 import { isReadableFile, pathFrom, withParentFolders } from '../files.ts';
 import type { Start } from '../start-script.ts';
 import { findCompose } from './compose/compose.ts';

@@ -1,6 +1,6 @@
 /** The variables that a project without an example env file lists in its README. */
 import { posix } from 'node:path';
-import type { Variables } from '../../simulated-runner/index.ts';
+import type { Variables } from '../../definition/index.ts';
 import { filesIn, textOfFile } from '../files.ts';
 
 const ASSIGNMENT = /^[ \t]*(?:export )?([A-Z][A-Z0-9_]+)[ \t]*=[ \t]*(?:"([^"\n]*)"|'([^'\n]*)'|([^\s#]*))[ \t]*(?:#.*)?\r?$/gm;

@@ -1,7 +1,7 @@
 /** Combines the env file, the compose file and the source of a project into the settings that its services start with. */
 
+import { isSecretVariable, readEnvFiles, type Variables } from '../../definition/index.ts';
 import { readConfiguration } from '../../server-addresses/index.ts';
-import { isSecretVariable, readEnvFiles, type Variables } from '../../simulated-runner/index.ts';
 import { type DatabaseKind, usualPortOf } from '../database-kinds.ts';
 import { type Compose, findCompose } from './compose/compose.ts';
 import { type Connection, findConnections } from './connections.ts';

@@ -1,6 +1,6 @@
 /** The definition of a backend on real processes while `init program` works on it. */
 
-import type { Variables } from '../../simulated-runner/index.ts';
+import type { Variables } from '../../definition/index.ts';
 import type { Backend, BackendStart } from '../backends/backend.ts';
 import { kindNamedIn, usualPortOf } from '../database-kinds.ts';
 import type { EnvChoice } from '../settings/env-choices.ts';

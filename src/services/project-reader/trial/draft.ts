@@ -2,7 +2,7 @@
 
 import { posix } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { Variables } from '../../simulated-runner/index.ts';
+import type { Variables } from '../../definition/index.ts';
 import { isReadableFile } from '../files.ts';
 import type { SetupStep } from '../migrations.ts';
 import type { Project } from '../project.ts';

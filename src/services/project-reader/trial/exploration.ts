@@ -1,6 +1,7 @@
 /** Starts the services of a definition once, and learns their operations from a description, or replays a HAR file. */
 import { type ErrorCode, LightconeError } from '../../../base/core/index.ts';
-import type { PrepareContext, ServerSetting } from '../../simulated-runner/index.ts';
+import type { PrepareContext } from '../../definition/index.ts';
+import type { ServerSetting } from '../../simulated-runner/index.ts';
 import { type Learned, learnWorkflow } from '../api/learn/learn-workflow.ts';
 import { type DescriptionHints, findServedDescription } from '../api/openapi/served-description.ts';
 import { findSeededAccounts } from '../api/source/seeded-accounts.ts';

@@ -1,5 +1,6 @@
 /** Replays the HAR file of `--har` on the services of a definition, and chooses the logins with which most of its requests succeed. */
 
+import { envFilesAround, PlaceholderValues, type PrepareContext } from '../../definition/index.ts';
 import {
   type ForeignHar,
   fillEnvValues,
@@ -11,7 +12,6 @@ import {
   readForeignHar,
   variablesOfAccount,
 } from '../../recording/index.ts';
-import { envFilesAround, PlaceholderValues, type PrepareContext } from '../../simulated-runner/index.ts';
 import type { SeededAccount } from '../api/source/source.ts';
 import type { Fields } from './draft.ts';
 

@@ -1,5 +1,5 @@
 /** Runs the generated `prepare` and each generated operation once, so that the report describes the code that was written. */
-import type { OperationsDefinition } from '../../simulated-runner/index.ts';
+import type { OperationsDefinition } from '../../definition/index.ts';
 import type { Fields } from './draft.ts';
 import { failureOf } from './exploration.ts';
 import { createSimulatedRunner } from './runners.ts';

@@ -1,7 +1,8 @@
 /** What to try after a start or a setup has failed: the changes that a developer would make after reading the error. */
 import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
-import { DATA_FOLDER, type Variables } from '../../simulated-runner/index.ts';
+import type { Variables } from '../../definition/index.ts';
+import { DATA_FOLDER } from '../../simulated-runner/index.ts';
 import { type DatabaseKind, databaseKinds, kindAtPort } from '../database-kinds.ts';
 import { sourceFilesIn, textOfFile } from '../files.ts';
 import type { Migrations } from '../migrations.ts';

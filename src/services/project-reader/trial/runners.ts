@@ -3,8 +3,9 @@
 import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { LightconeError } from '../../../base/core/index.ts';
+import { type PrepareContext, stubAnswerOf } from '../../definition/index.ts';
 import { type RealProgram, type RealTrial, type RunOptions, tryOperationsOnProcesses, tryProcesses } from '../../real-runner/index.ts';
-import { type PrepareContext, stubAnswerOf, type TrialPreparation, tryOperations, tryProgram } from '../../simulated-runner/index.ts';
+import { type TrialPreparation, tryOperations, tryProgram } from '../../simulated-runner/index.ts';
 import { realProgramOf, type TranslatedProgram } from '../real/real-program.ts';
 import { DEFINITION, definitionUrl, type Fields } from './draft.ts';
 

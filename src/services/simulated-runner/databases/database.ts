@@ -2,11 +2,11 @@
 
 import type { Requirement, StartContext } from '../../../clusters/adapters/index.ts';
 import type { ContentsOptions, SqlSession, Store } from '../../database-changes/index.ts';
+import type { DatabaseTraits, SqlFile } from '../../definition/index.ts';
 import type { RequestReader } from '../../wire/index.ts';
 import type { Engine } from './engine.ts';
 import type { RealServer } from './lockstep/real-server.ts';
 import type { ServerKind } from './lockstep/servers.ts';
-import type { SqlFile } from '../../definition/sql-files/migrations.ts';
 import type { Replication } from './replication.ts';
 
 /** How long a database has to start. */
@@ -19,30 +19,15 @@ export interface RealDatabase {
 }
 
 export interface SqlClient {
-  /** The package of the client. The caller loads it, because a simulated process needs its own instance. */
-  readonly library: string;
   /** The file that creates a database of that name. */
   createDatabase(name: string): SqlFile | null;
   /** The file that creates a user with all privileges. */
   createUser(name: string): SqlFile | null;
-  run(files: readonly SqlFile[], url: string, library: unknown): Promise<void>;
   /** For `sql`, within a simulated process. */
   connect(url: string, onEnd: () => void): Promise<SqlSession>;
 }
 
-export interface ServerSettings {
-  /** The arguments of the server for one setting. */
-  args(name: string, value: string): readonly string[];
-  /** The names that a user cannot set, with `_` for `-`. */
-  readonly reserved: RegExp;
-}
-
-export interface Database {
-  readonly port: number;
-  /** What a client library is given to connect. */
-  url(host: string, port: number, database?: string): string;
-  /** The environment variable in which services usually find that URL. */
-  readonly urlVariable: string;
+export interface Database extends DatabaseTraits {
   /** The label of these bytes in a diagram. */
   describe(data: Uint8Array, fromClient: boolean): string;
   /** Returns what recognises the requests of one connection, so that faults can be aimed at them. */
@@ -57,7 +42,8 @@ export interface Database {
   readonly lazySettings?: { readonly [name: string]: string };
   /** The real server in simulated time. */
   readonly server: ServerKind;
-  readonly settings: ServerSettings;
+  /** The arguments of the server for one setting. */
+  settingArguments(name: string, value: string): readonly string[];
   /** After a `setup`, removes from the running server what must not reach the runs. */
   beforeSnapshot?(server: RealServer): void;
   /** Absent: it has no `replicas`. */

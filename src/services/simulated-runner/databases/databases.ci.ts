@@ -9,7 +9,7 @@ import { byLevel } from '../../../../test/support/level.ts';
 import { findBinary } from '../../../clusters/adapters/index.ts';
 import { judgeRun, runOnSystem } from '../../../clusters/suites/index.ts';
 import type { Scenario } from '../../../verdicts/scenario/index.ts';
-import type { ProgramDefinition } from '../../definition/definition.ts';
+import type { ProgramDefinition } from '../../definition/index.ts';
 import { programSystem } from '../real/real-nodes.ts';
 import { simulatedProgram } from '../run/simulation.ts';
 import { searchProgram } from '../search/search.ts';

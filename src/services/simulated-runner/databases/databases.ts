@@ -1,8 +1,18 @@
 /** The databases that a program can ask for, and the choice of their engines. Each is a node that serves the others under its name. */
+
 import { LightconeError } from '../../../base/core/index.ts';
 import type { Plan } from '../../../simulator/index.ts';
+import {
+  type CheckedService,
+  type DatabaseName,
+  databaseNames,
+  type EngineChoice,
+  type EngineName,
+  isEngineName,
+  needsCreations,
+} from '../../definition/index.ts';
 import { SENTINEL_PORT } from '../../wire/index.ts';
-import type { Database, SqlClient } from './database.ts';
+import type { Database } from './database.ts';
 import type { Engine } from './engine.ts';
 import { realEngine } from './lockstep/engine.ts';
 import { RealServer } from './lockstep/real-server.ts';
@@ -11,41 +21,13 @@ import { mysql } from './mysql/database.ts';
 import { postgres } from './postgres/database.ts';
 import { redis } from './redis/database.ts';
 
-/** The order is that of lists in messages. */
-export const databases = {
-  redis,
-  postgres,
-  mysql,
-  mongodb,
-};
-
-export type DatabaseName = keyof typeof databases;
-export const databaseNames = Object.keys(databases) as readonly DatabaseName[];
-
-/** Those that take a `setup` of SQL files. */
-export const sqlDatabases = databaseNames.filter((name) => databases[name].sql !== undefined);
-
-/** The first of a program's databases that takes SQL files. `checkedSetup` has made sure that there is one. */
-export function sqlTargetOf(names: readonly DatabaseName[]): SqlClient & { readonly name: DatabaseName } {
-  const name = names.find((each) => sqlDatabases.includes(each)) as DatabaseName;
-  return { ...(databases[name].sql as SqlClient), name };
-}
+export const databases: { readonly [name in DatabaseName]: Database } = { redis, postgres, mysql, mongodb };
 
 /** The kind of database that clients reach at that port. */
 export const databaseAtPort = (port: number): Database | undefined =>
   port === SENTINEL_PORT ? redis : Object.values(databases).find((database) => database.port === port);
 
-type EngineName = 'real' | 'stand-in';
-/** For all databases, or for each. */
-export type EngineChoice = EngineName | { readonly [name in DatabaseName]?: EngineName };
-
 const VARIABLE = 'LIGHTCONE_ENGINE';
-const isEngineName = (value: unknown): value is EngineName => value === 'real' || value === 'stand-in';
-
-export const isEngineChoice = (value: unknown): boolean =>
-  typeof value === 'object' && value !== null
-    ? Object.entries(value).every(([name, engine]) => Object.hasOwn(databases, name) && isEngineName(engine))
-    : isEngineName(value);
 
 function engineFromEnvironment(): EngineName | undefined {
   const value = process.env[VARIABLE] || undefined;
@@ -76,6 +58,14 @@ export function chooseEngine(
     });
   };
   return { ...standIn, prepare, notTested: `${standIn.notTested}; ${reason}` };
+}
+
+/** The stand-in of PostgreSQL has one database, to which any name leads, so a single name in `servers` is dropped. Throws as `chooseEngine`. */
+export function fitToEngines<Program extends CheckedService>(program: Program): Program {
+  const { databases: names, ...others } = program.servers?.postgres ?? {};
+  if (names?.length !== 1 || chooseEngine('postgres', program.engine).isReal) return program;
+  const servers = { ...program.servers, postgres: others };
+  return { ...program, servers, setupSteps: program.setup === undefined && !needsCreations(servers) ? undefined : program.setupSteps };
 }
 
 /** The settings of a plan name its real servers. Runs that were saved before there were any name none. */

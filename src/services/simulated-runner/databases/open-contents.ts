@@ -1,6 +1,6 @@
 /** Opens the contents of a program's databases within a simulated run. */
 import { type Contents, type ContentsOptions, joinStores, type Store } from '../../database-changes/index.ts';
-import type { ProgramDatabases } from '../../definition/databases/addresses.ts';
+import type { ProgramDatabases } from '../../definition/index.ts';
 import { databases } from './databases.ts';
 import { type Instance, openSqliteStore } from './sqlite/contents.ts';
 

@@ -1,38 +1,16 @@
 /** `sql`, `redis` and `mongodb`: how the code of a test reads and writes the databases, over the simulated network. */
 
 import { inspect } from 'node:util';
-import { type AddedField, LightconeError, type OptionFields } from '../../../base/core/index.ts';
+import { LightconeError, type OptionFields } from '../../../base/core/index.ts';
 import { queryMongodb, queryRedis, type SqlSession } from '../../database-changes/index.ts';
+import type { Fields, MongodbQuery, ProgramDatabases, Queries, Word } from '../../definition/index.ts';
+import { type DatabaseName, DEFAULT_DATABASE, sqlDatabases } from '../../definition/index.ts';
 import { isDocument, MONGODB_PORT, REDIS_PORT } from '../../wire/index.ts';
 import { hostOf } from '../runtime/network/tcp-handle.ts';
 import { checkFieldsInRun } from '../runtime/process/check-fields.ts';
 import { current, type Life, stopRun } from '../runtime/process/life.ts';
-import type { ProgramDatabases } from '../../definition/databases/addresses.ts';
-import { type DatabaseName, databases, sqlDatabases } from './databases.ts';
+import { databases } from './databases.ts';
 import { databaseOfServices } from './logins/database-routes.ts';
-import { DEFAULT_DATABASE } from './mongodb/server.ts';
-
-type Word = string | number;
-
-type Fields = { readonly [name: string]: unknown };
-
-/** Runs a command on MongoDB: `mongodb({ find: 'orders', filter: { paid: true } })`. Returns the documents of its cursor, or else a list of its reply. */
-type MongodbQuery = <Document = Fields>(command: Fields) => Promise<Document[]>;
-
-/** Direct access to the databases of a program. With `replicas`, it goes where new connections to the primary go. */
-export interface Queries extends AddedField<'mongodb', MongodbQuery> {
-  /**
-   * Runs a statement on PostgreSQL or MySQL and returns its rows: `sql('select * from orders where id = $1', [id])`, with `?` for MySQL.
-   * `database` chooses one of those that `servers` names. `server` is by default the one that comes first in `databases`.
-   */
-  sql<Row = { readonly [column: string]: unknown }>(
-    text: string,
-    values?: readonly unknown[],
-    options?: { readonly database?: string; readonly server?: 'postgres' | 'mysql' },
-  ): Promise<Row[]>;
-  /** Runs a command on Redis and returns its reply: `redis('LRANGE', 'jobs', 0, -1)`. An array is spread. */
-  redis<Reply = unknown>(...command: readonly (Word | readonly Word[])[]): Promise<Reply>;
-}
 
 const SQL_FIELDS: OptionFields<Parameters<Queries['sql']>[2]> = { database: { otherNames: ['db'] }, server: 'refuse' };
 

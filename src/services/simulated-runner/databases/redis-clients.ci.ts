@@ -1,6 +1,6 @@
 import { afterAll, describe, expect, it } from 'vitest';
 import { byLevel } from '../../../../test/support/level.ts';
-import type { ProgramDefinition } from '../../definition/definition.ts';
+import type { ProgramDefinition } from '../../definition/index.ts';
 import { createFolder, run, type Trial } from '../testing.ts';
 import { chooseEngine, databases } from './databases.ts';
 

@@ -54,8 +54,6 @@ export interface Replication {
   readonly upstream?: string;
   /** The address by which the others know a member, if that is not its node's. */
   peerAddress?(index: number): string;
-  /** What a service does to wait for replicas. Absent: `synchronous` can be set. */
-  readonly insteadOfSynchronous?: string;
   /** The labels of servers that are too old, and the oldest version that is not. */
   readonly tooOld?: { readonly labels: RegExp; readonly oldest: string };
   /** A primary that crashes stays the primary, although it may have lost commits that it had not flushed. */
@@ -66,10 +64,6 @@ export interface Replication {
   readonly refusal?: RegExp;
   /** Settings that a replica accepts only with files which a server has written under them. */
   readonly storedSettings?: RegExp;
-  /** The environment variable in which services find the URL of a replica. */
-  readonly urlVariable: string;
-  /** Present if clients find the primary themselves, from a list of the members. */
-  url?(target: 'primary' | 'replica' | 'member', hosts: readonly string[], database?: string): string;
   /** Whether a connection that begins with these bytes fetches the log. Absent: all between members do. */
   isStream?(greeting: Buffer): boolean;
   args(member: MemberSetup): readonly string[];

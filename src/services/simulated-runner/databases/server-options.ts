@@ -1,19 +1,7 @@
 /** The `servers` of a program: settings of its database servers, and the databases that they hold. */
-import { type DatabaseName, databases } from './databases.ts';
-import type { SqlFile } from '../../definition/sql-files/migrations.ts';
 
-export interface ServerOptions {
-  /** As in the server's configuration file: `{ max_connections: 20 }`, `{ 'min-replicas-to-write': 1 }`. */
-  readonly settings?: { readonly [name: string]: string | number | boolean };
-  /** The databases to create, except on Redis. The first takes the place of the usual one in URLs, in `setup` and in queries. */
-  readonly databases?: readonly string[];
-  /** Further addresses that lead to it: `['localhost:5433']`. Its usual port does so at any host, without this setting. */
-  readonly addresses?: readonly string[];
-  /** The users to create, with all privileges, on PostgreSQL and MySQL. Any user can log in; list those that statements name. */
-  readonly users?: readonly string[];
-}
-
-export type ServersDefinition = { readonly [name in DatabaseName]?: ServerOptions };
+import type { DatabaseName, ServersDefinition, SqlFile } from '../../definition/index.ts';
+import { databases } from './databases.ts';
 
 /** The SQL that creates the users and the databases that `servers` names. */
 export function creationsOf(database: DatabaseName, servers: ServersDefinition | undefined): readonly SqlFile[] {
@@ -35,12 +23,14 @@ export interface ServerMode {
 
 /** The settings as arguments of the server. A later setting overrides an earlier setting of the same name. */
 export function settingArguments(database: DatabaseName, servers: ServersDefinition | undefined, mode: ServerMode = {}): readonly string[] {
-  const { settings, settingsForContents, quietSettings, lazySettings } = databases[database];
+  const { settingsForContents, quietSettings, lazySettings } = databases[database];
   const groups = [
     mode.isQuiet ? quietSettings : {},
     mode.isLazy ? lazySettings : {},
     servers?.[database]?.settings,
     mode.opensContents ? settingsForContents : {},
   ];
-  return groups.flatMap((group) => Object.entries(group ?? {})).flatMap(([name, value]) => settings.args(name, textOf(value)));
+  return groups
+    .flatMap((group) => Object.entries(group ?? {}))
+    .flatMap(([name, value]) => databases[database].settingArguments(name, textOf(value)));
 }

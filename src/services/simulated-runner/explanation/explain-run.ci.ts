@@ -4,7 +4,7 @@ import { afterAll, assert, describe, expect, it } from 'vitest';
 import { type Plan, simulate } from '../../../simulator/index.ts';
 import { type Explanation, explanationLines } from '../../../verdicts/report/index.ts';
 import type { Fault } from '../../../verdicts/scenario/index.ts';
-import type { OperationContext } from '../../definition/operations.ts';
+import type { OperationContext } from '../../definition/index.ts';
 import { inTurn } from '../run/simulation.ts';
 import { searchedProgram } from '../search/searched-program.ts';
 import { createFolder, folder } from '../testing.ts';

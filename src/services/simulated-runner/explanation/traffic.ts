@@ -1,8 +1,8 @@
 /** Collects what the services of one run send to databases and over HTTP: each exchange with its connection, request and origin. */
 
 import type { NodeId } from '../../../base/core/index.ts';
+import type { Failover } from '../../definition/index.ts';
 import { createDecoder, type Decoder, type Exchange, HttpDecoder, MAIL } from '../../wire/index.ts';
-import type { Failover } from '../databases/replicas/cluster.ts';
 import type { AcknowledgedWrite, StaleRead } from '../databases/replicas/ledger.ts';
 import type { Tap } from '../run/tap.ts';
 import { addressOf } from '../runtime/network/host.ts';

@@ -1,7 +1,9 @@
 /** The order in which the seeds go through the themes. It follows from the table of kinds and from the shares of their themes. */
+
+import { allProgramFaults, type ProgramFault } from '../../definition/index.ts';
 import type { Aiming, FaultTargets, Theme } from './fault-kind.ts';
 import type { Moment } from './incident.ts';
-import { allProgramFaults, definitionOf, type Effect, effects, type ProgramFault } from './kinds.ts';
+import { definitionOf, type Effect, effects } from './kinds.ts';
 
 export interface Aim {
   readonly effect: Effect;

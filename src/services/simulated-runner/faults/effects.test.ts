@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { Fault } from '../../../verdicts/scenario/index.ts';
-import { type CheckContext, type OperationContext, searchedProgram, searchProgram, simulateProgram, smallFailure } from '../index.ts';
+import type { CheckContext, OperationContext } from '../../definition/index.ts';
+import { searchedProgram, searchProgram, simulateProgram, smallFailure } from '../index.ts';
 import { incident, runScript, serving, writeService } from '../testing/scripts.ts';
 import { createFolder, folder } from '../testing.ts';
 import type { Moment } from './incident.ts';

@@ -4,8 +4,8 @@
  */
 import type { Random } from '../../../base/core/index.ts';
 import type { Fault, FaultAction } from '../../../verdicts/scenario/index.ts';
+import type { ClusterLayout } from '../../definition/index.ts';
 import type { ServiceRequest } from '../../wire/index.ts';
-import type { ClusterLayout } from '../../definition/databases/layout.ts';
 import type { EffectContext, Hit, Target } from './effect-context.ts';
 import type { Incident, Moment } from './incident.ts';
 import type { Place } from './survey.ts';
@@ -116,10 +116,6 @@ export interface EffectDefinition {
 export type EffectTable = { readonly [name: string]: EffectDefinition };
 
 export interface FaultKindDefinition {
-  /** The programs that get it without naming it. */
-  readonly defaultFor: 'all' | 'operations' | 'none';
-  /** The simulator itself carries it out, on any node. */
-  readonly isGeneral?: boolean;
   /** Only a program with `replicas` can miss it. */
   readonly isOfReplicas?: boolean;
   /** Under it, the instances may need twice as long for their first start. */

@@ -1,8 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { Random } from '../../../base/core/index.ts';
+import { allProgramFaults } from '../../definition/index.ts';
 import { mixed, turnOfSeed } from './cycle.ts';
-import { allProgramFaults, definitionOf, drawFault, effectOf, effects, isIncident, isPossible, kinds } from './kinds.ts';
+import { definitionOf, drawFault, effectOf, effects, isIncident, isPossible, kinds } from './kinds.ts';
 
 const members = ['postgres-1', 'postgres-2'];
 const targets = {

@@ -1,6 +1,8 @@
-/** The table of the kinds of fault that a program can ask for, and the lists that follow from it. */
+/** How the simulator draws and carries out each kind of fault that a program can ask for. */
+
 import type { Random } from '../../../base/core/index.ts';
-import type { Fault, FaultKind } from '../../../verdicts/scenario/index.ts';
+import type { Fault } from '../../../verdicts/scenario/index.ts';
+import { allProgramFaults, type ProgramFault, type SupportedFault } from '../../definition/index.ts';
 import type { DrawnFault, EffectDefinition, FaultKindDefinition, FaultTargets } from './fault-kind.ts';
 import type { Incident } from './incident.ts';
 import { calendar } from './kinds/calendar.ts';
@@ -13,8 +15,7 @@ import { burst } from './kinds/load.ts';
 import { diskFull, diskLoss, kill, pause, powerLoss, restart, slowDisk } from './kinds/machines.ts';
 import { failover, replicaLag, replicaRestart, splitBrain, switchover } from './kinds/replicas.ts';
 
-/** The order is that of lists in messages. */
-export const kinds = {
+export const kinds: { readonly [kind in SupportedFault]: FaultKindDefinition } = {
   partition,
   loss,
   delay,
@@ -47,43 +48,18 @@ export const kinds = {
   'clock-skew': clockSkew,
 };
 
-export type ProgramFault = FaultKind | keyof typeof kinds;
-
 const byName: ReadonlyMap<string, FaultKindDefinition> = new Map(Object.entries(kinds));
 
 /** A kind of scenarios that programs do not support, such as `clock-jump`. */
-const UNSUPPORTED: FaultKindDefinition = { defaultFor: 'none', isPossible: () => false, theme: null, draw: null, effects: {} };
+const UNSUPPORTED: FaultKindDefinition = { isPossible: () => false, theme: null, draw: null, effects: {} };
 
 export const definitionOf = (kind: string): FaultKindDefinition => byName.get(kind) ?? UNSUPPORTED;
 
-/** Whether the simulator itself carries the fault out, on any node. */
-export const isGeneralFault = (kind: string): kind is FaultKind => definitionOf(kind).isGeneral === true;
 export const isReplicaFault = (kind: string): boolean => definitionOf(kind).isOfReplicas === true;
 export const slowsStart = (kind: string): boolean => definitionOf(kind).slowsStart === true;
 
 /** Whether the program has what a fault of this kind needs. */
 export const isPossible = (kind: ProgramFault, targets: FaultTargets): boolean => definitionOf(kind).isPossible(targets);
-
-export const allProgramFaults = Object.keys(kinds) as readonly ProgramFault[];
-
-/** The faults of links, processes and disks that programs support. */
-export const programFaults: readonly FaultKind[] = allProgramFaults.filter(isGeneralFault);
-
-/**
- * The faults of a program with `operations` that names none. Use it to add or leave out some.
- *
- * @example
- * ```ts
- * import { defaultFaults } from 'lightcone/programs';
- *
- * const faults = defaultFaults.filter((kind) => kind !== 'half-open');
- * ```
- */
-export const defaultFaults: readonly ProgramFault[] = Object.freeze(
-  allProgramFaults.filter((kind) => definitionOf(kind).defaultFor !== 'none'),
-);
-
-export const defaultKeyValueFaults = allProgramFaults.filter((kind) => definitionOf(kind).defaultFor === 'all');
 
 export interface Effect extends EffectDefinition {
   readonly name: string;

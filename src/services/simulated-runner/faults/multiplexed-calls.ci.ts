@@ -2,7 +2,7 @@
 import http2 from 'node:http2';
 import { text } from 'node:stream/consumers';
 import { afterAll, expect, it } from 'vitest';
-import type { OperationContext } from '../index.ts';
+import type { OperationContext } from '../../definition/index.ts';
 import { compareWithSerialRuns } from '../search/comparison/compare.ts';
 import { explainFindings } from '../search/findings/explain-findings.ts';
 import { searchedProgram } from '../search/searched-program.ts';

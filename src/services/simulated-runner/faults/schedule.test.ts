@@ -2,8 +2,9 @@ import { expect, it } from 'vitest';
 import { Random } from '../../../base/core/index.ts';
 import { faultInWords } from '../../../verdicts/report/index.ts';
 import type { Fault } from '../../../verdicts/scenario/index.ts';
+import { allProgramFaults, defaultFaults, type ProgramFault } from '../../definition/index.ts';
 import type { RequestKind } from '../../wire/index.ts';
-import { allProgramFaults, defaultFaults, effectOf, isIncident, isReplicaFault, type ProgramFault } from './kinds.ts';
+import { effectOf, isIncident, isReplicaFault } from './kinds.ts';
 import { drawSchedule } from './schedule.ts';
 
 type Kinds = readonly ProgramFault[];

@@ -4,10 +4,11 @@
  */
 import type { Random } from '../../../base/core/index.ts';
 import type { Fault } from '../../../verdicts/scenario/index.ts';
+import type { ProgramFault } from '../../definition/index.ts';
 import { type Aim, faultsOfTheme, mixed, type ThemeFaults, turnOfSeed } from './cycle.ts';
 import { drawIncidentMs, type FaultTargets, type ScheduleDraft } from './fault-kind.ts';
 import { asFault, type IncidentOptions } from './incident.ts';
-import { definitionOf, drawFault, effectOf, isIncident, isPossible, type ProgramFault } from './kinds.ts';
+import { definitionOf, drawFault, effectOf, isIncident, isPossible } from './kinds.ts';
 import type { Place } from './survey.ts';
 
 /** The job of a killed worker runs again after its lock has expired, commonly within a minute. */

@@ -5,14 +5,21 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { LightconeError } from '../../../base/core/index.ts';
 import type { StartContext } from '../../../clusters/adapters/index.ts';
-import { addressIn, type DatabaseAddress } from '../../definition/databases/addresses.ts';
+import {
+  addressIn,
+  type CheckedService,
+  type DatabaseAddress,
+  type DatabaseAddresses,
+  type DatabaseName,
+  envFileOptionsOf,
+  envFilesOf,
+  PLAIN_START,
+  runSqlFiles,
+  startFolderOf,
+} from '../../definition/index.ts';
 import type { RealDatabase } from '../databases/database.ts';
-import { type DatabaseName, databases, sqlTargetOf } from '../databases/databases.ts';
+import { databases } from '../databases/databases.ts';
 import { HOST } from '../databases/listening.ts';
-import type { SqlFile } from '../../definition/sql-files/migrations.ts';
-import type { CheckedService, DatabaseAddresses } from '../../definition/definition.ts';
-import { envFilesOf } from '../../definition/secrets/env-secrets.ts';
-import { envFileOptionsOf, PLAIN_START, startFolderOf } from '../../definition/start-fields.ts';
 import { describeError, failureError } from '../run/failures/failure-report.ts';
 import { lastLines } from '../run/failures/process-log.ts';
 import { setupGuardOption } from './setup-guard.ts';
@@ -37,12 +44,6 @@ export async function startDatabases(names: readonly DatabaseName[], context: St
     started[name] = { name, host, port, url: databases[name].url(host, port) };
   }
   return started as DatabaseAddresses;
-}
-
-/** Applies the files of a `setup` step to the first of the databases that takes SQL. */
-export async function runSqlFiles(files: readonly SqlFile[], names: readonly DatabaseName[], addresses: DatabaseAddresses): Promise<void> {
-  const target = sqlTargetOf(names);
-  await target.run(files, addressIn(addresses, target.name).url, (await import(target.library)).default);
 }
 
 const COMMAND_ADVICE = 'use `simulate`, or name the SQL files of that step';

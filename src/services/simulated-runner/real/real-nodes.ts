@@ -17,16 +17,23 @@ import type {
 } from '../../../clusters/adapters/index.ts';
 import { type Address, linkFaults } from '../../../clusters/nemesis/index.ts';
 import { defineScenario, type Fault, type FaultAction, type FaultKind, type Scenario } from '../../../verdicts/scenario/index.ts';
+import {
+  type CheckedProgram,
+  checkedProgram,
+  type DatabaseAddresses,
+  databaseVariables,
+  envFilesOf,
+  loadedVariables,
+  type NodeAddress,
+  PLAIN_START,
+  preloadedFilesOf,
+  startFolderOf,
+  type Variables,
+  variablesOfEnv,
+  withEnvFiles,
+} from '../../definition/index.ts';
 import { clientVariables, replaceAddresses } from '../../server-addresses/index.ts';
-import { databaseVariables } from '../../definition/databases/addresses.ts';
 import { accepts, HOST, listens } from '../databases/listening.ts';
-import { type CheckedProgram, checkedProgram, type DatabaseAddresses, type NodeAddress } from '../../definition/definition.ts';
-import { type Variables, withEnvFiles } from '../../definition/env-file.ts';
-import { loadedVariables } from '../../definition/loaded-variables.ts';
-import { envFilesOf } from '../../definition/secrets/env-secrets.ts';
-
-import { PLAIN_START, preloadedFilesOf, startFolderOf } from '../../definition/start-fields.ts';
-import { variablesOfEnv } from '../run/environment.ts';
 import { carriedOut, noteRequests } from '../run/operation.ts';
 import { realTimeOf, setUpDatabases, startDatabases } from './real-databases.ts';
 

@@ -2,15 +2,14 @@
 
 import { LightconeError } from '../../../base/core/index.ts';
 import type { Settings, Subject } from '../../../simulator/index.ts';
-import { chooseEngine, type DatabaseName, databases, needEngines } from '../databases/databases.ts';
+import type { CheckedService, DatabaseAddresses, DatabaseName, Setup } from '../../definition/index.ts';
+import { type ClusterLayout, databaseNodesOf } from '../../definition/index.ts';
+import { chooseEngine, databases, needEngines } from '../databases/databases.ts';
 import type { Engine, Snapshot } from '../databases/engine.ts';
 import { type RealEngine, realEngine } from '../databases/lockstep/engine.ts';
 import { sentinelServer } from '../databases/redis/sentinel.ts';
 import type { RealServers } from '../databases/replicas/cluster.ts';
-import { type ClusterLayout, databaseNodesOf } from '../../definition/databases/layout.ts';
 import { type ServerMode, settingArguments } from '../databases/server-options.ts';
-import type { CheckedService, DatabaseAddresses } from '../../definition/definition.ts';
-import type { Setup } from '../../definition/setup.ts';
 import { diskOf } from '../runtime/disk/disks.ts';
 import { type KeptFiles, placeKeptFiles } from '../runtime/disk/kept-files.ts';
 import { type Life, stopRun } from '../runtime/process/life.ts';

@@ -1,24 +1,13 @@
 /** The environment variables of an instance. */
-import { type NodeId, synchronous } from '../../../base/core/index.ts';
-import { type DatabaseAddresses, databaseAddressesOf, databaseVariables } from '../../definition/databases/addresses.ts';
-import type { CheckedService, NodeAddress } from '../../definition/definition.ts';
-import { PORT } from '../../definition/deployment.ts';
-import { numbersAsText, type Variables } from '../../definition/env-file.ts';
+
+import type { NodeId } from '../../../base/core/index.ts';
+import type { CheckedService, NodeAddress } from '../../definition/index.ts';
+import { databaseAddressesOf, databaseVariables, PORT, variablesOfEnv } from '../../definition/index.ts';
 import { DATA_FOLDER, HOME_FOLDER } from '../runtime/disk/disk.ts';
 import { instancesOf, urlOfInstance } from './start-command.ts';
 
 /** Packages take these for granted. The path has no program, because a search of the real machine's would differ between machines. */
 export const CONTAINER_VARIABLES = { HOME: HOME_FOLDER, PATH: '/lightcone/bin' };
-
-/** What the `env` of a definition gives to one instance. */
-export function variablesOfEnv(
-  env: CheckedService['env'],
-  self: NodeAddress,
-  all: readonly NodeAddress[],
-  databases: DatabaseAddresses,
-): Variables {
-  return numbersAsText(typeof env === 'function' ? synchronous(env(self, all, databases), '`env` of a program') : env);
-}
 
 /** The environment of one of `services` instances. */
 export function environmentOf(program: CheckedService, id: NodeId, services: number): { readonly [name: string]: string } {

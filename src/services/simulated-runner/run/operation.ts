@@ -5,8 +5,8 @@
 
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { LightconeError, throwIfError } from '../../../base/core/index.ts';
+import type { ProgramDefinition } from '../../definition/index.ts';
 import { type GrpcStatus, grpcStatusInError } from '../../wire/index.ts';
-import type { ProgramDefinition } from '../../definition/definition.ts';
 import { usesHttp2 } from '../runtime/network/http2/simulate-http2.ts';
 import { current } from '../runtime/process/life.ts';
 

@@ -1,11 +1,9 @@
 /** What the nodes of a program share during one run, and what outlives their processes: names, kernels, stubbed hosts, start-up. */
 
 import { type NodeId, synchronous } from '../../../base/core/index.ts';
+import { type CheckedService, databaseNodesOf, type Instance, nodesOf, PORT } from '../../definition/index.ts';
 import type { HostRequest } from '../../wire/index.ts';
-import { databaseNodesOf, nodesOf } from '../../definition/databases/layout.ts';
 import { ReplicaSets } from '../databases/replicas/replica-sets.ts';
-import type { CheckedService } from '../../definition/definition.ts';
-import { type Instance, PORT } from '../../definition/deployment.ts';
 import type { Deployment } from '../faults/effect-context.ts';
 import { countWorkers } from '../runtime/children/cluster.ts';
 import { Kernel } from '../runtime/network/kernel.ts';

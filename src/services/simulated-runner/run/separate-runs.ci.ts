@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
 import { type Plan, simulate } from '../../../simulator/index.ts';
-import type { OperationContext } from '../../definition/operations.ts';
+import type { OperationContext } from '../../definition/index.ts';
 import { searchedProgram } from '../search/searched-program.ts';
 import { runScript, serving, writeService } from '../testing/scripts.ts';
 import { createFolder, folder } from '../testing.ts';

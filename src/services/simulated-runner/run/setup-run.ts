@@ -4,14 +4,11 @@
  */
 import { LightconeError, type NodeId } from '../../../base/core/index.ts';
 import { type RunControls, type Subject, simulate } from '../../../simulator/index.ts';
-import { type DatabaseName, databases } from '../databases/databases.ts';
+import { type CheckedService, type DatabaseName, hostNamesOf, type ServersDefinition, shortPath } from '../../definition/index.ts';
+import { databases } from '../databases/databases.ts';
 import type { Snapshot } from '../databases/engine.ts';
 import type { RealEngine } from '../databases/lockstep/engine.ts';
 import { createDatabaseRoutes } from '../databases/logins/database-routes.ts';
-import { hostNamesOf } from '../../definition/databases/layout.ts';
-import type { ServersDefinition } from '../databases/server-options.ts';
-import type { CheckedService } from '../../definition/definition.ts';
-import { shortPath } from '../../definition/setup.ts';
 import { readLog } from '../runtime/cache/results.ts';
 import { diskOf } from '../runtime/disk/disks.ts';
 import { type KeptFiles, sqliteFilesIn, takeKeptFiles } from '../runtime/disk/kept-files.ts';

@@ -3,7 +3,8 @@ import { writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { LightconeError } from '../../../base/core/index.ts';
 import { simulate } from '../../../simulator/index.ts';
-import { defineProgram, drawProgramPlan, inTurn, simulatedProgram } from '../index.ts';
+import { defineProgram } from '../../definition/index.ts';
+import { drawProgramPlan, inTurn, simulatedProgram } from '../index.ts';
 import { clients, createFolder, folder, run, store } from '../testing.ts';
 
 afterAll(createFolder());

@@ -4,9 +4,9 @@ import nodeModule, { syncBuiltinESMExports } from 'node:module';
 import { LightconeError } from '../../../base/core/index.ts';
 import { surroundLoads } from '../../../base/node/lazy-packages.ts';
 import type { Subject } from '../../../simulator/index.ts';
-import { databasesReady, stopDatabases } from '../databases/databases.ts';
-import { type CheckedProgram, checkedProgram } from '../../definition/definition.ts';
-import { readLog } from '../runtime/cache/results.ts';
+import { type CheckedProgram, checkedProgram } from '../../definition/index.ts';
+import { databasesReady, fitToEngines, stopDatabases } from '../databases/databases.ts';
+import { hideSecretReads, readLog } from '../runtime/cache/results.ts';
 import { simulateChildProcesses } from '../runtime/children/child-processes.ts';
 import { simulateContainer } from '../runtime/container/container.ts';
 import { simulateMachine } from '../runtime/container/machine.ts';
@@ -75,6 +75,7 @@ function install(): void {
   refuseWithoutModuleHooks();
   installed = true;
   surroundLoads(whollyOutside);
+  hideSecretReads();
   restoreRemovedApis();
   simulateTcp();
   simulateClock();
@@ -125,7 +126,7 @@ export function prepared<T>(check: () => T): T {
 
 /** `source`: the name of the file that exports `definition`, `base`: its address. Throws LC_RUNTIME, LC_USAGE or LC_FILE. */
 export function simulatedProgram(definition: unknown, source: string, base: URL): SimulatedProgram {
-  const program = prepared(() => checkedProgram(definition, source, base));
+  const program = prepared(() => fitToEngines(checkedProgram(definition, source, base)));
   const { subject, currentRun } = programSubject(program);
   // The search reads the complaints, but they are not part of the public type.
   const simulated = { program, subject, complaints: () => currentRun().complaints };

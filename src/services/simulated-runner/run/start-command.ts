@@ -2,10 +2,8 @@
 
 import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
-import type { CheckedService } from '../../definition/definition.ts';
-import { type Instance, PORT } from '../../definition/deployment.ts';
-import { readEnvFiles } from '../../definition/env-file.ts';
-import { PLAIN_START, preloadedFilesOf, startFolderOf } from '../../definition/start-fields.ts';
+import type { CheckedService } from '../../definition/index.ts';
+import { type Instance, PLAIN_START, PORT, preloadedFilesOf, readEnvFiles, startFolderOf } from '../../definition/index.ts';
 import { refuseFatalDenial } from '../runtime/container/denials.ts';
 import { setWorkingDirectory, workingDirectoryOf } from '../runtime/container/working-directory.ts';
 import { fileSystemOf } from '../runtime/disk/file-system.ts';

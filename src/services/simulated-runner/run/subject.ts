@@ -12,16 +12,15 @@ import {
   type Subject,
 } from '../../../simulator/index.ts';
 import { type Fault, resolveFault, targetResolver } from '../../../verdicts/scenario/index.ts';
-import { chooseEngine, type DatabaseName, databases } from '../databases/databases.ts';
+import type { CheckedProgram, CheckedService, DatabaseName, Instance } from '../../definition/index.ts';
+import { databaseNodesOf, isGeneralFault, type ProgramFault, programFaults } from '../../definition/index.ts';
+import { chooseEngine, databases } from '../databases/databases.ts';
 import { serverNodeOf } from '../databases/lockstep/server-node.ts';
 import { createDatabaseRoutes } from '../databases/logins/database-routes.ts';
-import { databaseNodesOf } from '../../definition/databases/layout.ts';
-import type { CheckedProgram, CheckedService } from '../../definition/definition.ts';
-import type { Instance } from '../../definition/deployment.ts';
 import type { FaultTargets } from '../faults/fault-kind.ts';
 import { LOSE_ANSWER } from '../faults/incident.ts';
 import { setFirstDate } from '../faults/kinds/calendar.ts';
-import { effects, isGeneralFault, type ProgramFault, programFaults } from '../faults/kinds.ts';
+import { effects } from '../faults/kinds.ts';
 import { forgetDenials } from '../runtime/container/denials.ts';
 import { forgetSharedState } from '../runtime/container/untested.ts';
 import { diskOf, removeDisks } from '../runtime/disk/disks.ts';

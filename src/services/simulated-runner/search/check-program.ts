@@ -8,12 +8,18 @@ import type { OptionFields } from '../../../base/core/index.ts';
 import { callersOf } from '../../../clusters/suites/index.ts';
 import type { JudgedCampaign } from '../../../simulator/index.ts';
 import { indentRest } from '../../../verdicts/report/index.ts';
+import {
+  checkDefinitionFields,
+  forPrinting,
+  OPERATIONS_FIELDS,
+  type OperationsDefinition,
+  PROGRAM_FIELDS,
+  type ProgramDefinition,
+  redactError,
+  redactorOf,
+  redactValue,
+} from '../../definition/index.ts';
 import type { ReviewItem } from '../../race-search/index.ts';
-import { PROGRAM_FIELDS, type ProgramDefinition } from '../../definition/definition.ts';
-import { checkDefinitionFields } from '../../definition/deployment.ts';
-import { OPERATIONS_FIELDS, type OperationsDefinition } from '../../definition/operations.ts';
-import { redactorOf } from '../../definition/secrets/env-secrets.ts';
-import { forPrinting, redactError, redactValue } from '../../definition/secrets/redactor.ts';
 import { describeRelease } from '../run/releases/release.ts';
 import { untestedInLatestRun } from '../runtime/container/untested.ts';
 import type { Finding } from './finding.ts';

@@ -1,7 +1,7 @@
 /** A program with many operations has its comparison before the first run without faults. */
 import assert from 'node:assert/strict';
 import { afterAll, expect, it } from 'vitest';
-import type { OperationContext } from '../index.ts';
+import type { OperationContext } from '../../definition/index.ts';
 import { serving, writeService } from '../testing/scripts.ts';
 import { createFolder, folder } from '../testing.ts';
 import { type ProgramSearch, searchProgram } from './search.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, expect, it } from 'vitest';
 import { simulate } from '../../../simulator/index.ts';
-import type { CheckContext, OperationContext } from '../../definition/operations.ts';
+import type { CheckContext, OperationContext } from '../../definition/index.ts';
 import { inTurn } from '../run/simulation.ts';
 import { type ExplainedFinding, explainFindings } from './findings/explain-findings.ts';
 import { searchProgram } from './search.ts';

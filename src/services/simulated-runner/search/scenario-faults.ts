@@ -2,12 +2,12 @@
 
 import { LightconeError, Random } from '../../../base/core/index.ts';
 import { defineScenario, type Fault, type FaultAction, resolveFault, targetResolver } from '../../../verdicts/scenario/index.ts';
-import { checkedFaults } from '../../definition/faults.ts';
+import { checkedFaults, isGeneralFault, type ProgramFault, programFaults } from '../../definition/index.ts';
 import type { FaultTargets } from '../faults/fault-kind.ts';
 import { LOSE_ANSWER } from '../faults/incident.ts';
 import { CALENDAR, edgesOfProgram, meetEdge } from '../faults/kinds/calendar.ts';
 import type { Edge } from '../faults/kinds/calendar-edges.ts';
-import { definitionOf, effects, isGeneralFault, isPossible, type ProgramFault, programFaults } from '../faults/kinds.ts';
+import { definitionOf, effects, isPossible } from '../faults/kinds.ts';
 
 /** Scenarios last from milliseconds to minutes. */
 const LATEST_EDGES_MS = [50, 500, 5000];

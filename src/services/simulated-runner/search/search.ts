@@ -6,9 +6,9 @@
 import { checkFields, LightconeError, type OptionFields, pickFields } from '../../../base/core/index.ts';
 import { type CampaignResult, evidenceIn, noResults, type Plan, type RunResult } from '../../../simulator/index.ts';
 import { plural } from '../../../verdicts/report/index.ts';
+import { hasComparison } from '../../definition/index.ts';
 import { hasPendingRemedy } from '../../race-search/index.ts';
 import { statusOfCode } from '../../wire/index.ts';
-import { hasComparison } from '../../definition/operations.ts';
 import { Complaints } from '../run/complaints.ts';
 import type { UpgradedProgram } from '../run/releases/release.ts';
 import { inTurn, type SimulatedProgram } from '../run/simulation.ts';

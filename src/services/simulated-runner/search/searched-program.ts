@@ -1,10 +1,16 @@
 /** A program of either form, ready for a search: with `model`, `write` and `read`, or with its own `operations`. */
+
 import type { RunResult, Subject } from '../../../simulator/index.ts';
-import { type CheckedProgram, type CheckedService, hasOwnOperations } from '../../definition/definition.ts';
-import { checkedOperations } from '../../definition/operations.ts';
-import { shareRedactor } from '../../definition/secrets/env-secrets.ts';
-import { checkedSetup } from '../../definition/setup.ts';
-import type { ProgramFault } from '../faults/kinds.ts';
+import {
+  type CheckedProgram,
+  type CheckedService,
+  checkedOperations,
+  checkedSetup,
+  hasOwnOperations,
+  type ProgramFault,
+  shareRedactor,
+} from '../../definition/index.ts';
+import { fitToEngines } from '../databases/databases.ts';
 import type { Complaints } from '../run/complaints.ts';
 import { operationsSubjects, type Subjects } from '../run/operations/subject.ts';
 import type { Given } from '../run/releases/previous-program.ts';
@@ -30,7 +36,7 @@ export interface SearchedProgram extends Partial<Planner> {
 }
 
 function upgradedProgram(given: Given, source: string, base: URL, release: ReleaseOptions): UpgradedProgram {
-  const current = checkedOperations(given, source, base);
+  const current = fitToEngines(checkedOperations(given, source, base));
   const previous = previousReleaseOf(given, current, source, base, release);
   if (previous === undefined) return current;
   const { migrate } = current.upgrade;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { type Failure, replayOf, simulate } from '../../../simulator/index.ts';
-import type { CheckContext, OperationContext } from '../../definition/operations.ts';
+import type { CheckContext, OperationContext } from '../../definition/index.ts';
 import { inTurn } from '../run/simulation.ts';
 import { createFolder, folder, store } from '../testing.ts';
 import { type SearchedProgram, searchedProgram } from './searched-program.ts';

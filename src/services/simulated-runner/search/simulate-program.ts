@@ -9,23 +9,28 @@ import { callersOf } from '../../../clusters/suites/index.ts';
 import { type AnyNode, type Plan, type RunControls, type RunResult, type Subject, simulate } from '../../../simulator/index.ts';
 import { faultInWords, indentRest } from '../../../verdicts/report/index.ts';
 import type { FaultAction } from '../../../verdicts/scenario/index.ts';
-import type { HostRequest } from '../../wire/index.ts';
-import { addressIn, databaseAddressesOf } from '../../definition/databases/addresses.ts';
-import { createQueries, type Queries } from '../databases/queries.ts';
-import type { Failover } from '../databases/replicas/cluster.ts';
 import {
+  addressIn,
   type CheckedService,
+  checkDefinitionFields,
   checkedService,
   DEPLOYMENT_FIELDS,
   type DeploymentDefinition,
+  databaseAddressesOf,
+  type Failover,
+  forPrinting,
+  type ProgramFault,
+  type Queries,
+  redactError,
+  redactorOf,
   type ServiceDefinition,
-} from '../../definition/definition.ts';
-import { checkDefinitionFields } from '../../definition/deployment.ts';
-import { redactorOf } from '../../definition/secrets/env-secrets.ts';
-import { forPrinting, redactError } from '../../definition/secrets/redactor.ts';
+} from '../../definition/index.ts';
+import type { HostRequest } from '../../wire/index.ts';
+import { fitToEngines } from '../databases/databases.ts';
+import { createQueries } from '../databases/queries.ts';
 import type { FaultTargets } from '../faults/fault-kind.ts';
 import { CALENDAR } from '../faults/kinds/calendar.ts';
-import { drawFault, type ProgramFault } from '../faults/kinds.ts';
+import { drawFault } from '../faults/kinds.ts';
 import { NodeOfProgram } from '../run/node-of-program.ts';
 import { LINGER_MS } from '../run/operations/final-check.ts';
 import type { RunOfProgram } from '../run/run-of-program.ts';
@@ -130,7 +135,7 @@ export async function simulateProgram<T, State = undefined>(
   const frames = callersOf(simulateProgram);
   const range = seedsOfTest({ seed, seeds }, 1);
   const base = pathToFileURL(`${process.cwd()}/`);
-  const service = prepared(() => checkedService(definition, 'simulateProgram', base));
+  const service = prepared(() => fitToEngines(checkedService(definition, 'simulateProgram', base)));
   const settings = { limitMs, faults: checkedScenarioFaults(faults, faultTargetsOf(service, service.nodes)) };
   const subject = serviceSubject(service);
   const redact = redactorOf(service);

@@ -1,6 +1,6 @@
 /** For tests: reads the clock of a database from a scenario. */
 import assert from 'node:assert/strict';
-import type { DatabaseName } from '../databases/databases.ts';
+import type { DatabaseName } from '../../definition/index.ts';
 import { type ScenarioContext, type Simulation, simulateProgram } from '../search/simulate-program.ts';
 import { writeService } from './scripts.ts';
 

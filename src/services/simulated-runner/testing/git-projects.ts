@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { checkedOperations } from '../../definition/operations.ts';
+import { checkedOperations } from '../../definition/index.ts';
 import { withoutRepository } from '../run/releases/git.ts';
 import { previousReleaseOf, type ReleaseOptions } from '../run/releases/previous-release.ts';
 import type { PreviousRelease } from '../run/releases/release.ts';

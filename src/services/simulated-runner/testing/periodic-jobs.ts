@@ -1,6 +1,6 @@
 /** For tests: a service with periodic work. It keeps its items at a stubbed host. */
 import assert from 'node:assert/strict';
-import type { CheckContext, OperationContext } from '../../definition/operations.ts';
+import type { CheckContext, OperationContext } from '../../definition/index.ts';
 import type { JudgedProgram } from '../search/findings/outcome.ts';
 import { searchProgram } from '../search/search.ts';
 import { type SearchedProgram, searchedProgram } from '../search/searched-program.ts';

@@ -1,7 +1,7 @@
 /** For tests: scenarios that talk to a real server themselves. */
 import { writeFileSync } from 'node:fs';
 import pg from 'pg';
-import type { DatabaseName } from '../databases/databases.ts';
+import type { DatabaseName } from '../../definition/index.ts';
 import { type SimulateProgramOptions, type Simulation, simulateProgram } from '../search/simulate-program.ts';
 import { folder } from '../testing.ts';
 

@@ -1,6 +1,6 @@
 /** For tests: one run of a single operation `call`, whose requests are repeated as the test says. */
 import type { Value } from '../../../base/core/index.ts';
-import type { OperationContext } from '../../definition/operations.ts';
+import type { OperationContext } from '../../definition/index.ts';
 import type { PlannedRedelivery } from '../run/redelivery/planned-redelivery.ts';
 import { runScript, serving, writeService } from './scripts.ts';
 

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { type JudgedRun, type Observer, type Plan, simulate } from '../../../simulator/index.ts';
 import type { Fault } from '../../../verdicts/scenario/index.ts';
-import type { CheckContext, OperationResult } from '../../definition/operations.ts';
+import type { CheckContext, OperationResult } from '../../definition/index.ts';
 import type { IncidentOptions } from '../faults/incident.ts';
 import { inTurn } from '../run/simulation.ts';
 import { searchedProgram } from '../search/searched-program.ts';

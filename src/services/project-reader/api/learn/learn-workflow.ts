@@ -1,7 +1,7 @@
 /** Learns against the live service which requests work, and assembles them into a workflow. */
 
+import { MOST_OPERATIONS } from '../../../definition/index.ts';
 import { isParameter, splitPath } from '../../../recording/index.ts';
-import { MOST_OPERATIONS } from '../../../simulated-runner/index.ts';
 import type { ApiSource, Endpoint } from '../source/source.ts';
 import { listExpressions, listRoots } from '../workflow/expressions.ts';
 import type { Answer, LiveService } from '../workflow/interpreter.ts';

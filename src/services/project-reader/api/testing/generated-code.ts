@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { runInThisContext } from 'node:vm';
-import { createClient } from '../../../simulated-runner/index.ts';
+import { createClient } from '../../../experiments/index.ts';
 import type { LiveService } from '../workflow/interpreter.ts';
 import { renderWorkflow } from '../workflow/render-workflow.ts';
 import type { Workflow } from '../workflow/workflow.ts';

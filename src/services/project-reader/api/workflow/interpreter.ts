@@ -1,6 +1,6 @@
 /** Runs the steps of a workflow against the live service, as the rendered code will. */
 import { parseJson } from '../../../../base/core/index.ts';
-import { type Client, createClient } from '../../../simulated-runner/index.ts';
+import { type Client, createClient } from '../../../experiments/index.ts';
 import { asArray, asObject, type Fields, valueAt } from '../source/json.ts';
 import type { SeededAccount } from '../source/source.ts';
 import { ACCOUNT, type Expression, type Reference } from './expressions.ts';

@@ -1,5 +1,5 @@
 /** The usual layout of Laravel. */
-import type { Variables } from '../../../simulated-runner/index.ts';
+import type { Variables } from '../../../definition/index.ts';
 import { clientsIn, withMainDatabase } from '../clients.ts';
 import { has, type Stack, stepsIn, textIn } from './stack.ts';
 

@@ -1,5 +1,5 @@
 /** A project in any other language or framework. Its commands come from the user, a Procfile or a container. */
-import type { Variables } from '../../../simulated-runner/index.ts';
+import type { Variables } from '../../../definition/index.ts';
 import { databaseKinds } from '../../database-kinds.ts';
 import { findSqlFiles } from '../../migrations.ts';
 import { findConnections } from '../../settings/connections.ts';

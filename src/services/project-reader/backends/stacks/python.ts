@@ -1,6 +1,6 @@
 /** The usual layouts of Django, FastAPI and Flask. */
 import { posix } from 'node:path';
-import type { Variables } from '../../../simulated-runner/index.ts';
+import type { Variables } from '../../../definition/index.ts';
 import { type DatabaseKind, isSql, kindNamedIn } from '../../database-kinds.ts';
 import { findSqlFiles } from '../../migrations.ts';
 import { findConnections } from '../../settings/connections.ts';

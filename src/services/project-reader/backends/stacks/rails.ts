@@ -1,5 +1,5 @@
 /** The usual layout of Ruby on Rails. */
-import type { Variables } from '../../../simulated-runner/index.ts';
+import type { Variables } from '../../../definition/index.ts';
 import type { DatabaseKind } from '../../database-kinds.ts';
 import { clientsIn, withMainDatabase } from '../clients.ts';
 import { has, type Stack, stepsIn, textIn, withoutComments } from './stack.ts';

@@ -1,6 +1,6 @@
 /** The usual layout of Spring Boot, with Maven or Gradle. */
 import { posix } from 'node:path';
-import type { Variables } from '../../../simulated-runner/index.ts';
+import type { Variables } from '../../../definition/index.ts';
 import { type DatabaseKind, isSql, usualPortOf } from '../../database-kinds.ts';
 import { filesIn } from '../../files.ts';
 import { clientsIn, hasMainDatabase, withMainDatabase } from '../clients.ts';

@@ -1,7 +1,7 @@
 /** What the usual layout of a framework says about a project, and the helpers that all such readers use. */
 import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
-import type { Variables } from '../../../simulated-runner/index.ts';
+import type { Variables } from '../../../definition/index.ts';
 import type { DatabaseKind } from '../../database-kinds.ts';
 import { filesIn, sourceFilesIn, textOfFile } from '../../files.ts';
 import type { SetupStep } from '../../migrations.ts';

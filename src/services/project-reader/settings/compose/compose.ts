@@ -2,7 +2,7 @@
 
 import { posix, resolve } from 'node:path';
 import { isFile, isReadable } from '../../../../base/node/optional-files.ts';
-import type { Variables } from '../../../simulated-runner/index.ts';
+import type { Variables } from '../../../definition/index.ts';
 import { type DatabaseKind, kindNamedIn } from '../../database-kinds.ts';
 import { filesIn, isReadableFile, pathFrom, textOfFile, withParentFolders } from '../../files.ts';
 import { findConnections } from '../connections.ts';

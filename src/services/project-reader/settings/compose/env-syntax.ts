@@ -1,5 +1,5 @@
 /** Parses an env file as Docker Compose does. Unlike in dotenv, single quotes prevent expansion, and a comment needs a space before it. */
-import { expandVariables, type Variables } from '../../../simulated-runner/index.ts';
+import { expandVariables, type Variables } from '../../../definition/index.ts';
 
 const ASSIGNMENT = /^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*[=:][ \t]*(?:'((?:\\.|[^'\\])*)'|"((?:\\.|[^"\\])*)"|([^\n]*))/gms;
 const ESCAPES: Variables = { n: '\n', r: '\r', t: '\t', $: '$$', '"': '"', '\\': '\\' };

@@ -8,7 +8,7 @@
 import { posix } from 'node:path';
 import { YAMLError } from 'yaml';
 import { isFile, readSavedText } from '../../../../base/node/optional-files.ts';
-import { expandVariables, type Variables } from '../../../simulated-runner/index.ts';
+import { expandVariables, type Variables } from '../../../definition/index.ts';
 import { MAX_FILE_BYTES, pathFrom } from '../../files.ts';
 import {
   type ComposeDocument,

@@ -1,8 +1,10 @@
 /** A temporary MongoDB: a replica set of one member, for transactions and the oplog. It listens only on a Unix socket in a private folder. */
+
 import { join } from 'node:path';
 import { LightconeError } from '../../../../base/core/index.ts';
 import { mongodbProgram } from '../../../../clusters/adapters/index.ts';
 import { openMongodbStore, openRealStore, queryMongodb } from '../../../database-changes/index.ts';
+import { REPLICA_SET } from '../../../definition/index.ts';
 import { type Document, documentsIn } from '../../../wire/index.ts';
 import type { OpenServer } from '../server.ts';
 import { admitWithRewriter } from '../socket-admission.ts';
@@ -11,7 +13,6 @@ import { createServerFolder, refuseServerUrl, requireServer, startServer } from 
 import { MongodbLogins } from './logins.ts';
 import { ScramServer } from './scram.ts';
 
-const REPLICA_SET = 'rs0';
 const USUAL_DATABASE = 'test';
 const INTERNAL_DATABASES = ['config', 'local'];
 /** Relative to the server's folder. It is also the host name of the member, which the server turns into lower case. */

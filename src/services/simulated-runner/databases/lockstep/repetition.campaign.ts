@@ -45,7 +45,8 @@ for (const seed of process.argv.slice(2).map(Number)) {
 console.log(JSON.stringify(hashes));`;
 
 const DEFAULT_RUNS = `import { simulate } from ${address('../../../../simulator/index.ts')};
-import { defaultFaults, inTurn, searchedProgram } from ${address('../../index.ts')};
+import { defaultFaults } from ${address('../../../definition/index.ts')};
+import { inTurn, searchedProgram } from ${address('../../index.ts')};
 const definition = { services: { api: { entry: './service.mjs', nodes: 2 } }, setup: './schema.sql', databases: ['postgres', 'redis'], engine: 'real',
   operations: { ask: ({ url }) => fetch(url) }, check: ({ sql }) => sql('SELECT xmin, * FROM t'), settleMs: 0 };
 const { subject, plan } = searchedProgram(definition, 'runs.mjs', new URL(import.meta.url));

@@ -35,7 +35,8 @@ createServer((request, response) => ask(Math.floor(2 * Math.random())).catch(() 
   .listen(process.env.PORT);`;
 
 const RUNS = `import { simulate } from ${address('../../../../simulator/index.ts')};
-import { defaultFaults, inTurn, searchedProgram } from ${address('../../index.ts')};
+import { defaultFaults } from ${address('../../../definition/index.ts')};
+import { inTurn, searchedProgram } from ${address('../../index.ts')};
 const [database, replicas, ...seeds] = process.argv.slice(2);
 const definition = { services: { api: { entry: './service.mjs' } }, databases: [database], replicas: JSON.parse(replicas) ?? undefined,
   operations: { ask: ({ url }) => fetch(url) }, check() {}, settleMs: 0 };

@@ -1,14 +1,17 @@
 /** The routes by which a project's own settings reach the databases of a program: any host, user and password, with or without TLS. */
 import { bson } from '../../../../base/node/lazy-packages.ts';
+import {
+  type DatabaseName,
+  DEFAULT_DATABASE as MONGODB_DATABASE,
+  DEFAULT_DATABASE as MYSQL_DATABASE,
+  nodesOf,
+  type ProgramDatabases,
+} from '../../../definition/index.ts';
 import { SENTINEL_PORT } from '../../../wire/index.ts';
 import type { AdapterLink, ClientAdapter, Route } from '../../runtime/network/routes.ts';
 import { hostOf } from '../../runtime/network/tcp-handle.ts';
 import type { Life } from '../../runtime/process/life.ts';
-import type { ProgramDatabases } from '../../../definition/databases/addresses.ts';
-import { type DatabaseName, databases } from '../databases.ts';
-import { DEFAULT_DATABASE as MONGODB_DATABASE } from '../mongodb/server.ts';
-import { DEFAULT_DATABASE as MYSQL_DATABASE } from '../mysql/server.ts';
-import { nodesOf } from '../../../definition/databases/layout.ts';
+import { databases } from '../databases.ts';
 import { Logins } from './logins.ts';
 import { MongodbLogin } from './mongodb-login.ts';
 import { MysqlLogin } from './mysql-login.ts';

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
 import { threadedServers } from '../../../../../test/support/threaded-servers.ts';
-import type { CheckContext } from '../../../definition/operations.ts';
+import type { CheckContext } from '../../../definition/index.ts';
 import { searchProgram } from '../../search/search.ts';
 import { searchedProgram } from '../../search/searched-program.ts';
 import { DRIVERS, evaluateInService } from '../../testing/own-settings.ts';

@@ -4,11 +4,11 @@
  */
 import { createHmac } from 'node:crypto';
 import { bson } from '../../../../base/node/lazy-packages.ts';
+import { REPLICA_SET } from '../../../definition/index.ts';
 import { type Document, encodeCommand, MongodbMessages } from '../../../wire/index.ts';
 import { LOGIN_SALT, loginKey } from '../../runtime/crypto/login-salt.ts';
 import type { AdapterLink, ClientAdapter } from '../../runtime/network/routes.ts';
 import { type Life, perLife } from '../../runtime/process/life.ts';
-import { REPLICA_SET } from '../mongodb/server.ts';
 import type { Logins } from './logins.ts';
 
 const OP_REPLY = 1;

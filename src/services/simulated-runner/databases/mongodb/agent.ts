@@ -1,4 +1,6 @@
 /** Asks a member of a MongoDB replica set for its role and its oplog. */
+
+import { REPLICA_SET } from '../../../definition/index.ts';
 import {
   type Document,
   documentsIn,
@@ -17,7 +19,6 @@ import {
 import { LocalSession } from '../lockstep/local-session.ts';
 import type { ServerNode } from '../lockstep/server-node.ts';
 import type { Agent, MemberStatus } from '../replication.ts';
-import { REPLICA_SET } from './server.ts';
 
 /** Half of MongoDB's default, so that a run with a failover is shorter. */
 export const ELECTION_TIMEOUT_MS = 5000;

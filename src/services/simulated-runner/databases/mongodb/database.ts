@@ -1,14 +1,14 @@
 /** MongoDB as a database of programs. */
+
 import { openMongodbStore } from '../../../database-changes/index.ts';
+import { DEFAULT_DATABASE, databaseTraits } from '../../../definition/index.ts';
 import { MONGODB_PORT, MongodbRequests, mongodbInWords } from '../../../wire/index.ts';
 import type { Database } from '../database.ts';
 import { mongodbReplication } from './replication.ts';
-import { DEFAULT_DATABASE, dropStartupLog, mongodbServer, REPLICA_SET } from './server.ts';
+import { dropStartupLog, mongodbServer } from './server.ts';
 
 export const mongodb: Database = {
-  port: MONGODB_PORT,
-  url: (host, port, database = DEFAULT_DATABASE) => `mongodb://${host}:${port}/${database}?replicaSet=${REPLICA_SET}`,
-  urlVariable: 'MONGODB_URL',
+  ...databaseTraits.mongodb,
   describe: mongodbInWords,
   createRequestReader: () => new MongodbRequests(),
   contents: async (defaultDatabase = DEFAULT_DATABASE) => [
@@ -17,8 +17,5 @@ export const mongodb: Database = {
   server: mongodbServer,
   beforeSnapshot: dropStartupLog,
   replication: mongodbReplication,
-  settings: {
-    args: (name, value) => [`--setParameter=${name}=${value.replace(/^yes$/, 'true').replace(/^no$/, 'false')}`],
-    reserved: /^(diagnosticData\w+|shutdownTimeoutMillisForSignaledShutdown)$/,
-  },
+  settingArguments: (name, value) => [`--setParameter=${name}=${value.replace(/^yes$/, 'true').replace(/^no$/, 'false')}`],
 };

@@ -1,7 +1,7 @@
 import { afterAll, expect, it } from 'vitest';
 import { threadedServers } from '../../../../../test/support/threaded-servers.ts';
 import { isContinuous } from '../../../../../tools/continuous.ts';
-import type { CheckContext } from '../../../definition/operations.ts';
+import type { CheckContext } from '../../../definition/index.ts';
 import { runScript, serving, writeService } from '../../testing/scripts.ts';
 import { createFolder } from '../../testing.ts';
 

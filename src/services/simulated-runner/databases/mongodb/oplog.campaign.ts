@@ -2,7 +2,7 @@
 import { afterAll, expect, it } from 'vitest';
 import { threadedServers } from '../../../../../test/support/threaded-servers.ts';
 import { type Plan, simulate } from '../../../../simulator/index.ts';
-import type { CheckContext, OperationContext } from '../../../definition/operations.ts';
+import type { CheckContext, OperationContext } from '../../../definition/index.ts';
 import { inTurn } from '../../run/simulation.ts';
 import { TAP, type TappingObserver } from '../../run/tap.ts';
 import { searchedProgram } from '../../search/searched-program.ts';

@@ -1,14 +1,9 @@
 /** A replica set of MongoDB. All members begin with the same files, so none needs an initial sync. */
-import { type Document, foundIn, isDocument, MONGODB_PORT, MongodbDecoder, MongodbMessages, Oplog } from '../../../wire/index.ts';
+import { type Document, foundIn, isDocument, MongodbDecoder, MongodbMessages, Oplog } from '../../../wire/index.ts';
 import type { Replication } from '../replication.ts';
 import { MongodbAgent } from './agent.ts';
-import { DEFAULT_DATABASE, memberAddress, memberArgs, REPLICA_SET } from './server.ts';
+import { memberAddress, memberArgs } from './server.ts';
 
-const URL_OPTIONS = {
-  primary: `replicaSet=${REPLICA_SET}`,
-  replica: `replicaSet=${REPLICA_SET}&readPreference=secondaryPreferred`,
-  member: 'directConnection=true',
-};
 const OPLOG_OPERATIONS: { readonly [op: string]: string } = { i: 'insert', u: 'update', d: 'delete', c: 'command' };
 
 function describeMessage(body: Document): string {
@@ -31,12 +26,8 @@ function describe(data: Uint8Array): string {
 
 export const mongodbReplication: Replication = {
   peerAddress: memberAddress,
-  insteadOfSynchronous: "each write has a write concern, by default `w: 'majority'`",
   // A member that is woken late stands for election at the moment that another asks for its vote, which splits the votes.
   longestSlackUs: 15_000,
-  urlVariable: 'MONGODB_REPLICA_URL',
-  url: (target, hosts, database = DEFAULT_DATABASE) =>
-    `mongodb://${hosts.map((host) => `${host}:${MONGODB_PORT}`).join()}/${database}?${URL_OPTIONS[target]}`,
   isStream: (greeting) => greeting.includes('OplogFetcher'),
   args: ({ index }) => memberArgs(index),
   files: () => ({}),

@@ -1,14 +1,14 @@
 /** How the real MongoDB is found, created and started. Its settings are the defaults, except where a comment says why not. */
+
 import { constants } from 'node:os';
 import { mongodbProgram } from '../../../../clusters/adapters/index.ts';
+import { REPLICA_SET } from '../../../definition/index.ts';
 import { encodeCommand, MONGODB_PORT, MongodbMessages, mongodbInWords } from '../../../wire/index.ts';
 import type { FileTree } from '../lockstep/folders.ts';
 import type { RealServer } from '../lockstep/real-server.ts';
 import type { ServerKind } from '../lockstep/servers.ts';
 import { awaitStep, CREATED_AT_US, templateOf } from '../lockstep/template.ts';
 
-export const REPLICA_SET = 'rs0';
-export const DEFAULT_DATABASE = 'test';
 /** Time for the collections that a new primary creates in the background. */
 const SETTLE_US = 2_000_000;
 const DROP_LIMIT_US = 120_000_000;

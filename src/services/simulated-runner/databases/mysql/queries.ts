@@ -1,14 +1,16 @@
 /** The session behind `sql`. No public declaration may reach this file, because it needs the types of `mysql2`. */
+
 import { pathToFileURL } from 'node:url';
 import type { SqlSession } from '../../../database-changes/index.ts';
+import { SQL_LIBRARIES } from '../../../definition/index.ts';
 import { load } from '../../runtime/modules/load.ts';
 import { libraryPath } from '../libraries.ts';
 
-export const MYSQL_LIBRARY = 'mysql2/promise';
-
 /** The instance of the current simulated process. */
 export async function loadMysql(): Promise<typeof import('mysql2/promise')> {
-  const { default: mysql2 } = (await load(pathToFileURL(libraryPath(MYSQL_LIBRARY)).href)) as { default: typeof import('mysql2/promise') };
+  const { default: mysql2 } = (await load(pathToFileURL(libraryPath(SQL_LIBRARIES.mysql)).href)) as {
+    default: typeof import('mysql2/promise');
+  };
   return mysql2;
 }
 

@@ -1,13 +1,13 @@
 /** How MariaDB is found, created and started. Its settings are the defaults, except where a comment says why not. */
+
 import { constants } from 'node:os';
 import { mariadbBootstrap } from '../../../../clusters/adapters/index.ts';
+import { DEFAULT_DATABASE } from '../../../definition/index.ts';
 import { MYSQL_PORT, mysqlInWords } from '../../../wire/index.ts';
 import type { FileTree } from '../lockstep/folders.ts';
 import { type RealServer, STANDARD_INPUT } from '../lockstep/real-server.ts';
 import type { ServerKind } from '../lockstep/servers.ts';
 import { awaitStep, CREATED_AT_US, templateOf } from '../lockstep/template.ts';
-
-export const DEFAULT_DATABASE = 'test';
 
 const SETTINGS = [
   // Only the conductor can connect. The name of the folder differs between processes, and SQL can see it.

@@ -34,7 +34,6 @@ export const postgresReplication: Replication = {
   refusal: /FATAL: .*(?:FATAL|ERROR): +(?!the database system|terminating)(.*)/,
   // A standby does not start with lower values than its control file has.
   storedSettings: /^max_(connections|worker_processes|wal_senders|locks_per_transaction)=/i,
-  urlVariable: 'DATABASE_REPLICA_URL',
   args: ({ name, synchronous }) => [
     ...postgresServer.args,
     ...[

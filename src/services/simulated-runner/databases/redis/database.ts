@@ -1,7 +1,9 @@
 /** Redis as a database of programs. */
+
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { openRedisStore } from '../../../database-changes/index.ts';
+import { databaseTraits } from '../../../definition/index.ts';
 import { REDIS_PORT, redisInWords, redisRequests } from '../../../wire/index.ts';
 import { type Database, START_MS } from '../database.ts';
 import { HOST, listens } from '../listening.ts';
@@ -9,22 +11,13 @@ import { redisReplication } from './replication.ts';
 import { redisServer } from './server.ts';
 import { redisStandIn } from './stand-in/stand-in.ts';
 
-/** Where the server listens and keeps its files, what keeps its runs repeatable, and how it replicates. */
-const RESERVED_SETTINGS = [
-  'port|bind|unixsocket\\w*|tls_\\w+|dir|logfile|pidfile|daemonize|include|requirepass|aclfile|rename_command',
-  'io_threads\\w*|jemalloc_bg_thread|appendfsync|loadmodule|cluster_enabled|sentinel',
-  '(replica|slave)of|(replica|slave)_announce_(ip|port)|repl_diskless_(sync|load)|dual_channel_replication_enabled',
-];
-
 export const redis: Database = {
-  port: REDIS_PORT,
-  url: (host, port) => `redis://${host}:${port}`,
-  urlVariable: 'REDIS_URL',
+  ...databaseTraits.redis,
   describe: (data) => redisInWords(new TextDecoder('latin1').decode(data)),
   createRequestReader: () => redisRequests,
   contents: async () => [await openRedisStore({ host: 'redis', port: REDIS_PORT })],
   server: redisServer,
-  settings: { args: (name, value) => [`--${name}`, value], reserved: new RegExp(`^(${RESERVED_SETTINGS.join('|')})$`, 'i') },
+  settingArguments: (name, value) => [`--${name}`, value],
   replication: redisReplication,
   standIn: redisStandIn,
   realTime: {

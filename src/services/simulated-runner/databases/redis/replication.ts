@@ -22,13 +22,11 @@ function describe(data: Uint8Array, fromOpener: boolean): string {
 }
 
 export const redisReplication: Replication = {
-  insteadOfSynchronous: 'a service can send WAIT',
   // It cannot pause only the writes for a switchover.
   tooOld: { labels: /^Redis 6\.[01]\./, oldest: '6.2' },
   // Redis counts its wake-ups, so its pings and acknowledgements come up to five times less often.
   longestSlackUs: 500_000,
   refusal: /(?:aborted replication with an error|reply to \w+ from \w+): '?-?((?:NOAUTH|NOPERM|WRONGPASS|ERR) .*)/i,
-  urlVariable: 'REDIS_REPLICA_URL',
   args: ({ address }) => [
     CONFIG_FILE,
     ...redisServer.args,

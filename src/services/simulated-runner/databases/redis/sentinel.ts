@@ -1,14 +1,14 @@
 /** How a real Sentinel is started, asked and listened to. It is the program of Redis with another argument. */
+
 import { createHash } from 'node:crypto';
 import { encodeCommand } from '../../../../clusters/adapters/index.ts';
+import { SENTINEL_NAME } from '../../../definition/index.ts';
 import { REDIS_PORT, SENTINEL_PORT } from '../../../wire/index.ts';
 import type { ServerNode } from '../lockstep/server-node.ts';
 import type { ServerKind } from '../lockstep/servers.ts';
 import { redisSession } from './agent.ts';
 import { redisServer } from './server.ts';
 
-/** The name in the example configuration of Redis, and so in most services. */
-export const SENTINEL_NAME = 'mymaster';
 /** The defaults of 30 seconds and 3 minutes would make runs long. */
 export const DOWN_AFTER_MS = 3000;
 const FAILOVER_TIMEOUT_MS = 10_000;

@@ -6,31 +6,18 @@
 import type { Socket } from 'node:net';
 import { LightconeError, type NodeId } from '../../../../base/core/index.ts';
 import type { FaultControls } from '../../../../simulator/index.ts';
+import { type ClusterLayout, type Failover, orchestratorOf } from '../../../definition/index.ts';
 import { addressOf } from '../../runtime/network/host.ts';
 import { type Life, outside } from '../../runtime/process/life.ts';
-import { type DatabaseName, databases } from '../databases.ts';
+import { databases } from '../databases.ts';
 import type { Dial } from '../lockstep/conductor.ts';
 import type { FileTree } from '../lockstep/folders.ts';
 import type { RealServer } from '../lockstep/real-server.ts';
 import { type ClientWatcher, type Membership, ServerNode } from '../lockstep/server-node.ts';
 import type { Agent, MemberSetup, Replication } from '../replication.ts';
 import { type ReplicaEvent, replicaGoal } from './coverage.ts';
-import { type ClusterLayout, orchestratorOf } from '../../../definition/databases/layout.ts';
 import { type AcknowledgedWrite, Ledger, type StaleRead } from './ledger.ts';
 import { type Administered, onNode, type Procedure } from './procedure.ts';
-
-/** A change of the primary. */
-export interface Failover {
-  readonly database: DatabaseName;
-  /** `failover`: the primary had crashed. `split-brain`: it ran on behind a partition. `switchover`: it was planned. */
-  readonly kind: 'failover' | 'split-brain' | 'switchover';
-  /** The old primary, and the new one. They are the same if a primary has lost writes in a crash, and is the primary again. */
-  readonly from: string;
-  readonly to: string;
-  readonly atMs: number;
-  /** The number of commits or commands that the old primary acknowledged, and that the new one does not have. */
-  readonly lostWrites: number;
-}
 
 export interface Member extends Administered<Agent> {
   readonly name: string;

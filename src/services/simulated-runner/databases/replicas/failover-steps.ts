@@ -1,6 +1,7 @@
 /** What the fail-overs of a managed service and those of Sentinels have in common. */
 import type { FaultControls } from '../../../../simulator/index.ts';
-import type { Failover, Member } from './cluster.ts';
+import type { Failover } from '../../../definition/index.ts';
+import type { Member } from './cluster.ts';
 import type { Procedure } from './procedure.ts';
 
 export interface FailoverRequest {

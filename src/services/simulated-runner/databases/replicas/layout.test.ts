@@ -1,10 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { type CheckedService, checkedService } from '../../../definition/definition.ts';
+import { type CheckedService, checkedService, databaseAddressesOf, databaseVariables } from '../../../definition/index.ts';
 import { programSystem } from '../../real/real-nodes.ts';
 import { backendsOf } from '../../run/backends.ts';
 import { faultsOfScenario } from '../../search/scenario-faults.ts';
 import { clients } from '../../testing.ts';
-import { databaseAddressesOf, databaseVariables } from '../../../definition/databases/addresses.ts';
 
 const base = new URL(import.meta.url);
 const checked = (more: object): CheckedService => checkedService({ entry: base, databases: ['postgres', 'redis'], ...more }, 'p.ts', base);

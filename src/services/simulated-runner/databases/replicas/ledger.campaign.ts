@@ -2,8 +2,7 @@
 import { afterAll, describe, expect, it } from 'vitest';
 import { threadedServers } from '../../../../../test/support/threaded-servers.ts';
 import { simulate } from '../../../../simulator/index.ts';
-import type { CheckContext, OperationContext } from '../../../definition/operations.ts';
-import { defaultFaults } from '../../faults/kinds.ts';
+import { type CheckContext, defaultFaults, type OperationContext } from '../../../definition/index.ts';
 import { inTurn } from '../../run/simulation.ts';
 import { searchedProgram } from '../../search/searched-program.ts';
 import { serving, writeService } from '../../testing/scripts.ts';

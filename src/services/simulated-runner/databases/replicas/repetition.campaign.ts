@@ -30,7 +30,8 @@ createServer(async (request, response) => {
 }).listen(process.env.PORT);`;
 
 const RUNS = `import { simulate } from ${address('../../../../simulator/index.ts')};
-import { defaultFaults, inTurn, searchedProgram } from ${address('../../index.ts')};
+import { defaultFaults } from ${address('../../../definition/index.ts')};
+import { inTurn, searchedProgram } from ${address('../../index.ts')};
 const [replicas, ...seeds] = process.argv.slice(2).map((text) => JSON.parse(text));
 const definition = { services: { api: { entry: './service.mjs' } }, setup: './schema.sql', databases: ['postgres', 'redis'], replicas,
   engine: 'real', operations: { ask: ({ url }) => fetch(url) }, check: ({ sql }) => sql('SELECT xmin, * FROM t'), settleMs: 0 };

@@ -1,9 +1,10 @@
 /** One database with replicas, as the rest of a run sees it: when it is ready, the faults that it takes, and when it has settled. */
+
+import { orchestratorOf } from '../../../definition/index.ts';
 import { type Life, stopRun } from '../../runtime/process/life.ts';
 import { Cluster, type ClusterParts, type Member } from './cluster.ts';
 import { Elections } from './elections.ts';
 import type { FailoverRequest, Orchestrator } from './failover-steps.ts';
-import { orchestratorOf } from '../../../definition/databases/layout.ts';
 import { ManagedFailover } from './managed-failover.ts';
 import { type Procedure, runProcedure, waitUntil } from './procedure.ts';
 import { Sentinels } from './sentinels.ts';

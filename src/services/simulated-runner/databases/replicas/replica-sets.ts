@@ -1,8 +1,8 @@
 /** All databases with replicas of one run. */
 import type { NodeId } from '../../../../base/core/index.ts';
+import { type Failover, readerEndpointOf } from '../../../definition/index.ts';
 import type { Life } from '../../runtime/process/life.ts';
-import type { ClusterParts, Failover } from './cluster.ts';
-import { readerEndpointOf } from '../../../definition/databases/layout.ts';
+import type { ClusterParts } from './cluster.ts';
 import { ReplicaSet } from './replica-set.ts';
 
 export class ReplicaSets {

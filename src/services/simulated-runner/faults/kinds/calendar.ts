@@ -119,7 +119,6 @@ const awaitEdge: EffectDefinition = {
 };
 
 export const calendar: FaultKindDefinition = {
-  defaultFor: 'none',
   isPossible: always,
   theme: dates,
   draw: null,

@@ -83,7 +83,6 @@ const ofPeer: EffectDefinition = {
 };
 
 export const clockSkew: FaultKindDefinition = {
-  defaultFor: 'none',
   isPossible: always,
   theme: skews,
   draw: (random, targets) => ({

@@ -93,7 +93,6 @@ function abortClients(context: EffectContext, _: Incident, { id }: Target): stri
 }
 
 export const reset: FaultKindDefinition = {
-  defaultFor: 'all',
   isPossible: always,
   theme: broken,
   ...anyOf({
@@ -133,7 +132,6 @@ export const reset: FaultKindDefinition = {
 };
 
 export const terminate: FaultKindDefinition = {
-  defaultFor: 'all',
   isPossible: hasRealDatabase,
   theme: broken,
   ...anyOf({
@@ -153,7 +151,6 @@ export const terminate: FaultKindDefinition = {
 };
 
 export const halfOpen: FaultKindDefinition = {
-  defaultFor: 'all',
   isPossible: hasPeers,
   theme: idleSilences,
   ...anyOf({

@@ -51,7 +51,6 @@ const shutdown: Omit<EffectDefinition, 'words'> = {
 };
 
 export const databaseRestart: FaultKindDefinition = {
-  defaultFor: 'all',
   isPossible: hasRealDatabase,
   theme: restarts,
   ...anyOf({
@@ -64,7 +63,6 @@ export const databaseRestart: FaultKindDefinition = {
 };
 
 export const databaseCrash: FaultKindDefinition = {
-  defaultFor: 'all',
   isPossible: hasRealDatabase,
   theme: restarts,
   ...anyOf({
@@ -81,7 +79,6 @@ export const databaseCrash: FaultKindDefinition = {
 };
 
 export const outage: FaultKindDefinition = {
-  defaultFor: 'operations',
   isPossible: hasPeers,
   theme: outages,
   ...anyOf({

@@ -24,7 +24,6 @@ function replaceInstances(context: EffectContext, [id, ...rest]: readonly NodeId
 }
 
 export const deploy: FaultKindDefinition = {
-  defaultFor: 'all',
   isPossible: always,
   theme: deployments,
   ...anyOf({
@@ -39,7 +38,6 @@ export const deploy: FaultKindDefinition = {
 };
 
 export const crashLoop: FaultKindDefinition = {
-  defaultFor: 'all',
   isPossible: hasPeers,
   theme: null,
   ...anyOf({
@@ -51,7 +49,6 @@ export const crashLoop: FaultKindDefinition = {
 };
 
 export const startTogether: FaultKindDefinition = {
-  defaultFor: 'all',
   // Instances that start together may wait for each other's locks.
   slowsStart: true,
   isPossible: ({ services }) => services.length > 1,
@@ -77,7 +74,6 @@ export const startTogether: FaultKindDefinition = {
 };
 
 export const firstStart: FaultKindDefinition = {
-  defaultFor: 'none',
   isPossible: always,
   theme: null,
   draw: null,

@@ -1,10 +1,10 @@
 /** How a fail-over is drawn, with rounds of operations that meet its stages, and what it asks of its cluster. */
 
 import type { Random } from '../../../../base/core/index.ts';
+import { type ClusterLayout, orchestratorOf } from '../../../definition/index.ts';
 import { ELECTION_TIMEOUT_MS } from '../../databases/mongodb/agent.ts';
 import { DOWN_AFTER_MS } from '../../databases/redis/sentinel.ts';
 import type { FailoverRequest } from '../../databases/replicas/failover-steps.ts';
-import { type ClusterLayout, orchestratorOf } from '../../../definition/databases/layout.ts';
 import type { ScheduleDraft } from '../fault-kind.ts';
 import { asFault, type Incident, type IncidentOptions } from '../incident.ts';
 

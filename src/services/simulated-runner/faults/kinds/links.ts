@@ -39,7 +39,6 @@ export function cutOff(context: EffectContext, incident: Incident, node: string)
 
 export const partition: FaultKindDefinition = {
   ...generalKind(drawPartition, DURATIONS_MS),
-  defaultFor: 'all',
   effects: {
     isolate: {
       words: '{node} is cut off',
@@ -56,7 +55,6 @@ export const partition: FaultKindDefinition = {
 
 export const delay: FaultKindDefinition = {
   ...generalKind(drawDelay, DURATIONS_MS),
-  defaultFor: 'operations',
   effects: {
     hold: {
       words: '{connections} delayed',
@@ -74,6 +72,6 @@ export const delay: FaultKindDefinition = {
   },
 };
 
-export const loss: FaultKindDefinition = { ...generalKind(drawLoss, DURATIONS_MS), defaultFor: 'operations' };
+export const loss: FaultKindDefinition = generalKind(drawLoss, DURATIONS_MS);
 export const duplicate = generalKind((node, _, targets) => ({ fault: 'duplicate', rate: 0.3, ...linksOf(node, targets) }), DURATIONS_MS);
 export const reorder = generalKind((node, _, targets) => ({ fault: 'reorder', rate: 0.3, ...linksOf(node, targets) }), DURATIONS_MS);

@@ -5,7 +5,6 @@ import { always } from './conditions.ts';
 const BURST_EVERY_SEEDS = 5;
 
 export const burst: FaultKindDefinition = {
-  defaultFor: 'operations',
   isPossible: always,
   theme: null,
   draw: null,

@@ -19,8 +19,6 @@ export function generalKind(
   durationsMs: readonly number[] | null,
 ): FaultKindDefinition {
   return {
-    defaultFor: 'none',
-    isGeneral: true,
     isPossible: always,
     theme: general,
     draw(random, targets) {
@@ -51,7 +49,6 @@ const killNode = generalKind((node) => ({ fault: 'kill', node }), DOWNTIMES_MS);
 
 export const kill: FaultKindDefinition = {
   ...killNode,
-  defaultFor: 'all',
   draw: orChild(killNode, 'kill-child', killChild),
   effects: { kill: killEffect, 'kill-child': killChild },
 };
@@ -61,7 +58,6 @@ const pauseChildEffect = pauseChild(DURATIONS_MS);
 
 export const pause: FaultKindDefinition = {
   ...pauseNode,
-  defaultFor: 'all',
   draw: orChild(pauseNode, 'pause-child', pauseChildEffect),
   effects: {
     pause: {

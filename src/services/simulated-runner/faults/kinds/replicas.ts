@@ -1,10 +1,10 @@
 /** The faults of a database with replicas. Each kind has seeds of its own, whose rounds of operations meet it. */
 import { Random } from '../../../../base/core/index.ts';
 import type { FaultAction } from '../../../../verdicts/scenario/index.ts';
+import type { ClusterLayout } from '../../../definition/index.ts';
 import type { Member } from '../../databases/replicas/cluster.ts';
 import type { FailoverRequest } from '../../databases/replicas/failover-steps.ts';
 import { holdStream, pauseReplay } from '../../databases/replicas/lag.ts';
-import type { ClusterLayout } from '../../../definition/databases/layout.ts';
 import type { ReplicaSet } from '../../databases/replicas/replica-set.ts';
 import type { EffectContext, Target } from '../effect-context.ts';
 import { type Hit, hitOn } from '../effect-context.ts';
@@ -64,7 +64,6 @@ interface ReplicaKind {
 
 function replicaKind({ share, effects, drawOne, drawSeed }: ReplicaKind): FaultKindDefinition {
   return {
-    defaultFor: 'all',
     isOfReplicas: true,
     isPossible: ({ clusters }) => clusters.length > 0,
     theme: {

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { threadedServers } from '../../../../../test/support/threaded-servers.ts';
-import { type OperationContext, searchedProgram, searchProgram } from '../../index.ts';
+import type { OperationContext } from '../../../definition/index.ts';
+import { searchedProgram, searchProgram } from '../../index.ts';
 import { expectClockFollows } from '../../testing/clocks.ts';
 import { serving, writeService } from '../../testing/scripts.ts';
 import { createFolder, folder } from '../../testing.ts';

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { afterAll, describe, expect, it } from 'vitest';
 import { parseReplay, simulate } from '../../../../simulator/index.ts';
-import { inTurn, type OperationContext, searchedProgram, searchProgram, simulateProgram, smallFailure } from '../../index.ts';
+import type { OperationContext } from '../../../definition/index.ts';
+import { inTurn, searchedProgram, searchProgram, simulateProgram, smallFailure } from '../../index.ts';
 import { expectClockFollows } from '../../testing/clocks.ts';
 import { incident, runScript, serving, writeService } from '../../testing/scripts.ts';
 import { createFolder, folder } from '../../testing.ts';

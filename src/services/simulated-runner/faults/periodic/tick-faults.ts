@@ -1,11 +1,12 @@
 /** Draws the faults of a seed that is aimed at a tick of periodic work. They are effects of the program's own kinds of fault. */
 import type { Random } from '../../../../base/core/index.ts';
 import type { Fault } from '../../../../verdicts/scenario/index.ts';
+import type { ProgramFault } from '../../../definition/index.ts';
 import { faultsOfTheme, mixed } from '../cycle.ts';
 import { drawIncidentMs, type FaultTargets } from '../fault-kind.ts';
 import { asFault, type Moment } from '../incident.ts';
 import { DOWNTIMES_MS } from '../kinds/machines.ts';
-import { isPossible, type ProgramFault } from '../kinds.ts';
+import { isPossible } from '../kinds.ts';
 import type { Job, JobPlace } from './periodic-work.ts';
 
 /** No request hangs, and no machine stands still, for much longer. So a rarer job never overlaps its next tick. */

@@ -6,8 +6,8 @@
  * 3. Anything else has failed, unless a fault or the end of the run may have kept the service from trying again.
  */
 import type { NodeId } from '../../../../base/core/index.ts';
+import type { OperationResult } from '../../../definition/index.ts';
 import { requestOfSql } from '../../../wire/index.ts';
-import type { OperationResult } from '../../../definition/operations.ts';
 import type { Life } from '../../runtime/process/life.ts';
 import { isServerFailure } from '../operations/probe.ts';
 import type { DeadlockEnding } from '../settings.ts';

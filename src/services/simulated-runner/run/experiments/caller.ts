@@ -2,6 +2,7 @@
 
 import { Random } from '../../../../base/core/index.ts';
 import type { Json } from '../../../database-changes/index.ts';
+import type { CheckedOperations, Queries } from '../../../definition/index.ts';
 import {
   type Answer,
   Choices,
@@ -13,8 +14,7 @@ import {
 } from '../../../experiments/index.ts';
 import { asUtf8, bodyInWords, type Http2Call, HttpMessage, HttpReader, requestLineOf, statusOfCode } from '../../../wire/index.ts';
 import { databaseAtPort } from '../../databases/databases.ts';
-import { createQueries, type Queries } from '../../databases/queries.ts';
-import type { CheckedOperations } from '../../../definition/operations.ts';
+import { createQueries } from '../../databases/queries.ts';
 import { Middlebox, type Passage, type Route, type Wiring } from '../../faults/middlebox.ts';
 import { parseBody } from '../../runtime/network/stubbed-host.ts';
 import type { Life, Scheduled } from '../../runtime/process/life.ts';

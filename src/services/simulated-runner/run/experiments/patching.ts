@@ -1,7 +1,7 @@
 /** Applies the patch of a remedy's trial within a simulated run. */
 import type { NodeId } from '../../../../base/core/index.ts';
+import type { ProgramDatabases } from '../../../definition/index.ts';
 import type { Migration, OpenRequest, Patcher } from '../../../experiments/index.ts';
-import type { ProgramDatabases } from '../../../definition/databases/addresses.ts';
 import { createQueries } from '../../databases/queries.ts';
 import { type Instance, migrateSqlite } from '../../databases/sqlite/contents.ts';
 import { currentFlow, inFlow } from '../../runtime/network/flows.ts';

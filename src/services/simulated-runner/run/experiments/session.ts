@@ -3,6 +3,7 @@
 import { type InvariantViolation, LightconeError, type NodeId } from '../../../../base/core/index.ts';
 import type { FaultControls } from '../../../../simulator/index.ts';
 import { CannotCompare, type Contents, type ContentsOptions, TooManyChanges } from '../../../database-changes/index.ts';
+import { type CheckedOperations, needsPreparation } from '../../../definition/index.ts';
 import {
   type Answer,
   callOfMail,
@@ -22,7 +23,6 @@ import {
   throughViews,
 } from '../../../experiments/index.ts';
 import { openContents } from '../../databases/open-contents.ts';
-import { type CheckedOperations, needsPreparation } from '../../../definition/operations.ts';
 import type { Wiring } from '../../faults/middlebox.ts';
 import { Kernel } from '../../runtime/network/kernel.ts';
 import { EPOCH_MS, type Life, outside, sleep, stopRun } from '../../runtime/process/life.ts';

@@ -3,8 +3,8 @@
 import { hash } from 'node:crypto';
 import { InvariantViolation } from '../../../../base/core/index.ts';
 import { Invariants, type Plan, type Settings, type Subject } from '../../../../simulator/index.ts';
+import type { CheckedOperations } from '../../../definition/index.ts';
 import { type Answer, type Experiment, MOST_CALLS, type Outcome } from '../../../experiments/index.ts';
-import type { CheckedOperations } from '../../../definition/operations.ts';
 import { changeSettings, settingsOf } from '../settings.ts';
 import type { DeployedSubject } from '../subject.ts';
 import { type ExperimentSource, Session } from './session.ts';

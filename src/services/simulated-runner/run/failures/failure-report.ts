@@ -11,7 +11,8 @@ const MOST_FRAMES = 3;
 /** The fields in which drivers, ORMs and validators keep what their message leaves out. */
 const DETAIL_FIELDS = ['code', 'detail', 'hint', 'sql', 'query'];
 const CAUSE_FIELDS = ['cause', 'errors', 'original', 'originalError', 'driverError'];
-const OWN_FRAME = /^\s+at (?!.*(node_modules\/|node:|\/simulated-runner\/(run|runtime|databases)\/)).*:\d+:\d+\)?$/;
+const OWN_FRAME =
+  /^\s+at (?!.*(node_modules\/|node:|\/simulated-runner\/(run|runtime|databases)\/|\/services\/definition\/(sql-files\/|chunk-))).*:\d+:\d+\)?$/;
 
 const isError = (value: unknown): value is Error => value instanceof Error || types.isNativeError(value);
 

@@ -1,6 +1,6 @@
 /** The error for a service that does not come up in its first start. */
 import type { LightconeError } from '../../../../base/core/index.ts';
-import type { Instance } from '../../../definition/deployment.ts';
+import type { Instance } from '../../../definition/index.ts';
 import type { ServerSetting } from '../../runtime/advice.ts';
 import { hostOf } from '../../runtime/network/tcp-handle.ts';
 import type { Life } from '../../runtime/process/life.ts';

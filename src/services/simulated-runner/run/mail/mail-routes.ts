@@ -4,9 +4,9 @@
  * request in the form of HTTP, so that faults, the comparison and explanations treat it like any outside call.
  */
 import { LightconeError } from '../../../../base/core/index.ts';
+import type { MailHost } from '../../../definition/index.ts';
 import { type Envelope, type Mail, type MailStore, parseMail, SmtpSession } from '../../../experiments/index.ts';
 import { oneLine, readHttpMessage, SEND_MAIL } from '../../../wire/index.ts';
-import type { MailHost } from '../../../definition/mail.ts';
 import type { Connection } from '../../runtime/network/connection.ts';
 import { type AdapterLink, type ClientAdapter, MAIL_PORT, type Route } from '../../runtime/network/routes.ts';
 import { hostOf } from '../../runtime/network/tcp-handle.ts';

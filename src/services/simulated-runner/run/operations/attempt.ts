@@ -1,8 +1,8 @@
 /** Runs one of the user's operations, and decides whether it was acknowledged. */
 
 import { isError, LightconeError } from '../../../../base/core/index.ts';
+import type { OperationResult } from '../../../definition/index.ts';
 import { statusOfCode } from '../../../wire/index.ts';
-import type { OperationResult } from '../../../definition/operations.ts';
 import { parseBody } from '../../runtime/network/stubbed-host.ts';
 import { stopRun } from '../../runtime/process/life.ts';
 import { codeOf, type Requests, withRequests } from '../operation.ts';

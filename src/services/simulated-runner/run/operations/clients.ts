@@ -3,10 +3,10 @@
 import { type InvariantViolation, LightconeError, type NodeId, Random, type Reply } from '../../../../base/core/index.ts';
 import { type Goal, Invariants, type PlannedOperation } from '../../../../simulator/index.ts';
 import type { Fault } from '../../../../verdicts/scenario/index.ts';
+import { type CheckContext, type CheckedOperations, needsPreparation, type OperationResult } from '../../../definition/index.ts';
 import { LOGIN_ADVICE } from '../../../experiments/index.ts';
 import { statusOfCode } from '../../../wire/index.ts';
 import { createQueries } from '../../databases/queries.ts';
-import { type CheckContext, type CheckedOperations, needsPreparation, type OperationResult } from '../../../definition/operations.ts';
 import { LONGEST_BACKOFF_MS } from '../../runtime/modules/grpc-channels.ts';
 import { type Life, perLife, sleep } from '../../runtime/process/life.ts';
 import { deadlockGoal } from '../deadlocks/deadlock-goals.ts';

@@ -1,9 +1,8 @@
 /** An operation that fails only at an edge of the calendar. A run cannot tell that by itself, so its plan names those that a control has blamed. */
 import type { InvariantViolation } from '../../../../base/core/index.ts';
+import type { OperationResult } from '../../../definition/index.ts';
 import { plainValue } from '../../../experiments/index.ts';
-
 import { oneLine } from '../../../wire/index.ts';
-import type { OperationResult } from '../../../definition/operations.ts';
 import { formatDate } from '../../faults/kinds/calendar-edges.ts';
 import type { RunOfProgram } from '../run-of-program.ts';
 import { createViolation } from '../violations.ts';

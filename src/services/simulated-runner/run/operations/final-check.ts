@@ -5,7 +5,7 @@
 
 import { inspect } from 'node:util';
 import { LightconeError, type OptionFields, throwIfError } from '../../../../base/core/index.ts';
-import { type CheckContext, LONGEST_MS } from '../../../definition/operations.ts';
+import { type CheckContext, LONGEST_MS } from '../../../definition/index.ts';
 import { checkFieldsInRun } from '../../runtime/process/check-fields.ts';
 import { type Life, sleep, stopRun } from '../../runtime/process/life.ts';
 import type { FailedAssertion } from '../violations.ts';

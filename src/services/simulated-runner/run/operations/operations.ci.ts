@@ -5,17 +5,8 @@ import { runInNewContext } from 'node:vm';
 import { afterAll, describe, expect, it } from 'vitest';
 import { failureDocument } from '../../../../clusters/suites/index.ts';
 import { parseReplay, simulate } from '../../../../simulator/index.ts';
-import {
-  type CheckContext,
-  checkProgram,
-  inTurn,
-  type OperationContext,
-  type OperationsDefinition,
-  searchedProgram,
-  searchProgram,
-  simulateProgram,
-  smallFailure,
-} from '../../index.ts';
+import type { CheckContext, OperationContext, OperationsDefinition } from '../../../definition/index.ts';
+import { checkProgram, inTurn, searchedProgram, searchProgram, simulateProgram, smallFailure } from '../../index.ts';
 import { createFolder, folder } from '../../testing.ts';
 
 afterAll(createFolder());

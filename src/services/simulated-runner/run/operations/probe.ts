@@ -4,9 +4,9 @@
  */
 
 import type { InvariantViolation } from '../../../../base/core/index.ts';
+import type { OperationResult } from '../../../definition/index.ts';
 import { plainValue } from '../../../experiments/index.ts';
 import { oneLine, statusOfCode } from '../../../wire/index.ts';
-import type { OperationResult } from '../../../definition/operations.ts';
 import { type Life, sleep } from '../../runtime/process/life.ts';
 import { createViolation } from '../violations.ts';
 import type { Ending } from './attempt.ts';

@@ -2,7 +2,7 @@
 import type { NodeId, Value } from '../../../../base/core/index.ts';
 import type { PlannedOperation, Subject } from '../../../../simulator/index.ts';
 import type { Fault } from '../../../../verdicts/scenario/index.ts';
-import { type CheckedOperations, needsPreparation } from '../../../definition/operations.ts';
+import { type CheckedOperations, needsPreparation } from '../../../definition/index.ts';
 import { Kernel } from '../../runtime/network/kernel.ts';
 import { stopRun } from '../../runtime/process/life.ts';
 import type { ExperimentSource } from '../experiments/session.ts';

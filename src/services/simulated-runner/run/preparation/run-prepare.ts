@@ -1,10 +1,10 @@
 /** Runs the user's `prepare` and the replay of a recording in a client process, and words a failure. */
 
 import { isError, LightconeError } from '../../../../base/core/index.ts';
+import type { CheckedOperations } from '../../../definition/index.ts';
 import { Logins, type Outcome, type StartingState } from '../../../experiments/index.ts';
 import { oneLine } from '../../../wire/index.ts';
 import { createQueries } from '../../databases/queries.ts';
-import type { CheckedOperations } from '../../../definition/operations.ts';
 import { type Life, sleep } from '../../runtime/process/life.ts';
 import { codeOf, withRequests } from '../operation.ts';
 import { describeError } from '../operations/user-errors.ts';

@@ -1,5 +1,5 @@
 /** Carries out the repetitions that the plan of a seed has. They are no operations, and nobody sees their responses. */
-import type { CheckedOperations } from '../../../definition/operations.ts';
+import type { CheckedOperations } from '../../../definition/index.ts';
 import { Middlebox, type Wiring } from '../../faults/middlebox.ts';
 import { type Life, sleep } from '../../runtime/process/life.ts';
 import type { RunOfProgram } from '../run-of-program.ts';

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { LightconeError } from '../../../../base/core/index.ts';
-import { shortPath } from '../../../definition/setup.ts';
+import { shortPath } from '../../../definition/index.ts';
 import { commitOf, recordsOf, runGit } from './git.ts';
 
 const SUBMODULE_MODE = '160000';

@@ -2,7 +2,7 @@
 import { existsSync, lstatSync, mkdirSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, relative } from 'node:path';
 import { isFile, isFolder } from '../../../../base/node/optional-files.ts';
-import { ENV_FILE, envFilesAround } from '../../../definition/secrets/env-secrets.ts';
+import { ENV_FILE, envFilesAround } from '../../../definition/index.ts';
 import { filesIn } from './files.ts';
 import { isTracked, untrackedIn } from './git.ts';
 import { LOCK_FILES } from './packages/packages.ts';

@@ -1,17 +1,26 @@
 /** The definition of the working tree, with its paths translated into the previous release. */
+
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, isAbsolute, relative, resolve } from 'node:path';
 import { unescape as unescapeUrl } from 'node:querystring';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { LightconeError } from '../../../../base/core/index.ts';
 import { isFolder } from '../../../../base/node/optional-files.ts';
-import { sqlTargetOf } from '../../databases/databases.ts';
-import { type Dialect, readMigrations } from '../../../definition/sql-files/migrations.ts';
-import { type CheckedService, checkedService, type ServiceDefinition } from '../../../definition/definition.ts';
-import { type CheckedOperations, OPERATIONS_FIELDS } from '../../../definition/operations.ts';
-import { type CheckedStep, shortPath } from '../../../definition/setup.ts';
+import {
+  type CheckedOperations,
+  type CheckedService,
+  type CheckedStep,
+  checkedService,
+  namesFile,
+  OPERATIONS_FIELDS,
+  parseNodeOptions,
+  readMigrations,
+  type ServiceDefinition,
+  shortPath,
+  sqlTargetOf,
+} from '../../../definition/index.ts';
+import { fitToEngines } from '../../databases/databases.ts';
 import { outside } from '../../runtime/process/life.ts';
-import { namesFile, parseNodeOptions } from '../../../definition/node-options.ts';
 import { ancestorsOf, type Folders, isInside, packageFolderOf, pathOf, previousPathOf, realPathOf } from './paths.ts';
 import type { PreviousRelease } from './release.ts';
 import { previousEntryOf, type Service, type Services } from './services.ts';
@@ -162,7 +171,7 @@ class Translation {
     if (step.kind !== 'sql') return existsSync(mapped) ? mapped : undefined;
     // A dump that git ignores belongs to the machine. A file that is only untracked may be the new migration.
     if (!existsSync(mapped)) return !isFolder(path) && this.#tree.isIgnored(path) ? this.#fileOrCurrent(path) : undefined;
-    return readMigrations(mapped, sqlTargetOf(this.#current.checked.databases).name as Dialect).files.length > 0 ? mapped : undefined;
+    return readMigrations(mapped, sqlTargetOf(this.#current.checked.databases)).files.length > 0 ? mapped : undefined;
   }
 
   /** Undefined if the previous release lacks the step. */
@@ -214,7 +223,9 @@ export function previousProgramOf(current: CurrentProgram, tree: PreviousTree): 
   });
   const list = steps.map(({ translated }) => translated);
   const setup = (Array.isArray(given.setup) ? list : list[0]) as ServiceDefinition['setup'];
-  const previous = checkedService({ ...processes, name: checked.name, setup }, `${source}, in ${tree.label}`, base, OPERATIONS_FIELDS);
+  const previous = fitToEngines(
+    checkedService({ ...processes, name: checked.name, setup }, `${source}, in ${tree.label}`, base, OPERATIONS_FIELDS),
+  );
   const setupSteps = previous.setupSteps && {
     ...previous.setupSteps,
     steps: previous.setupSteps.steps.map((step, i) => ({ ...step, label: steps[i]?.label ?? step.label })),

@@ -1,6 +1,5 @@
 /** The previous release of a program, ready to run. */
-import type { CheckedService } from '../../../definition/definition.ts';
-import type { CheckedOperations } from '../../../definition/operations.ts';
+import type { CheckedOperations, CheckedService } from '../../../definition/index.ts';
 
 export interface PreviousRelease {
   /** For the output: `main (3f2a1bc)`, or the folder as it was given. */

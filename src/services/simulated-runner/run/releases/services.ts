@@ -1,9 +1,7 @@
 /** The services of a definition, with the entries that they have in each release. */
 import { dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { refuseDefinition } from '../../../definition/deployment.ts';
-import type { CheckedOperations } from '../../../definition/operations.ts';
-import { PLAIN_START, type StartCommand, startFolderOf } from '../../../definition/start-fields.ts';
+import { type CheckedOperations, PLAIN_START, refuseDefinition, type StartCommand, startFolderOf } from '../../../definition/index.ts';
 import { ancestorsOf, type Folders, isInPackages, previousPathOf, realPathOf } from './paths.ts';
 
 export interface Service {

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
 import { LightconeError } from '../../../../base/core/index.ts';
 import { isFolder } from '../../../../base/node/optional-files.ts';
-import { shortPath } from '../../../definition/setup.ts';
+import { shortPath } from '../../../definition/index.ts';
 import { currentFolderOf } from './folder.ts';
 import { repositoryOf, resolveRef, unknownRefError } from './git.ts';
 import { pathOf } from './paths.ts';

@@ -1,6 +1,6 @@
 /** How the operations of the test take part in a rollout: they go through its load balancer, and into its log. */
 import { Random } from '../../../../base/core/index.ts';
-import type { OperationResult } from '../../../definition/operations.ts';
+import type { OperationResult } from '../../../definition/index.ts';
 import { hostOf } from '../../runtime/network/tcp-handle.ts';
 import { type Life, sleep } from '../../runtime/process/life.ts';
 import type { RunOfProgram } from '../run-of-program.ts';

@@ -2,10 +2,8 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { SqlFile } from '../../../definition/sql-files/migrations.ts';
-import { isCallback, isRepeatable } from '../../../definition/sql-files/flyway.ts';
-import type { CheckedService, DatabaseAddresses } from '../../../definition/definition.ts';
-import type { CheckedStep } from '../../../definition/setup.ts';
+import type { CheckedService, CheckedStep, DatabaseAddresses, SqlFile } from '../../../definition/index.ts';
+import { isCallback, isRepeatable } from '../../../definition/index.ts';
 import { previousPathOf } from '../releases/paths.ts';
 import type { PreviousRelease } from '../releases/release.ts';
 import { isSeedName } from '../setup/seed-names.ts';

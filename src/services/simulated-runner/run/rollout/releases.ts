@@ -1,5 +1,5 @@
 /** Both releases of a program, as its runs need them. */
-import type { CheckedService } from '../../../definition/definition.ts';
+import type { CheckedService } from '../../../definition/index.ts';
 import type { UpgradedProgram } from '../releases/release.ts';
 import { migrationsOfRedeployment, migrationsOfUpgrade } from './migrations.ts';
 import type { Releases } from './rollout.ts';

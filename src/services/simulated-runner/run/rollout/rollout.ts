@@ -1,8 +1,7 @@
 /** Carries out the steps of a rollout, one after the other, and knows which release each instance runs. */
 import { LightconeError, type NodeId } from '../../../../base/core/index.ts';
 import type { FaultControls } from '../../../../simulator/index.ts';
-import type { CheckedService } from '../../../definition/definition.ts';
-import type { Instance } from '../../../definition/deployment.ts';
+import type { CheckedService, Instance } from '../../../definition/index.ts';
 import { diskOf } from '../../runtime/disk/disks.ts';
 import { stopRun } from '../../runtime/process/life.ts';
 import { describeError } from '../failures/failure-report.ts';

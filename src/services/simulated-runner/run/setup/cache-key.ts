@@ -1,6 +1,7 @@
 /** The data of a definition that a cached run depends on. Such a run may call none of the definition's functions but `env` and `state`. */
+
+import type { CheckedService } from '../../../definition/index.ts';
 import { statesOfServers } from '../../databases/lockstep/engine.ts';
-import type { CheckedService } from '../../../definition/definition.ts';
 import { environmentOf } from '../environment.ts';
 import { instancesOf } from '../start-command.ts';
 

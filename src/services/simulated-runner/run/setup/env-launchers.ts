@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { parseDotenvCommand, parseOptions } from '../../../../base/node/launchers.ts';
 import { splitAssignments } from '../../../../base/node/shell-syntax.ts';
-import { type ReferenceSyntax, readDotenv, readEnvFile } from '../../../definition/env-file.ts';
+import { type ReferenceSyntax, readDotenv, readEnvFile } from '../../../definition/index.ts';
 import { expandVariables } from './expansion.ts';
 import { CommandError, type Environment, type Launcher, type Shell, type Work } from './work.ts';
 

@@ -3,11 +3,11 @@ import { closeSync, existsSync, openSync, readFileSync, readSync, realpathSync }
 import { basename, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { isFile } from '../../../../base/node/optional-files.ts';
+import { parseNodeOptions } from '../../../definition/index.ts';
 import { fileSystemOf } from '../../runtime/disk/file-system.ts';
 import { tsconfigOptionIn } from '../../runtime/modules/tsx-process.ts';
 import { resolveInProject } from '../../runtime/modules/typescript-project.ts';
 import type { Life } from '../../runtime/process/life.ts';
-import { parseNodeOptions } from '../../../definition/node-options.ts';
 import { ancestorsOf } from '../releases/paths.ts';
 import { runStartCommand } from '../start-command.ts';
 import { adaptTypeScriptTools } from './typescript-tools.ts';

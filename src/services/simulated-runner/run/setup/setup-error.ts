@@ -1,6 +1,6 @@
 /** The error of a setup that failed. Its data has the index of the `step`, and the `log` of the process. */
 import { LightconeError } from '../../../../base/core/index.ts';
-import type { Setup } from '../../../definition/setup.ts';
+import type { Setup } from '../../../definition/index.ts';
 import { describeError, failureError } from '../failures/failure-report.ts';
 import type { Steps } from './steps.ts';
 import { CommandError, type Failure } from './work.ts';

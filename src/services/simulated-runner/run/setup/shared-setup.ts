@@ -1,9 +1,8 @@
 /** Hands the result of a setup to other threads and to later commands, which then need not run it again. They would arrive at the same bytes. */
-import type { DatabaseName } from '../../databases/databases.ts';
+import type { CheckedService, DatabaseName } from '../../../definition/index.ts';
 import type { Snapshot } from '../../databases/engine.ts';
 import type { RealEngine } from '../../databases/lockstep/engine.ts';
 import type { FileTree } from '../../databases/lockstep/folders.ts';
-import type { CheckedService } from '../../../definition/definition.ts';
 import { CachedResult, readLog } from '../../runtime/cache/results.ts';
 import { type PendingSetup, pendingSetupOf, type SetupResult } from '../backends.ts';
 import { keyOfProgram } from './cache-key.ts';

@@ -2,13 +2,21 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { parseEnv } from 'node:util';
-import { databaseAddressesOf } from '../../../definition/databases/addresses.ts';
-import { sqlTargetOf } from '../../databases/databases.ts';
-import type { CheckedService, DatabaseAddresses } from '../../../definition/definition.ts';
-import type { Instance } from '../../../definition/deployment.ts';
-import { withEnvFiles } from '../../../definition/env-file.ts';
-import type { CheckedStep, CommandStep, Setup } from '../../../definition/setup.ts';
-import { nodeOptionsOf, PLAIN_START, preloadedFilesOf, startFolderOf } from '../../../definition/start-fields.ts';
+import {
+  type CheckedService,
+  type CheckedStep,
+  type CommandStep,
+  type DatabaseAddresses,
+  databaseAddressesOf,
+  type Instance,
+  nodeOptionsOf,
+  PLAIN_START,
+  preloadedFilesOf,
+  type Setup,
+  sqlTargetOf,
+  startFolderOf,
+  withEnvFiles,
+} from '../../../definition/index.ts';
 import { load } from '../../runtime/modules/load.ts';
 import type { Life } from '../../runtime/process/life.ts';
 import { CONTAINER_VARIABLES, environmentOf } from '../environment.ts';
@@ -76,7 +84,7 @@ export class Steps {
 
   #createTask(step: Exclude<CheckedStep<DatabaseAddresses>, CommandStep> | null, creations: readonly SqlWork[]): SetupProcess {
     const program = this.#program;
-    const own = step?.kind === 'sql' ? sqlWorkOf(sqlTargetOf(program.databases).name, program, step.files) : [];
+    const own = step?.kind === 'sql' ? sqlWorkOf(sqlTargetOf(program.databases), program, step.files) : [];
     const main = step?.kind === 'module' ? realpathSync(step.url) : null;
     const start = async (life: Life): Promise<void> => {
       life.main = main;

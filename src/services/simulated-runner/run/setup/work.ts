@@ -1,5 +1,5 @@
 /** What the steps of a setup are broken down into: processes that run one after another. */
-import type { CheckedService } from '../../../definition/definition.ts';
+import type { CheckedService } from '../../../definition/index.ts';
 import type { Life } from '../../runtime/process/life.ts';
 
 export type Environment = { readonly [name: string]: string };

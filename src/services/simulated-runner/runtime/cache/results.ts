@@ -2,10 +2,13 @@
  * Results that are kept between commands. A result is found by its key, which holds all data that it was computed from, and is used
  * only if every file that was read for it is unchanged (docs/decisions/033-caches.md).
  */
+
 import { writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { debuglog } from 'node:util';
 import { LightconeError } from '../../../../base/core/index.ts';
+import { setUnobserved } from '../../../definition/index.ts';
+import { outside } from '../process/life.ts';
 import { readEntry, removeEntry, writeEntry } from './entries.ts';
 import { type Input, isCurrent, observe, sha256 } from './inputs.ts';
 import { ownCodeFiles, ownRoot } from './own-code.ts';
@@ -38,11 +41,15 @@ export const readLog = (): ReadLog | null => log;
 /** What `work` reads is no input of any result. */
 export const unlogged = <T>(work: () => T): T => (log === null ? work() : log.without(work));
 
+/** Keeps the search for secrets out of the simulated processes and out of the log. */
+export const hideSecretReads = (): void => setUnobserved((read) => outside(() => unlogged(read)));
+
 /** Lets this thread keep the result of `setup` and the measured start. Call it before the program's file is loaded. */
 export function startReadLog(): void {
   if (log !== null || !isCacheOn()) return;
   log = new ReadLog();
   logReads(log);
+  hideSecretReads();
 }
 
 let ownCode: string | undefined;

@@ -2,12 +2,11 @@
 import { basename, parse, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { isLiteral, parseScript, splitAssignments, unquote, wordsOfCommands } from '../../../../base/node/shell-syntax.ts';
+import { describeUnknownOption, type NodeOption, parseNodeOptions } from '../../../definition/index.ts';
 import { type Life, outside, refuse } from '../process/life.ts';
 import { setArguments } from '../process/process.ts';
 import { evaluate, findEntry } from '../start/entry.ts';
 import { launch, loadEnvFiles } from '../start/launch.ts';
-import { type NodeOption, parseNodeOptions } from '../../../definition/node-options.ts';
-import { describeUnknownOption } from '../../../definition/unknown-options.ts';
 
 /** As Node.js hands them to libuv. `args` begins with the name of the program. */
 export interface SpawnOptions {

@@ -4,6 +4,7 @@
  * last; a power cut goes that way. As on ext4, the next fsync of anything makes all names last that were given before it,
  * and what a file holds lasts by an fsync of its own.
  */
+
 import {
   closeSync,
   copyFileSync,
@@ -19,6 +20,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { MACHINE_PATHS } from '../../../definition/index.ts';
 import { refuse } from '../process/life.ts';
 
 /** Where a service may keep its files; all are empty at first. The host has no such folders. */
@@ -26,12 +28,6 @@ export const DATA_FOLDER = '/lightcone/data';
 export const TEMPORARY_FOLDER = '/lightcone/tmp';
 /** Where it looks for its user's settings. */
 export const HOME_FOLDER = '/lightcone/home';
-
-/** These describe the machine: the node has its own, or none. */
-export const MACHINE_PATHS: readonly string[] = [
-  ...['/proc', '/sys', '/dev'],
-  ...['hostname', 'hosts', 'localtime', 'machine-id', 'resolv.conf', 'timezone'].map((name) => `/etc/${name}`),
-];
 
 /** One write that an fsync has not made last: the size of the file before it, and what stood in its place. */
 interface Overwritten {

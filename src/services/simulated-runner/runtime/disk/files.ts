@@ -7,13 +7,14 @@ import * as fs from 'node:fs';
 import { constants as system } from 'node:os';
 import { isAbsolute, join, resolve } from 'node:path';
 import * as util from 'node:util';
+import { describesMachine } from '../../../definition/index.ts';
 import { readLog } from '../cache/results.ts';
 import { notifyWatchers } from '../container/file-watchers.ts';
 import { workingDirectoryOf } from '../container/working-directory.ts';
 import type { Life } from '../process/life.ts';
 import { binding } from '../process/node-internals.ts';
 import type { Disk, Inode } from './disk.ts';
-import { type Device, describe, describesMachine, deviceAt } from './machine-files.ts';
+import { type Device, describe, deviceAt } from './machine-files.ts';
 
 type Path = string | Uint8Array;
 type Stats = Float64Array | BigInt64Array;

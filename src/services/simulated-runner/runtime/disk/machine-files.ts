@@ -2,7 +2,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Life } from '../process/life.ts';
-import { MACHINE_PATHS } from './disk.ts';
 
 export const GIB = 2 ** 30;
 export const PROCESSORS = 2;
@@ -61,8 +60,6 @@ const files: { readonly [path: string]: (life: Life) => string } = {
   '/etc/timezone': ({ env }) => `${env.TZ || 'UTC'}\n`,
   ...Object.fromEntries([...['0', '1', '2'].map((fd) => `/proc/self/fd/${fd}`), ...Object.keys(devices)].map((path) => [path, () => ''])),
 };
-
-export const describesMachine = (path: string): boolean => MACHINE_PATHS.some((root) => path === root || path.startsWith(`${root}/`));
 
 /** Writes what stands at and below `path`. `placeOf`: where the host has it. Gives the path under which it is found. */
 export function describe(life: Life, path: string, placeOf: (path: string) => string): string {

@@ -3,8 +3,10 @@
  * asynchronous and need a thread, so they cannot take part in loading. Known instrumentation and TypeScript loaders are left out.
  * Any other is asked afterwards what it would have done with each module, and the run is refused if that is something else.
  */
+
 import type { EventEmitter } from 'node:events';
 import nodeModule, { type LoadHookSync, type RegisterHooksOptions, type ResolveHookSync } from 'node:module';
+import { isTypeScriptLoader } from '../../../definition/index.ts';
 import { current, type Life, outside, perLife, refuse } from '../process/life.ts';
 import { whileSimulated } from '../process/replace.ts';
 import { load } from './load.ts';
@@ -23,11 +25,6 @@ interface RegisterOptions {
 /** They wrap the exports of packages in order to trace calls. */
 const INSTRUMENTATION =
   /(^|\/node_modules\/)(import-in-the-middle|@opentelemetry|@sentry|@apm-js-collab|dd-trace|newrelic|elastic-apm-node|@instana)\//;
-/** The simulator compiles TypeScript itself. */
-const TYPESCRIPT_LOADER =
-  /(^|\/node_modules\/)(tsx|ts-node|ts-node-maintained|@poppinss\/ts-exec|@swc-node\/register|@swc\/register|esbuild-register|tsconfig-paths)(\/|$)/;
-
-export const isTypeScriptLoader = (specifier: string): boolean => TYPESCRIPT_LOADER.test(specifier);
 
 /** In the order of their registration. The last one is called first. */
 const hooksOf = perLife((): RegisterHooksOptions[] => []);

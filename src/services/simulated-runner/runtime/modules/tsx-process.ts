@@ -4,10 +4,10 @@ import { dirname, resolve } from 'node:path';
 import { createFilesMatcher, createPathsMatcher, getTsconfig, parseTsconfig, type TsConfigResult } from 'get-tsconfig';
 import { LightconeError, parseJson } from '../../../../base/core/index.ts';
 import { parseScript, wordsOfCommands } from '../../../../base/node/shell-syntax.ts';
+import type { NodeOption } from '../../../definition/index.ts';
 import { workingDirectoryOf } from '../container/working-directory.ts';
 import { afterRun } from '../process/after-run.ts';
 import { type Life, outside, stopRun } from '../process/life.ts';
-import type { NodeOption } from '../../../definition/node-options.ts';
 import { manifestOf, resolveInProject, type TsxSettings } from './typescript-project.ts';
 
 const TSX = /(^|=|\/node_modules\/|\.bin\/)tsx([/@]|$)/;

@@ -2,7 +2,7 @@
  * Leads the addresses in a project's own settings, such as `localhost:5432` or `db.example:5432`, to the servers of the simulation.
  * The port decides. A route only ever names a simulated node, so no real server is contacted.
  */
-import { isIP } from 'node:net';
+import { canonicalAddress, parseAddress } from '../../../definition/index.ts';
 import { callingPackages } from '../process/calling-packages.ts';
 import type { Life } from '../process/life.ts';
 
@@ -49,22 +49,7 @@ export interface Route {
 /** Where a process reaches its own mail server. Unlike others to itself, these connections cross the network, so faults can hit them. */
 export const MAIL_PORT = 65_025;
 
-const LOCAL_HOSTS = ['localhost', '127.0.0.1', '::1', '0.0.0.0', '::', ''];
 const SERVER_NAME = /(^|[.-])(db|database|rds|pg|postgres(ql)?|mysql|mariadb|mongo(db)?|redis|cache|smtp|mail)\d*[.-]/;
-
-/** One spelling for each address. */
-export function canonicalAddress(host: string, port: number): string {
-  const name = host.toLowerCase().replace(/^\[(.*)\]$/, '$1');
-  return `${LOCAL_HOSTS.includes(name) ? 'localhost' : name}:${port}`;
-}
-
-/** Splits `host:port`. Returns null for any other text. */
-export function parseAddress(address: string): { readonly host: string; readonly port: number } | null {
-  const [, name, ipv6, digits] = /^(?:([\w.-]+)|\[([\da-f:.]+)\]):(\d{1,5})$/i.exec(address) ?? [];
-  const [host, port] = [name ?? ipv6, Number(digits)];
-  if (host === undefined || port < 1 || port > 65_535 || (ipv6 !== undefined && isIP(ipv6) !== 6)) return null;
-  return { host: host.toLowerCase(), port };
-}
 
 /** The routes as one process sees them. */
 export class Router {

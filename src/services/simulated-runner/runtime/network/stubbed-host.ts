@@ -1,28 +1,15 @@
 /** A third-party API as a node of the simulation. The user's function answers its requests, and a fault can lose an answer. */
+
 import { createServer, type IncomingMessage, ServerResponse } from 'node:http';
 import http2, { type Http2ServerRequest, type Http2ServerResponse } from 'node:http2';
 import type { Socket } from 'node:net';
 import { buffer } from 'node:stream/consumers';
-import { LightconeError, parseJson, type Random } from '../../../../base/core/index.ts';
+import { LightconeError, parseJson } from '../../../../base/core/index.ts';
+import type { CheckedHost } from '../../../definition/index.ts';
 import type { HostRequest } from '../../../wire/index.ts';
 import { type Life, stopRun } from '../process/life.ts';
 import { divertHttp2 } from './http2/accept-http2.ts';
 
-/** Answers the requests to a host. Whatever it remembers belongs in `state`, which is new for each run. */
-export type HostStub<State = unknown> = {
-  answer(request: Request, context: { readonly state: State; readonly random: Random }): Response | Promise<Response>;
-}['answer'];
-
-export interface CheckedHost {
-  /** As the definition has it. */
-  readonly key: string;
-  /** The name of its node. */
-  readonly name: string;
-  readonly origin: string;
-  readonly hostname: string;
-  readonly port: number;
-  readonly stub: HostStub;
-}
 /** A lost answer is a reset, at once or after a silence that outlasts most timeouts. */
 const SILENCES_US = [0, 0, 8_000_000];
 

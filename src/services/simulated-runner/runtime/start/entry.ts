@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import vm from 'node:vm';
 import { transformTypeScript } from '../../../../base/node/lazy-packages.ts';
+import type { NodeOption } from '../../../definition/index.ts';
 import { isProjectFile, resolveInProject } from '../modules/typescript-project.ts';
 import { outside } from '../process/life.ts';
 import { internalBinding, requireInternal } from '../process/node-builtins.ts';
-import type { NodeOption } from '../../../definition/node-options.ts';
 
 interface Loader {
   eval(source: string, url: string, isEntryPoint: boolean): Promise<unknown>;

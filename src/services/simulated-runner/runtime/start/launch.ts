@@ -4,13 +4,19 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { LightconeError } from '../../../../base/core/index.ts';
+import {
+  canBeSimulated,
+  describeUnknownOption,
+  isTypeScriptLoader,
+  type NodeOption,
+  parseNodeOptions,
+  splitNodeOptions,
+} from '../../../definition/index.ts';
 import { workingDirectoryOf } from '../container/working-directory.ts';
 import { load } from '../modules/load.ts';
-import { isTypeScriptLoader, registerAsyncHooks } from '../modules/module-hooks.ts';
+import { registerAsyncHooks } from '../modules/module-hooks.ts';
 import { detectTsx } from '../modules/tsx-process.ts';
 import { type Life, outside, refuse, stopRun } from '../process/life.ts';
-import { canBeSimulated, type NodeOption, parseNodeOptions, splitNodeOptions } from '../../../definition/node-options.ts';
-import { describeUnknownOption } from '../../../definition/unknown-options.ts';
 
 const optionsIn = (words: readonly string[]): readonly NodeOption[] => parseNodeOptions(words).options;
 

@@ -1,11 +1,11 @@
 /** Runs the first code of a thread: its preloads, and then a file, a `data:` URL or source text. */
 import { pathToFileURL } from 'node:url';
+import { namesFile, parseNodeOptions } from '../../../definition/index.ts';
 import { hideRealChannel } from '../children/parent-channel.ts';
 import type { Life } from '../process/life.ts';
 import { setArguments } from '../process/process.ts';
 import { evaluate, findEntry } from '../start/entry.ts';
 import { launch } from '../start/launch.ts';
-import { namesFile, parseNodeOptions } from '../../../definition/node-options.ts';
 import type { ThreadOptions } from './worker-options.ts';
 
 const EVAL_NAME = '[worker eval]';

@@ -2,8 +2,8 @@
 import { isAbsolute, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type ResourceLimits, SHARE_ENV, type WorkerOptions } from 'node:worker_threads';
+import { type NodeOption, parseNodeOptions } from '../../../definition/index.ts';
 import { internalBinding, requireInternal } from '../process/node-builtins.ts';
-import { type NodeOption, parseNodeOptions } from '../../../definition/node-options.ts';
 import { nodeError } from './node-errors.ts';
 
 export interface Entry {

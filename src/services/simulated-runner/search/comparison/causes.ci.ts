@@ -1,7 +1,7 @@
 /** One finding for each cause, deadlocks, choices and guesses, with a service on PostgreSQL. */
 import { writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
-import type { OperationContext } from '../../index.ts';
+import type { OperationContext } from '../../../definition/index.ts';
 import { serving, writeService } from '../../testing/scripts.ts';
 import { createFolder, folder } from '../../testing.ts';
 import { FindingList } from '../findings/finding-list.ts';

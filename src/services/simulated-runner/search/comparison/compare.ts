@@ -2,6 +2,7 @@
 
 import { LightconeError } from '../../../../base/core/index.ts';
 import type { Plan } from '../../../../simulator/index.ts';
+import { type CheckedOperations, MOST_OPERATIONS, type ProgramFault } from '../../../definition/index.ts';
 import type { Experiment, Interruption } from '../../../experiments/index.ts';
 import {
   Comparison,
@@ -11,9 +12,6 @@ import {
   type Extent,
   parseFindingName,
 } from '../../../race-search/index.ts';
-import type { CheckedOperations } from '../../../definition/operations.ts';
-import { MOST_OPERATIONS } from '../../../definition/recording.ts';
-import type { ProgramFault } from '../../faults/kinds.ts';
 import { experimentIn } from '../../run/experiments/subject.ts';
 import { inTurn } from '../../run/simulation.ts';
 import type { Finding } from '../finding.ts';

@@ -1,7 +1,7 @@
 /** Cases of the serial comparison that need Redis or PostgreSQL, or a whole search. */
 import { writeFileSync } from 'node:fs';
 import { afterAll, expect, it } from 'vitest';
-import type { OperationContext } from '../../index.ts';
+import type { OperationContext } from '../../../definition/index.ts';
 import { serving, writeService } from '../../testing/scripts.ts';
 import { createFolder, folder } from '../../testing.ts';
 import { searchProgram } from '../search.ts';

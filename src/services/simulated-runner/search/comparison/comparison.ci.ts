@@ -1,7 +1,7 @@
 /** The serial comparison on small services. The zoo in bench/zoo has many more, on all databases. */
 
 import { afterAll, describe, expect, it } from 'vitest';
-import type { OperationContext } from '../../index.ts';
+import type { OperationContext } from '../../../definition/index.ts';
 import { serving, writeService } from '../../testing/scripts.ts';
 import { createFolder, folder } from '../../testing.ts';
 import { searchProgram } from '../search.ts';

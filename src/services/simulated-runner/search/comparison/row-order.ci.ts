@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
 import { threadedServers } from '../../../../../test/support/threaded-servers.ts';
 import { simulate } from '../../../../simulator/index.ts';
-import type { OperationContext } from '../../index.ts';
+import type { OperationContext } from '../../../definition/index.ts';
 import { inTurn } from '../../run/simulation.ts';
 import { serving, writeService } from '../../testing/scripts.ts';
 import { createFolder, folder } from '../../testing.ts';

@@ -2,10 +2,10 @@
 
 import { LightconeError } from '../../../../base/core/index.ts';
 import { type Plan, type RunResult, replayOf, type Subject, simulate } from '../../../../simulator/index.ts';
+import type { CheckedOperations } from '../../../definition/index.ts';
 import type { Ability, Breakdown, ExperimentReply, ExperimentRequest, Outcome, Runner, Work } from '../../../experiments/index.ts';
 import type { ComparisonFinding } from '../../../race-search/index.ts';
 import { chooseEngine } from '../../databases/databases.ts';
-import type { CheckedOperations } from '../../../definition/operations.ts';
 import { traceSteps } from '../../explanation/trace-steps.ts';
 import { type ExperimentSource, type NextExperiment, SIMULATED_TIMING } from '../../run/experiments/session.ts';
 import { digestOf, planOfExperiment } from '../../run/experiments/subject.ts';

@@ -1,5 +1,5 @@
 /** What the asking machine tells the workers about a search, and the names of its tasks. It holds no code and no content of a file. */
-import { allProgramFaults, type ProgramFault } from '../../faults/kinds.ts';
+import { allProgramFaults, type ProgramFault } from '../../../definition/index.ts';
 import type { Facts } from './fingerprint.ts';
 import { fields, flag, integerIn, listOf, optional, recordOf, text } from './shapes.ts';
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { allProgramFaults } from '../../faults/kinds.ts';
+import { allProgramFaults } from '../../../definition/index.ts';
 import type { SeedsResult } from '../seeds/seeds.ts';
 import { type Description, nameOfTask, readDescription, readTask, writeDescription } from './description.ts';
 import { MOST_PORTIONS, portionOf } from './portions.ts';

@@ -6,10 +6,8 @@ import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { entriesOf, isFolder, statOf } from '../../../../base/node/optional-files.ts';
+import { type CheckedService, envFilesAround, envFilesOf, foldersUpFrom, startFolderOf } from '../../../definition/index.ts';
 import { matchesPattern } from '../../../race-search/index.ts';
-import type { CheckedService } from '../../../definition/definition.ts';
-import { envFilesAround, envFilesOf, foldersUpFrom } from '../../../definition/secrets/env-secrets.ts';
-import { startFolderOf } from '../../../definition/start-fields.ts';
 import { textOf } from '../../run/releases/files.ts';
 import { ancestorsOf, isInPackages, isInside } from '../../run/releases/paths.ts';
 

@@ -3,15 +3,12 @@
 import type { SmallFailure } from '../../../../clusters/suites/index.ts';
 import type { Failure } from '../../../../simulator/index.ts';
 import { oneLine } from '../../../../verdicts/report/index.ts';
-import { redactorOf } from '../../../definition/secrets/env-secrets.ts';
-import { publicNamesOf } from '../../../definition/secrets/public-names.ts';
-import { redactValue } from '../../../definition/secrets/redactor.ts';
+import { namesInExplanation, publicNamesOf, redactorOf, redactValue } from '../../../definition/index.ts';
 import { type ExplainedRun, explainRun } from '../../explanation/explain-run.ts';
 import { inTurn } from '../../run/simulation.ts';
 import type { Finding } from '../finding.ts';
 import type { SearchedProgram } from '../searched-program.ts';
 import { type ShrinkLimits, shrinkInTime, type TimedShrinking } from '../shrinking.ts';
-import { namesInExplanation } from './finding-names.ts';
 
 export interface ExplainedFinding extends TimedShrinking {
   readonly finding: Finding;

@@ -1,11 +1,9 @@
 /** The findings of one search: one for each cause, apart from those that the definition accepts. */
 
 import { oneLine } from '../../../../verdicts/report/index.ts';
+import { namesInFinding, type PublicNames, publicNamesOf, redactValue } from '../../../definition/index.ts';
 import { acceptedReason, type DescribedFinding, findingKinds, type ReviewItem, unusedEntries } from '../../../race-search/index.ts';
-import { type PublicNames, publicNamesOf } from '../../../definition/secrets/public-names.ts';
-import { redactValue } from '../../../definition/secrets/redactor.ts';
 import type { Finding } from '../finding.ts';
-import { namesInFinding } from './finding-names.ts';
 import type { AcceptedFinding } from './outcome.ts';
 
 type Tables = readonly string[] | undefined;

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { afterAll, describe, expect, it } from 'vitest';
 import { simulate } from '../../../../simulator/index.ts';
-import { checkProgram, inTurn, type OperationContext, planOfSavedSeed, searchedProgram } from '../../index.ts';
+import type { OperationContext } from '../../../definition/index.ts';
+import { checkProgram, inTurn, planOfSavedSeed, searchedProgram } from '../../index.ts';
 import { serving, writeService } from '../../testing/scripts.ts';
 import { createFolder, folder } from '../../testing.ts';
 import { type ProgramSearch, searchProgram } from '../search.ts';

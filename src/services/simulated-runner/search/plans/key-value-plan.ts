@@ -1,8 +1,7 @@
 /** The plan of a seed for a key-value service: the simulator's own, in the surroundings of production. */
 import { Random } from '../../../../base/core/index.ts';
 import type { Plan, Subject } from '../../../../simulator/index.ts';
-import type { CheckedService } from '../../../definition/definition.ts';
-import { isGeneralFault, type ProgramFault } from '../../faults/kinds.ts';
+import { type CheckedService, isGeneralFault, type ProgramFault } from '../../../definition/index.ts';
 import { drawSchedule } from '../../faults/schedule.ts';
 import { PRODUCTION, withSettings } from '../../run/settings.ts';
 import { drawProgramPlan } from '../../run/subject.ts';

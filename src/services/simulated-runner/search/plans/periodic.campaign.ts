@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { afterAll, expect, it } from 'vitest';
-import type { CheckContext, OperationContext } from '../../../definition/operations.ts';
+import type { CheckContext, OperationContext } from '../../../definition/index.ts';
 import { claimingJob, HOUR_MS, type JobState, jobProgram, searchJobs } from '../../testing/periodic-jobs.ts';
 import { createFolder } from '../../testing.ts';
 import { smallFailure } from '../shrinking.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { afterAll, describe, expect, it } from 'vitest';
 import { simulate } from '../../../../simulator/index.ts';
-import type { CheckContext } from '../../../definition/operations.ts';
+import type { CheckContext } from '../../../definition/index.ts';
 import { inTurn } from '../../run/simulation.ts';
 import { claimingJob, HOUR_MS, jobProgram, searchJobs } from '../../testing/periodic-jobs.ts';
 import { createFolder } from '../../testing.ts';

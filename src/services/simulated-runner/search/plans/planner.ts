@@ -2,10 +2,8 @@
 
 import { LightconeError, type NodeId } from '../../../../base/core/index.ts';
 import { type Plan, type RunControls, type Subject, simulate } from '../../../../simulator/index.ts';
-import type { Instance } from '../../../definition/deployment.ts';
-import { type CheckedOperations, needsPreparation } from '../../../definition/operations.ts';
+import { type CheckedOperations, type Instance, needsPreparation, type ProgramFault } from '../../../definition/index.ts';
 import type { FaultTargets } from '../../faults/fault-kind.ts';
-import type { ProgramFault } from '../../faults/kinds.ts';
 import { NO_PERIODIC_WORK, type PeriodicWork } from '../../faults/periodic/periodic-work.ts';
 import { TimerOrigins } from '../../faults/periodic/timer-origins.ts';
 import { errorOfStart } from '../../run/failures/start-failure.ts';

@@ -1,8 +1,6 @@
 /** The time zones of a program that has no planner to see them in a first start: a key-value service, or that of a scenario. */
 
-import type { CheckedService } from '../../../definition/definition.ts';
-import { readEnvFiles } from '../../../definition/env-file.ts';
-import { preloadedFilesOf } from '../../../definition/start-fields.ts';
+import { type CheckedService, preloadedFilesOf, readEnvFiles } from '../../../definition/index.ts';
 import type { FaultTargets } from '../../faults/fault-kind.ts';
 import { CALENDAR } from '../../faults/kinds/calendar.ts';
 import { environmentOf } from '../../run/environment.ts';

@@ -1,6 +1,6 @@
 /** `atLeastOnce` in a seed and in the comparison. redelivery.campaign.ts has more clients, and the styles of real handlers. */
 import { afterAll, expect, it } from 'vitest';
-import type { OperationContext } from '../../index.ts';
+import type { OperationContext } from '../../../definition/index.ts';
 import { runWithRedeliveries } from '../../testing/redelivery.ts';
 import { serving, writeService } from '../../testing/scripts.ts';
 import { createFolder, folder } from '../../testing.ts';

@@ -1,7 +1,7 @@
 /** Whether the steps that a rollout takes for migrations are migrations, and have done their work. Tools may exit with 0 although they have not. */
 import { groupBy, LightconeError } from '../../../../base/core/index.ts';
+import type { ProgramDatabases } from '../../../definition/index.ts';
 import { oneLine } from '../../../wire/index.ts';
-import type { ProgramDatabases } from '../../../definition/databases/addresses.ts';
 import { createQueries } from '../../databases/queries.ts';
 import { isServerFailure } from '../../run/operations/probe.ts';
 import { errorCodeOf } from '../../run/rollout/oracle/behaviour.ts';

@@ -1,6 +1,6 @@
 /** Runs a plan with releases only to see what they do. Neither `check` nor the oracle judges it. */
 import { type Plan, type Subject, simulate } from '../../../../simulator/index.ts';
-import type { CheckedService } from '../../../definition/definition.ts';
+import type { CheckedService } from '../../../definition/index.ts';
 import { NodeOfProgram } from '../../run/node-of-program.ts';
 import type { Subjects } from '../../run/operations/subject.ts';
 import { type Behaviour, behaviourOf } from '../../run/rollout/oracle/behaviour.ts';

@@ -2,8 +2,7 @@
 import assert from 'node:assert/strict';
 import pg from 'pg';
 import { afterAll, describe, expect, it } from 'vitest';
-import type { DatabaseAddresses } from '../../../definition/databases/addresses.ts';
-import type { CheckContext, OperationContext } from '../../../definition/operations.ts';
+import type { CheckContext, DatabaseAddresses, OperationContext } from '../../../definition/index.ts';
 import { operationsFor, searchRollouts, servingActions, upgradeOf, WITH_POSTGRES } from '../../testing/releases.ts';
 import { createFolder } from '../../testing.ts';
 import { shrinkInTime } from '../shrinking.ts';

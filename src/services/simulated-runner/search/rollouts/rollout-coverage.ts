@@ -1,7 +1,7 @@
 /** What the rollouts of a search have tested, and what they could not. */
 import { plural } from '../../../../verdicts/report/index.ts';
+import type { ProgramFault } from '../../../definition/index.ts';
 import { goalsWith } from '../../faults/fault-coverage.ts';
-import type { ProgramFault } from '../../faults/kinds.ts';
 import type { UpgradedProgram } from '../../run/releases/release.ts';
 import { releasesOf } from '../../run/rollout/releases.ts';
 import { ROLLOUT_GOALS, workedGoal } from '../../run/rollout/rollout.ts';

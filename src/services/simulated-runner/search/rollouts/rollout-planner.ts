@@ -4,7 +4,7 @@
  */
 import { Random } from '../../../../base/core/index.ts';
 import type { Plan, Subject } from '../../../../simulator/index.ts';
-import type { ProgramFault } from '../../faults/kinds.ts';
+import type { ProgramFault } from '../../../definition/index.ts';
 import type { Subjects } from '../../run/operations/subject.ts';
 import type { PreviousRelease, UpgradedProgram } from '../../run/releases/release.ts';
 import type { Release, RolloutSettings } from '../../run/rollout/settings.ts';

@@ -2,9 +2,10 @@
 
 import type { CampaignResult } from '../../../../simulator/index.ts';
 import { plural } from '../../../../verdicts/report/index.ts';
+import type { ProgramFault } from '../../../definition/index.ts';
 import { cycleOf } from '../../faults/cycle.ts';
 import { splitCoverage, TICK_GOAL } from '../../faults/fault-coverage.ts';
-import { isPossible, type ProgramFault } from '../../faults/kinds.ts';
+import { isPossible } from '../../faults/kinds.ts';
 import { faultTargetsOf } from '../../run/subject.ts';
 import { seedOfFaults } from '../rollouts/rollout-planner.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';

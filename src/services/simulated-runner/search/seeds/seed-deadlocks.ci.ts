@@ -2,7 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
 import { simulate } from '../../../../simulator/index.ts';
-import { inTurn, type OperationContext, searchedProgram } from '../../index.ts';
+import type { OperationContext } from '../../../definition/index.ts';
+import { inTurn, searchedProgram } from '../../index.ts';
 import { deadlocksIn } from '../../run/deadlocks/deadlock-goals.ts';
 import { withSettings } from '../../run/settings.ts';
 import { runScript, serving, writeService } from '../../testing/scripts.ts';

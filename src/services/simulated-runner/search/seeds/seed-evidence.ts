@@ -1,10 +1,11 @@
 /** What the seeds of a program tested, and what they did not. */
 import { type CampaignResult, evidenceIn, type Subject } from '../../../../simulator/index.ts';
+import { defaultFaults, type ProgramFault } from '../../../definition/index.ts';
 import { type FaultCoverage, goalsWith, isSentGoal, requestsSent, splitCoverage } from '../../faults/fault-coverage.ts';
 import type { FaultTargets } from '../../faults/fault-kind.ts';
 import { CALENDAR, edgesOfProgram } from '../../faults/kinds/calendar.ts';
 import { knownZoneOf } from '../../faults/kinds/calendar-edges.ts';
-import { defaultFaults, isPossible, isReplicaFault, type ProgramFault } from '../../faults/kinds.ts';
+import { isPossible, isReplicaFault } from '../../faults/kinds.ts';
 import { describeUnreached } from '../../faults/periodic/periodic-work.ts';
 import type { Place } from '../../faults/survey.ts';
 import { EXCUSED_GOAL } from '../../run/operations/probe.ts';

@@ -12,8 +12,9 @@ import {
   replayOf,
   simulate,
 } from '../../../../simulator/index.ts';
+import { allProgramFaults, type ProgramFault } from '../../../definition/index.ts';
 import { acceptedReason } from '../../../race-search/index.ts';
-import { allProgramFaults, isPossible, type ProgramFault } from '../../faults/kinds.ts';
+import { isPossible } from '../../faults/kinds.ts';
 import { isDeadlockGoal } from '../../run/deadlocks/deadlock-goals.ts';
 import { settingsOf, withSettings } from '../../run/settings.ts';
 import { inTurn, type SimulatedProgram } from '../../run/simulation.ts';

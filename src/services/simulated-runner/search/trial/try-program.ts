@@ -1,8 +1,10 @@
 /** The trial run of `init program`: starts a program without faults, and then lets a function use it, or runs each operation once. */
+
 import type { NodeId } from '../../../../base/core/index.ts';
 import type { Plan, Subject } from '../../../../simulator/index.ts';
+import { type CheckedOperations, checkedOperations, type PrepareContext, stubAnswerOf } from '../../../definition/index.ts';
 import { type ExperimentReply, rehearseOperations } from '../../../experiments/index.ts';
-import { type CheckedOperations, checkedOperations, type PrepareContext } from '../../../definition/operations.ts';
+import { fitToEngines } from '../../databases/databases.ts';
 import { setupLinesOf } from '../../run/backends.ts';
 import { withRequests } from '../../run/operation.ts';
 import { operationsSubjects, type Subjects } from '../../run/operations/subject.ts';
@@ -45,12 +47,6 @@ const ANY_HOST = [
 ];
 /** Background work may call a host too. */
 const SETTLE_MS = 2000;
-
-/** Nodemailer's `createTestAccount` asks for a mail account, and many services do that as they start in development. */
-const TEST_ACCOUNT = { status: 'success', user: 'test@ethereal.email', pass: 'made-up', smtp: { host: 'smtp.ethereal.email', port: 587 } };
-
-/** What a host without a stub answers, as JSON. */
-export const stubAnswerOf = (origin: string): object => (origin === 'https://api.nodemailer.com' ? TEST_ACCOUNT : {});
 
 function createStubs(origins: Set<string>): Definition {
   const createStub =
@@ -100,7 +96,7 @@ async function runTrial<T>(
   let checked: CheckedOperations | undefined;
   const observed = () => ({ setupLines: checked === undefined ? [] : setupLinesOf(checked), origins: [...origins].toSorted() });
   try {
-    const program = prepared(() => checkedOperations(fields, 'the definition', base));
+    const program = prepared(() => fitToEngines(checkedOperations(fields, 'the definition', base)));
     checked = program;
     const subjects = survivingCrashes(withRoutesToStubs(operationsSubjects(program)), listener);
     const planner = createPlanner(program, subjects);

@@ -1,8 +1,8 @@
 /** What happens during a rollout, with the release of each process: operations, statements and calls, printed errors and exits. */
 import type { NodeId } from '../../../../../base/core/index.ts';
 import type { FaultControls } from '../../../../../simulator/index.ts';
+import type { OperationResult } from '../../../../definition/index.ts';
 import { createDecoder, type Decoder, type Exchange, HttpDecoder } from '../../../../wire/index.ts';
-import type { OperationResult } from '../../../../definition/operations.ts';
 import type { MiddleboxListener, Route } from '../../../faults/middlebox.ts';
 import { currentFlow } from '../../../runtime/network/flows.ts';
 import type { Life } from '../../../runtime/process/life.ts';

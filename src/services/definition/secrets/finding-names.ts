@@ -1,7 +1,7 @@
 /** The names in a finding that hiding a secret must not change. */
 
-import type { Explanation } from '../../../../verdicts/report/index.ts';
-import type { DescribedFinding } from '../../../race-search/index.ts';
+import type { Explanation } from '../../../verdicts/report/index.ts';
+import type { DescribedFinding } from '../../race-search/index.ts';
 
 /** Matches SQL from its first string or comment to its end, because dialects disagree on where a string ends. */
 const FROM_FIRST_VALUE = /('|\$\w*\$|--|\/\*|\[).*/s;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { Random } from '../../../../base/core/index.ts';
-import { parseNodeOptions, splitNodeOptions } from '../../../definition/node-options.ts';
+import { Random } from '../../base/core/index.ts';
+import { parseNodeOptions, splitNodeOptions } from './node-options.ts';
 
 it('options and values survive quoting in NODE_OPTIONS, in both spellings (seeds 1 to 200)', () => {
   for (let seed = 1; seed <= 200; seed++) {

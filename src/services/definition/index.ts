@@ -1,0 +1,105 @@
+/** A user's definition of a program, with its env files, secrets and SQL files. */
+
+export {
+  addressIn,
+  type DatabaseAddress,
+  type DatabaseAddresses,
+  databaseAddressesOf,
+  databaseVariables,
+  type ProgramDatabases,
+} from './databases/addresses.ts';
+export {
+  type DatabaseName,
+  type DatabaseTraits,
+  DEFAULT_DATABASE,
+  databaseNames,
+  databaseTraits,
+  type EngineChoice,
+  type EngineName,
+  isEngineName,
+  REPLICA_SET,
+  SENTINEL_NAME,
+  type SqlDatabase,
+  sqlDatabases,
+  sqlTargetOf,
+} from './databases/kinds.ts';
+export {
+  type ClusterLayout,
+  databaseNodesOf,
+  type Failover,
+  hostNamesOf,
+  nodesOf,
+  orchestratorOf,
+  readerEndpointOf,
+} from './databases/layout.ts';
+export type { Fields, MongodbQuery, Queries, Word } from './databases/queries.ts';
+export { needsCreations, type ServersDefinition } from './databases/servers.ts';
+export {
+  type CheckedProgram,
+  type CheckedService,
+  checkedProgram,
+  checkedService,
+  DEPLOYMENT_FIELDS,
+  type DeploymentDefinition,
+  defineProgram,
+  hasOwnOperations,
+  isProgram,
+  type NodeAddress,
+  PROGRAM_FIELDS,
+  type ProgramDefinition,
+  type ServiceDefinition,
+} from './definition.ts';
+export { checkDefinitionFields, type Instance, PORT, refuseDefinition } from './deployment.ts';
+export { expandVariables, type ReferenceSyntax, readDotenv, readEnvFile, readEnvFiles, type Variables, withEnvFiles } from './env-file.ts';
+export {
+  allProgramFaults,
+  checkedFaults,
+  defaultFaults,
+  isGeneralFault,
+  type ProgramFault,
+  programFaults,
+  type SupportedFault,
+} from './faults.ts';
+export { givenVariablesOf, variablesOfEnv } from './given-variables.ts';
+export { type CheckedHost, canonicalAddress, type HostStub, parseAddress, stubAnswerOf } from './hosts.ts';
+export { loadedVariables, variablesOfFile } from './loaded-variables.ts';
+export { describesMachine, MACHINE_PATHS } from './machine-paths.ts';
+export type { MailHost } from './mail.ts';
+export { canBeSimulated, isTypeScriptLoader, type NodeOption, namesFile, parseNodeOptions, splitNodeOptions } from './node-options.ts';
+export {
+  type CheckContext,
+  type CheckedOperations,
+  checkedOperations,
+  hasComparison,
+  LONGEST_MS,
+  needsPreparation,
+  OPERATIONS_FIELDS,
+  type OperationContext,
+  type OperationResult,
+  type OperationsDefinition,
+  type PrepareContext,
+} from './operations.ts';
+export { MOST_OPERATIONS, recordingFileOf } from './recording.ts';
+export { createRedactor, ENV_FILE, envFilesAround, envFilesOf, foldersUpFrom, redactorOf, shareRedactor } from './secrets/env-secrets.ts';
+export { namesInExplanation, namesInFinding } from './secrets/finding-names.ts';
+export { PlaceholderValues } from './secrets/placeholder-values.ts';
+export { PublicNames, publicNamesOf } from './secrets/public-names.ts';
+export { forPrinting, type Redactor, redactError, redactorOfSecrets, redactValue } from './secrets/redactor.ts';
+export { isSecretVariable, secretsOfVariable } from './secrets/secret-values.ts';
+export { setUnobserved } from './secrets/unobserved.ts';
+export { type CheckedStep, type CommandStep, checkedSetup, type Setup, shortPath } from './setup.ts';
+export { isCallback, isRepeatable } from './sql-files/flyway.ts';
+export { prismaMigrationsIn } from './sql-files/folder.ts';
+export { readMigrations, readWholeFile } from './sql-files/migrations.ts';
+export { runSqlFiles, SQL_LIBRARIES, sendSqlFiles } from './sql-files/send.ts';
+export type { Dialect, SqlFile } from './sql-files/sql-file.ts';
+export {
+  envFileOptionsOf,
+  nodeOptionsOf,
+  PLAIN_START,
+  packageFolderOf,
+  preloadedFilesOf,
+  type StartCommand,
+  startFolderOf,
+} from './start-fields.ts';
+export { describeUnknownOption } from './unknown-options.ts';
