@@ -7,7 +7,6 @@ export {
   type Crash,
   callOfMail,
   type Experiment,
-  firstIdOf,
   hasMissedAim,
   type Interruption,
   MOST_CALLS,
@@ -32,6 +31,7 @@ export { type Envelope, SmtpSession } from './mail/smtp-session.ts';
 export { isSamePatch, type Migration, type Patch, type Section, type SqlServer, type StatementPatch } from './patches/patch.ts';
 export type { OpenRequest } from './patches/patched-connection.ts';
 export { Patcher } from './patches/patcher.ts';
+export { runPhases } from './phases.ts';
 export { plainValue } from './plain-value.ts';
 export { keyOfStart, LostStart, type RecordedOperation, type RecordedOperations, type StartingState, stateBefore } from './recorded.ts';
 export { rehearseOperations } from './rehearsal.ts';
@@ -46,12 +46,12 @@ export {
   type Timing,
   type Work,
 } from './runner.ts';
-export { runSchedule } from './schedules.ts';
 export { type Position, type SourceFrame, SourcePlaces } from './source-places.ts';
-export type { GatedClient, RecordedRequest, Stage, StepControl } from './stage.ts';
+export type { GatedClient, RecordedRequest, Stage } from './stage.ts';
 export { LOGIN_ADVICE, Logins } from './state/logins.ts';
 export { snapshotState } from './state/state-snapshot.ts';
 export { copyState, resetState, StubWrites } from './state/test-state.ts';
+export { type Sender, StepControl } from './step-control.ts';
 export { chooseFrames, type TracedStatement, type TracedStep, withLines } from './step-lines.ts';
-export { SQLITE, type StepContent, StepReader, signaturesOf, sqliteStep, throughViews, unansweredStep } from './step-reader.ts';
+export { SQLITE, type StepContent, StepReader, sqliteStep } from './step-reader.ts';
 export { countWorthwhileWorkers } from './worker-count.ts';

@@ -104,20 +104,20 @@ export class RedeliveryGroup {
     const stage = this.#stage;
     const { aim, forMs } = repetition.hold;
     let request: RecordedRequest | undefined;
-    stage.instances.arm(aim, 'hold', (step) => {
+    stage.control.arm(aim, 'hold', (step) => {
       request = this.#requests[this.#answeredCount - Number(step.isBackground)];
       this.#hit = { step, request: this.#caller.sent };
       stage.changed();
     });
     await this.#advanceUntil(() => false);
-    if (!(await stage.until(() => this.#hit !== null, this.#calls[0]?.settleMs ?? 0))) return stage.instances.release();
+    if (!(await stage.until(() => this.#hit !== null, this.#calls[0]?.settleMs ?? 0))) return stage.control.release();
     const startMs = stage.nowMs;
     const repeating = this.#start(request, repetition);
     this.#wasBlocked = repeating && !(await stage.until(() => this.#statuses.length > 0, forMs));
     // The repetition's own background work gets the rest of the time.
     await stage.sleep(Math.max(1, forMs - (stage.nowMs - startMs)));
     this.#heldMs = Math.ceil(stage.nowMs - startMs);
-    stage.instances.release();
+    stage.control.release();
     if (repeating) await stage.until(() => this.#statuses.length > 0);
     await stage.until(() => this.#caller.isAtRest);
   }

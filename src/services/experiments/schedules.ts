@@ -47,7 +47,7 @@ class Group {
   async run(schedule: Exclude<Schedule, RedeliverySchedule>): Promise<GroupResult> {
     const delayMs = delayOf(schedule, this.#stage.timing);
     const slowRows = schedule.kind === 'together' ? schedule.slowRows : undefined;
-    const areRowsSlow = slowRows !== undefined && (await this.#stage.slowDownRows?.(slowRows.tables)) === true;
+    const areRowsSlow = slowRows !== undefined && (await this.#stage.contents.slowDownRows(slowRows.tables));
     // All calls read `state` before any has changed it, so they send the same first requests in every schedule.
     for (const call of this.#calls.toSorted((a, b) => a.id - b.id)) {
       this.#stage.begin(call, delayMs);
@@ -58,7 +58,7 @@ class Group {
     else if (schedule.kind === 'together') await this.#together(schedule, areRowsSlow ? slowRows : undefined);
     else await this.#retry(schedule);
     for (const { id } of this.#calls) await this.#finish(id);
-    this.#stage.instances.release();
+    this.#stage.control.release();
     return { answers: [...this.#answers], hit: this.#hit, heldMs: this.#heldMs, wasBlocked: this.#wasBlocked };
   }
 
@@ -80,7 +80,7 @@ class Group {
   async #runUntilHit({ id, settleMs }: OperationCall, aim: RetrySchedule['aim'], effect: 'hold' | 'kill' | 'reset'): Promise<void> {
     const stage = this.#stage;
     const caller = stage.callerOf(id);
-    stage.instances.arm(aim, effect, (step) => {
+    stage.control.arm(aim, effect, (step) => {
       this.#hit = { step, request: caller.sent };
       stage.changed();
     });
@@ -91,7 +91,7 @@ class Group {
 
   async #serial({ turns, hold, postponesBackground = false }: SerialSchedule): Promise<void> {
     const stage = this.#stage;
-    stage.instances.postponesBackground = postponesBackground;
+    stage.control.postponesBackground = postponesBackground;
     for (const { id, requests, loses, pauseMs = 0 } of turns) {
       const [caller, call] = [stage.callerOf(id), this.#calls.find((each) => each.id === id) as OperationCall];
       if (pauseMs > 0) await stage.sleep(pauseMs);
@@ -99,10 +99,10 @@ class Group {
       if (hold?.id === id) {
         await this.#runUntilHit(call, hold.aim, 'hold');
         await stage.sleep(hold.forMs);
-        stage.instances.release();
+        stage.control.release();
       } else if (caller.answer === null) caller.allow(requests, loses);
       if (await this.#untilAtRest(id, postponesBackground ? LONGEST_POSTPONEMENT_MS : undefined)) continue;
-      stage.instances.release();
+      stage.control.release();
       await this.#untilAtRest(id);
     }
     if (postponesBackground) await this.#releaseInTurn();
@@ -111,10 +111,10 @@ class Group {
   /** Postponed jobs that began together would race, so each gets some time alone. */
   async #releaseInTurn(): Promise<void> {
     const stage = this.#stage;
-    const pauseMs = Math.ceil(LONGEST_POSTPONEMENT_MS / stage.instances.heldCount);
-    stage.instances.postponesBackground = false;
-    while (stage.instances.heldCount > 1) {
-      stage.instances.releaseFirst();
+    const pauseMs = Math.ceil(LONGEST_POSTPONEMENT_MS / stage.control.heldCount);
+    stage.control.postponesBackground = false;
+    while (stage.control.heldCount > 1) {
+      stage.control.releaseFirst();
       await stage.sleep(pauseMs);
     }
   }
@@ -123,7 +123,7 @@ class Group {
     const stage = this.#stage;
     const [held, ...others] = this.#calls as readonly [OperationCall, ...OperationCall[]];
     await this.#runUntilHit(held, hold.aim, 'hold');
-    if (this.#hit === null) return stage.instances.release();
+    if (this.#hit === null) return stage.control.release();
     const startMs = stage.nowMs;
     stage.callerOf(held.id).allow(0);
     if (leadMs > 0) await stage.sleep(leadMs);
@@ -133,7 +133,7 @@ class Group {
       else this.#wasBlocked = true;
     }
     this.#heldMs = Math.ceil(stage.nowMs - startMs);
-    stage.instances.release();
+    stage.control.release();
     for (const { id } of others) await this.#untilAtRest(id, LONGEST_GATE_MS / others.length);
   }
 
@@ -141,12 +141,12 @@ class Group {
   async #moveHold({ aim, forMs }: Hold): Promise<void> {
     const stage = this.#stage;
     let isHeld = false;
-    stage.instances.release();
-    stage.instances.arm({ ...aim, occurrence: 0 }, 'hold', () => {
+    stage.control.release();
+    stage.control.arm({ ...aim, occurrence: 0 }, 'hold', () => {
       isHeld = true;
       stage.changed();
     });
-    if (!(await stage.until(() => isHeld, forMs))) stage.instances.release();
+    if (!(await stage.until(() => isHeld, forMs))) stage.control.release();
   }
 
   async #together({ offsetUs, leading }: TogetherSchedule, slowRows: SlowRows | undefined): Promise<void> {
@@ -168,7 +168,7 @@ class Group {
     const stage = this.#stage;
     const caller = stage.callerOf(id);
     let hit: Outcome['hit'] = null;
-    stage.instances.arm(aim, 'hold', (step) => {
+    stage.control.arm(aim, 'hold', (step) => {
       hit = { step, request: caller.sent };
       stage.changed();
     });
@@ -183,9 +183,9 @@ class Group {
     for (const [i, { id }] of this.#calls.entries()) hits.push(await this.#holdBefore(id, aims[i] as Aim, waitMs));
     this.#hit = hits[0] ?? null;
     this.#wasBlocked = hits.includes(null);
-    stage.instances.releaseFirst();
+    stage.control.releaseFirst();
     if (offsetUs > 0) await stage.sleep(offsetUs / 1000);
-    stage.instances.release();
+    stage.control.release();
     for (const { id } of this.#calls) await this.#untilAtRest(id);
     if (hits.some((hit) => hit?.step.isBackground === true)) await stage.sleep(SLOW_ROWS_MS);
   }
@@ -193,10 +193,10 @@ class Group {
   async #retry({ aim, fault, waitMs }: RetrySchedule): Promise<void> {
     const stage = this.#stage;
     const [call] = this.#calls as readonly [OperationCall];
-    if (fault === 'lag') stage.instances.delayReplication(stage.timing.lagMs);
+    if (fault === 'lag') stage.delayReplication(stage.timing.lagMs);
     await this.#runUntilHit(call, aim, fault === 'stall' || fault === 'lag' ? 'hold' : fault);
     if (this.#hit !== null && fault === 'stall') await stage.sleep(stage.timing.stallMs);
-    stage.instances.release();
+    stage.control.release();
     await this.#untilAtRest(call.id);
     if (fault === 'lag') await stage.sleep(stage.timing.lagMs);
     if (this.#hit === null) return;

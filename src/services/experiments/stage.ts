@@ -1,6 +1,8 @@
-/** What a runner provides, so that `runSchedule` can order the calls of an experiment. */
-import type { Aim, Answer, OperationCall, Outcome, ServiceStep, Turn } from './experiment.ts';
+/** What a runner provides, so that `runPhases` can carry out an experiment. */
+import type { Contents } from '../database-changes/index.ts';
+import type { Answer, Crash, Experiment, OperationCall, Outcome, Turn } from './experiment.ts';
 import type { Timing } from './runner.ts';
+import type { StepControl } from './step-control.ts';
 
 /** An HTTP request of a call, as far as it has been sent and answered. */
 export interface RecordedRequest {
@@ -26,36 +28,35 @@ export interface GatedClient {
   repeat(index: number, options: { instance: number; releasesOriginal: boolean }, onEnd: (status: number | null) => void): void;
 }
 
-/** Stands between the instances and what they talk to. */
-export interface StepControl {
-  /** While it is true, statements for which no client waits are held. */
-  postponesBackground: boolean;
-  /** Holds or breaks the step when it comes. The occurrences of `aim` count from now. */
-  arm(aim: Aim, effect: 'hold' | 'kill' | 'reset', onHit: (step: ServiceStep) => void): void;
-  /** The number of holds that have not ended. */
-  readonly heldCount: number;
-  /** Ends the oldest hold. */
-  releaseFirst(): void;
-  /** Ends all holds, and withdraws an aim that has not been hit. */
-  release(): void;
-  /** All replicas get nothing from their primaries for that long. */
-  delayReplication(ms: number): void;
-}
-
 export interface Stage {
-  readonly instances: StepControl;
+  readonly control: StepControl;
+  readonly contents: Contents;
+  /** What the `state` of the definition has made. */
+  readonly state: unknown;
   readonly timing: Timing;
+  readonly isRealTime: boolean;
+  /** A monotonic clock, and the date that the services see. */
   readonly nowMs: number;
+  readonly dateMs: number;
+  /** Comes before each call of the prefix, and before the group. It includes `control.beginPhase`. */
+  beginPhase(): void;
+  /** Returns the function that reads what the stubs and the mail server have seen since now. */
+  beginGroup(): () => Pick<Outcome, 'outsideCalls' | 'stubState'>;
+  /** Comes after the last call, before the databases are read. `groupEndMs` is the date at which the group ended. */
+  endCalls(experiment: Experiment, groupEndMs: number): Promise<void> | void;
+  takeCrashes(): readonly Crash[];
+  /** Starts a call of the prefix, or a probe. A process may remember the tokens of earlier experiments, so these must not come again. */
+  beginAlone(call: OperationCall, state: unknown): GatedClient;
   callerOf(id: number): GatedClient;
-  /** Starts the call. Its first request waits at the gate. `delayMs` is added to its timeout. */
+  /** Starts a call of the group. Its first request waits at the gate. `delayMs` is added to its timeout. */
   begin(call: OperationCall, delayMs: number): void;
   sleep(ms: number): Promise<void>;
   /** Resolves with false if the time is up first. */
   until(condition: () => boolean, limitMs?: number): Promise<boolean>;
   /** Something has happened that `until` may wait for. */
   changed(): void;
-  /** As in `Contents`, for the rest of the experiment. Only a runner with the ability `slow-rows` needs it. */
-  slowDownRows?(tables: readonly string[]): Promise<boolean>;
+  /** All replicas get nothing from their primaries for that long. */
+  delayReplication(ms: number): void;
   /** Waits until all instances are up. */
   recover(): Promise<void>;
 }

@@ -7,15 +7,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import {
-  type Aim,
   type OpenRequest,
   type Patcher,
   type ServiceStep,
   type StepContent,
-  type StepControl,
-  signaturesOf,
+  StepControl,
   type TracedStep,
-  unansweredStep,
 } from '../../experiments/index.ts';
 import type { ServiceRequest } from '../../wire/index.ts';
 import type { Sources, StepOrigin } from '../sources/sources.ts';
@@ -69,26 +66,15 @@ export interface Asked {
   readonly isLate: boolean;
 }
 
-interface Armed extends Aim {
-  readonly effect: 'hold' | 'kill' | 'reset';
-  readonly onHit: (step: ServiceStep) => void;
-}
-
-const TWIN_DELAY_MS = 3;
-
-export class Tap implements StepControl {
-  /** Since `beginPhase`. */
-  steps: ServiceStep[] = [];
-  /** Those of `steps` whose stacks are known. */
+export class Tap {
+  readonly control = new StepControl(() => Math.round(1000 * performance.now()));
+  /** The steps since `beginPhase` whose stacks are known. */
   traced: TracedStep[] = [];
-  postponesBackground = false;
   readonly routine = new Routine();
   /** Present during the trial of a remedy. It applies to the connections that are opened from then on. */
   patcher: Patcher | null = null;
   /** While it is true, steps are those of processes that start. */
   isStarting = false;
-  /** While it is true, each answer takes a little longer, so that measured durations show as noise. */
-  isSlow = false;
   /** Since `pause`, a statement has come that is no routine. */
   hasLateWork = false;
   /** The texts of the steps that came between experiments, by their statements. */
@@ -96,15 +82,11 @@ export class Tap implements StepControl {
   /** The peers whose traffic could not be read. */
   readonly unreadable = new Set<string>();
   readonly links = new Set<Link>();
-  readonly #occurrences = new Map<string, number>();
   /** Those that have sent a statement since `beginPhase`. */
   readonly #operations = new Set<string>();
-  readonly #held: (() => void)[] = [];
   readonly #heldOwners = new Set<Owner | null>();
   #paused: (() => void)[] | null = null;
   #suspended = { instances: [] as readonly TappedInstance[], held: [] as (() => void)[] };
-  #armed: Armed | null = null;
-  #startMs = 0;
 
   /** Whether the workers have no job left. */
   get isDrained(): boolean {
@@ -123,35 +105,10 @@ export class Tap implements StepControl {
   }
 
   beginPhase(): void {
-    this.steps = [];
+    this.control.beginPhase();
     this.traced = [];
-    this.#occurrences.clear();
     this.routine.beginPhase(this.#operations);
     this.#operations.clear();
-    this.#armed = null;
-    this.#startMs = performance.now();
-  }
-
-  arm(aim: Aim, effect: Armed['effect'], onHit: Armed['onHit']): void {
-    this.#armed = { ...aim, occurrence: aim.occurrence + (this.#occurrences.get(aim.signature) ?? 0), effect, onHit };
-  }
-
-  get heldCount(): number {
-    return this.#held.length;
-  }
-
-  releaseFirst(): void {
-    this.#held.shift()?.();
-  }
-
-  release(): void {
-    this.#armed = null;
-    this.postponesBackground = false;
-    for (const release of this.#held.splice(0)) release();
-  }
-
-  delayReplication(): void {
-    throw new Error('real processes have no replicas');
   }
 
   /** Until `resume`, only open transactions go on. */
@@ -208,10 +165,7 @@ export class Tap implements StepControl {
       !this.routine.hasStatement(service, request.statement);
     this.hasLateWork ||= isLate && request.kind !== 'begin';
     if (paused !== null) await this.#hold(link, owner, paused);
-    const signatures = signaturesOf(service, { ...request, isEmpty: false }, isBackground);
-    const place = { ...signatures, node, occurrence: this.#occurrences.get(signatures.signature) ?? 0, isBackground, atUs: 0 };
-    const isAimedAt = this.#armed?.isBefore === true && this.#hits({ ...unansweredStep(link.peer, request), ...place }) !== null;
-    if (isAimedAt || (isBackground && this.postponesBackground)) await this.#hold(link, owner, this.#held);
+    if (this.control.holdsRequest({ service, node, isBackground }, link.peer, request)) await this.#hold(link, owner);
     return { owner, isLate };
   }
 
@@ -230,52 +184,35 @@ export class Tap implements StepControl {
     if (link.transaction?.begin !== undefined) this.#add(link, owner, link.transaction.begin, false);
     const opensWork = link.transaction?.owner === undefined;
     link.transaction = content.isInTransaction ? { owner } : undefined;
-    const effect = this.#hits(this.#add(link, owner, content, opensWork))?.effect;
-    if (effect === 'hold') await this.#hold(link, owner, this.#held);
-    if (effect === undefined && this.isSlow) await this.#delay(link);
+    const effect = this.control.effectOn(this.#add(link, owner, content, opensWork));
+    if (effect === 'hold') await this.#hold(link, owner);
+    if (effect === null && this.control.answerDelayMs > 0) await this.#delay(link);
     // A process that saw its connection break would still answer its client with status 500.
     if (effect === 'kill') await link.instance.stop();
     return effect !== 'kill' && effect !== 'reset';
   }
 
-  #add(
-    { instance }: Link,
-    owner: Owner | null,
-    { statement, stack, ...content }: StepContent & StepOrigin,
-    opensWork: boolean,
-  ): ServiceStep {
+  #add({ instance }: Link, owner: Owner | null, { stack, ...content }: StepContent & StepOrigin, opensWork: boolean): ServiceStep {
     const isBackground = owner === null;
-    const { signature, idleSignature } = signaturesOf(instance.service, { statement, ...content }, isBackground);
-    const occurrence = this.#occurrences.get(signature) ?? 0;
-    this.#occurrences.set(signature, occurrence + 1);
-    const atUs = Math.round(1000 * (performance.now() - this.#startMs));
-    const step = { ...content, node: instance.id, signature, idleSignature, occurrence, isBackground, atUs, ...owner };
-    this.routine.note(instance.service, statement, step, opensWork);
+    const step = this.control.record({ service: instance.service, node: instance.id, isBackground, ...owner }, content);
+    this.routine.note(instance.service, content.statement, step, opensWork);
     instance.isUsed ||= !this.isStarting && !this.routine.hasStep(step);
-    if (isBackground && step.writes.length > 0) instance.backgroundWrites.add(idleSignature);
-    this.steps.push(step);
+    if (isBackground && step.writes.length > 0) instance.backgroundWrites.add(step.idleSignature ?? step.signature);
     if (stack !== undefined) this.traced.push({ step, stack });
     return step;
   }
 
-  #hits(step: ServiceStep): Armed | null {
-    const armed = this.#armed;
-    if (armed?.signature !== step.signature || armed.occurrence !== step.occurrence) return null;
-    this.#armed = null;
-    armed.onHit(step);
-    return armed;
-  }
-
   async #delay(link: Link): Promise<void> {
     link.isDelayed = true;
-    await sleep(TWIN_DELAY_MS);
+    await sleep(this.control.answerDelayMs);
     link.isDelayed = false;
   }
 
-  async #hold(link: Link, owner: Owner | null, queue: (() => void)[]): Promise<void> {
+  /** Without a `queue`, the schedule ends the hold. */
+  async #hold(link: Link, owner: Owner | null, queue?: (() => void)[]): Promise<void> {
     link.holds++;
     this.#heldOwners.add(owner);
-    await new Promise<void>((resolve) => queue.push(resolve));
+    await new Promise<void>((resolve) => (queue === undefined ? this.control.addHold(resolve) : queue.push(resolve)));
     this.#heldOwners.delete(owner);
     link.holds--;
   }

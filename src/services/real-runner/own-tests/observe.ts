@@ -46,8 +46,8 @@ async function watchRequest({ deployment: { tap }, outside }: TestSession, run: 
   outside.beginPhase();
   await run.proceed(arrival);
   const { status = 0, headers = {}, body = Buffer.alloc(0), route } = arrival.response ?? {};
-  const [request, { effects, hasUncommitted }] = [messageOf(arrival.request), writesOf(tap.steps)];
-  const own = tap.steps.filter(({ kind }) => kind !== 'call');
+  const [request, { effects, hasUncommitted }] = [messageOf(arrival.request), writesOf(tap.control.steps)];
+  const own = tap.control.steps.filter(({ kind }) => kind !== 'call');
   const rowWrites = own.filter(({ kind, peer }) => kind === 'write' && peer !== 'redis');
   return {
     key: arrival.key,
@@ -86,7 +86,7 @@ export async function observe(session: TestSession, takenNames: readonly string[
     await run.start();
     for (let arrival = await run.next(); arrival !== undefined; arrival = await run.next()) {
       await settle(session);
-      dropsDatabases ||= selection.requestCount > 0 && deployment.tap.steps.some(({ text }) => NEEDS_WHOLE_DATABASE.test(text));
+      dropsDatabases ||= selection.requestCount > 0 && deployment.tap.control.steps.some(({ text }) => NEEDS_WHOLE_DATABASE.test(text));
       const operation = selection.add(await watchRequest(session, run, arrival));
       if (run.queue.hasParallelFiles) refuseParallelFiles();
       if (operation !== undefined) options.onOperation?.(operation);

@@ -59,7 +59,7 @@ export class EffectReader {
   /** Adds to `earlier`. */
   async take(earlier = NOTHING): Promise<Observed> {
     const { deployment, outside, test } = this.#session;
-    const [{ steps }, { calls }] = [deployment.tap, outside];
+    const [{ steps }, { calls }] = [deployment.tap.control, outside];
     deployment.tap.beginPhase();
     outside.beginPhase();
     this.hasClientWritten ||= steps.some(

@@ -50,7 +50,7 @@ export class TrialReplays {
       changes.push(await (contents as Contents).takeChanges());
       if (failure !== undefined) break;
     }
-    const { steps } = deployment.tap;
+    const { steps } = deployment.tap.control;
     const effects = [...changes.flat().flatMap(factsOfChange), ...test.mail.mailbox.map(({ to }) => `mail ${to}`)];
     const counted = [...groupBy(effects, (fact) => fact)].map(([fact, { length }]) => `${length} times ${fact}`);
     const written = [...new Set(steps.flatMap(({ writes }) => writes))].sort();

@@ -277,7 +277,7 @@ export class Deployment {
   /** Ends the instances, discards what they have written to files, and empties the databases. */
   async reset(): Promise<void> {
     await Promise.all(this.instances.map((instance) => instance.stop()));
-    this.tap.release();
+    this.tap.control.release();
     this.tap.resume();
     this.crashes.length = 0;
     await this.fileStates.restore('original');
@@ -287,7 +287,7 @@ export class Deployment {
   async close(): Promise<void> {
     clearInterval(this.#socketWatch);
     await this.#covering;
-    this.tap.release();
+    this.tap.control.release();
     this.tap.resume();
     for (const server of this.#ownListeners.values()) server.close();
     await Promise.allSettled(this.everyInstance.map((instance) => instance.stop().then(() => instance.machine.close())));

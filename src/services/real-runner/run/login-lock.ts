@@ -35,7 +35,7 @@ export function observeWait(held: Caller, waiting: Caller, tap: Tap): LoginWait 
   if (shared.length === 0) return null;
   const files = second.instance.machine.view?.openFiles() ?? [];
   return {
-    stepCount: tap.steps.length,
+    stepCount: tap.control.steps.length,
     hasSessionFile: files.some((path) => shared.some((value) => basename(path).includes(value))),
     isUnexplained: first.instance !== second.instance && tap.awaitingLinks.length === 0,
   };

@@ -1,16 +1,14 @@
 /** Carries out one experiment on the processes as they are. */
 import type { Contents } from '../../database-changes/index.ts';
 import {
-  type Answer,
-  copyState,
+  type Crash,
   type Experiment,
-  firstIdOf,
   type OperationCall,
   type Outcome,
-  runSchedule,
+  runPhases,
   type Stage,
+  type StepControl,
   type Timing,
-  throughViews,
   withLines,
 } from '../../experiments/index.ts';
 import { sendTo } from '../network/http-messages.ts';
@@ -35,12 +33,14 @@ export interface Observations {
 }
 
 export class RealStage implements Stage {
-  readonly instances: Tap;
+  readonly control: StepControl;
+  readonly isRealTime = true;
   readonly timing: Timing;
   /** A request of Lightcone's own may have changed the outcome. */
   isSpoiled = false;
   /** The date at which the last call of the group ended. */
   groupEndMs = 0;
+  readonly #tap: Tap;
   readonly #session: Session;
   readonly #experiment: Experiment;
   readonly #observations: Observations;
@@ -51,12 +51,25 @@ export class RealStage implements Stage {
     this.#session = session;
     this.#experiment = experiment;
     this.#observations = observations;
-    this.instances = session.deployment.tap;
+    this.#tap = session.deployment.tap;
+    this.control = this.#tap.control;
     this.timing = timing;
   }
 
   get nowMs(): number {
     return performance.now();
+  }
+
+  get dateMs(): number {
+    return Date.now();
+  }
+
+  get contents(): Contents {
+    return this.#session.contents as Contents;
+  }
+
+  get state(): unknown {
+    return this.#session.test.state;
   }
 
   callerOf(id: number): Caller {
@@ -65,7 +78,7 @@ export class RealStage implements Stage {
 
   begin(call: OperationCall, delayMs: number): void {
     const streamName = `${call.id} ${this.#experiment.isTwin === true}`;
-    this.#callers.set(call.id, this.#session.call(call, { state: this.#session.test.state, streamName, delayMs }));
+    this.#callers.set(call.id, this.#session.call(call, { state: this.state, streamName, delayMs }));
   }
 
   /** A wait for background work ends when the workers have no job left, if a whole wait has shown that nothing comes after that. */
@@ -75,16 +88,16 @@ export class RealStage implements Stage {
     const { schedule, settleMs, prefix, calls } = this.#experiment;
     const { longWaitMs, quietMs } = this.timing;
     // A serial run has to meet the same timeouts of the service as the overlap did.
-    const isSerialHold = schedule.kind === 'serial' && schedule.hold !== undefined && this.instances.heldCount > 0;
+    const isSerialHold = schedule.kind === 'serial' && schedule.hold !== undefined && this.control.heldCount > 0;
     if (schedule.kind === 'retry' || isSerialHold) return void (await waiting.sleep(wantedMs));
     const ms = Math.min(wantedMs, Math.max(settleMs, longWaitMs));
-    const isDrained = (): boolean => this.instances.isDrained;
+    const isDrained = (): boolean => this.#tap.isDrained;
     const [only] = calls;
     if (ms === longWaitMs && calls.length === 1 && only !== undefined && !drains.has(only.operation)) {
       const endMs = this.nowMs + ms;
-      const [wasDrained, { activity }] = [await waiting.sleep(ms, isDrained), this.instances.routine];
+      const [wasDrained, { activity }] = [await waiting.sleep(ms, isDrained), this.#tap.routine];
       await waiting.sleep(endMs - this.nowMs);
-      return void drains.set(only.operation, wasDrained && activity === this.instances.routine.activity);
+      return void drains.set(only.operation, wasDrained && activity === this.#tap.routine.activity);
     }
     const allDrain = [...prefix, ...calls].every((call) => call.settleMs <= quietMs || drains.get(call.operation) === true);
     await waiting.sleep(
@@ -96,9 +109,9 @@ export class RealStage implements Stage {
   async until(condition: () => boolean, limitMs?: number): Promise<boolean> {
     if (await this.#session.waiting.until(condition, limitMs)) return true;
     const [held, waiting] = this.#experiment.calls.map(({ id }) => this.#callers.get(id));
-    if (this.#experiment.schedule.kind === 'overlap' && this.instances.heldCount > 0 && held !== undefined && waiting?.answer === null)
-      this.#loginWait ??= observeWait(held, waiting, this.instances);
-    if (this.instances.heldCount > 0 && this.instances.awaitingLinks.length === 0) await this.#findOutWhyNothingMoves();
+    if (this.#experiment.schedule.kind === 'overlap' && this.control.heldCount > 0 && held !== undefined && waiting?.answer === null)
+      this.#loginWait ??= observeWait(held, waiting, this.#tap);
+    if (this.control.heldCount > 0 && this.#tap.awaitingLinks.length === 0) await this.#findOutWhyNothingMoves();
     return condition();
   }
 
@@ -119,93 +132,50 @@ export class RealStage implements Stage {
     this.#session.waiting.changed();
   }
 
-  slowDownRows(tables: readonly string[]): Promise<boolean> {
-    return (this.#session.contents as Contents).slowDownRows(tables);
+  delayReplication(): void {
+    throw new Error('real processes have no replicas');
   }
 
   async recover(): Promise<void> {
     if (this.#session.deployment.instances.some(({ isUp }) => !isUp)) await this.#session.start();
   }
 
-  /** Runs a call of the prefix, or a probe. */
-  async #callAlone(call: OperationCall, state: unknown): Promise<Answer> {
-    // A process may remember the tokens of earlier experiments, so these must not come again.
-    const caller = this.#session.call(call, { state, streamName: `before ${call.id} ${this.#observations.count}`, delayMs: 0 });
-    caller.allow();
-    await this.until(() => caller.answer !== null);
-    return caller.answer as Answer;
+  beginAlone(call: OperationCall, state: unknown): Caller {
+    return this.#session.call(call, { state, streamName: `before ${call.id} ${this.#observations.count}`, delayMs: 0 });
   }
 
-  async #runPrefix(): Promise<Outcome['prefixAnswers']> {
-    const answers: Outcome['prefixAnswers'][number][] = [];
-    for (const call of this.#experiment.prefix) {
-      this.instances.beginPhase();
-      const answer = await this.#callAlone(call, this.#session.test.state);
-      // The statements of a job may be taken for those of the request. The survey would see a limit in that, so it gets none of them.
-      const own = call.settleMs > this.timing.quietMs ? [] : this.instances.steps.filter(({ isBackground }) => !isBackground);
-      answers.push({ ...answer, signatures: own.map((step) => `${step.signature} ${step.isEmpty}`) });
-      await this.sleep(call.settleMs);
-      await this.recover();
-    }
-    return answers;
+  beginPhase(): void {
+    this.#tap.beginPhase();
   }
 
-  /** Each probe is sent twice, because an answer may say whether it came from a cache. */
-  async #runProbes(state: unknown): Promise<readonly Answer[]> {
-    const answers: Answer[] = [];
-    for (const probe of this.#experiment.probes) {
-      await this.#callAlone(probe, copyState(state));
-      answers.push(await this.#callAlone(probe, copyState(state)));
-    }
-    if (answers.length > 0) await this.#session.waiting.rest();
-    return answers;
+  beginGroup(): ReturnType<Stage['beginGroup']> {
+    const { outside } = this.#session;
+    outside.beginPhase();
+    return () => ({ outsideCalls: [...outside.calls], stubState: outside.stubWrites.overwritten });
+  }
+
+  async endCalls({ probes }: Experiment, groupEndMs: number): Promise<void> {
+    this.groupEndMs = groupEndMs;
+    if (probes.length > 0) await this.#session.waiting.rest();
+    await this.#session.pause();
+    this.#observations.hasGotPage ||= [...this.#callers.values()].some(({ hasGotPage }) => hasGotPage);
+  }
+
+  takeCrashes(): readonly Crash[] {
+    return this.#session.deployment.crashes.splice(0);
   }
 
   async carryOut(): Promise<Omit<Outcome, 'prepared'>> {
-    const { instances: tap } = this;
-    const { deployment, outside, test, views } = this.#session;
-    const { prefix, calls, schedule, settleMs, isTwin = false } = this.#experiment;
-    const contents = this.#session.contents as Contents;
+    const { calls, isTwin = false } = this.#experiment;
     this.#observations.count++;
-    outside.beginExperiment(test.state, isTwin ? 2 : 1);
-    const prefixStartMs = Date.now();
-    const prefixAnswers = await this.#runPrefix();
-    const prefixChanges = prefix.length === 0 ? [] : await contents.takeChanges();
-    const tables = calls.every((call) => call.tables !== undefined) ? calls.flatMap((call) => call.tables ?? []) : undefined;
-    await contents.spreadCounters(firstIdOf(this.#experiment), tables);
-    const [stateOfProbes, startMs] = [copyState(test.state), Date.now()];
-    outside.beginPhase();
-    tap.beginPhase();
-    tap.isSlow = isTwin;
-    const group = await runSchedule(this, calls, schedule);
-    this.groupEndMs = Date.now();
-    await this.sleep(settleMs);
-    await this.recover();
-    tap.isSlow = false;
-    const steps = tap.steps.map((step) => throughViews(step, views));
-    const [outsideCalls, stubState] = [[...outside.calls], outside.stubWrites.overwritten];
-    const probeAnswers = await this.#runProbes(stateOfProbes);
-    await this.#session.pause();
-    this.#observations.hasGotPage ||= [...this.#callers.values()].some(({ hasGotPage }) => hasGotPage);
-    const heldMs = nominalHoldOf(group.heldMs);
-    const [changes, crashes] = [await contents.takeChanges(), deployment.crashes.splice(0)];
-    const durationMs = Date.now() - prefixStartMs;
+    this.#session.outside.beginExperiment(this.state, isTwin ? 2 : 1);
+    const observed = await runPhases(this, this.#experiment, this.#session.views);
     const outcome: Outcome = {
-      ...group,
-      ...(tap.patcher && { patchReport: tap.patcher.takeReport() }),
-      ...(this.#loginWait && calls[1] && { loginLock: findLoginLock(this.#loginWait, calls[1].id, steps) }),
-      heldMs,
-      prefixAnswers,
-      probeAnswers,
-      prefixChanges,
-      changes,
-      outsideCalls,
-      stubState,
-      steps,
-      crashes,
-      startMs,
-      durationMs,
+      ...observed,
+      ...(this.#tap.patcher && { patchReport: this.#tap.patcher.takeReport() }),
+      ...(this.#loginWait && calls[1] && { loginLock: findLoginLock(this.#loginWait, calls[1].id, observed.steps) }),
+      heldMs: nominalHoldOf(observed.heldMs),
     };
-    return withLines(outcome, tap.traced);
+    return withLines(outcome, this.#tap.traced);
   }
 }

@@ -98,7 +98,8 @@ export class Waiting {
       const isLocked = tap.awaitingLinks.length > 0 && (await this.#waitsForLocks());
       if (isLocked || tap.awaitingLinks.length === 0) idleMs += passedMs;
       // A poller may wait for a lock too, and a request may for a moment wait for one of a poller.
-      lockedTicks = isLocked && tap.heldCount > 0 && tap.awaitingLinks.every(({ isForRequest }) => isForRequest) ? lockedTicks + 1 : 0;
+      lockedTicks =
+        isLocked && tap.control.heldCount > 0 && tap.awaitingLinks.every(({ isForRequest }) => isForRequest) ? lockedTicks + 1 : 0;
       if (lockedTicks > Number(!tap.routine.isEmpty)) return condition();
     }
     return true;
@@ -113,7 +114,7 @@ export class Waiting {
       const passedMs = await this.#tick(1);
       const busy = this.#busyThreads();
       alwaysBusy = (alwaysBusy ?? busy).filter((thread) => busy.includes(thread));
-      const isAwaiting = tap.awaitingLinks.length > 0 && !(tap.heldCount > 0 && (await this.#waitsForLocks()));
+      const isAwaiting = tap.awaitingLinks.length > 0 && !(tap.control.heldCount > 0 && (await this.#waitsForLocks()));
       const isActive = busy.length > 0 || isAwaiting || tap.routine.activity !== activity;
       // In a handshake or a dialogue of SMTP, the service waits for Lightcone each time that Lightcone looks.
       const earlierSegments = segments;

@@ -1,19 +1,7 @@
 /** The instances during experiments: records their steps, and holds or breaks the step that is aimed at. */
 
 import { type NodeId, Random } from '../../../../base/core/index.ts';
-import {
-  type Aim,
-  type Crash,
-  type ServiceStep,
-  type StepContent,
-  type StepControl,
-  StepReader,
-  StubWrites,
-  signaturesOf,
-  sqliteStep,
-  unansweredStep,
-} from '../../../experiments/index.ts';
-import { holdStream } from '../../databases/replicas/lag.ts';
+import { type Crash, type Sender, type ServiceStep, StepControl, StepReader, StubWrites, sqliteStep } from '../../../experiments/index.ts';
 import type { MiddleboxListener, Passage, Route } from '../../faults/middlebox.ts';
 import { watchSqlite } from '../../runtime/disk/sqlite/watch-sqlite.ts';
 import { currentFlow } from '../../runtime/network/flows.ts';
@@ -31,35 +19,21 @@ export interface ClientView {
   readonly streamName: ((use: string) => string) | null;
 }
 
-interface Armed extends Aim {
-  readonly effect: 'hold' | 'kill' | 'reset';
-  readonly onHit: (step: ServiceStep) => void;
-}
-
 /** The use of random numbers that most salts have. */
 export const SALT = '16 bytes';
 const DOWNTIME_MS = 200;
 /** A request waits this long for a replica that may lack a write, so that reads are stale only where a schedule asks for lag. */
 const CATCH_UP_US = 20_000;
-/** In a twin each answer takes this much longer, so that measured durations show as noise. */
-const TWIN_DELAY_US = 3000;
 
-export class Instances implements InstanceWatcher, StepControl {
-  /** Since `beginPhase`. */
-  steps: ServiceStep[] = [];
+export class Instances implements InstanceWatcher {
+  readonly control = new StepControl(() => this.#production.effects.controls.nowUs);
   stubWrites: StubWrites;
   readonly crashes: Crash[] = [];
-  isSlow = false;
-  postponesBackground = false;
   readonly #run: RunOfProgram;
   readonly #production: Production;
   readonly #clientAt: (id: NodeId) => ClientView | undefined;
-  readonly #occurrences = new Map<string, number>();
   readonly #streams = new Map<string, Random>();
-  readonly #held: (() => void)[] = [];
   readonly #processes = new Map<NodeId, Life>();
-  #armed: Armed | null = null;
-  #startUs = 0;
 
   constructor(run: RunOfProgram, production: Production, clientAt: (id: NodeId) => ClientView | undefined) {
     this.#run = run;
@@ -70,35 +44,9 @@ export class Instances implements InstanceWatcher, StepControl {
 
   /** Steps and random numbers are counted anew from here. */
   beginPhase(): void {
-    this.steps = [];
+    this.control.beginPhase();
     this.stubWrites = new StubWrites(this.#run.state);
-    this.#occurrences.clear();
     this.#streams.clear();
-    this.#armed = null;
-    this.#startUs = this.#production.effects.controls.nowUs;
-  }
-
-  arm(aim: Aim, effect: Armed['effect'], onHit: Armed['onHit']): void {
-    this.#armed = { ...aim, occurrence: aim.occurrence + (this.#occurrences.get(aim.signature) ?? 0), effect, onHit };
-  }
-
-  get heldCount(): number {
-    return this.#held.length;
-  }
-
-  releaseFirst(): void {
-    this.#held.shift()?.();
-  }
-
-  release(): void {
-    this.#armed = null;
-    this.postponesBackground = false;
-    for (const release of this.#held.splice(0)) release();
-  }
-
-  delayReplication(ms: number): void {
-    const clusters = new Set(this.#run.servers.flatMap((node) => this.#run.replicas.of(node)?.cluster ?? []));
-    for (const cluster of clusters) for (const replica of cluster.replicas) cluster.controls.after(ms * 1000, holdStream(cluster, replica));
   }
 
   started(id: NodeId, life: Life): Omit<MiddleboxListener, 'failed'> {
@@ -114,9 +62,9 @@ export class Instances implements InstanceWatcher, StepControl {
     life.chooseWorker = (client, port) => this.#clientAt(client)?.workerFor(port);
     life.requestRandom = (use) => this.#streamOf(use);
     watchSqlite(life, ({ sql, isInTransaction }) => {
-      const step = this.#add(id, sqliteStep(sql, isInTransaction), this.#isBackground());
+      const step = this.control.record(this.#senderAt(id, this.#isBackground()), sqliteStep(sql, isInTransaction));
       this.#run.tap?.tookStep?.(step, null);
-      if (this.#hits(step)?.effect !== 'kill') return;
+      if (this.control.effectOn(step) !== 'kill') return;
       this.#production.supervisor.hasHadFault = true;
       this.#production.effects.controls.report(id, `${life.name} is killed, after ${step.text} was carried out`);
       life.exits('it was killed', null);
@@ -135,15 +83,15 @@ export class Instances implements InstanceWatcher, StepControl {
             ...readerOf(route).take(request, call?.streamId),
             ...(this.#leadsToReplica(route) && { isOnReplica: true as const }),
           };
-          const step = this.#add(id, content, areBackground.get(call ?? route) ?? true);
+          const step = this.control.record(this.#senderAt(id, areBackground.get(call ?? route) ?? true), content);
           this.#run.tap?.tookStep?.(step, route.port);
           return this.#answered(id, passage, step);
         }
         const isBackground = this.#isBackground();
         areBackground.set(call ?? route, isBackground);
         if (this.#isBehind(route)) this.#production.effects.controls.after(CATCH_UP_US, this.#hold(id, route));
-        const isHeld = (isBackground && this.postponesBackground) || this.#hitsBefore(id, passage, isBackground);
-        if (isHeld) this.#held.push(this.#hold(id, route));
+        const isHeld = this.control.holdsRequest(this.#senderAt(id, isBackground), this.#peerName(id, route), request);
+        if (isHeld) this.control.addHold(this.#hold(id, route));
       },
     };
   }
@@ -182,45 +130,17 @@ export class Instances implements InstanceWatcher, StepControl {
     return stream;
   }
 
-  #add(id: NodeId, { statement, ...content }: StepContent, isBackground: boolean): ServiceStep {
-    const { signature, idleSignature } = signaturesOf(this.#run.serviceOf(id), { statement, ...content }, isBackground);
-    const occurrence = this.#occurrences.get(signature) ?? 0;
-    this.#occurrences.set(signature, occurrence + 1);
-    const step = {
-      ...content,
-      node: id,
-      signature,
-      idleSignature,
-      occurrence,
-      isBackground,
-      atUs: this.#production.effects.controls.nowUs - this.#startUs,
-    };
-    this.steps.push(step);
-    return step;
-  }
-
-  #hitsBefore(id: NodeId, { route, request }: Passage, isBackground: boolean): boolean {
-    if (this.#armed?.isBefore !== true) return false;
-    const { signature, idleSignature } = signaturesOf(this.#run.serviceOf(id), { ...request, isEmpty: false }, isBackground);
-    const place = { node: id, signature, idleSignature, occurrence: this.#occurrences.get(signature) ?? 0, isBackground, atUs: 0 };
-    return this.#hits({ ...unansweredStep(this.#peerName(id, route), request), ...place }) !== null;
-  }
-
-  #hits(step: ServiceStep): Armed | null {
-    const armed = this.#armed;
-    if (armed?.signature !== step.signature || armed.occurrence !== step.occurrence) return null;
-    this.#armed = null;
-    armed.onHit(step);
-    return armed;
+  #senderAt(node: NodeId, isBackground: boolean): Sender {
+    return { service: this.#run.serviceOf(node), node, isBackground };
   }
 
   #answered(id: NodeId, passage: Passage, step: ServiceStep): void {
-    const effect = this.#hits(step)?.effect;
+    const effect = this.control.effectOn(step);
     const { effects } = this.#production;
-    if (effect === 'hold') this.#held.push(this.#holdAnswer(id, passage));
-    else if (effect !== undefined)
+    if (effect === 'hold') this.control.addHold(this.#holdAnswer(id, passage));
+    else if (effect !== null)
       this.#production.inject({ fault: 'action', name: effect, node: effects.nameOf(id), atMs: 0, forMs: DOWNTIME_MS }, id, passage);
-    else if (this.isSlow) effects.controls.after(TWIN_DELAY_US, this.#holdAnswer(id, passage));
+    else if (this.control.answerDelayMs > 0) effects.controls.after(1000 * this.control.answerDelayMs, this.#holdAnswer(id, passage));
   }
 
   /** The other calls on a connection of HTTP/2 go on, since another request may need it. */

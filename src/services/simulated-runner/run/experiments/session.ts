@@ -5,24 +5,23 @@ import type { FaultControls } from '../../../../simulator/index.ts';
 import { CannotCompare, type Contents, type ContentsOptions, TooManyChanges } from '../../../database-changes/index.ts';
 import { type CheckedOperations, needsPreparation } from '../../../definition/index.ts';
 import {
-  type Answer,
+  type Crash,
   callOfMail,
-  copyState,
   type Experiment,
-  firstIdOf,
   isSamePatch,
   keyOfStart,
   type OperationCall,
   type Outcome,
   Patcher,
   resetState,
-  runSchedule,
+  runPhases,
   type Stage,
+  type StepControl,
   snapshotState,
   type Timing,
-  throughViews,
 } from '../../../experiments/index.ts';
 import { openContents } from '../../databases/open-contents.ts';
+import { holdStream } from '../../databases/replicas/lag.ts';
 import type { Wiring } from '../../faults/middlebox.ts';
 import { Kernel } from '../../runtime/network/kernel.ts';
 import { EPOCH_MS, type Life, outside, sleep, stopRun } from '../../runtime/process/life.ts';
@@ -83,6 +82,8 @@ const TWIN_SHIFT_MS = 1700;
 
 export class Session implements Stage {
   readonly instances: Instances;
+  readonly control: StepControl;
+  readonly isRealTime = false;
   readonly timing = SIMULATED_TIMING;
   /** The first crash of the current experiment, or an instance that stays down. */
   violation: InvariantViolation | null = null;
@@ -101,7 +102,7 @@ export class Session implements Stage {
   #life: Life | null = null;
   #contents: Contents | null = null;
   #wakeUp = (): void => undefined;
-  #views: readonly string[] = [];
+  #logins: Pick<Outcome, 'prepared' | 'replayFailures'> = {};
   #count = 0;
   #awaitedAftereffects = 0;
   #isTwin = false;
@@ -114,6 +115,7 @@ export class Session implements Stage {
     this.#source = source;
     this.#preparation = new Preparation(program, run);
     this.instances = new Instances(run, this.#production, (id) => this.#callers.get(id));
+    this.control = this.instances.control;
     this.#production.watchInstances(this.instances);
     this.#patcher = source.first.patch && new Patcher(source.first.patch);
     if (this.#patcher !== undefined) patchRoutes(run, this.#patcher, (id) => this.#callers.get(id)?.openRequest ?? null);
@@ -164,10 +166,22 @@ export class Session implements Stage {
     });
   }
 
-  // The stage of a schedule.
+  // The stage of an experiment.
 
   get nowMs(): number {
     return this.#controls.nowUs / 1000;
+  }
+
+  get dateMs(): number {
+    return (this.#life as Life).dateMs;
+  }
+
+  get contents(): Contents {
+    return this.#contents as Contents;
+  }
+
+  get state(): unknown {
+    return this.#run.state;
   }
 
   callerOf(id: number): Caller {
@@ -204,8 +218,9 @@ export class Session implements Stage {
     this.#controls.wake(this.#directorId);
   }
 
-  slowDownRows(tables: readonly string[]): Promise<boolean> {
-    return (this.#contents as Contents).slowDownRows(tables);
+  delayReplication(ms: number): void {
+    const clusters = new Set(this.#run.servers.flatMap((node) => this.#run.replicas.of(node)?.cluster ?? []));
+    for (const cluster of clusters) for (const replica of cluster.replicas) cluster.controls.after(ms * 1000, holdStream(cluster, replica));
   }
 
   async recover(): Promise<void> {
@@ -217,6 +232,46 @@ export class Session implements Stage {
     const { aftereffects, mayBeBackingOff } = this.#production;
     if (mayBeBackingOff && aftereffects > this.#awaitedAftereffects) await this.sleep(RECONNECT_MS);
     this.#awaitedAftereffects = aftereffects;
+  }
+
+  beginAlone(call: OperationCall, state: unknown): Caller {
+    // Unlike tokens, salts may come again, which saves computing slow hashes.
+    const streamName = (use: string): string => `before ${call.id} ${this.#isTwin} ${use === SALT ? 0 : this.#count}`;
+    this.callerOf(0).begin(call, { streamName, state, delayMs: 0 });
+    return this.callerOf(0);
+  }
+
+  beginPhase(): void {
+    this.instances.beginPhase();
+  }
+
+  beginGroup(): ReturnType<Stage['beginGroup']> {
+    const { hostRequests, mail, tap } = this.#run;
+    const hosts = Object.entries(hostRequests).map(([origin, requests]) => ({ origin, requests, earlier: requests.length }));
+    const earlierMail = mail.mailbox.length;
+    tap?.beginsGroup?.();
+    return () => ({
+      outsideCalls: [
+        ...hosts.flatMap(({ origin, requests, earlier }) => requests.slice(earlier).map((call) => ({ ...decodeGrpcCall(call), origin }))),
+        ...mail.mailbox.slice(earlierMail).map(callOfMail),
+      ],
+      stubState: this.instances.stubWrites.overwritten,
+    });
+  }
+
+  endCalls({ probes }: Experiment, groupEndMs: number): void {
+    const { logins, replayFailures } = this.#preparation;
+    if (logins === null) return;
+    const lastCallMs = probes.length === 0 ? groupEndMs : this.dateMs;
+    const mayBeGone = logins.mayBeGone([401], lastCallMs, this.#production.supervisor.hasHadFault);
+    this.#logins = {
+      prepared: { texts: logins.texts, hasExpired: logins.hasExpired(lastCallMs), mayBeGone },
+      ...(replayFailures && { replayFailures }),
+    };
+  }
+
+  takeCrashes(): readonly Crash[] {
+    return this.instances.crashes.splice(0);
   }
 
   // Experiments.
@@ -233,9 +288,9 @@ export class Session implements Stage {
     const { computesVirtualColumns } = run.settings;
     const contents = await openContents(this.#program, instances, { ...this.#source.contentsOptions, computesVirtualColumns });
     this.#contents = contents;
-    this.#views = await contents.viewNames();
+    const views = await contents.viewNames();
     for (let { first: experiment } = this.#source; ; ) {
-      const outcome = await this.#carryOut(experiment, contents);
+      const outcome = await this.#carryOut(experiment, views);
       const next = outside(() => this.#source.next(outcome));
       if (next !== null && !(this.#canKeepLogins(next) && isSamePatch(next.experiment.patch, experiment.patch))) return;
       if (next?.needsRest === true) await this.sleep(REST_MS);
@@ -256,19 +311,8 @@ export class Session implements Stage {
   #canKeepLogins({ needsRest, experiment }: NextExperiment): boolean {
     if (keyOfStart(experiment.start) !== keyOfStart(this.#source.first.start)) return false;
     const { logins } = this.#preparation;
-    const startMs = (this.#life as Life).dateMs + (needsRest ? REST_MS : 0);
+    const startMs = this.dateMs + (needsRest ? REST_MS : 0);
     return logins === null || (this.#source.first.isTwin !== true && !logins.hasExpired(startMs));
-  }
-
-  /** `lastCallMs` is the date at which the last call ended. */
-  #describeLogins(lastCallMs: number): Pick<Outcome, 'prepared' | 'replayFailures'> {
-    const { logins, replayFailures } = this.#preparation;
-    if (logins === null) return {};
-    const mayBeGone = logins.mayBeGone([401], lastCallMs, this.#production.supervisor.hasHadFault);
-    return {
-      prepared: { texts: logins.texts, hasExpired: logins.hasExpired(lastCallMs), mayBeGone },
-      ...(replayFailures && { replayFailures }),
-    };
   }
 
   /** Returns false if the next experiment needs new processes. */
@@ -283,91 +327,12 @@ export class Session implements Stage {
     return (this.#restoreState?.() ?? resetState(this.#run.state, fresh())) && contents.restore();
   }
 
-  /** Runs a call of the prefix, or a probe. */
-  async #callAlone(call: OperationCall, state: unknown): Promise<Answer> {
-    const caller = this.callerOf(0);
-    // A process may remember the tokens of earlier experiments, so these must not come again. Salts may, which saves computing slow hashes.
-    const streamName = (use: string): string => `before ${call.id} ${this.#isTwin} ${use === SALT ? 0 : this.#count}`;
-    caller.begin(call, { streamName, state, delayMs: 0 });
-    caller.allow();
-    await this.until(() => caller.answer !== null);
-    return caller.answer as Answer;
-  }
-
-  async #runPrefix(prefix: readonly OperationCall[]): Promise<Outcome['prefixAnswers']> {
-    const answers: Outcome['prefixAnswers'][number][] = [];
-    for (const call of prefix) {
-      this.instances.beginPhase();
-      const answer = await this.#callAlone(call, this.#run.state);
-      answers.push({
-        ...answer,
-        signatures: this.instances.steps.flatMap((step) => (step.isBackground ? [] : `${step.signature} ${step.isEmpty}`)),
-      });
-      await this.sleep(call.settleMs);
-    }
-    return answers;
-  }
-
-  /** Each probe is sent twice, because an answer may say whether it came from a cache. */
-  async #runProbes(probes: readonly OperationCall[], state: unknown): Promise<readonly Answer[]> {
-    const answers: Answer[] = [];
-    for (const probe of probes) {
-      await this.#callAlone(probe, copyState(state));
-      answers.push(await this.#callAlone(probe, copyState(state)));
-    }
-    return answers;
-  }
-
-  async #carryOut(
-    { prefix, calls, schedule, settleMs, probes, isTwin = false, hasShortIds }: Experiment,
-    contents: Contents,
-  ): Promise<Outcome> {
-    const { instances } = this;
-    const life = this.#life as Life;
-    this.#isTwin = isTwin;
-    if (isTwin) await this.sleep(TWIN_SHIFT_MS);
-    const prefixStartMs = life.dateMs;
-    const prefixAnswers = await this.#runPrefix(prefix);
-    const prefixChanges = prefix.length === 0 ? [] : await contents.takeChanges();
-    const tables = calls.every((call) => call.tables !== undefined) ? calls.flatMap((call) => call.tables ?? []) : undefined;
-    await contents.spreadCounters(firstIdOf({ hasShortIds, isTwin }), tables);
-    const stateOfProbes = copyState(this.#run.state);
-    const hosts = Object.entries(this.#run.hostRequests).map(([origin, requests]) => ({ origin, requests, earlier: requests.length }));
-    const earlierMail = this.#run.mail.mailbox.length;
-    const startMs = life.dateMs;
-    instances.beginPhase();
-    this.#run.tap?.beginsGroup?.();
-    instances.isSlow = isTwin;
-    const group = await runSchedule(this, calls, schedule);
-    const groupEndMs = life.dateMs;
-    await this.sleep(settleMs);
-    await this.recover();
-    instances.isSlow = false;
-    const [steps, stubState] = [instances.steps.map((step) => throughViews(step, this.#views)), instances.stubWrites.overwritten];
-    const outsideCalls = hosts.flatMap(({ origin, requests, earlier }) =>
-      requests.slice(earlier).map((request) => ({ ...decodeGrpcCall(request), origin })),
-    );
-    outsideCalls.push(...this.#run.mail.mailbox.slice(earlierMail).map(callOfMail));
-    const probeAnswers = await this.#runProbes(probes, stateOfProbes);
-    const logins = this.#describeLogins(probes.length === 0 ? groupEndMs : life.dateMs);
-    const changes = await contents.takeChanges();
-    const crashes = instances.crashes.splice(0);
-    if (crashes[0] !== undefined) this.violation = programEnded('a process', crashes[0].service, crashes[0].error);
-    const durationMs = life.dateMs - prefixStartMs;
-    return {
-      ...group,
-      ...logins,
-      ...(this.#patcher && { patchReport: this.#patcher.takeReport() }),
-      prefixAnswers,
-      probeAnswers,
-      prefixChanges,
-      changes,
-      outsideCalls,
-      stubState,
-      steps,
-      crashes,
-      startMs,
-      durationMs,
-    };
+  async #carryOut(experiment: Experiment, views: readonly string[]): Promise<Outcome> {
+    this.#isTwin = experiment.isTwin === true;
+    if (this.#isTwin) await this.sleep(TWIN_SHIFT_MS);
+    const outcome = await runPhases(this, experiment, views);
+    const [crash] = outcome.crashes;
+    if (crash !== undefined) this.violation = programEnded('a process', crash.service, crash.error);
+    return { ...outcome, ...this.#logins, ...(this.#patcher && { patchReport: this.#patcher.takeReport() }) };
   }
 }

@@ -1,0 +1,78 @@
+/**
+ * The phases of an experiment, on any runner:
+ *
+ * 1. The calls of the prefix run one after the other.
+ * 2. The calls of the group run as the schedule demands, and the services get time to settle.
+ * 3. The probes ask the services for the result.
+ * 4. The changes of the databases are read.
+ */
+import { type Answer, type Experiment, firstIdOf, type OperationCall, type Outcome } from './experiment.ts';
+import { runSchedule } from './schedules.ts';
+import type { Stage } from './stage.ts';
+import { copyState } from './state/test-state.ts';
+import { throughViews } from './step-reader.ts';
+
+/** In a twin each answer takes this much longer, so that measured durations show as noise. */
+const TWIN_DELAY_MS = 3;
+
+async function callAlone(stage: Stage, call: OperationCall, state: unknown): Promise<Answer> {
+  const caller = stage.beginAlone(call, state);
+  caller.allow();
+  await stage.until(() => caller.answer !== null);
+  return caller.answer as Answer;
+}
+
+async function runPrefix(stage: Stage, prefix: readonly OperationCall[]): Promise<Outcome['prefixAnswers']> {
+  const answers: Outcome['prefixAnswers'][number][] = [];
+  for (const call of prefix) {
+    stage.beginPhase();
+    const answer = await callAlone(stage, call, stage.state);
+    // In real time, a job's statements may be taken for the request's. The survey would read that as a limit, so it gets none of them.
+    const mayIncludeJobs = stage.isRealTime && call.settleMs > stage.timing.quietMs;
+    const own = mayIncludeJobs ? [] : stage.control.steps.filter(({ isBackground }) => !isBackground);
+    answers.push({ ...answer, signatures: own.map((step) => `${step.signature} ${step.isEmpty}`) });
+    await stage.sleep(call.settleMs);
+    // The simulator's supervisor restarts processes by itself, and saved runs do not wait for that here.
+    if (stage.isRealTime) await stage.recover();
+  }
+  return answers;
+}
+
+/** Each probe is sent twice, because an answer may say whether it came from a cache. */
+async function runProbes(stage: Stage, probes: readonly OperationCall[], state: unknown): Promise<readonly Answer[]> {
+  const answers: Answer[] = [];
+  for (const probe of probes) {
+    await callAlone(stage, probe, copyState(state));
+    answers.push(await callAlone(stage, probe, copyState(state)));
+  }
+  return answers;
+}
+
+/** `views` are the names of the databases' views. */
+export async function runPhases(stage: Stage, experiment: Experiment, views: readonly string[]): Promise<Outcome> {
+  const { prefix, calls, schedule, settleMs, probes, isTwin } = experiment;
+  const { contents, control } = stage;
+  const prefixStartMs = stage.dateMs;
+  const prefixAnswers = await runPrefix(stage, prefix);
+  const prefixChanges = prefix.length === 0 ? [] : await contents.takeChanges();
+  const tables = calls.every((call) => call.tables !== undefined) ? calls.flatMap((call) => call.tables ?? []) : undefined;
+  await contents.spreadCounters(firstIdOf(experiment), tables);
+  const stateOfProbes = copyState(stage.state);
+
+  const startMs = stage.dateMs;
+  stage.beginPhase();
+  const readOutside = stage.beginGroup();
+  control.answerDelayMs = isTwin === true ? TWIN_DELAY_MS : 0;
+  const group = await runSchedule(stage, calls, schedule);
+  const groupEndMs = stage.dateMs;
+  await stage.sleep(settleMs);
+  await stage.recover();
+  control.answerDelayMs = 0;
+  const observed = { ...group, ...readOutside(), steps: control.steps.map((step) => throughViews(step, views)) };
+
+  const probeAnswers = await runProbes(stage, probes, stateOfProbes);
+  await stage.endCalls(experiment, groupEndMs);
+  const changes = await contents.takeChanges();
+  const durationMs = stage.dateMs - prefixStartMs;
+  return { ...observed, prefixAnswers, probeAnswers, prefixChanges, changes, crashes: stage.takeCrashes(), startMs, durationMs };
+}

@@ -1,0 +1,97 @@
+/**
+ * Records the steps of the services, and decides which are held. For each statement or outside call, a runner:
+ *
+ * 1. asks `holdsRequest` before the request goes to its peer;
+ * 2. calls `record` when the answer has come, and asks `effectOn` before the service gets that answer;
+ * 3. carries a hold out on its own transport, and gives `addHold` the function that ends the hold.
+ */
+import type { ServiceRequest } from '../wire/index.ts';
+import type { Aim, ServiceStep } from './experiment.ts';
+import { type StepContent, signaturesOf, unansweredStep } from './step-reader.ts';
+
+type Effect = 'hold' | 'kill' | 'reset';
+
+interface Armed extends Aim {
+  readonly effect: Effect;
+  readonly onHit: (step: ServiceStep) => void;
+}
+
+/** The instance that takes a step, and on whose behalf. */
+export type Sender = Pick<ServiceStep, 'node' | 'isBackground' | 'operation' | 'call'> & { readonly service: string };
+
+export class StepControl {
+  /** Since `beginPhase`. */
+  steps: ServiceStep[] = [];
+  /** While it is true, statements for which no client waits are held. */
+  postponesBackground = false;
+  /** The runner delays each answer on which there is no other effect by this time. */
+  answerDelayMs = 0;
+  readonly #nowUs: () => number;
+  readonly #occurrences = new Map<string, number>();
+  readonly #held: (() => void)[] = [];
+  #armed: Armed | null = null;
+  #startUs = 0;
+
+  constructor(nowUs: () => number) {
+    this.#nowUs = nowUs;
+  }
+
+  /** Steps, their occurrences and their times count from here. */
+  beginPhase(): void {
+    this.steps = [];
+    this.#occurrences.clear();
+    this.#armed = null;
+    this.#startUs = this.#nowUs();
+  }
+
+  /** Holds or breaks the step when it comes. The occurrences of `aim` count from now. */
+  arm(aim: Aim, effect: Effect, onHit: Armed['onHit']): void {
+    this.#armed = { ...aim, occurrence: aim.occurrence + (this.#occurrences.get(aim.signature) ?? 0), effect, onHit };
+  }
+
+  holdsRequest(sender: Sender, peer: string, request: ServiceRequest): boolean {
+    if (sender.isBackground && this.postponesBackground) return true;
+    return this.#armed?.isBefore === true && this.effectOn(this.#nextStep(sender, unansweredStep(peer, request), 0)) !== null;
+  }
+
+  record(sender: Sender, content: StepContent): ServiceStep {
+    const step = this.#nextStep(sender, content, this.#nowUs() - this.#startUs);
+    this.#occurrences.set(step.signature, step.occurrence + 1);
+    this.steps.push(step);
+    return step;
+  }
+
+  /** Returns null unless the step is aimed at. An aim is hit only once. */
+  effectOn(step: ServiceStep): Effect | null {
+    const armed = this.#armed;
+    if (armed?.signature !== step.signature || armed.occurrence !== step.occurrence) return null;
+    this.#armed = null;
+    armed.onHit(step);
+    return armed.effect;
+  }
+
+  addHold(release: () => void): void {
+    this.#held.push(release);
+  }
+
+  get heldCount(): number {
+    return this.#held.length;
+  }
+
+  /** Ends the oldest hold. */
+  releaseFirst(): void {
+    this.#held.shift()?.();
+  }
+
+  /** Ends all holds, and withdraws an aim that has not been hit. */
+  release(): void {
+    this.#armed = null;
+    this.postponesBackground = false;
+    for (const release of this.#held.splice(0)) release();
+  }
+
+  #nextStep({ service, ...sender }: Sender, { statement, ...content }: StepContent, atUs: number): ServiceStep {
+    const signatures = signaturesOf(service, { statement, isEmpty: content.isEmpty }, sender.isBackground);
+    return { ...content, ...sender, ...signatures, occurrence: this.#occurrences.get(signatures.signature) ?? 0, atUs };
+  }
+}
