@@ -2,7 +2,7 @@ export { diagnoseEngine, type EngineDiagnosis, enginesOfPlan } from './databases
 export { type ReplicaCoverage, replicaLines } from './databases/replicas/coverage.ts';
 export { type ExplainedRun, explainRun } from './explanation/explain-run.ts';
 export { effectLines, type FaultCoverage } from './faults/fault-coverage.ts';
-export { programSystem } from './real/real-nodes.ts';
+export { programSystem } from '../key-value-check/real-nodes.ts';
 export { setupLinesOf } from './run/backends.ts';
 export { type ReleaseOptions, releaseOfSavedRun } from './run/releases/previous-release.ts';
 export { describeRelease, type PreviousRelease } from './run/releases/release.ts';

@@ -10,7 +10,7 @@ import { findBinary } from '../../../clusters/adapters/index.ts';
 import { judgeRun, runOnSystem } from '../../../clusters/suites/index.ts';
 import type { Scenario } from '../../../verdicts/scenario/index.ts';
 import type { ProgramDefinition } from '../../definition/index.ts';
-import { programSystem } from '../real/real-nodes.ts';
+import { programSystem } from '../../key-value-check/real-nodes.ts';
 import { simulatedProgram } from '../run/simulation.ts';
 import { searchProgram } from '../search/search.ts';
 import { databases } from './databases.ts';

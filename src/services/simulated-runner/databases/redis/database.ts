@@ -6,7 +6,7 @@ import { openRedisStore } from '../../../database-changes/index.ts';
 import { databaseTraits } from '../../../definition/index.ts';
 import { REDIS_PORT, redisInWords, redisRequests } from '../../../wire/index.ts';
 import { type Database, START_MS } from '../database.ts';
-import { HOST, listens } from '../listening.ts';
+import { HOST, listens } from '../../../key-value-check/listening.ts';
 import { redisReplication } from './replication.ts';
 import { redisServer } from './server.ts';
 import { redisStandIn } from './stand-in/stand-in.ts';

@@ -5,7 +5,7 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { LightconeError, Random } from '../../../base/core/index.ts';
+import { LightconeError, Random } from '../../base/core/index.ts';
 import type {
   ClientOptions,
   ObservedBelief,
@@ -14,9 +14,9 @@ import type {
   StartContext,
   System,
   SystemClient,
-} from '../../../clusters/adapters/index.ts';
-import { type Address, linkFaults } from '../../../clusters/nemesis/index.ts';
-import { defineScenario, type Fault, type FaultAction, type FaultKind, type Scenario } from '../../../verdicts/scenario/index.ts';
+} from '../../clusters/adapters/index.ts';
+import { type Address, linkFaults } from '../../clusters/nemesis/index.ts';
+import { defineScenario, type Fault, type FaultAction, type FaultKind, type Scenario } from '../../verdicts/scenario/index.ts';
 import {
   type CheckedProgram,
   checkedProgram,
@@ -31,10 +31,10 @@ import {
   type Variables,
   variablesOfEnv,
   withEnvFiles,
-} from '../../definition/index.ts';
-import { clientVariables, replaceAddresses } from '../../server-addresses/index.ts';
-import { accepts, HOST, listens } from '../databases/listening.ts';
-import { carriedOut, noteRequests } from '../run/operation.ts';
+} from '../definition/index.ts';
+import { clientVariables, replaceAddresses } from '../server-addresses/index.ts';
+import { accepts, HOST, listens } from './listening.ts';
+import { carriedOut, noteRequests } from '../simulated-runner/run/operation.ts';
 import { realTimeOf, setUpDatabases, startDatabases } from './real-databases.ts';
 
 const STOP_MS = 1000;

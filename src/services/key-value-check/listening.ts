@@ -1,8 +1,8 @@
 /** Waits for real processes that have to listen on a port of this machine. */
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LightconeError } from '../../../base/core/index.ts';
-import { causeInLog } from '../../../clusters/adapters/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
+import { causeInLog } from '../../clusters/adapters/index.ts';
 
 export const HOST = '127.0.0.1';
 const POLL_MS = 50;

@@ -3,8 +3,8 @@
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { LightconeError } from '../../../base/core/index.ts';
-import type { StartContext } from '../../../clusters/adapters/index.ts';
+import { LightconeError } from '../../base/core/index.ts';
+import type { StartContext } from '../../clusters/adapters/index.ts';
 import {
   addressIn,
   type CheckedService,
@@ -16,12 +16,12 @@ import {
   PLAIN_START,
   runSqlFiles,
   startFolderOf,
-} from '../../definition/index.ts';
-import type { RealDatabase } from '../databases/database.ts';
-import { databases } from '../databases/databases.ts';
-import { HOST } from '../databases/listening.ts';
-import { describeError, failureError } from '../run/failures/failure-report.ts';
-import { lastLines } from '../run/failures/process-log.ts';
+} from '../definition/index.ts';
+import type { RealDatabase } from '../simulated-runner/databases/database.ts';
+import { databases } from '../simulated-runner/databases/databases.ts';
+import { HOST } from './listening.ts';
+import { describeError, failureError } from '../simulated-runner/run/failures/failure-report.ts';
+import { lastLines } from '../simulated-runner/run/failures/process-log.ts';
 import { setupGuardOption } from './setup-guard.ts';
 
 const SETUP_MS = 600_000;

@@ -3,8 +3,8 @@
  * read an env file past them, as with dotenv's `override`. This guards against accidents in Node.js, and does not see native drivers.
  */
 
-import { variablesOfFile } from '../../definition/index.ts';
-import { databaseKinds, findAddresses, usualPortOf } from '../../server-addresses/index.ts';
+import { variablesOfFile } from '../definition/index.ts';
+import { databaseKinds, findAddresses, usualPortOf } from '../server-addresses/index.ts';
 
 const guardSource = (ports: readonly number[]): string => `
 import { Socket } from 'node:net';

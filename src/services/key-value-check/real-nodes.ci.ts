@@ -4,10 +4,10 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { judgeRun, runOnSystem, type SystemReport } from '../../../clusters/suites/index.ts';
-import type { Scenario } from '../../../verdicts/scenario/index.ts';
-import type { ProgramDefinition } from '../../definition/index.ts';
-import { clients, createFolder, folder, store } from '../testing.ts';
+import { judgeRun, runOnSystem, type SystemReport } from '../../clusters/suites/index.ts';
+import type { Scenario } from '../../verdicts/scenario/index.ts';
+import type { ProgramDefinition } from '../definition/index.ts';
+import { clients, createFolder, folder, store } from '../simulated-runner/testing.ts';
 import { programSystem } from './real-nodes.ts';
 
 afterAll(createFolder());
