@@ -77,6 +77,7 @@ const LAYERS: { readonly [module: string]: number } = {
   'services/definition': 9,
   'services/real-runner': 11,
   'services/simulated-runner': 11,
+  'services/key-value-check': 12,
   'services/project-reader': 12,
   'api/built-in-protocols': 8,
   'api/validator': 14,
@@ -89,7 +90,7 @@ export const PLAIN_FILE_MODULES: readonly string[] = ['base/node', 'api'];
 
 /** The folders of a module that has layers of its own, highest first. Each imports only from those after it, types included. */
 export const FOLDER_LAYERS: { readonly [module: string]: readonly string[] } = {
-  'services/simulated-runner': ['search', 'real', 'explanation', 'run', 'faults', 'databases', 'runtime'],
+  'services/simulated-runner': ['search', 'explanation', 'run', 'faults', 'databases', 'runtime'],
 };
 
 /** The modules that work on real processes. None imports the simulator, not even through another module. */

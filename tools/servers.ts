@@ -20,6 +20,8 @@ export const pgbouncer: Requirement = { binary: 'pgbouncer', paths: ['/usr/sbin'
 export const patroni: Requirement = { binary: 'patroni', package: 'patroni' };
 export const etcdctl: Requirement = { binary: 'etcdctl', package: 'etcd-client' };
 export const clangFormat: Requirement = { binary: 'clang-format', package: 'clang-format' };
+/** For `--links namespaces`. */
+const nftables: Requirement = { binary: 'nft', paths: ['/usr/sbin'], package: 'nftables' };
 /** For the services in Python and PHP that run on real processes. */
 export const django: Requirement = { binary: 'django-admin', package: 'python3-django' };
 const psycopg2: Requirement = { binary: 'psycopg2', paths: ['/usr/lib/python3/dist-packages'], package: 'python3-psycopg2' };
@@ -42,7 +44,7 @@ function missingFromDebian(): Missing[] {
   const lacking: Missing[] = doctor(Object.values(systems))
     .filter(({ missing }) => missing.length > 0)
     .map(({ system, missing }) => ({ name: system, packages: [...new Set(missing.map((requirement) => requirement.package))] }));
-  const others = { browser, clocks, promtool, patroni, pgbouncer, etcdctl, mariadbd, 'clang-format': clangFormat };
+  const others = { browser, clocks, promtool, patroni, pgbouncer, etcdctl, mariadbd, nftables, 'clang-format': clangFormat };
   for (const [name, requirement] of Object.entries({ ...others, django, psycopg2, gunicorn, php, phpMysql, phpPostgres }))
     if (findBinary(requirement) === null) lacking.push({ name, packages: [requirement.package] });
   return lacking;

@@ -20,6 +20,10 @@ export {
 } from '../services/definition/index.ts';
 export { type Client, type ClientOptions, createClient, type Mail, type Mailbox } from '../services/experiments/index.ts';
 export {
+  /** @deprecated Internal. */
+  programSystem,
+} from '../services/key-value-check/index.ts';
+export {
   type CheckProgramOptions,
   checkProgram,
   /** @deprecated Internal. */
@@ -30,8 +34,6 @@ export {
   inTurn,
   /** @deprecated Internal. */
   PROGRAM_SEEDS,
-  /** @deprecated Internal. */
-  programSystem,
   type RunOptions,
   type RunSeeds,
   type SeedsResult,

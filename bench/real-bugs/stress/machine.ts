@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
 import pg from 'pg';
-import { findBinary, type StartContext } from '../../../src/clusters/adapters/index.ts';
+import { findBinary, type StartContext, systemNamed } from '../../../src/clusters/adapters/index.ts';
 import { loopbackPorts, managedProcesses, proxyLinks } from '../../../src/clusters/nemesis/index.ts';
 import type { CheckContext } from '../../../src/services/definition/index.ts';
-import { databases, HOST } from '../../../src/services/simulated-runner/testing.ts';
+import { HOST, listens } from '../../../src/services/key-value-check/testing.ts';
 import type { Program } from './program.ts';
 
 export type Queries = Pick<CheckContext, 'sql' | 'redis'>;
@@ -23,6 +23,19 @@ export interface FreshDatabases extends Queries {
 type Word = string | number;
 
 const STOP_MS = 2000;
+const START_MS = 10_000;
+
+async function startRedis(port: number, { directory: cwd, processes, binary, signal }: StartContext): Promise<void> {
+  const logFile = join(cwd, 'redis.log');
+  const args = ['--port', String(port), '--bind', HOST, '--save', ''];
+  await processes.spawn({ owner: 'redis', command: binary('redis-server'), args, cwd, logFile });
+  await listens(port, 'redis does not start', { signal, logFile, endMs: performance.now() + START_MS });
+}
+
+async function startPostgres(port: number, context: StartContext): Promise<void> {
+  const running = await systemNamed('postgres').start({ ...context, nodes: ['postgres'], ports: { take: async () => port } });
+  await running.ready(START_MS);
+}
 
 export class Machine {
   readonly directory = mkdtempSync(join(tmpdir(), 'lightcone-stress-'));
@@ -35,9 +48,8 @@ export class Machine {
   async start(program: Program, folder: string): Promise<void> {
     const { directory, ports, processes } = this;
     for (const name of program.databases ?? []) {
-      const { realTime } = databases[name];
-      if (realTime === undefined) throw new Error(`the stress test cannot start ${name}`);
-      const { requires, start } = realTime;
+      if (name !== 'postgres' && name !== 'redis') throw new Error(`the stress test cannot start ${name}`);
+      const { requires } = systemNamed(name === 'redis' ? 'redis-sentinel' : name);
       const binary = (wanted: string): string => {
         const path = findBinary(requires.find((each) => each.binary === wanted) ?? { binary: wanted, package: name });
         if (path === null) throw new Error(`the stress test needs the program ${wanted}`);
@@ -48,7 +60,7 @@ export class Machine {
       const { signal } = new AbortController();
       const context: StartContext = { nodes: [], directory, settings: {}, ports, links: this.#links, processes, signal, binary, log() {} };
       const port = await ports.take();
-      await start(port, context);
+      await (name === 'redis' ? startRedis : startPostgres)(port, context);
       this.#serverPorts[name] = port;
     }
     if (this.#serverPorts.postgres !== undefined) await this.#setUp(program, folder);

@@ -13,7 +13,7 @@ import { checkCampaign } from './check-campaign.ts';
 import { checkRecorded } from './check-history.ts';
 import { checkOnce, listScenarios } from './check-system.ts';
 import { importGuarded } from './import-guard.ts';
-import { canHaveOnlyLoopback, inLoopbackNetwork, inOwnNetwork, needsLoopbackNetwork, needsOwnNetwork } from './own-network.ts';
+import { inLoopbackNetwork, inOwnNetwork, needsOwnNetwork } from './own-network.ts';
 import { programOptions, refuseProgramOptions, reinterpretedOptions } from './program/options.ts';
 import { isHistory, systemIn, systemOf, systemsInWords } from './system-module.ts';
 
@@ -104,9 +104,6 @@ const ofReport: readonly Option[] = [
   { name: 'html', kind: 'text', value: 'FILE', summary: 'write an HTML report to a new file; not with --runs' },
 ];
 
-const NO_NAMESPACE =
-  'This system allows no network namespace: the addresses in variables are replaced, but any other address in the project leads to the real server.';
-
 export const check: Verb = {
   ...listed.check,
   positionals: [
@@ -167,10 +164,8 @@ async function run(args: Arguments, io: Io): Promise<number> {
   refuseProgramOptions(args, name, isProgram(exported));
   const system = isModule(name) ? systemIn(exported, name) : await systemOf(name);
   if (args.text('scenario') === 'list') return listScenarios(system, io);
-  if (isProgram(exported) && needsLoopbackNetwork(args)) {
-    if (canHaveOnlyLoopback()) return inLoopbackNetwork(args, io);
-    io.err(NO_NAMESPACE);
-  }
+  const innerExit = isProgram(exported) ? await inLoopbackNetwork(args, io) : null;
+  if (innerExit !== null) return innerExit;
   if (isCampaign(args)) return checkCampaign(name, system, args, io);
   if (needsOwnNetwork(args)) return inOwnNetwork(args, io);
   return checkOnce(name, system, args, io);

@@ -3,7 +3,7 @@
  * for a key-value program, whose processes must not reach the developer's servers. Its output is passed on, and Ctrl-C is passed to it
  * once. It ends when this process ends, for whatever reason.
  */
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { exitCodes, LightconeError } from '../../base/core/index.ts';
@@ -13,8 +13,9 @@ import type { Arguments } from '../shell/arguments.ts';
 import type { Io } from '../shell/verb.ts';
 
 const LOOK_MS = 100;
-const LOOPBACK_VARIABLE = 'LIGHTCONE_ONLY_LOOPBACK';
-const PROBE_MS = 20_000;
+
+const NO_NAMESPACE =
+  'This system allows no network namespace: the addresses in variables are replaced, but any other address in the project leads to the real server.';
 
 type Launch = ReturnType<typeof namespaceCommand>;
 
@@ -44,31 +45,17 @@ const checkAsHeir = (words: readonly string[]): readonly string[] => [
   ...words,
 ];
 
-/** Runs `setpriv` in a network that has only loopback. The user keeps their id, because PostgreSQL refuses to run as root. */
-function withOnlyLoopback(words: readonly string[]): Launch {
-  const [unshare, ip, setpriv] = ['unshare', 'ip', 'setpriv'].map((name) => programPath(name) ?? name) as [string, string, string];
-  const isRoot = process.getuid?.() === 0;
-  const user = isRoot ? [] : ['--user', '--map-current-user', '--keep-caps'];
-  const withoutCapabilities = isRoot ? [] : ['--inh-caps=-all', '--ambient-caps=-all'];
-  const script = ['/bin/sh', '-c', '"$0" link set lo up && exec "$@"', ip];
-  return {
-    command: unshare,
-    args: [...user, '--net', '--', ...script, setpriv, ...withoutCapabilities, ...words],
-    env: { [LOOPBACK_VARIABLE]: '1' },
-  };
+/** For a key-value program. Returns the exit code of the inner command, or null if this process has to run the check. */
+export async function inLoopbackNetwork(args: Arguments, io: Io): Promise<number | null> {
+  const { enterLoopbackNetwork, isInLoopbackNetwork } = await import('../../services/real-runner/index.ts');
+  // A queue is reached over the network, and `--links namespaces` brings a network of its own.
+  if (isInLoopbackNetwork() || args.has('no-fence') || args.has('queue') || wanted(args)) return null;
+  const [command, ...words] = enterLoopbackNetwork() ?? [];
+  if (command !== undefined)
+    return passOn({ command, args: [...words, programPath('setpriv') as string, ...checkAsHeir(args.words)], env: {} }, io);
+  io.err(NO_NAMESPACE);
+  return null;
 }
-
-/** For a key-value program. A queue is reached over the network, and `--links namespaces` brings a network of its own. */
-export const needsLoopbackNetwork = (args: Arguments): boolean =>
-  process.env[LOOPBACK_VARIABLE] === undefined && !args.has('no-fence') && !args.has('queue') && !wanted(args);
-
-export function canHaveOnlyLoopback(): boolean {
-  const { command, args } = withOnlyLoopback(['--', 'true']);
-  return process.platform === 'linux' && spawnSync(command, args, { stdio: 'ignore', timeout: PROBE_MS }).status === 0;
-}
-
-/** Returns the exit code of the inner command. */
-export const inLoopbackNetwork = (args: Arguments, io: Io): Promise<number> => passOn(withOnlyLoopback(checkAsHeir(args.words)), io);
 
 function passOn({ command, args: words, env }: Launch, io: Io): Promise<number> {
   const child = spawn(command, words, {

@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { type System, systems } from '../../clusters/adapters/index.ts';
 import { isProgram } from '../../services/definition/index.ts';
-import { programSystem } from '../../services/simulated-runner/index.ts';
+import { programSystem } from '../../services/key-value-check/index.ts';
 import { isProtocol } from '../../simulator/index.ts';
 import { suggestion, usageError } from '../shell/arguments.ts';
 import { defaultExportOf, isCode, isModule } from '../shell/user-module.ts';

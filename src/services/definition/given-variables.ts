@@ -1,8 +1,8 @@
 /** The variables with which the services are started, as far as they are known before any service has an address. */
 
-import { resolve } from 'node:path';
+import { delimiter, dirname, join, resolve } from 'node:path';
 import { synchronous } from '../../base/core/index.ts';
-import { isFile } from '../../base/node/optional-files.ts';
+import { isFile, isFolder } from '../../base/node/optional-files.ts';
 import { type DatabaseAddresses, databaseAddressesOf } from './databases/addresses.ts';
 import type { CheckedService, NodeAddress, Runner } from './definition.ts';
 import { PORT } from './deployment.ts';
@@ -44,4 +44,12 @@ export function variablesOfEnv(
   databases: DatabaseAddresses,
 ): Variables {
   return numbersAsText(typeof env === 'function' ? synchronous(env(self, all, databases), '`env` of a program') : env);
+}
+
+/** Puts the `node_modules/.bin` of the folder and of those above it before the path, as npm does. */
+export function withProjectTools(path: string | undefined, cwd: string): string {
+  const folders = [cwd];
+  for (let folder = cwd; folder !== dirname(folder); folder = dirname(folder)) folders.push(dirname(folder));
+  const tools = folders.map((folder) => join(folder, 'node_modules', '.bin')).filter(isFolder);
+  return [...tools, path ?? '/usr/local/bin:/usr/bin:/bin'].join(delimiter);
 }

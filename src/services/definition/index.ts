@@ -60,7 +60,7 @@ export {
   programFaults,
   type SupportedFault,
 } from './faults.ts';
-export { givenVariablesOf, variablesOfEnv } from './given-variables.ts';
+export { givenVariablesOf, variablesOfEnv, withProjectTools } from './given-variables.ts';
 export { type CheckedHost, canonicalAddress, type HostStub, parseAddress, stubAnswerOf } from './hosts.ts';
 export { loadedVariables, variablesOfFile } from './loaded-variables.ts';
 export { describesMachine, MACHINE_PATHS } from './machine-paths.ts';

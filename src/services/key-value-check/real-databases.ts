@@ -1,94 +1,83 @@
-/** The databases of a program on real processes: the servers that the simulated ones stand for. */
-
-import { execFile } from 'node:child_process';
+/** The databases of a key-value program: the real runner's servers and `setup`, behind links that the nemesis can cut. */
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { LightconeError } from '../../base/core/index.ts';
 import type { StartContext } from '../../clusters/adapters/index.ts';
 import {
   addressIn,
   type CheckedService,
-  type DatabaseAddress,
   type DatabaseAddresses,
   type DatabaseName,
+  databaseTraits,
   envFileOptionsOf,
   envFilesOf,
   PLAIN_START,
+  packageFolderOf,
   runSqlFiles,
   startFolderOf,
+  type Variables,
+  withProjectTools,
 } from '../definition/index.ts';
-import type { RealDatabase } from '../simulated-runner/databases/database.ts';
-import { databases } from '../simulated-runner/databases/databases.ts';
+import type { Launch, RealSetupStep } from '../real-runner/index.ts';
 import { HOST } from './listening.ts';
-import { describeError, failureError } from '../simulated-runner/run/failures/failure-report.ts';
-import { lastLines } from '../simulated-runner/run/failures/process-log.ts';
 import { setupGuardOption } from './setup-guard.ts';
 
-const SETUP_MS = 600_000;
-
-/** Throws LC_USAGE. */
-export function realTimeOf(name: DatabaseName): RealDatabase {
-  const { realTime } = databases[name];
-  if (realTime !== undefined) return realTime;
-  throw new LightconeError('LC_USAGE', `\`check\` does not start ${name} for a program: use \`simulate\``, { database: name });
+export interface DatabaseLinks {
+  readonly addresses: DatabaseAddresses;
+  /** The ports to which the links lead. */
+  readonly ownPorts: ReadonlyMap<DatabaseName, number>;
 }
 
-/** They stand beside the last node: who is cut off from it does not reach them either. */
-export async function startDatabases(names: readonly DatabaseName[], context: StartContext): Promise<DatabaseAddresses> {
-  const machine = context.nodes.at(-1) as string;
-  const started: { [name: string]: DatabaseAddress } = {};
+/** The databases stand beside the last node: who is cut off from that node does not reach them either. Rejects with LC_USAGE. */
+export async function linkDatabases(names: readonly DatabaseName[], { nodes, ports, links }: StartContext): Promise<DatabaseLinks> {
+  const ownPorts = new Map<DatabaseName, number>();
+  const addresses = {} as DatabaseAddresses;
   for (const name of names) {
-    const target = { host: HOST, port: await context.ports.take() };
-    await realTimeOf(name).start(target.port, context);
-    const { host, port } = await context.links.open({ from: '*', to: machine, target, service: 'peer' });
-    started[name] = { name, host, port, url: databases[name].url(host, port) };
+    const target = { host: HOST, port: await ports.take() };
+    ownPorts.set(name, target.port);
+    const { host, port } = await links.open({ from: '*', to: nodes.at(-1) as string, target, service: 'peer' });
+    if (host !== HOST) throw new LightconeError('LC_USAGE', `with --links namespaces no node can reach ${name}: leave that option out`);
+    // A driver that discovers the members of a replica set would bypass the link.
+    const url = databaseTraits[name].url(host, port).replace(/replicaSet=.*/, 'directConnection=true');
+    Object.assign(addresses, { [name]: { name, host, port, url } });
   }
-  return started as DatabaseAddresses;
+  return { addresses, ownPorts };
 }
 
-const COMMAND_ADVICE = 'use `simulate`, or name the SQL files of that step';
-
-/** Runs the `setup` of a program, if it has one. A script gets `env`. Throws LC_FILE, or LC_USAGE for a command. */
-export async function setUpDatabases(
+/** Starts the servers and runs `setup`. Resolves with the function that ends the servers. Rejects with LC_USAGE, LC_FILE or LC_ENVIRONMENT. */
+export async function startDatabases(
   program: CheckedService,
-  addresses: DatabaseAddresses,
-  env: { readonly [name: string]: string },
+  { addresses, ownPorts }: DatabaseLinks,
+  env: Variables,
   { directory, signal }: StartContext,
-): Promise<void> {
-  const { name, databases: names, setupSteps: setup, entry, command = PLAIN_START } = program;
-  for (const [index, step] of (setup?.steps ?? []).entries()) {
-    if (step.kind === 'command' || names.length === 0) {
-      const what = `\`check\` does not run the \`setup\` step ${step.label}, since a real process could reach a real database`;
-      throw new LightconeError('LC_USAGE', `${what}: ${COMMAND_ADVICE}`, { step: index });
+): Promise<() => Promise<void>> {
+  const { isInLoopbackNetwork, prepareDatabases, whyNoFence } = await import('../real-runner/index.ts');
+  const { name, databases: kinds, setupSteps, entry, command = PLAIN_START } = program;
+  const isFenced = setupSteps !== undefined && isInLoopbackNetwork() && whyNoFence() === null;
+  const portOf = (kind: DatabaseName): number => addressIn(addresses, kind).port;
+  const folder = startFolderOf(entry, command);
+  const launchOf = (file: string, args: readonly string[], cwd: string, own: Variables = {}): Launch => {
+    const variables = { ...(process.env as Variables), ...env, ...own };
+    if (!isFenced) variables.NODE_OPTIONS = `${setupGuardOption(envFilesOf(program), kinds.map(portOf))} ${variables.NODE_OPTIONS ?? ''}`;
+    return { command: { file, args, cwd }, environment: () => ({ ...variables, PATH: withProjectTools(variables.PATH, cwd) }) };
+  };
+  const launchScript = (url: URL): Launch =>
+    launchOf(process.execPath, [...envFileOptionsOf(command), fileURLToPath(url)], folder ?? directory);
+  const setup = (setupSteps?.steps ?? []).map((step, index): RealSetupStep => {
+    const { label } = step;
+    if (kinds.length === 0 || (step.kind === 'command' && !isFenced)) {
+      const what = `\`check\` does not run the \`setup\` step ${label}, since a real process could reach a real database`;
+      throw new LightconeError('LC_USAGE', `${what}: use \`simulate\`, or name the SQL files of that step`, { step: index });
     }
-    try {
-      if (step.kind === 'function') await step.run(addresses);
-      else if (step.kind === 'sql') await runSqlFiles(step.files, names, addresses);
-      else {
-        const cwd = startFolderOf(entry, command) ?? directory;
-        const guard = setupGuardOption(
-          envFilesOf(program),
-          names.map((each) => addressIn(addresses, each).port),
-        );
-        const options = {
-          cwd,
-          env: { ...process.env, ...env, NODE_OPTIONS: `${guard} ${env.NODE_OPTIONS ?? process.env.NODE_OPTIONS ?? ''}` },
-          signal,
-          timeout: SETUP_MS,
-          maxBuffer: Number.POSITIVE_INFINITY,
-        };
-        await promisify(execFile)(process.execPath, [...envFileOptionsOf(command), fileURLToPath(step.url)], options);
-      }
-    } catch (error) {
-      signal.throwIfAborted();
-      const { stdout = '', stderr = '' } = error as { readonly stdout?: string; readonly stderr?: string };
-      const log = lastLines([stdout, stderr]);
-      const reason =
-        step.kind === 'module'
-          ? [log.find((line) => /^\w*error\b/i.test(line)) ?? `${step.label} exited with an error`]
-          : describeError(error, false);
-      const fallback = 'correct that step, or add what it lacks to `env` or to an earlier step';
-      throw failureError({ subject: `the \`setup\` of ${name} failed`, reason, log, fallback, data: { step: index } });
-    }
-  }
+    if (step.kind === 'command')
+      return { label, ...launchOf('sh', ['-c', step.command], step.cwd ?? folder ?? packageFolderOf(entry), step.env) };
+    if (step.kind === 'module') return { label, ...launchScript(step.url) };
+    if (step.kind === 'sql') return { label, run: () => runSqlFiles(step.files, kinds, addresses) };
+    // The function of a key-value program may start processes, which the runner forbids within its own async context.
+    return { label, run: AsyncLocalStorage.bind(() => step.run(addresses)) };
+  });
+  const plainServer = { names: [], users: [], settings: {}, socketPaths: [], needsTls: false };
+  const databases = kinds.map((kind) => ({ ...plainServer, kind, ports: [portOf(kind)] }));
+  const services = [{ name, instances: ['n1'], port: undefined, ...launchScript(entry) }];
+  return prepareDatabases({ name, services, databases, setup }, { isFenced, ownPorts, signal });
 }

@@ -75,6 +75,13 @@ describe('a program on real processes', () => {
       { nodes: 2, env: { PEERS: 'n1,n2' } },
       '`env` gives PEERS names that only simulated nodes have (n1,n2): let it be a function',
     ],
+    [
+      'with a setup command and no fence',
+      'migrated.mjs',
+      store(),
+      { databases: ['redis'], setup: { command: 'true' } } as const,
+      'does not run the `setup` step',
+    ],
     ['that ends at once', 'ends.mjs', "throw new Error('no database');", {}, 'n1 ended while it started (exit code 1): Error: no database'],
   ])('is refused in words: one %s', async (_, file, source, more, sentence) => {
     await expect(check(file, source, more)).rejects.toThrow(sentence);

@@ -33,9 +33,9 @@ import {
   withEnvFiles,
 } from '../definition/index.ts';
 import { clientVariables, replaceAddresses } from '../server-addresses/index.ts';
+import { carriedOut, noteRequests } from '../simulated-runner/index.ts';
 import { accepts, HOST, listens } from './listening.ts';
-import { carriedOut, noteRequests } from '../simulated-runner/run/operation.ts';
-import { realTimeOf, setUpDatabases, startDatabases } from './real-databases.ts';
+import { type DatabaseLinks, linkDatabases, startDatabases } from './real-databases.ts';
 
 const STOP_MS = 1000;
 /** How long a client waits for an answer, unless a scenario says otherwise. */
@@ -96,7 +96,7 @@ export function programSystem(definition: unknown, source: string, base: URL): S
   return {
     name,
     about: `${nodes} processes of ${fileURLToPath(program.entry)}`,
-    requires: program.databases.flatMap((database) => realTimeOf(database).requires),
+    requires: [],
     capabilities: { workloads: { register: 'linearizable' }, faults: possible, nodes: [nodes, nodes] },
     scenarios: {
       default: scenario('One fault of each kind that the program names, one after the other.', program.faults),
@@ -149,9 +149,9 @@ async function startProgram(program: CheckedProgram, context: StartContext): Pro
     const address = { name, host, port: reached, url: `http://${host}:${reached}`, folder: join(directory, name, 'data') };
     places.set(name, { port, address, logFile: join(directory, name, 'service.log') });
   }
-  const running = new RealNodes(program, context, places, await startDatabases(program.databases, context));
-  await running.setUp(nodes[0] as string);
-  await Promise.all(nodes.map((node) => running.startNode(node)));
+  const databases = await linkDatabases(program.databases, context);
+  const running = new RealNodes(program, context, places, databases.addresses);
+  await running.start(databases);
   return running;
 }
 
@@ -163,6 +163,7 @@ class RealNodes implements RunningSystem {
   readonly #databases: DatabaseAddresses;
   /** Links of each client to its nodes: faults can cut them. */
   readonly #links = new Map<string, Promise<Address>>();
+  #stopDatabases: (() => Promise<void>) | undefined;
   #tried = false;
 
   constructor(program: CheckedProgram, context: StartContext, places: ReadonlyMap<string, Place>, databases: DatabaseAddresses) {
@@ -196,8 +197,16 @@ class RealNodes implements RunningSystem {
     return { ...variables, ...replaceAddresses(visible, this.#databases, nodePorts) };
   }
 
-  setUp(node: string): Promise<void> {
-    return setUpDatabases(this.#program, this.#databases, this.#environmentOf(node), this.#context);
+  async start(links: DatabaseLinks): Promise<void> {
+    const { nodes } = this.#context;
+    if (this.#program.databases.length > 0 || this.#program.setupSteps !== undefined)
+      this.#stopDatabases = await startDatabases(this.#program, links, this.#environmentOf(nodes[0] as string), this.#context);
+    try {
+      await Promise.all(nodes.map((node) => this.startNode(node)));
+    } catch (error) {
+      await this.stop();
+      throw error;
+    }
   }
 
   async startNode(node: string): Promise<void> {
@@ -247,7 +256,7 @@ class RealNodes implements RunningSystem {
   }
 
   async stop(): Promise<void> {
-    await Promise.all([...this.#places.keys()].map((node) => this.#context.processes.stop(node, STOP_MS)));
+    await Promise.all([...this.#places.keys()].map((node) => this.#context.processes.stop(node, STOP_MS))).finally(this.#stopDatabases);
   }
 }
 

@@ -1,9 +1,10 @@
 /** The runner of real processes: commands, the fence, proxies and temporary servers. */
-export { whyNoFence } from './fence/namespaces.ts';
+export { enterLoopbackNetwork, isInLoopbackNetwork, whyNoFence } from './fence/namespaces.ts';
 export { installFileRedirection } from './files/redirect.ts';
 export { observeTests } from './own-tests/observe.ts';
 export { describeTest } from './own-tests/placements.ts';
 export { serveSession } from './parallel/serve-session.ts';
+export { prepareDatabases } from './prepared-databases.ts';
 export type {
   Command,
   DatabaseAddress,

@@ -2,8 +2,8 @@ export { diagnoseEngine, type EngineDiagnosis, enginesOfPlan } from './databases
 export { type ReplicaCoverage, replicaLines } from './databases/replicas/coverage.ts';
 export { type ExplainedRun, explainRun } from './explanation/explain-run.ts';
 export { effectLines, type FaultCoverage } from './faults/fault-coverage.ts';
-export { programSystem } from '../key-value-check/real-nodes.ts';
 export { setupLinesOf } from './run/backends.ts';
+export { carriedOut, noteRequests } from './run/operation.ts';
 export { type ReleaseOptions, releaseOfSavedRun } from './run/releases/previous-release.ts';
 export { describeRelease, type PreviousRelease } from './run/releases/release.ts';
 export { inTurn, type SimulatedProgram, simulatedProgram } from './run/simulation.ts';

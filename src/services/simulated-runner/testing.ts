@@ -108,7 +108,6 @@ export function installedServer(name: DatabaseName): { binary: string; args: rea
 export { checkedOperations } from '../definition/index.ts';
 // For the benchmark real-bugs, which checks definitions and runs them on real processes.
 export { databases } from './databases/databases.ts';
-export { accepts, HOST } from '../key-value-check/listening.ts';
 // For `npm run docs`, which copies their words.
 export { effects } from './faults/kinds.ts';
 export { stepWords } from './run/rollout/settings.ts';

@@ -1,6 +1,5 @@
 /** The environment of a real process. Later sources win: the developer's own, `envFile`, what Lightcone sets, the definition's `env`. */
-import { delimiter, dirname, join } from 'node:path';
-import { isFolder } from '../../../base/node/optional-files.ts';
+import { join } from 'node:path';
 import {
   type DatabaseAddresses,
   databaseVariables,
@@ -8,6 +7,7 @@ import {
   type ServiceDefinition,
   type Variables,
   variablesOfEnv,
+  withProjectTools,
 } from '../../definition/index.ts';
 import type { DatabaseKind, Place } from '../../real-runner/index.ts';
 import { clientVariables, replaceAddresses } from '../../server-addresses/index.ts';
@@ -39,14 +39,6 @@ function lightconeVariables(place: Place, databases: readonly DatabaseKind[]): V
     ...databaseVariables(databases, place.databases as DatabaseAddresses),
     ...clientVariables(place.databases, place.isFenced),
   };
-}
-
-/** Puts the `node_modules/.bin` of the folder and of those above it before the path, as npm does. */
-function withProjectTools(path: string | undefined, cwd: string): string {
-  const folders = [cwd];
-  for (let folder = cwd; folder !== dirname(folder); folder = dirname(folder)) folders.push(dirname(folder));
-  const tools = folders.map((folder) => join(folder, 'node_modules', '.bin')).filter(isFolder);
-  return [...tools, path ?? '/usr/local/bin:/usr/bin:/bin'].join(delimiter);
 }
 
 export interface EnvironmentSources {

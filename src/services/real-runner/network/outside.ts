@@ -6,7 +6,7 @@ import { type HttpRequest, type HttpResponse, parseBody } from './http-messages.
 
 export interface OutsideParts {
   readonly program: RealProgram;
-  readonly mail: MailStore;
+  readonly mail: Pick<MailStore, 'add'>;
   /** Runs code of the user. */
   runStub(work: () => Response | Promise<Response>): Response | Promise<Response>;
   /** Ends the search. */

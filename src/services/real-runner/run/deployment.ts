@@ -37,6 +37,10 @@ const LEAST_FREE_BYTES = 1 << 20;
 export interface DeploymentParts {
   readonly program: RealProgram;
   readonly isFenced: boolean;
+  /** Within the fence, the default is true. */
+  readonly hasPrivateFiles?: boolean;
+  /** The ports of loopback at which code outside the fences reaches the databases. The default is any free port. */
+  readonly ownPorts?: ReadonlyMap<DatabaseKind, number>;
   readonly outside: Outside;
   readonly signal: AbortSignal;
   /** Ends the search. */
@@ -131,9 +135,9 @@ export class Deployment {
   }
 
   async #openInstances(folder: string): Promise<void> {
-    const { program, isFenced } = this.#parts;
+    const { program, isFenced, hasPrivateFiles = true } = this.#parts;
     const { files } = this;
-    await files.open(folder, isFenced);
+    await files.open(folder, isFenced && hasPrivateFiles);
     const onCrash = ({ service }: Instance, error: string): void => {
       // The services take no part in those experiments.
       if (this.isClientFront) return;
@@ -202,7 +206,7 @@ export class Deployment {
     const parts = { authority: this.#authority, serverOf: () => this.servers.get(kind) as DatabaseServer };
     const server = createServer((socket) => void admit(parts, kind, socket).then((admission) => admission && passThrough(admission)));
     this.#ownListeners.set(kind, server);
-    await once(server.listen(0, LOOPBACK), 'listening');
+    await once(server.listen(this.#parts.ownPorts?.get(kind) ?? 0, LOOPBACK), 'listening');
   }
 
   #ownEndpointOf(kind: DatabaseKind): Endpoint {

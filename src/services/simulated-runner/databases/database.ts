@@ -1,6 +1,5 @@
 /** All that the module knows of one kind of database. Each has a folder here, and a line in the table of `databases.ts`. */
 
-import type { Requirement, StartContext } from '../../../clusters/adapters/index.ts';
 import type { ContentsOptions, SqlSession, Store } from '../../database-changes/index.ts';
 import type { DatabaseTraits, SqlFile } from '../../definition/index.ts';
 import type { RequestReader } from '../../wire/index.ts';
@@ -8,15 +7,6 @@ import type { Engine } from './engine.ts';
 import type { RealServer } from './lockstep/real-server.ts';
 import type { ServerKind } from './lockstep/servers.ts';
 import type { Replication } from './replication.ts';
-
-/** How long a database has to start. */
-export const START_MS = 10_000;
-
-export interface RealDatabase {
-  readonly requires: readonly Requirement[];
-  /** Resolves when it serves on `port`. */
-  start(port: number, context: StartContext): Promise<void>;
-}
 
 export interface SqlClient {
   /** The file that creates a database of that name. */
@@ -50,8 +40,6 @@ export interface Database extends DatabaseTraits {
   readonly replication?: Replication;
   /** Answers where the real server cannot run. */
   readonly standIn?: Engine;
-  /** The real server in real time, for `lightcone check FILE`. Absent: that command refuses it. */
-  readonly realTime?: RealDatabase;
   /** Present if it takes SQL, from `setup` and from `sql`. */
   readonly sql?: SqlClient;
 }

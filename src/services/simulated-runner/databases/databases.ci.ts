@@ -6,14 +6,13 @@ import fenced from '../../../../examples/locked-notes/fenced.ts';
 import locked from '../../../../examples/locked-notes/program.ts';
 import once from '../../../../examples/orders/once.ts';
 import { byLevel } from '../../../../test/support/level.ts';
-import { findBinary } from '../../../clusters/adapters/index.ts';
+import { findBinary, systemNamed } from '../../../clusters/adapters/index.ts';
 import { judgeRun, runOnSystem } from '../../../clusters/suites/index.ts';
 import type { Scenario } from '../../../verdicts/scenario/index.ts';
 import type { ProgramDefinition } from '../../definition/index.ts';
-import { programSystem } from '../../key-value-check/real-nodes.ts';
+import { programSystem } from '../../key-value-check/index.ts';
 import { simulatedProgram } from '../run/simulation.ts';
 import { searchProgram } from '../search/search.ts';
-import { databases } from './databases.ts';
 
 describe('the same programs with real databases', () => {
   const root = mkdtempSync(join(tmpdir(), 'lightcone-databases-'));
@@ -31,7 +30,9 @@ describe('the same programs with real databases', () => {
     ['postgres', patient, 'orders'],
   ] as const;
   for (const [database, program, folder] of programs) {
-    const absent = databases[database].realTime?.requires.some((requirement) => findBinary(requirement) === null);
+    const absent = systemNamed(database === 'redis' ? 'redis-sentinel' : database).requires.some(
+      (requirement) => findBinary(requirement) === null,
+    );
     it.skipIf(absent)(`keep their promise: ${database}${absent ? ' (not tested: its server is not installed)' : ''}`, async () => {
       const system = programSystem(program, 'program.ts', new URL(`../../../../examples/${folder}/`, import.meta.url));
       const timed = system.scenarios.calm?.({ nodes: 3, durationMs: 240_000, seed: 1 }) as Scenario;

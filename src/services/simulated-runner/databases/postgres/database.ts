@@ -1,16 +1,13 @@
 /** PostgreSQL as a database of programs. */
 
-import { systemNamed } from '../../../../clusters/adapters/index.ts';
 import { openPostgresStores } from '../../../database-changes/index.ts';
 import { databaseTraits } from '../../../definition/index.ts';
 import { POSTGRES_PORT, PostgresRequests, postgresInWords } from '../../../wire/index.ts';
-import { type Database, START_MS } from '../database.ts';
+import type { Database } from '../database.ts';
 import { connectPostgres } from './queries.ts';
 import { postgresReplication } from './replication.ts';
 import { postgresServer } from './server.ts';
 import { postgresStandIn } from './stand-in/stand-in.ts';
-
-const system = systemNamed('postgres');
 
 export const postgres: Database = {
   ...databaseTraits.postgres,
@@ -25,13 +22,6 @@ export const postgres: Database = {
   lazySettings: { wal_writer_delay: '10s', bgwriter_delay: '10s' },
   replication: postgresReplication,
   standIn: postgresStandIn,
-  realTime: {
-    requires: system.requires,
-    async start(port, context) {
-      const alone = { ...context, nodes: ['postgres'], settings: {}, ports: { take: async () => port } };
-      await (await system.start(alone)).ready(START_MS);
-    },
-  },
   sql: {
     createDatabase: (name) =>
       name === 'postgres' ? null : { path: '`servers.postgres.databases`', sql: `CREATE DATABASE "${name}"`, copies: [] },

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type CheckedService, checkedService, databaseAddressesOf, databaseVariables } from '../../../definition/index.ts';
-import { programSystem } from '../../../key-value-check/real-nodes.ts';
+import { programSystem } from '../../../key-value-check/index.ts';
 import { backendsOf } from '../../run/backends.ts';
 import { faultsOfScenario } from '../../search/scenario-faults.ts';
 import { clients } from '../../testing.ts';

@@ -1,0 +1,2 @@
+/** What the tests of several modules need from this module. */
+export { accepts, HOST, listens } from './listening.ts';
