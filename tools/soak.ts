@@ -5,6 +5,7 @@
  * `npm run soak -- watch [--until 1h] [--busy 2]`: `lightcone watch` on healthy servers, next to so many busy threads.
  * `npm run soak -- gossip [--until 10m]`: a hundred members that lose messages, one of which stands still again and again.
  * `npm run soak -- proofs`: the tests that take too long for CI (`*.soak.ts`).
+ * `npm run soak -- examples [PATH]`: the campaigns that repeat fixed examples, with 200 seeds in place of 25.
  */
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
@@ -21,10 +22,20 @@ const limit = isGiven('until') || isGiven('seeds') ? [] : ['--until', '10m'];
 
 const time = (preset: string) => ({ type: 'string', default: preset }) as const;
 
+/** Parts of the paths of the campaigns that use `EXAMPLE_SEEDS`. */
+const EXAMPLE_CAMPAIGNS = ['examples/galleries/', 'examples/upgrades.campaign', 'repetition.campaign', 'children/packages.campaign'];
+
 const soaks: { readonly [name: string]: () => Promise<number> } = {
   async proofs() {
     const { command } = await import('./suite.ts');
     return command('vitest', ['run', '--config', 'vitest.soak.config.ts', ...words.slice(1)]).status ?? 1;
+  },
+  async examples() {
+    const { command } = await import('./suite.ts');
+    // Naming a reporter keeps these runs out of the table of long tests.
+    const args = ['run', '--config', 'vitest.campaign.config.ts', '--reporter', 'verbose'];
+    if (command('build', []).status !== 0) return 1;
+    return command('vitest', [...args, ...(words.length > 1 ? words.slice(1) : EXAMPLE_CAMPAIGNS)], { LIGHTCONE_SOAK: '1' }).status ?? 1;
   },
   async events() {
     const { values } = parseArgs({ args: words.slice(1), options: { until: time('60s') } });

@@ -1,10 +1,12 @@
 /** Each search is a command of its own: a process keeps the modules of every seed. */
+
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { root } from '../../tools/modules.ts';
+import { EXAMPLE_SEEDS } from '../support/level.ts';
 
 const upgrades: readonly (readonly [folder: string, finding: string, cause: RegExp])[] = [
   ['renamed-column', 'upgrade:users:42703', /the migration migrations\/002-rename-name.sql sent: ALTER TABLE users RENAME/],
@@ -28,10 +30,10 @@ it.each(upgrades)('%s is found within 50 seeds, with its cause', (folder, name, 
   expect([...findings[0].details, findings[0].explanation.headline].join('\n')).toMatch(cause);
 });
 
-it.each(upgrades)('the safe form of %s passes 200 seeds', (folder) => {
-  const result = simulate(`${folder}/safe.ts`, '--seeds', '200');
-  expect(result).toMatchObject({ verdict: 'pass', seeds: 200, rollouts: { seeds: { mixed: 200 } } });
-  expect(result.rollouts.seeds.rolled_back).toBeGreaterThan(50);
+it.each(upgrades)(`the safe form of %s passes ${EXAMPLE_SEEDS} seeds`, (folder) => {
+  const result = simulate(`${folder}/safe.ts`, '--seeds', String(EXAMPLE_SEEDS));
+  expect(result).toMatchObject({ verdict: 'pass', seeds: EXAMPLE_SEEDS, rollouts: { seeds: { mixed: EXAMPLE_SEEDS } } });
+  expect(result.rollouts.seeds.rolled_back).toBeGreaterThan(EXAMPLE_SEEDS / 4);
 });
 
 it('the recipe of the guide fails a pull request that renames a column, and passes one that adds it', () => {

@@ -1,11 +1,12 @@
-/** The long tests of the examples that have a bug and its fix. Each gallery has its own campaign, because together they take hours. */
+/** The long tests of the examples that have a bug and its fix. Each gallery has its own campaign. */
+
 import { spawnSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { root } from '../../../tools/modules.ts';
+import { EXAMPLE_SEEDS } from '../../support/level.ts';
 import { threadedServers } from '../../support/threaded-servers.ts';
 import { expectFound, type races } from '../races.ts';
 
-const SEEDS = 200;
 /** Each seed of a replica set starts three servers. */
 const TIMEOUT_MS = 7_200_000;
 
@@ -15,11 +16,11 @@ process.env.LIGHTCONE_SHRINK_SECONDS = '1';
 
 /** Each search is a command of its own: a process keeps the modules of every seed, some megabytes each. */
 export function testFixes(gallery: typeof races): void {
-  it.for(gallery)(`%s passes ${SEEDS} seeds with its fix`, { timeout: TIMEOUT_MS }, ([folder]) => {
-    const args = ['bin/lightcone.js', 'simulate', `./examples/${folder}/fixed.ts`, '--seeds', String(SEEDS), '--json'];
+  it.for(gallery)(`%s passes ${EXAMPLE_SEEDS} seeds with its fix`, { timeout: TIMEOUT_MS }, ([folder]) => {
+    const args = ['bin/lightcone.js', 'simulate', `./examples/${folder}/fixed.ts`, '--seeds', String(EXAMPLE_SEEDS), '--json'];
     const env = { ...process.env, LIGHTCONE_ENGINE: 'real' };
     const { stdout, stderr } = spawnSync(process.execPath, args, { cwd: root, env, encoding: 'utf8' });
-    expect(stdout === '' ? stderr : JSON.parse(stdout)).toMatchObject({ verdict: 'pass', seeds: SEEDS, not_tested: [] });
+    expect(stdout === '' ? stderr : JSON.parse(stdout)).toMatchObject({ verdict: 'pass', seeds: EXAMPLE_SEEDS, not_tested: [] });
   });
 }
 

@@ -1,15 +1,16 @@
-/** With MariaDB and MongoDB too, a seed gives the same bytes in every process. `REPETITION_SEEDS` sets how many are compared. */
+/** With MariaDB and MongoDB too, a seed gives the same bytes in every process. */
+
 import { execFile, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { EXAMPLE_SEEDS } from '../../../../../test/support/level.ts';
 import { threadedServers } from '../../../../../test/support/threaded-servers.ts';
 import { createFolder, folder } from '../../testing.ts';
 
 afterAll(createFolder());
 
-const SEEDS = Number(process.env.REPETITION_SEEDS ?? 200);
 const address = (file: string): string => JSON.stringify(new URL(file, import.meta.url).href);
 
 /** Each asks its server for what could differ between two runs, and lets requests wait for each other. */
@@ -66,9 +67,9 @@ it('MongoDB gives the same bytes with another mount table and other process ids'
 });
 
 it.for([
-  ...threadedServers.map((server) => ({ ...server, count: SEEDS, replicas: null })),
+  ...threadedServers.map((server) => ({ ...server, count: EXAMPLE_SEEDS, replicas: null })),
   // The first twelve seeds have each kind of fault of replicas.
-  { ...threadedServers[1], title: 'a replica set', count: Math.ceil(SEEDS / 10), replicas: { mongodb: 2 } },
+  { ...threadedServers[1], title: 'a replica set', count: Math.max(12, EXAMPLE_SEEDS / 10), replicas: { mongodb: 2 } },
 ])(
   '$count seeds on $title are equal in three processes: backwards, and beside two busy loops with new first files',
   { timeout: 7_200_000 },

@@ -1,9 +1,11 @@
 /** With replicas too, a seed gives the same run in every process. `LIGHTCONE_POSTGRES` and `LIGHTCONE_REDIS` choose other servers. */
+
 import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, expect, it } from 'vitest';
+import { EXAMPLE_SEEDS } from '../../../../../test/support/level.ts';
 import { createFolder, folder } from '../../testing.ts';
 
 afterAll(createFolder());
@@ -46,7 +48,7 @@ console.log(JSON.stringify(runs));`;
 type Runs = { readonly [seed: string]: { readonly hash: string; readonly verdict: string; readonly failedOver: boolean } };
 
 it.for([
-  [200, { postgres: 1, redis: 1 }],
+  [EXAMPLE_SEEDS, { postgres: 1, redis: 1 }],
   [12, { postgres: 2, redis: { count: 2, sentinels: 3 } }],
 ] as const)(
   '%i seeds with %j are equal in three processes, one of which runs them backwards',

@@ -1,9 +1,11 @@
 /** The cluster adapter of Socket.IO runs unchanged, and runs with child processes and threads repeat. It installs the packages with npm. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { command } from '../../../../../test/support/installed-package.ts';
+import { EXAMPLE_SEEDS } from '../../../../../test/support/level.ts';
 import { root } from '../../../../../tools/modules.ts';
 import { simulateProgram } from '../../index.ts';
 
@@ -120,15 +122,15 @@ it.each(['websocket', 'polling', 'polling,websocket'])(
   },
 );
 
-it('200 seeds of a cluster with forks and threads are byte-equal in three processes', () => {
-  const seeds = Array.from({ length: 200 }, (_, i) => String(i + 1));
+it(`${EXAMPLE_SEEDS} seeds of a cluster with forks and threads are byte-equal in three processes`, () => {
+  const seeds = Array.from({ length: EXAMPLE_SEEDS }, (_, i) => String(i + 1));
   const [first = [], ...others] = [seeds, seeds.toReversed(), seeds.toSorted()].map((order) =>
     succeed(process.execPath, 'hashes.mjs', ...order)
       .trim()
       .split('\n')
       .toSorted(),
   );
-  expect(new Set(first.map((line) => line.split(' ')[1])).size).toBe(200);
+  expect(new Set(first.map((line) => line.split(' ')[1])).size).toBe(EXAMPLE_SEEDS);
   for (const effect of ['kill-child', 'pause-child']) expect(first.join()).toContain(effect);
   expect(first.filter((line) => !line.endsWith(' undefined'))).toEqual([]);
   expect(others).toEqual([first, first]);

@@ -1,0 +1,40 @@
+/** `lightcone check` on the services of bench/zoo. The names of findings are released, because users put them into `accept`. */
+import { it } from 'vitest';
+import { check } from '../../bench/command/simulate.ts';
+import { programOf } from '../../bench/zoo/catalog.ts';
+import { isRightFinding } from '../../bench/zoo/figures.ts';
+import { servicesOnProcesses } from '../../bench/zoo/rows.ts';
+import { threadedServers } from '../support/threaded-servers.ts';
+
+const FINDINGS: { readonly [service: string]: string } = {
+  'wallet-top-up': 'race:topUp+topUp:wallets',
+  'subscription-renewal': 'race:renew+renew:subscriptions',
+  'password-overwrite': 'race:changePassword+rename:users',
+  'json-preferences': 'race:setLanguage+setTheme:profiles',
+  'last-admin': 'race:demoteAda+demoteBob:members',
+  'workshop-seats': 'race:register+register:registrations',
+  'sms-quota': 'race:send+send:sms.example',
+  'tenant-in-module': 'race:writeAsAcme+writeAsGlobex:notes',
+  'invoice-numbers': 'race:issue+issue:invoices',
+  'magic-link': 'race:openLink+openLink:session',
+  'stale-product-cache': 'race:reprice+view:product',
+  'search-index-order': 'race:retitle+retitle:search.example',
+  'torn-overview': 'answer:overview+save',
+  'half-done-signup': 'retry:signUp:workspaces',
+  'stuck-idempotency-key': 'retry:open:idempotency:request',
+  'double-refund': 'retry:refund:payments.example',
+  'popped-job-lost': 'retry:upload:image:photo',
+  'duplicate-accounts': 'race:register+register:accounts',
+  'playlist-second-try': 'race:addTrack+addTrack:playlists',
+  'wiki-revisions': 'race:edit+edit:pages',
+  'job-claimed-twice': 'race:remind+remind:mail.example',
+};
+
+it.concurrent.for(servicesOnProcesses)('$name gets its verdict and its finding', async (service, { expect, skip }) => {
+  const server = threadedServers.find(({ database }) => service.databases.includes(database));
+  if (server?.lacks) skip(server.lacks);
+  const { verdict, findings, message } = await check(programOf(service), server?.env);
+  const expected = service.reason === undefined ? ['pass', []] : ['violation', [FINDINGS[service.name]]];
+  expect([verdict, findings.map(({ name }) => name)], message).toEqual(expected);
+  expect(findings.filter((finding) => !isRightFinding(service, finding))).toEqual([]);
+});
