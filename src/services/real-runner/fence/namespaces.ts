@@ -7,6 +7,7 @@ const NAMESPACES = ['--net', '--mount', '--uts', '--pid', '--fork', '--kill-chil
 /** The service keeps its user id, because servers refuse to run as root and drivers log in under the user's name. */
 const AS_USER = ['--user', `--map-user=${process.geteuid?.()}`, `--map-group=${process.getegid?.()}`, '--keep-caps'];
 const AS_MAPPED_ROOT = ['--user', '--map-root-user'];
+/** Set within `enterLoopbackNetwork`, to the id of the process that waits outside. */
 const LOOPBACK_VARIABLE = 'LIGHTCONE_ONLY_LOOPBACK';
 const PROBE_MS = 20_000;
 
@@ -84,10 +85,13 @@ export function withoutNetwork(userId: number): { readonly words: readonly strin
 
 export const isInLoopbackNetwork = (): boolean => process.env[LOOPBACK_VARIABLE] !== undefined;
 
+/** The kernel lists Unix sockets by network. This file has those of the user's system. */
+export const outerSocketTable = (): string => `/proc/${process.env[LOOPBACK_VARIABLE] ?? 'self'}/net/unix`;
+
 /** The words that run a command in a network with only loopback, or null if the system forbids that. It needs fewer rights than the fence. */
 export function enterLoopbackNetwork(): readonly string[] | null {
   const isRoot = process.getuid?.() === 0;
-  const script = ['/bin/sh', '-c', `export ${LOOPBACK_VARIABLE}=1; "$0" link set lo up && exec "$@"`, toolPath('ip')];
+  const script = ['/bin/sh', '-c', `export ${LOOPBACK_VARIABLE}=${process.pid}; "$0" link set lo up && exec "$@"`, toolPath('ip')];
   const setpriv = [programPath('setpriv') ?? 'setpriv', ...(isRoot ? [] : ['--inh-caps=-all', '--ambient-caps=-all']), '--'];
   const args = [...(isRoot ? [] : AS_USER), '--net', '--', ...script, ...setpriv];
   const { status } = spawnSync(toolPath('unshare'), [...args, 'true'], { stdio: 'ignore', timeout: PROBE_MS });

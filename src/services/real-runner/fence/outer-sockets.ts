@@ -1,7 +1,9 @@
 /** Finds the Unix sockets of the user's system. A network namespace does not hide them, because they are files. */
+
 import { readFileSync, realpathSync, statSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import { entriesOf, namesIn } from '../../../base/node/optional-files.ts';
+import { outerSocketTable } from './namespaces.ts';
 
 /** The columns of /proc/net/unix: flags, type, inode and path. */
 const LINE = /^\S+ \S+ \S+ (\S+) (\S+) \S+ +(\d+) ([^@].*)$/gm;
@@ -44,7 +46,7 @@ export class OuterSockets {
   /** The paths of the sockets that have been opened since the previous call. */
   takeNew(): readonly string[] {
     const paths = new Set<string>();
-    for (const [, flags, type, inode = '', path = ''] of readFileSync('/proc/net/unix', 'utf8').matchAll(LINE)) {
+    for (const [, flags, type, inode = '', path = ''] of readFileSync(outerSocketTable(), 'utf8').matchAll(LINE)) {
       if ((flags !== LISTENING && type !== DATAGRAMS) || this.#inodes.has(inode)) continue;
       this.#inodes.add(inode);
       for (const place of placesOf(path)) paths.add(socketAt(place) ?? '');
