@@ -2,6 +2,7 @@
  * The other side of `--against REF`: that commit, exported, installed and built once in a cache folder. Before each run it gets
  * this checkout's benchmarks and workloads, so that the two sides differ only in the product.
  */
+
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -9,6 +10,7 @@ import { basename, join } from 'node:path';
 import { LightconeError } from '../../src/base/core/index.ts';
 import { root } from '../../tools/modules.ts';
 import { runTool } from '../command/run-tool.ts';
+import { linkFormerFolders } from './former-folders.ts';
 
 /** What the benchmarks run and drive the product with. */
 const WORKLOADS = ['bench', 'examples', 'test/support', 'tools/drills', 'tools/soaks', 'web/browser.ts', 'web/testing-reports.ts'];
@@ -47,6 +49,7 @@ export function prepareReference(commit: string): string {
     build(commit, tree);
     writeFileSync(marker, '');
   }
+  linkFormerFolders(tree);
   for (const path of WORKLOADS) {
     rmSync(join(tree, path), { recursive: true, force: true });
     cpSync(join(root, path), join(tree, path), { recursive: true, filter: (source) => basename(source) !== 'node_modules' });

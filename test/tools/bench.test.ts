@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
+import { linkFormerFolders } from '../../bench/against/former-folders.ts';
 import { compareTimings, withoutGains } from '../../bench/against/ratios.ts';
 import { resolveCommit } from '../../bench/against/reference.ts';
 import { alternate, type Runner, withRunner } from '../../bench/against/sides.ts';
@@ -184,4 +185,16 @@ describe('the arguments of npm run bench', () => {
     vi.stubEnv('PATH', folder);
     expect(() => resolveCommit('HEAD', folder)).toThrow('--against needs git, which is not on PATH');
   });
+});
+
+it('a release from before the top folders has its modules at the paths that benchmarks import', () => {
+  const tree = mkdtempSync(join(tmpdir(), 'lightcone-former-'));
+  onTestFinished(() => rmSync(tree, { recursive: true }));
+  for (const path of ['core/a', 'monitor/b', 'simulation/node', 'store/client', 'cli/c'])
+    mkdirSync(join(tree, 'src', path), { recursive: true });
+  // Each run of a benchmark prepares the same tree again.
+  linkFormerFolders(tree);
+  linkFormerFolders(tree);
+  const folders = ['base/core', 'production/watch', 'simulator', 'libraries/store', 'cli'];
+  expect(folders.flatMap((folder) => readdirSync(join(tree, 'src', folder)))).toEqual(['a', 'b', 'node', 'client', 'c']);
 });
