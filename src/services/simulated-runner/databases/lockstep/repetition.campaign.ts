@@ -10,6 +10,8 @@ import { createFolder, folder } from '../../testing.ts';
 
 afterAll(createFolder());
 
+/** Every fourth seed crashes the database and acknowledges little, so a short range ends just before such a seed. */
+const SEEDS = Math.max(27, EXAMPLE_SEEDS);
 const address = (file: string): string => JSON.stringify(new URL(file, import.meta.url).href);
 
 /** It asks both servers for all that could differ between two runs. */
@@ -64,20 +66,20 @@ it.for([
   ['partitions and crashes', RUNS],
   ['the default faults', DEFAULT_RUNS],
 ] as const)(
-  `${EXAMPLE_SEEDS} seeds with %s are equal in three processes, one of which runs them backwards`,
+  `${SEEDS} seeds with %s are equal in three processes, one of which runs them backwards`,
   { timeout: 1_800_000 },
   async ([, runs]) => {
     writeFileSync(new URL('service.mjs', folder), SERVICE);
     writeFileSync(new URL('schema.sql', folder), 'CREATE TABLE t AS SELECT generate_series(0, 1) AS k, random() AS v');
     writeFileSync(new URL('runs.mjs', folder), runs);
-    const seeds = Array.from({ length: EXAMPLE_SEEDS }, (_, i) => String(i + 1));
+    const seeds = Array.from({ length: SEEDS }, (_, i) => String(i + 1));
     const run = async (order: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<Runs> => {
       const args = [fileURLToPath(new URL('runs.mjs', folder)), ...order];
       return JSON.parse((await promisify(execFile)(process.execPath, args, { env: { ...process.env, ...env } })).stdout);
     };
     const first = await run(seeds);
-    expect(new Set(Object.values(first).map(({ hash }) => hash)).size).toBe(EXAMPLE_SEEDS);
-    expect(Object.values(first).filter(({ acknowledged }) => acknowledged > 5).length).toBeGreaterThan(0.8 * EXAMPLE_SEEDS);
+    expect(new Set(Object.values(first).map(({ hash }) => hash)).size).toBe(SEEDS);
+    expect(Object.values(first).filter(({ acknowledged }) => acknowledged > 5).length).toBeGreaterThan(0.8 * SEEDS);
     expect(await run(seeds.toReversed())).toEqual(first);
     // With a cluster from another initdb, as on another machine.
     expect(await run(seeds, { XDG_CACHE_HOME: fileURLToPath(new URL('cache', folder)) })).toEqual(first);
