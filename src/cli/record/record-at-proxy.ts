@@ -4,8 +4,8 @@ import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
 import { exitCodes } from '../../base/core/index.ts';
-import { MOST_OPERATIONS, stubAnswerOf } from '../../services/definition/index.ts';
-import { type RealProgram, type RecordedSession, recordRequests, type Stub } from '../../services/real-runner/index.ts';
+import { type HostStub, MOST_OPERATIONS, stubAnswerOf } from '../../services/definition/index.ts';
+import { type RealProgram, type RecordedSession, recordRequests } from '../../services/real-runner/index.ts';
 import {
   type Addition,
   omitCredentials,
@@ -25,7 +25,7 @@ import { describeWithheld, printPrivateContent, printSecretTraces, tryCredential
 /** Saving takes at most this share of the time. */
 const SAVING_SHARE = 0.1;
 
-const answerEmptily: Stub = ({ url }) => Response.json(stubAnswerOf(new URL(url).origin));
+const answerEmptily: HostStub = ({ url }) => Response.json(stubAnswerOf(new URL(url).origin));
 
 export const digestOfCommand = (command: string): string => hash('sha256', command).slice(0, 8);
 

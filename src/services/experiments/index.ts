@@ -28,7 +28,7 @@ export {
 export { type Mailbox, MailStore } from './mail/mail-store.ts';
 export { type Mail, parseMail } from './mail/parse-mail.ts';
 export { type Envelope, SmtpSession } from './mail/smtp-session.ts';
-export { isSamePatch, type Migration, type Patch, type Section, type SqlServer, type StatementPatch } from './patches/patch.ts';
+export { isSamePatch, type Migration, type Patch, type Section, type SqlServer } from './patches/patch.ts';
 export type { OpenRequest } from './patches/patched-connection.ts';
 export { Patcher } from './patches/patcher.ts';
 export { runPhases } from './phases.ts';
@@ -50,7 +50,7 @@ export { type Position, type SourceFrame, SourcePlaces } from './source-places.t
 export type { GatedClient, RecordedRequest, Stage } from './stage.ts';
 export { LOGIN_ADVICE, Logins } from './state/logins.ts';
 export { snapshotState } from './state/state-snapshot.ts';
-export { copyState, resetState, StubWrites } from './state/test-state.ts';
+export { resetState, StubWrites } from './state/test-state.ts';
 export { type Sender, StepControl } from './step-control.ts';
 export { chooseFrames, type TracedStatement, type TracedStep, withLines } from './step-lines.ts';
 export { SQLITE, type StepContent, StepReader, sqliteStep } from './step-reader.ts';

@@ -1,6 +1,6 @@
 export { type RenderedWorkflow, renderWorkflow } from './api/workflow/render-workflow.ts';
 export { withoutSecrets } from './api/workflow/without-secrets.ts';
-export { type Backend, type GivenCommands, readBackend, readNodeBackend } from './backends/backend.ts';
+export { type Backend, readBackend, readNodeBackend } from './backends/backend.ts';
 export { type CiSetup, type CiStep, findCiSetup } from './ci-setup.ts';
 export { findUnreadable } from './files.ts';
 export { type Project, readProject } from './project.ts';

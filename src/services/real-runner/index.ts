@@ -7,8 +7,6 @@ export { serveSession } from './parallel/serve-session.ts';
 export { prepareDatabases } from './prepared-databases.ts';
 export type {
   Command,
-  DatabaseAddress,
-  DatabaseAddresses,
   DatabaseKind,
   Launch,
   Place,
@@ -16,7 +14,6 @@ export type {
   RealProgram,
   RealService,
   RealSetupStep,
-  Stub,
 } from './program.ts';
 export { type RecordedSession, recordRequests } from './record/record-requests.ts';
 export { TrialReplays } from './record/trial-replays.ts';
@@ -28,7 +25,6 @@ export type {
   RunOptions,
   SearchOptions,
   TimelineStep,
-  TrialListener,
   WrittenFile,
 } from './results.ts';
 export { searchProcesses } from './search.ts';

@@ -1,9 +1,14 @@
-/** What the runner of real processes needs to know of a program. The module `project` makes it from a user's definition. */
-import type { Random } from '../../base/core/index.ts';
-import type { Entry, RecordedProgram, TestCommand } from '../recording/index.ts';
+/** What the runner of real processes needs to know of a program. The module `project-reader` makes it from a user's definition. */
+import type {
+  CheckedOperations,
+  DatabaseAddress,
+  DatabaseName as DatabaseKind,
+  HostStub,
+  NodeAddress,
+  Variables,
+} from '../definition/index.ts';
 
-export type Variables = { readonly [name: string]: string };
-export type DatabaseKind = 'postgres' | 'mysql' | 'redis' | 'mongodb';
+export type { DatabaseKind, Variables };
 
 export interface Command {
   /** A path, or a name to look for in `PATH`. A line for the shell is `sh` with `-c`. */
@@ -18,27 +23,12 @@ export interface Endpoint {
   readonly port: number;
 }
 
-/** An instance, as the `env` of a definition sees it. */
-export interface InstanceAddress extends Endpoint {
-  readonly name: string;
-  readonly url: string;
-  /** For its own data. It is empty at first and survives restarts. */
-  readonly folder: string;
-}
-
-export interface DatabaseAddress extends Endpoint {
-  readonly name: DatabaseKind;
-  readonly url: string;
-  /** The URL of each of the `names` of the database. */
-  readonly urls?: { readonly [database: string]: string };
-}
-
 export type DatabaseAddresses = { readonly [kind in DatabaseKind]?: DatabaseAddress };
 
 /** Where a process runs, and what it can reach. */
 export interface Place {
-  readonly self: InstanceAddress;
-  readonly all: readonly InstanceAddress[];
+  readonly self: NodeAddress;
+  readonly all: readonly NodeAddress[];
   readonly databases: DatabaseAddresses;
   /** The built-in mail server. */
   readonly mail: Endpoint;
@@ -84,44 +74,35 @@ export interface RealDatabase {
   readonly serverUrl?: string | undefined;
 }
 
-export type Stub = (request: Request, context: { readonly state: unknown; readonly random: Random }) => Response | Promise<Response>;
+/** The fields that real processes take as the simulator does. `allowUncaught` is matched with the last output of a process. */
+type SharedField =
+  | 'name'
+  | 'state'
+  | 'recording'
+  | 'check'
+  | 'timeoutMs'
+  | 'settleMs'
+  | 'allowUncaught'
+  | 'atLeastOnce'
+  | 'ignore'
+  | 'accept';
 
-export interface RealProgram {
-  readonly name: string;
+export interface RealProgram extends Pick<CheckedOperations, SharedField> {
   /** Clients ask the first service that listens. */
   readonly services: readonly RealService[];
   readonly databases: readonly RealDatabase[];
   readonly setup: readonly RealSetupStep[];
   /** By origin, such as `https://payments.example`. */
-  readonly hosts: ReadonlyMap<string, Stub>;
+  readonly hosts: ReadonlyMap<string, HostStub>;
   /** Answers for the origins that `hosts` lacks. Absent: calls to these fail. */
-  readonly anyHost?: Stub | undefined;
+  readonly anyHost?: HostStub | undefined;
   /** The mail servers that the definition and the settings name, besides those on the usual ports. */
-  readonly mailHosts: readonly (Endpoint & { readonly stub: Stub | null })[];
-  readonly state?: (() => unknown) | undefined;
+  readonly mailHosts: readonly (Endpoint & { readonly stub: HostStub | null })[];
   /** These get the contexts that `defineProgram` documents. */
   readonly prepare?: ((context: object) => unknown) | undefined;
   readonly operations: { readonly [name: string]: (context: object) => unknown };
-  /** `program` has the operations of a recording of clicks, which are among the `operations`. With `tests` they are not known yet. */
-  readonly recording?:
-    | {
-        readonly path: string;
-        readonly skip: readonly string[];
-        readonly tests?: TestCommand;
-        readonly saved?: readonly Entry[];
-        readonly program?: RecordedProgram;
-      }
-    | undefined;
   /** A command that uses the services, or the project's tests. It gets a fence of its own. */
   readonly client?: Launch | undefined;
   /** The `client` is the project's test command, so the services start only when they are needed. */
   readonly runsTests?: boolean;
-  readonly check?: unknown;
-  readonly timeoutMs: number;
-  readonly settleMs?: number | undefined;
-  /** A process whose last output matches, or any if it is true, may end by itself. It is then restarted. */
-  readonly allowUncaught?: boolean | RegExp | undefined;
-  readonly atLeastOnce: readonly string[];
-  readonly ignore: readonly string[];
-  readonly accept: { readonly [finding: string]: string };
 }

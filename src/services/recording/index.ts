@@ -2,7 +2,6 @@
 export { limitExceededBy, MOST_BODY_BYTES } from './body-limits.ts';
 export {
   bodyOf,
-  bytesOf,
   describeRequest,
   type Effect,
   type Entry,
@@ -22,7 +21,7 @@ export { RecordedProgram } from './recorded-program.ts';
 export { operationResultOf, refusalOf } from './refusals.ts';
 export { requestBodyOf, responseOf, sendRequest } from './replay/send.ts';
 export { type Role, Roles } from './roles.ts';
-export { isActionWord, nameEndpoints, nameFromPath } from './route-words/endpoint-names.ts';
+export { nameEndpoints } from './route-words/endpoint-names.ts';
 export {
   camelCase,
   claimName,
@@ -30,7 +29,6 @@ export {
   isCsrfName,
   isParameter,
   isPasswordName,
-  isSecretName,
   namedSegments,
   singular,
   splitPath,
@@ -38,7 +36,7 @@ export {
 } from './route-words/words.ts';
 export { type Addition, prepareAddition } from './saving/addition.ts';
 export { findUnneededCredentials, type ObservedReplay, type TrialResult } from './saving/credential-trial.ts';
-export { type Credentials, omitCredentials, withheldVariableOf, withholdCredentials } from './saving/credentials.ts';
+export { omitCredentials, withheldVariableOf, withholdCredentials } from './saving/credentials.ts';
 export { FormerNames } from './saving/former-names.ts';
 export { RecordingFile } from './saving/recording-file.ts';
 export { outlineOfTestEntry } from './saving/test-entries.ts';

@@ -93,7 +93,7 @@ export {
   type ServiceRequest,
 } from './requests.ts';
 export { accessesOf } from './sql-access.ts';
-export { type Assignment, type Condition, outlineOf, type SqlName, type SqlOutline, shapeOfSql } from './sql-outline.ts';
+export { type Condition, outlineOf, type SqlName, type SqlOutline, shapeOfSql } from './sql-outline.ts';
 export { requestOfSql } from './sql-requests.ts';
 export { splitStatements, type Token, tokensOf, withClause } from './sql-text.ts';
 export { patternOfPath, withoutValues, withoutValuesInNames } from './values.ts';

@@ -23,7 +23,7 @@ import {
   type StartCommand,
   type Variables,
 } from '../../definition/index.ts';
-import type { Command, Launch, RealDatabase, RealProgram, RealService, RealSetupStep, Stub } from '../../real-runner/index.ts';
+import type { Command, Launch, RealDatabase, RealProgram, RealService, RealSetupStep } from '../../real-runner/index.ts';
 import { type Address, findAddresses } from '../../server-addresses/index.ts';
 import { findLoadedFiles } from '../settings/env-loaders.ts';
 import { environmentAt, inheritedVariables } from './environment.ts';
@@ -196,9 +196,9 @@ function clientsAndStubsOf(program: CheckedOperations, found: readonly Address[]
   const { name, state, prepare, operations, check, timeoutMs, settleMs, allowUncaught, atLeastOnce, ignore, accept } = program;
   return {
     name,
-    hosts: new Map((program.checkedHosts ?? []).map(({ origin, stub }) => [origin, stub as Stub])),
+    hosts: new Map((program.checkedHosts ?? []).map(({ origin, stub }) => [origin, stub])),
     mailHosts: [
-      ...(program.mailHosts ?? []).map(({ address, stub }) => ({ ...(parseAddress(address) as Endpoint), stub: stub as Stub | null })),
+      ...(program.mailHosts ?? []).map(({ address, stub }) => ({ ...(parseAddress(address) as Endpoint), stub })),
       ...found.flatMap(({ kind, host = 'localhost', port }) => (kind === 'mail' && port !== undefined ? { host, port, stub: null } : [])),
     ],
     state,

@@ -1,7 +1,8 @@
 /** The world outside the services: the stubs of `hosts`, and the mail server. It records what they get, and never opens a connection. */
 import { LightconeError, Random } from '../../../base/core/index.ts';
+import type { HostStub } from '../../definition/index.ts';
 import { callOfMail, type Mail, type MailStore, type OutsideCall, StubWrites } from '../../experiments/index.ts';
-import type { RealProgram, Stub } from '../program.ts';
+import type { RealProgram } from '../program.ts';
 import { type HttpRequest, type HttpResponse, parseBody } from './http-messages.ts';
 
 export interface OutsideParts {
@@ -42,7 +43,7 @@ export class Outside {
   }
 
   /** Null if the stub has failed. */
-  async #ask(name: string, stub: Stub, request: Request): Promise<Response | null> {
+  async #ask(name: string, stub: HostStub, request: Request): Promise<Response | null> {
     try {
       this.stubWrites.beforeCall();
       const response = await this.#parts.runStub(() => stub(request, this.#context));
@@ -62,7 +63,7 @@ export class Outside {
     if (stub === undefined) return null;
     const headers = Object.fromEntries(Object.entries(given).map(([name, value]) => [name, String(value)]));
     const hasBody = body.length > 0 && method !== 'GET' && method !== 'HEAD';
-    const checkedStub: Stub = async (...args) => {
+    const checkedStub: HostStub = async (...args) => {
       const response = await stub(...args);
       if (typeof response?.arrayBuffer !== 'function') throw new TypeError(`it must return a Response, not ${JSON.stringify(response)}`);
       return response;

@@ -2,8 +2,9 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { LightconeError } from '../../../base/core/index.ts';
+import type { NodeAddress } from '../../definition/index.ts';
 import { LOOPBACK } from '../fence/machine.ts';
-import type { InstanceAddress, RealProgram, RealService } from '../program.ts';
+import type { RealProgram, RealService } from '../program.ts';
 import type { Instance } from './instance.ts';
 
 const USUAL_PORT = 8080;
@@ -52,7 +53,7 @@ export const servicePortsOf = ({ services }: RealProgram): ReadonlyMap<string, n
     ),
   );
 
-export function addressOf({ name, options, dataFolder: folder }: Instance): InstanceAddress {
+export function addressOf({ name, options, dataFolder: folder }: Instance): NodeAddress {
   const [host, port] = options.isFenced ? [name, publicPortOf(options.definition)] : [LOOPBACK, options.port];
   return { name, host, port, url: `http://${host}:${port}`, folder };
 }
