@@ -74,20 +74,7 @@ export interface RealDatabase {
   readonly serverUrl?: string | undefined;
 }
 
-/** The fields that real processes take as the simulator does. `allowUncaught` is matched with the last output of a process. */
-type SharedField =
-  | 'name'
-  | 'state'
-  | 'recording'
-  | 'check'
-  | 'timeoutMs'
-  | 'settleMs'
-  | 'allowUncaught'
-  | 'atLeastOnce'
-  | 'ignore'
-  | 'accept';
-
-export interface RealProgram extends Pick<CheckedOperations, SharedField> {
+export interface RealProgram extends Pick<CheckedOperations, 'name' | 'recording' | 'timeoutMs' | 'atLeastOnce' | 'ignore' | 'accept'> {
   /** Clients ask the first service that listens. */
   readonly services: readonly RealService[];
   readonly databases: readonly RealDatabase[];
@@ -105,4 +92,9 @@ export interface RealProgram extends Pick<CheckedOperations, SharedField> {
   readonly client?: Launch | undefined;
   /** The `client` is the project's test command, so the services start only when they are needed. */
   readonly runsTests?: boolean;
+  readonly state?: (() => unknown) | undefined;
+  readonly check?: unknown;
+  readonly settleMs?: number | undefined;
+  /** A process whose last output matches, or any if it is true, may end by itself. It is then restarted. */
+  readonly allowUncaught?: boolean | RegExp | undefined;
 }
