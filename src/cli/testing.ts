@@ -127,7 +127,7 @@ export function commandIn(folder: string): {
 
 /** Loaded on demand, because it imports the simulator, which most tests of commands do not need. */
 export async function loadFindingsPage() {
-  const { findingsHtml } = await import('./findings-page/findings-page.ts');
-  const { shownReal } = await import('./findings-page/shown-findings.ts');
+  const { findingsHtml } = await import('./findings/page/findings-page.ts');
+  const { shownReal } = await import('./simulate/reported-finding.ts');
   return { findingsHtml, shownReal };
 }

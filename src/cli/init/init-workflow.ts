@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { isProgram } from '../../services/definition/index.ts';
 import { DEFINITION, type Fields, findCiSetup } from '../../services/project-reader/index.ts';
 import { importGuarded } from '../check/import-guard.ts';
-import { pathWithin, relativePath, repositoryRoot } from '../pull-request/repository.ts';
+import { pathWithin, relativePath, repositoryRoot } from '../findings/pull-request/repository.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';
 import type { Io } from '../shell/verb.ts';

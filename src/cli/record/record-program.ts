@@ -20,11 +20,11 @@ import { type EnvValues, fillEnvValues, placeholderNamesOf, type Recording, Reco
 import { oneLine } from '../../verdicts/report/index.ts';
 import { importGuarded } from '../check/import-guard.ts';
 import { mayBeSecretVariable, redactorFor } from '../check/program/secrets.ts';
+import { redactedIo } from '../findings/redacted-io.ts';
 import { whyNotRun } from '../init/init-backend.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { warnOfUnprotectedFiles } from '../shell/no-fence.ts';
 import type { Io } from '../shell/verb.ts';
-import { redactedIo } from '../simulate/redacted-io.ts';
 import { checkKeptPaths } from './command-output.ts';
 import type { RecordJob } from './job.ts';
 import { type NewDefinition, writeDefinition } from './new-definition.ts';

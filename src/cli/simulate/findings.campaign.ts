@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it, vi } from 'vitest';
-import { readRuns } from '../findings-page/testing.ts';
+import { readRuns } from '../findings/page/testing.ts';
 import { commandIn } from '../testing.ts';
 
 vi.setConfig({ testTimeout: 600_000 });

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
-import { readRuns } from '../findings-page/testing.ts';
+import { readRuns } from '../findings/page/testing.ts';
 import { run } from '../shell/main.ts';
 import { commandIn, recordingIo, type Started } from '../testing.ts';
 

@@ -3,7 +3,7 @@
 import { redactorOf } from '../../services/definition/index.ts';
 import type { ExplainedFinding, JudgedProgram } from '../../services/simulated-runner/index.ts';
 import type { ExplainedStep } from '../../verdicts/report/index.ts';
-import type { EndedSearch, LocatedStep } from '../pull-request/search-report.ts';
+import type { EndedSearch, LocatedStep } from '../findings/pull-request/search-report.ts';
 import { fixCheckOf, type Invocation, simulateCommand } from './program-commands.ts';
 
 /** A crash comes first, then the steps that conflict or fail. Among equals, the last step is likeliest to have done the damage. */

@@ -19,13 +19,13 @@ import {
   type SearchedProgram,
 } from '../../services/simulated-runner/index.ts';
 import type { ReplayFile } from '../../simulator/index.ts';
+import { findingLines, wholeLayout } from '../findings/finding-layout.ts';
+import { findingJson, reviewJson } from '../findings/json.ts';
+import { showAcceptLine, showOutcome } from '../findings/text.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { annotate, counted } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';
 import type { Io } from '../shell/verb.ts';
-import { findingLines, wholeLayout } from './finding-layout.ts';
-import { findingJson, reviewJson } from './findings-json.ts';
-import { showAcceptLine, showOutcome } from './findings-text.ts';
 import { refuseOptionsOfOperations } from './program-options.ts';
 import { runLines } from './run-lines.ts';
 import { runReplay } from './simulate-replay.ts';

@@ -16,20 +16,20 @@ import {
   shrinkLimitMs,
   unexplainedFinding,
 } from '../../services/simulated-runner/index.ts';
-import { findingsHtml } from '../findings-page/findings-page.ts';
-import { packRun, shownSimulated } from '../findings-page/shown-findings.ts';
-import { withPullRequestOutputs } from '../pull-request/outputs.ts';
+import { findingLines, type Layout, runSection, terminalLayout, wholeLayout } from '../findings/finding-layout.ts';
+import { findingJson, outcomeJson, type ReportedFinding, setupJson } from '../findings/json.ts';
+import { findingsJunit } from '../findings/junit.ts';
+import { findingsHtml } from '../findings/page/findings-page.ts';
+import { PrintedFindings } from '../findings/printed-findings.ts';
+import { withPullRequestOutputs } from '../findings/pull-request/outputs.ts';
+import { showAcceptLine, showOutcome, showRerun, showSummary } from '../findings/text.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import { counted } from '../shell/report.ts';
 import { deliverReport, recordOutput } from '../shell/supervision/handover.ts';
 import type { Io, PendingReport } from '../shell/verb.ts';
-import { findingLines, type Layout, runSection, terminalLayout, wholeLayout } from './finding-layout.ts';
-import { findingsJunit } from './findings-files.ts';
-import { findingJson, outcomeJson, type ReportedFinding, setupJson } from './findings-json.ts';
-import { showAcceptLine, showOutcome, showRerun, showSummary } from './findings-text.ts';
-import { PrintedFindings } from './printed-findings.ts';
 import { furtherCommands } from './program-commands.ts';
 import { endedSimulation } from './pull-request.ts';
+import { packRun, shownSimulated } from './reported-finding.ts';
 import { runLines } from './run-lines.ts';
 import { failureJson, howToStepThrough, savedRunText, showReview, showViolation } from './simulate-report.ts';
 import { releaseJson } from './upgrade-from.ts';

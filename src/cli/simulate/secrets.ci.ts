@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { readFindingsPage, readRuns } from '../findings-page/testing.ts';
+import { readFindingsPage, readRuns } from '../findings/page/testing.ts';
 import { commandIn } from '../testing.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-secrets-'));

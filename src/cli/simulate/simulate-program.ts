@@ -25,8 +25,14 @@ import {
   setupLinesOf,
   shrinkLimitMs,
 } from '../../services/simulated-runner/index.ts';
-import { findingsHtml } from '../findings-page/findings-page.ts';
-import { checkOutputFiles, withPullRequestOutputs } from '../pull-request/outputs.ts';
+import { outcomeJson, setupJson } from '../findings/json.ts';
+import { findingsJunit } from '../findings/junit.ts';
+import { findingsHtml } from '../findings/page/findings-page.ts';
+import { checkOutputFiles, withPullRequestOutputs } from '../findings/pull-request/outputs.ts';
+import { namesInArguments, redactedIo } from '../findings/redacted-io.ts';
+import { limitRemedies } from '../findings/remedy-time.ts';
+import { showNotice } from '../findings/text.ts';
+import { TimeEstimate } from '../findings/time-estimate.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { writeOutput } from '../shell/output-file.ts';
 import { wrapped } from '../shell/report.ts';
@@ -34,20 +40,14 @@ import { commandLine } from '../shell/rerun.ts';
 import { deliverReport } from '../shell/supervision/handover.ts';
 import type { Io } from '../shell/verb.ts';
 import { ExperimentThreadPool } from './experiment-threads.ts';
-import { findingsJunit } from './findings-files.ts';
-import { outcomeJson, setupJson } from './findings-json.ts';
-import { showNotice } from './findings-text.ts';
 import { simulateCommand } from './program-commands.ts';
 import { type SearchAsked, searchAsked } from './program-options.ts';
 import { refuseRollouts, searchAtQueue } from './program-queue.ts';
 import { seedsInThreads } from './program-threads.ts';
 import { endedSimulation } from './pull-request.ts';
-import { namesInArguments, redactedIo } from './redacted-io.ts';
-import { limitRemedies } from './remedy-time.ts';
 import { FindingsReport, type FinishedSearch, textIo } from './report-findings.ts';
 import type { SeedsAsked } from './seeds-asked.ts';
 import { announceSearch, reportSearched } from './simulate-report.ts';
-import { TimeEstimate } from './time-estimate.ts';
 import { releaseAsked, releaseForThreads, releaseJson, showRelease } from './upgrade-from.ts';
 
 export interface ProgramSeeds extends SeedsAsked {

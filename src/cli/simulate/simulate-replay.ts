@@ -4,11 +4,11 @@ import { exitCodes } from '../../base/core/index.ts';
 import { type ExplainedRun, reviewCount, type SearchOutcome } from '../../services/simulated-runner/index.ts';
 import { type JudgedRun, type ReplayFile, type Subject, simulate, withoutFacts } from '../../simulator/index.ts';
 import { type Conclusion, conclude } from '../../verdicts/checkers/index.ts';
+import { reviewJson } from '../findings/json.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { annotate, counted, figure, wrapped } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';
 import type { Io } from '../shell/verb.ts';
-import { reviewJson } from './findings-json.ts';
 import type { CalledProtocol } from './protocols.ts';
 import { showEngines, showNotTested, showReview, tellSmall } from './simulate-report.ts';
 

@@ -7,7 +7,7 @@ import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
 import type { OperationContext } from '../../services/definition/index.ts';
 import { Comparison } from '../../services/race-search/index.ts';
 import { checkProgram } from '../../services/simulated-runner/index.ts';
-import { readFindingsPage } from '../findings-page/testing.ts';
+import { readFindingsPage } from '../findings/page/testing.ts';
 import { rerunOf, runInProcess } from '../testing.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-review-'));

@@ -1,3 +1,7 @@
+export { causeLines, placesOfCause } from '../findings/cause-lines.ts';
+export { causeKeyOf, FindingList } from '../findings/finding-list.ts';
+export { describeComparison, describeReviewItem, howToSettle, outcomeLines, reviewCount } from '../findings/outcome-lines.ts';
+export { remedyLines, sortRemedies } from '../findings/remedy-lines.ts';
 export { diagnoseEngine, type EngineDiagnosis, enginesOfPlan } from './databases/databases.ts';
 export { type ReplicaCoverage, replicaLines } from './databases/replicas/coverage.ts';
 export { type ExplainedRun, explainRun } from './explanation/explain-run.ts';
@@ -28,7 +32,6 @@ export { listProject, stampsOf } from './search/distributed/project-files.ts';
 export { searchOnWorkers } from './search/distributed/search-on-workers.ts';
 export { TaskRunner } from './search/distributed/task-runner.ts';
 export type { Finding } from './search/finding.ts';
-export { causeLines, placesOfCause } from './search/findings/cause-lines.ts';
 export {
   type ExplainedFinding,
   explainFinding,
@@ -36,10 +39,7 @@ export {
   redactRun,
   unexplainedFinding,
 } from './search/findings/explain-findings.ts';
-export { causeKeyOf, FindingList } from './search/findings/finding-list.ts';
 export type { JudgedProgram, SearchOutcome } from './search/findings/outcome.ts';
-export { describeComparison, describeReviewItem, howToSettle, outcomeLines, reviewCount } from './search/findings/outcome-lines.ts';
-export { remedyLines, sortRemedies } from './search/findings/remedy-lines.ts';
 export { checkSavedServers } from './search/saved-servers.ts';
 export { PROGRAM_SEEDS, searchProgram, searchWith } from './search/search.ts';
 export { ownOperationsOf, type SearchedProgram, searchedProgram } from './search/searched-program.ts';

@@ -3,7 +3,7 @@
 import { allProgramFaults, type ProgramFault } from '../../../services/definition/index.ts';
 import type { Interruption } from '../../../services/experiments/index.ts';
 import { interruptionsOf } from '../../../services/simulated-runner/index.ts';
-import { pullRequestOptions } from '../../pull-request/options.ts';
+import { pullRequestOptions } from '../../findings/pull-request/options.ts';
 import { type Arguments, usageError } from '../../shell/arguments.ts';
 import { parseTime } from '../../shell/duration.ts';
 import { type Command, commandLine } from '../../shell/rerun.ts';

@@ -3,7 +3,7 @@
 import type { RealFinding, RealProgram, RealResult } from '../../../services/real-runner/index.ts';
 import { FindingList } from '../../../services/simulated-runner/index.ts';
 import { conclude } from '../../../verdicts/checkers/index.ts';
-import type { JudgedSearch } from '../../simulate/findings-files.ts';
+import type { JudgedSearch } from '../../findings/junit.ts';
 
 export interface Circumstances {
   readonly keepGoing: boolean;

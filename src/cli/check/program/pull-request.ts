@@ -1,8 +1,8 @@
 /** Describes a search on real processes for the outputs of a pull request. */
 import type { RealFinding } from '../../../services/real-runner/index.ts';
-import type { EndedSearch, LocatedStep } from '../../pull-request/search-report.ts';
+import type { JudgedSearch } from '../../findings/junit.ts';
+import type { EndedSearch, LocatedStep } from '../../findings/pull-request/search-report.ts';
 import type { Arguments } from '../../shell/arguments.ts';
-import type { JudgedSearch } from '../../simulate/findings-files.ts';
 import { checkCommand } from './options.ts';
 
 interface JudgedCheck extends Pick<EndedSearch, 'file' | 'redact'> {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Remedy } from '../../../services/race-search/index.ts';
 import type { RealFinding, RealResult } from '../../../services/real-runner/index.ts';
+import { PrintedFindings } from '../../findings/printed-findings.ts';
 import { parseArguments } from '../../shell/arguments.ts';
-import { PrintedFindings } from '../../simulate/printed-findings.ts';
 import { recordingIo } from '../../testing.ts';
 import { check } from '../check.ts';
 import { refuseOtherOptions, refuseProgramOptions, searchAsked } from './options.ts';

@@ -19,13 +19,13 @@ import {
   redactorOf,
   redactValue,
 } from '../../definition/index.ts';
+import { outcomeLines, reviewCount, reviewSection } from '../../findings/outcome-lines.ts';
 import type { ReviewItem } from '../../race-search/index.ts';
 import { describeRelease } from '../run/releases/release.ts';
 import { untestedInLatestRun } from '../runtime/container/untested.ts';
 import type { Finding } from './finding.ts';
 import { findingsInWords } from './findings/failure-message.ts';
 import type { JudgedProgram } from './findings/outcome.ts';
-import { outcomeLines, reviewCount, reviewSection } from './findings/outcome-lines.ts';
 import { PROGRAM_SEEDS, searchProgram } from './search.ts';
 import { SEARCH_OF_TEST_FIELDS, type SearchOfTest, searchOfTest } from './search-of-test.ts';
 import { ownOperationsOf, type SearchedProgram, searchedProgram } from './searched-program.ts';

@@ -2,9 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { OperationContext } from '../../../definition/index.ts';
+import { FindingList } from '../../../findings/finding-list.ts';
 import { serving, writeService } from '../../testing/scripts.ts';
 import { createFolder, folder } from '../../testing.ts';
-import { FindingList } from '../findings/finding-list.ts';
 import { searchedProgram } from '../searched-program.ts';
 import { type ComparisonRequest, compareWithSerialRuns } from './compare.ts';
 

@@ -2,15 +2,15 @@
 
 import { type Subject, storyOf } from '../../../../simulator/index.ts';
 import { explanationLines, indentRest, oneLine, plural } from '../../../../verdicts/report/index.ts';
+import { causeLines } from '../../../findings/cause-lines.ts';
+import { outcomeLines, reviewSection } from '../../../findings/outcome-lines.ts';
+import { remedyLines } from '../../../findings/remedy-lines.ts';
 import { acceptLine, headlineOf } from '../../../race-search/index.ts';
 import type { Finding } from '../finding.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 import { shrinkLimitMs } from '../shrinking.ts';
-import { causeLines } from './cause-lines.ts';
 import { type ExplainedFinding, explainFindings } from './explain-findings.ts';
 import type { SearchOutcome } from './outcome.ts';
-import { outcomeLines, reviewSection } from './outcome-lines.ts';
-import { remedyLines } from './remedy-lines.ts';
 
 /** The size of the diagram in a message. */
 const DIAGRAM = { rows: 14, width: 100 };

@@ -1,9 +1,9 @@
 /** Decides how the saved run of a seed is repeated, now that the service or `accept` may have changed. */
 import { type Plan, simulate } from '../../../../simulator/index.ts';
+import { FindingList } from '../../../findings/finding-list.ts';
 import { settingsOf } from '../../run/settings.ts';
 import { inTurn } from '../../run/simulation.ts';
 import { endingAt, type SeenViolation, surviving } from '../../run/violations.ts';
-import { FindingList } from '../findings/finding-list.ts';
 import type { AcceptedFinding } from '../findings/outcome.ts';
 import { classifyViolation } from '../findings/seed-findings.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';

@@ -3,12 +3,12 @@
  * is unclear, as after a fault, is a finding, unless the search has seen how the service handles a deadlock on that table.
  */
 import { type CampaignResult, replayOf, simulate } from '../../../../simulator/index.ts';
+import type { FindingList } from '../../../findings/finding-list.ts';
 import { deadlocksIn } from '../../run/deadlocks/deadlock-goals.ts';
 import { withSettings } from '../../run/settings.ts';
 import { inTurn } from '../../run/simulation.ts';
 import { endingAt, factsOf, violationsOf } from '../../run/violations.ts';
 import type { Finding } from '../finding.ts';
-import type { FindingList } from '../findings/finding-list.ts';
 import { classifyDeadlock, findingOfSeed, nameOfViolation } from '../findings/seed-findings.ts';
 import type { SearchedProgram } from '../searched-program.ts';
 import { drawSeedPlan, type RunOptions } from './seeds.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { Finding } from '../finding.ts';
-import type { SearchedProgram } from '../searched-program.ts';
+import type { Finding } from '../simulated-runner/search/finding.ts';
+import type { SearchedProgram } from '../simulated-runner/search/searched-program.ts';
 import { FindingList } from './finding-list.ts';
 
 const listOf = (accept = {}): FindingList => new FindingList({ program: { operations: {}, accept } } as unknown as SearchedProgram);

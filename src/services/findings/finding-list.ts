@@ -1,10 +1,10 @@
 /** The findings of one search: one for each cause, apart from those that the definition accepts. */
 
-import { oneLine } from '../../../../verdicts/report/index.ts';
-import { namesInFinding, type PublicNames, publicNamesOf, redactValue } from '../../../definition/index.ts';
-import { acceptedReason, type DescribedFinding, findingKinds, type ReviewItem, unusedEntries } from '../../../race-search/index.ts';
-import type { Finding } from '../finding.ts';
-import type { AcceptedFinding } from './outcome.ts';
+import { oneLine } from '../../verdicts/report/index.ts';
+import { namesInFinding, type PublicNames, publicNamesOf, redactValue } from '../definition/index.ts';
+import { acceptedReason, type DescribedFinding, findingKinds, type ReviewItem, unusedEntries } from '../race-search/index.ts';
+import type { Finding } from '../simulated-runner/search/finding.ts';
+import type { AcceptedFinding } from '../simulated-runner/search/findings/outcome.ts';
 
 type Tables = readonly string[] | undefined;
 

@@ -1,7 +1,7 @@
 /** The timeline of a finding on real processes as an explanation, which the page shows with a column for each call. */
-import { groupBy } from '../../base/core/index.ts';
-import type { RealFinding, TimelineStep } from '../../services/real-runner/index.ts';
-import type { ExplainedStep, Explanation } from '../../verdicts/report/index.ts';
+import { groupBy } from '../../../base/core/index.ts';
+import type { RealFinding, TimelineStep } from '../../../services/real-runner/index.ts';
+import type { ExplainedStep, Explanation } from '../../../verdicts/report/index.ts';
 
 const HELD = 'this call was held here';
 const HIT = 'here the answer was held or lost, or the process was killed';

@@ -1,7 +1,7 @@
 /** Paths as a code host knows them: from the root of the repository, with forward slashes. */
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
-import type { Io } from '../shell/verb.ts';
+import type { Io } from '../../shell/verb.ts';
 
 export const relativePath = (from: string, to: string): string => relative(from, to).replaceAll(sep, '/') || '.';
 

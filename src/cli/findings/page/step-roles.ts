@@ -1,6 +1,6 @@
 /** Finds the blamed statements of a cause among the steps of its run. Two calls of one operation send the same texts, so the order decides. */
-import type { BlamedStatement } from '../../services/race-search/index.ts';
-import type { ExplainedStep, StepRole, StepRoles } from '../../verdicts/report/index.ts';
+import type { BlamedStatement } from '../../../services/race-search/index.ts';
+import type { ExplainedStep, StepRole, StepRoles } from '../../../verdicts/report/index.ts';
 
 /** Only an explanation has the host in the text of a call. */
 const withoutHost = (text: string): string => text.replace(/^(\S+ )[^\s/]+(?=\/)/, '$1');

@@ -1,9 +1,9 @@
 /** The file of `--write-test`. It runs the command that checks the fix of each finding, and fails on any verdict but a pass. */
 import { realpathSync } from 'node:fs';
 import { dirname, isAbsolute } from 'node:path';
-import { shellWord } from '../../verdicts/report/index.ts';
-import { quote, sourceOf } from '../init/source-text.ts';
-import { argumentsOf, type Command } from '../shell/rerun.ts';
+import { shellWord } from '../../../verdicts/report/index.ts';
+import { quote, sourceOf } from '../../init/source-text.ts';
+import { argumentsOf, type Command } from '../../shell/rerun.ts';
 import { relativePath } from './repository.ts';
 import { type NodeTestFormat, testFormatOf } from './test-format.ts';
 

@@ -1,7 +1,7 @@
 /** The remedies of a finding as text. */
 
-import { firstLines, wrap } from '../../../../verdicts/report/index.ts';
-import type { Remedy } from '../../../race-search/index.ts';
+import { firstLines, wrap } from '../../verdicts/report/index.ts';
+import type { Remedy } from '../race-search/index.ts';
 
 const ORDER: readonly Remedy['status'][] = ['works', 'pending', 'not-tried', 'fails'];
 const FAILED_LINES = 2;

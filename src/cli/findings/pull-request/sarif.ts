@@ -6,7 +6,7 @@
  * 3. Accepted findings are properties of the run, because a result opens an alert even if it has `suppressions`.
  */
 import { hash } from 'node:crypto';
-import { version } from '../shell/version.ts';
+import { version } from '../../shell/version.ts';
 import { fenced } from './job-summary.ts';
 import { type Alert, type Place, type SearchReport, truncate } from './search-report.ts';
 

@@ -11,9 +11,9 @@ import {
 import type { Subject } from '../../simulator/index.ts';
 import { counted, wrapped } from '../shell/report.ts';
 import type { Io } from '../shell/verb.ts';
+import { showEngines, showNotTested, showReview } from '../simulate/simulate-report.ts';
 import type { Layout } from './finding-layout.ts';
 import type { PrintedFindings } from './printed-findings.ts';
-import { showEngines, showNotTested, showReview } from './simulate-report.ts';
 
 const INDENT = '  ';
 const HOW_TO_CHECK_A_FIX = "To check a fix, run its finding's command. --write-test FILE makes it a test.";

@@ -4,9 +4,9 @@ import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { createRepository, validRunOf } from '../../../test/support/repository.ts';
-import { whyNoFence } from '../../services/real-runner/index.ts';
-import { commandIn, ended } from '../testing.ts';
+import { createRepository, validRunOf } from '../../../../test/support/repository.ts';
+import { whyNoFence } from '../../../services/real-runner/index.ts';
+import { commandIn, ended } from '../../testing.ts';
 
 const NAME = 'race:join+join:members';
 const PROGRAM = `export default { entry: './server.cjs', nodes: 2, databases: ['postgres'], setup: './schema.sql', faults: [],
@@ -30,7 +30,7 @@ it('the written tests fail for a race, for half a fix and without a verdict, and
     'api/schema.sql': TABLE,
     'api/test/.keep': '',
   });
-  symlinkSync(fileURLToPath(new URL('../../../node_modules/pg', import.meta.url)), join(root, 'node_modules/pg'));
+  symlinkSync(fileURLToPath(new URL('../../../../node_modules/pg', import.meta.url)), join(root, 'node_modules/pg'));
   const path = (name: string): string => join(root, 'api', name);
   const { started, lightcone } = commandIn(path('.'));
   const runTest = () => ended(spawn(process.execPath, ['--test', 'api/test/races.test.js'], { cwd: root }));

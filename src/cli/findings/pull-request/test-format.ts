@@ -1,7 +1,7 @@
 /** Chooses the runner and the module system of a regression test, from its file name and the packages around it. */
 import { readFileSync } from 'node:fs';
 import { dirname, extname, join } from 'node:path';
-import { usageError } from '../shell/arguments.ts';
+import { usageError } from '../../shell/arguments.ts';
 import { foldersUpFrom } from './repository.ts';
 
 export interface NodeTestFormat {

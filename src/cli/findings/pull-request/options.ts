@@ -1,5 +1,5 @@
 /** The options that `simulate` and `check` share for a pull request. */
-import type { Option } from '../shell/verb.ts';
+import type { Option } from '../../shell/verb.ts';
 
 export const pullRequestOptions: readonly Option[] = [
   { name: 'sarif', kind: 'text', value: 'FILE', summary: 'write the findings as SARIF, for code scanning' },

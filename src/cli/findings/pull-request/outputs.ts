@@ -1,9 +1,9 @@
 /** Adds the outputs for a pull request to the report of `simulate` or `check`: SARIF, annotations, the job summary and the regression test. */
 import { resolve } from 'node:path';
-import { type Arguments, usageError } from '../shell/arguments.ts';
-import { isOnGitHub } from '../shell/github.ts';
-import { refuseUnwritable } from '../shell/output-file.ts';
-import type { Annotation, Io, PendingReport } from '../shell/verb.ts';
+import { type Arguments, usageError } from '../../shell/arguments.ts';
+import { isOnGitHub } from '../../shell/github.ts';
+import { refuseUnwritable } from '../../shell/output-file.ts';
+import type { Annotation, Io, PendingReport } from '../../shell/verb.ts';
 import { renderJobSummary } from './job-summary.ts';
 import { renderRegressionTest } from './regression-test.ts';
 import { repositoryRoot } from './repository.ts';

@@ -1,9 +1,9 @@
 /** The sentences about a search that the command and `checkProgram` both print. */
 
-import { oneLine, plural } from '../../../../verdicts/report/index.ts';
-import { type ComparisonCoverage, headlineOf, type ReviewItem } from '../../../race-search/index.ts';
-import { describeRollouts } from '../rollouts/rollout-coverage.ts';
-import type { SearchOutcome } from './outcome.ts';
+import { oneLine, plural } from '../../verdicts/report/index.ts';
+import { type ComparisonCoverage, headlineOf, type ReviewItem } from '../race-search/index.ts';
+import type { SearchOutcome } from '../simulated-runner/search/findings/outcome.ts';
+import { describeRollouts } from '../simulated-runner/search/rollouts/rollout-coverage.ts';
 
 export function describeComparison({
   operations,

@@ -1,5 +1,5 @@
 /** A search as Markdown for the page of a GitHub job. All text of a service is in code spans or blocks, where nothing is markup or a link. */
-import { counted } from '../shell/report.ts';
+import { counted } from '../../shell/report.ts';
 import { type Alert, type SearchReport, truncate } from './search-report.ts';
 
 /** With these limits a summary stays below GitHub's 1 MiB, also at three bytes for each character. */

@@ -2,12 +2,12 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { createRepository, validRunOf, workIn } from '../../../test/support/repository.ts';
-import type { DescribedFinding, Remedy } from '../../services/race-search/index.ts';
-import { parseArguments } from '../shell/arguments.ts';
-import { deliverReport } from '../shell/supervision/handover.ts';
-import { simulateVerb } from '../simulate/simulate.ts';
-import { recordingIo } from '../testing.ts';
+import { createRepository, validRunOf, workIn } from '../../../../test/support/repository.ts';
+import type { DescribedFinding, Remedy } from '../../../services/race-search/index.ts';
+import { parseArguments } from '../../shell/arguments.ts';
+import { deliverReport } from '../../shell/supervision/handover.ts';
+import { simulateVerb } from '../../simulate/simulate.ts';
+import { recordingIo } from '../../testing.ts';
 import { checkOutputFiles, withPullRequestOutputs } from './outputs.ts';
 import type { EndedSearch, LocatedStep } from './search-report.ts';
 import { testFormatOf } from './test-format.ts';

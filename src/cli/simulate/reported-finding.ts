@@ -7,10 +7,10 @@ import type { RealFinding } from '../../services/real-runner/index.ts';
 import { type ExplainedRun, ownOperationsOf, type SearchedProgram } from '../../services/simulated-runner/index.ts';
 import { type PageCommand, plural, withoutControls } from '../../verdicts/report/index.ts';
 import { packReport } from '../../verdicts/report/node/index.ts';
-import type { ReportedFinding } from '../simulate/findings-json.ts';
+import { explainTimeline } from '../check/program/timeline-steps.ts';
+import type { ReportedFinding } from '../findings/json.ts';
+import type { ShownFinding } from '../findings/page/findings-page.ts';
 import { furtherCommands, type Invocation } from '../simulate/program-commands.ts';
-import type { ShownFinding } from './findings-page.ts';
-import { explainTimeline } from './timeline-steps.ts';
 
 const AGAIN = 'Again, or after a fix';
 

@@ -5,8 +5,8 @@ import type { DescribedFinding } from '../../services/race-search/index.ts';
 import { describeReviewItem, outcomeLines, type SearchOutcome } from '../../services/simulated-runner/index.ts';
 import type { Conclusion } from '../../verdicts/checkers/index.ts';
 import { type CheckOutcome, renderJunitSuite } from '../../verdicts/report/index.ts';
-import type { ReportedFinding } from './findings-json.ts';
-import { HOW_TO_SETTLE } from './simulate-report.ts';
+import { HOW_TO_SETTLE } from '../simulate/simulate-report.ts';
+import type { ReportedFinding } from './json.ts';
 
 /** A search of either runner, with its verdict. */
 export type JudgedSearch<Found = unknown> = SearchOutcome<Found> & { readonly result: Conclusion };

@@ -1,6 +1,6 @@
 /** For tests: reads the data of a page of findings without a browser. */
 import { gunzipSync } from 'node:zlib';
-import type { FindingsPage } from '../../verdicts/report/index.ts';
+import type { FindingsPage } from '../../../verdicts/report/index.ts';
 
 export const readFindingsPage = (html: string): FindingsPage => JSON.parse(/id="report-data">([^<]*)/.exec(html)?.[1] ?? '');
 
