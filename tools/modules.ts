@@ -75,6 +75,7 @@ const LAYERS: { readonly [module: string]: number } = {
   'services/race-search': 8,
   'services/recording': 8,
   'services/definition': 9,
+  'services/findings': 10,
   'services/real-runner': 11,
   'services/simulated-runner': 11,
   'services/key-value-check': 12,
@@ -96,6 +97,7 @@ export const FOLDER_LAYERS: { readonly [module: string]: readonly string[] } = {
 /** The modules that work on real processes. None imports the simulator, not even through another module. */
 export const WITHOUT_SIMULATOR: readonly string[] = [
   'services/real-runner',
+  'services/findings',
   'services/definition',
   'services/race-search',
   'services/recording',

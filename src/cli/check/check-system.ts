@@ -21,10 +21,10 @@ import { workloadNamed, workloads } from '../../verdicts/workloads/index.ts';
 import { type Arguments, suggestion, usageError } from '../shell/arguments.ts';
 import { parseTime, timeLeft } from '../shell/duration.ts';
 import { refuseUnwritable, writeOutput } from '../shell/output-file.ts';
+import { protocolNames } from '../shell/protocol-names.ts';
 import { annotate, fitted, inColumns, summarise, verbatim, wrapped } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';
 import type { Io } from '../shell/verb.ts';
-import { protocolNames } from '../simulate/protocols.ts';
 import { attachmentOf, calmScenario, rerunOptions } from './attach.ts';
 import { nemesisOf } from './own-network.ts';
 

@@ -2,8 +2,9 @@
  * Lays out one finding for `simulate` and `check`: its harm, what differs, its cause or its run, and its remedies.
  * Without `--verbose` it fits a screen, together with the commands that follow it.
  */
+
+import { causeLines, remedyLines, sortRemedies } from '../../services/findings/index.ts';
 import { type DescribedFinding, hasPendingRemedy, headlineOf, type Remedy } from '../../services/race-search/index.ts';
-import { causeLines, remedyLines, sortRemedies } from '../../services/simulated-runner/index.ts';
 import { cutTo, firstLines, wrap } from '../../verdicts/report/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import type { Io } from '../shell/verb.ts';

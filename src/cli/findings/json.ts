@@ -1,6 +1,8 @@
 /** The fields of `--json` for the findings of a program with `operations`. */
+
+import type { SearchOutcome } from '../../services/findings/index.ts';
 import { acceptLine, type DescribedFinding, headlineOf, type Remedy, type ReviewItem } from '../../services/race-search/index.ts';
-import { type ExplainedFinding, type SearchedProgram, type SearchOutcome, setupLinesOf } from '../../services/simulated-runner/index.ts';
+import { type ExplainedFinding, type SearchedProgram, setupLinesOf } from '../../services/simulated-runner/index.ts';
 
 export interface ReportedFinding extends ExplainedFinding {
   /** The command that repeats it. */

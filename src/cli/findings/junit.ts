@@ -1,15 +1,11 @@
 /** The file of `--junit` for the search of a program. */
 
 import { forPrinting, type Redactor, redactValue } from '../../services/definition/index.ts';
+import { describeReviewItem, type JudgedSearch, outcomeLines } from '../../services/findings/index.ts';
 import type { DescribedFinding } from '../../services/race-search/index.ts';
-import { describeReviewItem, outcomeLines, type SearchOutcome } from '../../services/simulated-runner/index.ts';
-import type { Conclusion } from '../../verdicts/checkers/index.ts';
 import { type CheckOutcome, renderJunitSuite } from '../../verdicts/report/index.ts';
 import { HOW_TO_SETTLE } from '../simulate/simulate-report.ts';
 import type { ReportedFinding } from './json.ts';
-
-/** A search of either runner, with its verdict. */
-export type JudgedSearch<Found = unknown> = SearchOutcome<Found> & { readonly result: Conclusion };
 
 type WrittenFinding = Pick<ReportedFinding, 'text'> & { readonly finding: DescribedFinding };
 

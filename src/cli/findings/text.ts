@@ -1,13 +1,8 @@
 /** The findings of a program in the terminal. */
+
+import { outcomeLines, placesOfCause, remedyLines, reviewCount, type SearchOutcome } from '../../services/findings/index.ts';
 import { acceptLine, type DescribedFinding, headlineOf } from '../../services/race-search/index.ts';
-import {
-  type Finding,
-  outcomeLines,
-  placesOfCause,
-  remedyLines,
-  reviewCount,
-  type SearchOutcome,
-} from '../../services/simulated-runner/index.ts';
+import type { Finding } from '../../services/simulated-runner/index.ts';
 import type { Subject } from '../../simulator/index.ts';
 import { counted, wrapped } from '../shell/report.ts';
 import type { Io } from '../shell/verb.ts';

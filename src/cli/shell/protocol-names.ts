@@ -1,4 +1,4 @@
-/** The names of the protocols in `protocols.ts`, apart from them, so that simulating a program does not load them. */
+/** The names of the protocols in `simulate/protocols.ts`, apart from them, so that testing a program does not load them. */
 export const protocolNames: readonly string[] = [
   'raft',
   'paxos',

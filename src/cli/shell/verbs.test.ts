@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { byLevel } from '../../../test/support/level.ts';
-import { untilMs } from '../simulate/seeds-asked.ts';
+import { untilMs } from '../findings/search-options.ts';
 import { rerunOf as again, runInProcess as lightcone, recordingIo } from '../testing.ts';
 import { run } from './main.ts';
 import { rerunCommand } from './rerun.ts';

@@ -1,6 +1,6 @@
 /** What the options of `simulate` ask of the search of a program. */
 import { ownOperationsOf, parseShard, type SearchedProgram } from '../../services/simulated-runner/index.ts';
-import { type Arguments, suggestion, usageError } from '../shell/arguments.ts';
+import { type Arguments, usageError } from '../shell/arguments.ts';
 import { LAST_SEED, type SeedsAsked } from './seeds-asked.ts';
 
 /** The time that a program with `operations` has to be covered, unless the options say otherwise. */
@@ -11,20 +11,6 @@ export interface SearchAsked extends SeedsAsked {
   readonly skipComparison: boolean;
   readonly only: string | undefined;
   readonly untilCovered: boolean;
-}
-
-/** The value of `--faults`: all, none, or kinds joined by commas. */
-export function faultsAsked<Kind extends string>(text: string | undefined, kinds: readonly Kind[]): readonly Kind[] | undefined {
-  if (text === undefined || text === 'all') return undefined;
-  if (text === 'none') return [];
-  return text.split(',').map((kind) => {
-    const found = kinds.find((name) => name === kind.trim());
-    if (found === undefined)
-      throw usageError(`--faults does not know ${JSON.stringify(kind)}; ${suggestion(kind, ['all', 'none', ...kinds], Infinity)}`, {
-        kind,
-      });
-    return found;
-  });
 }
 
 /** `what` names the protocol or the key-value program. */

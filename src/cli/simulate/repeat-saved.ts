@@ -1,13 +1,15 @@
 /** `lightcone simulate FILE --scenario SAVED` repeats a run of a program that `--save` wrote. */
+
 import { exitCodes } from '../../base/core/index.ts';
 import { readReplayFile } from '../../clusters/suites/index.ts';
+import { FindingList, reviewCount } from '../../services/findings/index.ts';
 import {
   checkSavedServers,
   compareAgain,
   enginesOfPlan,
   explainFindings,
   explainRun,
-  FindingList,
+  type Finding,
   inTurn,
   isComparisonPlan,
   ownOperationsOf,
@@ -15,7 +17,6 @@ import {
   type ReleaseOptions,
   redactRun,
   releaseOfSavedRun,
-  reviewCount,
   type SearchedProgram,
 } from '../../services/simulated-runner/index.ts';
 import type { ReplayFile } from '../../simulator/index.ts';
@@ -51,7 +52,7 @@ async function repeatComparison(file: string, simulated: SearchedProgram, saved:
   const strict = isStrict(saved, args);
   const rerun = rerunCommand(['simulate', file], { scenario: args.text('scenario'), strict, 'upgrade-from': args.text('upgrade-from') });
   const compared = await compareAgain(simulated, saved.plan, strict);
-  const list = new FindingList(simulated);
+  const list = new FindingList<Finding>(simulated);
   for (const finding of compared.findings) list.add(finding);
   for (const item of compared.review ?? []) list.addToReview(item);
   const { sorted: findings, accepted, review } = list;

@@ -5,8 +5,8 @@
 
 import { exitCodes } from '../../base/core/index.ts';
 import { redactorOf } from '../../services/definition/index.ts';
+import { causeKeyOf } from '../../services/findings/index.ts';
 import {
-  causeKeyOf,
   type ExplainedFinding,
   explainFinding,
   type Finding,

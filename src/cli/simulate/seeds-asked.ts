@@ -1,6 +1,8 @@
 /** Which seeds `simulate` runs, for how long, and in how many threads. */
+
 import { availableParallelism } from 'node:os';
 import { parseShard, seedsOfShard } from '../../services/simulated-runner/index.ts';
+import { untilMs } from '../findings/search-options.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 
 export const LAST_SEED = 4_294_967_295;
@@ -16,16 +18,6 @@ export interface SeedsAsked {
   /** The limit is the default one, so a search that reaches it says so. */
   readonly isDefaultLimit: boolean;
   readonly threads: number;
-}
-
-/** `90s`, `10m`, `2h`, or a number of seconds. `violation` gives Infinity. */
-export function untilMs(text: string): number {
-  if (text === 'violation') return Number.POSITIVE_INFINITY;
-  const [, number = '', unit = 's'] = /^([0-9]+(?:\.[0-9]+)?)(ms|s|m|h)?$/.exec(text) ?? [];
-  const value = Number(number) * { ms: 1, s: 1000, m: 60_000, h: 3_600_000 }[unit as 'ms' | 's' | 'm' | 'h'];
-  if (number === '' || value <= 0)
-    throw usageError(`--until takes a time such as 90s or 10m, \`violation\` or \`covered\`, not ${JSON.stringify(text)}`, { given: text });
-  return value;
 }
 
 /** The part of the seeds that `--shard` asks for, or all of them. */

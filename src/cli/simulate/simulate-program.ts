@@ -11,12 +11,12 @@ import {
   redactError,
   redactorOf,
 } from '../../services/definition/index.ts';
+import { outcomeLines } from '../../services/findings/index.ts';
 import {
   applicableFaults,
   type Finding,
   inTurn,
   type JudgedProgram,
-  outcomeLines,
   ownOperationsOf,
   type ReleaseOptions,
   type SearchedProgram,

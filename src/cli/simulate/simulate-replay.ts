@@ -1,7 +1,8 @@
 /** `lightcone simulate --scenario FILE` for a file that `--save` wrote: repeats that run step by step. */
 
 import { exitCodes } from '../../base/core/index.ts';
-import { type ExplainedRun, reviewCount, type SearchOutcome } from '../../services/simulated-runner/index.ts';
+import { reviewCount, type SearchOutcome } from '../../services/findings/index.ts';
+import type { ExplainedRun } from '../../services/simulated-runner/index.ts';
 import { type JudgedRun, type ReplayFile, type Subject, simulate, withoutFacts } from '../../simulator/index.ts';
 import { type Conclusion, conclude } from '../../verdicts/checkers/index.ts';
 import { reviewJson } from '../findings/json.ts';

@@ -1,16 +1,14 @@
 /** The output of `simulate`: a pass with its coverage, or a failure that was shrunk and is explained. */
 
 import type { SmallFailure } from '../../clusters/suites/index.ts';
+import { describeReviewItem, howToSettle, reviewCount } from '../../services/findings/index.ts';
 import type { ReviewItem } from '../../services/race-search/index.ts';
 import {
-  describeReviewItem,
   type ExplainedRun,
   effectLines,
   type FaultCoverage,
-  howToSettle,
   type ReplicaCoverage,
   replicaLines,
-  reviewCount,
 } from '../../services/simulated-runner/index.ts';
 import { type CampaignResult, type Failure, failureStory, leaderGoals, type Subject, storyOf } from '../../simulator/index.ts';
 import { type Conclusion, conclude } from '../../verdicts/checkers/index.ts';

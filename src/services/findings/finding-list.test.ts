@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest';
-import type { Finding } from '../simulated-runner/search/finding.ts';
-import type { SearchedProgram } from '../simulated-runner/search/searched-program.ts';
+import type { DescribedFinding } from '../race-search/index.ts';
 import { FindingList } from './finding-list.ts';
 
-const listOf = (accept = {}): FindingList => new FindingList({ program: { operations: {}, accept } } as unknown as SearchedProgram);
+type Finding = DescribedFinding & { readonly origin: 'seed' | 'comparison' };
+
+const listOf = (accept = {}): FindingList<Finding> => new FindingList({ program: { name: 'shop', accept } });
 const deadlock = (origin: Finding['origin'], name: string, ...deadlockTables: string[]): Finding =>
   ({ origin, name, kind: 'error', deadlockTables }) as unknown as Finding;
 const OF_SEED = deadlock('seed', 'error:deadlock:orders', 'postgres orders', 'postgres stock');

@@ -3,8 +3,7 @@
 import { oneLine } from '../../verdicts/report/index.ts';
 import { namesInFinding, type PublicNames, publicNamesOf, redactValue } from '../definition/index.ts';
 import { acceptedReason, type DescribedFinding, findingKinds, type ReviewItem, unusedEntries } from '../race-search/index.ts';
-import type { Finding } from '../simulated-runner/search/finding.ts';
-import type { AcceptedFinding } from '../simulated-runner/search/findings/outcome.ts';
+import type { AcceptedFinding } from './outcome.ts';
 
 type Tables = readonly string[] | undefined;
 
@@ -28,7 +27,7 @@ function withSingleLines<Found extends DescribedFinding>(finding: Found): Found 
 type Accepting = { readonly name: string; readonly accept?: { readonly [name: string]: string } };
 
 /** A finding without an `origin` comes from the comparison. */
-export class FindingList<Listed extends DescribedFinding & Partial<Pick<Finding, 'origin'>> = Finding> {
+export class FindingList<Listed extends DescribedFinding & { readonly origin?: 'seed' | 'comparison' }> {
   readonly #accept: { readonly [name: string]: string };
   readonly #onFinding: ((finding: Listed) => void) | undefined;
   readonly #publicNames: PublicNames;

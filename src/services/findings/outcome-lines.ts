@@ -1,9 +1,8 @@
-/** The sentences about a search that the command and `checkProgram` both print. */
+/** The sentences about a search that the commands and `checkProgram` print. */
 
 import { oneLine, plural } from '../../verdicts/report/index.ts';
 import { type ComparisonCoverage, headlineOf, type ReviewItem } from '../race-search/index.ts';
-import type { SearchOutcome } from '../simulated-runner/search/findings/outcome.ts';
-import { describeRollouts } from '../simulated-runner/search/rollouts/rollout-coverage.ts';
+import type { RolloutCoverage, SearchOutcome } from './outcome.ts';
 
 export function describeComparison({
   operations,
@@ -23,6 +22,18 @@ export function describeComparison({
     ...(redeliveries === undefined || redeliveries.total === 0 ? [] : [`${redeliveries.done} of ${redeliveries.total} delivered again`]),
     plural(experiments, 'experiment'),
   ].join(', ');
+}
+
+function describeRollouts({ from, migrations, seeds, operations, notes }: RolloutCoverage): readonly string[] {
+  const only = (['new', 'old'] as const).flatMap((release) =>
+    operations[release].length === 0 ? [] : [`only the ${release} release has ${operations[release].join(', ')}`],
+  );
+  return [
+    `${plural(seeds.all, 'rollout')} from ${from}: ${seeds.mixed} with both releases at once, ${seeds.rolledBack} with a rollback`,
+    migrations.length === 0 ? 'no migrations run before the first instance is replaced' : `migrations under load: ${migrations.join(', ')}`,
+    [`${plural(operations.both.length, 'operation')} compared with each release alone`, ...only].join('; '),
+    ...notes.map((note) => `note: ${note}`),
+  ];
 }
 
 /** One line, whatever line breaks and control characters the user's data has. */
@@ -52,7 +63,7 @@ export function outcomeLines({
   rollouts,
   left,
   error,
-}: SearchOutcome<unknown>): readonly string[] {
+}: SearchOutcome): readonly string[] {
   // Without findings, these are the reason of the verdict.
   const gaps = [
     ...(rollouts?.gaps ?? []).map((gap) => `note: ${gap}`),

@@ -1,7 +1,3 @@
-export { causeLines, placesOfCause } from '../findings/cause-lines.ts';
-export { causeKeyOf, FindingList } from '../findings/finding-list.ts';
-export { describeComparison, describeReviewItem, howToSettle, outcomeLines, reviewCount } from '../findings/outcome-lines.ts';
-export { remedyLines, sortRemedies } from '../findings/remedy-lines.ts';
 export { diagnoseEngine, type EngineDiagnosis, enginesOfPlan } from './databases/databases.ts';
 export { type ReplicaCoverage, replicaLines } from './databases/replicas/coverage.ts';
 export { type ExplainedRun, explainRun } from './explanation/explain-run.ts';
@@ -18,14 +14,7 @@ export { DATA_FOLDER } from './runtime/disk/disk.ts';
 export { FRAME_FILES } from './runtime/frame-files.ts';
 export { hasStayedInUtc } from './runtime/time/time-zone.ts';
 export { type CheckProgramOptions, checkProgram } from './search/check-program.ts';
-export {
-  checkOnly,
-  checkOperationCount,
-  compareAgain,
-  interruptionsOf,
-  isComparisonPlan,
-  serveExperiments,
-} from './search/comparison/compare.ts';
+export { compareAgain, isComparisonPlan, serveExperiments } from './search/comparison/compare.ts';
 export type { AskThread, ExperimentThreads, ThreadReply } from './search/comparison/parallel.ts';
 export type { RunnerSettings } from './search/comparison/simulated-runner.ts';
 export { listProject, stampsOf } from './search/distributed/project-files.ts';
@@ -39,7 +28,7 @@ export {
   redactRun,
   unexplainedFinding,
 } from './search/findings/explain-findings.ts';
-export type { JudgedProgram, SearchOutcome } from './search/findings/outcome.ts';
+export type { JudgedProgram } from './search/findings/outcome.ts';
 export { checkSavedServers } from './search/saved-servers.ts';
 export { PROGRAM_SEEDS, searchProgram, searchWith } from './search/search.ts';
 export { ownOperationsOf, type SearchedProgram, searchedProgram } from './search/searched-program.ts';

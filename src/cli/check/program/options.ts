@@ -2,14 +2,13 @@
 
 import { allProgramFaults, type ProgramFault } from '../../../services/definition/index.ts';
 import type { Interruption } from '../../../services/experiments/index.ts';
-import { interruptionsOf } from '../../../services/simulated-runner/index.ts';
+import { interruptionsOf } from '../../../services/findings/index.ts';
 import { pullRequestOptions } from '../../findings/pull-request/options.ts';
+import { faultsAsked, untilMs } from '../../findings/search-options.ts';
 import { type Arguments, usageError } from '../../shell/arguments.ts';
 import { parseTime } from '../../shell/duration.ts';
 import { type Command, commandLine } from '../../shell/rerun.ts';
 import type { Option } from '../../shell/verb.ts';
-import { faultsAsked } from '../../simulate/program-options.ts';
-import { untilMs } from '../../simulate/seeds-asked.ts';
 
 const DEFAULT_LIMIT_MS = 30 * 60_000;
 const MOST_INSTANCES = 15;

@@ -1,9 +1,9 @@
 /** The verdict of a search on real processes. */
 
+import type { JudgedSearch } from '../../../services/findings/index.ts';
+import { FindingList } from '../../../services/findings/index.ts';
 import type { RealFinding, RealProgram, RealResult } from '../../../services/real-runner/index.ts';
-import { FindingList } from '../../../services/simulated-runner/index.ts';
 import { conclude } from '../../../verdicts/checkers/index.ts';
-import type { JudgedSearch } from '../../findings/junit.ts';
 
 export interface Circumstances {
   readonly keepGoing: boolean;

@@ -1,6 +1,7 @@
 /** Describes a search on real processes for the outputs of a pull request. */
+
+import type { JudgedSearch } from '../../../services/findings/index.ts';
 import type { RealFinding } from '../../../services/real-runner/index.ts';
-import type { JudgedSearch } from '../../findings/junit.ts';
 import type { EndedSearch, LocatedStep } from '../../findings/pull-request/search-report.ts';
 import type { Arguments } from '../../shell/arguments.ts';
 import { checkCommand } from './options.ts';

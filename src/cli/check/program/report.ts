@@ -1,12 +1,12 @@
 /** The whole report of a search on real processes, in the forms that `simulate` has: text, JSON, JUnit and HTML. */
 
 import { type Redactor, redactValue } from '../../../services/definition/index.ts';
+import { type JudgedSearch, outcomeLines, reviewCount } from '../../../services/findings/index.ts';
 import type { RealFinding } from '../../../services/real-runner/index.ts';
-import { outcomeLines, reviewCount } from '../../../services/simulated-runner/index.ts';
 import { exitCodeOf, oneLine } from '../../../verdicts/report/index.ts';
 import { findingLines, type Layout, terminalLayout, wholeLayout } from '../../findings/finding-layout.ts';
 import { describedJson, outcomeJson } from '../../findings/json.ts';
-import { findingsJunit, type JudgedSearch } from '../../findings/junit.ts';
+import { findingsJunit } from '../../findings/junit.ts';
 import { findingsHtml } from '../../findings/page/findings-page.ts';
 import type { PrintedFindings } from '../../findings/printed-findings.ts';
 import { withPullRequestOutputs } from '../../findings/pull-request/outputs.ts';

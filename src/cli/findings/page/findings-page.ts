@@ -1,12 +1,12 @@
 /** The file of `--html` for a search of either runner. */
 
 import { type Redactor, redactValue } from '../../../services/definition/index.ts';
+import type { JudgedSearch } from '../../../services/findings/index.ts';
+import { outcomeLines } from '../../../services/findings/index.ts';
 import { acceptLine, type DescribedFinding, headlineOf } from '../../../services/race-search/index.ts';
-import { outcomeLines } from '../../../services/simulated-runner/index.ts';
 import { type Explanation, oneLine, type PageFinding } from '../../../verdicts/report/index.ts';
 import { htmlFindings } from '../../../verdicts/report/node/index.ts';
 import { HOW_TO_SETTLE } from '../../simulate/simulate-report.ts';
-import type { JudgedSearch } from '../junit.ts';
 import { rolesOf } from './step-roles.ts';
 
 /** A finding with what its runner knows. `run` has to be redacted already. */

@@ -2,11 +2,11 @@
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import type { Redactor } from '../../../services/definition/index.ts';
+import type { JudgedSearch } from '../../../services/findings/index.ts';
+import { outcomeLines } from '../../../services/findings/index.ts';
 import type { BlamedStatement, DescribedFinding, Remedy } from '../../../services/race-search/index.ts';
-import { outcomeLines } from '../../../services/simulated-runner/index.ts';
 import { oneLine } from '../../../verdicts/report/index.ts';
 import { type Command, commandLine } from '../../shell/rerun.ts';
-import type { JudgedSearch } from '../junit.ts';
 import { pathWithin } from './repository.ts';
 
 /** A step of a finding's run. `source` is such as `shop.py:31` or `pay (shop.js:31)`. */

@@ -19,7 +19,7 @@ import {
   redactorOf,
   redactValue,
 } from '../../definition/index.ts';
-import { outcomeLines, reviewCount, reviewSection } from '../../findings/outcome-lines.ts';
+import { outcomeLines, reviewCount, reviewSection } from '../../findings/index.ts';
 import type { ReviewItem } from '../../race-search/index.ts';
 import { describeRelease } from '../run/releases/release.ts';
 import { untestedInLatestRun } from '../runtime/container/untested.ts';

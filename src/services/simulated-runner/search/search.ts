@@ -7,8 +7,7 @@ import { checkFields, LightconeError, type OptionFields, pickFields } from '../.
 import { type CampaignResult, evidenceIn, noResults, type Plan, type RunResult } from '../../../simulator/index.ts';
 import { plural } from '../../../verdicts/report/index.ts';
 import { hasComparison } from '../../definition/index.ts';
-import { causeKeyOf, FindingList } from '../../findings/finding-list.ts';
-import { describeComparison } from '../../findings/outcome-lines.ts';
+import { causeKeyOf, describeComparison, FindingList, type RolloutCoverage } from '../../findings/index.ts';
 import { hasPendingRemedy } from '../../race-search/index.ts';
 import { statusOfCode } from '../../wire/index.ts';
 import { Complaints } from '../run/complaints.ts';
@@ -25,7 +24,7 @@ import { findingOfSeed } from './findings/seed-findings.ts';
 import { judgeSearch, verdictOf } from './findings/verdict.ts';
 import { whyNothing } from './nothing-acknowledged.ts';
 import { compareReleases } from './rollouts/mixed-comparison.ts';
-import { type RolloutCoverage, rolloutCoverageOf } from './rollouts/rollout-coverage.ts';
+import { rolloutCoverageOf } from './rollouts/rollout-coverage.ts';
 import { ownOperationsOf, type SearchedProgram } from './searched-program.ts';
 import { CoverageGoal, tooFewSeeds } from './seeds/coverage-goal.ts';
 import { addSeedDeadlocks } from './seeds/seed-deadlocks.ts';
@@ -125,7 +124,7 @@ class Search {
   #isPauseDue = false;
   readonly #elsewhere: Elsewhere | undefined;
   readonly #keepGoing: boolean;
-  readonly #findings: FindingList;
+  readonly #findings: FindingList<Finding>;
   /** Null for a key-value program. */
   readonly #goal: CoverageGoal | null;
   #comparison: SimulatedComparisonResult | undefined;

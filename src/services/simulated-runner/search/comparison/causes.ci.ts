@@ -1,10 +1,12 @@
 /** One finding for each cause, deadlocks, choices and guesses, with a service on PostgreSQL. */
+
 import { writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { OperationContext } from '../../../definition/index.ts';
-import { FindingList } from '../../../findings/finding-list.ts';
+import { FindingList } from '../../../findings/index.ts';
 import { serving, writeService } from '../../testing/scripts.ts';
 import { createFolder, folder } from '../../testing.ts';
+import type { Finding } from '../finding.ts';
 import { searchedProgram } from '../searched-program.ts';
 import { type ComparisonRequest, compareWithSerialRuns } from './compare.ts';
 
@@ -47,7 +49,7 @@ async function compare(handler: string, more: object = {}, request: Partial<Comp
   const services = { api: { entry: writeService(CLIENT + serving(handler)) } };
   const definition = { services, databases: ['postgres'], setup: './schema.sql', faults: [], operations: { pay: post('') }, ...more };
   const program = searchedProgram(definition, 'test', folder);
-  const list = new FindingList(program);
+  const list = new FindingList<Finding>(program);
   const onFinding = list.add.bind(list);
   const result = await compareWithSerialRuns(program, { nodes: 1, faults: [], keepGoing: true, onFinding, ...request });
   for (const item of result.review ?? []) list.addToReview(item);

@@ -2,15 +2,13 @@
 
 import { type Subject, storyOf } from '../../../../simulator/index.ts';
 import { explanationLines, indentRest, oneLine, plural } from '../../../../verdicts/report/index.ts';
-import { causeLines } from '../../../findings/cause-lines.ts';
-import { outcomeLines, reviewSection } from '../../../findings/outcome-lines.ts';
-import { remedyLines } from '../../../findings/remedy-lines.ts';
+import { causeLines, outcomeLines, remedyLines, reviewSection } from '../../../findings/index.ts';
 import { acceptLine, headlineOf } from '../../../race-search/index.ts';
 import type { Finding } from '../finding.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 import { shrinkLimitMs } from '../shrinking.ts';
 import { type ExplainedFinding, explainFindings } from './explain-findings.ts';
-import type { SearchOutcome } from './outcome.ts';
+import type { SimulatedOutcome } from './outcome.ts';
 
 /** The size of the diagram in a message. */
 const DIAGRAM = { rows: 14, width: 100 };
@@ -45,7 +43,7 @@ function describeFinding(subject: Subject, { finding, small, run, cutShort }: Ex
 /** `again` gives the line that repeats a finding. */
 export async function findingsInWords(
   simulated: SearchedProgram,
-  outcome: SearchOutcome,
+  outcome: SimulatedOutcome,
   again: (finding: Finding) => string,
 ): Promise<string> {
   const { findings } = outcome;

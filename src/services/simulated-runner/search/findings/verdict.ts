@@ -9,9 +9,9 @@ import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 import { withFaultEvidence, withoutEmptyRuns, withUnreached } from '../seeds/seed-evidence.ts';
 import { drawSeedPlan, type RunOptions, type SeedsResult } from '../seeds/seeds.ts';
 import type { Confirmations } from './confirmations.ts';
-import type { JudgedProgram, SearchOutcome } from './outcome.ts';
+import type { JudgedProgram, SimulatedOutcome } from './outcome.ts';
 
-export interface EndedSearch extends Omit<SearchOutcome, 'unconfirmed'> {
+export interface EndedSearch extends Omit<SimulatedOutcome, 'unconfirmed'> {
   readonly options: RunOptions;
   readonly firstSeed: number;
   readonly confirmations: Confirmations;
@@ -56,7 +56,7 @@ interface Circumstances {
   readonly needsSeeds: boolean;
 }
 
-export function verdictOf(results: CampaignResult, outcome: SearchOutcome, circumstances: Circumstances): JudgedProgram {
+export function verdictOf(results: CampaignResult, outcome: SimulatedOutcome, circumstances: Circumstances): JudgedProgram {
   const { runs, steps, acknowledged, simulatedUs, coverage, stalled } = results;
   const { seed, gaps, needsFaults, needsSeeds } = circumstances;
   const failures = outcome.findings.map(({ failure }) => failure);

@@ -1,27 +1,12 @@
 /** What the rollouts of a search have tested, and what they could not. */
-import { plural } from '../../../../verdicts/report/index.ts';
+
 import type { ProgramFault } from '../../../definition/index.ts';
+import type { RolloutCoverage } from '../../../findings/index.ts';
 import { goalsWith } from '../../faults/fault-coverage.ts';
 import type { UpgradedProgram } from '../../run/releases/release.ts';
 import { releasesOf } from '../../run/rollout/releases.ts';
 import { ROLLOUT_GOALS, workedGoal } from '../../run/rollout/rollout.ts';
 import type { Baseline } from './baseline.ts';
-
-export interface RolloutCoverage {
-  /** The label of the previous release. */
-  readonly from: string;
-  /** The labels of the steps that ran under load. */
-  readonly migrations: readonly string[];
-  /** The numbers of seeds: in all, with finished migrations, with both releases running at once, and with a rollback. */
-  readonly seeds: { readonly all: number; readonly migrated: number; readonly mixed: number; readonly rolledBack: number };
-  /** The operations that succeed on both releases, and on only one. */
-  readonly operations: { readonly both: readonly string[]; readonly old: readonly string[]; readonly new: readonly string[] };
-  readonly notes: readonly string[];
-  /** Why rollouts without findings are no pass. */
-  readonly gaps: readonly string[];
-  /** The limits of a pass. */
-  readonly notTested: readonly string[];
-}
 
 const RARE = 'rollout: rare ';
 const OF_PREVIOUS = 'rollout: of the previous release ';
@@ -84,16 +69,4 @@ export function rolloutCoverageOf(
         .map((key) => `whether the mix of releases causes "${key}", which came too seldom to tell`),
     ],
   };
-}
-
-export function describeRollouts({ from, migrations, seeds, operations, notes }: RolloutCoverage): readonly string[] {
-  const only = (['new', 'old'] as const).flatMap((release) =>
-    operations[release].length === 0 ? [] : [`only the ${release} release has ${operations[release].join(', ')}`],
-  );
-  return [
-    `${plural(seeds.all, 'rollout')} from ${from}: ${seeds.mixed} with both releases at once, ${seeds.rolledBack} with a rollback`,
-    migrations.length === 0 ? 'no migrations run before the first instance is replaced' : `migrations under load: ${migrations.join(', ')}`,
-    [`${plural(operations.both.length, 'operation')} compared with each release alone`, ...only].join('; '),
-    ...notes.map((note) => `note: ${note}`),
-  ];
 }

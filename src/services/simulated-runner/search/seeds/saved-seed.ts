@@ -1,10 +1,12 @@
 /** Decides how the saved run of a seed is repeated, now that the service or `accept` may have changed. */
+
 import { type Plan, simulate } from '../../../../simulator/index.ts';
-import { FindingList } from '../../../findings/finding-list.ts';
+import type { AcceptedFinding } from '../../../findings/index.ts';
+import { FindingList } from '../../../findings/index.ts';
 import { settingsOf } from '../../run/settings.ts';
 import { inTurn } from '../../run/simulation.ts';
 import { endingAt, type SeenViolation, surviving } from '../../run/violations.ts';
-import type { AcceptedFinding } from '../findings/outcome.ts';
+import type { Finding } from '../finding.ts';
 import { classifyViolation } from '../findings/seed-findings.ts';
 import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 
@@ -19,7 +21,7 @@ export interface RepeatedSeed {
 export async function planOfSavedSeed(simulated: SearchedProgram, saved: Plan): Promise<RepeatedSeed> {
   const unchanged = { plan: saved, accepted: [], endsAtAccepted: false };
   if (settingsOf(saved).survives !== true && Object.keys(ownOperationsOf(simulated)?.accept ?? {}).length === 0) return unchanged;
-  const findings = new FindingList(simulated);
+  const findings = new FindingList<Finding>(simulated);
   const isAccepted = (violation: SeenViolation): boolean => {
     const { name, aliases } = classifyViolation(violation);
     return findings.noteIfAccepted(name, aliases);

@@ -3,7 +3,7 @@
  * is unclear, as after a fault, is a finding, unless the search has seen how the service handles a deadlock on that table.
  */
 import { type CampaignResult, replayOf, simulate } from '../../../../simulator/index.ts';
-import type { FindingList } from '../../../findings/finding-list.ts';
+import type { FindingList } from '../../../findings/index.ts';
 import { deadlocksIn } from '../../run/deadlocks/deadlock-goals.ts';
 import { withSettings } from '../../run/settings.ts';
 import { inTurn } from '../../run/simulation.ts';
@@ -33,7 +33,7 @@ export async function addSeedDeadlocks(
   simulated: SearchedProgram,
   options: RunOptions,
   { seeds, firstRun }: { readonly [runs in 'seeds' | 'firstRun']: Pick<CampaignResult, 'coverage'> },
-  findings: FindingList,
+  findings: FindingList<Finding>,
 ): Promise<void> {
   const ofSeeds = deadlocksIn(seeds.coverage);
   for (const deadlock of [...ofSeeds, ...deadlocksIn(firstRun.coverage)]) {

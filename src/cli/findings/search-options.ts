@@ -1,0 +1,26 @@
+/** Parses the options of a search that `simulate` and `check` share. */
+import { suggestion, usageError } from '../shell/arguments.ts';
+
+/** The value of `--faults`: all, none, or kinds joined by commas. */
+export function faultsAsked<Kind extends string>(text: string | undefined, kinds: readonly Kind[]): readonly Kind[] | undefined {
+  if (text === undefined || text === 'all') return undefined;
+  if (text === 'none') return [];
+  return text.split(',').map((kind) => {
+    const found = kinds.find((name) => name === kind.trim());
+    if (found === undefined)
+      throw usageError(`--faults does not know ${JSON.stringify(kind)}; ${suggestion(kind, ['all', 'none', ...kinds], Infinity)}`, {
+        kind,
+      });
+    return found;
+  });
+}
+
+/** `90s`, `10m`, `2h`, or a number of seconds. `violation` gives Infinity. */
+export function untilMs(text: string): number {
+  if (text === 'violation') return Number.POSITIVE_INFINITY;
+  const [, number = '', unit = 's'] = /^([0-9]+(?:\.[0-9]+)?)(ms|s|m|h)?$/.exec(text) ?? [];
+  const value = Number(number) * { ms: 1, s: 1000, m: 60_000, h: 3_600_000 }[unit as 'ms' | 's' | 'm' | 'h'];
+  if (number === '' || value <= 0)
+    throw usageError(`--until takes a time such as 90s or 10m, \`violation\` or \`covered\`, not ${JSON.stringify(text)}`, { given: text });
+  return value;
+}
