@@ -1,9 +1,11 @@
 /** For tests: an `Io` that records what a verb prints, the example of a service of one's own, and the solver for `planner`. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { LightconeError } from '../base/core/index.ts';
+import type { RealFinding } from '../services/real-runner/index.ts';
 import { run } from './shell/main.ts';
 import type { Io } from './shell/verb.ts';
 
@@ -125,9 +127,11 @@ export function commandIn(folder: string): {
   return { started, lightcone: (line) => started(line).ended, alive };
 }
 
-/** Loaded on demand, because it imports the simulator, which most tests of commands do not need. */
+/** Loaded on demand, because most tests of commands do not need the page. */
 export async function loadFindingsPage() {
-  const { findingsHtml } = await import('./findings/page/findings-page.ts');
-  const { shownReal } = await import('./simulate/reported-finding.ts');
+  const { findingsHtml, shownFinding } = await import('./findings/page/findings-page.ts');
+  const { reportedFinding } = await import('./check/program/report.ts');
+  const shownReal = (finding: RealFinding, rerun: string) =>
+    shownFinding(reportedFinding(finding, rerun, { words: [], options: {} }), true);
   return { findingsHtml, shownReal };
 }

@@ -1,17 +1,8 @@
-/** The fields of `--json` for the findings of a program with `operations`. */
+/** A report as the document of `--json`. */
 
 import type { SearchOutcome } from '../../services/findings/index.ts';
-import { acceptLine, type DescribedFinding, headlineOf, type Remedy, type ReviewItem } from '../../services/race-search/index.ts';
-import { type ExplainedFinding, type SearchedProgram, setupLinesOf } from '../../services/simulated-runner/index.ts';
-
-export interface ReportedFinding extends ExplainedFinding {
-  /** The command that repeats it. */
-  readonly rerun: string;
-  /** Its report as the terminal shows it with `--verbose`. */
-  readonly text: string;
-  /** Its run, packed for the page. Null without `--html`, or if its run was not explained. */
-  readonly page: string | null;
-}
+import { acceptLine, headlineOf, type Remedy, type ReviewItem } from '../../services/race-search/index.ts';
+import type { Report, ReportedFinding, Summary } from './report.ts';
 
 /** JSON is printed at the end, so a pending trial will not come. */
 const remedyJson = ({ kind, status, advice, code, result, query }: Remedy): object => ({
@@ -23,8 +14,7 @@ const remedyJson = ({ kind, status, advice, code, result, query }: Remedy): obje
   query: query ?? null,
 });
 
-/** The fields that `simulate` and `check` both begin a finding with. */
-export function describedJson(finding: DescribedFinding, origin: string, seed: number | null): object {
+export function findingJson({ finding, seed, fields, rerun }: ReportedFinding): object {
   const { name, aliases = [], kind, summary, details, cause = null, remedies = [] } = finding;
   return {
     name,
@@ -35,20 +25,10 @@ export function describedJson(finding: DescribedFinding, origin: string, seed: n
     details,
     cause,
     remedies: remedies.map(remedyJson),
-    origin,
+    origin: seed === null ? 'comparison' : 'seed',
     seed,
     accept: acceptLine(name),
-  };
-}
-
-export function findingJson({ finding, small, run, cutShort, rerun }: Omit<ReportedFinding, 'text' | 'page'>): object {
-  const { origin, failure } = finding;
-  return {
-    ...describedJson(finding, origin, origin === 'seed' ? failure.seed : null),
-    violation: failure.replay.violation,
-    explanation: run?.explanation ?? null,
-    shrinking_cut_short: cutShort !== null,
-    replay: small.replay,
+    ...fields,
     rerun,
   };
 }
@@ -64,7 +44,7 @@ export const reviewJson = (review: readonly ReviewItem[] = []): readonly object[
     accept: acceptLine(name),
   }));
 
-function comparisonJson({ coverage, notes, gaps, notTested, gone }: NonNullable<SearchOutcome<unknown>['comparison']>): object {
+function comparisonJson({ coverage, notes, gaps, notTested, gone }: NonNullable<SearchOutcome['comparison']>): object {
   const { operations, pairs, skippedPairs, triples, retries, redeliveries, experiments } = coverage;
   return {
     operations,
@@ -85,10 +65,10 @@ function rolloutsJson({ seeds: { rolledBack, ...seeds }, notTested, ...rest }: N
   return { ...rest, seeds: { ...seeds, rolled_back: rolledBack }, not_tested: notTested };
 }
 
-/** `findings` are already JSON. */
-export function outcomeJson(outcome: SearchOutcome<unknown>, findings: readonly object[]): object {
+function outcomeJson(outcome: SearchOutcome, findings: readonly ReportedFinding[]): object {
   return {
-    findings,
+    name: findings[0]?.finding.name,
+    findings: findings.map(findingJson),
     review: reviewJson(outcome.review),
     unconfirmed: outcome.unconfirmed.map(({ finding: { name, kind, summary, failure }, reason }) => ({
       name,
@@ -106,8 +86,20 @@ export function outcomeJson(outcome: SearchOutcome<unknown>, findings: readonly 
   };
 }
 
-/** What each step of the program's `setup` ran and skipped. */
-export function setupJson({ program }: SearchedProgram): object {
-  const lines = setupLinesOf(program);
-  return lines.length === 0 ? {} : { setup: lines };
+export const summaryJson = ({ result, engines, isInterrupted, fields, rerun }: Summary, outcome: object = {}): object => ({
+  verdict: result.verdict,
+  reason: result.reason,
+  not_tested: result.notTested,
+  engines,
+  interrupted: isInterrupted,
+  ...fields,
+  ...outcome,
+  rerun,
+});
+
+export function reportJson(report: Report): object {
+  const { judged, findings, hasOperations, failureFields } = report;
+  const hasOutcome = hasOperations || (findings.length === 0 && judged.unconfirmed.length > 0);
+  const outcome = hasOutcome ? outcomeJson(judged, findings) : {};
+  return failureFields === undefined ? summaryJson(report, outcome) : { ...failureFields, ...outcome };
 }

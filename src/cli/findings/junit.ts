@@ -1,13 +1,12 @@
 /** The file of `--junit` for the search of a program. */
 
-import { forPrinting, type Redactor, redactValue } from '../../services/definition/index.ts';
+import { forPrinting, redactValue } from '../../services/definition/index.ts';
 import { describeReviewItem, type JudgedSearch, outcomeLines } from '../../services/findings/index.ts';
-import type { DescribedFinding } from '../../services/race-search/index.ts';
 import { type CheckOutcome, renderJunitSuite } from '../../verdicts/report/index.ts';
-import { HOW_TO_SETTLE } from '../simulate/simulate-report.ts';
-import type { ReportedFinding } from './json.ts';
-
-type WrittenFinding = Pick<ReportedFinding, 'text'> & { readonly finding: DescribedFinding };
+import type { Io } from '../shell/verb.ts';
+import { wholeLayout } from './finding-layout.ts';
+import type { Report } from './report.ts';
+import { findingText, HOW_TO_SETTLE } from './text.ts';
 
 const describeSearch = (searched: JudgedSearch): readonly string[] => [
   ...(searched.result.reason === undefined ? [] : [searched.result.reason]),
@@ -19,28 +18,24 @@ function testCase(check: string, result: Pick<CheckOutcome['result'], 'verdict'>
 }
 
 /** Each finding is a failed test case, and each accepted one and each item to review is skipped. A last case says whether the search was complete. */
-export function findingsJunit(
-  verb: 'simulate' | 'check',
-  file: string,
-  searched: JudgedSearch,
-  reported: readonly WrittenFinding[],
-  seconds: number,
-  redact: Redactor,
-): string {
-  const { result, accepted, left, error, unconfirmed, review = [] } = searched;
-  const failed = reported.map(({ finding: { name, kind, summary, harm = summary }, text }) =>
-    testCase(name, {
+export function findingsJunit(report: Report, io: Io): string {
+  const { verb, file, judged, findings, seconds, redact } = report;
+  const { result, accepted, left, error, unconfirmed, review = [] } = judged;
+  const failed = findings.map((reported, index) => {
+    const { name, kind, summary, harm = summary } = reported.finding;
+    const text = findingText(io, report, reported, `${index + 1} of ${findings.length}`, wholeLayout(io));
+    return testCase(name, {
       verdict: 'violation',
       anomalies: [{ kind, message: harm, operations: [] }],
       counterexample: { operations: [], story: text.split('\n') },
-    }),
-  );
+    });
+  });
   const skipped = accepted.map(({ name, reason }) => testCase(name, { verdict: 'skip', reason: `accepted: ${reason}` }));
   const toReview = review.map((item) =>
     testCase(item.name, { verdict: 'skip', reason: `To review: ${describeReviewItem(item)}\n${HOW_TO_SETTLE}` }),
   );
   const isOpen = result.verdict === 'unknown' || left.length > 0 || error !== undefined || unconfirmed.length > 0;
-  const reason = describeSearch(searched).join('\n');
+  const reason = describeSearch(judged).join('\n');
   const search = { ...testCase('search', { verdict: isOpen ? 'unknown' : 'pass', reason }), durationMs: seconds * 1000 };
   return renderJunitSuite({
     command: `lightcone ${verb}`,

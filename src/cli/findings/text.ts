@@ -1,63 +1,121 @@
-/** The findings of a program in the terminal. */
+/** A report as text for the terminal. */
 
-import { outcomeLines, placesOfCause, remedyLines, reviewCount, type SearchOutcome } from '../../services/findings/index.ts';
-import { acceptLine, type DescribedFinding, headlineOf } from '../../services/race-search/index.ts';
-import type { Finding } from '../../services/simulated-runner/index.ts';
-import type { Subject } from '../../simulator/index.ts';
+import {
+  describeReviewItem,
+  howToSettle,
+  outcomeLines,
+  placesOfCause,
+  remedyLines,
+  reviewCount,
+  type SearchOutcome,
+} from '../../services/findings/index.ts';
+import { acceptLine, type DescribedFinding, headlineOf, type ReviewItem } from '../../services/race-search/index.ts';
+import { notTestedLines } from '../../verdicts/report/index.ts';
 import { counted, wrapped } from '../shell/report.ts';
 import type { Io } from '../shell/verb.ts';
-import { showEngines, showNotTested, showReview } from '../simulate/simulate-report.ts';
-import type { Layout } from './finding-layout.ts';
-import type { PrintedFindings } from './printed-findings.ts';
+import { findingLines, type Layout, runSection, terminalLayout } from './finding-layout.ts';
+import type { Report, ReportedFinding, Summary } from './report.ts';
 
 const INDENT = '  ';
+const BELOW_VERDICT = '        ';
 const HOW_TO_CHECK_A_FIX = "To check a fix, run its finding's command. --write-test FILE makes it a test.";
 
-const foundBy = ({ origin, failure }: Finding): string => (origin === 'seed' ? `seed ${failure.seed}` : 'serial comparison');
+export const howToAccept = ({ name }: DescribedFinding): string => `If this is intended: ${acceptLine(name)}`;
 
-/** One line, as soon as the finding is seen. */
-export const showNotice = (io: Io, finding: Finding): void => io.out(`found ${finding.name} (${foundBy(finding)})`);
-
-export const showAcceptLine = (io: Io, { name }: DescribedFinding): void => io.out(`If this is intended: ${acceptLine(name)}`);
-
-export function showRerun(io: Io, { origin, failure }: Finding, rerun: string): void {
-  io.out(origin === 'seed' ? `Seed ${failure.seed}; again: ${rerun}` : `Again: ${rerun}`);
-}
-
-export function showOutcome(io: Io, outcome: SearchOutcome<unknown>, indent: string): void {
+export function showOutcome(io: Io, outcome: SearchOutcome, indent: string): void {
   for (const line of outcomeLines(outcome)) io.out(wrapped(line, indent, io.width));
 }
 
-export interface Summary<Found> {
-  readonly outcome: SearchOutcome<Found>;
-  readonly printed: PrintedFindings;
-  readonly layout: Layout;
-  rerunOf(finding: Found): string;
-  /** What was searched, such as `50 seeds`. */
-  readonly searched: string;
-  readonly notTested: readonly string[];
-  readonly engines: Subject['engines'];
+export function showNotTested(io: Io, notTested: readonly string[] = [], indent = ''): void {
+  for (const line of notTestedLines(notTested)) io.out(wrapped(line, indent, io.width));
+}
+
+export const HOW_TO_SETTLE = howToSettle('--strict');
+
+/** Outside a terminal each item stays on one line, because scripts search for whole lines. */
+export function showReview(io: Io, review: readonly ReviewItem[] = []): void {
+  if (review.length === 0) return;
+  io.out('To review:');
+  for (const item of review) io.out(`  ${wrapped(describeReviewItem(item), '    ', io.reportWidth).trimStart()}`);
+  io.out(wrapped(HOW_TO_SETTLE, '', io.reportWidth));
+}
+
+export function showEngines(io: Io, engines: Summary['engines'], indent = ''): void {
+  if (engines !== undefined) io.out(wrapped(`databases: ${Object.values(engines).join(', ')}`, indent, io.width));
+}
+
+/** `position` is for example `1`, or in a file `1 of 3`. */
+export function findingText(io: Io, report: Report, reported: ReportedFinding, position: string, layout: Layout): string {
+  const { singleVerdictLines, hasOperations } = report;
+  const { finding, seed, repeats, rerun, furtherCommands } = reported;
+  const run = (most: number): readonly string[] => reported.runLines(io, most);
+  const body =
+    singleVerdictLines === undefined ? findingLines(finding, position, run, layout) : runSection(run, layout, singleVerdictLines);
+  return [
+    body.join('\n'),
+    ...(repeats === undefined ? [] : [`Seen in ${repeats.seen} of ${counted(repeats.tried, 'run')}.`]),
+    ...(hasOperations ? [howToAccept(finding)] : []),
+    seed === null ? `Again: ${rerun}` : `Seed ${seed}; again: ${rerun}`,
+    ...furtherCommands.map(({ label, text }) => `${label}: ${text}`),
+  ].join('\n');
+}
+
+export function showFinding(io: Io, report: Report, reported: ReportedFinding, layout: Layout): void {
+  const text = findingText(io, report, reported, String(report.printed.numberOf(reported.finding, report.judged.findings)), layout);
+  io.out(report.singleVerdictLines === undefined ? `\n${text}` : text);
+}
+
+export function showUnprinted(io: Io, report: Report, layout: Layout): void {
+  for (const reported of report.findings) if (!report.printed.has(reported.finding)) showFinding(io, report, reported, layout);
 }
 
 /** The short list that ends the output, with what has changed since each finding was printed. */
-export function showSummary<Found extends DescribedFinding>(io: Io, summary: Summary<Found>): void {
-  const { outcome, printed, layout, rerunOf, searched, notTested, engines } = summary;
-  const numberOf = (finding: Found): number => printed.numberOf(finding, outcome.findings);
-  io.out(`VIOLATION  ${counted(outcome.findings.length, 'finding')} in ${searched}${reviewCount(outcome.review)}`);
-  for (const finding of outcome.findings.toSorted((a, b) => numberOf(a) - numberOf(b))) {
+function showFindingList(io: Io, { judged, findings, printed, scope, result, engines }: Report, layout: Layout): void {
+  const numberOf = (finding: DescribedFinding): number => printed.numberOf(finding, judged.findings);
+  io.out('');
+  io.out(`VIOLATION  ${counted(findings.length, 'finding')} in ${scope}${reviewCount(judged.review)}`);
+  for (const { finding, rerun } of findings.toSorted((a, b) => numberOf(a.finding) - numberOf(b.finding))) {
     const number = `${INDENT}${numberOf(finding)}. `;
     const indent = ' '.repeat(number.length);
     io.out(number + finding.name);
     io.out(wrapped(headlineOf(finding), indent, io.width));
     const places = placesOfCause(finding);
     if (places.length > 0) io.out(wrapped(`at ${places.join(' and ')}`, indent, io.width));
-    for (const line of printed.changesOf(finding, rerunOf(finding))) io.out(indent + line);
+    for (const line of printed.changesOf(finding, rerun)) io.out(indent + line);
     for (const line of remedyLines(printed.unprintedRemedies(finding, layout), io.width, indent)) io.out(line);
   }
-  for (const line of printed.withdrawnFrom(outcome)) io.out(wrapped(line, INDENT, io.width));
+  for (const line of printed.withdrawnFrom(judged)) io.out(wrapped(line, INDENT, io.width));
   io.out(wrapped(HOW_TO_CHECK_A_FIX, INDENT, io.width));
-  showOutcome(io, outcome, INDENT);
+  showOutcome(io, judged, INDENT);
   showEngines(io, engines, INDENT);
-  showNotTested(io, notTested, INDENT);
-  showReview(io, outcome.review);
+  showNotTested(io, result.notTested, INDENT);
+  showReview(io, judged.review);
+}
+
+/** A pass or an unknown verdict. The search of a protocol has no `outcome`. */
+export function showNoViolation(io: Io, summary: Summary, outcome?: SearchOutcome, withdrawn: readonly string[] = []): void {
+  const { result, scope, shortReason, engines, isIncomplete, limitNote, rerun } = summary;
+  const seen = (outcome?.unconfirmed.length ?? 0) > 0 ? 'a violation that could not be confirmed' : 'no violation';
+  const found = `${seen} in ${scope}${reviewCount(outcome?.review)}`;
+  if (result.verdict === 'pass') io.out(`PASS    ${found}`);
+  else if (shortReason !== undefined) io.out(`UNKNOWN ${shortReason}; ${found}`);
+  else io.out(`UNKNOWN ${wrapped(result.reason ?? '', BELOW_VERDICT, io.width).trimStart()}\n${BELOW_VERDICT}${found}`);
+  for (const line of withdrawn) io.out(wrapped(line, BELOW_VERDICT, io.width));
+  if (outcome !== undefined) showOutcome(io, outcome, BELOW_VERDICT);
+  summary.showStatistics?.(io);
+  showEngines(io, engines, BELOW_VERDICT);
+  showNotTested(io, result.notTested, BELOW_VERDICT);
+  showReview(io, outcome?.review);
+  if (!isIncomplete && limitNote !== undefined) io.out(wrapped(limitNote, '', io.width));
+  io.out(`${isIncomplete ? 'To cover the rest' : 'Again'}: ${rerun}`);
+}
+
+/** All that has not been printed. */
+export function showText(io: Io, report: Report): void {
+  const { judged, printed, args } = report;
+  if (judged.findings.length === 0) return showNoViolation(io, report, judged, printed.withdrawnFrom(judged));
+  const layout = terminalLayout(io, args);
+  showUnprinted(io, report, layout);
+  if (report.singleVerdictLines === undefined) showFindingList(io, report, layout);
+  else showReview(io, judged.review);
 }

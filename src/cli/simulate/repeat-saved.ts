@@ -22,15 +22,15 @@ import {
 import type { ReplayFile } from '../../simulator/index.ts';
 import { findingLines, wholeLayout } from '../findings/finding-layout.ts';
 import { findingJson, reviewJson } from '../findings/json.ts';
-import { showAcceptLine, showOutcome } from '../findings/text.ts';
+import { howToAccept, showEngines, showOutcome, showReview } from '../findings/text.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { annotate, counted } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';
 import type { Io } from '../shell/verb.ts';
 import { refuseOptionsOfOperations } from './program-options.ts';
+import { reportedFinding } from './reported-finding.ts';
 import { runLines } from './run-lines.ts';
 import { runReplay } from './simulate-replay.ts';
-import { showEngines, showReview } from './simulate-report.ts';
 import { releaseAsked, releaseJson, showRelease } from './upgrade-from.ts';
 
 /** Releases that did not save the version ran only on this one. */
@@ -71,7 +71,7 @@ async function repeatComparison(file: string, simulated: SearchedProgram, saved:
       other_node: otherNode,
       name: findings[0]?.name,
       explanation: explained[0]?.run?.explanation,
-      findings: explained.map((one) => findingJson({ ...one, rerun })),
+      findings: explained.map((one) => findingJson(reportedFinding({ file, simulated, args }, one, rerun))),
       review: reviewJson(review),
       accepted,
       rerun,
@@ -83,7 +83,7 @@ async function repeatComparison(file: string, simulated: SearchedProgram, saved:
   for (const [index, one] of explained.entries()) {
     const run = (most: number): readonly string[] => runLines(io, subject, one, most);
     io.out(findingLines(one.finding, `${index + 1} of ${findings.length}`, run, wholeLayout(io)).join('\n'));
-    showAcceptLine(io, one.finding);
+    io.out(howToAccept(one.finding));
   }
   const found = verdict === 'pass' ? 'PASS    no violation in this run' : `VIOLATION  ${counted(findings.length, 'finding')}`;
   io.out(found + reviewCount(review));

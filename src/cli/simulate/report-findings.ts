@@ -13,34 +13,29 @@ import {
   type JudgedProgram,
   ownOperationsOf,
   type SearchedProgram,
+  setupLinesOf,
   shrinkLimitMs,
   unexplainedFinding,
 } from '../../services/simulated-runner/index.ts';
-import { findingLines, type Layout, runSection, terminalLayout, wholeLayout } from '../findings/finding-layout.ts';
-import { findingJson, outcomeJson, type ReportedFinding, setupJson } from '../findings/json.ts';
-import { findingsJunit } from '../findings/junit.ts';
-import { findingsHtml } from '../findings/page/findings-page.ts';
+import { terminalLayout } from '../findings/finding-layout.ts';
 import { PrintedFindings } from '../findings/printed-findings.ts';
 import { withPullRequestOutputs } from '../findings/pull-request/outputs.ts';
-import { showAcceptLine, showOutcome, showRerun, showSummary } from '../findings/text.ts';
+import { renderFiles, showReport } from '../findings/render.ts';
+import type { Report, Summary } from '../findings/report.ts';
+import { showFinding, showOutcome } from '../findings/text.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import { counted } from '../shell/report.ts';
 import { deliverReport, recordOutput } from '../shell/supervision/handover.ts';
 import type { Io, PendingReport } from '../shell/verb.ts';
-import { furtherCommands } from './program-commands.ts';
-import { endedSimulation } from './pull-request.ts';
-import { packRun, shownSimulated } from './reported-finding.ts';
-import { runLines } from './run-lines.ts';
-import { failureJson, howToStepThrough, savedRunText, showReview, showViolation } from './simulate-report.ts';
+import { type Invocation, simulateCommand } from './program-commands.ts';
+import { reportedFinding } from './reported-finding.ts';
+import { failureJson, howToStepThrough, savedRunText, showViolation } from './simulate-report.ts';
 import { releaseJson } from './upgrade-from.ts';
 
-export interface FinishedSearch {
-  readonly file: string;
-  readonly simulated: SearchedProgram;
+export interface FinishedSearch extends Invocation {
   readonly searched: JudgedProgram;
   readonly keepGoing: boolean;
   readonly seconds: number;
-  readonly args: Arguments;
   readonly io: Io;
   rerunOf(finding: Finding): string;
 }
@@ -55,26 +50,6 @@ const isSingle = ({ keepGoing, searched: { findings } }: FinishedSearch): boolea
 const countVerdictLines = (search: FinishedSearch): number =>
   recordOutput(search.io, (io) => announce(search, io)).flatMap(({ text }) => text.split('\n')).length;
 
-function textOf(search: FinishedSearch, explained: ExplainedFinding, position: string, layout: Layout): string {
-  const { simulated, io } = search;
-  const { finding } = explained;
-  const output = recordOutput(io, (text) => {
-    const run = (most: number): readonly string[] => runLines(io, simulated.subject, explained, most);
-    const lines = isSingle(search) ? runSection(run, layout, countVerdictLines(search)) : findingLines(finding, position, run, layout);
-    text.out(lines.join('\n'));
-    if (ownOperationsOf(simulated) !== null) showAcceptLine(text, finding);
-    showRerun(text, finding, search.rerunOf(finding));
-    for (const command of furtherCommands(search, finding)) text.out(`${command.label}: ${command.text}`);
-  });
-  return output.map(({ text }) => text).join('\n');
-}
-
-function showFinding(search: FinishedSearch, io: Io, explained: ExplainedFinding, printed: PrintedFindings, layout: Layout): void {
-  if (search.args.has('json')) return;
-  const text = textOf(search, explained, String(printed.numberOf(explained.finding, search.searched.findings)), layout);
-  io.out(isSingle(search) ? text : `\n${text}`);
-}
-
 /** A job may be stopped while it shrinks, so the verdict comes first. */
 function announce(search: FinishedSearch, io: Io): void {
   const { simulated, searched, args } = search;
@@ -88,16 +63,21 @@ function announce(search: FinishedSearch, io: Io): void {
   }
 }
 
-function violationJson({ simulated, searched }: FinishedSearch, first: ReportedFinding, all: readonly ReportedFinding[]): object {
+/** What each step of the program's `setup` ran and skipped. */
+function setupJson({ program }: SearchedProgram): object {
+  const lines = setupLinesOf(program);
+  return lines.length === 0 ? {} : { setup: lines };
+}
+
+function violationJson({ simulated, searched }: FinishedSearch, first: ExplainedFinding, rerun: string): object {
   const { engines, notTested } = simulated.subject;
   return {
-    ...failureJson(first.finding.failure, first.small, first.rerun, searched.result.runs),
+    ...failureJson(first.finding.failure, first.small, rerun, searched.result.runs),
     ...(engines !== undefined && { engines, not_tested: notTested }),
     ...setupJson(simulated),
     ...releaseJson(simulated),
     shrinking_cut_short: first.cutShort !== null,
     explanation: first.run?.explanation ?? null,
-    ...(ownOperationsOf(simulated) !== null && { name: first.finding.name, ...outcomeJson(searched, all.map(findingJson)) }),
   };
 }
 
@@ -109,55 +89,56 @@ function describeSearch({ searched: { comparison, result }, seconds }: FinishedS
   return `${parts.join(' and ') || 'the first runs'}, in ${seconds.toFixed(1)} s`;
 }
 
-function showEnd(search: FinishedSearch, io: Io, reported: readonly ReportedFinding[], printed: PrintedFindings): void {
-  const { file, simulated, searched, args, rerunOf } = search;
-  if (args.has('json')) io.out(JSON.stringify(violationJson(search, reported[0] as ReportedFinding, reported), null, 2));
-  else if (isSingle(search)) showReview(io, searched.review);
-  else {
-    io.out('');
-    const { notTested } = searched.result;
-    showSummary(io, {
-      outcome: searched,
-      printed,
-      layout: terminalLayout(io, args),
-      rerunOf,
-      searched: describeSearch(search),
-      notTested,
-      engines: simulated.subject.engines,
-    });
-  }
-  const saved = args.text('save');
-  if (saved !== undefined) textIo(io, args).out(howToStepThrough(saved, file));
+export function reportOf(search: FinishedSearch, summary: Summary, printed: PrintedFindings): Report {
+  const { file, simulated, searched, seconds, args } = search;
+  return {
+    ...summary,
+    fields: { ...summary.fields, ...setupJson(simulated), ...releaseJson(simulated) },
+    verb: 'simulate',
+    file,
+    name: simulated.subject.name,
+    hasOperations: ownOperationsOf(simulated) !== null,
+    judged: searched,
+    findings: [],
+    printed,
+    seconds,
+    only: args.has('only') ? simulateCommand(search, { only: args.text('only') }) : undefined,
+    args,
+    redact: redactorOf(simulated.program),
+  };
 }
 
-function filesOf(
-  { file, simulated, searched, seconds, args }: FinishedSearch,
-  reported: readonly ReportedFinding[],
-): PendingReport['files'] {
-  const redact = redactorOf(simulated.program);
-  const { replay } = (reported[0] as ReportedFinding).small;
-  const renderers = {
-    save: () => savedRunText({ ...replay, node: process.version, ...(args.has('strict') && { strict: true }) }),
-    junit: () => findingsJunit('simulate', file, searched, reported, seconds, redact),
-    html: () =>
-      findingsHtml(
-        simulated.subject.name,
-        searched,
-        reported.map((each) => shownSimulated({ file, simulated, args }, each)),
-        redact,
-      ),
+function violationReport(search: FinishedSearch, explained: readonly ExplainedFinding[], printed: PrintedFindings): Report {
+  const { simulated, searched, io, rerunOf } = search;
+  const first = explained[0] as ExplainedFinding;
+  const summary: Summary = {
+    result: searched.result,
+    exit: exitCodes.violation,
+    scope: describeSearch(search),
+    isInterrupted: io.signal.aborted,
+    engines: simulated.subject.engines,
+    rerun: rerunOf(first.finding),
+    isIncomplete: searched.left.length > 0,
+    fields: {},
   };
-  return Object.entries(renderers).flatMap(([option, render]) => {
-    const path = args.text(option);
-    return path === undefined ? [] : [{ path, content: render() }];
-  });
+  return {
+    ...reportOf(search, summary, printed),
+    findings: explained.map((each) => reportedFinding(search, each, rerunOf(each.finding))),
+    singleVerdictLines: isSingle(search) ? countVerdictLines(search) : undefined,
+    failureFields: violationJson(search, first, summary.rerun),
+  };
+}
+
+/** The file of `--save`, if the user has asked for it. */
+function savedRunFiles({ small }: ExplainedFinding, args: Arguments): PendingReport['files'] {
+  const path = args.text('save');
+  if (path === undefined) return [];
+  return [{ path, content: savedRunText({ ...small.replay, node: process.version, ...(args.has('strict') && { strict: true }) }) }];
 }
 
 export class FindingsReport {
   readonly printed = new PrintedFindings();
   readonly #explainedByCause = new Map<string, ExplainedFinding>();
-  /** A page is costly, and most hand-overs change only one finding. */
-  readonly #pages = new WeakMap<Finding, string>();
   #shrinkMsLeft = shrinkLimitMs();
   #isAnnounced = false;
 
@@ -181,9 +162,10 @@ export class FindingsReport {
     this.#explainedByCause.set(causeKeyOf(finding), explained);
     const layout = terminalLayout(io, search.args, !this.#isAnnounced);
     this.printed.add(finding, layout);
+    const report = violationReport(search, this.#explainedFindings(search), this.printed);
     // Nothing slow may come between printing and handing over, or an interruption would print the finding again.
     const rest = this.#rest(search);
-    showFinding(search, io, explained, this.printed, layout);
+    if (!search.args.has('json')) showFinding(io, report, reportedFinding(search, explained, search.rerunOf(finding)), layout);
     io.handOver?.(rest);
   }
 
@@ -200,33 +182,25 @@ export class FindingsReport {
     return io.handOver === undefined ? deliverReport(this.#rest(search), io) : rest.exit;
   }
 
-  /** All that has not been printed, and the files. */
-  #rest(search: FinishedSearch): PendingReport {
-    const reported = search.searched.findings.map((finding) => this.#describe(search, finding));
-    const output = recordOutput(search.io, (io) => {
-      if (!this.#isAnnounced) announce(search, io);
-      for (const each of reported)
-        if (!this.printed.has(each.finding)) showFinding(search, io, each, this.printed, terminalLayout(io, search.args));
-      showEnd(search, io, reported, this.printed);
-    });
-    const report = { output, files: filesOf(search, reported), exit: exitCodes.violation };
-    return withPullRequestOutputs(report, endedSimulation(search, search.searched, reported), search.args, search.io);
+  /** Each finding with its latest name and details, which may have changed since it was explained. */
+  #explainedFindings({ simulated, searched }: FinishedSearch): readonly ExplainedFinding[] {
+    return searched.findings.map((finding) => ({
+      ...(this.#explainedByCause.get(causeKeyOf(finding)) ?? unexplainedFinding(simulated, finding)),
+      finding,
+    }));
   }
 
-  /** The finding with its latest name and details, for JSON and the files. */
-  #describe(search: FinishedSearch, finding: Finding): ReportedFinding {
-    const { simulated, searched, args } = search;
-    const explained = { ...(this.#explainedByCause.get(causeKeyOf(finding)) ?? unexplainedFinding(simulated, finding)), finding };
-    const text = textOf(
-      search,
-      explained,
-      `${searched.findings.indexOf(finding) + 1} of ${searched.findings.length}`,
-      wholeLayout(search.io),
-    );
-    const described = { ...explained, rerun: search.rerunOf(finding), text };
-    if (!args.has('html')) return { ...described, page: null };
-    const page = this.#pages.get(finding) ?? packRun(simulated, described);
-    if (page !== null) this.#pages.set(finding, page);
-    return { ...described, page };
+  /** All that has not been printed, and the files. */
+  #rest(search: FinishedSearch): PendingReport {
+    const { file, args, io } = search;
+    const explained = this.#explainedFindings(search);
+    const report = violationReport(search, explained, this.printed);
+    const saved = savedRunFiles(explained[0] as ExplainedFinding, args);
+    const output = recordOutput(io, (recorded) => {
+      if (!this.#isAnnounced) announce(search, recorded);
+      showReport(recorded, report);
+      for (const { path } of saved) textIo(recorded, args).out(howToStepThrough(path, file));
+    });
+    return withPullRequestOutputs({ output, files: [...saved, ...renderFiles(report, io)], exit: report.exit }, report, args, io);
   }
 }

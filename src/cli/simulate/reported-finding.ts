@@ -1,20 +1,13 @@
-/** What each runner adds to a finding on the page. */
+/** What the simulator adds to a finding in a report. */
 
 import { explainedDocument } from '../../clusters/suites/index.ts';
 import { redactorOf, redactValue } from '../../services/definition/index.ts';
-import { acceptLine } from '../../services/race-search/index.ts';
-import type { RealFinding } from '../../services/real-runner/index.ts';
-import { type ExplainedRun, ownOperationsOf, type SearchedProgram } from '../../services/simulated-runner/index.ts';
-import { type PageCommand, plural, withoutControls } from '../../verdicts/report/index.ts';
+import type { ExplainedFinding, ExplainedRun, Finding, SearchedProgram } from '../../services/simulated-runner/index.ts';
+import { type ExplainedStep, withoutControls } from '../../verdicts/report/index.ts';
 import { packReport } from '../../verdicts/report/node/index.ts';
-import { explainTimeline } from '../check/program/timeline-steps.ts';
-import type { ReportedFinding } from '../findings/json.ts';
-import type { ShownFinding } from '../findings/page/findings-page.ts';
-import { furtherCommands, type Invocation } from '../simulate/program-commands.ts';
-
-const AGAIN = 'Again, or after a fix';
-
-const acceptCommand = (name: string): PageCommand => ({ label: 'If this is intended', text: acceptLine(name) });
+import type { LocatedStep, ReportedFinding } from '../findings/report.ts';
+import { fixCheckOf, furtherCommands, type Invocation } from './program-commands.ts';
+import { runLines } from './run-lines.ts';
 
 /** In an experiment, this client reads and restores the databases. */
 const OWN_CLIENT = 'c1';
@@ -25,38 +18,41 @@ const withoutOwnMessages = (run: ExplainedRun): ExplainedRun => ({
 });
 
 /** The data for the diagram, the timeline and the logs. Null if the run was not explained. */
-export function packRun(
-  { subject, program }: SearchedProgram,
-  { finding, small, run, rerun }: Omit<ReportedFinding, 'page'>,
-): string | null {
+function packRun({ subject, program }: SearchedProgram, { finding, small, run }: ExplainedFinding, rerun: string): string | null {
   if (run === null) return null;
   const redact = redactorOf(program);
   const shown = finding.origin === 'seed' ? run : withoutOwnMessages(run);
   return packReport(explainedDocument(subject, small, shown, rerun), (data) => redactValue(data, (text) => withoutControls(redact(text))));
 }
 
-export function shownSimulated(invocation: Invocation, { finding, run, cutShort, rerun, page }: ReportedFinding): ShownFinding {
-  return {
-    finding,
-    explanation: run?.explanation ?? null,
-    notes: cutShort === null ? [] : [cutShort],
-    commands: [
-      { label: finding.origin === 'seed' ? 'Again' : AGAIN, text: rerun },
-      ...furtherCommands(invocation, finding),
-      ...(ownOperationsOf(invocation.simulated) === null ? [] : [acceptCommand(finding.name)]),
-    ],
-    isOfSeed: finding.origin === 'seed',
-    run: page,
-  };
+/** A crash comes first, then the steps that conflict or fail. Among equals, the last step is likeliest to have done the damage. */
+function locateSteps(steps: readonly ExplainedStep[]): readonly LocatedStep[] {
+  const relevanceOf = ({ kind, conflicts, failed }: ExplainedStep): number => (kind === 'crash' ? 2 : Number(conflicts || failed));
+  return steps
+    .toReversed()
+    .sort((a, b) => relevanceOf(b) - relevanceOf(a))
+    .flatMap(({ text, code }) => code.map((source) => ({ text, source })));
 }
 
-export function shownReal(finding: RealFinding, rerun: string): ShownFinding {
+/** Packing is costly, and most hand-overs change only one finding. */
+const packedRuns = new WeakMap<Finding, string>();
+
+export function reportedFinding(invocation: Invocation, explained: ExplainedFinding, rerun: string): ReportedFinding {
+  const { finding, small, run, cutShort } = explained;
+  const explanation = run?.explanation ?? null;
   return {
     finding,
-    explanation: explainTimeline(finding),
-    notes: [`Seen in ${finding.repeats.seen} of ${plural(finding.repeats.tried, 'run')} on real processes.`],
-    commands: [{ label: AGAIN, text: rerun }, acceptCommand(finding.name)],
-    isOfSeed: false,
-    run: null,
+    seed: finding.origin === 'seed' ? finding.failure.seed : null,
+    rerun,
+    furtherCommands: furtherCommands(invocation, finding),
+    fixCheck: fixCheckOf(invocation, finding),
+    steps: locateSteps(explanation?.steps ?? []),
+    fields: { violation: finding.failure.replay.violation, explanation, shrinking_cut_short: cutShort !== null, replay: small.replay },
+    runLines: (io, most) => runLines(io, invocation.simulated.subject, explained, most),
+    pageRun() {
+      const packed = packedRuns.get(finding) ?? packRun(invocation.simulated, explained, rerun);
+      if (packed !== null) packedRuns.set(finding, packed);
+      return { explanation, notes: cutShort === null ? [] : [cutShort], run: packed };
+    },
   };
 }

@@ -11,7 +11,6 @@ import {
   redactError,
   redactorOf,
 } from '../../services/definition/index.ts';
-import { outcomeLines } from '../../services/findings/index.ts';
 import {
   applicableFaults,
   type Finding,
@@ -25,13 +24,11 @@ import {
   setupLinesOf,
   shrinkLimitMs,
 } from '../../services/simulated-runner/index.ts';
-import { outcomeJson, setupJson } from '../findings/json.ts';
-import { findingsJunit } from '../findings/junit.ts';
-import { findingsHtml } from '../findings/page/findings-page.ts';
+import type { PrintedFindings } from '../findings/printed-findings.ts';
 import { checkOutputFiles, withPullRequestOutputs } from '../findings/pull-request/outputs.ts';
 import { namesInArguments, redactedIo } from '../findings/redacted-io.ts';
 import { limitRemedies } from '../findings/remedy-time.ts';
-import { showNotice } from '../findings/text.ts';
+import { renderFiles, showReport } from '../findings/render.ts';
 import { TimeEstimate } from '../findings/time-estimate.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { writeOutput } from '../shell/output-file.ts';
@@ -44,11 +41,10 @@ import { simulateCommand } from './program-commands.ts';
 import { type SearchAsked, searchAsked } from './program-options.ts';
 import { refuseRollouts, searchAtQueue } from './program-queue.ts';
 import { seedsInThreads } from './program-threads.ts';
-import { endedSimulation } from './pull-request.ts';
-import { FindingsReport, type FinishedSearch, textIo } from './report-findings.ts';
+import { FindingsReport, type FinishedSearch, reportOf, textIo } from './report-findings.ts';
 import type { SeedsAsked } from './seeds-asked.ts';
-import { announceSearch, reportSearched } from './simulate-report.ts';
-import { releaseAsked, releaseForThreads, releaseJson, showRelease } from './upgrade-from.ts';
+import { announceSearch, showUnwritten, summarizeSeeds } from './simulate-report.ts';
+import { releaseAsked, releaseForThreads, showRelease } from './upgrade-from.ts';
 
 export interface ProgramSeeds extends SeedsAsked {
   /** undefined: the faults that the program itself names, or with `--faults all` those that apply to it. */
@@ -133,8 +129,8 @@ async function search(file: string, simulated: SearchedProgram, given: ProgramSe
       // Shrinking and explaining are not taken from the time of the search.
       startMs += io.nowMs() - pausedMs;
     },
-    onFinding(finding) {
-      if (keepGoing) showNotice(textIo(io, args), finding);
+    onFinding({ name, origin, failure }) {
+      if (keepGoing) textIo(io, args).out(`found ${name} (${origin === 'seed' ? `seed ${failure.seed}` : 'serial comparison'})`);
     },
   };
   const release = releaseForThreads(simulated, args);
@@ -149,47 +145,32 @@ async function search(file: string, simulated: SearchedProgram, given: ProgramSe
   if (searched.verdict === 'violation') return report.finish(finishedWith(searched));
   // A finding that was handed over may not have been confirmed.
   io.handOver?.(null);
-  return reportNoFinding(finishedWith(searched), asked, report.printed.withdrawnFrom(searched));
+  return reportNoFinding(finishedWith(searched), asked, report.printed);
 }
 
-function reportNoFinding(
-  { file, simulated, searched, seconds, args, io }: FinishedSearch,
-  asked: SearchAsked,
-  withdrawn: readonly string[],
-): number {
-  const { result, left, unconfirmed, review = [] } = searched;
+function reportNoFinding(finished: FinishedSearch, asked: SearchAsked, printed: PrintedFindings): number {
+  const { simulated, searched, seconds, args, io } = finished;
+  const { result, left, review = [] } = searched;
   const { firstSeed, only, skipComparison, untilCovered } = asked;
   const hasOperations = ownOperationsOf(simulated) !== null;
   const seed = args.has('seed') || args.has('shard') ? firstSeed : undefined;
   const ran = { seed, seeds: skipComparison && hasOperations && result.runs === 1 ? undefined : Math.max(1, result.runs) };
   const covering = hasOperations && (untilCovered || left.length > 0) ? { seed, until: 'covered' } : undefined;
   const again = only !== undefined ? { only } : left.length > 0 && covering !== undefined ? covering : ran;
-  const exitCode = reportSearched(io, args, result, {
+  const summary = summarizeSeeds(io, args, result, {
     asked,
     seconds,
-    again: commandLine(simulateCommand({ file, simulated, args }, again)),
+    again: commandLine(simulateCommand(finished, again)),
     engines: simulated.subject.engines,
-    faults: searched.faultCoverage,
-    program: {
-      lines: [...withdrawn, ...outcomeLines(searched)],
-      review,
-      fields: {
-        ...setupJson(simulated),
-        ...releaseJson(simulated),
-        ...((hasOperations || unconfirmed.length > 0) && outcomeJson(searched, [])),
-      },
-      hasSeenViolation: unconfirmed.length > 0,
-      hasCompared: searched.comparison !== undefined,
-      isCovered: hasOperations ? left.length === 0 : undefined,
-    },
+    program: searched,
+    isCovered: hasOperations ? left.length === 0 : undefined,
   });
-  const [junit, html] = [args.text('junit'), args.text('html')];
-  const redact = redactorOf(simulated.program);
-  const judged = io.signal.aborted ? asInterrupted(searched) : searched;
-  if (junit !== undefined) writeOutput(junit, findingsJunit('simulate', file, judged, [], seconds, redact));
-  if (html !== undefined && review.length > 0) writeOutput(html, findingsHtml(simulated.subject.name, judged, [], redact));
-  const ended = endedSimulation({ file, simulated, args }, judged, []);
-  return deliverReport(withPullRequestOutputs({ output: [], files: [], exit: exitCode }, ended, args, io), io);
+  const report = reportOf({ ...finished, searched: io.signal.aborted ? asInterrupted(searched) : searched }, summary, printed);
+  const hasPage = review.length > 0;
+  showReport(io, report);
+  showUnwritten(io, args, hasPage ? ['save'] : ['save', 'html']);
+  for (const { path, content } of renderFiles(report, io, hasPage ? ['junit', 'html'] : ['junit'])) writeOutput(path, content);
+  return deliverReport(withPullRequestOutputs({ output: [], files: [], exit: report.exit }, report, args, io), io);
 }
 
 const asInterrupted = (searched: FinishedSearch['searched']): FinishedSearch['searched'] => ({

@@ -6,12 +6,13 @@ import type { ExplainedRun } from '../../services/simulated-runner/index.ts';
 import { type JudgedRun, type ReplayFile, type Subject, simulate, withoutFacts } from '../../simulator/index.ts';
 import { type Conclusion, conclude } from '../../verdicts/checkers/index.ts';
 import { reviewJson } from '../findings/json.ts';
+import { showEngines, showNotTested, showReview } from '../findings/text.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { annotate, counted, figure, wrapped } from '../shell/report.ts';
 import { rerunCommand } from '../shell/rerun.ts';
 import type { Io } from '../shell/verb.ts';
 import type { CalledProtocol } from './protocols.ts';
-import { showEngines, showNotTested, showReview, tellSmall } from './simulate-report.ts';
+import { tellSmall } from './simulate-report.ts';
 
 /** What a program adds to the repetition of its run. */
 interface SavedProgram {

@@ -1,18 +1,20 @@
 /** The output of `simulate`: a pass with its coverage, or a failure that was shrunk and is explained. */
 
 import type { SmallFailure } from '../../clusters/suites/index.ts';
-import { describeReviewItem, howToSettle, reviewCount } from '../../services/findings/index.ts';
-import type { ReviewItem } from '../../services/race-search/index.ts';
 import {
   type ExplainedRun,
   effectLines,
   type FaultCoverage,
+  type JudgedProgram,
   type ReplicaCoverage,
   replicaLines,
 } from '../../services/simulated-runner/index.ts';
 import { type CampaignResult, type Failure, failureStory, leaderGoals, type Subject, storyOf } from '../../simulator/index.ts';
 import { type Conclusion, conclude } from '../../verdicts/checkers/index.ts';
-import { exitCodeOf, explanationLines, notTestedLines, oneLine } from '../../verdicts/report/index.ts';
+import { exitCodeOf, explanationLines, oneLine } from '../../verdicts/report/index.ts';
+import { summaryJson } from '../findings/json.ts';
+import type { Summary } from '../findings/report.ts';
+import { showEngines, showNotTested, showNoViolation } from '../findings/text.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import { writeOutput } from '../shell/output-file.ts';
 import { counted, figure, wrapped } from '../shell/report.ts';
@@ -29,31 +31,9 @@ export interface Searched {
   readonly seconds: number;
   readonly again: string;
   readonly engines?: Subject['engines'];
-  /** Of a program. */
-  readonly faults?: FaultCoverage | undefined;
-  readonly program?: SearchedProgramReport;
-}
-
-/** What the search of a program adds to the report. */
-interface SearchedProgramReport {
-  readonly lines: readonly string[];
-  readonly review: readonly ReviewItem[];
-  /** For `--json`. */
-  readonly fields: object;
-  /** A violation was seen, but could not be confirmed. */
-  readonly hasSeenViolation: boolean;
-  readonly hasCompared: boolean;
-  /** Undefined for a key-value program, which has no goals of coverage. */
-  readonly isCovered: boolean | undefined;
-}
-
-interface Ended extends Searched {
-  /** True if the user pressed Ctrl-C before all seeds were done. */
-  readonly interrupted: boolean;
-  /** True if the default time ended before all seeds were done. */
-  readonly cutShort: boolean;
-  /** Of the seeds, only what they have not tested is shown. */
-  readonly isBrief: boolean;
+  readonly program?: Pick<JudgedProgram, 'comparison' | 'faultCoverage'>;
+  /** Undefined for a protocol or a key-value program, which have no goals of coverage. */
+  readonly isCovered?: boolean | undefined;
 }
 
 type Judged = CampaignResult & Conclusion;
@@ -68,51 +48,48 @@ function neverReached({ coverage }: CampaignResult): readonly string[] {
   return never.length - others.length === leaderGoals.length ? [...others, 'any goal that needs a leader'] : never;
 }
 
-export function showNotTested(io: Io, notTested: readonly string[] = [], indent = ''): void {
-  for (const line of notTestedLines(notTested)) io.out(wrapped(line, indent, io.width));
-}
-
-export const HOW_TO_SETTLE = howToSettle('--strict');
-
-/** Outside a terminal each item stays on one line, because scripts search for whole lines. */
-export function showReview(io: Io, review: readonly ReviewItem[] = []): void {
-  if (review.length === 0) return;
-  io.out('To review:');
-  for (const item of review) io.out(`  ${wrapped(describeReviewItem(item), '    ', io.reportWidth).trimStart()}`);
-  io.out(wrapped(HOW_TO_SETTLE, '', io.reportWidth));
-}
-
-export function showEngines(io: Io, engines: Subject['engines'], indent = ''): void {
-  if (engines !== undefined) io.out(wrapped(`databases: ${Object.values(engines).join(', ')}`, indent, io.width));
-}
-
-/** Reports a search without a violation, as text or as JSON. Returns the exit code. */
-export function reportSearched(io: Io, args: Arguments, judged: Judged, searched: Searched): number {
-  const isPartial = judged.runs < searched.asked.seeds;
-  const interrupted = isPartial && io.signal.aborted;
-  const isUnfinished = isPartial && searched.program?.isCovered !== true;
-  const cutShort = isUnfinished && !interrupted && searched.asked.isDefaultLimit && searched.seconds * 1000 >= searched.asked.limitMs;
-  const ended = { ...searched, interrupted, cutShort, isBrief: searched.program !== undefined && !args.has('verbose') };
-  const gaps = [...(interrupted ? ['interrupted'] : []), ...(judged.reason === undefined ? [] : [judged.reason])];
+/** The summary of a search without a violation. */
+export function summarizeSeeds(io: Io, args: Arguments, judged: Judged, searched: Searched): Summary {
+  const { asked, seconds, again, engines, program, isCovered } = searched;
+  const { runs } = judged;
+  const isPartial = runs < asked.seeds;
+  const isInterrupted = isPartial && io.signal.aborted;
+  const cutShort = isPartial && isCovered !== true && !isInterrupted && asked.isDefaultLimit && seconds * 1000 >= asked.limitMs;
+  const gaps = [...(isInterrupted ? ['interrupted'] : []), ...(judged.reason === undefined ? [] : [judged.reason])];
   const result = { ...judged, ...conclude(judged.verdict, { gaps, limits: judged.notTested }) };
-  if (args.has('json')) io.out(JSON.stringify(searchJson(result, ended), null, 2));
-  else showSearched(io, result, ended);
-  const unwritten = (searched.program?.review.length ?? 0) > 0 ? ['save'] : ['save', 'html'];
-  for (const output of unwritten) if (args.has(output)) io.err(`No violation: ${args.text(output)} was not written.`);
-  return exitCodeOf(result.verdict, interrupted);
+  const seeds = `${isInterrupted ? `the ${counted(runs, 'seed')} done` : counted(runs, 'seed')} (from ${asked.firstSeed})`;
+  const stopped = `Stopped after ${asked.limitMs / 1000} s, with ${figure(runs)} of ${counted(asked.seeds, 'seed')} covered.`;
+  return {
+    result,
+    exit: exitCodeOf(result.verdict, isInterrupted),
+    scope: program?.comparison === undefined ? seeds : `the serial comparison${runs === 0 ? '' : ` and ${seeds}`}`,
+    isInterrupted,
+    shortReason: isInterrupted ? 'interrupted' : undefined,
+    engines,
+    rerun: again,
+    isIncomplete: isCovered === false,
+    limitNote: cutShort ? `${stopped} For more: --seeds ${asked.seeds}, or --until 10m` : undefined,
+    fields: seedsJson(result, program?.faultCoverage, cutShort),
+    showStatistics: (out) => showSeeds(out, result, seconds, program?.faultCoverage, program !== undefined && !args.has('verbose')),
+  };
 }
 
-function showVerdict(io: Io, { verdict, reason = '', runs }: Judged, { asked, interrupted, program }: Ended): void {
-  const seeds = `${interrupted ? `the ${counted(runs, 'seed')} done` : counted(runs, 'seed')} (from ${asked.firstSeed})`;
-  const searched = program?.hasCompared !== true ? seeds : `the serial comparison${runs === 0 ? '' : ` and ${seeds}`}`;
-  const found = `${program?.hasSeenViolation === true ? 'a violation that could not be confirmed' : 'no violation'} in ${searched}${reviewCount(program?.review)}`;
-  if (verdict === 'pass') io.out(`PASS    ${found}`);
-  else if (interrupted) io.out(`UNKNOWN interrupted; ${found}`);
-  else io.out(`UNKNOWN ${wrapped(reason, '        ', io.width).trimStart()}\n        ${found}`);
-  for (const line of program?.lines ?? []) io.out(wrapped(line, '        ', io.width));
+export function showUnwritten(io: Io, args: Arguments, options: readonly string[]): void {
+  for (const option of options) if (args.has(option)) io.err(`No violation: ${args.text(option)} was not written.`);
 }
 
-function showSeeds(io: Io, result: Judged, { seconds, faults, isBrief }: Ended): void {
+/** Reports the search of a protocol without a violation, as text or as JSON. Returns the exit code. */
+export function reportSearched(io: Io, args: Arguments, judged: Judged, searched: Searched): number {
+  const summary = summarizeSeeds(io, args, judged, searched);
+  if (args.has('json')) io.out(JSON.stringify(summaryJson(summary), null, 2));
+  else showNoViolation(io, summary);
+  showUnwritten(io, args, ['save', 'html']);
+  return summary.exit;
+}
+
+/** `isBrief`: of the coverage, only the gaps are shown. */
+function showSeeds(io: Io, result: Judged, seconds: number, faults: FaultCoverage | undefined, isBrief: boolean): void {
+  if (result.runs === 0) return;
   const hours = result.simulatedUs / 3.6e9;
   const simulated =
     hours >= 1 ? `${figure(Number(hours.toPrecision(3)))} hours` : `${figure(Math.round(result.simulatedUs / 1e6))} seconds`;
@@ -127,27 +104,6 @@ function showSeeds(io: Io, result: Judged, { seconds, faults, isBrief }: Ended):
     io.out(wrapped(`progress was not checked in ${counted(count, 'run')}: ${reason}`, '        ', io.width));
   if (faults !== undefined) (isBrief ? showFaultGaps : showFaultCoverage)(io, faults);
   for (const line of replicaLines(faults?.replicas)) io.out(wrapped(line, '        ', io.width));
-}
-
-function showSearched(io: Io, result: Judged, ended: Ended): void {
-  const { asked, again, cutShort, engines, program } = ended;
-  showVerdict(io, result, ended);
-  if (result.runs > 0) showSeeds(io, result, ended);
-  showEngines(io, engines, '        ');
-  showNotTested(io, result.notTested, '        ');
-  showReview(io, program?.review);
-  if (program?.isCovered === false) return io.out(`To cover the rest: ${again}`);
-  if (cutShort) {
-    const covered = `${figure(result.runs)} of ${counted(asked.seeds, 'seed')}`;
-    io.out(
-      wrapped(
-        `Stopped after ${asked.limitMs / 1000} s, with ${covered} covered. For more: --seeds ${asked.seeds}, or --until 10m`,
-        '',
-        io.width,
-      ),
-    );
-  }
-  io.out(`Again: ${again}`);
 }
 
 function showFaultGaps(io: Io, coverage: FaultCoverage): void {
@@ -262,13 +218,8 @@ const replicasJson = ({ read, readBehind, staleRead, failover, lostWrite }: Repl
   lost_write: lostWrite,
 });
 
-function searchJson(result: Judged, { again: rerun, interrupted, cutShort, engines, faults, program }: Ended): object {
+function seedsJson(result: Judged, faults: FaultCoverage | undefined, cutShort: boolean): object {
   return {
-    verdict: result.verdict,
-    reason: result.reason,
-    not_tested: result.notTested,
-    engines,
-    interrupted,
     stopped_by_default_limit: cutShort,
     seeds: result.runs,
     steps: result.steps,
@@ -283,8 +234,6 @@ function searchJson(result: Judged, { again: rerun, interrupted, cutShort, engin
     },
     replicas: faults?.replicas && Object.fromEntries(Object.entries(faults.replicas).map(([name, runs]) => [name, replicasJson(runs)])),
     not_held_to_progress: Object.fromEntries(result.stalled),
-    ...program?.fields,
-    rerun,
   };
 }
 

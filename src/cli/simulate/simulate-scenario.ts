@@ -7,6 +7,7 @@ import { judgeScenario, smallerScenario } from '../../simulator/node/index.ts';
 import { exitCodeOf } from '../../verdicts/report/index.ts';
 import { htmlReport } from '../../verdicts/report/node/index.ts';
 import type { Scenario } from '../../verdicts/scenario/index.ts';
+import { showNotTested } from '../findings/text.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { refuseUnwritable, writeOutput } from '../shell/output-file.ts';
 import { annotate, counted, figure, wrapped } from '../shell/report.ts';
@@ -14,7 +15,6 @@ import { rerunCommand } from '../shell/rerun.ts';
 import type { Io } from '../shell/verb.ts';
 import { type CalledProtocol, protocolNames } from './protocols.ts';
 import { runReplay } from './simulate-replay.ts';
-import { showNotTested } from './simulate-report.ts';
 
 /** The mutant that the scenario names. */
 function mutantIn(named: Value | undefined): string | undefined {

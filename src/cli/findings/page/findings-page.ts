@@ -4,16 +4,24 @@ import { type Redactor, redactValue } from '../../../services/definition/index.t
 import type { JudgedSearch } from '../../../services/findings/index.ts';
 import { outcomeLines } from '../../../services/findings/index.ts';
 import { acceptLine, type DescribedFinding, headlineOf } from '../../../services/race-search/index.ts';
-import { type Explanation, oneLine, type PageFinding } from '../../../verdicts/report/index.ts';
+import { oneLine, type PageFinding } from '../../../verdicts/report/index.ts';
 import { htmlFindings } from '../../../verdicts/report/node/index.ts';
-import { HOW_TO_SETTLE } from '../../simulate/simulate-report.ts';
+import type { PageRun, ReportedFinding } from '../report.ts';
+import { HOW_TO_SETTLE } from '../text.ts';
 import { rolesOf } from './step-roles.ts';
 
-/** A finding with what its runner knows. `run` has to be redacted already. */
-export interface ShownFinding extends Pick<PageFinding, 'notes' | 'commands' | 'isOfSeed' | 'run'> {
-  readonly finding: DescribedFinding;
-  readonly explanation: Explanation | null;
-}
+type ShownFinding = PageRun & Pick<PageFinding, 'commands' | 'isOfSeed'> & { readonly finding: DescribedFinding };
+
+export const shownFinding = ({ finding, seed, rerun, furtherCommands, pageRun }: ReportedFinding, canAccept: boolean): ShownFinding => ({
+  finding,
+  ...pageRun(),
+  commands: [
+    { label: seed === null ? 'Again, or after a fix' : 'Again', text: rerun },
+    ...furtherCommands,
+    ...(canAccept ? [{ label: 'If this is intended', text: acceptLine(finding.name) }] : []),
+  ],
+  isOfSeed: seed !== null,
+});
 
 /** The line of the harmful statement, or else of the crash or of the last step that conflicts or fails. */
 function placeOf({ finding: { cause }, explanation }: ShownFinding): string | null {

@@ -8,8 +8,9 @@ import { parseArguments } from '../../shell/arguments.ts';
 import { deliverReport } from '../../shell/supervision/handover.ts';
 import { simulateVerb } from '../../simulate/simulate.ts';
 import { recordingIo } from '../../testing.ts';
+import type { LocatedStep } from '../report.ts';
 import { checkOutputFiles, withPullRequestOutputs } from './outputs.ts';
-import type { EndedSearch, LocatedStep } from './search-report.ts';
+import type { EndedSearch } from './search-report.ts';
 import { testFormatOf } from './test-format.ts';
 
 const SOURCE = 'src/[id], pay.js';
@@ -41,7 +42,7 @@ function deliver(findings: readonly DescribedFinding[], more: Partial<EndedSearc
     verb: 'check',
     file: './program.mjs',
     judged: { findings, unconfirmed: [], accepted: [], acceptedNotSeen: [], left: [], result, ...more },
-    problems: findings.map((finding) => ({
+    findings: findings.map((finding) => ({
       finding,
       steps,
       fixCheck: { words, options: { only: finding.name, database: ['postgres://me@db'] } },

@@ -41,8 +41,8 @@ function annotationsOf({ title, verdict, gaps, findings }: SearchReport): readon
 }
 
 /** Each finding gets a test for each group of operations that shows it, and so does the finding of `--only` once it is fixed. */
-function addRegressionTest(report: PendingReport, { problems, only, judged, redact }: EndedSearch, path: string): PendingReport {
-  const cases = problems.flatMap(({ finding, fixCheck }) => [
+function addRegressionTest(report: PendingReport, { findings, only, judged, redact }: EndedSearch, path: string): PendingReport {
+  const cases = findings.flatMap(({ finding, fixCheck }) => [
     { name: redact(finding.name), command: fixCheck },
     ...(finding.namesOfOtherPairs ?? [])
       .map(redact)

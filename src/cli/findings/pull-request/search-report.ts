@@ -1,38 +1,19 @@
 /** What SARIF, annotations and the job summary say about a search. Its texts are redacted, and its paths begin at the repository's root. */
+
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
-import type { Redactor } from '../../../services/definition/index.ts';
 import type { JudgedSearch } from '../../../services/findings/index.ts';
 import { outcomeLines } from '../../../services/findings/index.ts';
-import type { BlamedStatement, DescribedFinding, Remedy } from '../../../services/race-search/index.ts';
+import type { BlamedStatement, Remedy } from '../../../services/race-search/index.ts';
 import { oneLine } from '../../../verdicts/report/index.ts';
-import { type Command, commandLine } from '../../shell/rerun.ts';
+import { commandLine } from '../../shell/rerun.ts';
+import type { Report, ReportedFinding } from '../report.ts';
 import { pathWithin } from './repository.ts';
 
-/** A step of a finding's run. `source` is such as `shop.py:31` or `pay (shop.js:31)`. */
-export interface LocatedStep {
-  readonly text: string;
-  readonly source: string;
-}
+type FoundProblem = Pick<ReportedFinding, 'finding' | 'steps' | 'fixCheck'>;
 
-export interface FoundProblem {
-  readonly finding: DescribedFinding;
-  /** The most relevant comes first. They locate a finding whose cause has no source line. */
-  readonly steps: readonly LocatedStep[];
-  /** Passes once the finding is fixed. */
-  readonly fixCheck: Command;
-}
-
-export interface EndedSearch {
-  readonly verb: 'simulate' | 'check';
-  /** The definition. */
-  readonly file: string;
-  readonly judged: JudgedSearch;
-  readonly problems: readonly FoundProblem[];
-  /** The command of this search, if it had `--only`. */
-  readonly only?: Command | undefined;
-  readonly redact: Redactor;
-}
+/** The parts of a report that the outputs for a pull request read. */
+export type EndedSearch = Pick<Report, 'verb' | 'file' | 'judged' | 'only' | 'redact'> & { readonly findings: readonly FoundProblem[] };
 
 export interface Place {
   readonly file: string;
@@ -95,7 +76,7 @@ function remedyLines(remedies: readonly Remedy[]): readonly string[] {
   ];
 }
 
-export function searchReportOf({ verb, file, judged, problems, redact }: EndedSearch, root: string): SearchReport {
+export function searchReportOf({ verb, file, judged, findings, redact }: EndedSearch, root: string): SearchReport {
   const clean = (text: string): string => oneLine(redact(text));
   const definition = { file: pathWithin(root, file) ?? basename(file), line: 1, text: 'the definition of the program' };
   const alertOf = (problem: FoundProblem): Alert => {
@@ -119,7 +100,7 @@ export function searchReportOf({ verb, file, judged, problems, redact }: EndedSe
     title: oneLine(`lightcone ${verb} ${file}`),
     verdict: result.verdict,
     gaps: gaps.map(clean),
-    findings: problems.map(alertOf),
+    findings: findings.map(alertOf),
     review: review.map(({ name, summary, reason }) => ({
       name: clean(name),
       headline: clean(summary),
