@@ -37,6 +37,16 @@ const packageOf = (from: string): string =>
 /** The entry of a module's own folder that holds the file, or the file itself. */
 const subfolderOf = (path: string): string => path.slice(`src/${moduleOf(path)}/`.length).split('/')[0] as string;
 
+const SIMULATOR_FOLDERS = ['src/cli/simulate/', 'src/services/simulated-runner/', 'src/simulator/'];
+
+/** The folders that each folder of `cli` must not import. `check` itself has to recognise a protocol, in order to refuse it. */
+const FORBIDDEN_IN_CLI: { readonly [folder: string]: readonly string[] } = {
+  'src/cli/check/': ['src/cli/simulate/'],
+  'src/cli/check/program/': SIMULATOR_FOLDERS,
+  'src/cli/findings/': SIMULATOR_FOLDERS,
+  'src/cli/record/': SIMULATOR_FOLDERS,
+};
+
 export const importRules: readonly Rule[] = [
   {
     name: 'layer',
@@ -61,6 +71,18 @@ export const importRules: readonly Rule[] = [
         if (other === null || WITHOUT_SIMULATOR.includes(other)) continue;
         // Any module of a higher layer may come to import the simulator.
         if (other === 'simulator' || layerOf(other) > layerOf('simulator')) complain(at, `${file.module} imports ${other}`);
+      }
+    },
+  },
+  {
+    name: 'cli-folder',
+    instead: 'move what the commands share to src/cli/findings, and what the runners share to src/services/findings',
+    check(file, complain) {
+      if (file.kind === 'test') return;
+      const forbidden = Object.entries(FORBIDDEN_IN_CLI).flatMap(([folder, others]) => (file.path.startsWith(folder) ? others : []));
+      for (const { from, at } of importsOf(file)) {
+        const path = resolveImport(file, from);
+        if (forbidden.some((folder) => path?.startsWith(folder))) complain(at, `import of ${path}`);
       }
     },
   },

@@ -50,6 +50,15 @@ const cases: readonly (readonly [string, string, string, string])[] = [
     "import { x } from '../simulated-runner/index.ts';",
     "import { x } from '../../clusters/adapters/index.ts';",
   ],
+  ['cli-folder', 'src/cli/check/a.ts', "import { x } from '../simulate/b.ts';", "import { x } from '../../simulator/index.ts';"],
+  [
+    'cli-folder',
+    'src/cli/check/program/a.ts',
+    "import { x } from '../../../services/simulated-runner/index.ts';",
+    "import { x } from '../../../services/findings/index.ts';",
+  ],
+  ['cli-folder', 'src/cli/record/a.ts', "import { x } from '../simulate/b.ts';", "import { x } from '../findings/b.ts';"],
+  ['cli-folder', 'src/cli/findings/a.ts', "import { x } from '../../simulator/index.ts';", "import { x } from '../shell/b.ts';"],
   [
     'folder-layer',
     'src/services/simulated-runner/faults/a.ts',
