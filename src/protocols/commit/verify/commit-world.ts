@@ -3,6 +3,7 @@
  * one transaction of all sites. The invariant is that no two nodes decide differently (AC1). Here it includes AC2 and
  * AC3, because a site that has not voted yes can be made to abort.
  */
+
 import type { NodeId, Value } from '../../../base/core/index.ts';
 import type {
   AnyNode,
@@ -14,6 +15,7 @@ import type {
   WorldOptions,
 } from '../../../simulator/index.ts';
 import { type CommitConfig, commitProtocol, defaultCommitConfig, LocalCommit } from '../index.ts';
+import type { CommitClass } from './commit.ts';
 import { TwoPhaseSpecification } from './two-phase-specification.ts';
 
 interface Decisions {
@@ -64,24 +66,24 @@ const more: readonly Coverage[] = [{ disk: 'slow', bounds: { ...calm, timers: 1,
 const many: readonly Coverage[] = [{ disk: 'slow', bounds: { ...calm, timers: 1 }, inputs: 1 }];
 const most: readonly Coverage[] = [{ disk: 'instant', bounds: calm, inputs: 1 }];
 
-type CommitClass = new (id: NodeId, peers: readonly NodeId[], config: CommitConfig) => LocalCommit;
+/** `count` sites, each of which a client asks for one transaction of all sites. */
+export function transactionWorld(count: number): Pick<ExploreProtocolOptions, 'nodes' | 'inputs' | 'observer'> {
+  const nodes = Array.from({ length: count }, (_, i) => i + 1);
+  const op: Value = { f: 'transaction', parts: nodes.map((site) => ({ site, writes: [{ key: 'x', value: 1 }] })) };
+  return {
+    nodes,
+    inputs: nodes.map((asked) => ({ node: asked, from: count + 1, request: { id: asked, session: 0, op, mode: 'write' } })),
+    observer: new DecisionObserver(),
+  };
+}
 
 /** A world of `count` sites. A client asks each site for one transaction of all sites. */
 export function commitWorld(count: number, node: CommitClass = LocalCommit): Omit<ExploreProtocolOptions, 'seed'> {
-  const nodes = Array.from({ length: count }, (_, i) => i + 1);
-  const parts = nodes.map((site) => ({ site, writes: [{ key: 'x', value: 1 }] }));
-  const op: Value = { f: 'transaction', parts };
   return {
     name: `2pc, ${count} nodes`,
     protocol: commitProtocol as unknown as WorldOptions['protocol'],
     create: (id, peers) => new node(id, peers, exploredConfig) as unknown as AnyNode,
-    nodes,
-    inputs: nodes.map((coordinator) => ({
-      node: coordinator,
-      from: count + 1,
-      request: { id: coordinator, session: 0, op, mode: 'write' },
-    })),
-    observer: new DecisionObserver(),
+    ...transactionWorld(count),
     ...(node === LocalCommit && count <= MOST_MANAGERS ? { specifications: [new TwoPhaseSpecification(count)] } : {}),
     coverage: count <= 2 ? few : count === 3 ? more : count === 4 ? many : most,
   };

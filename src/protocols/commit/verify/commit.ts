@@ -60,8 +60,10 @@ function configOf(settings: CommitSettings): CommitConfig {
   return { retryUs: retryMs * 1000, voteRetries, remember, snapshotEvery, cooperative, votes, presumption };
 }
 
-function clientOf(settings: CommitSettings, servers: readonly NodeId[], incarnation: number): CommitClientConfig {
-  const { copies, readers, attemptMs, giveUpMs, backoffMs } = settings;
+type ClientSettings = Pick<CommitSettings, 'copies' | 'attemptMs' | 'giveUpMs' | 'backoffMs'> & { readonly readers?: number };
+
+export function clientOf(settings: ClientSettings, servers: readonly NodeId[], incarnation: number): CommitClientConfig {
+  const { copies, readers = 0, attemptMs, giveUpMs, backoffMs } = settings;
   return { servers, copies, readers, attemptUs: attemptMs * 1000, giveUpUs: giveUpMs * 1000, backoffUs: backoffMs * 1000, incarnation };
 }
 

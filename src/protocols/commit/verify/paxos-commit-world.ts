@@ -2,10 +2,11 @@
  * A small world of Paxos Commit, or of a mutant, for the explorer. Every node is a resource manager that may refuse.
  * Three nodes are acceptors.
  */
-import type { NodeId, Value } from '../../../base/core/index.ts';
+
 import type { AnyNode, Coverage, ExploreProtocolOptions, WorldOptions } from '../../../simulator/index.ts';
 import { defaultPaxosCommitConfig, PaxosCommit, type PaxosCommitConfig, paxosCommitProtocol } from '../index.ts';
-import { DecisionObserver } from './commit-world.ts';
+import { transactionWorld } from './commit-world.ts';
+import type { PaxosCommitClass } from './paxos-commit.ts';
 
 /** A node sends one reminder, then another node takes over. Nodes forget nothing, so the number of states stays small. */
 const exploredConfig: PaxosCommitConfig = { ...defaultPaxosCommitConfig, votes: 'choose', voteRetries: 0, snapshotEvery: 0 };
@@ -15,19 +16,13 @@ const few: readonly Coverage[] = [{ disk: 'instant', bounds: { ...calm, timers: 
 const more: readonly Coverage[] = [{ disk: 'instant', bounds: { ...calm, timers: 1 }, inputs: 1 }];
 const most: readonly Coverage[] = [{ disk: 'instant', bounds: calm, inputs: 1 }];
 
-type PaxosCommitClass = new (id: NodeId, peers: readonly NodeId[], config: PaxosCommitConfig) => PaxosCommit;
-
 /** A world of `count` nodes. A client asks each node for one transaction of all nodes. */
 export function paxosCommitWorld(count: number, node: PaxosCommitClass = PaxosCommit): Omit<ExploreProtocolOptions, 'seed'> {
-  const nodes = Array.from({ length: count }, (_, i) => i + 1);
-  const op: Value = { f: 'transaction', parts: nodes.map((site) => ({ site, writes: [{ key: 'x', value: 1 }] })) };
   return {
     name: `paxos-commit, ${count} nodes`,
     protocol: paxosCommitProtocol as unknown as WorldOptions['protocol'],
     create: (id, peers) => new node(id, peers, exploredConfig) as unknown as AnyNode,
-    nodes,
-    inputs: nodes.map((asked) => ({ node: asked, from: count + 1, request: { id: asked, session: 0, op, mode: 'write' } })),
-    observer: new DecisionObserver(),
+    ...transactionWorld(count),
     coverage: count <= 2 ? few : count === 3 ? more : most,
   };
 }

@@ -13,7 +13,7 @@ import {
   paxosCommitTimers,
   sitesOf,
 } from '../index.ts';
-import { beyondCommit } from './commit.ts';
+import { beyondCommit, clientOf } from './commit.ts';
 import { acceptorsAmong, drawPaxosCommitSettings, type PaxosCommitSettings, paxosCommitSettings } from './paxos-commit-settings.ts';
 import { PaxosCommitWatch } from './paxos-commit-watch.ts';
 
@@ -80,11 +80,8 @@ export function paxosCommitSubject(parts: PaxosCommitParts = {}): Subject {
     withoutCas: true,
     tolerates: () => withoutLeases,
     create: (id, peers, settings) => new NodeClass(id, peers, configOf(paxosCommitSettings(settings))) as unknown as AnyNode,
-    client: (id, servers, settings, incarnation) => {
-      const { copies, attemptMs, giveUpMs, backoffMs } = paxosCommitSettings(settings);
-      const times = { attemptUs: attemptMs * 1000, giveUpUs: giveUpMs * 1000, backoffUs: backoffMs * 1000 };
-      return new CommitClient(id, { servers, copies, readers: 0, ...times, incarnation }) as unknown as AnyNode;
-    },
+    client: (id, servers, settings, incarnation) =>
+      new CommitClient(id, clientOf(paxosCommitSettings(settings), servers, incarnation)) as unknown as AnyNode,
     clientsAskAll: true,
     drawSettings: drawPaxosCommitSettings,
     invariants: (reach, world, given) => {

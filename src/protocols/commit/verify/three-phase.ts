@@ -16,7 +16,7 @@ import {
   threePhaseRecords,
   threePhaseTimers,
 } from '../index.ts';
-import { beyondCommit } from './commit.ts';
+import { beyondCommit, clientOf } from './commit.ts';
 import { drawThreePhaseSettings, type ThreePhaseSettings, threePhaseSettings } from './three-phase-settings.ts';
 import { ThreePhaseWatch } from './three-phase-watch.ts';
 
@@ -83,11 +83,8 @@ export function threePhaseSubject(parts: ThreePhaseParts = {}): Subject {
     withoutCas: true,
     tolerates: () => tolerated,
     create: (id, peers, settings) => new NodeClass(id, peers, configOf(threePhaseSettings(settings))) as unknown as AnyNode,
-    client: (id, servers, settings, incarnation) => {
-      const { copies, attemptMs, giveUpMs, backoffMs } = threePhaseSettings(settings);
-      const times = { attemptUs: attemptMs * 1000, giveUpUs: giveUpMs * 1000, backoffUs: backoffMs * 1000 };
-      return new CommitClient(id, { servers, copies, readers: 0, ...times, incarnation }) as unknown as AnyNode;
-    },
+    client: (id, servers, settings, incarnation) =>
+      new CommitClient(id, clientOf(threePhaseSettings(settings), servers, incarnation)) as unknown as AnyNode,
     clientsAskAll: true,
     drawSettings: drawThreePhaseSettings,
     invariants: (reach, world, given) => {
