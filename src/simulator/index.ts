@@ -33,6 +33,7 @@ export {
   type Settings,
   type Subject,
 } from './definition/subject.ts';
+export { agreementObserver, type Decisions } from './explorer/agreement-observer.ts';
 export type { Exploration, Finding, Truncation } from './explorer/exploration.ts';
 export { explore } from './explorer/explore.ts';
 export {

@@ -4,52 +4,25 @@
  * AC3, because a site that has not voted yes can be made to abort.
  */
 
-import type { NodeId, Value } from '../../../base/core/index.ts';
-import type {
-  AnyNode,
-  Broken,
-  Coverage,
-  ExploreProtocolOptions,
-  HistoryObserver,
-  WorldEvent,
-  WorldOptions,
+import type { Value } from '../../../base/core/index.ts';
+import {
+  type AnyNode,
+  agreementObserver,
+  type Coverage,
+  type Decisions,
+  type ExploreProtocolOptions,
+  type HistoryObserver,
+  type WorldOptions,
 } from '../../../simulator/index.ts';
 import { type CommitConfig, commitProtocol, defaultCommitConfig, LocalCommit } from '../index.ts';
 import type { CommitClass } from './commit.ts';
 import { TwoPhaseSpecification } from './two-phase-specification.ts';
 
-interface Decisions {
-  /** For each transaction, the first decision that a node made, and that node. */
-  readonly first: { readonly [tx: string]: { readonly node: NodeId; readonly decision: string } };
-  readonly broken: Broken | null;
-}
-
-export class DecisionObserver implements HistoryObserver<Decisions> {
-  readonly invariants = ['agreement', 'no-broken-invariant'] as const;
-  readonly initial: Decisions = { first: {}, broken: null };
-
-  /** Which node decided first matters only for reports. */
-  key({ first, broken }: Decisions): string {
-    const decisions = Object.entries(first).map(([tx, { decision }]) => [tx, decision]);
-    return JSON.stringify([decisions.sort(), broken?.invariant ?? '']);
-  }
-
-  broken({ broken }: Decisions): Broken | null {
-    return broken;
-  }
-
-  observe(history: Decisions, event: WorldEvent): Decisions {
-    if (history.broken !== null) return history;
-    if (event.kind === 'broken') return { ...history, broken: { invariant: 'no-broken-invariant', message: event.message } };
-    if (event.kind !== 'belief' || event.belief !== 'decision') return history;
-    const { tx, decision } = event.value as { readonly tx: string; readonly decision: string };
-    const known = history.first[tx];
-    if (known === undefined) return { ...history, first: { ...history.first, [tx]: { node: event.node, decision } } };
-    if (known.decision === decision) return history;
-    const message = `transaction ${tx}: n${known.node} takes it for decided ${known.decision}, n${event.node} ${decision}`;
-    return { ...history, broken: { invariant: 'agreement', message } };
-  }
-}
+const decisionObserver = (): HistoryObserver<Decisions> =>
+  agreementObserver(
+    { question: 'tx', value: 'decision' },
+    (tx, first, second) => `transaction ${tx}: n${first.node} takes it for decided ${first.value}, n${second.node} ${second.value}`,
+  );
 
 /** The coordinator sends one reminder and then aborts. Sites forget nothing, so the number of states stays small. */
 const exploredConfig: CommitConfig = { ...defaultCommitConfig, votes: 'choose', voteRetries: 0, snapshotEvery: 0 };
@@ -73,7 +46,7 @@ export function transactionWorld(count: number): Pick<ExploreProtocolOptions, 'n
   return {
     nodes,
     inputs: nodes.map((asked) => ({ node: asked, from: count + 1, request: { id: asked, session: 0, op, mode: 'write' } })),
-    observer: new DecisionObserver(),
+    observer: decisionObserver(),
   };
 }
 

@@ -5,8 +5,17 @@
  * what they sign.
  */
 import type { NodeId, Value } from '../../../base/core/index.ts';
-import type { AnyNode, Broken, ExploreProtocolOptions, HistoryObserver, WorldEvent, WorldOptions } from '../../../simulator/index.ts';
-import { HearsayModel, LiarNode, type Saying } from '../../../simulator/index.ts';
+import {
+  type AnyNode,
+  agreementObserver,
+  type Decisions,
+  type ExploreProtocolOptions,
+  HearsayModel,
+  type HistoryObserver,
+  LiarNode,
+  type Saying,
+  type WorldOptions,
+} from '../../../simulator/index.ts';
 import {
   type Block,
   blockId,
@@ -28,37 +37,12 @@ const NEVER = Number.POSITIVE_INFINITY;
 /** There are no clients and no repeated messages. Values differ by their author. */
 const exploredConfig: TendermintConfig = { ...defaultTendermintConfig, emptyBlocks: true, gossipUs: NEVER, commitUs: NEVER };
 
-interface Decisions {
-  /** The first decision at each height. */
-  readonly first: { readonly [height: number]: { readonly node: NodeId; readonly block: string } };
-  readonly broken: Broken | null;
-}
-
-export class BlockObserver implements HistoryObserver<Decisions> {
-  readonly invariants = ['agreement', 'no-broken-invariant'] as const;
-  readonly initial: Decisions = { first: {}, broken: null };
-
-  /** Which node decided first matters only for reports. */
-  key({ first, broken }: Decisions): string {
-    return JSON.stringify([Object.entries(first).map(([height, { block }]) => [height, block]), broken?.invariant ?? '']);
-  }
-
-  broken({ broken }: Decisions): Broken | null {
-    return broken;
-  }
-
-  observe(history: Decisions, event: WorldEvent): Decisions {
-    if (history.broken !== null) return history;
-    if (event.kind === 'broken') return { ...history, broken: { invariant: 'no-broken-invariant', message: event.message } };
-    if (event.kind !== 'belief' || event.belief !== 'decision') return history;
-    const { height, block } = event.value as { readonly height: number; readonly block: string };
-    const known = history.first[height];
-    if (known === undefined) return { ...history, first: { ...history.first, [height]: { node: event.node, block } } };
-    if (known.block === block) return history;
-    const message = `height ${height}: n${known.node} decides ${known.block.slice(0, 6)}, n${event.node} ${block.slice(0, 6)}`;
-    return { ...history, broken: { invariant: 'agreement', message } };
-  }
-}
+const blockObserver = (): HistoryObserver<Decisions> =>
+  agreementObserver(
+    { question: 'height', value: 'block' },
+    (height, first, second) =>
+      `height ${height}: n${first.node} decides ${first.value.slice(0, 6)}, n${second.node} ${second.value.slice(0, 6)}`,
+  );
 
 /** The same class, with a last round that never ends. */
 function withRounds(node: TendermintClass): TendermintClass {
@@ -109,7 +93,7 @@ export function tendermintWorld(count: number, node: TendermintClass = Tendermin
       (id === liar ? new LiarNode(liarRepertoire(liar, honest, peers)) : new bounded(id, peers, exploredConfig)) as unknown as AnyNode,
     nodes,
     inputs: [],
-    observer: new BlockObserver() as HistoryObserver<unknown>,
+    observer: blockObserver() as HistoryObserver<unknown>,
     // The rounds are seen in full; the nodes with disks and messages in flight are too many states, and are hunted in.
     coverage: [],
     ...(count === 4

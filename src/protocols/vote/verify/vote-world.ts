@@ -4,64 +4,38 @@
  * invariants: askers never decide differently, and every decision has the votes of a quorum.
  */
 import type { NodeId, Value } from '../../../base/core/index.ts';
-import type {
-  AnyNode,
-  Broken,
-  Coverage,
-  ExploreProtocolOptions,
-  HistoryObserver,
-  WorldEvent,
-  WorldOptions,
+import {
+  type AnyNode,
+  agreementObserver,
+  type Coverage,
+  type Decisions,
+  type ExploreProtocolOptions,
+  type HistoryObserver,
+  type WorldOptions,
 } from '../../../simulator/index.ts';
 import { defaultVoteConfig, type VoteConfig, type VoteIndication, VoteNode, voteProtocol } from '../index.ts';
 import { LyingVoter } from './lying-voter.ts';
 import { VoteSpecification } from './vote-specification.ts';
 
-interface Decisions {
-  readonly first: { readonly [question: string]: { readonly node: NodeId; readonly decision: string } };
-  readonly broken: Broken | null;
-}
-
-class VoteObserver implements HistoryObserver<Decisions> {
-  readonly invariants = ['agreement', 'certified', 'no-broken-invariant'] as const;
-  readonly #quorum: number;
-
-  constructor(quorum: number) {
-    this.#quorum = quorum;
-  }
-
-  readonly initial: Decisions = { first: {}, broken: null };
-
-  /** Which node decided first matters only for reports. */
-  key({ first, broken }: Decisions): string {
-    const decisions = Object.entries(first).map(([question, { decision }]) => [question, decision]);
-    return JSON.stringify([decisions.sort(), broken?.invariant ?? '']);
-  }
-
-  broken({ broken }: Decisions): Broken | null {
-    return broken;
-  }
-
-  observe(history: Decisions, event: WorldEvent): Decisions {
-    if (history.broken !== null) return history;
-    if (event.kind === 'broken') return { ...history, broken: { invariant: 'no-broken-invariant', message: event.message } };
-    if (event.kind === 'indication') return this.#indicated(history, event.node, event.indication as VoteIndication);
-    if (event.kind !== 'belief' || event.belief !== 'decision') return history;
-    const { question, decision } = event.value as { readonly question: string; readonly decision: string };
-    const known = history.first[question];
-    if (known === undefined) return { ...history, first: { ...history.first, [question]: { node: event.node, decision } } };
-    if (known.decision === decision) return history;
-    const message = `${question}: n${known.node} decides ${known.decision}, n${event.node} ${decision}`;
-    return { ...history, broken: { invariant: 'agreement', message } };
-  }
-
-  #indicated(history: Decisions, node: NodeId, told: VoteIndication): Decisions {
-    if (told.kind !== 'decided') return history;
-    const voters = new Set(told.certificate.votes.map(({ voter }) => voter)).size;
-    if (voters >= this.#quorum) return history;
-    const message = `n${node} decides ${told.certificate.verdict} by ${voters} votes, and ${this.#quorum} are needed`;
-    return { ...history, broken: { invariant: 'certified', message } };
-  }
+/** Checks agreement, and that the certificate of each decision has a quorum. */
+function voteObserver(quorum: number): HistoryObserver<Decisions> {
+  const agreement = agreementObserver(
+    { question: 'question', value: 'decision' },
+    (question, first, second) => `${question}: n${first.node} decides ${first.value}, n${second.node} ${second.value}`,
+  );
+  return {
+    ...agreement,
+    invariants: ['agreement', 'certified', 'no-broken-invariant'],
+    observe(history, event) {
+      if (history.broken !== null || event.kind !== 'indication') return agreement.observe(history, event);
+      const told = event.indication as VoteIndication;
+      if (told.kind !== 'decided') return history;
+      const voters = new Set(told.certificate.votes.map(({ voter }) => voter)).size;
+      if (voters >= quorum) return history;
+      const message = `n${event.node} decides ${told.certificate.verdict} by ${voters} votes, and ${quorum} are needed`;
+      return { ...history, broken: { invariant: 'certified', message } };
+    },
+  };
 }
 
 type VoteClass = new (id: NodeId, config: VoteConfig) => VoteNode;
@@ -102,7 +76,7 @@ export function voteWorld(count: number, node: VoteClass = VoteNode): Omit<Explo
       (honest.includes(id) ? new node(id, { ...exploredVoteConfig, voters: nodes, faults }) : new LyingVoter(id)) as unknown as AnyNode,
     nodes,
     inputs: honest.map((asker) => ({ node: asker, from: count + 1, request: { id: asker, session: 0, op: decide, mode: 'write' } })),
-    observer: new VoteObserver(Math.ceil((count + faults + 1) / 2)),
+    observer: voteObserver(Math.ceil((count + faults + 1) / 2)),
     ...(node === VoteNode && count <= MOST_VOTERS ? { specifications: [new VoteSpecification(count, 'majority_ready_or_abort')] } : {}),
     coverage: count <= 4 ? few : many,
   };
