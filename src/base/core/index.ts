@@ -31,7 +31,7 @@ export { editsBetween, nearest } from './nearest.ts';
 export type { RunningNode } from './node-host.ts';
 export { type HostClock, type HostDriver, type HostJournal, type HostKeys, NodeHost } from './node-host.ts';
 export type { Protocol } from './protocol.ts';
-export { type AgreementCost, agreementCosts, type Formula, formula, type PlanProtocol, pairs, planProtocols } from './protocol-costs.ts';
+export { agreementCosts, type Formula, formula, type PlanProtocol, pairs, planProtocols } from './protocol-costs.ts';
 export { beat, beginRun, EXPLORING, endRun, PULSE_WORDS, readPulse, runningSeed, sharePulse, withoutPulse } from './pulse.ts';
 export { hashText, mix32, Random } from './random.ts';
 export { type AddedField, refuseRedeclaredFields, refuseReplacedParts, type Unchecked } from './released.ts';

@@ -78,3 +78,5 @@ export class Timing {
     return { ...action, atMs: Math.round(share * this.durationMs) };
   }
 }
+
+export const isolate = (node: string) => ({ fault: 'partition', shape: 'isolate', node }) as const;

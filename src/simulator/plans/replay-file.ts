@@ -2,7 +2,7 @@
  * A run that can be repeated: version, protocol and plan (settings, schedule and seed). The same file always gives the
  * same history, byte for byte. It contains the faults that took place, with resolved targets.
  */
-import { LightconeError } from '../../base/core/index.ts';
+import { isObject, LightconeError } from '../../base/core/index.ts';
 import { defineScenario, Validator } from '../../verdicts/scenario/index.ts';
 import { messageFaultsSchema } from '../faults/message-faults.ts';
 import type { RunResult, Violation } from '../run/simulate.ts';
@@ -79,9 +79,6 @@ const planShape: Shape = {
   faults: 'array',
   encoded: 'boolean',
 };
-
-const isObject = (value: unknown): value is { readonly [name: string]: unknown } =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 function checkShape(value: unknown, shape: Shape, path: string, source: string): void {
   const refuse = (at: string, wanted: string, found: unknown): never => {

@@ -1,7 +1,6 @@
 /** Scenarios that etcd must withstand, and three mistakes in using it, each with a control that must pass. */
-import { scenarios, type Timing } from '../schedule.ts';
+import { isolate, scenarios, type Timing } from '../schedule.ts';
 
-const isolate = (node: string) => ({ fault: 'partition', shape: 'isolate', node }) as const;
 const fromAllTo = (to: string) => ({ fault: 'partition', shape: 'one-way', from: ['all'], to: [to] }) as const;
 /** A write behind a cut blocks its client. Most clients therefore read, so that some of them see what is served. */
 const mostlyReads = { workload: 'register', readShare: 0.97, keys: 2, ratePerSecond: 600 } as const;

@@ -2,7 +2,7 @@
  * JetStream acknowledges a message once a majority has it in memory. These scenarios show that messages survive kills,
  * and which a power cut destroys.
  */
-import { scenarios, type Timing } from '../schedule.ts';
+import { isolate, scenarios, type Timing } from '../schedule.ts';
 
 /**
  * At the end, when all replicas have caught up, any of them may serve a read. Each must have everything that was
@@ -10,7 +10,6 @@ import { scenarios, type Timing } from '../schedule.ts';
  */
 const checks = [{ check: 'durability', everywhere: true }, { check: 'set-full' }];
 const publishing = { workload: 'replication', readShare: 0, timeoutMs: 2000, ratePerSecond: 1200, checks } as const;
-const isolate = (node: string) => ({ fault: 'partition', shape: 'isolate', node }) as const;
 const KILLS = 11;
 
 /**

@@ -2,10 +2,9 @@
  * ZooKeeper orders writes, but each server answers reads from its own state. These scenarios show the consequences, and
  * what `sync` prevents.
  */
-import { scenarios, type Timing } from '../schedule.ts';
+import { isolate, scenarios, type Timing } from '../schedule.ts';
 
 const slowLinks = (time: Timing) => [time.during(0.1, 0.9, { fault: 'delay', minMs: 60, maxMs: 70, links: ['*->*'] })];
-const isolate = (node: string) => ({ fault: 'partition', shape: 'isolate', node }) as const;
 /**
  * A write behind a cut blocks its client. There are many clients, and most of them read, so that some of them see what
  * is served.
