@@ -3,7 +3,8 @@
  * proof (SCRAM-SHA-256, RFC 5802 and 7677; PostgreSQL's manual, 55.2.1 and 55.3). With SCRAM the server must prove that it
  * knows the password too.
  */
-import { createHash, createHmac, pbkdf2Sync, randomBytes, timingSafeEqual } from 'node:crypto';
+import { createHash, pbkdf2Sync, randomBytes, timingSafeEqual } from 'node:crypto';
+import { signScramExchange } from '../../../base/node/scram.ts';
 import { Broken, Refused } from '../completion.ts';
 
 export interface Login {
@@ -45,7 +46,6 @@ const md5 = (...parts: readonly (string | Buffer)[]): string => {
   for (const part of parts) hash.update(part);
   return hash.digest('hex');
 };
-const hmac = (key: Buffer, text: string): Buffer => createHmac('sha256', key).update(text).digest();
 
 /** An observer logs in every few seconds, and the derivation is slow by design. RFC 5802 allows a client to keep the result. */
 const saltedPasswords = new Map<string, Buffer>();
@@ -69,14 +69,10 @@ function proof(password: string, clientNonce: string, serverFirst: string): { re
   if (!nonce.startsWith(clientNonce) || salt === '' || !(iterations >= 1 && iterations <= MAX_ITERATIONS))
     throw new Broken('NOT_SCRAM', true);
   const salted = saltedPassword(password, salt, iterations);
-  const clientKey = hmac(salted, 'Client Key');
-  const stored = createHash('sha256').update(clientKey).digest();
   const withoutProof = `c=biws,r=${nonce}`;
   const exchange = `n=,r=${clientNonce},${serverFirst},${withoutProof}`;
-  const signature = hmac(stored, exchange);
-  const proven = Buffer.from(clientKey.map((byte, i) => byte ^ (signature[i] as number)));
-  const serverSignature = hmac(hmac(salted, 'Server Key'), exchange);
-  return { text: `${withoutProof},p=${proven.toString('base64')}`, serverFinal: Buffer.from(`v=${serverSignature.toString('base64')}`) };
+  const { clientProof, serverFinal } = signScramExchange('sha256', salted, exchange);
+  return { text: `${withoutProof},p=${clientProof}`, serverFinal: Buffer.from(serverFinal) };
 }
 
 const unproven = (): Refused => new Refused('SERVER_UNPROVEN', true, 'the server did not prove that it knows the password');

@@ -1,5 +1,6 @@
 /** One PostgreSQL server of a recovery: how to log in before and behind the fence, and how to run statements that need a superuser. */
-import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto';
+import { pbkdf2Sync, randomBytes } from 'node:crypto';
+import { deriveScramKeys } from '../../../base/node/scram.ts';
 import { FENCE_DATABASE, FENCE_STANDBY, type PostgresAddress } from '../../watch/index.ts';
 import { fileNameOf } from '../saved-files.ts';
 import { ServerError, type StepContext } from '../step.ts';
@@ -17,10 +18,8 @@ const FLUSH = 'SELECT lo_unlink(lo_create(0))';
 /** The server stores this instead of the password, which so appears in none of its logs (RFC 5803). */
 export function scramVerifier(password: string): string {
   const salt = randomBytes(16);
-  const salted = pbkdf2Sync(password, salt, 4096, 32, 'sha256');
-  const key = (name: string): Buffer => createHmac('sha256', salted).update(name).digest();
-  const stored = createHash('sha256').update(key('Client Key')).digest();
-  return `SCRAM-SHA-256$4096:${salt.toString('base64')}$${stored.toString('base64')}:${key('Server Key').toString('base64')}`;
+  const { storedKey, serverKey } = deriveScramKeys('sha256', pbkdf2Sync(password, salt, 4096, 32, 'sha256'));
+  return `SCRAM-SHA-256$4096:${salt.toString('base64')}$${storedKey.toString('base64')}:${serverKey.toString('base64')}`;
 }
 
 export class Server {
