@@ -71,6 +71,7 @@ const LAYERS: { readonly [module: string]: number } = {
   'services/server-addresses': 2,
   'services/wire': 5,
   'services/database-changes': 6,
+  'services/logins': 6,
   'services/experiments': 7,
   'services/race-search': 8,
   'services/recording': 8,
@@ -103,6 +104,7 @@ export const WITHOUT_SIMULATOR: readonly string[] = [
   'services/recording',
   'services/experiments',
   'services/database-changes',
+  'services/logins',
   'services/wire',
 ];
 

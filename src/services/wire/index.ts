@@ -62,9 +62,11 @@ export {
   capabilities,
   challengeIn,
   changeCapabilities,
+  createPlainResponse,
   encodeResponse,
   FIXED_RESPONSE_BYTES,
   type HandshakeResponse,
+  NATIVE_PASSWORD,
   PROTOCOL_VERSION,
   parseResponse,
 } from './mysql/handshake.ts';
@@ -75,12 +77,22 @@ export { LATEST_STATEMENT, MysqlRequests } from './mysql/requests.ts';
 export { type Overlap, overlapOf } from './overlap.ts';
 export { PostgresDecoder } from './postgres/decoder.ts';
 export { POSTGRES_PORT, postgresInWords } from './postgres/in-words.ts';
-export { errorField, fatal, type Message, messagesIn, PostgresMessages, query, startup, textsIn, VERSION } from './postgres/messages.ts';
+export {
+  errorField,
+  fatal,
+  lengthOfPostgresMessage,
+  type Message,
+  messagesIn,
+  PostgresMessages,
+  query,
+  startup,
+  textsIn,
+  VERSION,
+} from './postgres/messages.ts';
 export { PostgresRequests } from './postgres/requests.ts';
 export { valuesAt } from './postgres/values.ts';
 export { lengthOfRedisValue, RedisDecoder } from './redis/decoder.ts';
 export { REDIS_PORT, redisInWords, SENTINEL_PORT } from './redis/in-words.ts';
-export { withoutRedisCredentials } from './redis/login.ts';
 export { redisRequests } from './redis/requests.ts';
 export {
   asFormerly,

@@ -1,7 +1,7 @@
 /** Fetches a part of the binary log as a replica does. The server ends the connection after each dump. */
 import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { commands, encodePacket, errorIn, marks, Packets } from '../../wire/index.ts';
+import { commands, createPlainResponse, encodePacket, encodeResponse, errorIn, marks, Packets } from '../../wire/index.ts';
 import { CannotCompare, type ServerAddress } from '../store.ts';
 import type { RealMysql } from './real-server.ts';
 
@@ -23,22 +23,12 @@ const BINLOG_DUMP = 0x12;
 const STOP_AT_END = 1;
 const ROTATE_EVENT = 4;
 const EVENT_HEADER = { typeAt: 4, endOffsetAt: 13, length: 19 };
-/** CLIENT_MYSQL, PROTOCOL_41, SECURE_CONNECTION and PLUGIN_AUTH. */
-const CAPABILITIES = 0x1 | 0x2_00 | 0x80_00 | 0x8_00_00;
-const UTF8MB4 = 45;
 /** Without it, the server rewrites the events that old replicas do not know. */
 const DECLARE_CAPABILITY = 'SET @mariadb_slave_capability = 4';
 /** A server whose log has checksums refuses a replica that does not declare them. The rotation that opens a dump then has none. */
 const DECLARE_CHECKSUMS = `${DECLARE_CAPABILITY}, @master_binlog_checksum = 'NONE', @source_binlog_checksum = 'NONE'`;
 const FORMAT_EVENT = 15;
 const CHECKSUM_BYTES = 4;
-
-function loginPacket(): Buffer {
-  const fixed = Buffer.alloc(32);
-  fixed.writeUInt32LE(CAPABILITIES);
-  fixed.writeUInt8(UTF8MB4, 8);
-  return encodePacket(1, fixed, Buffer.from('root\0\0mysql_native_password\0'));
-}
 
 function dumpPacket({ file, offset }: Position): Buffer {
   const fixed = Buffer.alloc(11);
@@ -72,7 +62,7 @@ function readDump(socket: Duplex, requests: Buffer[], advice: string): Promise<r
 }
 
 function dumpFromSimulator(address: ServerAddress, start: Position): Promise<readonly Buffer[]> {
-  const requests = [loginPacket(), queryPacket(DECLARE_CAPABILITY), dumpPacket(start)];
+  const requests = [encodePacket(1, encodeResponse(createPlainResponse('root'))), queryPacket(DECLARE_CAPABILITY), dumpPacket(start)];
   return readDump(connect(address).setNoDelay(true), requests, 'let root open one more connection without a password');
 }
 

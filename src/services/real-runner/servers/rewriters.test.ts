@@ -4,12 +4,11 @@ import { buffer } from 'node:stream/consumers';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { encodeCommand as encodeRedis } from '../../../clusters/adapters/index.ts';
+import { MongodbLogin, RedisLogin, secretsOfPasswords } from '../../logins/index.ts';
 import { encodeCommand, MongodbMessages, query, splitStatements, startup } from '../../wire/index.ts';
-import { MongodbLogins } from './mongodb/logins.ts';
-import { ScramServer } from './mongodb/scram.ts';
+import { createLoginRewriter } from './mongodb/login-rewriter.ts';
 import { type Connection, PrivilegedStatements, replaceStatements } from './postgres/privileged-statements.ts';
 import { readOpening } from './postgres/startup.ts';
-import { RedisLogins } from './redis/logins.ts';
 import { rewriteStream } from './rewriting-stream.ts';
 import { startsWithTls } from './streams.ts';
 
@@ -22,7 +21,7 @@ function cut(bytes: Buffer, places: readonly number[]): Buffer[] {
 }
 
 function throughRedis(bytes: Buffer, places: readonly number[]): string {
-  const logins = new RedisLogins();
+  const logins = new RedisLogin();
   return Buffer.concat(cut(bytes, places).flatMap((piece) => logins.fromClient(piece))).toString('latin1');
 }
 
@@ -49,7 +48,7 @@ it('a reply to hello names the proxy wherever the bytes are cut, and a document 
   const hello = { setName: 'rs0', hosts: ['inner'], primary: 'inner', me: 'inner', ok: 1 };
   const found = { cursor: { firstBatch: [hello] }, ok: 1 };
   const property = fc.property(cuts, (places) => {
-    const logins = new MongodbLogins({ member: 'proxy:1', replicaSet: 'set', scram: new ScramServer([]), noteDatabase: () => {} });
+    const logins = createLoginRewriter(new MongodbLogin(secretsOfPasswords([]), () => {}), 'proxy:1', 'set');
     const sent = cut(Buffer.concat([encodeCommand(hello), encodeCommand(found)]), places).flatMap((piece) => logins.toClient(piece));
     const bodies = new MongodbMessages().add(Buffer.concat(sent)).map(({ body }) => body);
     expect(bodies).toEqual([{ setName: 'set', hosts: ['proxy:1'], primary: 'proxy:1', me: 'proxy:1', ok: 1 }, found]);

@@ -14,6 +14,10 @@ export const capabilities = {
 export const FIXED_RESPONSE_BYTES = 32;
 /** The first byte of a greeting. */
 export const PROTOCOL_VERSION = 10;
+export const NATIVE_PASSWORD = 'mysql_native_password';
+const UTF8MB4 = 45;
+/** MariaDB reads its own capabilities from the filler unless this is set. */
+const CLIENT_MYSQL = 1;
 
 /** The packet with which a client logs in. */
 export interface HandshakeResponse {
@@ -25,6 +29,14 @@ export interface HandshakeResponse {
   readonly database: string | null;
   readonly plugin: string | null;
   readonly attributes: Buffer;
+}
+
+/** The login of Lightcone's own connections, without a password or a database. */
+export function createPlainResponse(user: string): HandshakeResponse {
+  const fixed = Buffer.alloc(FIXED_RESPONSE_BYTES);
+  fixed.writeUInt32LE(CLIENT_MYSQL | capabilities.protocol41 | capabilities.secureConnection | capabilities.pluginAuth);
+  fixed.writeUInt8(UTF8MB4, 8);
+  return { fixed, user, proof: Buffer.of(0), database: null, plugin: NATIVE_PASSWORD, attributes: Buffer.alloc(0) };
 }
 
 export function parseResponse(payload: Buffer): HandshakeResponse {

@@ -14,6 +14,13 @@ export const textsIn = (body: Buffer): readonly string[] => body.toString('utf8'
 /** Of an error: `C` is its code, and `M` its message. Empty if it has no such field. */
 export const errorField = (body: Buffer, letter: string): string => (textsIn(body).find((text) => text.startsWith(letter)) ?? '').slice(1);
 
+/** `letterBytes` is 0 for the first message of a connection. Throws if the length is impossible. */
+export function lengthOfPostgresMessage(bytes: Buffer, letterBytes = 1): number {
+  const length = bytes.readInt32BE(letterBytes);
+  if (length < 4) throw new RangeError(`a message of PostgreSQL has the length ${length}`);
+  return letterBytes + length;
+}
+
 export class PostgresMessages {
   #rest: Buffer = Buffer.alloc(0);
 
@@ -21,8 +28,7 @@ export class PostgresMessages {
   next(started: boolean): Message | null {
     const head = started ? 1 : 0;
     if (this.#rest.length < head + 4) return null;
-    const end = head + this.#rest.readInt32BE(head);
-    if (end < head + 4) throw new RangeError(`a message of PostgreSQL has the length ${end - head}`);
+    const end = lengthOfPostgresMessage(this.#rest, head);
     if (this.#rest.length < end) return null;
     const bytes = this.#rest.subarray(0, end);
     this.#rest = this.#rest.subarray(end);

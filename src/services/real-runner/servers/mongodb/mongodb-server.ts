@@ -5,16 +5,15 @@ import { LightconeError } from '../../../../base/core/index.ts';
 import { mongodbProgram } from '../../../../clusters/adapters/index.ts';
 import { openMongodbStore, openRealStore, queryMongodb } from '../../../database-changes/index.ts';
 import { REPLICA_SET } from '../../../definition/index.ts';
+import { MONGODB_INTERNAL_DATABASES, MongodbLogin, secretsOfPasswords } from '../../../logins/index.ts';
 import { type Document, documentsIn } from '../../../wire/index.ts';
 import type { OpenServer } from '../server.ts';
 import { admitWithRewriter } from '../socket-admission.ts';
 import { authorityOf, OpenStreams } from '../streams.ts';
 import { createServerFolder, refuseServerUrl, requireServer, startServer } from '../temporary-server.ts';
-import { MongodbLogins } from './logins.ts';
-import { ScramServer } from './scram.ts';
+import { createLoginRewriter } from './login-rewriter.ts';
 
 const USUAL_DATABASE = 'test';
-const INTERNAL_DATABASES = ['config', 'local'];
 /** Relative to the server's folder. It is also the host name of the member, which the server turns into lower case. */
 const SOCKET = './mongodb.sock';
 const NOT_YET_INITIALIZED = 94;
@@ -54,7 +53,7 @@ async function dropEverything(ask: Ask): Promise<void> {
   await ask({ killAllSessions: [] });
   const [list] = await ask({ listDatabases: 1, nameOnly: true });
   for (const name of documentsIn(list?.databases).map((each) => String(each.name)))
-    if (name !== 'admin' && !INTERNAL_DATABASES.includes(name)) await ask({ dropDatabase: 1 }, name);
+    if (name !== 'admin' && !MONGODB_INTERNAL_DATABASES.includes(name)) await ask({ dropDatabase: 1 }, name);
   for (const { name } of await ask({ listCollections: 1, nameOnly: true }))
     if (!String(name).startsWith('system.')) await ask({ drop: name });
   for (const { user, db } of await ask({ find: 'system.users' })) await ask({ dropUser: user }, String(db));
@@ -73,11 +72,10 @@ export const openMongodbServer: OpenServer = async (database, keeper) => {
   const streams = new OpenStreams();
   const defaultName = database.names[0] ?? USUAL_DATABASE;
   const replicaSet = database.replicaSet ?? REPLICA_SET;
-  const scram = new ScramServer(database.passwords ?? []);
+  const secrets = secretsOfPasswords(database.passwords ?? []);
   /** The databases that clients have used, and the first to which the test's own commands went if they named none. */
   const used = new Set<string>();
   let queried: string | null = null;
-  const noteDatabase = (name: string): void => void (INTERNAL_DATABASES.includes(name) || used.add(name));
 
   function findDatabaseOfServices(): string {
     const isListed = [defaultName, ...database.names].some((name) => used.has(name));
@@ -94,7 +92,8 @@ export const openMongodbServer: OpenServer = async (database, keeper) => {
     urlAt: (endpoint, name = defaultName) => `mongodb://${authorityOf(endpoint)}/${encodeURIComponent(name)}`,
     admit(client, arrival) {
       const member = arrival.endpoint === null ? null : authorityOf(arrival.endpoint);
-      return admitWithRewriter(client, arrival, address, new MongodbLogins({ member, replicaSet, scram, noteDatabase }), streams);
+      const login = new MongodbLogin(secrets, (name) => used.add(name));
+      return admitWithRewriter(client, arrival, address, createLoginRewriter(login, member, replicaSet), streams);
     },
     mongodb: async (command) => [...(await ask(command, '$db' in command ? String(command.$db) : findDatabaseOfServices()))],
     countLockWaits: async () => Number((await ask({ aggregate: 1, pipeline: LOCK_WAITS, cursor: {} }))[0]?.waits ?? 0),

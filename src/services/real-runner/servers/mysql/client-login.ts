@@ -5,12 +5,13 @@ import {
   changeCapabilities,
   FIXED_RESPONSE_BYTES,
   type HandshakeResponse,
+  NATIVE_PASSWORD,
   parseResponse,
 } from '../../../wire/index.ts';
 import type { Arrival } from '../server.ts';
 import { acceptTls } from '../streams.ts';
 import type { Conversation } from './packet-io.ts';
-import { CACHING_SHA2, COMPRESSION, NATIVE_PASSWORD, sha2 } from './server-login.ts';
+import { CACHING_SHA2, COMPRESSION, sha2 } from './server-login.ts';
 
 const SWITCH_PLUGIN = 0xfe;
 

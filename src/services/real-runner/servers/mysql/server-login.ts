@@ -6,11 +6,12 @@ import {
   capabilities,
   challengeIn,
   commands,
+  createPlainResponse,
   encodeResponse,
   errorIn,
-  FIXED_RESPONSE_BYTES,
   type HandshakeResponse,
   marks,
+  NATIVE_PASSWORD,
   PROTOCOL_VERSION,
 } from '../../../wire/index.ts';
 import { connectTo } from '../streams.ts';
@@ -25,15 +26,10 @@ export interface Account {
   readonly allowPublicKeyRetrieval?: boolean;
 }
 
-export const NATIVE_PASSWORD = 'mysql_native_password';
 export const CACHING_SHA2 = 'caching_sha2_password';
 /** The packets of `caching_sha2_password`. Those of the server begin with `more`. */
 export const sha2 = { more: 1, sendPublicKey: 2, accepted: 3, sendPassword: 4 } as const;
 export const COMPRESSION = capabilities.compress | capabilities.zstd;
-
-const UTF8MB4 = 45;
-/** MariaDB reads its own capabilities from the filler unless this is set. */
-const CLIENT_MYSQL = 1;
 
 const hash = (algorithm: string, ...parts: readonly Buffer[]): Buffer => createHash(algorithm).update(Buffer.concat(parts)).digest();
 const xor = (data: Buffer, key: Buffer): Buffer => Buffer.from(data.map((byte, i) => byte ^ key.readUInt8(i % key.length)));
@@ -136,13 +132,8 @@ export class ServerConnection {
 /** Returns a paused socket on which the server waits for a command. */
 export async function openPlainSession(address: Address, account: Account): Promise<Socket> {
   const connection = await ServerConnection.open(address);
-  const fixed = Buffer.alloc(FIXED_RESPONSE_BYTES);
-  fixed.writeUInt32LE(CLIENT_MYSQL | capabilities.protocol41);
-  fixed.writeUInt8(UTF8MB4, 8);
   try {
-    const answer = connection.isRefused
-      ? connection.greeting
-      : await connection.logIn(account, null, { fixed, attributes: Buffer.alloc(0) });
+    const answer = connection.isRefused ? connection.greeting : await connection.logIn(account, null, createPlainResponse(account.user));
     if (answer[0] === marks.error) throw new Error(errorIn(answer).message);
     return connection.socket;
   } catch (error) {

@@ -3,6 +3,7 @@ import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Client, ClientConfig } from 'pg';
 import { type MovableStore, openPostgresStore, openRealStore, type SqlSession, type Store } from '../../../database-changes/index.ts';
+import { BAD_ROLE, type Startup } from '../../../logins/index.ts';
 import { fatal } from '../../../wire/index.ts';
 import type { Endpoint, RealDatabase } from '../../program.ts';
 import type { Admission, Arrival, DatabaseServer, OpenServer } from '../server.ts';
@@ -11,12 +12,10 @@ import { type Cluster, type Credentials, USUAL_DATABASE } from './cluster.ts';
 import { DatabaseNames } from './database-names.ts';
 import { connectSession, rowsOf, withSession } from './sessions.ts';
 import { Spares } from './spares.ts';
-import { logIn, readOpening, type ServerLogin, type Startup } from './startup.ts';
+import { logIn, readOpening, type ServerLogin } from './startup.ts';
 import { openTemporaryCluster } from './temporary-cluster.ts';
 import { openUsersCluster } from './users-cluster.ts';
 
-/** invalid_authorization_specification: the role has been dropped, or may not log in. */
-const BAD_ROLE = '28000';
 const CONNECTION_FAILURE = '08006';
 const HAS_TABLES = `SELECT FROM pg_class WHERE oid >= 16384 AND relkind IN ('r', 'p', 'S') AND relpersistence <> 't' LIMIT 1`;
 const MOST_IN_FOCUS = 4;
@@ -247,9 +246,9 @@ class PostgresServer implements DatabaseServer {
   async #logIn(startup: Startup, mayRetry = true): Promise<ServerLogin & Pick<Route, 'database'>> {
     const key = `${startup.user}\0${startup.database}`;
     const { credentials, database } = await this.#route(key, startup);
-    const { version, parameters } = startup;
+    const { parameters } = startup;
     const connect = async (): Promise<ServerLogin> =>
-      logIn(this.#streams.add(await this.#cluster.dial()), credentials, this.#cluster.realName(database), { version, parameters });
+      logIn(this.#streams.add(await this.#cluster.dial()), credentials, this.#cluster.realName(database), startup);
     // Spares would miss an ALTER DATABASE of the setup, block its DROP DATABASE, or use up a limit that the test is about.
     const usesSpares = this.#databaseOfServices !== null && !('max_connections' in this.#database.settings || 'replication' in parameters);
     const login = await (usesSpares ? this.#spares.take(startup.bytes.toString('latin1'), connect) : connect());

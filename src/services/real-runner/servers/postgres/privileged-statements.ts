@@ -3,9 +3,8 @@
  * of a setup that need such privileges. It is no safeguard: a statement that is not recognised passes, and the server refuses it.
  */
 import { isUtf8 } from 'node:buffer';
-import { MessageSplitter, splitStatements, type Token, tokensOf } from '../../../wire/index.ts';
+import { lengthOfPostgresMessage, MessageSplitter, splitStatements, type Token, tokensOf } from '../../../wire/index.ts';
 import type { Rewriter } from '../rewriting-stream.ts';
-import { lengthOfMessage } from './startup.ts';
 
 /** The search's databases, by the names that services know. */
 export interface OwnDatabases {
@@ -105,7 +104,7 @@ const asFailure = (error: Error): string => `DO ${quote(`BEGIN RAISE '%', ${quot
 
 export class PrivilegedStatements implements Rewriter {
   readonly #connection: Connection;
-  readonly #messages = new MessageSplitter(HEADER_BYTES, lengthOfMessage);
+  readonly #messages = new MessageSplitter(HEADER_BYTES, lengthOfPostgresMessage);
 
   constructor(connection: Connection) {
     this.#connection = connection;

@@ -4,9 +4,9 @@ import { connect as connectTls } from 'node:tls';
 import type { ClientConfig } from 'pg';
 import { LightconeError } from '../../../../base/core/index.ts';
 import { type PostgresAddress, parsePostgresAddress, tlsOptions } from '../../../../clusters/adapters/index.ts';
+import { SSL_REQUEST } from '../../../logins/index.ts';
 import { connectTo, readMessage } from '../streams.ts';
 import { withSession } from './sessions.ts';
-import { SSL_REQUEST } from './startup.ts';
 
 const CONNECT_LIMIT_MS = 15_000;
 /** Parameters that only Prisma knows. */

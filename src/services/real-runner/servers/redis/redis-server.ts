@@ -3,11 +3,11 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { redisProgram } from '../../../../clusters/adapters/index.ts';
 import { openRealStore, openRedisStore, queryRedis } from '../../../database-changes/index.ts';
+import { RedisLogin } from '../../../logins/index.ts';
 import type { KeptProcess, OpenServer } from '../server.ts';
 import { admitWithRewriter } from '../socket-admission.ts';
 import { authorityOf, OpenStreams } from '../streams.ts';
 import { createServerFolder, refuseServerUrl, requireServer, startServer } from '../temporary-server.ts';
-import { RedisLogins } from './logins.ts';
 
 const textOf = (value: string | number | boolean): string => (typeof value === 'boolean' ? (value ? 'yes' : 'no') : String(value));
 
@@ -32,7 +32,7 @@ export const openRedisServer: OpenServer = async (database, keeper) => {
     label,
     hasLearnedTls: false,
     urlAt: (endpoint) => `redis://${authorityOf(endpoint)}`,
-    admit: (client, arrival) => admitWithRewriter(client, arrival, address, new RedisLogins(), streams),
+    admit: (client, arrival) => admitWithRewriter(client, arrival, address, new RedisLogin(), streams),
     redis: (words) => queryRedis(address, words),
     // A command such as BLPOP waits for data, and not for a lock.
     countLockWaits: async () => 0,

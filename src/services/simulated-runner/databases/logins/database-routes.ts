@@ -7,16 +7,16 @@ import {
   nodesOf,
   type ProgramDatabases,
 } from '../../../definition/index.ts';
+import { RedisLogin } from '../../../logins/index.ts';
 import { SENTINEL_PORT } from '../../../wire/index.ts';
 import type { AdapterLink, ClientAdapter, Route } from '../../runtime/network/routes.ts';
 import { hostOf } from '../../runtime/network/tcp-handle.ts';
 import type { Life } from '../../runtime/process/life.ts';
 import { databases } from '../databases.ts';
 import { Logins } from './logins.ts';
-import { MongodbLogin } from './mongodb-login.ts';
+import { createMongodbLogin } from './mongodb-login.ts';
 import { MysqlLogin } from './mysql-login.ts';
 import { PostgresLogin } from './postgres-login.ts';
-import { createRedisLogin } from './redis-login.ts';
 
 interface Protocol {
   readonly usualDatabase: string;
@@ -24,6 +24,11 @@ interface Protocol {
   readonly srvPrefix?: string;
   createAdapter(link: AdapterLink, logins: Logins): ClientAdapter;
 }
+
+const createRedisLogin = (link: AdapterLink): ClientAdapter => ({
+  fromClient: (data) => link.toServer(RedisLogin.rewriteAtOnce(data)),
+  fromServer: (data) => link.toClient(data),
+});
 
 const PROTOCOLS: { readonly [name in DatabaseName]: Protocol } = {
   redis: { usualDatabase: '0', socketPath: /\/(redis|valkey)[\w-]*\.sock$/, createAdapter: createRedisLogin },
@@ -41,7 +46,7 @@ const PROTOCOLS: { readonly [name in DatabaseName]: Protocol } = {
     usualDatabase: MONGODB_DATABASE,
     socketPath: /\/mongodb-\d+\.sock$/,
     srvPrefix: '_mongodb._tcp.',
-    createAdapter: (link, logins) => new MongodbLogin(link, logins),
+    createAdapter: createMongodbLogin,
   },
 };
 

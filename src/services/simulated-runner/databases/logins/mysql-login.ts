@@ -11,6 +11,7 @@ import {
   type HandshakeResponse,
   knowsMysqlCollations,
   marks,
+  NATIVE_PASSWORD,
   Packets,
   PROTOCOL_VERSION,
   parseResponse,
@@ -107,7 +108,7 @@ export class MysqlLogin implements ClientAdapter {
 
   #logIn(response: HandshakeResponse): void {
     const { user, database, plugin } = response;
-    const asAdministrator = { user: ADMINISTRATOR, proof: Buffer.alloc(1), plugin: plugin && 'mysql_native_password' };
+    const asAdministrator = { user: ADMINISTRATOR, proof: Buffer.alloc(1), plugin: plugin && NATIVE_PASSWORD };
     this.#response = response;
     this.#sent = {
       ...response,

@@ -3,6 +3,7 @@
  * one waits for its end.
  */
 import { createServer, type Server, type Socket } from 'node:net';
+import { parseFirstMessage } from '../../../../logins/index.ts';
 import { fatal, type Message, messagesIn, PostgresMessages, query, textsIn, VERSION } from '../../../../wire/index.ts';
 import { wentOnTo } from '../../../runtime/network/flows.ts';
 import type { Engine } from './engine.ts';
@@ -10,11 +11,9 @@ import { isSetting, refusedIn } from './one-session.ts';
 
 /** How long a transaction may stand still (`idle_in_transaction_session_timeout`): nobody else gets on meanwhile. */
 const IDLE_MS = 1000;
-/** Requests for encryption. */
-const [SSL, GSS] = [80_877_103, 80_877_104];
 const DATABASE = 'postgres';
 /** What a client may ask for when it connects: the texts are UTF-8, and no statement takes time. */
-const HARMLESS = ['user', 'database', 'application_name', 'client_encoding', 'statement_timeout'];
+const HARMLESS = ['database', 'application_name', 'client_encoding', 'statement_timeout'];
 
 /** How long who waits for a transaction is taken to wait for somebody else. */
 const SELF_MS = 200;
@@ -42,7 +41,7 @@ class Session {
     this.#messages.add(data);
     for (let message = this.#messages.next(this.#started); message !== null; message = this.#messages.next(this.#started))
       if (this.#started) this.#take(message);
-      else this.#begin(message.body);
+      else this.#begin(message.bytes);
   }
 
   refuse(what: string, instead?: string): never {
@@ -53,14 +52,12 @@ class Session {
     return `${this.#socket.remoteAddress}:${this.#socket.remotePort}`;
   }
 
-  #begin(body: Buffer): void {
-    const code = body.readInt32BE();
-    if (code === SSL || code === GSS) return void this.#socket.write('N');
-    if (code !== VERSION) this.refuse(`the request ${code}`);
-    const words = textsIn(body.subarray(4));
-    const given = new Map(words.flatMap((word, i) => (i % 2 === 0 && word !== '' ? [[word, words[i + 1] ?? ''] as const] : [])));
-    for (const name of given.keys()) if (!HARMLESS.includes(name)) this.refuse(`the setting ${name} of a connection`);
-    const database = given.get('database') ?? given.get('user');
+  #begin(bytes: Buffer): void {
+    const message = parseFirstMessage(bytes);
+    if (message.kind === 'tls' || message.kind === 'gssapi') return void this.#socket.write('N');
+    if (message.kind !== 'startup' || message.version !== VERSION) this.refuse(`the request ${message.version}`);
+    for (const name of Object.keys(message.parameters)) if (!HARMLESS.includes(name)) this.refuse(`the setting ${name} of a connection`);
+    const database = message.parameters.database ?? message.user;
     if (database !== DATABASE) return this.close(fatal('3D000', `database "${database}" does not exist`));
     this.#started = true;
     this.#socket.write(this.#postgres.welcome);
