@@ -2,7 +2,6 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { Worker } from 'node:worker_threads';
 import { describe, expect, it, vi } from 'vitest';
 import { commandIn } from '../../src/cli/testing.ts';
 import type { ExperimentRequest } from '../../src/services/experiments/index.ts';
@@ -54,7 +53,7 @@ async function searchWith(workers: number, folder: string, options: Partial<Sear
   const reasons: string[] = [];
   const parallel = {
     workers,
-    startThread: () => new Worker(SCRIPT, { workerData: { file } }),
+    thread: { script: SCRIPT, data: { file } },
     onFewerWorkers: (reason: string) => void reasons.push(reason),
   };
   const program = programIn(folder, (await import(pathToFileURL(file).href)).default);

@@ -1,5 +1,6 @@
 /** Starts, replaces and ends the threads that carry out the experiments of a serial comparison. */
-import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads';
+
+import type { Thread, ThreadPool } from '../../base/node/thread-pool.ts';
 import { countWorthwhileWorkers, type ExperimentRequest } from '../../services/experiments/index.ts';
 import type { Comparison } from '../../services/race-search/index.ts';
 import {
@@ -9,72 +10,14 @@ import {
   type RunnerSettings,
   type SearchedProgram,
   sharePreparation,
-  type ThreadReply,
 } from '../../services/simulated-runner/index.ts';
-import { clearPulseSlot } from '../shell/supervision/pulses.ts';
-import type { ExperimentThreadData, ThreadMessage, ThreadProgram } from './experiment-thread.ts';
-import { threadScript } from './seed-threads.ts';
+import type { ExperimentThreadData, ThreadMessage } from './experiment-thread.ts';
+import { createSimulationPool, restoreTimeZone, threadScript, warnOfFailedThread } from './simulation-pool.ts';
 
 /** What a new thread needs to load Lightcone and start its databases, and loses until V8 has optimised its code. */
 const WARM_UP_MS = 3000;
 /** Starts would delay the first finding, so they wait for it, up to this multiple of their own cost. */
 const FIRST_FINDING_WAIT = 3;
-
-const sharedWord = (): Int32Array => new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
-
-class Thread {
-  /** Resolves with false if the thread has ended before it was ready. */
-  readonly started: Promise<boolean>;
-  isSpent = false;
-  error: unknown = 'an early exit';
-  readonly #worker: Worker;
-  readonly #port: MessagePort;
-  readonly #hasRequest = sharedWord();
-  #hasEnded = false;
-  #resolve = (_message: ThreadMessage | null): void => undefined;
-
-  constructor(program: ThreadProgram, slot: number, isReady: Int32Array) {
-    const { port1, port2 } = new MessageChannel();
-    const data: ExperimentThreadData = { ...program, slot, port: port2, hasRequest: this.#hasRequest, isReady };
-    // With its own copy of the environment, a thread cannot change the time zone of the others.
-    this.#worker = new Worker(threadScript('cached-thread'), {
-      workerData: { ...data, scriptUrl: String(threadScript('experiment-thread')) },
-      transferList: [port2],
-    });
-    this.#port = port1.on('message', (message: ThreadMessage) => this.#resolve(message));
-    this.#worker.on('error', (error) => {
-      this.error = error;
-    });
-    this.#worker.on('exit', () => {
-      this.#hasEnded = true;
-      clearPulseSlot(slot);
-      this.#resolve(null);
-    });
-    this.started = this.#nextMessage().then((message) => message !== null);
-  }
-
-  #nextMessage(): Promise<ThreadMessage | null> {
-    return new Promise((resolve) => {
-      this.#resolve = resolve;
-    });
-  }
-
-  /** Resolves with null if the thread has ended. */
-  async ask(request: ExperimentRequest): Promise<ThreadReply | null> {
-    await this.started;
-    if (this.#hasEnded) return null;
-    this.#port.postMessage(request);
-    Atomics.store(this.#hasRequest, 0, 1);
-    Atomics.notify(this.#hasRequest, 0);
-    const message = await this.#nextMessage();
-    this.isSpent ||= message?.isSpent === true;
-    return message?.answer ?? null;
-  }
-
-  async stop(): Promise<void> {
-    await this.#worker.terminate();
-  }
-}
 
 export interface ThreadPoolOptions {
   readonly file: string;
@@ -90,10 +33,9 @@ export class ExperimentThreadPool implements ExperimentThreads {
   hasFailed = false;
   readonly #options: ThreadPoolOptions;
   readonly #beginMs = performance.now();
-  readonly #isReady = sharedWord();
+  readonly #isReady = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
   readonly #timeZone = process.env.TZ;
-  /** By their pulse slots. */
-  readonly #threads = new Map<number, Thread>();
+  #pool: ThreadPool<ExperimentRequest, ThreadMessage> | undefined;
   #count: number;
   #stopped: Promise<void> | null = null;
 
@@ -119,44 +61,50 @@ export class ExperimentThreadPool implements ExperimentThreads {
 
   start(settings: RunnerSettings): readonly Promise<AskThread | null>[] {
     const { file, simulated, release } = this.#options;
-    const program = { file, release, preparation: sharePreparation(simulated), settings };
+    const data: ExperimentThreadData = { file, release, preparation: sharePreparation(simulated), settings, isReady: this.#isReady };
+    // With its own copy of the environment, a thread cannot change the time zone of the others.
+    const pool = createSimulationPool<ExperimentRequest, ThreadMessage>({ script: threadScript('experiment-thread'), data });
+    this.#pool = pool;
     // The whole process has one time zone.
     process.env.TZ = 'UTC';
-    return Array.from({ length: this.#count }, (_, i) => this.#fillSlot(i + 1, program));
+    return Array.from({ length: this.#count }, () => this.#fillSlot(pool));
   }
 
-  async #fillSlot(slot: number, program: ThreadProgram): Promise<AskThread | null> {
-    const startThread = (): Thread => {
-      const started = new Thread(program, slot, this.#isReady);
-      this.#threads.set(slot, started);
-      return started;
-    };
-    let thread = startThread();
-    if (!(await thread.started)) return this.#fail(thread);
+  async #fillSlot(pool: ThreadPool<ExperimentRequest, ThreadMessage>): Promise<AskThread | null> {
+    let thread = pool.start();
+    let isSpent = false;
+    if ((await this.#receive(thread)) === null) return null;
     return async (request) => {
       // Other requests may be meant for the processes of the previous experiment.
-      if (thread.isSpent && (request.processes === 'fresh' || request.processes === 'own')) {
-        await thread.stop();
-        if (this.#stopped === null) thread = startThread();
+      if (isSpent && (request.processes === 'fresh' || request.processes === 'own')) {
+        thread = (await pool.replace(thread)) ?? thread;
+        isSpent = false;
+        if ((await this.#receive(thread)) === null) return null;
       }
-      return (await thread.ask(request)) ?? this.#fail(thread);
+      thread.send(request);
+      const message = await this.#receive(thread);
+      isSpent ||= message?.isSpent === true;
+      return message?.answer ?? null;
     };
   }
 
-  async #fail({ error }: Thread): Promise<null> {
-    // Otherwise nobody would know why the search was slow.
-    if (this.#stopped === null)
-      process.emitWarning(`a thread ended with ${error}, so the comparison went on in one thread`, 'LightconeWarning');
+  /** If the thread has ended, stops all threads and resolves with null. */
+  #receive(thread: Thread<ExperimentRequest, ThreadMessage>): Promise<ThreadMessage | null> {
+    return thread.receive().then(
+      (message) => message ?? this.#fail('an early exit'),
+      (error) => this.#fail(error),
+    );
+  }
+
+  async #fail(error: unknown): Promise<null> {
+    if (this.#stopped === null) warnOfFailedThread(error, 'comparison');
     this.hasFailed = true;
     await this.stop();
     return null;
   }
 
   stop(): Promise<void> {
-    this.#stopped ??= Promise.all([...this.#threads.values()].map((thread) => thread.stop())).then(() => {
-      if (this.#timeZone === undefined) delete process.env.TZ;
-      else process.env.TZ = this.#timeZone;
-    });
+    this.#stopped ??= Promise.resolve(this.#pool?.stop()).then(() => restoreTimeZone(this.#timeZone));
     return this.#stopped;
   }
 }

@@ -14,7 +14,8 @@ import {
 } from '../../services/simulated-runner/index.ts';
 import { noResults } from '../../simulator/index.ts';
 import type { ProgramThreadData } from './program-thread.ts';
-import { type SeedThreads, searchInThreads, threadScript } from './seed-threads.ts';
+import { type SeedThreads, searchInThreads } from './seed-threads.ts';
+import { restoreTimeZone, threadScript } from './simulation-pool.ts';
 import { isSpent } from './spent-thread.ts';
 
 /** Most bugs show within a few seeds, and to start a thread takes longer than those. */
@@ -57,8 +58,7 @@ export function seedsInThreads(
     try {
       return await searchInThreads(pool, range, noResults(simulated.subject));
     } finally {
-      if (TZ === undefined) delete process.env.TZ;
-      else process.env.TZ = TZ;
+      restoreTimeZone(TZ);
     }
   };
 }

@@ -1,7 +1,8 @@
 /** Runs the seeds of a protocol, built in or of the user, in this thread and others. */
 import { type CampaignResult, noResults, runSeed, type Subject } from '../../simulator/index.ts';
 import type { ProtocolThreadData } from './protocol-thread.ts';
-import { type SeedSearch, searchInThreads, threadScript } from './seed-threads.ts';
+import { type SeedSearch, searchInThreads } from './seed-threads.ts';
+import { threadScript } from './simulation-pool.ts';
 
 /** Threads start after this time, if the seeds that are left would take longer than the second one. */
 const ALONE_MS = 100;

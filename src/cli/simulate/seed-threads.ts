@@ -5,10 +5,13 @@
  */
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { parentPort, SHARE_ENV, Worker, workerData } from 'node:worker_threads';
+import { SHARE_ENV, workerData } from 'node:worker_threads';
+import { type MemberData, sendToPool } from '../../base/node/pool-member.ts';
+import type { Thread, ThreadPool } from '../../base/node/thread-pool.ts';
 import type { SeedsResult } from '../../services/simulated-runner/index.ts';
 import { type CampaignResult, joinResults } from '../../simulator/index.ts';
-import { clearPulseSlot, noteFailedSeed, usePulseSlot } from '../shell/supervision/pulses.ts';
+import { noteFailedSeed, usePulseSlot } from '../shell/supervision/pulses.ts';
+import { createSimulationPool, warnOfFailedThread } from './simulation-pool.ts';
 
 type RunSeed = (seed: number) => SeedsResult | Promise<SeedsResult>;
 
@@ -40,12 +43,6 @@ export interface SeedSearch {
 /** The shared words: the next seed that nobody has taken, and the first that is not needed. */
 const [NEXT, END] = [0, 1];
 
-interface ThreadStart {
-  readonly data: unknown;
-  readonly counters: BigInt64Array;
-  readonly slot: number;
-}
-
 interface SeedDone {
   readonly seed: number;
   readonly result: SeedsResult;
@@ -64,16 +61,16 @@ function takeSeed(counters: BigInt64Array): number | null {
 
 /** The work of a thread. `prepare` gets the data of `SeedThreads`. `isSpent` is as in `SeedThreads`. */
 export async function serveSeeds<Data>(prepare: (data: Data) => Promise<RunSeed>, isSpent?: SeedThreads['isSpent']): Promise<void> {
-  const { data, counters, slot } = workerData as ThreadStart;
+  const { data, counters, slot } = workerData as MemberData & { readonly data: Data; readonly counters: BigInt64Array };
   usePulseSlot(slot);
-  const run = await prepare(data as Data);
+  const run = await prepare(data);
   for (let done = 1, isLast = false; !isLast; done++) {
     const seed = takeSeed(counters);
     if (seed === null) return;
     const result = await run(seed);
     if (result.failures.length > 0) noteFailedSeed(slot, seed);
     isLast = isSpent?.(done) === true;
-    parentPort?.postMessage({ seed, result, isLast } satisfies SeedDone);
+    sendToPool<SeedDone>({ seed, result, isLast });
   }
 }
 
@@ -83,46 +80,45 @@ export async function searchInThreads(
   { firstSeed, seeds, onSeed, isCovered }: SeedSearch,
   none: CampaignResult,
 ): Promise<SeedsResult> {
-  const pool = new Pool(options, firstSeed, firstSeed + seeds);
+  const scheduler = new SeedScheduler(options, firstSeed, firstSeed + seeds);
   let total = none;
   let lastSeed = Number.POSITIVE_INFINITY;
   try {
     for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
-      const result = await pool.resultOf(seed);
+      const result = await scheduler.resultOf(seed);
       total = joinResults(total, result);
       if (result.unsteady !== undefined) return { ...total, unsteady: result.unsteady };
       const goesOn = (await onSeed?.(total)) !== false;
       // A failure that a thread has found further on is not given up.
-      if (!goesOn) lastSeed = Math.min(lastSeed, pool.lastFailedSeed);
+      if (!goesOn) lastSeed = Math.min(lastSeed, scheduler.lastFailedSeed);
       if (endsSearch(result, options) || seed >= lastSeed || isCovered?.(total) === true) break;
-      if (total.runs < seeds) pool.startIfWorthIt(total.runs);
+      if (total.runs < seeds) scheduler.startIfWorthIt(total.runs);
     }
-    // Otherwise nobody would know why the search was slow.
-    if (pool.threadError !== null)
-      process.emitWarning(`a thread ended with ${pool.threadError}, so the search went on in one thread`, 'LightconeWarning');
+    if (scheduler.threadError !== null) warnOfFailedThread(scheduler.threadError, 'search');
     return total;
   } finally {
-    await pool.stop();
+    await scheduler.stop();
   }
 }
 
-class Pool {
+class SeedScheduler {
   /** The highest seed that has failed in any thread so far. */
   lastFailedSeed = -1;
   threadError: unknown = null;
   readonly #options: SeedThreads;
   readonly #counters = new BigInt64Array(new SharedArrayBuffer(2 * BigInt64Array.BYTES_PER_ELEMENT));
   readonly #results = new Map<number, SeedsResult>();
-  readonly #threads = new Set<Worker>();
+  readonly #pool: ThreadPool<never, SeedDone>;
   #state: 'alone' | 'shared' | 'stopped' = 'alone';
   #seedsHere = 0;
   #isSpent = false;
-  /** How many other threads run at a time. */
-  #slots = 0;
+  /** The slots from which results may still come. */
+  #activeSlots = 0;
   #wake: () => void = () => undefined;
 
   constructor(options: SeedThreads, firstSeed: number, end: number) {
     this.#options = options;
+    this.#pool = createSimulationPool({ script: options.script, data: { data: options.data, counters: this.#counters } }, SHARE_ENV);
     this.#counters.set([BigInt(firstSeed), BigInt(end)]);
   }
 
@@ -138,7 +134,7 @@ class Pool {
   }
 
   #fillSlots(): void {
-    while (this.#state === 'shared' && this.#slots < this.#slotsNeeded) this.#startThread(++this.#slots);
+    while (this.#state === 'shared' && this.#pool.threads.length < this.#slotsNeeded) void this.#runSlot(this.#pool.start());
   }
 
   async #runHere(seed: number): Promise<SeedsResult> {
@@ -162,7 +158,7 @@ class Pool {
   async #workOrWait(): Promise<void> {
     const seed = this.#isSpent ? null : takeSeed(this.#counters);
     if (seed === null) {
-      if (this.#threads.size === 0) return this.stop();
+      if (this.#activeSlots === 0) return this.stop();
       return new Promise((resolve) => {
         this.#wake = resolve;
       });
@@ -184,36 +180,33 @@ class Pool {
     this.#wake();
   }
 
-  #startThread(slot: number): void {
-    const { script, data } = this.#options;
-    const counters = this.#counters;
-    const start: ThreadStart = { data, counters, slot };
-    const thread = new Worker(threadScript('cached-thread'), { workerData: { ...start, scriptUrl: String(script) }, env: SHARE_ENV });
-    let hasRetired = false;
-    this.#threads.add(thread);
-    thread.on('message', (message: SeedDone) => {
-      hasRetired = message.isLast === true;
-      this.#add(message);
-    });
-    thread.on('error', (error) => {
+  async #runSlot(first: Thread<never, SeedDone>): Promise<void> {
+    this.#activeSlots++;
+    try {
+      for (let thread: typeof first | null = first; thread !== null; ) thread = await this.#collectResults(thread);
+    } catch (error) {
       this.threadError ??= error;
-    });
-    thread.on('exit', (code) => {
-      this.#threads.delete(thread);
-      clearPulseSlot(slot);
-      const isSeedLeft = Atomics.load(counters, NEXT) < Atomics.load(counters, END);
-      if (code !== 0 || (isSeedLeft && !hasRetired)) void this.stop();
-      else if (isSeedLeft && this.#state === 'shared') this.#startThread(slot);
-      this.#wake();
-    });
+      void this.stop();
+    }
+    this.#activeSlots--;
+    this.#wake();
+  }
+
+  /** Resolves when the thread has exited, with its replacement if it needs any. */
+  async #collectResults(thread: Thread<never, SeedDone>): Promise<typeof thread | null> {
+    let hasRetired = false;
+    for (let done = await thread.receive(); done !== null; done = await thread.receive()) {
+      hasRetired = done.isLast === true;
+      this.#add(done);
+    }
+    const isSeedLeft = Atomics.load(this.#counters, NEXT) < Atomics.load(this.#counters, END);
+    if ((await thread.exitCode) !== 0 || (isSeedLeft && !hasRetired)) void this.stop();
+    return isSeedLeft ? this.#pool.replace(thread) : null;
   }
 
   /** From now on seeds run only in this thread. */
   async stop(): Promise<void> {
     this.#state = 'stopped';
-    await Promise.all([...this.#threads].map((thread) => thread.terminate()));
+    await this.#pool.stop();
   }
 }
-
-/** A script of this folder, in the sources or in the package. */
-export const threadScript = (name: string): URL => new URL(`./${name}${import.meta.url.endsWith('.ts') ? '.ts' : '.js'}`, import.meta.url);

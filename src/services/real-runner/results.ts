@@ -1,5 +1,5 @@
 /** What a search on real processes is asked to do, and what it gives. */
-import type { Worker } from 'node:worker_threads';
+import type { ThreadScript } from '../../base/node/thread-pool.ts';
 import type { ComparisonCoverage, ComparisonOptions, ComparisonResult, DescribedFinding } from '../race-search/index.ts';
 
 export interface WrittenFile {
@@ -25,7 +25,7 @@ export interface ParallelOptions {
   /** Undefined: as many as the cores, the memory and the remaining work justify. */
   readonly workers: number | undefined;
   /** The thread loads the same program, and calls `serveSession`. */
-  startThread(): Worker;
+  readonly thread: ThreadScript;
   onFewerWorkers(reason: string): void;
 }
 

@@ -1,5 +1,4 @@
 /** `--parallel` of `check` for a program with `operations`. */
-import { Worker } from 'node:worker_threads';
 import type { ParallelOptions } from '../../../services/real-runner/index.ts';
 import { oneLine } from '../../../verdicts/report/index.ts';
 import type { Arguments } from '../../shell/arguments.ts';
@@ -11,10 +10,10 @@ const SCRIPT = new URL(`./session-thread${import.meta.url.endsWith('.ts') ? '.ts
 
 export function parallelAsked(file: string, args: Arguments, io: Io): ParallelOptions {
   const workers = args.integer('parallel');
-  const workerData: SessionThreadData = { file, nodes: args.integer('nodes') };
+  const data: SessionThreadData = { file, nodes: args.integer('nodes') };
   return {
     workers,
-    startThread: () => new Worker(SCRIPT, { workerData }),
+    thread: { script: SCRIPT, data },
     onFewerWorkers(reason) {
       if (workers !== undefined && workers > 1) io.err(wrapped(`Fewer than ${workers} workers: ${oneLine(reason)}.`, '', io.width));
     },

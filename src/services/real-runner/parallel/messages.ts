@@ -5,7 +5,6 @@
  * 2. It answers each `experiment` and each `linger` with one report, or with an error.
  * 3. `close` may come at any time. The thread then removes its processes and folders, and exits. So it does after an error.
  */
-import type { LightconeError } from '../../../base/core/index.ts';
 import type { ExperimentReply, ExperimentRequest } from '../../experiments/index.ts';
 import type { SessionLimits } from '../limits.ts';
 import type { LearntBehaviour } from '../run/runner.ts';
@@ -27,8 +26,3 @@ export interface Report {
   /** Present after `linger`. */
   readonly limits?: SessionLimits;
 }
-
-/** A structured clone would lose the code of an error. */
-export type ThreadError = Pick<LightconeError, 'code' | 'message' | 'data'>;
-
-export type Notice = Report | { readonly error: ThreadError };

@@ -1,21 +1,14 @@
 /** The work of a thread that has a further session. The thread gives it its own copy of the definition's modules, and its own event loop. */
 import { on } from 'node:events';
-import { type MessagePort, parentPort } from 'node:worker_threads';
-import { LightconeError } from '../../../base/core/index.ts';
+import { member, sendErrorToPool, sendToPool } from '../../../base/node/pool-member.ts';
 import { Limits } from '../limits.ts';
 import type { RealProgram } from '../program.ts';
 import { openRunner } from '../run/runner.ts';
 import { Session } from '../run/session.ts';
-import type { Notice, Order, ThreadError } from './messages.ts';
-
-function plainError(error: unknown): ThreadError {
-  if (error instanceof LightconeError) return { code: error.code, message: error.message, data: error.data };
-  return { code: 'LC_BUG', message: `a worker failed: ${error instanceof Error ? error.stack : error}`, data: {} };
-}
+import type { Order, Report } from './messages.ts';
 
 export async function serveSession(program: RealProgram): Promise<never> {
-  const port = parentPort as MessagePort;
-  const send = (notice: Notice): void => port.postMessage(notice);
+  const { port } = member;
   const closing = new AbortController();
   const { signal } = closing;
   port.on('message', (order: Order) => order.do === 'close' && closing.abort());
@@ -24,19 +17,19 @@ export async function serveSession(program: RealProgram): Promise<never> {
     const runner = await openRunner(session);
     const limits = new Limits(session, runner);
     runner.onOutcome = limits.observe.bind(limits);
-    send({ learnt: runner.learnt });
+    sendToPool<Report>({ learnt: runner.learnt });
     for await (const [order] of on(port, 'message', { signal }) as AsyncIterable<[Order]>) {
       if (order.do === 'experiment') {
         runner.adopt(order.learnt);
         for (const [operation, ms] of order.settleMs ?? []) runner.states?.settleMs?.set(operation, ms);
-        send({ reply: await runner.reply(order.request), learnt: runner.learnt });
+        sendToPool<Report>({ reply: await runner.reply(order.request), learnt: runner.learnt });
       } else if (order.do === 'linger') {
         await runner.linger();
-        send({ limits: limits.ofSession, learnt: runner.learnt });
+        sendToPool<Report>({ limits: limits.ofSession, learnt: runner.learnt });
       }
     }
   } catch (error) {
-    if (!signal.aborted) send({ error: plainError(error) });
+    if (!signal.aborted) sendErrorToPool(error);
   }
   await session.close();
   // Ends only this thread, which a timer of the definition may keep alive.

@@ -1,15 +1,24 @@
 /** The sessions of one search as workers. Each has its own fences, servers and files. */
+
+import { LightconeError } from '../../../base/core/index.ts';
+import { type Thread, ThreadPool } from '../../../base/node/thread-pool.ts';
 import type { ExperimentReply, ExperimentWorker } from '../../experiments/index.ts';
 import type { SessionLimits } from '../limits.ts';
 import type { ParallelOptions } from '../results.ts';
 import type { RealRunner } from '../run/runner.ts';
-import { SessionThread } from './session-thread.ts';
+import type { Order, Report } from './messages.ts';
+
+async function nextReport(thread: Thread<Order, Report>): Promise<Report> {
+  const report = await thread.receive();
+  if (report === null) throw new LightconeError('LC_ENVIRONMENT', 'the thread of a worker has ended early: run with --parallel 1');
+  return report;
+}
 
 export class SessionPool {
   readonly #first: RealRunner;
   readonly #options: ParallelOptions;
-  readonly #starting = new Set<SessionThread>();
-  readonly #joined: SessionThread[] = [];
+  readonly #pool: ThreadPool<Order, Report>;
+  readonly #joined: Thread<Order, Report>[] = [];
   /** The experiments that are running. */
   readonly #open = new Set<Promise<unknown>>();
   #admitsSessions = true;
@@ -17,6 +26,7 @@ export class SessionPool {
   constructor(first: RealRunner, options: ParallelOptions) {
     this.#first = first;
     this.#options = options;
+    this.#pool = new ThreadPool({ ...options.thread, stopRequest: { do: 'close' } });
   }
 
   /** `count` includes the first session. */
@@ -26,22 +36,21 @@ export class SessionPool {
   }
 
   async #startSession(): Promise<ExperimentWorker | null> {
-    const thread = new SessionThread(this.#options.startThread());
-    this.#starting.add(thread);
+    const thread = this.#pool.start();
     try {
-      await thread.opened;
+      await nextReport(thread);
     } catch (error) {
       const [why] = String(error instanceof Error ? error.message : error).split('\n', 1);
       if (this.#admitsSessions) this.#options.onFewerWorkers(`a further worker could not start (${why})`);
       return null;
     }
     if (!this.#admitsSessions) return null;
-    this.#starting.delete(thread);
     this.#joined.push(thread);
     return this.#workerOf(async (request) => {
       const { states } = this.#first;
       states?.observe?.(request.experiment);
-      const { reply, learnt } = await thread.ask({ do: 'experiment', request, learnt: this.#first.learnt, settleMs: states?.settleMs });
+      thread.send({ do: 'experiment', request, learnt: this.#first.learnt, settleMs: states?.settleMs });
+      const { reply, learnt } = await nextReport(thread);
       this.#first.adopt(learnt);
       return reply as ExperimentReply;
     });
@@ -56,21 +65,20 @@ export class SessionPool {
     return experiment.finally(() => this.#open.delete(experiment));
   }
 
-  async #cancelStarts(): Promise<void> {
-    this.#admitsSessions = false;
-    await Promise.all([...this.#starting].map((thread) => thread.close()));
-  }
-
   /** After the last experiment: what the further sessions could not show. */
   async collectLimits(): Promise<readonly SessionLimits[]> {
-    await Promise.all([...this.#open, this.#cancelStarts()]);
-    const reports = await Promise.all(this.#joined.map((thread) => thread.ask({ do: 'linger' })));
+    this.#admitsSessions = false;
+    const starting = this.#pool.threads.filter((thread) => !this.#joined.includes(thread));
+    await Promise.all([...this.#open, ...starting.map((thread) => thread.stop())]);
+    for (const thread of this.#joined) thread.send({ do: 'linger' });
+    const reports = await Promise.all(this.#joined.map(nextReport));
     return reports.flatMap(({ limits }) => limits ?? []);
   }
 
-  /** Closes all sessions but the first. */
+  /** Closes all sessions but the first. Resolves when their processes and folders are gone. */
   async close(): Promise<void> {
-    await Promise.all([this.#cancelStarts(), ...this.#joined.map((thread) => thread.close())]);
+    this.#admitsSessions = false;
+    await this.#pool.stop();
     await Promise.allSettled(this.#open);
   }
 }
