@@ -2,7 +2,6 @@
  * What one replica adds to a seed. The services of the gallery do almost nothing themselves, so this is close to the worst case.
  * Each seed runs with the replica and without, in turn, under the default faults. The servers' CPU time is included.
  */
-
 import type { OperationsDefinition } from '../src/services/definition/index.ts';
 import { inTurn, searchedProgram } from '../src/services/simulated-runner/index.ts';
 import { simulate } from '../src/simulator/index.ts';

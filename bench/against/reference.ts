@@ -2,7 +2,6 @@
  * The other side of `--against REF`: that commit, exported, installed and built once in a cache folder. Before each run it gets
  * this checkout's benchmarks and workloads, so that the two sides differ only in the product.
  */
-
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';

@@ -1,5 +1,4 @@
 /** A target of the zoo, and how it is tested: through the public classes, with their defaults, as a user's running cluster. */
-
 import { ConsensusTestFramework, DistributedKnowledgeValidator, type Outcome } from '../../src/api/validator/index.ts';
 import { Random } from '../../src/base/core/index.ts';
 import type { ClusterUnderTest } from '../../src/clusters/suites/index.ts';

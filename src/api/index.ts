@@ -1,5 +1,4 @@
 /** The entry point `lightcone`, for Node.js: the names that most programs start with. Each has an example in its comment. */
-
 export { LightconeError, StateNode } from '../base/core/index.ts';
 export { defineSystem } from '../clusters/adapters/index.ts';
 export { checkSystem } from '../clusters/suites/vitest.ts';

@@ -1,5 +1,4 @@
 /** The entry point `lightcone/planner`. */
-
 export { agreementCosts, type Formula, formula, pairs } from '../base/core/index.ts';
 export {
   type Answer,

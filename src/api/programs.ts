@@ -1,5 +1,4 @@
 /** The entry point `lightcone/programs`. */
-
 export {
   type CheckContext,
   /** @deprecated Internal. */

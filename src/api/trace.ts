@@ -1,5 +1,4 @@
 /** The entry point `lightcone/trace`. */
-
 export {
   /** @deprecated Internal. */
   decodeText,

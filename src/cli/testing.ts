@@ -1,5 +1,4 @@
 /** For tests: an `Io` that records what a verb prints, the example of a service of one's own, and the solver for `planner`. */
-
 import { type ChildProcess, spawn } from 'node:child_process';
 import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

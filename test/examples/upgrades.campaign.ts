@@ -1,5 +1,4 @@
 /** Each search is a command of its own: a process keeps the modules of every seed. */
-
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

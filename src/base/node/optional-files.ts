@@ -1,14 +1,11 @@
 /** Reads files and folders that may be missing or forbidden. None of these functions throws. */
 import { closeSync, type Dirent, opendirSync, openSync, readdirSync, readFileSync, type Stats, statSync } from 'node:fs';
+import { attempt } from './attempt.ts';
 import { decodeSavedText } from './saved-text.ts';
 
 /** Follows links. */
 export function statOf(path: string): Stats | undefined {
-  try {
-    return statSync(path, { throwIfNoEntry: false });
-  } catch {
-    return undefined;
-  }
+  return attempt(() => statSync(path, { throwIfNoEntry: false }));
 }
 
 export const isFile = (path: string): boolean => statOf(path)?.isFile() === true;
@@ -16,29 +13,17 @@ export const isFolder = (path: string): boolean => statOf(path)?.isDirectory() =
 
 /** Sorted by name. Empty for a folder that cannot be read. */
 export function entriesOf(folder: string): readonly Dirent[] {
-  try {
-    return readdirSync(folder, { withFileTypes: true }).sort((a, b) => (a.name < b.name ? -1 : 1));
-  } catch {
-    return [];
-  }
+  return attempt(() => readdirSync(folder, { withFileTypes: true }).sort((a, b) => (a.name < b.name ? -1 : 1))) ?? [];
 }
 
 /** The same as names. It asks nothing about each entry, so an entry that vanishes meanwhile, as in `/proc`, does no harm. */
 export function namesIn(folder: string): readonly string[] {
-  try {
-    return readdirSync(folder).sort();
-  } catch {
-    return [];
-  }
+  return attempt(() => readdirSync(folder).sort()) ?? [];
 }
 
 /** Undefined for a file that cannot be read, or that has more than `maxBytes`. */
 export function readText(path: string, maxBytes?: number): string | undefined {
-  try {
-    return maxBytes !== undefined && statSync(path).size > maxBytes ? undefined : readFileSync(path, 'utf8');
-  } catch {
-    return undefined;
-  }
+  return attempt(() => (maxBytes !== undefined && statSync(path).size > maxBytes ? undefined : readFileSync(path, 'utf8')));
 }
 
 /** Like `readText`, for a file that a person has saved in any usual encoding. */

@@ -1,5 +1,4 @@
 /** `lightcone check` finds races in a service on real processes, or checks whether a real system or a recorded history keeps its promise. */
-
 import { hasOwnOperations, isProgram } from '../../services/definition/index.ts';
 import { isolationLevels, modelCheckers, models } from '../../verdicts/checkers/index.ts';
 import { timeUnits, traceFormats } from '../../verdicts/trace/index.ts';

@@ -1,5 +1,4 @@
 /** `lightcone demo` finds a known bug, shrinks the failure and explains it. It then shows the same run without the bug. */
-
 import { exitCodes, LightconeError } from '../../base/core/index.ts';
 import { makeSmall, search } from '../../clusters/suites/index.ts';
 import { caseStudies, failurePatterns } from '../../protocols/case-studies/index.ts';

@@ -1,5 +1,4 @@
 /** `lightcone demo NAME` runs a case study or a failure pattern, and prints its failure and its fix. */
-
 import { exitCodes } from '../../base/core/index.ts';
 import { isShown, type Study, withoutMarks } from '../../protocols/case-studies/index.ts';
 import { PROGRAM } from '../shell/help.ts';

@@ -2,7 +2,6 @@
  * Lays out one finding for `simulate` and `check`: its harm, what differs, its cause or its run, and its remedies.
  * Without `--verbose` it fits a screen, together with the commands that follow it.
  */
-
 import { causeLines, remedyLines, sortRemedies } from '../../services/findings/index.ts';
 import { type DescribedFinding, hasPendingRemedy, headlineOf, type Remedy } from '../../services/race-search/index.ts';
 import { cutTo, firstLines, wrap } from '../../verdicts/report/index.ts';

@@ -1,5 +1,4 @@
 /** A report as the document of `--json`. */
-
 import type { SearchOutcome } from '../../services/findings/index.ts';
 import { acceptLine, headlineOf, type Remedy, type ReviewItem } from '../../services/race-search/index.ts';
 import type { Report, ReportedFinding, Summary } from './report.ts';

@@ -1,5 +1,4 @@
 /** The file of `--junit` for the search of a program. */
-
 import { forPrinting, redactValue } from '../../services/definition/index.ts';
 import { describeReviewItem, type JudgedSearch, outcomeLines } from '../../services/findings/index.ts';
 import { type CheckOutcome, renderJunitSuite } from '../../verdicts/report/index.ts';

@@ -1,5 +1,4 @@
 /** The site of `lightcone lab FILE`: the page, with a user's protocol or with a saved run as data. */
-
 import { isProtocol } from '../../simulator/index.ts';
 import { excerptOf, type LabFile } from '../../verdicts/report/index.ts';
 import { labSite, type Site } from '../../verdicts/report/node/index.ts';

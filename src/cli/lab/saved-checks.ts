@@ -1,5 +1,4 @@
 /** Reads the verdict and the violations back from the `report.json` of a run. */
-
 import { LightconeError } from '../../base/core/index.ts';
 import type { Verdict } from '../../verdicts/checkers/index.ts';
 import type { CheckOutcome } from '../../verdicts/report/index.ts';

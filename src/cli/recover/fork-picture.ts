@@ -1,5 +1,4 @@
 /** The picture of a review: the shared history, and a branch for each side. It is not to scale. */
-
 import { losersOf, type RecoveryPlan, winnerOf } from '../../production/recover/index.ts';
 import type { WatchedSystem } from '../../production/watch/index.ts';
 import { escapeXml } from '../../verdicts/report/index.ts';

@@ -1,5 +1,4 @@
 /** The plan as `lightcone recover` prints it: the sides, the proposal with its reasons, the steps, and the command that applies them. */
-
 import {
   type Assessment,
   fingerprintOf,

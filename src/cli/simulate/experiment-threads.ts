@@ -1,5 +1,4 @@
 /** Starts, replaces and ends the threads that carry out the experiments of a serial comparison. */
-
 import type { Thread, ThreadPool } from '../../base/node/thread-pool.ts';
 import { countWorthwhileWorkers, type ExperimentRequest } from '../../services/experiments/index.ts';
 import type { Comparison } from '../../services/race-search/index.ts';

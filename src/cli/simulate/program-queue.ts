@@ -1,6 +1,7 @@
 /** `lightcone simulate FILE --queue URL` lets workers run the seeds and the serial comparison. */
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
+import { attempt } from '../../base/node/attempt.ts';
 import { QueuedSearch, queueAddress } from '../../clusters/suites/index.ts';
 import { type JudgedProgram, type SearchedProgram, searchOnWorkers } from '../../services/simulated-runner/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
@@ -14,11 +15,7 @@ export const refuseRollouts = (what: string): Error =>
 function outputsOf(args: Arguments): readonly string[] {
   const named = ['save', 'html', 'junit'].flatMap((option) => args.text(option) ?? []).map((path) => resolve(path));
   const redirected = ['/dev/stdout', '/dev/stderr'].flatMap((path) => {
-    try {
-      return realpathSync(path);
-    } catch {
-      return [];
-    }
+    return attempt(() => realpathSync(path)) ?? [];
   });
   return [...named.flatMap((path) => (existsSync(dirname(path)) ? join(realpathSync(dirname(path)), basename(path)) : [])), ...redirected];
 }

@@ -1,5 +1,4 @@
 /** `lightcone simulate FILE --scenario SAVED` repeats a run of a program that `--save` wrote. */
-
 import { exitCodes } from '../../base/core/index.ts';
 import { readReplayFile } from '../../clusters/suites/index.ts';
 import { FindingList, reviewCount } from '../../services/findings/index.ts';

@@ -1,5 +1,4 @@
 /** The simulated run of a finding as text: whole, or the parts that matter most within a number of lines. */
-
 import type { SmallFailure } from '../../clusters/suites/index.ts';
 import type { ExplainedFinding, ExplainedRun } from '../../services/simulated-runner/index.ts';
 import { type Subject, storyOf } from '../../simulator/index.ts';

@@ -1,5 +1,4 @@
 /** Which seeds `simulate` runs, for how long, and in how many threads. */
-
 import { availableParallelism } from 'node:os';
 import { parseShard, seedsOfShard } from '../../services/simulated-runner/index.ts';
 import { untilMs } from '../findings/search-options.ts';

@@ -1,5 +1,4 @@
 /** `lightcone simulate --scenario FILE` for a file that `--save` wrote: repeats that run step by step. */
-
 import { exitCodes } from '../../base/core/index.ts';
 import { reviewCount, type SearchOutcome } from '../../services/findings/index.ts';
 import type { ExplainedRun } from '../../services/simulated-runner/index.ts';

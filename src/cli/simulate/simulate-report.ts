@@ -1,5 +1,4 @@
 /** The output of `simulate`: a pass with its coverage, or a failure that was shrunk and is explained. */
-
 import type { SmallFailure } from '../../clusters/suites/index.ts';
 import {
   type ExplainedRun,

@@ -1,5 +1,4 @@
 /** The HTML report of the suite in the words of the terminal. JSON and JUnit keep the stable names of the tests. */
-
 import type { TestResult } from '../../clusters/suites/index.ts';
 import type { CheckOutcome, ReportDocument } from '../../verdicts/report/index.ts';
 import { says, summaryInWords, titleOf } from './validate-words.ts';

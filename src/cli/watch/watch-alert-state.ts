@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { homedir } from 'node:os';
 import { isAbsolute, join, resolve } from 'node:path';
 import { LightconeError } from '../../base/core/index.ts';
+import { attempt } from '../../base/node/attempt.ts';
 import { type Alert, type AlertingOptions, readAlerts, type WatchConfiguration, writeAlerts } from '../../production/watch/index.ts';
 import type { Arguments } from '../shell/arguments.ts';
 import type { Io, Option } from '../shell/verb.ts';
@@ -29,11 +30,7 @@ function defaultPath(args: Arguments, { STATE_DIRECTORY, XDG_STATE_HOME, HOME }:
 
 /** A container may run as a user that has no entry in the system's list. The working directory then stands in. */
 function homeFolder(): string {
-  try {
-    return homedir();
-  } catch {
-    return resolve();
-  }
+  return attempt(homedir) ?? resolve();
 }
 
 /** A file that the user named must be usable. Trouble with the default one does not keep the watch from starting. */

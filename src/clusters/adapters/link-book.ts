@@ -2,6 +2,7 @@
  * The addresses at which clients and nodes reach the service of a node. Each link is opened once. A client's successor
  * uses the same link, so that a cut lasts longer than a client.
  */
+import { getOrCreate } from '../../base/core/index.ts';
 import type { Address, Links } from '../nemesis/index.ts';
 
 export class LinkBook {
@@ -15,9 +16,7 @@ export class LinkBook {
   /** The service of `to` (default: the one for clients) as `from` reaches it. `patienceMs` is that of OpenLink. */
   address(from: string, to: string, target: Address, service = 'client', patienceMs = 0): Promise<Address> {
     const key = `${from}\n${to}\n${service}`;
-    const opened = this.#opened.get(key) ?? this.#links.open({ from, to, target, service, patienceMs });
-    this.#opened.set(key, opened);
-    return opened;
+    return getOrCreate(this.#opened, key, () => this.#links.open({ from, to, target, service, patienceMs }));
   }
 }
 

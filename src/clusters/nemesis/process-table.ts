@@ -3,6 +3,7 @@
  * start time together, because pids are reused and the pair is not. Linux only.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { attempt } from '../../base/node/attempt.ts';
 import { readText } from '../../base/node/optional-files.ts';
 
 export interface ProcessEntry {
@@ -93,9 +94,5 @@ export function environmentOf(pid: number, name: string): string | null {
 
 /** Sends a signal. Returns true if the process exists. Signal 0 only tests this. */
 export function send(pid: number, signal: NodeJS.Signals | 0): boolean {
-  try {
-    return process.kill(pid, signal);
-  } catch {
-    return false;
-  }
+  return attempt(() => process.kill(pid, signal)) ?? false;
 }

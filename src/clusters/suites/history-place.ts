@@ -2,7 +2,6 @@
  * Checkers refuse an operation that their model does not have. They know rows, not files. This module adds the file and
  * the line of the first such operation to the error.
  */
-
 import { LightconeError } from '../../base/core/index.ts';
 import { offendingRow } from '../../verdicts/checkers/index.ts';
 import type { History } from '../../verdicts/trace/index.ts';

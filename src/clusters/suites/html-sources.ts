@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { availableParallelism, release } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import { LightconeError } from '../../base/core/index.ts';
+import { getOrCreate, LightconeError } from '../../base/core/index.ts';
 import {
   descriptions,
   type FailureStory,
@@ -82,9 +82,7 @@ export function scenarioDocument(scenario: Scenario, judged: JudgedScenario, rer
 function messageLogs(records: readonly TraceRecord[]): NodeLog[] {
   const logs = new Map<string, LogLine[]>();
   const say = (node: string, text: string, timeNs: number | undefined): void => {
-    const lines = logs.get(node) ?? [];
-    lines.push(timeNs === undefined ? { text } : { text, timeNs });
-    logs.set(node, lines);
+    getOrCreate(logs, node, () => []).push(timeNs === undefined ? { text } : { text, timeNs });
   };
   for (const record of records) {
     const printer = printedBy(record);

@@ -5,7 +5,7 @@
  */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { copyValue, digest, LightconeError, Reader, Writer } from '../../base/core/index.ts';
+import { copyValue, digest, getOrCreate, LightconeError, Reader, Writer } from '../../base/core/index.ts';
 import { MAX_CHANGE_BYTES, messageBytes, messageFrom } from '../crdt/index.ts';
 import { type Connects, openLink, randomName } from './connects.ts';
 import { keepDamaged, replaceFile } from './durable-files.ts';
@@ -82,8 +82,7 @@ async function checkClock(state: Uint8Array, path: string): Promise<readonly Lig
 export async function exchangeInFolder(folder: string, store: Connects, own: string): Promise<readonly LightconeError[]> {
   const refused: LightconeError[] = [];
   const ownPath = join(folder, `${encodeURIComponent(copyValue(own, 'own') as string)}${SUFFIX}`);
-  const checksums = merged.get(store) ?? new Map<string, string>();
-  merged.set(store, checksums);
+  const checksums = getOrCreate(merged, store, () => new Map<string, string>());
   let ownChecksum = '';
   try {
     for (const name of (await readdir(folder)).filter((file) => file.endsWith(SUFFIX)).sort()) {

@@ -1,6 +1,6 @@
 /** Reads an update of Yjs before it is applied: whether Yjs can have written it, and whether a document has all of it already. */
 import * as Y from 'yjs';
-import { LightconeError } from '../../base/core/index.ts';
+import { getOrCreate, LightconeError } from '../../base/core/index.ts';
 
 export type DecodedUpdate = ReturnType<typeof Y.decodeUpdate>;
 type Struct = DecodedUpdate['structs'][number];
@@ -41,8 +41,7 @@ function insertionsOf(structs: readonly Struct[]): Ranges {
     // A skip stands for a gap in the update.
     if (struct instanceof Y.Skip) continue;
     const { client, clock } = struct.id;
-    const own = ranges.get(client) ?? [];
-    ranges.set(client, own);
+    const own = getOrCreate(ranges, client, () => []);
     own.push({ clock, len: struct.length });
   }
   return ranges;

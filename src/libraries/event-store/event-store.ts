@@ -1,6 +1,6 @@
 /** Appends events, reads them back, follows them, and answers what was true at any moment. */
 import { setMaxListeners } from 'node:events';
-import { checkFields, LightconeError, type OptionFields } from '../../base/core/index.ts';
+import { checkFields, getOrCreate, LightconeError, type OptionFields } from '../../base/core/index.ts';
 import { checkFilter, checkFilterField } from './check-filter.ts';
 import { openCursor, withCursor } from './cursor.ts';
 import { type Decider, FOLD_FIELDS, type Fold, RULES_POLICY } from './decider.ts';
@@ -161,8 +161,7 @@ export class EventStore<E extends Event = Event> {
     this.#subscriptions.refuseIfClosed();
     checkName(name, 'the name of a subscription');
     checkFilterField(options, 'filter');
-    const delivered = this.#delivered.get(name) ?? new DeliveredEvents(this.#engine);
-    this.#delivered.set(name, delivered);
+    const delivered = getOrCreate(this.#delivered, name, () => new DeliveredEvents(this.#engine));
     const lifetime = new Lifetime(signal, this.#closing.signal);
     const deliver = async (event: Recorded, delivery: Delivery): Promise<void> => {
       delivered.add(event, delivery.id);

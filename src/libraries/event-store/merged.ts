@@ -4,6 +4,7 @@
  * them: version vectors tell.
  */
 import { compareTimestamps, type Timestamp } from '../../base/clocks/index.ts';
+import { getOrCreate } from '../../base/core/index.ts';
 import type { Fold } from './decider.ts';
 import type { Event, Recorded } from './event.ts';
 
@@ -67,11 +68,8 @@ class Earlier<E extends Event> {
 
   add(event: Recorded<E>): void {
     for (const tag of event.tags ?? []) {
-      const branches = this.#events.get(tag) ?? new Map<string, Recorded<E>[]>();
-      this.#events.set(tag, branches);
-      const events = branches.get(event.stream) ?? [];
-      branches.set(event.stream, events);
-      events.push(event);
+      const branches = getOrCreate(this.#events, tag, () => new Map<string, Recorded<E>[]>());
+      getOrCreate(branches, event.stream, () => []).push(event);
     }
   }
 }

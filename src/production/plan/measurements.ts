@@ -1,5 +1,5 @@
 /** Matches measured round trips with the regions of a plan. A measurement of these regions is used or refused, never dropped. */
-import { LightconeError, nearest } from '../../base/core/index.ts';
+import { getOrCreate, LightconeError, nearest } from '../../base/core/index.ts';
 import { show } from '../../verdicts/scenario/index.ts';
 import { keyOf, placeOf } from './places.ts';
 import type { RoundTrip } from './plan.ts';
@@ -15,9 +15,7 @@ export function measurementsOf(given: readonly RoundTrip[], names: RegionNames, 
   for (const trip of given) {
     const between = [names.of(trip.between[0]), names.of(trip.between[1])] as const;
     const pair = between.toSorted().join('\n');
-    const trips = byPair.get(pair) ?? [];
-    trips.push({ ...trip, between });
-    byPair.set(pair, trips);
+    getOrCreate(byPair, pair, () => []).push({ ...trip, between });
   }
   const roundTrips = [...byPair.values()].map((trips) => combine(trips, source));
   checkNames(roundTrips, used, source);

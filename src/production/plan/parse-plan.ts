@@ -1,5 +1,5 @@
 /** Converts a value (from YAML, JSON or code) to a Plan, or throws one sentence with the error, its place and the value. */
-import { LightconeError, nearest, type PlanProtocol } from '../../base/core/index.ts';
+import { getOrCreate, LightconeError, nearest, type PlanProtocol } from '../../base/core/index.ts';
 import { show, Validator } from '../../verdicts/scenario/index.ts';
 import { measurementsOf } from './measurements.ts';
 import type { Position } from './physics.ts';
@@ -122,8 +122,7 @@ function nodesOf(input: PlanInput['nodes'], names: RegionNames, validator: Valid
     numbers.set(region, number + 1);
     const spelling = node.zone ?? (ZONES[number % ZONES.length] as string);
     const key = `${region}\n${zoneKey(region, spelling)}`;
-    const zone = zones.get(key) ?? spelling;
-    zones.set(key, zone);
+    const zone = getOrCreate(zones, key, () => spelling);
     return { name: node.name ?? `${region}-${number + 1}`, region, zone, weight: node.weight ?? 1, witness: node.witness ?? false };
   });
 }

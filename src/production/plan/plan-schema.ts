@@ -1,5 +1,4 @@
 /** The published JSON Schema of plans, as data. `parsePlan` judges by it. */
-
 import { planProtocols } from '../../base/core/index.ts';
 import type { JsonSchema } from '../../verdicts/scenario/index.ts';
 import { objectSchema as object } from '../../verdicts/scenario/index.ts';

@@ -1,5 +1,4 @@
 /** Which protocol fits a kind of data on the nodes of a plan, if it is another one than that of the plan. */
-
 import type { PlanProtocol } from '../../base/core/index.ts';
 import { bearsLiars } from './decision.ts';
 import { adviceFor, type Model, models } from './kinds-of-data.ts';

@@ -5,7 +5,7 @@
  * tosses a coin. Majorities intersect, so a round never has proposals for both bits. Once a bit is decided, all
  * processes hold it in the next round.
  */
-import type { Effects, Input, Node, NodeId, Writer } from '../../base/core/index.ts';
+import { type Effects, getOrCreate, type Input, type Node, type NodeId, type Writer } from '../../base/core/index.ts';
 import { type BenOrMessage, type Bit, messageSchema } from './message.ts';
 
 export interface BenOrConfig {
@@ -97,8 +97,7 @@ export class BenOr implements Node<BenOrMessage, never, never> {
 
   #hear(from: NodeId, { type, round, value }: BenOrMessage, out: Out): void {
     const key = `${round} ${type}`;
-    const heard = this.#heard.get(key) ?? new Map<NodeId, number>();
-    this.#heard.set(key, heard);
+    const heard = getOrCreate(this.#heard, key, () => new Map<NodeId, number>());
     heard.set(from, value);
     this.#advance(out);
   }

@@ -5,7 +5,7 @@
  * a replicated log of the site's group (group-commit.ts). The protocol blocks: a prepared participant keeps its locks
  * until it reaches the coordinator or a participant that knows the decision.
  */
-import type { Input, Writer } from '../../base/core/index.ts';
+import { getOrCreate, type Input, type Writer } from '../../base/core/index.ts';
 import { CommitDecisions } from './commit-decisions.ts';
 import type { Change, Coordinated, Participated } from './ledger.ts';
 import type { CommitIndication, OutOf } from './site.ts';
@@ -92,12 +92,7 @@ export abstract class CommitNode extends CommitDecisions {
   // The coordinator.
 
   #progressOf(key: string): Progress {
-    let progress = this.#progress.get(key);
-    if (progress === undefined) {
-      progress = { heard: new Set(), readers: new Set(), refused: new Set(), tries: 0 };
-      this.#progress.set(key, progress);
-    }
-    return progress;
+    return getOrCreate(this.#progress, key, () => ({ heard: new Set(), readers: new Set(), refused: new Set(), tries: 0 }));
   }
 
   #begun(coordinated: Coordinated, out: Out): void {

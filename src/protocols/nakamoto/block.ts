@@ -3,7 +3,7 @@
  * also the proof of work: a hash below the target shows that about `difficulty` headers were tried (Nakamoto 2008,
  * section 4).
  */
-import { contentHash, hashBytes, type NodeId, type Schema, schema, type Value, Writer } from '../../base/core/index.ts';
+import { contentHash, getOrCreate, hashBytes, type NodeId, type Schema, schema, type Value, Writer } from '../../base/core/index.ts';
 
 /**
  * A transaction spends one whole coin. Two transactions that spend the same coin conflict, and a chain holds at most one
@@ -88,12 +88,7 @@ export class Puzzle {
 const names = new WeakMap<Block, string>();
 
 export function blockId(block: Block): string {
-  let id = names.get(block);
-  if (id === undefined) {
-    id = new Puzzle(block).try(block.nonce);
-    names.set(block, id);
-  }
-  return id;
+  return getOrCreate(names, block, () => new Puzzle(block).try(block.nonce));
 }
 
 export const transactionId = ({ coin, memo, locks, format }: Omit<Transaction, 'id'>): string =>

@@ -3,7 +3,7 @@
  * their messages, certificates and executions. The checks see everything, change nothing, and do not apply to Byzantine
  * replicas.
  */
-import { contentHash, equalValues, fail, type NodeId, type Value } from '../../base/core/index.ts';
+import { contentHash, equalValues, fail, getOrCreate, type NodeId, type Value } from '../../base/core/index.ts';
 import { batchDigest, type Digest } from './batch.ts';
 import { quorumOf, weakOf } from './config.ts';
 import { messageTypes, type PbftMessage } from './message.ts';
@@ -301,11 +301,7 @@ export class PbftInvariants {
   // Requests and executions.
 
   asked(client: NodeId, timestamp: number, op: Value): void {
-    let asked = this.#asked.get(client);
-    if (asked === undefined) {
-      asked = new Map();
-      this.#asked.set(client, asked);
-    }
+    const asked = getOrCreate(this.#asked, client, () => new Map());
     if (timestamp > (this.#lastOf.get(client) ?? 0) && asked.get(timestamp) !== op) asked.set(timestamp, op);
   }
 

@@ -3,7 +3,7 @@
  * host. A message waits here until all its proofs are known to be valid. It is then handled, so messages may change
  * their order.
  */
-import type { NodeId, Proof, Token, Value } from '../../base/core/index.ts';
+import { getOrCreate, type NodeId, type Proof, type Token, type Value } from '../../base/core/index.ts';
 import { type PbftRequest, requestContent } from './batch.ts';
 import { keyContent, messageContent, messageTypes, type PbftMessage } from './message.ts';
 import { PbftStorage } from './pbft-storage.ts';
@@ -343,8 +343,7 @@ export abstract class PbftProofs extends PbftStorage {
   protected copyProofs(from: PbftProofs): void {
     const copies = new Map<Job, Job>();
     for (const [token, { check, job }] of from.#checking) {
-      const copy = copies.get(job) ?? { ...job };
-      copies.set(job, copy);
+      const copy = getOrCreate(copies, job, () => ({ ...job }));
       this.#checking.set(token, { check, job: copy });
     }
     this.#signing = new Map(from.#signing);
@@ -377,10 +376,5 @@ const asText = (_key: string, value: unknown): unknown => (value instanceof Uint
 const names = new WeakMap<ViewChange, string>();
 
 function nameOf(change: ViewChange): string {
-  let name = names.get(change);
-  if (name === undefined) {
-    name = JSON.stringify([viewChangeContent(change), change.signature], asText);
-    names.set(change, name);
-  }
-  return name;
+  return getOrCreate(names, change, () => JSON.stringify([viewChangeContent(change), change.signature], asText));
 }

@@ -2,7 +2,7 @@
  * The contents of a group's disks, by sequence number: which replica accepted, prepared and took what. The invariants
  * use them.
  */
-import type { NodeId } from '../../base/core/index.ts';
+import { getOrCreate, type NodeId } from '../../base/core/index.ts';
 import type { Digest } from './batch.ts';
 import type { Certified, NewView, ViewChange } from './view-change.ts';
 
@@ -59,12 +59,7 @@ export class Truth {
   floor = 0;
 
   #at(seq: number): AtNumber {
-    let at = this.#numbers.get(seq);
-    if (at === undefined) {
-      at = new AtNumber();
-      this.#numbers.set(seq, at);
-    }
-    return at;
+    return getOrCreate(this.#numbers, seq, () => new AtNumber());
   }
 
   accepts(id: NodeId, view: number, seq: number, digest: Digest): void {
@@ -192,9 +187,7 @@ export class Truth {
 
   /** What the primary of a view begins it with, as it first says so. */
   beginning(newView: NewView): NewView {
-    const first = this.#beginnings.get(newView.view) ?? newView;
-    this.#beginnings.set(newView.view, first);
-    return first;
+    return getOrCreate(this.#beginnings, newView.view, () => newView);
   }
 
   /** What the primary of a view begins with, and says so, is what it has accepted; `upTo`: where its window ends. */

@@ -3,7 +3,7 @@
  * each node is compared with what was seen of it before, so the work is proportional to the changes. The checks see
  * everything and change nothing.
  */
-import { equalValues, fail, type NodeId } from '../../base/core/index.ts';
+import { equalValues, fail, getOrCreate, type NodeId } from '../../base/core/index.ts';
 import { type Configuration, isJoint } from './confchange.ts';
 import type { ConfigurationAt } from './log.ts';
 import { type Entry, entryKinds, messageTypes, type RaftMessage } from './message.ts';
@@ -116,11 +116,7 @@ export class RaftInvariants {
   }
 
   #voteAnnounced(from: NodeId, to: NodeId, term: number): void {
-    let announced = this.#announced.get(from);
-    if (announced === undefined) {
-      announced = new Map();
-      this.#announced.set(from, announced);
-    }
+    const announced = getOrCreate(this.#announced, from, () => new Map());
     const before = announced.get(term);
     if (before !== undefined && before !== to) fail('vote-once', `n${from} voted for n${before} and for n${to} in term ${term}`);
     announced.set(term, to);

@@ -3,7 +3,7 @@
  * its hash. A certificate for a block therefore vouches for everything before it: the history, the validators, and the
  * application's newest snapshot (the app hash in the header).
  */
-import { contentHash, type NodeId, type Schema, schema, type Value } from '../../base/core/index.ts';
+import { contentHash, getOrCreate, type NodeId, type Schema, schema, type Value } from '../../base/core/index.ts';
 import { type Evidence, evidenceSchema } from './statement.ts';
 import { type PowerChange, sameSet, type ValidatorSet, validatorSetSchema } from './validators.ts';
 
@@ -102,12 +102,7 @@ const ids = new WeakMap<object, string>();
 
 /** Hashes of immutable things are computed once. */
 function hashOnce(item: object): string {
-  let id = ids.get(item);
-  if (id === undefined) {
-    id = contentHash(item as Value);
-    ids.set(item, id);
-  }
-  return id;
+  return getOrCreate(ids, item, () => contentHash(item as Value));
 }
 
 const successors = new WeakMap<object, ChainState[]>();

@@ -3,7 +3,7 @@
  * the same height, round and type are evidence against it (Buchman, Kwon, Milosevic 2018; CometBFT's
  * DuplicateVoteEvidence).
  */
-import { type NodeId, type Schema, schema, type Value } from '../../base/core/index.ts';
+import { getOrCreate, type NodeId, type Schema, schema, type Value } from '../../base/core/index.ts';
 import type { ValidatorSet } from './validators.ts';
 
 export type StatementType = 'proposal' | 'prevote' | 'precommit';
@@ -57,12 +57,7 @@ const freshContent = ({ type, height, round, value, validRound }: Statement): Va
  */
 export function contentOf(statement: Statement): Value {
   if (statement.signature === null) return freshContent(statement);
-  let content = contents.get(statement);
-  if (content === undefined) {
-    content = freshContent(statement);
-    contents.set(statement, content);
-  }
-  return content;
+  return getOrCreate(contents, statement, () => freshContent(statement));
 }
 
 /** Returns the same statement with a signature. `content` is the signed content. */

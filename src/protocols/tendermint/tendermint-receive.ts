@@ -3,7 +3,7 @@
  * only a counter (`drops`). The room for messages that are not yet of use (later rounds, the next height, checks under
  * way) is limited for each sender.
  */
-import type { NodeId, Token, Value, Writer } from '../../base/core/index.ts';
+import { getOrCreate, type NodeId, type Token, type Value, type Writer } from '../../base/core/index.ts';
 import { type Block, blockId, contextOf, requestContent, type SignedCommand } from './block.ts';
 import {
   type DecidedMessage,
@@ -320,8 +320,7 @@ export abstract class TendermintReceive extends TendermintChain {
   protected copyChecks(other: TendermintReceive): void {
     const copies = new Map<Check, Check>();
     for (const [token, check] of other.checks) {
-      const copy = copies.get(check) ?? { ...check };
-      copies.set(check, copy);
+      const copy = getOrCreate(copies, check, () => ({ ...check }));
       this.checks.set(token, copy);
       this.#begunChecks(check.from, 1);
     }

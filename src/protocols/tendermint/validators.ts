@@ -4,7 +4,7 @@
  * highest priority proposes, and its priority falls by the total power. Priorities are centred around zero, and their
  * spread is scaled to twice the total.
  */
-import { type NodeId, type Schema, schema } from '../../base/core/index.ts';
+import { getOrCreate, type NodeId, type Schema, schema } from '../../base/core/index.ts';
 
 export interface Validator {
   readonly id: NodeId;
@@ -94,28 +94,14 @@ const turns = new WeakMap<ValidatorSet, ValidatorSet>();
 
 /** Returns `rotated(set, 1)`. It is computed once, because every node of a simulated group needs it. */
 export function turnAfter(set: ValidatorSet): ValidatorSet {
-  let next = turns.get(set);
-  if (next === undefined) {
-    next = rotated(set, 1);
-    turns.set(set, next);
-  }
-  return next;
+  return getOrCreate(turns, set, () => rotated(set, 1));
 }
 
 /** The proposer of `round` in the height to which `set` belongs. */
 export function proposerOf(set: ValidatorSet, round: number): NodeId {
   if (round === 0) return set.proposer;
-  let known = proposers.get(set);
-  if (known === undefined) {
-    known = new Map();
-    proposers.set(set, known);
-  }
-  let proposer = known.get(round);
-  if (proposer === undefined) {
-    proposer = rotated(set, round).proposer;
-    known.set(round, proposer);
-  }
-  return proposer;
+  const known = getOrCreate(proposers, set, () => new Map());
+  return getOrCreate(known, round, () => rotated(set, round).proposer);
 }
 
 /**

@@ -1,6 +1,6 @@
 /** The part of `Contents` that each kind of database implements, and what the implementations share. */
 import { isUtf8 } from 'node:buffer';
-import { LightconeError } from '../../base/core/index.ts';
+import { getOrCreate, LightconeError } from '../../base/core/index.ts';
 import { type Change, COUNTER_RANGE, type Contents, type Json, type JsonObject, MOST_CHANGES, MOST_COUNTERS } from './contents.ts';
 
 /** A TCP address, or the path of a Unix socket. */
@@ -174,8 +174,7 @@ export function changesOf(store: string, deltas: readonly RowDelta[]): Change[] 
   for (const { table, row, count } of deltas) {
     const key = table.keyColumns.length === 0 ? [row] : table.keyColumns.map((column) => row[column] ?? null);
     const id = JSON.stringify([table.name, key]);
-    const group = groups.get(id) ?? { table, key, removed: [], added: [] };
-    groups.set(id, group);
+    const group = getOrCreate(groups, id, () => ({ table, key, removed: [], added: [] }));
     for (let i = 0; i < Math.abs(count); i++) (count < 0 ? group.removed : group.added).push(row);
   }
   return [...groups.values()]

@@ -1,7 +1,7 @@
 /** The variables with which the services are started, as far as they are known before any service has an address. */
-
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { synchronous } from '../../base/core/index.ts';
+import { attempt } from '../../base/node/attempt.ts';
 import { isFile, isFolder } from '../../base/node/optional-files.ts';
 import { type DatabaseAddresses, databaseAddressesOf } from './databases/addresses.ts';
 import type { CheckedService, NodeAddress, Runner } from './definition.ts';
@@ -13,12 +13,8 @@ function evaluateEnv(env: CheckedService['env'], program: CheckedService): Varia
   if (typeof env !== 'function') return numbersAsText(env);
   const names = program.instances?.map(({ name }) => name) ?? Array.from({ length: program.nodes }, (_, i) => `n${i + 1}`);
   const addressOf = (name = 'n1') => ({ name, host: name, port: PORT, url: `http://${name}:${PORT}`, folder: '/data' });
-  try {
-    return numbersAsText(env(addressOf(names[0]), names.map(addressOf), databaseAddressesOf(program)));
-  } catch {
-    // The start of the service reports the error, if the real addresses cause it too.
-    return {};
-  }
+  // The start of the service reports the error, if the real addresses cause it too.
+  return attempt(() => numbersAsText(env(addressOf(names[0]), names.map(addressOf), databaseAddressesOf(program)))) ?? {};
 }
 
 /** The first service wins, because clients ask it. A simulated service does not inherit the developer's environment. */

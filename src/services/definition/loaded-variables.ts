@@ -1,5 +1,6 @@
 /** The variables that a real process may load by itself from the env files of its project. */
 import { basename } from 'node:path';
+import { attempt } from '../../base/node/attempt.ts';
 import { isFile } from '../../base/node/optional-files.ts';
 import { readEnvFile, type Variables } from './env-file.ts';
 
@@ -13,11 +14,7 @@ function rankOf(path: string): number {
 
 /** A file that cannot be read cannot be read by a service either. */
 export function variablesOfFile(path: string, environment: Partial<Variables>): Variables {
-  try {
-    return isFile(path) ? readEnvFile(path, environment, 'dotenv-expand') : {};
-  } catch {
-    return {};
-  }
+  return attempt(() => (isFile(path) ? readEnvFile(path, environment, 'dotenv-expand') : {})) ?? {};
 }
 
 /** `envFiles` begins with the nearest. Files for other stages count too, because a server such as `next start` loads `.env.production`. */

@@ -1,5 +1,4 @@
 /** The entries of `hosts` that name further mail servers. */
-
 import { isMailOrigin, refuseDefinition } from './deployment.ts';
 import type { HostStub } from './hosts.ts';
 import { parseAddress } from './hosts.ts';

@@ -1,4 +1,5 @@
 /** Turns what the code of a test returns or remembers into JSON. */
+import { attempt } from '../../base/node/attempt.ts';
 import type { Json } from '../database-changes/index.ts';
 
 function replace(_: string, value: unknown): unknown {
@@ -10,9 +11,5 @@ function replace(_: string, value: unknown): unknown {
 
 /** Null for a value that has no JSON, such as one with a cycle. */
 export function plainValue(value: unknown): Json {
-  try {
-    return JSON.parse(JSON.stringify(value, replace) ?? 'null') as Json;
-  } catch {
-    return null;
-  }
+  return attempt(() => JSON.parse(JSON.stringify(value, replace) ?? 'null') as Json) ?? null;
 }

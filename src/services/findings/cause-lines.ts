@@ -1,5 +1,4 @@
 /** The cause of a finding as text: the statements that conflict, each with its line of source code. */
-
 import { cutTo, firstLines, wrap } from '../../verdicts/report/index.ts';
 import type { BlamedStatement, DescribedFinding } from '../race-search/index.ts';
 

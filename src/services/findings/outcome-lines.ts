@@ -1,5 +1,4 @@
 /** The sentences about a search that the commands and `checkProgram` print. */
-
 import { oneLine, plural } from '../../verdicts/report/index.ts';
 import { type ComparisonCoverage, headlineOf, type ReviewItem } from '../race-search/index.ts';
 import type { RolloutCoverage, SearchOutcome } from './outcome.ts';

@@ -1,5 +1,4 @@
 /** The remedies of a finding as text. */
-
 import { firstLines, wrap } from '../../verdicts/report/index.ts';
 import type { Remedy } from '../race-search/index.ts';
 

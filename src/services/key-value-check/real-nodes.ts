@@ -5,7 +5,7 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { LightconeError, Random } from '../../base/core/index.ts';
+import { getOrCreate, LightconeError, Random } from '../../base/core/index.ts';
 import type {
   ClientOptions,
   ObservedBelief,
@@ -225,8 +225,7 @@ class RealNodes implements RunningSystem {
 
   async client({ node, name, timeoutMs }: ClientOptions): Promise<SystemClient> {
     const target = { host: HOST, port: this.#place(node).port };
-    const link = this.#links.get(`${name} ${node}`) ?? this.#context.links.open({ from: name, to: node, target });
-    this.#links.set(`${name} ${node}`, link);
+    const link = getOrCreate(this.#links, `${name} ${node}`, () => this.#context.links.open({ from: name, to: node, target }));
     const { host, port } = await link;
     return clientOf(this.#program, `http://${host}:${port}`, timeoutMs);
   }

@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { parse } from 'yaml';
+import { attempt } from '../../base/node/attempt.ts';
 import { entriesOf, isFolder } from '../../base/node/optional-files.ts';
 import { pathFrom, textOfFile } from './files.ts';
 
@@ -30,11 +31,7 @@ export interface Workspace {
 
 /** A file that is absent or damaged says nothing. */
 function readData<T>(path: string, read: (text: string) => unknown): Partial<T> {
-  try {
-    return (read(textOfFile(path)) as T | null) ?? {};
-  } catch {
-    return {};
-  }
+  return attempt(() => read(textOfFile(path)) as T | null) ?? {};
 }
 
 const fromHere = (path: string): string => pathFrom('.', path);

@@ -1,5 +1,4 @@
 /** Runs the serial comparison in a session, and adds what only real processes know to its result. */
-
 import type { Experiment, Outcome, RecordedOperations } from '../experiments/index.ts';
 import { Comparison, type ComparisonFinding, hasPendingRemedy, intersects } from '../race-search/index.ts';
 import { Limits, type ObservedRunner } from './limits.ts';

@@ -1,3 +1,4 @@
+/** Temporary databases with their `setup`, for services that the caller starts itself. */
 import { Outside } from './network/outside.ts';
 import type { RealProgram } from './program.ts';
 import { Deployment, type DeploymentParts } from './run/deployment.ts';

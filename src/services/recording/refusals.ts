@@ -1,5 +1,4 @@
 /** Whether an answer is a success. Many services refuse with status 200 and an error in the body, or with a redirect. */
-
 import { isObject, parseJson } from '../../base/core/index.ts';
 import type { Json } from '../database-changes/index.ts';
 import { oneLine } from '../wire/index.ts';

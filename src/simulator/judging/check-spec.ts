@@ -1,5 +1,4 @@
 /** Maps the checks that a scenario names, with their thresholds, to checkers. */
-
 import { LightconeError, type Value } from '../../base/core/index.ts';
 import {
   type Budget,

@@ -6,6 +6,7 @@ import {
   type ApplyIndication,
   type BeliefKind,
   checkFields,
+  getOrCreate,
   type NodeId,
   type OptionFields,
   type Reply,
@@ -141,9 +142,7 @@ export class Recorder implements Observer {
 
   #cachedBody(kind: Payload, payload: unknown): string {
     if (!this.#detailed || typeof payload !== 'object' || payload === null) return this.#body(kind, payload);
-    const body = this.#bodies.get(payload) ?? this.#body(kind, payload);
-    this.#bodies.set(payload, body);
-    return body;
+    return getOrCreate(this.#bodies, payload, () => this.#body(kind, payload));
   }
 
   #body(kind: Payload, payload: unknown): string {

@@ -2,7 +2,6 @@
  * Collects the evidence that a run, simulated or real, was a test at all: acknowledged operations, faults that took effect,
  * and checks that applied. `conclude` decides on it, and reports show the result as the check `evidence`.
  */
-
 import { groupBy } from '../../base/core/index.ts';
 import { type CheckResult, conclude, countOperations, type Evidence, NO_CHECK_APPLIES } from '../checkers/index.ts';
 import { momentaryFaults } from '../scenario/index.ts';

@@ -1,5 +1,4 @@
 /** The result of checking a history, as a value. The renderers turn it into text, JSON and JUnit. */
-
 import { exitCodes } from '../../base/core/index.ts';
 import type { CheckResult, Verdict } from '../checkers/index.ts';
 import type { TraceFormat, TraceView } from '../trace/index.ts';

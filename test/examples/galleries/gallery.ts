@@ -1,5 +1,4 @@
 /** The long tests of the examples that have a bug and its fix. Each gallery has its own campaign. */
-
 import { spawnSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { root } from '../../../tools/modules.ts';

@@ -1,5 +1,4 @@
 /** The case study of overselling. */
-
 import { oversoldShare } from '../../../src/production/plan/index.ts';
 import { overselling } from '../../../src/protocols/case-studies/index.ts';
 import { figure } from '../../shared/format.ts';

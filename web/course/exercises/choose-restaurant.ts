@@ -1,5 +1,4 @@
 /** Design a vote on a restaurant. All friends whose phones work must leave (liveness), and for the same place (safety). */
-
 import type { Settings } from '../../../src/simulator/index.ts';
 import type { Fault } from '../../../src/verdicts/scenario/index.ts';
 import { during, oneWay, split } from '../../lab/model/story.ts';

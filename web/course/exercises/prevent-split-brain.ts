@@ -1,5 +1,4 @@
 /** Choose the quorums and rules of a failover on five nodes. A design must be safe in every split, and keep the larger side writing. */
-
 import type { NodeId } from '../../../src/base/core/index.ts';
 import { partition } from '../../../src/protocols/case-studies/index.ts';
 import type { Settings } from '../../../src/simulator/index.ts';

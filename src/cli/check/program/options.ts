@@ -1,5 +1,4 @@
 /** The options of `check` for a program with `operations`, and what they ask of the search. */
-
 import { allProgramFaults, type ProgramFault } from '../../../services/definition/index.ts';
 import type { Interruption } from '../../../services/experiments/index.ts';
 import { interruptionsOf } from '../../../services/findings/index.ts';

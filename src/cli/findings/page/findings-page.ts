@@ -1,5 +1,4 @@
 /** The file of `--html` for a search of either runner. */
-
 import { type Redactor, redactValue } from '../../../services/definition/index.ts';
 import type { JudgedSearch } from '../../../services/findings/index.ts';
 import { outcomeLines } from '../../../services/findings/index.ts';

@@ -1,5 +1,4 @@
 /** What SARIF, annotations and the job summary say about a search. Its texts are redacted, and its paths begin at the repository's root. */
-
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import type { JudgedSearch } from '../../../services/findings/index.ts';

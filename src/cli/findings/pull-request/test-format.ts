@@ -1,6 +1,7 @@
 /** Chooses the runner and the module system of a regression test, from its file name and the packages around it. */
 import { readFileSync } from 'node:fs';
 import { dirname, extname, join } from 'node:path';
+import { attempt } from '../../../base/node/attempt.ts';
 import { usageError } from '../../shell/arguments.ts';
 import { foldersUpFrom } from './repository.ts';
 
@@ -19,11 +20,7 @@ interface Package {
 
 /** Null if it is absent or damaged. The module `project` has a reader too, but loading it would delay every simulation. */
 function readPackage(folder: string): Package | null {
-  try {
-    return JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Package | null;
-  } catch {
-    return null;
-  }
+  return attempt(() => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Package | null) ?? null;
 }
 
 const uses = (home: Package, name: string): boolean => name in { ...home.dependencies, ...home.devDependencies };

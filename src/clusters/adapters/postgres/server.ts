@@ -5,7 +5,7 @@
  */
 import { access, appendFile, chmod, chown, mkdir, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { LightconeError } from '../../../base/core/index.ts';
+import { getOrCreate, LightconeError } from '../../../base/core/index.ts';
 import { type Address, ProcessClock } from '../../nemesis/index.ts';
 import { completionOf } from '../completion.ts';
 import { knownNode } from '../known-node.ts';
@@ -80,8 +80,7 @@ export class PostgresCluster implements RunningSystem {
   /** Servers have their own clocks only if a scenario needs them, because they cost some performance. */
   #clockOf(node: string): { readonly [name: string]: string } {
     if (!flagSetting(this.#context.settings, 'ownClock', false)) return {};
-    const clock = this.#clocks.get(node) ?? new ProcessClock(join(this.#context.directory, node, 'clock'));
-    this.#clocks.set(node, clock);
+    const clock = getOrCreate(this.#clocks, node, () => new ProcessClock(join(this.#context.directory, node, 'clock')));
     return clock.env;
   }
 

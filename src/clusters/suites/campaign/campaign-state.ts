@@ -6,6 +6,7 @@
 import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { LightconeError } from '../../../base/core/index.ts';
+import { attempt } from '../../../base/node/attempt.ts';
 import { checkFolderLock } from '../../../base/node/file-lock.ts';
 import { asPlan, type CampaignPlan } from './plan.ts';
 import type { RunOutcome } from './run-outcome.ts';
@@ -127,9 +128,5 @@ export class CampaignState {
 
 /** Ignores a line that was incomplete when the process died. */
 function whole(line: string): object[] {
-  try {
-    return line === '' ? [] : [JSON.parse(line) as object];
-  } catch {
-    return [];
-  }
+  return attempt(() => (line === '' ? [] : [JSON.parse(line) as object])) ?? [];
 }

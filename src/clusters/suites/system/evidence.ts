@@ -2,7 +2,6 @@
  * Decides whether a run on a real system was a test: each fault took effect, operations were acknowledged, and
  * everything was read at the end. Otherwise the run cannot pass.
  */
-
 import { equalValues, type Value } from '../../../base/core/index.ts';
 import type { CheckResult } from '../../../verdicts/checkers/index.ts';
 import { evidenceOf, type FaultBite, NO_TARGET, plural, RUN_OVER } from '../../../verdicts/report/index.ts';

@@ -2,7 +2,6 @@
  * The nemesis as the runner sees it: the processes and links with which a system is started for one run, and the
  * function that carries out a schedule.
  */
-
 import type { FaultKind, Scenario } from '../../../verdicts/scenario/index.ts';
 import type { FaultRecord } from '../../../verdicts/trace/index.ts';
 import type { RunningSystem } from '../../adapters/index.ts';

@@ -2,7 +2,6 @@
  * Measures convergence of a simulated protocol that has no keys and values to read back. The states of its replicas are
  * compared in the way that the protocol defines.
  */
-
 import { Beliefs, type Plan, type Subject } from '../../../simulator/index.ts';
 import { convergence as convergenceChecker, defaultBudget } from '../../../verdicts/checkers/index.ts';
 import { type Convergence, convergence } from './convergence.ts';

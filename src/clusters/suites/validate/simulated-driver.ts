@@ -2,7 +2,7 @@
  * Runs one experiment in the simulator, on a protocol or program that stores keys and values. Each connection is a client
  * node of the simulated world. The plan holds only the Byzantine nodes: the experiment adds the operations and the other faults.
  */
-import type { NodeId } from '../../../base/core/index.ts';
+import { getOrCreate, type NodeId } from '../../../base/core/index.ts';
 import { RetryingClient } from '../../../base/ordering/index.ts';
 import { type AnyNode, oneServer, type Plan, type Subject } from '../../../simulator/index.ts';
 import type { Fault, FaultAction } from '../../../verdicts/scenario/index.ts';
@@ -97,8 +97,7 @@ class SimulatedDriver implements Driver {
   send(connection: Connection, { f, key, value = 0 }: Request, done: (answer: Answer) => void): void {
     const isSame = ({ node, local, number }: Connection): boolean =>
       node === connection.node && local === connection.local && number === connection.number;
-    const client = this.#clients.get(connection) ?? this.#connections.findIndex(isSame);
-    this.#clients.set(connection, client);
+    const client = getOrCreate(this.#clients, connection, () => this.#connections.findIndex(isSame));
     this.#controls.ask({ atUs: 0, client, f, key, value, expected: null }, done);
   }
 

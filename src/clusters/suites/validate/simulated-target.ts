@@ -1,5 +1,4 @@
 /** A simulated protocol or program as a target of the suite, with the promises that its definition states. */
-
 import { type Plan, planOf, type Subject } from '../../../simulator/index.ts';
 import type { Fault, FaultKind, Scenario } from '../../../verdicts/scenario/index.ts';
 import { simulatorTarget } from '../simulator-target.ts';

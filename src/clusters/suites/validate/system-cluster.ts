@@ -3,7 +3,7 @@
  * with `close`. Faults are those of `lightcone check`: proxied links and signals, each verified.
  */
 import { join } from 'node:path';
-import { LightconeError } from '../../../base/core/index.ts';
+import { getOrCreate, LightconeError } from '../../../base/core/index.ts';
 import { within } from '../../../base/node/timeout.ts';
 import { type Fault, SCENARIO_VERSION } from '../../../verdicts/scenario/index.ts';
 import type { Completion } from '../../../verdicts/workloads/index.ts';
@@ -130,8 +130,7 @@ class SystemCluster implements LiveCluster {
     const options = { workload: this.#workload, node, name: `client-${client + 1}`, timeoutMs: times.operationMs, localReads: local };
     const name = this.#workload === 'kv' ? { read: 'get', write: 'put' }[f] : f;
     const send = async (): Promise<Completion> => {
-      const connection = this.#connections.get(id) ?? this.#running.client(options);
-      this.#connections.set(id, connection);
+      const connection = getOrCreate(this.#connections, id, () => this.#running.client(options));
       return (await connection).invoke({ f: name, key, ...(value === undefined ? {} : { value }) }, times.operationMs);
     };
     const late = (): Promise<never> => Promise.reject(new LightconeError('LC_TIMEOUT', `${node} did not answer`));

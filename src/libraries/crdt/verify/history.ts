@@ -83,9 +83,7 @@ export const counterMeaning: Meaning = (past) => (known) => {
 export const highestMeaning: Meaning = (past) => {
   const found = new Map<Operation, number>();
   const best = (operation: Operation): number => {
-    const score = found.get(operation) ?? Math.max(operation.amount, ...of(past(operation), operation.key).map(best));
-    found.set(operation, score);
-    return score;
+    return getOrCreate(found, operation, () => Math.max(operation.amount, ...of(past(operation), operation.key).map(best)));
   };
   const of = (known: readonly Operation[], key: string): readonly Operation[] => known.filter((one) => one.key === key);
   return (known) => Object.fromEntries(keysOf(known).map((key) => [key, Math.max(...of(known, key).map(best))]));
@@ -103,9 +101,7 @@ export const linesMeaning: Meaning = (past) => {
   };
   const found = new Map<Operation, boolean>();
   const sawAll = (removal: Operation): boolean => {
-    const whole = found.get(removal) ?? isWhole(past(removal));
-    found.set(removal, whole);
-    return whole;
+    return getOrCreate(found, removal, () => isWhole(past(removal)));
   };
   return (known) => {
     if (!isWhole(known) || !known.every((operation) => operation.action === 'add' || sawAll(operation))) return undefined;
@@ -119,9 +115,7 @@ export const messagesMeaning: Meaning = (past) => {
   const seen = new Map<Operation, readonly Operation[]>();
   /** What the author of a message saw. */
   const causes = (message: Operation): readonly Operation[] => {
-    const known = seen.get(message) ?? shown(past(message));
-    seen.set(message, known);
-    return known;
+    return getOrCreate(seen, message, () => shown(past(message)));
   };
   const shown = (known: readonly Operation[]): readonly Operation[] => {
     const all = new Set(known);

@@ -7,6 +7,7 @@ import {
   digest,
   type Effects,
   encodeValue,
+  getOrCreate,
   type Input,
   type Node,
   type NodeId,
@@ -159,8 +160,7 @@ export class SyncNode implements Node<ReplicaMessage, ReplicaMessage, Shown> {
 
   /** The network reorders messages by milliseconds only, which is less than the time between two changes of one item. */
   #sendReordered(to: NodeId, message: ReplicaMessage, out: Out): void {
-    const held = this.#held.get(to) ?? [];
-    this.#held.set(to, held);
+    const held = getOrCreate(this.#held, to, () => []);
     held.push(message);
     if (held.length > GROUP / 2 + this.#choose(GROUP, out)) for (const late of held.splice(0).reverse()) out.send(to, late, this.#token);
   }

@@ -2,7 +2,6 @@
  * When snapshots are written, sent and received, and how much of the log stays in memory. Raft knows only a snapshot's index. A
  * leader keeps the entries that a follower will need after its transfer, up to a limit, so one transfer is enough under load.
  */
-
 import type { RaftMessage, Snapshot } from '../../../protocols/raft/index.ts';
 import { isDiskFull } from '../../real-time-host/index.ts';
 import { type Applier, entryBytes } from './applier.ts';

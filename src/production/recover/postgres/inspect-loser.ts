@@ -1,5 +1,4 @@
 /** What would keep a server from being fenced, copied or resynced if its side loses. It only reads. */
-
 import { shellWord } from '../../../verdicts/report/index.ts';
 import { FENCE_DATABASE } from '../../watch/index.ts';
 import { MAY_READ_WAL, MAY_REPLICATE } from './copy/obtain-backup.ts';

@@ -1,5 +1,4 @@
 /** A Redis primary with its replicas, with or without Sentinels: its assessment, and the order of its steps. */
-
 import type { PlanInput } from '../../plan/index.ts';
 import {
   FENCED,

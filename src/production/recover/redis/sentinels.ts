@@ -3,7 +3,6 @@
  * passwords and leave clients without an address. So it is told a wrong name for the one command by which it changes roles. It then
  * still answers clients, and the pause survives its restart. The wrong name aborts its whole transaction, including CONFIG REWRITE.
  */
-
 import { redisFields } from '../../../clusters/adapters/index.ts';
 import { nodeAt } from '../../watch/index.ts';
 import { refusal } from '../situation.ts';

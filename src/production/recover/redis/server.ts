@@ -1,5 +1,4 @@
 /** One Redis server or Sentinel of a recovery. */
-
 import { RedisConnection, type RedisReply, redisFields } from '../../../clusters/adapters/index.ts';
 import type { RedisAddress } from '../../watch/index.ts';
 import { ServerError, type StepContext } from '../step.ts';

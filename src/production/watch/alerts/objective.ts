@@ -3,7 +3,7 @@
  * missed writes are just as many as it allows. A pair of windows must agree, so that an alert comes fast, is not set off
  * by a moment, and ends soon (Google, The Site Reliability Workbook, chapter 5).
  */
-import { checkFields, type OptionFields } from '../../../base/core/index.ts';
+import { checkFields, getOrCreate, type OptionFields } from '../../../base/core/index.ts';
 import type { CanaryOperation, Measure, Observation } from '../polling/observation.ts';
 import type { Alert, Severity } from './alert.ts';
 import { type AlertSilence, isSilenced } from './delivery.ts';
@@ -133,8 +133,7 @@ export class ObjectiveWatch {
     const { cluster, atMs, operations, measures } = observation;
     if (operations === undefined && !this.#budgets.has(cluster)) return observation;
     const { share, withinMs } = this.#objective;
-    const budget = this.#budgets.get(cluster) ?? new Budget(withinMs, atMs);
-    this.#budgets.set(cluster, budget);
+    const budget = getOrCreate(this.#budgets, cluster, () => new Budget(withinMs, atMs));
     const ofNodes = this.#silences.filter(({ node }) => node !== undefined);
     const counts = ({ f, node }: CanaryOperation): boolean =>
       f === 'write' || !isSilenced({ name: NAME, cluster, labels: { node } }, ofNodes, atMs);

@@ -1,5 +1,4 @@
 /** The section `tls` of a cluster: whom the watch trusts, and how it proves its own identity. */
-
 import { type TlsSettings, tlsOf } from '../../../clusters/adapters/index.ts';
 import type { JsonSchema, Validator } from '../../../verdicts/scenario/index.ts';
 import { placed } from './placed.ts';

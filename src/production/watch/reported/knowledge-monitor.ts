@@ -1,5 +1,5 @@
 /** A monitor that a service feeds from its own code. It contacts nothing and starts no timer. */
-import { agreementCosts, checkFields, type OptionFields } from '../../../base/core/index.ts';
+import { agreementCosts, checkFields, getOrCreate, type OptionFields } from '../../../base/core/index.ts';
 import type { Plan } from '../../plan/index.ts';
 import type { QuorumHealth } from '../graph/quorum-health.ts';
 import { familiesText } from '../http/metric-families.ts';
@@ -146,8 +146,7 @@ export class DistributedKnowledgeMonitor {
     const { operations } = this.#reported;
     const subject = boundedName(operations, nameOf('trackConsensusLatency', operation));
     const ms = durationOf('trackConsensusLatency', latencyMs);
-    const tracked = operations.get(subject) ?? { durations: new Durations(), agreed: 0, failed: 0 };
-    operations.set(subject, tracked);
+    const tracked = getOrCreate(operations, subject, () => ({ durations: new Durations(), agreed: 0, failed: 0 }));
     tracked.durations.add(ms);
     tracked[succeeded ? 'agreed' : 'failed']++;
     if (succeeded && ms > 0) this.#fastestConsensusMs = Math.min(this.#fastestConsensusMs, ms);

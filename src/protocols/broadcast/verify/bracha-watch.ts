@@ -3,7 +3,7 @@
  * checked once a node has long heard enough others without delivering. A node is faulty in a broadcast if it is
  * Byzantine or restarted during it. If more than f nodes are faulty, nothing is promised.
  */
-import { fail, type NodeId, type Request } from '../../../base/core/index.ts';
+import { fail, getOrCreate, type NodeId, type Request } from '../../../base/core/index.ts';
 import type { WatchedWorld } from '../../../simulator/index.ts';
 import { Invariants, type Reach } from '../../../simulator/index.ts';
 import type { BrachaMessage, Deal, Delivered } from '../index.ts';
@@ -130,8 +130,7 @@ export class BrachaWatch extends Invariants {
 
   #needs(from: NodeId, to: NodeId, key: string, again: boolean): void {
     if (again) this.#againAt.set(from, this.#world.now);
-    const since = this.#openSince.get(from) ?? new Map<string, number>();
-    this.#openSince.set(from, since);
+    const since = getOrCreate(this.#openSince, from, () => new Map<string, number>());
     const word = `${key} to ${to}`;
     if (!since.has(word) && this.#needsNoMore.get(from)?.has(word) !== true) since.set(word, this.#world.now);
   }
@@ -161,8 +160,7 @@ export class BrachaWatch extends Invariants {
     if (!this.#own || type !== 'ready') return;
     const broadcast = this.#watched(sender, number);
     if (!this.#faultless(broadcast, from) || broadcast.delivered.has(id)) return;
-    const heard = broadcast.heardReady.get(id) ?? new Set<NodeId>();
-    broadcast.heardReady.set(id, heard);
+    const heard = getOrCreate(broadcast.heardReady, id, () => new Set<NodeId>());
     if (delivered || broadcast.words.has(`ready/${from}`)) heard.add(from);
   }
 

@@ -3,7 +3,7 @@
  * restarted during the game, was never told of it, or missed an honest message before it decided (the papers assume
  * synchrony). If more players are faulty than the game tolerates, nothing is promised.
  */
-import { InvariantViolation, type NodeId, type Request, type Schema, type Value } from '../../../base/core/index.ts';
+import { getOrCreate, InvariantViolation, type NodeId, type Request, type Schema, type Value } from '../../../base/core/index.ts';
 import type { WatchedWorld } from '../../../simulator/index.ts';
 import { Invariants, type Reach } from '../../../simulator/index.ts';
 import type { Decided, GameMessage } from '../index.ts';
@@ -85,8 +85,7 @@ export class GameWatch extends Invariants {
   override sent(from: NodeId, to: NodeId, message: unknown): void {
     const game = this.#games.get((message as GameMessage).game);
     if (game === undefined) return;
-    const speakers = game.underway.get(to) ?? new Map<NodeId, Set<unknown>>();
-    game.underway.set(to, speakers);
+    const speakers = getOrCreate(game.underway, to, () => new Map<NodeId, Set<unknown>>());
     speakers.set(from, (speakers.get(from) ?? new Set()).add(message));
     if (this.#promise.listens !== true) return;
     const said = game.said.get(from) ?? [];

@@ -1,5 +1,4 @@
 /** How pictures show the players of the highest card, and the operation that deals. */
-
 import type { Subject } from '../../../simulator/index.ts';
 import type { StateEntry } from '../../../verdicts/report/index.ts';
 import { type CardClaim, type Decided, type HighestCard, witnessesOf } from '../index.ts';

@@ -1,5 +1,4 @@
 /** Raft on a network that has become slower than its election timeout. */
-
 import type { ProtocolDefinition } from '../../../simulator/index.ts';
 import { electionsOf, serversOf, stateAt } from '../../../verdicts/report/index.ts';
 import { raft } from '../../raft/verify/index.ts';

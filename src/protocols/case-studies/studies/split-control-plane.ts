@@ -1,5 +1,4 @@
 /** A zone that is cut off from the majority of its control plane, and goes on handing out an old endpoint. */
-
 import { electionsOf } from '../../../verdicts/report/index.ts';
 import { raft } from '../../raft/verify/index.ts';
 import { answerOf, breaks, isClean, partition, runScript, type ScriptedRun } from '../scripted-run.ts';

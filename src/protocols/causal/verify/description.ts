@@ -1,5 +1,4 @@
 /** How pictures show the nodes of causal broadcast: the vector clock, and the messages that are delivered or held back. */
-
 import type { Subject } from '../../../simulator/index.ts';
 import { SHOWN_ENTRIES, type StateEntry, shortValue } from '../../../verdicts/report/index.ts';
 import type { CausalBroadcast, CausalMessage, Item, Learnt } from '../index.ts';

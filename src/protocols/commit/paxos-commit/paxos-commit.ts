@@ -4,7 +4,7 @@
  * in doubt. With F = 0 it is two-phase commit. One node has all roles: resource manager, acceptor (the first nodes) and
  * leader.
  */
-import type { Input, NodeId, Protocol, Writer } from '../../../base/core/index.ts';
+import { getOrCreate, type Input, type NodeId, type Protocol, type Writer } from '../../../base/core/index.ts';
 import type { Change, Coordinated, Participated } from '../ledger.ts';
 import type { CommitIndication, OutOf } from '../site.ts';
 import { type CommitRecord, keyOf, type Part, type Site, type TransactionId } from '../transaction.ts';
@@ -210,8 +210,7 @@ export class PaxosCommit extends PaxosDecisions {
     if (instances?.accepted?.ballot === 0 && instances.promised === 0) return this.#accepted(tx, out);
     const key = keyOf(tx);
     if (!this.acceptsVote(instances) || this.inFlight.has(`acceptor ${key}`)) return;
-    const votes = this.#votes.get(key) ?? new Map<Site, boolean>();
-    this.#votes.set(key, votes);
+    const votes = getOrCreate(this.#votes, key, () => new Map<Site, boolean>());
     if (!votes.has(from)) votes.set(from, yes);
     if (!this.acceptsNow(sites, votes)) return;
     this.inFlight.add(`acceptor ${key}`);

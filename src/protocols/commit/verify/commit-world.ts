@@ -3,7 +3,6 @@
  * one transaction of all sites. The invariant is that no two nodes decide differently (AC1). Here it includes AC2 and
  * AC3, because a site that has not voted yes can be made to abort.
  */
-
 import type { Value } from '../../../base/core/index.ts';
 import {
   type AnyNode,

@@ -2,8 +2,7 @@
  * Checks the promises of Paxos Commit besides atomicity. Acceptors keep their promises, and report only what is on
  * their disks. A decision needs a quorum of acceptors in one ballot for every resource manager.
  */
-import type { NodeId } from '../../../base/core/index.ts';
-import { fail } from '../../../base/core/index.ts';
+import { fail, getOrCreate, type NodeId } from '../../../base/core/index.ts';
 import type { AnyNode } from '../../../simulator/index.ts';
 import { type InstanceVote, keyOf, type PaxosCommitMessage, type PaxosCommitRecord, type TransactionId } from '../index.ts';
 import { AtomicWatch } from './atomic-watch.ts';
@@ -43,11 +42,8 @@ export class PaxosCommitWatch extends AtomicWatch {
 
   #durable(tx: TransactionId, id: NodeId): Durable {
     const key = keyOf(tx);
-    const acceptors = this.#acceptors.get(key) ?? new Map<NodeId, Durable>();
-    this.#acceptors.set(key, acceptors);
-    const known = acceptors.get(id) ?? { promised: 0, accepted: new Map() };
-    acceptors.set(id, known);
-    return known;
+    const acceptors = getOrCreate(this.#acceptors, key, () => new Map<NodeId, Durable>());
+    return getOrCreate(acceptors, id, () => ({ promised: 0, accepted: new Map() }));
   }
 
   override written(id: NodeId, written: unknown): void {

@@ -2,7 +2,6 @@
  * A small world of Paxos Commit, or of a mutant, for the explorer. Every node is a resource manager that may refuse.
  * Three nodes are acceptors.
  */
-
 import type { AnyNode, Coverage, ExploreProtocolOptions, WorldOptions } from '../../../simulator/index.ts';
 import { defaultPaxosCommitConfig, PaxosCommit, type PaxosCommitConfig, paxosCommitProtocol } from '../index.ts';
 import { transactionWorld } from './commit-world.ts';

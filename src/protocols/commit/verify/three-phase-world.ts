@@ -2,7 +2,6 @@
  * A small world of three-phase commit for the explorer. Here a time-out may fire although the other node is only slow,
  * as in a partition. The protocol does not survive that, and the explorer shows how two halves decide differently.
  */
-
 import type { AnyNode, ExploreProtocolOptions, WorldOptions } from '../../../simulator/index.ts';
 import { defaultThreePhaseConfig, ThreePhaseCommit, type ThreePhaseConfig, threePhaseProtocol } from '../index.ts';
 import { transactionWorld } from './commit-world.ts';

@@ -4,7 +4,7 @@
  * The paper allows reversals after slow blocks (partition, pause, private mining), so they are counted but are no
  * violation.
  */
-import { fail, type NodeId } from '../../../base/core/index.ts';
+import { fail, getOrCreate, type NodeId } from '../../../base/core/index.ts';
 import type { WatchedWorld } from '../../../simulator/index.ts';
 import { type AnyNode, Invariants, type Reach } from '../../../simulator/index.ts';
 import {
@@ -91,8 +91,7 @@ export class ChainWatch extends Invariants {
   }
 
   #note(id: NodeId, block: Block): void {
-    const heard = this.#heardAt.get(id) ?? new Map<string, number>();
-    this.#heardAt.set(id, heard);
+    const heard = getOrCreate(this.#heardAt, id, () => new Map<string, number>());
     const name = blockId(block);
     if (!heard.has(name)) heard.set(name, this.#world.now);
   }
@@ -167,8 +166,7 @@ export class ChainWatch extends Invariants {
     if (this.#own && !this.#diskLost && !this.#onDisk.has(`${id}/${block}`))
       fail('confirmed-durable', `n${id} calls ${short(transaction.id)} confirmed, and its disk does not hold the block`);
     this.#reach('confirmed');
-    const list = this.#confirmed.get(id) ?? [];
-    this.#confirmed.set(id, list);
+    const list = getOrCreate(this.#confirmed, id, () => []);
     list.push({ transaction, block, height });
     if (list.length > WATCHED) list.shift();
   }

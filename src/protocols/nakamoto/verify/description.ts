@@ -1,5 +1,4 @@
 /** How pictures show the miners of a chain, and its payments by name. A block has the colour of its miner. */
-
 import type { Subject } from '../../../simulator/index.ts';
 import { SHOWN_ENTRIES, type StateEntry, shortValue } from '../../../verdicts/report/index.ts';
 import type { ChainMessage, Nakamoto } from '../index.ts';

@@ -3,7 +3,7 @@
  * checked against them. Byzantine validators may have said anything. The voting powers are computed from the decided
  * blocks by the rule of the specification, not by the nodes' code.
  */
-import type { NodeId } from '../../../base/core/index.ts';
+import { getOrCreate, type NodeId } from '../../../base/core/index.ts';
 import {
   type Block,
   changed,
@@ -84,17 +84,9 @@ export class Testimony {
   /** Records a statement that is about to be signed. Returns an earlier one that differs from it. */
   says(statement: Statement): Statement | null {
     const { height, round, type, signer, value } = statement;
-    let here = this.#heights.get(height);
-    if (here === undefined) {
-      here = { said: new Map(), locks: [], rounds: [] };
-      this.#heights.set(height, here);
-    }
+    const here = getOrCreate(this.#heights, height, () => ({ said: new Map(), locks: [], rounds: [] }));
     const at = place(round, type);
-    let there = here.said.get(at);
-    if (there === undefined) {
-      there = [];
-      here.said.set(at, there);
-    }
+    const there = getOrCreate(here.said, at, () => []);
     const before = there[signer];
     if (before !== undefined) return before.value === value && before.validRound === statement.validRound ? null : before;
     there[signer] = statement;

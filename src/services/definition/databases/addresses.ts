@@ -1,5 +1,4 @@
 /** Where the services of a program find its databases. */
-
 import type { AddedField } from '../../../base/core/index.ts';
 import { SENTINEL_PORT } from '../../wire/index.ts';
 import { type DatabaseName, databaseNames, databaseTraits, SENTINEL_NAME } from './kinds.ts';

@@ -5,6 +5,7 @@ import { homedir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseEnv } from 'node:util';
+import { getOrCreate } from '../../../base/core/index.ts';
 import { isFile, namesIn } from '../../../base/node/optional-files.ts';
 import type { CheckedService } from '../definition.ts';
 import { readDotenv, readEnvFile, type Variables } from '../env-file.ts';
@@ -85,9 +86,7 @@ const redactors = new WeakMap<CheckedService, Redactor>();
 
 /** Hides the secrets of the env files in the folders of the services, and of those that their commands name. */
 export function redactorOf(program: CheckedService): Redactor {
-  const redactor = redactors.get(program) ?? redactorOfReleases([program]);
-  redactors.set(program, redactor);
-  return redactor;
+  return getOrCreate(redactors, program, () => redactorOfReleases([program]));
 }
 
 /** Gives two releases of a program one redactor, which hides the secrets of both. */

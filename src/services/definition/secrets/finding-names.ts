@@ -1,5 +1,4 @@
 /** The names in a finding that hiding a secret must not change. */
-
 import type { Explanation } from '../../../verdicts/report/index.ts';
 import type { DescribedFinding } from '../../race-search/index.ts';
 

@@ -6,7 +6,6 @@
  * 2. A match of a secret stays only if it lies wholly within such a name.
  * 3. It is hidden even then if it looks random, or stands where a credential does.
  */
-
 import { statOf } from '../../../base/node/optional-files.ts';
 import { findingKinds } from '../../race-search/index.ts';
 import { looksRandom } from './secret-values.ts';

@@ -1,5 +1,4 @@
 /** Hides secrets in the texts, values and errors of a report. */
-
 import { plainText } from '../../../verdicts/report/index.ts';
 import { createSecretReplacer, type SecretMatch } from '../../redaction/index.ts';
 import type { PublicNames } from './public-names.ts';

@@ -2,6 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { readFileSync, statSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
+import { attempt } from '../../../base/node/attempt.ts';
 import { type Dialect, isComment, lineAt, replaceParts, unreadable } from './sql-file.ts';
 
 export interface DecodedSql {
@@ -25,11 +26,7 @@ const ENCODINGS: { readonly [name: string]: string } = {
 /** Null: Node.js does not know the encoding, or the bytes are not in it. */
 function decodeAs(name: string, content: Buffer, dialect: Dialect): string | null {
   if (name === 'latin1' && dialect !== 'mysql') return content.toString('latin1');
-  try {
-    return new TextDecoder(ENCODINGS[name] ?? name.replace(/^win(?=\d)/, 'windows-'), { fatal: true }).decode(content);
-  } catch {
-    return null;
-  }
+  return attempt(() => new TextDecoder(ENCODINGS[name] ?? name.replace(/^win(?=\d)/, 'windows-'), { fatal: true }).decode(content)) ?? null;
 }
 
 /** By its byte-order mark, or by the zero byte beside its first character. */

@@ -3,6 +3,7 @@ import { createRequire } from 'node:module';
 import { join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { LightconeError } from '../../../base/core/index.ts';
+import { attempt } from '../../../base/node/attempt.ts';
 import { isTypeScriptLoader, packageFolderOf, parseNodeOptions } from '../../definition/index.ts';
 import type { Command } from '../../real-runner/index.ts';
 import { textOfFile } from '../files.ts';
@@ -12,11 +13,7 @@ const NEEDS_COMPILER =
   /^\s*(export\s+)?(const\s+)?(enum|namespace)\s+\w+\s*\{|^\s*@\w+\(|constructor\s*\(\s*(private|public|protected|readonly)\s|^(import|export)\s(?!type\s)[^;'"]*['"]\.\.?\/[^'"]*(?<!\.([cm]?[jt]s|json))['"]/m;
 
 function resolveFrom(path: string, specifier: string): string | null {
-  try {
-    return createRequire(path).resolve(specifier);
-  } catch {
-    return null;
-  }
+  return attempt(() => createRequire(path).resolve(specifier)) ?? null;
 }
 
 /** Throws LC_USAGE. */

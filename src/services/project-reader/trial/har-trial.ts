@@ -1,5 +1,4 @@
 /** Replays the HAR file of `--har` on the services of a definition, and chooses the logins with which most of its requests succeed. */
-
 import { envFilesAround, PlaceholderValues, type PrepareContext } from '../../definition/index.ts';
 import {
   type ForeignHar,

@@ -5,7 +5,6 @@
  * The statements deadlock if they begin with different rows among those that they share, and each has its own before the other asks for
  * it. Rows that only one of them writes may come first, so each statement also gets a lead of one row, of two rows, and so on.
  */
-
 import { groupBy } from '../../../base/core/index.ts';
 import { SLOW_ROW_MS } from '../../database-changes/index.ts';
 import { type Aim, type Experiment, hasMissedAim, type OperationCall, type ServiceStep, type Work } from '../../experiments/index.ts';

@@ -1,5 +1,4 @@
 /** Contrasts two runs for a finding's summary. */
-
 import { plural } from '../../../verdicts/report/index.ts';
 import type { Json } from '../../database-changes/index.ts';
 import { oneLine, SEND_MAIL } from '../../wire/index.ts';

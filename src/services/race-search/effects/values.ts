@@ -1,6 +1,6 @@
 /** The values that are compared: JSON whose embedded documents are parsed, and whose order of items does not count. */
 import { hash } from 'node:crypto';
-import { parseJson } from '../../../base/core/index.ts';
+import { getOrCreate, parseJson } from '../../../base/core/index.ts';
 import type { Json, JsonObject } from '../../database-changes/index.ts';
 import { withoutValuesInNames } from '../../wire/index.ts';
 
@@ -54,9 +54,7 @@ export function leavesOf(value: Json, path: string, leaves = new Map<string, str
   if (isList(value)) for (const item of value) leavesOf(item, path, leaves);
   else if (isObject(value)) for (const [key, each] of Object.entries(value)) leavesOf(each, `${path}.${key}`, leaves);
   else if (value !== null) {
-    const texts = leaves.get(path) ?? [];
-    texts.push(String(value));
-    leaves.set(path, texts);
+    getOrCreate(leaves, path, () => []).push(String(value));
   }
   return leaves;
 }

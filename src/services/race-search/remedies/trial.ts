@@ -7,7 +7,6 @@
  * 4. The pair runs from its other starting states, as far as the budget allows.
  * 5. Other pairs that show the same cause overlap again. They may need more than this remedy, which the result then says.
  */
-
 import { plural } from '../../../verdicts/report/index.ts';
 import {
   abilityNeededBy,

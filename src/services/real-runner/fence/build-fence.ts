@@ -16,7 +16,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { attempt } from '../attempt.ts';
+import { attempt } from '../../../base/node/attempt.ts';
 import { ADDRESS_OF_ALL_NAMES, answerQuery } from './dns.ts';
 import type { FenceLayout, SocketRoute } from './orders.ts';
 

@@ -1,7 +1,7 @@
 /** Finds the Unix sockets of the user's system. A network namespace does not hide them, because they are files. */
-
 import { readFileSync, realpathSync, statSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
+import { attempt } from '../../../base/node/attempt.ts';
 import { entriesOf, namesIn } from '../../../base/node/optional-files.ts';
 import { outerSocketTable } from './namespaces.ts';
 
@@ -14,11 +14,7 @@ const MOST_FOLDERS = 2000;
 
 /** The real path, or null if that is no socket. */
 function socketAt(path: string): string | null {
-  try {
-    return statSync(path).isSocket() ? realpathSync.native(path) : null;
-  } catch {
-    return null;
-  }
+  return attempt(() => (statSync(path).isSocket() ? realpathSync.native(path) : null)) ?? null;
 }
 
 /** The kernel remembers a path as it was given, so a relative path is tried from the working directory of each process. */

@@ -3,8 +3,8 @@
 import { closeSync, constants, openSync, readFileSync, readlinkSync, readSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { join } from 'node:path';
+import { attempt } from '../../../base/node/attempt.ts';
 import { namesIn, readText } from '../../../base/node/optional-files.ts';
-import { attempt } from '../attempt.ts';
 import type { Endpoint } from '../program.ts';
 
 /** The shell that collects orphans. The agent is its first child. */

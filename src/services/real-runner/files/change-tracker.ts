@@ -5,7 +5,7 @@
 import { hash } from 'node:crypto';
 import { type BigIntStats, lstatSync, opendirSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { attempt } from '../attempt.ts';
+import { attempt } from '../../../base/node/attempt.ts';
 import { isNeverPutBack } from './caches.ts';
 import type { Overlay } from './layer.ts';
 import { isWithin } from './mount-table.ts';

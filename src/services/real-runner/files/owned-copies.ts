@@ -18,8 +18,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { attempt } from '../../../base/node/attempt.ts';
 import { namesIn } from '../../../base/node/optional-files.ts';
-import { attempt } from '../attempt.ts';
 import { usesUserNamespace } from '../fence/namespaces.ts';
 
 /** The copies are in memory. */

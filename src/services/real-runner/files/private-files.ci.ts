@@ -7,7 +7,7 @@ import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { Random } from '../../../base/core/index.ts';
-import { attempt } from '../attempt.ts';
+import { attempt } from '../../../base/node/attempt.ts';
 import { whyNoFence } from '../fence/namespaces.ts';
 import { startKeeper } from '../keeper/keeper.ts';
 import { PrivateFiles } from './private-files.ts';

@@ -6,7 +6,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { callbackify } from 'node:util';
-import { attempt } from '../attempt.ts';
+import { attempt } from '../../../base/node/attempt.ts';
 
 /** `follow`: a link at the end of the path is followed. `entry`: the link itself is meant. `text`: the argument is no path to open. */
 type Argument = 'follow' | 'entry' | 'text';

@@ -17,7 +17,7 @@ import {
   utimesSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { attempt } from '../attempt.ts';
+import { attempt } from '../../../base/node/attempt.ts';
 import { isLog } from './caches.ts';
 import { bytesOf, ChangeTracker, type FileState, toBytePath } from './change-tracker.ts';
 import type { Overlay } from './layer.ts';

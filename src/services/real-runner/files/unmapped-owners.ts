@@ -5,8 +5,8 @@
  */
 import { constants, realpathSync, type Stats } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { attempt } from '../../../base/node/attempt.ts';
 import { namesIn } from '../../../base/node/optional-files.ts';
-import { attempt } from '../attempt.ts';
 import { entryAt, hasAccess, type OwnedCopies } from './owned-copies.ts';
 
 interface SearchLimits {

@@ -1,5 +1,4 @@
 /** The serial comparison of the requests that the project's own tests send. They are recorded afresh for each search. */
-
 import { LightconeError } from '../../../base/core/index.ts';
 import type { RecordedOperations } from '../../experiments/index.ts';
 import { matchesPattern } from '../../race-search/index.ts';

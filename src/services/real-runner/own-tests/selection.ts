@@ -1,5 +1,4 @@
 /** Chooses the operations among the requests of the tests: the first that writes on each route, a few that do something else, and their rivals. */
-
 import { getOrCreate } from '../../../base/core/index.ts';
 import { MOST_CHANGES } from '../../database-changes/index.ts';
 import {

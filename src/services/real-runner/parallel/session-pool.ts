@@ -1,5 +1,4 @@
 /** The sessions of one search as workers. Each has its own fences, servers and files. */
-
 import { LightconeError } from '../../../base/core/index.ts';
 import { type Thread, ThreadPool } from '../../../base/node/thread-pool.ts';
 import type { ExperimentReply, ExperimentWorker } from '../../experiments/index.ts';

@@ -1,5 +1,4 @@
 /** Reads what the services have changed and sent since it was last asked. */
-
 import { LightconeError } from '../../../base/core/index.ts';
 import { type Change, type Contents, MOST_CHANGES, TooManyChanges } from '../../database-changes/index.ts';
 import type { ServiceStep } from '../../experiments/index.ts';

@@ -1,5 +1,4 @@
 /** One call of an operation. Its requests wait at a gate, so that a schedule can order them, whatever the HTTP client. */
-
 import { isError, LightconeError, type Random } from '../../../base/core/index.ts';
 import type { Json } from '../../database-changes/index.ts';
 import {

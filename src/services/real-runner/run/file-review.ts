@@ -1,8 +1,8 @@
 /** Looks at the files that an experiment has changed, and decides whether its outcome holds and whether the services need a restart. */
 
 import { closeSync, openSync, readSync } from 'node:fs';
+import { attempt } from '../../../base/node/attempt.ts';
 import { type Experiment, keyOfStart, type Outcome } from '../../experiments/index.ts';
-import { attempt } from '../attempt.ts';
 import { isLog } from '../files/caches.ts';
 import { shownPath } from '../files/change-tracker.ts';
 import { CacheTrials } from './cache-trials.ts';

@@ -1,5 +1,4 @@
 /** Adds what the replay needs and a browser's export lacks: the Authorization header, the origin of the first cookies, and mail. */
-
 import { type Entry, type Header, headerOf, type RecordedMail } from '../entry.ts';
 import { isReading, nameOfRequest } from '../names.ts';
 import { cookiesOf, withCookies } from '../replay/cookies.ts';

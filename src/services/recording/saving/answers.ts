@@ -2,7 +2,6 @@
  * Reduces an answer to what the replay needs: its status, its cookies, its redirect, and the values that later requests use, each in its
  * place. The other values in those places become fillers, because the replay finds the item of a list by its position or its label.
  */
-
 import { getOrCreate, isObject, parseJson } from '../../../base/core/index.ts';
 import { htmlParser } from '../../../base/node/lazy-packages.ts';
 import { type Json, parseExactJson } from '../../database-changes/index.ts';

@@ -1,7 +1,7 @@
 /** `sql`, `redis` and `mongodb`: how the code of a test reads and writes the databases, over the simulated network. */
 
 import { inspect } from 'node:util';
-import { LightconeError, type OptionFields } from '../../../base/core/index.ts';
+import { getOrCreate, LightconeError, type OptionFields } from '../../../base/core/index.ts';
 import { queryMongodb, queryRedis, type SqlSession } from '../../database-changes/index.ts';
 import type { Fields, MongodbQuery, ProgramDatabases, Queries, Word } from '../../definition/index.ts';
 import { type DatabaseName, DEFAULT_DATABASE, sqlDatabases } from '../../definition/index.ts';
@@ -29,8 +29,7 @@ export function createQueries({ databases: available, servers }: ProgramDatabase
       if (typeof text !== 'string') throw misuse("`sql` is a function and no template tag: write sql('select $1', [value])");
       const url = databases[name].url(name, databases[name].port, options.database ?? defaultDatabase(name));
       const key = `${hostOf(current() as Life).lookUp(name)} ${url}`;
-      const session = sessions.get(key) ?? client.connect(url, () => sessions.delete(key));
-      sessions.set(key, session);
+      const session = getOrCreate(sessions, key, () => client.connect(url, () => sessions.delete(key)));
       const query = await session.catch((error: unknown) => {
         sessions.delete(key);
         throw error instanceof LightconeError ? stopRun(error) : error;

@@ -1,5 +1,4 @@
 /** The `servers` of a program: settings of its database servers, and the databases that they hold. */
-
 import type { DatabaseName, ServersDefinition, SqlFile } from '../../definition/index.ts';
 import { databases } from './databases.ts';
 

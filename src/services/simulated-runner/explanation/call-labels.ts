@@ -1,5 +1,5 @@
 /** Names the segments of HTTP/2 in a trace by the calls in them. That needs all earlier segments of their connection. */
-import type { NodeId } from '../../../base/core/index.ts';
+import { getOrCreate, type NodeId } from '../../../base/core/index.ts';
 import { beginsWithPreface, ConnectionWords } from '../../wire/index.ts';
 import type { Segment } from '../runtime/network/segment.ts';
 
@@ -20,8 +20,6 @@ export class CallLabels {
       this.#connections.set(key, { words: new ConnectionWords(), labels: new Map() });
     const connection = this.#connections.get(key);
     if (connection === undefined) return undefined;
-    const label = connection.labels.get(`${fromOpener} ${number}`) ?? connection.words.describe(data, fromOpener);
-    connection.labels.set(`${fromOpener} ${number}`, label);
-    return label;
+    return getOrCreate(connection.labels, `${fromOpener} ${number}`, () => connection.words.describe(data, fromOpener));
   }
 }

@@ -5,7 +5,7 @@
  * * The user's code polls. What follows from an answer that delivered a job is that job, up to the answer to the next fetch.
  */
 
-import { groupBy } from '../../../base/core/index.ts';
+import { getOrCreate, groupBy } from '../../../base/core/index.ts';
 import { isRedisScript, withoutValues } from '../../wire/index.ts';
 import type { CallSites, PackageFunction } from './call-sites.ts';
 import { type Fetch, fetchOf } from './fetches.ts';
@@ -127,9 +127,7 @@ class Jobs {
   }
 
   #startAt(key: Origin | Poll, queue: string | null): Start {
-    const start = this.#starts.get(key) ?? { queue };
-    this.#starts.set(key, start);
-    return start;
+    return getOrCreate(this.#starts, key, () => ({ queue }));
   }
 
   /** A queue's scripts are its own even if a request calls them, as when it adds a job. */

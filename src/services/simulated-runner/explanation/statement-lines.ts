@@ -1,5 +1,4 @@
 /** The source lines of the statements in an explanation, and which of them the cause of a finding blames. */
-
 import { chooseFrames, type TracedStatement } from '../../experiments/index.ts';
 import type { BlamedStatement } from '../../race-search/index.ts';
 import { oneLine, withoutValues } from '../../wire/index.ts';

@@ -1,6 +1,6 @@
 /** Collects what the services of one run send to databases and over HTTP: each exchange with its connection, request and origin. */
 
-import type { NodeId } from '../../../base/core/index.ts';
+import { getOrCreate, type NodeId } from '../../../base/core/index.ts';
 import type { Failover } from '../../definition/index.ts';
 import { createDecoder, type Decoder, type Exchange, HttpDecoder, MAIL } from '../../wire/index.ts';
 import type { AcknowledgedWrite, StaleRead } from '../databases/replicas/ledger.ts';
@@ -276,8 +276,7 @@ export class Traffic implements Tap {
   #requestArrived(socket: object, data: Uint8Array): void {
     const process = this.#process();
     if (process === null) return;
-    const accepted = this.#accepted.get(socket) ?? { decoder: new HttpDecoder(), actor: null, calls: new Map() };
-    this.#accepted.set(socket, accepted);
+    const accepted = getOrCreate(this.#accepted, socket, () => ({ decoder: new HttpDecoder(), actor: null, calls: new Map() }));
     for (const request of accepted.decoder.sent(data)) {
       const isRepetition = this.#repetitions.has(this.#around.lastSender().join(' '));
       const isOfCheck = !isRepetition && this.#around.isFromCheck();

@@ -1,5 +1,4 @@
 /** The order in which the seeds go through the themes. It follows from the table of kinds and from the shares of their themes. */
-
 import { allProgramFaults, type ProgramFault } from '../../definition/index.ts';
 import type { Aiming, FaultTargets, Theme } from './fault-kind.ts';
 import type { Moment } from './incident.ts';

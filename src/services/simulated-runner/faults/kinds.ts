@@ -1,5 +1,4 @@
 /** How the simulator draws and carries out each kind of fault that a program can ask for. */
-
 import type { Random } from '../../../base/core/index.ts';
 import type { Fault } from '../../../verdicts/scenario/index.ts';
 import { allProgramFaults, type ProgramFault, type SupportedFault } from '../../definition/index.ts';

@@ -1,5 +1,4 @@
 /** The environment variables of an instance. */
-
 import type { NodeId } from '../../../base/core/index.ts';
 import type { CheckedService, NodeAddress } from '../../definition/index.ts';
 import { databaseAddressesOf, databaseVariables, PORT, variablesOfEnv } from '../../definition/index.ts';

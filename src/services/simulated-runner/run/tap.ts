@@ -1,5 +1,4 @@
 /** How the run that explains a failure listens to sockets, processes and clusters: its observer brings a tap. */
-
 import type { Observer } from '../../../simulator/index.ts';
 import type { ServiceStep } from '../../experiments/index.ts';
 import type { ClusterListener } from '../databases/replicas/cluster.ts';

@@ -3,7 +3,6 @@
  * A run can go on after a crash, a failed assertion or a failed `check`, so that none hides what comes after it. To show one of
  * them, the same plan runs again and ends at it.
  */
-
 import { InvariantViolation } from '../../../base/core/index.ts';
 import type { Plan, RunResult, Violation } from '../../../simulator/index.ts';
 import { matchesPattern } from '../../race-search/index.ts';

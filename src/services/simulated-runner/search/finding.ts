@@ -1,5 +1,4 @@
 /** What every oracle gives: one cause of failures, with a run that shows it. */
-
 import type { Failure } from '../../../simulator/index.ts';
 import type { DescribedFinding } from '../../race-search/index.ts';
 

@@ -1,5 +1,4 @@
 /** A program of either form, ready for a search: with `model`, `write` and `read`, or with its own `operations`. */
-
 import type { RunResult, Subject } from '../../../simulator/index.ts';
 import {
   type CheckedProgram,

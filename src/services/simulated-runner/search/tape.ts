@@ -1,5 +1,5 @@
 /** Records what some nodes do in a run, step by step, and plays it back in another run without running their code. */
-import type { Effects, NodeId } from '../../../base/core/index.ts';
+import { type Effects, getOrCreate, type NodeId } from '../../../base/core/index.ts';
 import type { AnyNode, RunControls } from '../../../simulator/index.ts';
 
 type Out = Effects<unknown, unknown, unknown>;
@@ -20,8 +20,7 @@ export class Tape {
   #step: Step = [];
 
   record(id: NodeId, node: AnyNode): AnyNode {
-    const steps = this.#steps.get(id) ?? [];
-    this.#steps.set(id, steps);
+    const steps = getOrCreate(this.#steps, id, () => []);
     const recorded =
       (out: Out, name: keyof Out) =>
       (...args: readonly unknown[]): unknown => {

@@ -3,6 +3,7 @@
  * types are guessed: bytes that are printable are text, and others a nested message if they can be read as one.
  */
 import { isUtf8 } from 'node:buffer';
+import { getOrCreate } from '../../../base/core/index.ts';
 
 export type ProtobufValue = number | string | ProtobufMessage | readonly ProtobufValue[];
 export interface ProtobufMessage {
@@ -79,9 +80,7 @@ export function decodeProtobuf(bytes: Buffer, depth = 0): ProtobufMessage | null
     const tag = Number(cursor.readVarint() ?? 0);
     const value = tag >= 8 && tag < 2 ** 32 ? readValue(cursor, tag & 7, depth) : null;
     if (value === null) return null;
-    const values = fields.get(tag >>> 3) ?? [];
-    values.push(value);
-    fields.set(tag >>> 3, values);
+    getOrCreate(fields, tag >>> 3, () => []).push(value);
   }
   return Object.fromEntries([...fields].map(([field, values]) => [field, values.length === 1 ? (values[0] as ProtobufValue) : values]));
 }

@@ -1,4 +1,5 @@
 /** The messages of MongoDB's wire protocol: OP_MSG, and the OP_QUERY and OP_REPLY of a connection's first `hello`. */
+import { attempt } from '../../../base/node/attempt.ts';
 import { bson } from '../../../base/node/lazy-packages.ts';
 import { MessageSplitter } from '../message-splitter.ts';
 
@@ -50,12 +51,8 @@ export const isPlain = (value: unknown): boolean => value !== null && !Array.isA
 
 function documentAt(bytes: Buffer, at: number): Document {
   const encoded = bytes.subarray(at, at + bytes.readInt32LE(at));
-  try {
-    return bson().deserialize(encoded);
-  } catch {
-    // The server also takes patterns that JavaScript cannot compile, and strings that are not UTF-8.
-    return bson().deserialize(encoded, { bsonRegExp: true, validation: { utf8: false } });
-  }
+  // The server also takes patterns that JavaScript cannot compile, and strings that are not UTF-8.
+  return attempt(() => bson().deserialize(encoded)) ?? bson().deserialize(encoded, { bsonRegExp: true, validation: { utf8: false } });
 }
 
 function readSections(bytes: Buffer): Document {

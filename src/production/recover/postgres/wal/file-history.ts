@@ -1,5 +1,5 @@
 /** What the committed transactions of one side did to one file of a table since the fork. A row version is known by its place. */
-import { lowerBound } from '../../../../base/core/index.ts';
+import { getOrCreate, lowerBound } from '../../../../base/core/index.ts';
 import { KEEPS_INDEXES, TUPLES_PER_BLOCK } from './wal-records.ts';
 
 /** The origin of a row that was inserted after the fork. No version has this place. */
@@ -15,8 +15,7 @@ class TupleMap {
 
   set(tuple: number, value: number): void {
     const block = Math.floor(tuple / TUPLES_PER_BLOCK);
-    const offsets = this.#blocks.get(block) ?? [];
-    this.#blocks.set(block, offsets);
+    const offsets = getOrCreate(this.#blocks, block, () => []);
     offsets[tuple % TUPLES_PER_BLOCK] = value;
   }
 

@@ -2,6 +2,7 @@
  * What one side has committed since the fork, from its WAL. The writes of a transaction wait until its commit record, so those of
  * aborted transactions and savepoints, and of transactions that committed before the fork, leave no trace.
  */
+import { getOrCreate } from '../../../../base/core/index.ts';
 import { FileHistory } from './file-history.ts';
 import { Transactions } from './transactions.ts';
 import { KEEPS_INDEXES, MAY_CHANGE_KEY, precedes, type TransactionEnd, UnreadableWal, type WalListener } from './wal-records.ts';
@@ -67,8 +68,7 @@ export class SinceFork implements WalListener {
   written(xid: number, file: string, replaced: number, tuple: number, indexChange = KEEPS_INDEXES): void {
     if (++this.#writes > MOST_WRITES) throw new UnreadableWal(`it has more than ${MOST_WRITES.toLocaleString('en')} writes of rows`);
     if (!this.#fileNumbers.has(file)) this.#fileNumbers.set(file, this.#fileNames.push(file) - 1);
-    const writes = this.#waiting.get(xid) ?? [];
-    this.#waiting.set(xid, writes);
+    const writes = getOrCreate(this.#waiting, xid, () => []);
     writes.push(this.#writes * INDEX_CHANGES + indexChange, this.#fileNumbers.get(file) as number, replaced, tuple);
   }
 
@@ -78,8 +78,7 @@ export class SinceFork implements WalListener {
 
   sequenceLogged(file: string, value: bigint, position: number): void {
     if (position < this.#fork) return;
-    const log = this.#sequences.get(file) ?? { lowest: value, highest: value, firstTransaction: this.transactions.count };
-    this.#sequences.set(file, log);
+    const log = getOrCreate(this.#sequences, file, () => ({ lowest: value, highest: value, firstTransaction: this.transactions.count }));
     if (value < log.lowest) log.lowest = value;
     if (value > log.highest) log.highest = value;
   }

@@ -2,6 +2,7 @@
  * The transactions that a side committed after the fork, numbered from 0 in the order of their commits. Only the last values of a row
  * are known, so those that wrote the same row are joined: they are put back together or not at all. It needs about 60 bytes for each.
  */
+import { getOrCreate } from '../../../../base/core/index.ts';
 
 const PAGE_BITS = 12;
 
@@ -34,12 +35,10 @@ export class Transactions {
     this.#databases.push(Number(database));
     this.#parents.push(number);
     this.#holds.push(null);
-    const others = this.#byDatabase.get(database) ?? [];
-    this.#byDatabase.set(database, others);
+    const others = getOrCreate(this.#byDatabase, database, () => []);
     others.push(number);
     for (const xid of xids) {
-      const page = this.#numbers.get(xid >>> PAGE_BITS) ?? new Uint32Array(2 ** PAGE_BITS);
-      this.#numbers.set(xid >>> PAGE_BITS, page);
+      const page = getOrCreate(this.#numbers, xid >>> PAGE_BITS, () => new Uint32Array(2 ** PAGE_BITS));
       page[xid % 2 ** PAGE_BITS] = number + 1;
     }
     return number;

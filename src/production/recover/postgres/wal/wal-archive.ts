@@ -3,6 +3,7 @@
  * here, and never printed, because they may contain secrets. A segment counts only if its header has this cluster's identifier.
  */
 import { gunzipSync } from 'node:zlib';
+import { attempt } from '../../../../base/node/attempt.ts';
 import { parseScript, wordsOfCommands } from '../../../../base/node/shell-syntax.ts';
 import { isRefusal, type Session } from '../session.ts';
 
@@ -52,11 +53,7 @@ async function readWholeFile(session: Session, path: string, limit: number): Pro
 /** Returns null for a damaged gzip file. */
 function decompress(bytes: Buffer, limit: number): Buffer | null {
   if (bytes[0] !== 0x1f || bytes[1] !== 0x8b) return bytes;
-  try {
-    return gunzipSync(bytes, { maxOutputLength: limit });
-  } catch {
-    return null;
-  }
+  return attempt(() => gunzipSync(bytes, { maxOutputLength: limit })) ?? null;
 }
 
 export class WalArchive {

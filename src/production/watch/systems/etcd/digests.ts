@@ -2,7 +2,6 @@
  * Compares the data of etcd's members by HashKV at one revision, which works under writes. A member reads all its data for that, so
  * it is done only if configured, and goes on in the background if it takes longer than a look.
  */
-
 import { within } from '../../../../base/node/timeout.ts';
 import type { EtcdMember } from '../../../../clusters/adapters/index.ts';
 import type { Answer } from '../../polling/view.ts';

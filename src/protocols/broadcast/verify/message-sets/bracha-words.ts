@@ -4,7 +4,7 @@
  * state and receives enough messages for one rule. Byzantine nodes say both values, send each message twice, and send in
  * the sender's name.
  */
-import type { NodeId, Request } from '../../../../base/core/index.ts';
+import { getOrCreate, type NodeId, type Request } from '../../../../base/core/index.ts';
 import type { Hearsay, Judgement, Neighbour, Offer } from '../../../../simulator/index.ts';
 import { Life, subsets } from '../../../../simulator/index.ts';
 import type { BrachaConfig, BrachaMessage, Broadcast, Delivered, ReliableBroadcast } from '../../index.ts';
@@ -92,12 +92,7 @@ export class BrachaWords implements Hearsay<Speaker, Happening> {
    */
   #allDeliver(all: readonly Speaker[]): boolean {
     const key = all.map((each) => this.keyOf(each)).join('|');
-    let deliver = this.#settled.get(key);
-    if (deliver === undefined) {
-      deliver = this.#liarsFirst().every((first) => this.#settles(all, first));
-      this.#settled.set(key, deliver);
-    }
-    return deliver;
+    return getOrCreate(this.#settled, key, () => this.#liarsFirst().every((first) => this.#settles(all, first)));
   }
 
   /**

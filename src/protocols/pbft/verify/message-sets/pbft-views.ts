@@ -4,7 +4,7 @@
  * anything (pbft-liar.ts). The model has no slow disks, no checkpoints and states, no further sequence numbers, no
  * batches of several requests, and no keys.
  */
-import type { NodeId } from '../../../../base/core/index.ts';
+import { getOrCreate, type NodeId } from '../../../../base/core/index.ts';
 import type { Hearsay, Judgement, Neighbour, Offer } from '../../../../simulator/index.ts';
 import { messageTypes, NULL_DIGEST, type PbftConfig, type PbftMessage, type PbftRequest } from '../../index.ts';
 import { type Heard, heard, PbftLiar, SEQ } from './pbft-liar.ts';
@@ -94,12 +94,7 @@ export class PbftViews implements Hearsay<Replica, Happening> {
   #hearFrom(id: NodeId, { said }: Replica): Heard[] {
     return said.map(({ words, message }) => {
       const key = `${id} ${words}`;
-      let known = this.#heard.get(key);
-      if (known === undefined) {
-        known = heard(id, words, saidBy(id, message));
-        this.#heard.set(key, known);
-      }
-      return known;
+      return getOrCreate(this.#heard, key, () => heard(id, words, saidBy(id, message)));
     });
   }
 

@@ -1,5 +1,6 @@
 /** Finds the description that a running service serves. Served JavaScript is searched as text, and never run. */
 import { parseJson } from '../../../../base/core/index.ts';
+import { attempt } from '../../../../base/node/attempt.ts';
 import { listProjectFiles, readForSearch } from '../source/project-files.ts';
 import type { ApiSource } from '../source/source.ts';
 import { describeApi, isDescription, MAX_DESCRIPTION_BYTES } from './document.ts';
@@ -81,11 +82,7 @@ function listDocuments(text: string, libraries: Libraries): unknown[] {
   const json = parseJson(text);
   if (json !== undefined) return [json];
   if (/^["']?(openapi|swagger)["']?:/m.test(text)) {
-    try {
-      return [libraries.parseYaml(text)];
-    } catch {
-      return [];
-    }
+    return attempt(() => [libraries.parseYaml(text)]) ?? [];
   }
   const page = text.replaceAll('&quot;', '"');
   const starts = [...page.matchAll(/(?<=\b(?:swaggerDoc|spec|content)"?\s?[:=]\s?)\{|\{(?=\s*"(?:openapi|swagger)")/g)];

@@ -1,5 +1,4 @@
 /** A temporary MongoDB: a replica set of one member, for transactions and the oplog. It listens only on a Unix socket in a private folder. */
-
 import { join } from 'node:path';
 import { LightconeError } from '../../../../base/core/index.ts';
 import { mongodbProgram } from '../../../../clusters/adapters/index.ts';

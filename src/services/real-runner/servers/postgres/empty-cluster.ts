@@ -2,6 +2,7 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { constants, copyFileSync, existsSync, mkdirSync, readdirSync, realpathSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { attempt } from '../../../../base/node/attempt.ts';
 import { cacheFolder } from '../../../../base/node/cache-folder.ts';
 import { postgresProgram } from '../../../../clusters/adapters/index.ts';
 import type { Keeper } from '../server.ts';
@@ -29,11 +30,7 @@ const remove = (path: string): void => rmSync(path, { recursive: true, force: tr
 function cachePathOf(binary: string): string | null {
   const { size, mtimeMs } = statSync(binary);
   const hash = createHash('sha256').update([binary, size, mtimeMs, ...INITDB].join('\0'));
-  try {
-    return join(cacheFolder('servers'), `postgres-${hash.digest('hex').slice(0, 16)}`);
-  } catch {
-    return null;
-  }
+  return attempt(() => join(cacheFolder('servers'), `postgres-${hash.digest('hex').slice(0, 16)}`)) ?? null;
 }
 
 /** The cached folder appears and disappears by one rename from or to a draft, so two searches need no lock. */

@@ -6,7 +6,7 @@
 import { spawn } from 'node:child_process';
 import { chmodSync, closeSync, mkdtempSync, openSync, readFileSync, readSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { beat } from '../../../../base/core/index.ts';
+import { beat, getOrCreate } from '../../../../base/core/index.ts';
 import { isRoot, NOBODY, runTool } from '../../../../clusters/adapters/index.ts';
 import { temporaryRoot } from './folders.ts';
 import type { NativeCode } from './native.ts';
@@ -139,9 +139,7 @@ export class Conductor {
       const report = this.#read(REPORT_BYTES);
       const [kind, id, value] = [REPORTS[report.readInt32LE(0)], report.readInt32LE(4), Number(report.readBigInt64LE(8))];
       if (kind === 'data') {
-        const pieces = outcome.output.get(id) ?? [];
-        pieces.push(this.#read(value));
-        outcome.output.set(id, pieces);
+        getOrCreate(outcome.output, id, () => []).push(this.#read(value));
       } else if (kind === 'closed') outcome.closed.push(id);
       else if (kind === 'dialed')
         outcome.dialed.push({ id, address: report.subarray(10, 14).toReversed().join('.'), port: report.readUInt16LE(8) });

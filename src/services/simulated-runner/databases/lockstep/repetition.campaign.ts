@@ -1,5 +1,4 @@
 /** A seed gives the same bytes in every process, whatever ran before it. A run's hash covers each byte that was sent, and its time. */
-
 import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

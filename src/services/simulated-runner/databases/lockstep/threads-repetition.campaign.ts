@@ -1,5 +1,4 @@
 /** With MariaDB and MongoDB too, a seed gives the same bytes in every process. */
-
 import { execFile, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

@@ -1,5 +1,4 @@
 /** Asks a member of a MongoDB replica set for its role and its oplog. */
-
 import { REPLICA_SET } from '../../../definition/index.ts';
 import {
   type Document,

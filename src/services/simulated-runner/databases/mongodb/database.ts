@@ -1,5 +1,4 @@
 /** MongoDB as a database of programs. */
-
 import { openMongodbStore } from '../../../database-changes/index.ts';
 import { DEFAULT_DATABASE, databaseTraits } from '../../../definition/index.ts';
 import { MONGODB_PORT, MongodbRequests, mongodbInWords } from '../../../wire/index.ts';

@@ -1,5 +1,4 @@
 /** How the real MongoDB is found, created and started. Its settings are the defaults, except where a comment says why not. */
-
 import { constants } from 'node:os';
 import { mongodbProgram } from '../../../../clusters/adapters/index.ts';
 import { REPLICA_SET } from '../../../definition/index.ts';

@@ -1,5 +1,4 @@
 /** MariaDB as the database `mysql` of programs. */
-
 import { BINLOG_SETTINGS, type ConnectMysql, openMysqlStore, SYSTEM_DATABASE } from '../../../database-changes/index.ts';
 import { DEFAULT_DATABASE, databaseTraits } from '../../../definition/index.ts';
 import { MYSQL_PORT, MysqlRequests, mysqlInWords } from '../../../wire/index.ts';

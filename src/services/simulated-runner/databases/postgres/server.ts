@@ -2,6 +2,7 @@
 import { cpSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { constants, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
+import { attempt } from '../../../../base/node/attempt.ts';
 import { postgresProgram, runTool, serverUser } from '../../../../clusters/adapters/index.ts';
 import { fatal, POSTGRES_PORT, postgresInWords } from '../../../wire/index.ts';
 import { cached } from '../lockstep/cache.ts';
@@ -17,11 +18,7 @@ const ENCRYPTION_REQUEST_BYTES = 8;
 const INITDB = ['--username=postgres', '--auth=trust', '--encoding=UTF8', '--no-sync', '--wal-segsize=1'];
 
 function hasUserName(): boolean {
-  try {
-    return userInfo().username !== '';
-  } catch {
-    return false;
-  }
+  return attempt(() => userInfo().username !== '') ?? false;
 }
 
 function createCluster(binary: string, conductor: Conductor, native: NativeCode): string {

@@ -1,5 +1,4 @@
 /** How a real Sentinel is started, asked and listened to. It is the program of Redis with another argument. */
-
 import { createHash } from 'node:crypto';
 import { encodeCommand } from '../../../../clusters/adapters/index.ts';
 import { SENTINEL_NAME } from '../../../definition/index.ts';

@@ -1,5 +1,4 @@
 /** With replicas too, a seed gives the same run in every process. `LIGHTCONE_POSTGRES` and `LIGHTCONE_REDIS` choose other servers. */
-
 import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

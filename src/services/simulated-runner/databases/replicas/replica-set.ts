@@ -1,5 +1,4 @@
 /** One database with replicas, as the rest of a run sees it: when it is ready, the faults that it takes, and when it has settled. */
-
 import { orchestratorOf } from '../../../definition/index.ts';
 import { type Life, stopRun } from '../../runtime/process/life.ts';
 import { Cluster, type ClusterParts, type Member } from './cluster.ts';

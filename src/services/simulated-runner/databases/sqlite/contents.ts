@@ -1,5 +1,4 @@
 /** Reads and undoes the changes in the SQLite databases of the instances, by comparing dumps. */
-
 import type { NodeId } from '../../../../base/core/index.ts';
 import {
   type Change,

@@ -2,6 +2,8 @@
  * The edges of the calendar in a time zone. The data of `setup` is made at the usual date, so all lie after it, and soon after it.
  * They avoid the moments at which such data commonly expires: after a day, a week, 30 days, a month, three months or a year.
  */
+import { getOrCreate } from '../../../../base/core/index.ts';
+import { attempt } from '../../../../base/node/attempt.ts';
 import { EPOCH_MS } from '../../runtime/time/wall-clock.ts';
 
 export const UTC = 'UTC';
@@ -26,8 +28,7 @@ const formats = new Map<string, Intl.DateTimeFormat>();
 
 /** Such as `+05:30`. Throws a RangeError for an unknown zone. */
 function offsetText(zone: string, dateMs: number): string {
-  const format = formats.get(zone) ?? new Intl.DateTimeFormat('en-US', { timeZone: zone, timeZoneName: 'longOffset' });
-  formats.set(zone, format);
+  const format = getOrCreate(formats, zone, () => new Intl.DateTimeFormat('en-US', { timeZone: zone, timeZoneName: 'longOffset' }));
   return /[+-]\d\d:\d\d/.exec(format.format(dateMs))?.[0] ?? '+00:00';
 }
 
@@ -52,11 +53,7 @@ export const zoneOf = (variable: string | undefined): string => knownZoneOf(vari
 /** Undefined if the value names no zone. */
 export function knownZoneOf(variable: string | undefined): string | undefined {
   const zone = variable?.replace(/^:(\/usr\/share\/zoneinfo\/)?/, '') || UTC;
-  try {
-    return [0, 182].every((day) => offsetMs(zone, EPOCH_MS + day * DAY_MS) === 0) ? UTC : zone;
-  } catch {
-    return undefined;
-  }
+  return attempt(() => ([0, 182].every((day) => offsetMs(zone, EPOCH_MS + day * DAY_MS) === 0) ? UTC : zone));
 }
 
 /** The first minute after `fromMs` at which `hasCome` is true. It has to be true at `toMs`. */
@@ -120,9 +117,7 @@ function findEdges(zone: string): readonly Edge[] {
 const edges = new Map<string, readonly Edge[]>();
 
 export function edgesOf(zone: string): readonly Edge[] {
-  const found = edges.get(zone) ?? findEdges(zone);
-  edges.set(zone, found);
-  return found;
+  return getOrCreate(edges, zone, () => findEdges(zone));
 }
 
 /** A whole number of hours later, so that periodic work keeps its phase: by day on a Wednesday in the middle of a month. */

@@ -1,6 +1,6 @@
 /** A client process that runs one call at a time. Its requests wait at a gate, so that a schedule can order them, whatever the HTTP client. */
 
-import { Random } from '../../../../base/core/index.ts';
+import { getOrCreate, Random } from '../../../../base/core/index.ts';
 import type { Json } from '../../../database-changes/index.ts';
 import type { CheckedOperations, Queries } from '../../../definition/index.ts';
 import {
@@ -186,8 +186,7 @@ export class Caller implements ClientView, GatedClient {
 
   /** Bytes that are not HTTP, such as a query of a database, count as a part of the request before them. */
   #noteBytes(route: Route, direction: 'sent' | 'received', data: Buffer): void {
-    const reader = this.#readers.get(route) ?? new HttpReader(LONGEST_RESPONSE);
-    this.#readers.set(route, reader);
+    const reader = getOrCreate(this.#readers, route, () => new HttpReader(LONGEST_RESPONSE));
     const begun = reader[direction](data).findLast(({ isFirst }) => isFirst);
     if (direction === 'received') {
       this.#latest = begun?.response ?? this.#latest;

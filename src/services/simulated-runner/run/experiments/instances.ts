@@ -1,6 +1,6 @@
 /** The instances during experiments: records their steps, and holds or breaks the step that is aimed at. */
 
-import { type NodeId, Random } from '../../../../base/core/index.ts';
+import { getOrCreate, type NodeId, Random } from '../../../../base/core/index.ts';
 import { type Crash, type Sender, type ServiceStep, StepControl, StepReader, StubWrites, sqliteStep } from '../../../experiments/index.ts';
 import type { MiddleboxListener, Passage, Route } from '../../faults/middlebox.ts';
 import { watchSqlite } from '../../runtime/disk/sqlite/watch-sqlite.ts';
@@ -52,9 +52,7 @@ export class Instances implements InstanceWatcher {
   started(id: NodeId, life: Life): Omit<MiddleboxListener, 'failed'> {
     const readers = new WeakMap<Route, StepReader>();
     const readerOf = (route: Route): StepReader => {
-      const known = readers.get(route) ?? new StepReader(this.#peerName(id, route), route.target);
-      readers.set(route, known);
-      return known;
+      return getOrCreate(readers, route, () => new StepReader(this.#peerName(id, route), route.target));
     };
     /** Of each call of HTTP/2, and of the latest request on each other connection. */
     const areBackground = new WeakMap<object, boolean>();
@@ -125,9 +123,7 @@ export class Instances implements InstanceWatcher {
     const name = client === undefined ? null : (this.#clientAt(client)?.streamName?.(use) ?? null);
     // The driver keeps its sessions beyond the experiment, and MongoDB refuses the writes of a second session with the same id.
     if (name === null || (use === SALT && callingPackages().includes('mongodb'))) return undefined;
-    const stream = this.#streams.get(`${name} ${use}`) ?? new Random(0, 'request', name, use);
-    this.#streams.set(`${name} ${use}`, stream);
-    return stream;
+    return getOrCreate(this.#streams, `${name} ${use}`, () => new Random(0, 'request', name, use));
   }
 
   #senderAt(node: NodeId, isBackground: boolean): Sender {

@@ -1,5 +1,5 @@
 /** Records the HTTP requests that a client process sends to the services. It reads their bytes, so it works with any HTTP client. */
-import { LightconeError, type NodeId } from '../../../../base/core/index.ts';
+import { getOrCreate, LightconeError, type NodeId } from '../../../../base/core/index.ts';
 import { type HttpMessage, HttpReader } from '../../../wire/index.ts';
 import type { Route } from '../../faults/middlebox.ts';
 import { stopRun } from '../../runtime/process/life.ts';
@@ -41,8 +41,7 @@ export class SentRequests {
   add(route: Route, direction: 'sent' | 'received', data: Buffer, followsGap = false): void {
     if (!this.#isInstance(route.peer)) return;
     if (route.isMultiplexed) return void stopRun(new LightconeError('LC_NOT_SIMULATED', NO_HTTP2));
-    const reader = this.#readers.get(route) ?? new HttpReader();
-    this.#readers.set(route, reader);
+    const reader = getOrCreate(this.#readers, route, () => new HttpReader());
     if (followsGap) reader.skipResponses();
     for (const { request: message, response, isFirst } of reader[direction](data)) {
       if (direction === 'sent' && isFirst && !isUpgrade(message)) this.all.push({ index: this.all.length, route, message, response });

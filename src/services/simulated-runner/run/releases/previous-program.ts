@@ -1,5 +1,4 @@
 /** The definition of the working tree, with its paths translated into the previous release. */
-
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, isAbsolute, relative, resolve } from 'node:path';
 import { unescape as unescapeUrl } from 'node:querystring';

@@ -20,6 +20,7 @@ import {
 import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
 import { LightconeError } from '../../../../base/core/index.ts';
+import { attempt } from '../../../../base/node/attempt.ts';
 import { cacheFolder, temporaryCacheFolder } from '../../../../base/node/cache-folder.ts';
 import { isAlive } from '../../../../base/node/file-lock.ts';
 import { namesIn } from '../../../../base/node/optional-files.ts';
@@ -65,11 +66,7 @@ function addUser(folder: string): void {
 }
 
 function targetOf(link: string): string | undefined {
-  try {
-    return readlinkSync(link);
-  } catch {
-    return undefined;
-  }
+  return attempt(() => readlinkSync(link));
 }
 
 /** Marks the release as used, so that it is not removed. */

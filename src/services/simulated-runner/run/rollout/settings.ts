@@ -1,5 +1,4 @@
 /** A rollout as part of a plan: its settings, and its steps, which stand among the faults. */
-
 import type { Plan } from '../../../../simulator/index.ts';
 import type { Fault } from '../../../../verdicts/scenario/index.ts';
 import { settingsOf, withSettings } from '../settings.ts';

@@ -1,5 +1,4 @@
 /** The data of a definition that a cached run depends on. Such a run may call none of the definition's functions but `env` and `state`. */
-
 import type { CheckedService } from '../../../definition/index.ts';
 import { statesOfServers } from '../../databases/lockstep/engine.ts';
 import { environmentOf } from '../environment.ts';

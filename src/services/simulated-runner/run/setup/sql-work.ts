@@ -1,5 +1,4 @@
 /** The SQL that a setup sends by itself, with the client of each database. */
-
 import { pathToFileURL } from 'node:url';
 import {
   addressIn,

@@ -4,6 +4,7 @@
  */
 import fs from 'node:fs';
 import { dirname, join, resolve, sep } from 'node:path';
+import { attempt } from '../../../../base/node/attempt.ts';
 import { binding } from '../process/node-internals.ts';
 import { type Aspect, type Input, observe, presenceOf } from './inputs.ts';
 
@@ -21,11 +22,7 @@ const EXTENSIONS = ['.js', '.json', '.node'];
 const { readFileSync } = fs;
 
 function manifestIn(folder: string): { readonly main?: unknown; readonly exports?: unknown } {
-  try {
-    return Object(JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8').replace(/^\uFEFF/, '')));
-  } catch {
-    return {};
-  }
+  return attempt(() => Object(JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8').replace(/^\uFEFF/, '')))) ?? {};
 }
 
 /** The candidates of Node's `legacyMainResolve`, which it uses for a package without `exports`. */

@@ -2,7 +2,6 @@
  * Results that are kept between commands. A result is found by its key, which holds all data that it was computed from, and is used
  * only if every file that was read for it is unchanged (docs/decisions/033-caches.md).
  */
-
 import { writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { debuglog } from 'node:util';

@@ -1,5 +1,4 @@
 /** The cluster adapter of Socket.IO runs unchanged, and runs with child processes and threads repeat. It installs the packages with npm. */
-
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -4,7 +4,6 @@
  * last; a power cut goes that way. As on ext4, the next fsync of anything makes all names last that were given before it,
  * and what a file holds lasts by an fsync of its own.
  */
-
 import {
   closeSync,
   copyFileSync,

@@ -4,6 +4,7 @@ import nodeModule from 'node:module';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { withoutPulse } from '../../../../base/core/index.ts';
+import { attempt } from '../../../../base/node/attempt.ts';
 import { readLog } from '../cache/results.ts';
 import type { Compiled } from './esbuild-compiler.ts';
 
@@ -18,11 +19,7 @@ function babelOf(manifest: string): Babel | null {
   const { type, babel } = JSON.parse(readFileSync(manifest, 'utf8')) as { readonly type?: unknown; readonly babel?: unknown };
   const hasConfig = babel !== undefined || CONFIG_FILES.some((name) => existsSync(join(dirname(manifest), name)));
   if (type === 'module' || !hasConfig) return null;
-  try {
-    return nodeModule.createRequire(manifest)('@babel/core') as Babel;
-  } catch {
-    return null;
-  }
+  return attempt(() => nodeModule.createRequire(manifest)('@babel/core') as Babel) ?? null;
 }
 
 /** Call it outside the simulation. Returns null for a file that Node.js runs as it is. Every line keeps its place. */

@@ -3,7 +3,6 @@
  * asynchronous and need a thread, so they cannot take part in loading. Known instrumentation and TypeScript loaders are left out.
  * Any other is asked afterwards what it would have done with each module, and the run is refused if that is something else.
  */
-
 import type { EventEmitter } from 'node:events';
 import nodeModule, { type LoadHookSync, type RegisterHooksOptions, type ResolveHookSync } from 'node:module';
 import { isTypeScriptLoader } from '../../../definition/index.ts';

@@ -5,6 +5,7 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join, parse } from 'node:path';
 import { LightconeError } from '../../../../base/core/index.ts';
+import { attempt } from '../../../../base/node/attempt.ts';
 import type { Input } from '../cache/inputs.ts';
 import { CachedResult, isCacheOn, readLog } from '../cache/results.ts';
 import { stopRun } from '../process/life.ts';
@@ -75,11 +76,7 @@ function runCompiler(config: string, compiler: Compiler): { readonly value: Outp
 }
 
 function inputsIn(logFile: string): readonly Input[] | null {
-  try {
-    return JSON.parse(readFileSync(logFile, 'utf8')) as readonly Input[];
-  } catch {
-    return null;
-  }
+  return attempt(() => JSON.parse(readFileSync(logFile, 'utf8')) as readonly Input[]) ?? null;
 }
 
 /** Compiles the whole project of this tsconfig.json. Type errors do not stop it, and nothing is written into the project. */

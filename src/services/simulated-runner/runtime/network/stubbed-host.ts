@@ -1,5 +1,4 @@
 /** A third-party API as a node of the simulation. The user's function answers its requests, and a fault can lose an answer. */
-
 import { createServer, type IncomingMessage, ServerResponse } from 'node:http';
 import http2, { type Http2ServerRequest, type Http2ServerResponse } from 'node:http2';
 import type { Socket } from 'node:net';

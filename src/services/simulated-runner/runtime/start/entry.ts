@@ -4,6 +4,7 @@ import nodeModule from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import vm from 'node:vm';
+import { attempt } from '../../../../base/node/attempt.ts';
 import { transformTypeScript } from '../../../../base/node/lazy-packages.ts';
 import type { NodeOption } from '../../../definition/index.ts';
 import { isProjectFile, resolveInProject } from '../modules/typescript-project.ts';
@@ -50,12 +51,8 @@ function runModule(source: string): Promise<unknown> {
 }
 
 function withoutTypes(source: string): string {
-  try {
-    return outside(() => transformTypeScript(source, { mode: 'strip-only' }).code);
-  } catch {
-    // Compiling it as JavaScript reports the syntax error.
-    return source;
-  }
+  // Compiling it as JavaScript reports the syntax error.
+  return attempt(() => outside(() => transformTypeScript(source, { mode: 'strip-only' }).code)) ?? source;
 }
 
 /** Like Node.js, it tries CommonJS first, and then TypeScript and an ES module. `name` stands for the file, such as `[eval]`. */

@@ -1,5 +1,4 @@
 /** The serial comparison of a simulated program. */
-
 import { LightconeError } from '../../../../base/core/index.ts';
 import type { Plan } from '../../../../simulator/index.ts';
 import type { CheckedOperations, ProgramFault } from '../../../definition/index.ts';

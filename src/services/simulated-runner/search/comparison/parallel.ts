@@ -5,7 +5,6 @@
  * 2. From then on it only judges. A run is synchronous, so an experiment in this thread would keep all others waiting.
  * 3. If a thread fails, all threads end. This thread carries out the open experiments, and then the rest.
  */
-
 import type { RunResult } from '../../../../simulator/index.ts';
 import type { ExperimentReply, ExperimentRequest, ExperimentWorker, Work } from '../../../experiments/index.ts';
 import type { Comparison } from '../../../race-search/index.ts';

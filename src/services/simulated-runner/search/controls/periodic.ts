@@ -3,7 +3,6 @@
  * have deleted old rows by design, and keys have expired. So before such a seed blames the service, the same operations and the same
  * time have to pass with one instance of each service, without faults, and without operations that meet the job.
  */
-
 import type { Plan } from '../../../../simulator/index.ts';
 import type { Fault } from '../../../../verdicts/scenario/index.ts';
 import { oneLine } from '../../../wire/index.ts';

@@ -2,7 +2,6 @@
  * Divides the units of a comparison into portions, which depend only on the number of units. A worker begins each portion
  * on fresh processes, and with exactly the knowledge of the survey. So a report does not depend on what else that worker did.
  */
-
 import type { ExperimentReply, Work } from '../../../experiments/index.ts';
 import type { UnitReport } from '../../../race-search/index.ts';
 import { type ComparisonRequest, type ComparisonStart, startComparison } from '../comparison/compare.ts';

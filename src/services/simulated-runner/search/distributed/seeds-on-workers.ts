@@ -2,7 +2,6 @@
  * Runs seeds on workers, and joins their results in the order of the seeds. A result only names its findings. The first
  * seed with each finding runs again here, and that run is the failure that is shrunk and reported.
  */
-
 import { type CampaignResult, joinResults, noResults } from '../../../../simulator/index.ts';
 import { acceptedReason } from '../../../race-search/index.ts';
 import { inTurn } from '../../run/simulation.ts';

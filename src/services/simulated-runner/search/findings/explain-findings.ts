@@ -1,5 +1,4 @@
 /** Shrinks and explains the findings of a search. They share the time for shrinking. */
-
 import type { SmallFailure } from '../../../../clusters/suites/index.ts';
 import type { Failure } from '../../../../simulator/index.ts';
 import { oneLine } from '../../../../verdicts/report/index.ts';

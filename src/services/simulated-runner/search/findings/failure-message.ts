@@ -1,5 +1,4 @@
 /** The message of the error that `checkProgram` throws for a violation. */
-
 import { type Subject, storyOf } from '../../../../simulator/index.ts';
 import { explanationLines, indentRest, oneLine, plural } from '../../../../verdicts/report/index.ts';
 import { causeLines, outcomeLines, remedyLines, reviewSection } from '../../../findings/index.ts';

@@ -2,7 +2,6 @@
  * Only the first call of an operation cannot have seen what the definition's own code kept from another run. If the comparison makes
  * those calls, its runs are recorded up to them, so that they can be repeated before a finding of a seed is believed.
  */
-
 import { type Plan, type Subject, simulate } from '../../../../simulator/index.ts';
 import type { Experiment } from '../../../experiments/index.ts';
 import type { ExperimentSource, NextExperiment } from '../../run/experiments/session.ts';

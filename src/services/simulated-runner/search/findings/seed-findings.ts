@@ -1,5 +1,4 @@
 /** Turns the failure of a seed into a finding, whose name depends on its cause alone. */
-
 import type { Failure } from '../../../../simulator/index.ts';
 import { crashName, joinName, nameWords } from '../../../race-search/index.ts';
 import { type DeadlockFacts, factsOf, type SeenViolation } from '../../run/violations.ts';

@@ -1,5 +1,4 @@
 /** The verdict of a search. Nothing that happens only sometimes is one: runs are repeated at the end, and have to give the same bytes. */
-
 import { type CampaignResult, concludeCampaign, evidenceIn, type Plan } from '../../../../simulator/index.ts';
 import { indentRest, oneLine } from '../../../../verdicts/report/index.ts';
 import { atUsualDate } from '../controls/calendar.ts';

@@ -1,5 +1,4 @@
 /** What the rollouts of a search have tested, and what they could not. */
-
 import type { ProgramFault } from '../../../definition/index.ts';
 import type { RolloutCoverage } from '../../../findings/index.ts';
 import { goalsWith } from '../../faults/fault-coverage.ts';

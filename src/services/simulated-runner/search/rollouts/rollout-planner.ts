@@ -2,7 +2,7 @@
  * Draws the seeds of a program with a previous release. They take turns: a script, whose results on each release alone are known;
  * operations that overlap; and, if the program names faults, an ordinary seed with a rollout among its faults.
  */
-import { Random } from '../../../../base/core/index.ts';
+import { getOrCreate, Random } from '../../../../base/core/index.ts';
 import type { Plan, Subject } from '../../../../simulator/index.ts';
 import type { ProgramFault } from '../../../definition/index.ts';
 import type { Subjects } from '../../run/operations/subject.ts';
@@ -62,9 +62,7 @@ export function createRolloutPlanner(
   const named = (plan: Plan): Plan => withSettings(plan, { upgradeFrom: previous.commit ?? previous.label });
   const runsOf = (nodes: number): BaselineRuns => new BaselineRuns(program, subjects, (release) => planners[release].plan(0, nodes, []));
   function baseline(nodes: number): Baseline {
-    const known = baselines.get(nodes) ?? runsOf(nodes).learn();
-    baselines.set(nodes, known);
-    return known;
+    return getOrCreate(baselines, nodes, () => runsOf(nodes).learn());
   }
   function plan({ seed, nodes, faults, drawOrdinary, complete }: RolloutSeed): Plan {
     const learned = baseline(nodes);

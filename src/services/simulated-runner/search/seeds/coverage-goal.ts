@@ -1,5 +1,4 @@
 /** When the seeds of a search have covered enough. It depends on their results alone, so any machine ends at the same seed. */
-
 import type { CampaignResult } from '../../../../simulator/index.ts';
 import { plural } from '../../../../verdicts/report/index.ts';
 import type { ProgramFault } from '../../../definition/index.ts';

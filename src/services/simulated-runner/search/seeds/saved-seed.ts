@@ -1,5 +1,4 @@
 /** Decides how the saved run of a seed is repeated, now that the service or `accept` may have changed. */
-
 import { type Plan, simulate } from '../../../../simulator/index.ts';
 import type { AcceptedFinding } from '../../../findings/index.ts';
 import { FindingList } from '../../../findings/index.ts';

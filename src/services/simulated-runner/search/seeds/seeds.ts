@@ -1,5 +1,4 @@
 /** Runs the seeds of a program in this thread. */
-
 import { checkFields, type OptionFields } from '../../../../base/core/index.ts';
 import type { SearchOptions } from '../../../../clusters/suites/index.ts';
 import {

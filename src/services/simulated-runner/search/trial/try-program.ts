@@ -1,5 +1,4 @@
 /** The trial run of `init program`: starts a program without faults, and then lets a function use it, or runs each operation once. */
-
 import type { NodeId } from '../../../../base/core/index.ts';
 import type { Plan, Subject } from '../../../../simulator/index.ts';
 import { type CheckedOperations, checkedOperations, type PrepareContext, stubAnswerOf } from '../../../definition/index.ts';

@@ -1,5 +1,4 @@
 /** Judges a rollout at the end of its run. The run counts its symptoms among its goals, so that the search can compare runs. */
-
 import type { InvariantViolation } from '../../../../../base/core/index.ts';
 import type { CheckedOperations } from '../../../../definition/index.ts';
 import { acceptedReason } from '../../../../race-search/index.ts';

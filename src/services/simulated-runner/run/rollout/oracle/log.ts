@@ -1,5 +1,5 @@
 /** What happens during a rollout, with the release of each process: operations, statements and calls, printed errors and exits. */
-import type { NodeId } from '../../../../../base/core/index.ts';
+import { getOrCreate, type NodeId } from '../../../../../base/core/index.ts';
 import type { FaultControls } from '../../../../../simulator/index.ts';
 import type { OperationResult } from '../../../../definition/index.ts';
 import { createDecoder, type Decoder, type Exchange, HttpDecoder } from '../../../../wire/index.ts';
@@ -105,8 +105,7 @@ export class RolloutLog implements InstanceWatcher {
           decoders.set(route, null);
         }
         for (const exchange of exchanges) {
-          const message = messages.get(exchange) ?? this.#add(process, route, exchange, !(decoder instanceof HttpDecoder));
-          messages.set(exchange, message);
+          const message = getOrCreate(messages, exchange, () => this.#add(process, route, exchange, !(decoder instanceof HttpDecoder)));
           if (direction === 'received') message.answeredUs ??= this.#controls.nowUs;
         }
       },

@@ -4,6 +4,7 @@
  * has forced that to the disk (sqlite.org/pragma.html#pragma_synchronous). What it has is kept for power cuts.
  */
 import { closeSync, openSync, readFileSync, readSync, rmSync, writeFileSync } from 'node:fs';
+import { attempt } from '../../../../../base/node/attempt.ts';
 import { refuse } from '../../process/life.ts';
 import type { Disk, Inode, NativeFile } from '../disk.ts';
 
@@ -59,11 +60,7 @@ const NOTHING: Committed = { inLog: false, changes: 0, log: '', frames: 0, moved
 const PRESET: Settings = { version: 0, synchronous: FULL, journal: 'delete' };
 
 function contents(path: string): Buffer {
-  try {
-    return readFileSync(path);
-  } catch {
-    return EMPTY;
-  }
+  return attempt(() => readFileSync(path)) ?? EMPTY;
 }
 
 function put(path: string, data: Buffer): void {

@@ -1,4 +1,4 @@
-/** For work on files that another process may remove or protect at any moment. */
+/** For work that is expected to fail at times, such as reading a file that another process may remove. */
 
 /** Returns undefined if `work` throws. */
 export function attempt<T>(work: () => T): T | undefined {
