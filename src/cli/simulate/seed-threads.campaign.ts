@@ -10,6 +10,7 @@ import { defaultExportOf } from '../shell/user-module.ts';
 import type { ProtocolThreadData } from './protocol-thread.ts';
 import { protocolNamed } from './protocols.ts';
 import { searchInThreads } from './seed-threads.ts';
+import { threadScript } from './simulation-pool.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'lightcone-threads-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -48,7 +49,6 @@ async function searchFile(name: string, inOtherThread: string, failing?: number)
     file,
     `import { writeFileSync } from 'node:fs';
     import { threadId } from 'node:worker_threads';
-import { threadScript } from './simulation-pool.ts';
     import { abd } from ${JSON.stringify(new URL('../../protocols/quorum/verify/index.ts', import.meta.url).href)};
     export default { ...abd, subject: () => ({ ...abd.subject(), drawSettings(random) {
       if (threadId !== ${threadId}) { writeFileSync(${JSON.stringify(mark)}, ''); ${inOtherThread} }
