@@ -1,6 +1,6 @@
 /**
  * Records of a replica in one file (`file-format.ts`). A snapshot is written beside the file and then takes its place. A damaged
- * file is refused and left as it is. A second process that opens the file is refused (`../file-lock`).
+ * file is refused and left as it is. A second process that opens the file is refused (`file-lock.ts`).
  */
 import { existsSync, statSync, writeSync } from 'node:fs';
 import { type FileHandle, open, readFile } from 'node:fs/promises';

@@ -15,7 +15,10 @@ const pool = mysql.createPool(process.env.MYSQL_URL);
 const put = (key, value) => pool.query('INSERT INTO notes VALUES (?, ?) ON DUPLICATE KEY UPDATE v = ?', [key, value, value]);
 const get = async (key) => (await pool.query('SELECT v FROM notes WHERE k = ?', [key]))[0][0]?.v;`,
   mongodb: `import { MongoClient } from '${import.meta.resolve('mongodb')}';
-const notes = new MongoClient(process.env.MONGODB_URL).db().collection('notes');
+const db = new MongoClient(process.env.MONGODB_URL).db();
+const { me } = await db.command({ hello: 1 });
+if (me !== new URL(process.env.MONGODB_URL).host) throw new Error('the driver is led past the link, to ' + me);
+const notes = db.collection('notes');
 const put = (_id, v) => notes.replaceOne({ _id }, { v }, { upsert: true });
 const get = async (_id) => (await notes.findOne({ _id }))?.v;`,
 };

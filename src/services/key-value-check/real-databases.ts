@@ -2,7 +2,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { fileURLToPath } from 'node:url';
 import { LightconeError } from '../../base/core/index.ts';
-import type { StartContext } from '../../clusters/adapters/index.ts';
+import { type Requirement, type StartContext, systemNamed } from '../../clusters/adapters/index.ts';
 import {
   addressIn,
   type CheckedService,
@@ -24,30 +24,33 @@ import { setupGuardOption } from './setup-guard.ts';
 
 export interface DatabaseLinks {
   readonly addresses: DatabaseAddresses;
-  /** The ports to which the links lead. */
-  readonly ownPorts: ReadonlyMap<DatabaseName, number>;
+  readonly databaseLinks: ReadonlyMap<DatabaseName, { readonly ownPort: number; readonly port: number }>;
+}
+
+/** What a campaign looks for before its first run. The other servers are looked for as they start. */
+export function requirementsOf(name: DatabaseName): readonly Requirement[] {
+  if (name === 'postgres') return systemNamed(name).requires;
+  return name === 'redis' ? [{ binary: 'redis-server', package: 'redis-server' }] : [];
 }
 
 /** The databases stand beside the last node: who is cut off from that node does not reach them either. Rejects with LC_USAGE. */
 export async function linkDatabases(names: readonly DatabaseName[], { nodes, ports, links }: StartContext): Promise<DatabaseLinks> {
-  const ownPorts = new Map<DatabaseName, number>();
+  const databaseLinks = new Map<DatabaseName, { ownPort: number; port: number }>();
   const addresses = {} as DatabaseAddresses;
   for (const name of names) {
     const target = { host: HOST, port: await ports.take() };
-    ownPorts.set(name, target.port);
     const { host, port } = await links.open({ from: '*', to: nodes.at(-1) as string, target, service: 'peer' });
     if (host !== HOST) throw new LightconeError('LC_USAGE', `with --links namespaces no node can reach ${name}: leave that option out`);
-    // A driver that discovers the members of a replica set would bypass the link.
-    const url = databaseTraits[name].url(host, port).replace(/replicaSet=.*/, 'directConnection=true');
-    Object.assign(addresses, { [name]: { name, host, port, url } });
+    databaseLinks.set(name, { ownPort: target.port, port });
+    Object.assign(addresses, { [name]: { name, host, port, url: databaseTraits[name].url(host, port) } });
   }
-  return { addresses, ownPorts };
+  return { addresses, databaseLinks };
 }
 
 /** Starts the servers and runs `setup`. Resolves with the function that ends the servers. Rejects with LC_USAGE, LC_FILE or LC_ENVIRONMENT. */
 export async function startDatabases(
   program: CheckedService,
-  { addresses, ownPorts }: DatabaseLinks,
+  { addresses, databaseLinks }: DatabaseLinks,
   env: Variables,
   { directory, signal }: StartContext,
 ): Promise<() => Promise<void>> {
@@ -58,7 +61,7 @@ export async function startDatabases(
   const folder = startFolderOf(entry, command);
   const launchOf = (file: string, args: readonly string[], cwd: string, own: Variables = {}): Launch => {
     const variables = { ...(process.env as Variables), ...env, ...own };
-    if (!isFenced) variables.NODE_OPTIONS = `${setupGuardOption(envFilesOf(program), kinds.map(portOf))} ${variables.NODE_OPTIONS ?? ''}`;
+    variables.NODE_OPTIONS = `${setupGuardOption(envFilesOf(program), kinds.map(portOf))} ${variables.NODE_OPTIONS ?? ''}`;
     return { command: { file, args, cwd }, environment: () => ({ ...variables, PATH: withProjectTools(variables.PATH, cwd) }) };
   };
   const launchScript = (url: URL): Launch =>
@@ -79,5 +82,5 @@ export async function startDatabases(
   const plainServer = { names: [], users: [], settings: {}, socketPaths: [], needsTls: false };
   const databases = kinds.map((kind) => ({ ...plainServer, kind, ports: [portOf(kind)] }));
   const services = [{ name, instances: ['n1'], port: undefined, ...launchScript(entry) }];
-  return prepareDatabases({ name, services, databases, setup }, { isFenced, ownPorts, signal });
+  return prepareDatabases({ name, services, databases, setup }, { isFenced, databaseLinks, signal });
 }

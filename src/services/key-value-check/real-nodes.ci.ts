@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
@@ -100,4 +101,11 @@ require('net').connect(REDIS_PORT, REDIS_HOST);`;
   await expect(check('seeded.mjs', store(), { cwd: '.', databases: ['redis'], setup: './seed.cjs' })).rejects.toThrow(
     `the connection to ${port} was refused`,
   );
+});
+
+it('without a fence, a setup function may start a process, and a script keeps its own proxy', async () => {
+  writeFileSync(new URL('proxy.cjs', folder), "throw new Error('the proxy is ' + process.env.HTTP_PROXY);");
+  const setup = [() => execFileSync('true'), './proxy.cjs'];
+  const checked = check('proxied.mjs', store(), { databases: ['redis'], env: { HTTP_PROXY: 'http://proxy.example' }, setup });
+  await expect(checked).rejects.toThrow('the proxy is http://proxy.example');
 });

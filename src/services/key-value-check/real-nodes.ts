@@ -35,7 +35,7 @@ import {
 import { clientVariables, replaceAddresses } from '../server-addresses/index.ts';
 import { carriedOut, noteRequests } from '../simulated-runner/index.ts';
 import { accepts, HOST, listens } from './listening.ts';
-import { type DatabaseLinks, linkDatabases, startDatabases } from './real-databases.ts';
+import { type DatabaseLinks, linkDatabases, requirementsOf, startDatabases } from './real-databases.ts';
 
 const STOP_MS = 1000;
 /** How long a client waits for an answer, unless a scenario says otherwise. */
@@ -96,7 +96,7 @@ export function programSystem(definition: unknown, source: string, base: URL): S
   return {
     name,
     about: `${nodes} processes of ${fileURLToPath(program.entry)}`,
-    requires: [],
+    requires: program.databases.flatMap(requirementsOf),
     capabilities: { workloads: { register: 'linearizable' }, faults: possible, nodes: [nodes, nodes] },
     scenarios: {
       default: scenario('One fault of each kind that the program names, one after the other.', program.faults),

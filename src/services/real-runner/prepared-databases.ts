@@ -12,14 +12,14 @@ const WITHOUT_CLIENTS = { hosts: new Map(), mailHosts: [], operations: {}, timeo
  */
 export async function prepareDatabases(
   given: Pick<RealProgram, 'name' | 'services' | 'databases' | 'setup'>,
-  options: Pick<DeploymentParts, 'isFenced' | 'ownPorts' | 'signal'>,
+  options: Required<Pick<DeploymentParts, 'isFenced' | 'databaseLinks' | 'signal'>>,
 ): Promise<() => Promise<void>> {
   const program = { ...WITHOUT_CLIENTS, ...given };
   const failure = new AbortController();
   const fail = (error: unknown): void => failure.abort(error);
   const signal = AbortSignal.any([options.signal, failure.signal]);
   const outside = new Outside({ program, mail: { add() {} }, runStub: (work) => work(), fail });
-  const deployment = new Deployment({ ...options, program, hasPrivateFiles: false, outside, signal, fail });
+  const deployment = new Deployment({ ...options, program, outside, signal, fail });
   try {
     await deployment.open();
     await runSetup(program, deployment, signal);

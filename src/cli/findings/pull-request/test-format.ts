@@ -18,7 +18,7 @@ interface Package {
   readonly devDependencies?: object;
 }
 
-/** Null if it is absent or damaged. The module `project` has a reader too, but loading it would delay every simulation. */
+/** Null if it is absent or damaged. The module `project-reader` has a reader too, but loading it would delay every simulation. */
 function readPackage(folder: string): Package | null {
   return attempt(() => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Package | null) ?? null;
 }

@@ -37,10 +37,11 @@ const LEAST_FREE_BYTES = 1 << 20;
 export interface DeploymentParts {
   readonly program: RealProgram;
   readonly isFenced: boolean;
-  /** Within the fence, the default is true. */
-  readonly hasPrivateFiles?: boolean;
-  /** The ports of loopback at which code outside the fences reaches the databases. The default is any free port. */
-  readonly ownPorts?: ReadonlyMap<DatabaseKind, number>;
+  /**
+   * Present if the caller runs the services itself, so that files stay real. Each database listens on its `ownPort` of loopback,
+   * and the services reach it through the caller's proxy at `port`.
+   */
+  readonly databaseLinks?: ReadonlyMap<DatabaseKind, { readonly ownPort: number; readonly port: number }>;
   readonly outside: Outside;
   readonly signal: AbortSignal;
   /** Ends the search. */
@@ -135,9 +136,9 @@ export class Deployment {
   }
 
   async #openInstances(folder: string): Promise<void> {
-    const { program, isFenced, hasPrivateFiles = true } = this.#parts;
+    const { program, isFenced, databaseLinks } = this.#parts;
     const { files } = this;
-    await files.open(folder, isFenced && hasPrivateFiles);
+    await files.open(folder, isFenced && databaseLinks === undefined);
     const onCrash = ({ service }: Instance, error: string): void => {
       // The services take no part in those experiments.
       if (this.isClientFront) return;
@@ -204,9 +205,10 @@ export class Deployment {
 
   async #listenForTest(kind: DatabaseKind): Promise<void> {
     const parts = { authority: this.#authority, serverOf: () => this.servers.get(kind) as DatabaseServer };
-    const server = createServer((socket) => void admit(parts, kind, socket).then((admission) => admission && passThrough(admission)));
+    const { ownPort = 0, port } = this.#parts.databaseLinks?.get(kind) ?? {};
+    const server = createServer((socket) => void admit(parts, kind, socket, port).then((admission) => admission && passThrough(admission)));
     this.#ownListeners.set(kind, server);
-    await once(server.listen(this.#parts.ownPorts?.get(kind) ?? 0, LOOPBACK), 'listening');
+    await once(server.listen(ownPort, LOOPBACK), 'listening');
   }
 
   #ownEndpointOf(kind: DatabaseKind): Endpoint {
@@ -260,6 +262,8 @@ export class Deployment {
     const { root, temporaryFolder } = this.files;
     // A step of `setup` may have written the env file.
     const env = withFilesAt(root, () => launch.environment(place));
+    // Services that the caller runs have no stubs.
+    if (this.#parts.databaseLinks !== undefined) return env;
     const isMoved = temporaryFolder !== null && env.TMPDIR === process.env.TMPDIR;
     return withOutsideCalls({ ...env, ...(isMoved && { TMPDIR: temporaryFolder }) }, this.#trustFiles, proxy);
   }

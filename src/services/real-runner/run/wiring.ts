@@ -29,8 +29,14 @@ export interface WiringParts extends GatewayParts {
 export const portsOf = ({ kind, ports }: RealDatabase): readonly number[] => [PROTOCOLS[kind].port, ...ports];
 export const portOfOrigin = ({ port, protocol }: URL): number => Number(port || (protocol === 'https:' ? 443 : 80));
 
-export function admit(parts: Pick<WiringParts, 'serverOf' | 'authority'>, kind: DatabaseKind, socket: Socket): Promise<Admission | null> {
-  const endpoint = socket.localPort === undefined ? null : { host: localHostOf(socket), port: socket.localPort };
+/** `port` is the port that the client has asked for. MongoDB announces it as the address of its member. */
+export function admit(
+  parts: Pick<WiringParts, 'serverOf' | 'authority'>,
+  kind: DatabaseKind,
+  socket: Socket,
+  port = socket.localPort,
+): Promise<Admission | null> {
+  const endpoint = port === undefined ? null : { host: localHostOf(socket), port };
   socket.setNoDelay(true).on('error', () => undefined);
   return parts.serverOf(kind).admit(socket, { endpoint, secureContextFor: (host) => parts.authority.contextFor(host) });
 }
