@@ -3,43 +3,23 @@
  * the user's cache. They hold answers and logs of the service, and so perhaps its secrets. The entry is therefore encrypted, with the
  * digest of the project as the key: after any change of the project, it cannot be read at all.
  */
-import { createCipheriv, createDecipheriv, hash, randomBytes } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 import { deserialize, serialize } from 'node:v8';
+import { attempt } from '../../base/node/attempt.ts';
+import { seal, unseal } from '../../base/node/seal.ts';
 import { definitionUrl } from '../../services/project-reader/index.ts';
 import { CachedResult, isCacheOn } from '../../services/simulated-runner/index.ts';
 import { digestOfProject, type ProjectInputs, rootsOf } from './project-state.ts';
 
-const CIPHER = 'aes-256-gcm';
+const LABEL = 'checkpoint';
 /** The digest does not show everything, such as the date or a tool chain in the home folder. */
 const LIFETIME_MS = 86_400_000;
 
-interface Sealed {
-  readonly iv: Buffer;
-  readonly data: Buffer;
-  readonly tag: Buffer;
-}
-
 /** By the hash of what the trial run was given. */
 type Results = Map<string, { readonly savedMs: number; readonly bytes: Buffer }>;
-
-function seal(results: Results, key: Buffer): Sealed {
-  const iv = randomBytes(12);
-  const cipher = createCipheriv(CIPHER, key, iv);
-  return { iv, data: Buffer.concat([cipher.update(serialize(results)), cipher.final()]), tag: cipher.getAuthTag() };
-}
-
-/** Empty if the key is another. */
-function unseal({ iv, data, tag }: Sealed, key: Buffer): Results {
-  try {
-    const decipher = createDecipheriv(CIPHER, key, iv).setAuthTag(tag);
-    return deserialize(Buffer.concat([decipher.update(data), decipher.final()]));
-  } catch {
-    return new Map();
-  }
-}
 
 /** Null unless the value is plain data, which comes back unchanged. */
 function serializeExactly(value: unknown): Buffer | null {
@@ -61,7 +41,7 @@ function pathsIn(value: unknown, field = ''): readonly string[] {
 }
 
 /** The cache adds the working directory, and the builds of Lightcone and Node.js. */
-const cacheEntry = (): CachedResult<Sealed> => new CachedResult('init', () => []);
+const cacheEntry = (): CachedResult<Buffer> => new CachedResult('init', () => []);
 
 export const removeCheckpoint = (): void => cacheEntry().remove();
 
@@ -78,7 +58,8 @@ export class Checkpoint {
     this.#key = digest && hash('sha256', JSON.stringify([digest, flags]), 'buffer');
     this.#roots = rootsOf(inputs.folders);
     const sealed = this.#entry.load()?.value;
-    const saved = sealed && this.#key ? [...unseal(sealed, this.#key)] : [];
+    // A project that has changed has another key.
+    const saved = attempt(() => sealed && this.#key && [...(unseal(this.#key, LABEL, sealed) as Results)]) ?? [];
     this.#results = new Map(saved.filter(([, { savedMs }]) => Math.abs(Date.now() - savedMs) < LIFETIME_MS));
   }
 
@@ -99,6 +80,6 @@ export class Checkpoint {
     const bytes = pathsIn(trial).every(isWatched) ? serializeExactly(result) : null;
     if (this.#key === null || bytes === null) return;
     this.#results.set(hash('sha256', JSON.stringify(trial)), { savedMs: Date.now(), bytes });
-    this.#entry.store({ value: seal(this.#results, this.#key), inputs: [] });
+    this.#entry.store({ value: seal(this.#key, LABEL, this.#results), inputs: [] });
   }
 }

@@ -3,8 +3,7 @@
  * would no longer match. So a result is encrypted with the key of the fingerprint (AES-256-GCM). Only a machine with the
  * same files can read a result or write one, and it counts only for its own task.
  */
-import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
-import { deserialize, serialize } from 'node:v8';
+import { seal, unseal } from '../../../../base/node/seal.ts';
 import type { CampaignResult } from '../../../../simulator/index.ts';
 import type { Refusal, UnitReport } from '../../../race-search/index.ts';
 import type { SeedsResult } from '../seeds/seeds.ts';
@@ -17,9 +16,6 @@ export interface PortionResult {
 }
 
 type Evidence = NonNullable<CampaignResult['evidence']>;
-
-const CIPHER = 'aes-256-gcm';
-const [NONCE_BYTES, TAG_BYTES] = [12, 16];
 
 export const isSeedResult = fields<SeedsResult>({
   runs: (runs) => runs === 1,
@@ -67,19 +63,12 @@ export const isPortionResult = fields<PortionResult>({
   ),
 });
 
-export function sealResult(key: Buffer, task: string, result: SeedsResult | PortionResult): Buffer {
-  const nonce = randomBytes(NONCE_BYTES);
-  const cipher = createCipheriv(CIPHER, key, nonce).setAAD(Buffer.from(task));
-  const content = Buffer.concat([cipher.update(serialize(result)), cipher.final()]);
-  return Buffer.concat([nonce, cipher.getAuthTag(), content]);
-}
+export const sealResult: (key: Buffer, task: string, result: SeedsResult | PortionResult) => Buffer = seal;
 
 /** Null if the bytes are damaged, or of another key, task or shape. */
 export function openResult<T>(key: Buffer, task: string, bytes: Uint8Array, shape: Shape): T | null {
   try {
-    const decipher = createDecipheriv(CIPHER, key, bytes.subarray(0, NONCE_BYTES), { authTagLength: TAG_BYTES });
-    decipher.setAAD(Buffer.from(task)).setAuthTag(bytes.subarray(NONCE_BYTES, NONCE_BYTES + TAG_BYTES));
-    const value: unknown = deserialize(Buffer.concat([decipher.update(bytes.subarray(NONCE_BYTES + TAG_BYTES)), decipher.final()]));
+    const value = unseal(key, task, bytes);
     return shape(value) ? (value as T) : null;
   } catch {
     return null;
