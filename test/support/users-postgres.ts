@@ -1,11 +1,10 @@
 /** Stands for a developer's own PostgreSQL: on loopback, with SCRAM passwords, and with a database `shop` that must stay as it is. */
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { postgresProgram } from '../../src/clusters/adapters/index.ts';
+import { giveToServer, postgresProgram } from '../../src/clusters/adapters/index.ts';
 import { loopbackPorts } from '../../src/clusters/nemesis/index.ts';
 import {
   createServerFolder,
-  giveToServer,
   requireServer,
   startKeeper,
   startOnEmptyCluster,

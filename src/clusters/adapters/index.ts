@@ -12,9 +12,18 @@ export { Broken, Refused } from './completion.ts';
 export { definiteCodes } from './definite-codes.ts';
 export { askEtcd, askEtcdDigest, EtcdMember } from './etcd/ask.ts';
 export { type Answer, HttpExchange } from './http-exchange.ts';
-export { findServer, type InstalledServer, isRoot, NOBODY, runTool, type ServerProgram, serverUser } from './installed/find-server.ts';
+export {
+  findServer,
+  giveToServer,
+  type InstalledServer,
+  isRoot,
+  NOBODY,
+  runTool,
+  type ServerProgram,
+  serverUser,
+} from './installed/find-server.ts';
 export { mariadbBootstrap } from './installed/mariadb-bootstrap.ts';
-export { mongodbProgram, postgresProgram, redisProgram } from './installed/programs.ts';
+export { INITDB, mongodbProgram, postgresProgram, redisProgram } from './installed/programs.ts';
 export { causeInLog } from './log-cause.ts';
 export { mongodbGrant } from './mongodb/canary.ts';
 export { loadMongodb, type MongoDocument, MongoSession } from './mongodb/session.ts';

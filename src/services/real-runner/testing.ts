@@ -9,4 +9,4 @@ export type { Proxied } from './servers/mysql/testing.ts';
 export { openServer } from './servers/open-server.ts';
 export { startOnEmptyCluster } from './servers/postgres/empty-cluster.ts';
 export type { DatabaseServer } from './servers/server.ts';
-export { createServerFolder, giveToServer, requireServer, startServer } from './servers/temporary-server.ts';
+export { createServerFolder, requireServer, startServer } from './servers/temporary-server.ts';

@@ -72,7 +72,7 @@ export {
 } from './mysql/handshake.ts';
 export { MYSQL_PORT, mysqlInWords } from './mysql/in-words.ts';
 export { describeMariadbChanges, inMariadbSyntax, knowsMysqlCollations, translateCommand } from './mysql/mariadb-syntax.ts';
-export { commands, encodePacket, errorIn, Fields, marks, Packets, sqlIn } from './mysql/packets.ts';
+export { commands, encodePacket, errorIn, Fields, marks, mysqlSplitter, Packets, sqlIn } from './mysql/packets.ts';
 export { LATEST_STATEMENT, MysqlRequests } from './mysql/requests.ts';
 export { type Overlap, overlapOf } from './overlap.ts';
 export { PostgresDecoder } from './postgres/decoder.ts';

@@ -1,6 +1,6 @@
 /** Finds the binary of a database server that Lightcone starts itself, and the user as whom it runs. */
 import { type SpawnSyncOptions, spawnSync } from 'node:child_process';
-import { realpathSync, statSync } from 'node:fs';
+import { chownSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { findBinary } from '../binaries.ts';
 import type { Requirement } from '../system.ts';
@@ -28,6 +28,11 @@ export interface InstalledServer {
 export const NOBODY = 65_534;
 export const isRoot = (): boolean => process.getuid?.() === 0;
 export const serverUser = (): { readonly uid?: number; readonly gid?: number } => (isRoot() ? { uid: NOBODY, gid: NOBODY } : {});
+
+/** Under root, makes the server's user the owner of a file or folder. */
+export function giveToServer(path: string): void {
+  if (isRoot()) chownSync(path, NOBODY, NOBODY);
+}
 
 /** Returns the output of a program. Throws an Error of one line if it fails. */
 export function runTool(path: string, args: readonly string[], options: SpawnSyncOptions = {}): string {

@@ -17,6 +17,9 @@ export const postgresProgram: ServerProgram = {
   oldestMajor: 13,
 };
 
+/** Small WAL segments, because each start copies one. */
+export const INITDB = ['--username=postgres', '--auth=trust', '--encoding=UTF8', '--no-sync', '--wal-segsize=1'];
+
 export const redisProgram: ServerProgram = {
   title: 'Redis',
   requirements: [

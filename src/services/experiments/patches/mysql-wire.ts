@@ -5,9 +5,9 @@ import {
   encodePacket,
   inStandardSql,
   LATEST_STATEMENT,
-  MessageSplitter,
   MysqlDecoder,
   marks,
+  mysqlSplitter,
   sqlIn,
 } from '../../wire/index.ts';
 import type { ClientMessage, ServerMessage, Wire } from './wire.ts';
@@ -20,8 +20,6 @@ const NO_ATTRIBUTES = Buffer.of(0, 1);
 const DEADLOCK = '1213';
 /** The size of a length-encoded integer, by its first byte. All others have one byte. */
 const INTEGER_BYTES: { readonly [first: number]: number } = { 252: 3, 253: 4, 254: 9 };
-
-const splitter = (): MessageSplitter => new MessageSplitter(HEAD_BYTES, (head) => HEAD_BYTES + head.readUIntLE(0, 3));
 
 /** In an EOF packet the status follows the warnings, and in an OK packet two length-encoded integers. */
 function withoutTransactionFlag(packet: Buffer): Buffer {
@@ -36,8 +34,8 @@ function withoutTransactionFlag(packet: Buffer): Buffer {
 export class MysqlWire implements Wire {
   readonly nestedBegin = 'DO 0';
   readonly isWithinBatch = false;
-  readonly #fromClient = splitter();
-  readonly #fromServer = splitter();
+  readonly #fromClient = mysqlSplitter();
+  readonly #fromServer = mysqlSplitter();
   readonly #decoder = new MysqlDecoder();
   readonly #unanswered = new Set<Exchange>();
   readonly #prepared = new Map<number, string | undefined>();

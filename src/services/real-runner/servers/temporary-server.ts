@@ -1,9 +1,9 @@
 /** What all temporary servers share: their binary, their private folder, their user, and the wait until they answer. */
-import { chownSync, mkdirSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LightconeError } from '../../../base/core/index.ts';
-import { findServer, type InstalledServer, isRoot, NOBODY, type ServerProgram } from '../../../clusters/adapters/index.ts';
+import { findServer, giveToServer, type InstalledServer, isRoot, NOBODY, type ServerProgram } from '../../../clusters/adapters/index.ts';
 import { withoutNetwork } from '../fence/namespaces.ts';
 import type { Command, RealDatabase } from '../program.ts';
 import type { Keeper, KeptOptions, KeptProcess } from './server.ts';
@@ -27,11 +27,6 @@ export function refuseServerUrl({ serverUrl }: RealDatabase, { title }: ServerPr
   if (serverUrl === undefined) return;
   const advice = `leave that URL out and install ${title}, so that Lightcone can start a temporary server`;
   throw new LightconeError('LC_USAGE', `--database cannot name a server of ${title}, because ${reason}: ${advice}`);
-}
-
-/** Under root, makes the server's user the owner of a file or folder. */
-export function giveToServer(path: string): void {
-  if (isRoot()) chownSync(path, NOBODY, NOBODY);
 }
 
 /** Creates a folder in the keeper's folder that only the server's user and Lightcone can enter. Its Unix socket needs no password. */

@@ -20,6 +20,8 @@ const HEADER_BYTES = 4;
 /** A payload of this length is continued by the next packet. */
 const FULL = 0xff_ff_ff;
 
+export const mysqlSplitter = (): MessageSplitter => new MessageSplitter(HEADER_BYTES, (head) => HEADER_BYTES + head.readUIntLE(0, 3));
+
 export interface Packet {
   /** A command has 0, and each later packet of the exchange the next number, modulo 256. */
   readonly sequence: number;
@@ -28,7 +30,7 @@ export interface Packet {
 
 /** Reads one direction of a connection. */
 export class Packets {
-  readonly #splitter = new MessageSplitter(HEADER_BYTES, (head) => HEADER_BYTES + head.readUIntLE(0, 3));
+  readonly #splitter = mysqlSplitter();
   #begun: Packet | null = null;
 
   /** Returns the packets that `data` completes. */

@@ -6,7 +6,7 @@ import { type MovableStore, openMysqlStore, openRealStore, type Store } from '..
 import { encodePacket, encodeResponse, marks } from '../../../wire/index.ts';
 import type { Endpoint, RealDatabase } from '../../program.ts';
 import type { Admission, Arrival, DatabaseServer, OpenServer } from '../server.ts';
-import { OpenStreams } from '../streams.ts';
+import { authorityOf, OpenStreams } from '../streams.ts';
 import { type Backend, connectAs, killSessions, type Query, queryOn } from './backend.ts';
 import { acceptPassword, greet, readResponse } from './client-login.ts';
 import { DatabaseNames } from './database-names.ts';
@@ -40,8 +40,8 @@ class MysqlServer implements DatabaseServer {
   }
 
   /** Any password is accepted, but some services refuse a URL without a password. */
-  urlAt({ host, port }: Endpoint, database = this.#names.defaultName): string {
-    return `mysql://root:root@${host.includes(':') ? `[${host}]` : host}:${port}/${encodeURIComponent(database)}`;
+  urlAt(endpoint: Endpoint, database = this.#names.defaultName): string {
+    return `mysql://root:root@${authorityOf(endpoint)}/${encodeURIComponent(database)}`;
   }
 
   async admit(stream: Duplex, arrival: Arrival): Promise<Admission | null> {

@@ -2,11 +2,11 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { LightconeError } from '../../../../base/core/index.ts';
-import { mariadbBootstrap, type ServerProgram } from '../../../../clusters/adapters/index.ts';
+import { giveToServer, mariadbBootstrap, type ServerProgram } from '../../../../clusters/adapters/index.ts';
 import { BINLOG_SETTINGS } from '../../../database-changes/index.ts';
 import type { RealDatabase } from '../../program.ts';
 import type { Keeper } from '../server.ts';
-import { createServerFolder, giveToServer, requireServer, runServerTool, startServer } from '../temporary-server.ts';
+import { createServerFolder, requireServer, runServerTool, startServer } from '../temporary-server.ts';
 import { type Backend, dropDatabases, type Query, quoteName, readVersion, withConnection } from './backend.ts';
 import type { Address } from './server-login.ts';
 

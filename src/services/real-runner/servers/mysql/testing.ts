@@ -3,13 +3,13 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import mysql, { type ConnectionOptions } from 'mysql2/promise';
-import { mariadbBootstrap } from '../../../../clusters/adapters/index.ts';
+import { giveToServer, mariadbBootstrap } from '../../../../clusters/adapters/index.ts';
 import { type Exchange, MysqlDecoder } from '../../../wire/index.ts';
 import { startKeeper } from '../../keeper/keeper.ts';
 import { Authority } from '../../network/certificates.ts';
 import type { RealDatabase } from '../../program.ts';
 import type { DatabaseServer, Keeper } from '../server.ts';
-import { createServerFolder, giveToServer, runServerTool, startServer } from '../temporary-server.ts';
+import { createServerFolder, runServerTool, startServer } from '../temporary-server.ts';
 import { type Query, queryOn, withConnection } from './backend.ts';
 import { openMysqlServer } from './mysql-server.ts';
 

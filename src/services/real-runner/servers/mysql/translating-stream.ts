@@ -1,6 +1,6 @@
 /** A client's connection to the real server. It adapts commands to the server's database names, accounts and syntax, and leaves answers alone. */
 import { Duplex } from 'node:stream';
-import { commands, encodePacket, knowsMysqlCollations, MessageSplitter, translateCommand } from '../../../wire/index.ts';
+import { commands, encodePacket, knowsMysqlCollations, mysqlSplitter, translateCommand } from '../../../wire/index.ts';
 import type { Backend } from './backend.ts';
 import { confirmProof } from './client-login.ts';
 import type { DatabaseNames } from './database-names.ts';
@@ -20,7 +20,7 @@ export class TranslatingStream extends Duplex {
   readonly #connection: ServerConnection;
   readonly #backend: Backend;
   readonly #names: DatabaseNames;
-  readonly #splitter = new MessageSplitter(HEADER_BYTES, (head) => HEADER_BYTES + head.readUIntLE(0, 3));
+  readonly #splitter = mysqlSplitter();
   #lastSequence = 0;
   /** Of the statement that was prepared last. */
   #schemaParameters = 0;

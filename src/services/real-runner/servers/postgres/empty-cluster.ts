@@ -4,12 +4,9 @@ import { constants, copyFileSync, existsSync, mkdirSync, readdirSync, realpathSy
 import { dirname, join } from 'node:path';
 import { attempt } from '../../../../base/node/attempt.ts';
 import { cacheFolder } from '../../../../base/node/cache-folder.ts';
-import { postgresProgram } from '../../../../clusters/adapters/index.ts';
+import { giveToServer, INITDB, postgresProgram } from '../../../../clusters/adapters/index.ts';
 import type { Keeper } from '../server.ts';
-import { giveToServer, runServerTool } from '../temporary-server.ts';
-
-/** Small WAL segments, because each start copies one. */
-const INITDB = ['--username=postgres', '--auth=trust', '--encoding=UTF8', '--no-sync', '--wal-segsize=1'];
+import { runServerTool } from '../temporary-server.ts';
 
 function copyFolder(from: string, to: string, onCopied: (path: string) => void = () => {}): void {
   mkdirSync(to, { mode: 0o700 });

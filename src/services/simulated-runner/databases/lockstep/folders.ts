@@ -1,19 +1,8 @@
 /** The folders of a real server, and the user who owns them. */
-import {
-  chownSync,
-  copyFileSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  utimesSync,
-  writeFileSync,
-} from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
-import { isRoot, NOBODY } from '../../../../clusters/adapters/index.ts';
+import { giveToServer, isRoot } from '../../../../clusters/adapters/index.ts';
 import { memoryFolder } from '../../runtime/disk/memory-folder.ts';
 
 const isOpenToAll = (path: string): boolean => (statSync(path).mode & 1) === 1 && (path === '/' || isOpenToAll(dirname(path)));
@@ -26,13 +15,13 @@ export function temporaryRoot(): string {
 
 export function createServerFolder(path: string): void {
   mkdirSync(path, { mode: 0o700 });
-  if (isRoot()) chownSync(path, NOBODY, NOBODY);
+  giveToServer(path);
 }
 
 /** Writes a file that the server may change. */
 export function writeServerFile(path: string, content: Buffer | string): void {
   writeFileSync(path, content, { mode: 0o600 });
-  if (isRoot()) chownSync(path, NOBODY, NOBODY);
+  giveToServer(path);
 }
 
 /** The contents of a folder. A file is its bytes, or the path of a file that never changes. */
@@ -76,7 +65,7 @@ export function restoreFolder(folder: string, files: FileTree, origin: FileTree)
       rmSync(path, { force: true });
       if (typeof source === 'string') copyFileSync(source, path);
       else writeFileSync(path, source, { mode: 0o600 });
-      if (isRoot()) chownSync(path, NOBODY, NOBODY);
+      giveToServer(path);
       utimesSync(path, 0, 0);
     }
   }

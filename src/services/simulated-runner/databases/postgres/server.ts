@@ -3,7 +3,7 @@ import { cpSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { constants, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { attempt } from '../../../../base/node/attempt.ts';
-import { postgresProgram, runTool, serverUser } from '../../../../clusters/adapters/index.ts';
+import { INITDB, postgresProgram, runTool, serverUser } from '../../../../clusters/adapters/index.ts';
 import { fatal, POSTGRES_PORT, postgresInWords } from '../../../wire/index.ts';
 import { cached } from '../lockstep/cache.ts';
 import type { Conductor } from '../lockstep/conductor.ts';
@@ -13,9 +13,6 @@ import type { ServerKind } from '../lockstep/servers.ts';
 
 /** The length of SSLRequest and GSSENCRequest. */
 const ENCRYPTION_REQUEST_BYTES = 8;
-
-/** Small WAL segments, because each run copies one. */
-const INITDB = ['--username=postgres', '--auth=trust', '--encoding=UTF8', '--no-sync', '--wal-segsize=1'];
 
 function hasUserName(): boolean {
   return attempt(() => userInfo().username !== '') ?? false;
