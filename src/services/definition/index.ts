@@ -33,7 +33,7 @@ export {
   readerEndpointOf,
 } from './databases/layout.ts';
 export type { Fields, MongodbQuery, Queries, Word } from './databases/queries.ts';
-export { needsCreations, type ServersDefinition } from './databases/servers.ts';
+export { needsCreations, type ServerOptions, type ServersDefinition } from './databases/servers.ts';
 export {
   type CheckedProgram,
   type CheckedService,

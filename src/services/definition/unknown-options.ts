@@ -3,7 +3,7 @@
  * lists only the options that NODE_OPTIONS allows, so `node` itself is asked about any other, such as one of V8.
  */
 import { spawnSync } from 'node:child_process';
-import { nearest } from '../../base/core/index.ts';
+import { getOrCreate, nearest } from '../../base/core/index.ts';
 import { canBeSimulated, type NodeOption, namesFile } from './node-options.ts';
 
 /** Other complaints, such as about an option that needs a second one, may be due to asking about one option alone. */
@@ -13,14 +13,11 @@ const refusedWords = new Map<string, boolean>();
 const wordOf = ({ name, value }: NodeOption): string => (value === null ? name : `${name}=${value}`);
 
 function isRefused(word: string): boolean {
-  let refused = refusedWords.get(word);
-  if (refused === undefined) {
+  return getOrCreate(refusedWords, word, () => {
     // With `--version`, node parses its options and runs nothing.
     const { stderr } = spawnSync(process.execPath, ['--version', word], { env: {}, encoding: 'utf8' });
-    refused = REFUSAL.test(stderr ?? '');
-    refusedWords.set(word, refused);
-  }
-  return refused;
+    return REFUSAL.test(stderr ?? '');
+  });
 }
 
 /** The end of a sentence about the first option that `node` refuses, or null. Call it outside the simulation. */

@@ -1,4 +1,5 @@
 /** Reads and undoes the changes in Redis. It keeps a copy of all keys, and reads again only those that may have changed. */
+import { groupBy } from '../../../base/core/index.ts';
 import type { Change } from '../contents.ts';
 import type { MovableStore } from '../real-store.ts';
 import { compareText, type ServerAddress, type Store } from '../store.ts';
@@ -18,11 +19,7 @@ interface ConsumerGroup {
   readonly fields: Reply;
 }
 
-const keysOf = (entries: readonly Entry[]): Keys => {
-  const keys: Keys = new Map();
-  for (const entry of entries) keys.set(entry.name, [...(keys.get(entry.name) ?? []), entry]);
-  return keys;
-};
+const keysOf = (entries: readonly Entry[]): Keys => groupBy(entries, ({ name }) => name);
 
 const hashesIn = (entries: readonly Entry[] = []): string =>
   JSON.stringify(entries.flatMap((entry) => (entry.type === 'hash' ? [rowOf(entry, 0).value] : [])));

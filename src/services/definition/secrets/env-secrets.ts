@@ -6,6 +6,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseEnv } from 'node:util';
 import { getOrCreate } from '../../../base/core/index.ts';
+import { attempt } from '../../../base/node/attempt.ts';
 import { isFile, namesIn } from '../../../base/node/optional-files.ts';
 import type { CheckedService } from '../definition.ts';
 import { readDotenv, readEnvFile, type Variables } from '../env-file.ts';
@@ -25,19 +26,14 @@ const envFilesIn = (folder: string): readonly string[] =>
 
 /** Each variable as it is written and as it is expanded. A file that cannot be read cannot be read by a service either. */
 export function variablesIn(path: string): readonly (readonly [string, string])[] {
-  const attempt = (read: () => Partial<Variables>): readonly (readonly [string, string])[] => {
-    try {
-      return Object.entries(read()).map(([name, value = '']) => [name, value]);
-    } catch {
-      return [];
-    }
-  };
+  const tryRead = (read: () => Partial<Variables>): readonly (readonly [string, string])[] =>
+    Object.entries(attempt(read) ?? {}).map(([name, value = '']) => [name, value]);
   // A named pipe would block, and a folder `.env` is Python's.
   if (!isFile(path)) return [];
   // A service may read the file with either parser.
-  const parsed = [...attempt(() => readDotenv(path)), ...attempt(() => parseEnv(readFileSync(path, 'utf8').replace(/=[ \t]+$/gm, '=')))];
+  const parsed = [...tryRead(() => readDotenv(path)), ...tryRead(() => parseEnv(readFileSync(path, 'utf8').replace(/=[ \t]+$/gm, '=')))];
   const written = parsed.filter(([, value]) => !/\$\{\w+\}/.test(value));
-  return [...written, ...attempt(() => readEnvFile(path))];
+  return [...written, ...tryRead(() => readEnvFile(path))];
 }
 
 export const isExample = (path: string): boolean => EXAMPLE.test(basename(path));

@@ -1,6 +1,6 @@
 /** Combines the env file, the compose file and the source of a project into the settings that its services start with. */
 
-import { isSecretVariable, readEnvFiles, type Variables } from '../../definition/index.ts';
+import { isSecretVariable, readEnvFiles, type ServerOptions, type Variables } from '../../definition/index.ts';
 import { readConfiguration } from '../../server-addresses/index.ts';
 import { type DatabaseKind, usualPortOf } from '../database-kinds.ts';
 import { type Compose, findCompose } from './compose/compose.ts';
@@ -11,11 +11,7 @@ import { isEssential, isOwnSecret, isUnusable, longerLifetime, madeUpValue } fro
 import { findReadmeVariables } from './readme.ts';
 import type { SourceVariables } from './source-variables.ts';
 
-export interface Server {
-  readonly addresses?: readonly string[];
-  readonly databases?: readonly string[];
-  readonly users?: readonly string[];
-}
+export type Server = Omit<ServerOptions, 'settings'>;
 
 export interface Settings {
   readonly envChoice: EnvChoice;

@@ -1,14 +1,11 @@
 /** Turns the stacks of origins and errors into lines of the user's source files. */
 import { isAbsolute } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type SourceFrame, SourcePlaces } from '../../experiments/index.ts';
+import { type Position, type SourceFrame, SourcePlaces } from '../../experiments/index.ts';
 import { sourceMapOf } from '../runtime/modules/typescript-project.ts';
 import type { Origin } from './origins.ts';
 
-interface Frame {
-  readonly path: string;
-  readonly line: number;
-  readonly column: number;
+interface Frame extends Position {
   readonly name: string;
   /** The same for all frames of one function. */
   readonly functionId: string;

@@ -1,5 +1,6 @@
 /** Learns against the live service which requests work, and assembles them into a workflow. */
 
+import { groupBy } from '../../../../base/core/index.ts';
 import { MOST_OPERATIONS } from '../../../definition/index.ts';
 import { isParameter, splitPath } from '../../../recording/index.ts';
 import type { ApiSource, Endpoint } from '../source/source.ts';
@@ -79,11 +80,7 @@ function chooseEndpoints(trial: Trial, outcomes: ReadonlyMap<Endpoint, Outcome>)
     return meets ? 2 : Number(outcomes.get(endpoint)?.exchange?.call.body != null);
   };
   // Operations meet within a resource, so each resource is taken whole.
-  const resources = new Map<string, Endpoint[]>();
-  for (const endpoint of succeeded.filter(changesData)) {
-    const name = routeOf(endpoint.path).replace(/\/\{\}.*/, '');
-    resources.set(name, [...(resources.get(name) ?? []), endpoint]);
-  }
+  const resources = groupBy(succeeded.filter(changesData), ({ path }) => routeOf(path).replace(/\/\{\}.*/, ''));
   const rank = (endpoints: readonly Endpoint[]): number => Math.max(...endpoints.map(priority));
   const written = [...resources.values()]
     .sort((a, b) => rank(b) - rank(a))

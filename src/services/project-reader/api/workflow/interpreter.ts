@@ -1,18 +1,13 @@
 /** Runs the steps of a workflow against the live service, as the rendered code will. */
 import { parseJson } from '../../../../base/core/index.ts';
-import { type Client, createClient } from '../../../experiments/index.ts';
+import { type Client, createClient, type Mail } from '../../../experiments/index.ts';
 import { asArray, asObject, type Fields, valueAt } from '../source/json.ts';
 import type { SeededAccount } from '../source/source.ts';
 import { ACCOUNT, type Expression, type Reference } from './expressions.ts';
 import { FUNCTIONS } from './functions.ts';
 import { type Call, type Capture, MADE_UP_PASSWORD, MAIL_WAIT_MS, type Routines, type Step } from './workflow.ts';
 
-export interface ReceivedMail {
-  readonly to: readonly string[];
-  readonly text: string;
-  readonly html: string;
-  readonly links: readonly string[];
-}
+export type ReceivedMail = Pick<Mail, 'to' | 'text' | 'html' | 'links'>;
 
 /** The service under trial, as the context of `prepare` has it. Give `sql` and `mongodb` only if the program has such a database. */
 export interface LiveService {

@@ -1,4 +1,5 @@
 /** Finds periodic work in the requests and timers of an undisturbed run, and decides how long that run has to go on. */
+import { getOrCreate } from '../../../../base/core/index.ts';
 import type { Life } from '../../runtime/process/life.ts';
 import { isOpening } from '../kinds/conditions.ts';
 import type { Passage } from '../middlebox.ts';
@@ -85,9 +86,7 @@ function joinNeighbours(singles: readonly Job[]): readonly Job[] {
 }
 
 function append<K, V>(lists: Map<K, V[]>, key: K, value: V): void {
-  const list = lists.get(key) ?? [];
-  list.push(value);
-  lists.set(key, list);
+  getOrCreate(lists, key, () => []).push(value);
 }
 
 export class JobSurvey {

@@ -1,4 +1,5 @@
 /** Installs what a simulated process finds around itself: a container without other programs or an outside network. */
+import type { Wasm } from '../network/http-clients.ts';
 import { sleep } from '../process/life.ts';
 import { whileSimulated } from '../process/replace.ts';
 import { simulateDiagnosticsChannels } from './diagnostics-channels.ts';
@@ -9,11 +10,6 @@ import { separatePatches } from './own-patches.ts';
 import { simulateProcessWideAddons } from './process-wide-addons.ts';
 import { simulateUdp } from './udp.ts';
 import { simulateWorkingDirectory } from './working-directory.ts';
-
-interface Wasm {
-  readonly Module: new (code: unknown) => object;
-  readonly Instance: new (module: unknown, imports: unknown) => object;
-}
 
 const COMPILE_MS = 0.1;
 

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { NodeId } from '../../../../base/core/index.ts';
+import { getOrCreate, type NodeId } from '../../../../base/core/index.ts';
 import { Disk } from './disk.ts';
 import { memoryFolder } from './memory-folder.ts';
 
@@ -32,11 +32,9 @@ export function removeDisks(): void {
 
 /** The disk of a node, which outlives its processes. */
 export function diskOf(id: NodeId): Disk {
-  const known = disks.get(id);
-  if (known !== undefined) return known;
-  folder ??= madeFolder();
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  const disk = new Disk(join(folder, String(id)));
-  disks.set(id, disk);
-  return disk;
+  return getOrCreate(disks, id, () => {
+    folder ??= madeFolder();
+    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    return new Disk(join(folder, String(id)));
+  });
 }

@@ -45,7 +45,7 @@ class NoRegistry {
   unregister(): void {}
 }
 
-interface Wasm {
+export interface Wasm {
   readonly Module: new (code: unknown) => object;
   readonly Instance: new (module: unknown, imports: unknown) => object;
 }

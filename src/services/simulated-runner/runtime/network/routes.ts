@@ -2,6 +2,7 @@
  * Leads the addresses in a project's own settings, such as `localhost:5432` or `db.example:5432`, to the servers of the simulation.
  * The port decides. A route only ever names a simulated node, so no real server is contacted.
  */
+import { getOrCreate } from '../../../../base/core/index.ts';
 import { canonicalAddress, parseAddress } from '../../../definition/index.ts';
 import { callingPackages } from '../process/calling-packages.ts';
 import type { Life } from '../process/life.ts';
@@ -93,9 +94,7 @@ export class Router {
   resolve(life: Life, name: string): string | null {
     if (!this.#mayLeadToServer(life, name)) return null;
     const number = this.#madeUp.size + 1;
-    const address = this.#madeUp.get(name) ?? `127.78.${(number >> 8) & 255}.${number & 255}`;
-    this.#madeUp.set(name, address);
-    return address;
+    return getOrCreate(this.#madeUp, name, () => `127.78.${(number >> 8) & 255}.${number & 255}`);
   }
 
   #mayLeadToServer(life: Life, name: string): boolean {

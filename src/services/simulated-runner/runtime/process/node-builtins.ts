@@ -4,7 +4,7 @@
  */
 import nodeModule from 'node:module';
 import { compileFunction } from 'node:vm';
-import { LightconeError } from '../../../../base/core/index.ts';
+import { getOrCreate, LightconeError } from '../../../../base/core/index.ts';
 
 type Scope = { readonly [variable: string]: unknown };
 
@@ -75,13 +75,11 @@ const compiled = new Map<string, (...args: readonly unknown[]) => void>();
 
 /** Evaluates a further copy of one of Node's own modules, with state of its own, and returns its exports. */
 export function instantiateBuiltIn<T>(id: string, { modules, bindings = {} }: Replacements = {}): T {
-  let evaluate = compiled.get(id);
-  if (evaluate === undefined) {
+  const evaluate = getOrCreate(compiled, id, () => {
     const source = internalBinding<{ readonly natives: { readonly [id: string]: string } }>('builtins').natives[id];
     if (source === undefined) throw new LightconeError('LC_RUNTIME', `Node.js ${process.version} has no ${id}: it was not ported`);
-    evaluate = compileFunction(source, PARAMETERS, { filename: `node:${id}` }) as (...args: readonly unknown[]) => void;
-    compiled.set(id, evaluate);
-  }
+    return compileFunction(source, PARAMETERS, { filename: `node:${id}` }) as (...args: readonly unknown[]) => void;
+  });
   const module = { exports: {} };
   const require = (other: string): unknown => modules?.(other) ?? requireInternal(other);
   const binding = (name: string): unknown =>

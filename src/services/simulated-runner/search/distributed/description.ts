@@ -1,4 +1,5 @@
 /** What the asking machine tells the workers about a search, and the names of its tasks. It holds no code and no content of a file. */
+import { parseJson } from '../../../../base/core/index.ts';
 import { allProgramFaults, type ProgramFault } from '../../../definition/index.ts';
 import type { Facts } from './fingerprint.ts';
 import { fields, flag, integerIn, listOf, optional, recordOf, text } from './shapes.ts';
@@ -49,12 +50,8 @@ export const writeDescription = (description: Description): Uint8Array => Buffer
 
 /** Null if it is malformed, or of a version with other fields. */
 export function readDescription(bytes: Uint8Array): Description | null {
-  try {
-    const value: unknown = JSON.parse(new TextDecoder().decode(bytes));
-    return isDescription(value) ? (value as Description) : null;
-  } catch {
-    return null;
-  }
+  const value = parseJson(new TextDecoder().decode(bytes));
+  return isDescription(value) ? (value as Description) : null;
 }
 
 export const nameOfTask = ({ kind, number }: Task): string => `${kind}-${number}`;

@@ -4,6 +4,7 @@
  * has forced that to the disk (sqlite.org/pragma.html#pragma_synchronous). What it has is kept for power cuts.
  */
 import { closeSync, openSync, readFileSync, readSync, rmSync, writeFileSync } from 'node:fs';
+import { getOrCreate } from '../../../../../base/core/index.ts';
 import { attempt } from '../../../../../base/node/attempt.ts';
 import { refuse } from '../../process/life.ts';
 import type { Disk, Inode, NativeFile } from '../disk.ts';
@@ -93,15 +94,8 @@ export class DatabaseFile implements NativeFile {
 
   /** The first bytes of the file with that ending, with zeros where it has less; null: there is none. */
   #head(end: '' | '-shm'): Buffer | null {
-    let fd = this.#heads.get(end);
-    if (fd === undefined) {
-      try {
-        fd = openSync(this.#place + end, 'r');
-      } catch {
-        return null;
-      }
-      this.#heads.set(end, fd);
-    }
+    const fd = attempt(() => getOrCreate(this.#heads, end, () => openSync(this.#place + end, 'r')));
+    if (fd === undefined) return null;
     const bytes = Buffer.alloc(HEAD);
     readSync(fd, bytes, 0, HEAD, 0);
     return bytes;

@@ -2,6 +2,7 @@
 import { copyFileSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
+import { getOrCreate } from '../../../../../base/core/index.ts';
 import type { Disk } from '../disk.ts';
 import type { Connection, DatabaseFile } from './database-file.ts';
 
@@ -111,13 +112,11 @@ export const databasesOn = (disk: Disk): readonly KnownDatabase[] => [...(known.
 
 /** `file` is null for a database in memory. That takes the place of the first one that is closed, as after a restart. */
 export function registerConnection(disk: Disk, connection: SqlConnection, file: Parameters<KnownDatabase['add']>[1]): void {
-  const databases = known.get(disk) ?? new Map<string, KnownDatabase>();
-  known.set(disk, databases);
+  const databases = getOrCreate(known, disk, () => new Map<string, KnownDatabase>());
   let number = 1;
   while (file === null && databases.get(`memory-${number}`)?.isOpen) number++;
   const key = file?.place ?? `memory-${number}`;
-  const database = databases.get(key) ?? new KnownDatabase(disk, basename(key));
-  databases.set(key, database);
+  const database = getOrCreate(databases, key, () => new KnownDatabase(disk, basename(key)));
   if (file === null) disk.processes.add(() => database.forgetConnections());
   database.add(connection, file);
 }
