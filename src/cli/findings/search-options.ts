@@ -1,5 +1,17 @@
-/** Parses the options of a search that `simulate` and `check` share. */
+/** The options that several of `simulate`, `check` and `record` share, and their parsers. */
 import { suggestion, usageError } from '../shell/arguments.ts';
+import type { Option } from '../shell/verb.ts';
+
+/** The options that `simulate` and `check` share for a pull request. */
+export const pullRequestOptions: readonly Option[] = [
+  { name: 'sarif', kind: 'text', value: 'FILE', summary: 'write the findings as SARIF, for code scanning' },
+  {
+    name: 'write-test',
+    kind: 'text',
+    value: 'FILE',
+    summary: 'write a regression test for each finding, for your test runner (.js, .ts) or the shell (.sh)',
+  },
+];
 
 /** The value of `--faults`: all, none, or kinds joined by commas. */
 export function faultsAsked<Kind extends string>(text: string | undefined, kinds: readonly Kind[]): readonly Kind[] | undefined {
@@ -24,3 +36,11 @@ export function untilMs(text: string): number {
     throw usageError(`--until takes a time such as 90s or 10m, \`violation\` or \`covered\`, not ${JSON.stringify(text)}`, { given: text });
   return value;
 }
+
+export const databaseOption: Option = {
+  name: 'database',
+  kind: 'text',
+  value: 'URL',
+  repeats: true,
+  summary: 'make a temporary database on this server instead of starting a server; once for each kind',
+};

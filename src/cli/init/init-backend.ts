@@ -69,12 +69,7 @@ export function obstacleOf({ embedded, missingBuild }: Backend, fields: Fields, 
 
 export async function initBackend(simulated: Job, backend: Backend, { isFenced, refusal }: BackendOptions): Promise<void> {
   const { io, redact } = simulated;
-  const { embedded } = backend;
-  if (embedded?.isCertain === true)
-    throw usageError(
-      `this project keeps its data in ${embedded.name}, which real processes cannot compare, so nothing was run. ${embedded.advice}. Then run this command again`,
-      {},
-    );
+  refuseEmbeddedDatabase(backend);
   const print = (draft: BackendDraft, lines: readonly string[]): void =>
     io.out(redact([...describeRefusal(refusal), ...describeBackend(draft, backend), '', ...lines].join('\n')));
   const first = firstBackendDraft(backend);
@@ -113,4 +108,11 @@ export async function initBackend(simulated: Job, backend: Backend, { isFenced, 
     WORKFLOW_OFFER,
   ];
   print(draft, [...describeTrial('check', exploration, rehearsal, hosts), '', ...next]);
+}
+
+export function refuseEmbeddedDatabase({ embedded }: Backend): void {
+  if (embedded?.isCertain === true)
+    throw usageError(
+      `this project keeps its data in ${embedded.name}, which real processes cannot compare, so nothing was run. ${embedded.advice}. Then run this command again`,
+    );
 }

@@ -17,7 +17,7 @@ import {
 } from '../../services/project-reader/index.ts';
 import { adviceFor, describeBackend } from '../init/backend-report.ts';
 import { definitionSource } from '../init/definition-template.ts';
-import { createTrialRunner, obstacleOf } from '../init/init-backend.ts';
+import { createTrialRunner, obstacleOf, refuseEmbeddedDatabase } from '../init/init-backend.ts';
 import { isNodeService, secretFilesOf } from '../init/init-program.ts';
 import { describeUnreadable } from '../init/trial-report.ts';
 import { writeFiles } from '../init/write-files.ts';
@@ -61,11 +61,7 @@ function findBackend(args: Arguments): { readonly backend: Backend; readonly pro
 /** Throws a LightconeError if nothing may be run. */
 export async function writeDefinition(args: Arguments, io: Io): Promise<NewDefinition> {
   const [{ backend, project }, isFenced] = [findBackend(args), !args.has('no-fence')];
-  const { embedded } = backend;
-  if (embedded?.isCertain === true)
-    throw usageError(
-      `this project keeps its data in ${embedded.name}, which real processes cannot compare, so nothing was run. ${embedded.advice}. Then run this command again`,
-    );
+  refuseEmbeddedDatabase(backend);
   const redact = createRedactor(secretFilesOf(backend));
   for (const line of describeUnreadable(backend.folders)) io.out(line);
   const untried = backendFieldsOf(firstBackendDraft(backend));

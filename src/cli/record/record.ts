@@ -1,4 +1,5 @@
 /** `lightcone record` makes the operations of a program from the requests of a browser, a script or the project's tests. */
+import { databaseOption } from '../findings/search-options.ts';
 import { listed } from '../shell/listed.ts';
 import type { Verb } from '../shell/verb.ts';
 
@@ -41,13 +42,7 @@ export const recordVerb: Verb = {
       value: 'CMD',
       summary: 'for a new definition: the command that creates the tables; default: what the project says',
     },
-    {
-      name: 'database',
-      kind: 'text',
-      value: 'URL',
-      repeats: true,
-      summary: 'make a temporary database on this server instead of starting a server; once for each kind',
-    },
+    databaseOption,
     {
       name: 'no-fence',
       kind: 'flag',

@@ -2,8 +2,7 @@
 import { allProgramFaults, type ProgramFault } from '../../../services/definition/index.ts';
 import type { Interruption } from '../../../services/experiments/index.ts';
 import { interruptionsOf } from '../../../services/findings/index.ts';
-import { pullRequestOptions } from '../../findings/pull-request/options.ts';
-import { faultsAsked, untilMs } from '../../findings/search-options.ts';
+import { databaseOption, faultsAsked, pullRequestOptions, untilMs } from '../../findings/search-options.ts';
 import { type Arguments, usageError } from '../../shell/arguments.ts';
 import { parseTime } from '../../shell/duration.ts';
 import { type Command, commandLine } from '../../shell/rerun.ts';
@@ -35,13 +34,7 @@ export const programOptions: readonly Option[] = [
   { name: 'strict', kind: 'flag', summary: 'report what would be listed under "To review" as findings' },
   { name: 'only', kind: 'text', value: 'NAME', summary: 'repeat one finding or item to review, or check its fix' },
   { name: 'verbose', kind: 'flag', summary: 'show the whole timeline of each finding' },
-  {
-    name: 'database',
-    kind: 'text',
-    value: 'URL',
-    repeats: true,
-    summary: 'make a temporary database on this server instead of starting a server; once for each kind',
-  },
+  databaseOption,
   {
     name: 'no-fence',
     kind: 'flag',
