@@ -1,14 +1,13 @@
 /** Examines the objections of the judge: which guesses excuse them, whether the service mends them, and whether fresh processes repeat them. */
 
 import { type Breakdown, type Experiment, hasMissedAim, type Outcome, type Work } from '../experiments/index.ts';
-import { crashName } from './crash-name.ts';
 import { isEmpty } from './effects/difference.ts';
 import type { Trial } from './effects/effects.ts';
 import { refusalLeavesSuccess } from './excuses/refusals.ts';
 import { type ExcuseId, Excuses, isGuess } from './excuses/table.ts';
 import { type ComparisonFinding, type Evidence, labelOfExperiment, nameOf } from './finding.ts';
 import { Judge, type Knowledge, type Objection } from './judge.ts';
-import { joinName } from './name-words.ts';
+import { crashName, joinName } from './name-words.ts';
 import { learnUnstableTexts } from './unstable-texts.ts';
 import { describe } from './words.ts';
 

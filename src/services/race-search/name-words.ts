@@ -32,3 +32,9 @@ export function nameWords(message: string): string {
 /** Joins the parts of a name. The only service of a program with one `entry` has no name, and is left out. */
 export const joinName = (kind: string, service: string, words = ''): string =>
   [kind, service === 'default' ? '' : service, words].filter((part) => part !== '').join(':');
+
+/**
+ * The name of a crash. Crashes with equal names are one finding, whichever oracle saw them.
+ * For example `crash:api:Connection-terminated-unexpectedly`. `service` is `default` in a program with one `entry`.
+ */
+export const crashName = (service: string, errorText: string): string => joinName('crash', service, nameWords(errorText) || 'error');

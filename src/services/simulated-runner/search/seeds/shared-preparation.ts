@@ -3,27 +3,35 @@ import { runSeed } from '../../../../simulator/index.ts';
 import { adoptSetup, type SharedSetup, shareSetup } from '../../run/setup/shared-setup.ts';
 import { inTurn } from '../../run/simulation.ts';
 import type { SharedMeasurements } from '../plans/measurements.ts';
-import { adoptRollouts, type SharedRollouts, shareRollouts } from '../rollouts/shared-rollouts.ts';
-import type { SearchedProgram } from '../searched-program.ts';
+import type { Baseline } from '../rollouts/baseline.ts';
+import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 
 /** Plain data, for a structured clone. */
 export interface SharedPreparation {
   readonly setup: SharedSetup | undefined;
-  readonly rollouts: SharedRollouts | undefined;
+  readonly previousSetup: SharedSetup | undefined;
+  /** The planner's own map, so a thread that starts later gets what has been learned until then. */
+  readonly baselines: ReadonlyMap<number, Baseline> | undefined;
   readonly measurements: SharedMeasurements | undefined;
 }
 
-export const sharePreparation = (simulated: SearchedProgram): SharedPreparation => ({
-  setup: shareSetup(simulated.program),
-  rollouts: shareRollouts(simulated),
-  measurements: simulated.measurements?.shared,
-});
+export function sharePreparation(simulated: SearchedProgram): SharedPreparation {
+  const previous = ownOperationsOf(simulated)?.previous;
+  return {
+    setup: shareSetup(simulated.program),
+    previousSetup: previous && simulated.rollouts && shareSetup(previous.program),
+    baselines: previous && simulated.rollouts?.baselines,
+    measurements: simulated.measurements?.shared,
+  };
+}
 
 /** In another thread, before the first turn of the same program. */
 export async function adoptPreparation(simulated: SearchedProgram, shared: SharedPreparation): Promise<void> {
   const { program, subject, plan, measurements } = simulated;
   if (shared.setup !== undefined) adoptSetup(program, shared.setup);
-  if (shared.rollouts !== undefined) adoptRollouts(simulated, shared.rollouts);
+  const previous = ownOperationsOf(simulated)?.previous;
+  if (previous !== undefined && shared.previousSetup !== undefined) adoptSetup(previous.program, shared.previousSetup);
+  for (const [nodes, baseline] of shared.baselines ?? []) simulated.rollouts?.baselines.set(nodes, baseline);
   if (shared.measurements === undefined || plan === undefined) return;
   const { seed, nodes } = shared.measurements.first;
   const runFirst = () => runSeed({ subject, draw: () => plan(seed, nodes, []) }, seed);

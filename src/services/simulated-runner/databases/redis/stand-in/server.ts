@@ -1,15 +1,28 @@
 /** A small Redis behind ordinary TCP. What it cannot answer as Redis does, it does not answer. */
 import { createServer, type Server, type Socket } from 'node:net';
+import { RespParser, RespSyntaxError } from '../../../../../clusters/adapters/index.ts';
 import { Unsupported } from './command.ts';
 import { Failure } from './reply.ts';
-import { Requests } from './requests.ts';
 import { Session, Shared } from './session.ts';
+
+/** The commands that are complete now. Throws a Failure after which nothing more can be read. */
+function* readCommands(parser: RespParser, bytes: Buffer): Generator<readonly string[]> {
+  parser.push(bytes);
+  try {
+    for (let value = parser.next(); value !== undefined; value = parser.next()) {
+      const words = value as readonly Buffer[];
+      if (words.length > 0) yield words.map((word) => word.toString('latin1'));
+    }
+  } catch (error) {
+    throw error instanceof RespSyntaxError ? new Failure(`ERR Protocol error: ${error.message}`) : error;
+  }
+}
 
 /** `refuse` hears who asked for what is not here, and throws. */
 export function createRedis(refuse: (client: Socket, what: string) => never): Server {
   const shared = new Shared();
   return createServer((socket) => {
-    const requests = new Requests();
+    const parser = new RespParser({ commandsOnly: true });
     const session = new Session(
       shared,
       (bytes) => socket.write(bytes, 'latin1'),
@@ -21,7 +34,7 @@ export function createRedis(refuse: (client: Socket, what: string) => never): Se
     socket.on('data', (data) => {
       socket.cork();
       try {
-        for (const words of requests.read(data)) session.receive(words);
+        for (const words of readCommands(parser, data)) session.receive(words);
       } catch (error) {
         if (error instanceof Unsupported) refuse(socket, error.message);
         if (!(error instanceof Failure)) throw error;
