@@ -2,7 +2,9 @@
  * The nodes of a cluster that the user operates: their addresses by name, the clients' links to them, and a wait until
  * all of them answer.
  */
+
 import { LightconeError } from '../../base/core/index.ts';
+import { failureCode } from './completion.ts';
 import { hostPort, LinkBook } from './link-book.ts';
 import { waitUntil } from './readiness.ts';
 import type { AttachContext, ClientOptions, Endpoint } from './system.ts';
@@ -38,6 +40,18 @@ export class AttachedNodes {
     const link = await this.#book.address(name, node, { host, port }, `client of ${hostPort(target)}`);
     // The link has an address of its own, but the certificate is that of the server behind it.
     return tls === undefined ? link : { ...link, tls: { ...tls, serverName: tls.serverName ?? host } };
+  }
+
+  /** Names the node, its address and the code of a failed exchange. Unexpected errors are rethrown. */
+  describeFailure(node: string, error: unknown): string {
+    const code = failureCode(error);
+    return `${node} at ${hostPort(this.endpoint(node))} says ${code}`;
+  }
+
+  attachError(node: string, error: unknown): LightconeError {
+    return new LightconeError('LC_ENVIRONMENT', `${this.#system}: it cannot be attached to: ${this.describeFailure(node, error)}`, {
+      node,
+    });
   }
 
   /** Rejects with LC_ENVIRONMENT and the address of a node that does not answer. */

@@ -13,6 +13,7 @@ import { makeMysqlCanaryTable, mysqlCanary, mysqlCanaryGrant } from './mysql/can
 import { makeCanaryStream, natsCanary } from './nats/canary.ts';
 import { always, Deadline } from './patience.ts';
 import { makeCanaryTable, postgresCanary, postgresCanaryGrant } from './postgres/canary.ts';
+import { Reconnecting } from './reconnecting.ts';
 import { askRedis } from './redis-sentinel/ask.ts';
 import { Redis } from './redis-sentinel/resp.ts';
 import type { ClientOptions, SystemClient } from './system.ts';
@@ -39,22 +40,18 @@ interface Place {
 
 function redisClient(server: CanaryServer, { timeoutMs }: ClientOptions): SystemClient {
   const deadline = new Deadline(timeoutMs);
-  let connection: Redis | null = null;
-  const connected = async (): Promise<Redis> => {
-    if (connection?.isOpen !== true) connection = await Redis.connect(server, deadline.left, server);
-    return connection;
-  };
+  const connection = new Reconnecting(() => Redis.connect(server, deadline.left, server));
   const functions: Functions = {
     async read() {
-      const value = await (await connected()).command('GET', `${NAME}:canary`);
+      const value = await (await connection.get()).command('GET', `${NAME}:canary`);
       return ok(value === null ? null : Number(value));
     },
     async write({ value }) {
-      await (await connected()).command('SET', `${NAME}:canary`, String(value));
+      await (await connection.get()).command('SET', `${NAME}:canary`, String(value));
       return ok();
     },
   };
-  return deadlineClient(functions, deadline, () => connection?.close());
+  return deadlineClient(functions, deadline, () => connection.close());
 }
 
 async function unlessThere(work: Promise<unknown>): Promise<void> {

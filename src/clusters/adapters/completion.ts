@@ -48,6 +48,9 @@ export function completionOf(error: unknown, readOnly: boolean): Completion {
   throw error;
 }
 
+/** The code of a Broken or a Refused. Unexpected errors are rethrown. */
+export const failureCode = (error: unknown): string => completionOf(error, true).code ?? 'ERROR';
+
 /** Null if the node does not answer, or refuses. */
 export const quietly = <T>(answer: Promise<T>): Promise<T | null> =>
   answer.catch((error: unknown) => {
@@ -80,7 +83,7 @@ export async function beforehand<T>(work: Promise<T>): Promise<T> {
   try {
     return await work;
   } catch (error) {
-    throw new Refused(completionOf(error, true).code ?? 'ERROR', true);
+    throw new Refused(failureCode(error), true);
   }
 }
 

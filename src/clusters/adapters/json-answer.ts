@@ -2,6 +2,10 @@
 import type { Value } from '../../base/core/index.ts';
 import { Broken } from './completion.ts';
 
+export type Json = { readonly [field: string]: unknown };
+
+export const object = (value: unknown): Json => (value !== null && typeof value === 'object' ? (value as Json) : {});
+
 /** Throws Broken with `NOT_JSON`. */
 export function jsonAnswer(text: string): Value {
   try {

@@ -2,11 +2,13 @@
  * Waits until servers are ready. It polls until the deadline, an interruption, or the end of a process, and then names
  * the node and the cause from its log. A server that cannot start is an error of the environment, not a verdict.
  */
+
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LightconeError } from '../../base/core/index.ts';
-import type { Processes } from '../nemesis/index.ts';
 import { Broken, Refused } from './completion.ts';
 import { causeInLog } from './log-cause.ts';
+import type { StartContext } from './system.ts';
 
 const POLL_MS = 50;
 
@@ -28,20 +30,20 @@ export async function waitUntil(check: () => Promise<boolean>, timeoutMs: number
   throw new LightconeError('LC_INTERRUPTED', 'interrupted while waiting for a system to serve');
 }
 
-export interface Readiness {
-  readonly system: string;
-  readonly processes: Processes;
-  readonly signal: AbortSignal;
-  readonly logFile: (node: string) => string;
-  readonly serves: (node: string) => Promise<boolean>;
-}
+export const logFileOf = ({ directory }: StartContext, node: string, program: string): string => join(directory, node, `${program}.log`);
 
 /**
  * Resolves when all nodes serve. Rejects with LC_ENVIRONMENT, the name of a node that does not, and the cause from its
- * log.
+ * log, which has the name of `program`.
  */
-export async function allServe(nodes: readonly string[], timeoutMs: number, readiness: Readiness): Promise<void> {
-  const { system, processes, signal, logFile, serves } = readiness;
+export async function allServe(
+  context: StartContext,
+  system: string,
+  timeoutMs: number,
+  serves: (node: string) => Promise<boolean>,
+  { nodes = context.nodes, program = system } = {},
+): Promise<void> {
+  const { processes, signal } = context;
   const started = performance.now();
   await Promise.all(
     nodes.map(async (node) => {
@@ -56,11 +58,8 @@ export async function allServe(nodes: readonly string[], timeoutMs: number, read
       );
       if (served && !gone) return;
       const how = gone ? 'ended while it started' : `does not serve after ${Math.round(performance.now() - started)} ms`;
-      throw new LightconeError('LC_ENVIRONMENT', `${system}: ${node} ${how}${await causeInLog(logFile(node))}`, {
-        system,
-        node,
-        log: logFile(node),
-      });
+      const log = logFileOf(context, node, program);
+      throw new LightconeError('LC_ENVIRONMENT', `${system}: ${node} ${how}${await causeInLog(log)}`, { system, node, log });
     }),
   );
 }

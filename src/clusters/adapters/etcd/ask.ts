@@ -1,6 +1,6 @@
 /** What one member of an etcd cluster says of its own state, for observers. It answers even without a majority. */
 
-import { completionOf } from '../completion.ts';
+import { completionOf, failureCode } from '../completion.ts';
 import { always } from '../patience.ts';
 import type { Destination } from '../tls.ts';
 import { FORGOTTEN, Gateway, type Login } from './gateway.ts';
@@ -57,7 +57,7 @@ export class EtcdMember {
       this.#login.token = await gateway.authenticate(this.#login.user, this.#login.password);
       return await hashKv(this.#address, revision, this.#login.token, timeoutMs);
     } catch (error) {
-      return completionOf(error, true).code ?? 'ERROR';
+      return failureCode(error);
     } finally {
       gateway.close();
     }
@@ -76,7 +76,7 @@ export class EtcdMember {
     try {
       return await this.#gateway.call(path, body);
     } catch (error) {
-      const code = completionOf(error, true).code ?? 'ERROR';
+      const code = failureCode(error);
       this.close();
       if (code.startsWith('AUTHENTICATION_FAILED')) this.#refused = { code, untilMs: performance.now() + REFUSED_LOGIN_MS };
       return !isNew && CLOSED.includes(code) ? await this.#call(path, timeoutMs, body) : code;

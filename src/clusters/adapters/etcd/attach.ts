@@ -1,7 +1,7 @@
 /** Attaches to a running etcd cluster. The run's keys have a prefix of their own and are deleted after the run. */
 import { LightconeError } from '../../../base/core/index.ts';
 import { AttachedNodes } from '../attached-nodes.ts';
-import { Broken, Refused } from '../completion.ts';
+import { failureCode } from '../completion.ts';
 import { hostPort } from '../link-book.ts';
 import { always } from '../patience.ts';
 import type { AttachContext, AttachedSystem } from '../system.ts';
@@ -63,10 +63,9 @@ async function loginOf(nodes: AttachedNodes): Promise<Login | undefined> {
     try {
       return { user, password, token: await gateway.authenticate(user, password) };
     } catch (error) {
-      if (!(error instanceof Broken || error instanceof Refused)) throw error;
       throw new LightconeError(
         'LC_ENVIRONMENT',
-        `etcd: ${node} at ${hostPort(endpoint)} does not know the user that was given (${error.code})`,
+        `etcd: ${node} at ${hostPort(endpoint)} does not know the user that was given (${failureCode(error)})`,
         {
           node,
         },
@@ -87,8 +86,7 @@ async function versionOf(nodes: AttachedNodes, access: Access): Promise<string> 
       if (typeof version === 'string') return version;
       reason = `${node} is no etcd`;
     } catch (error) {
-      if (!(error instanceof Broken || error instanceof Refused)) throw error;
-      reason = `${node} at ${hostPort(nodes.endpoint(node))} says ${error.code}`;
+      reason = nodes.describeFailure(node, error);
     } finally {
       gateway.close();
     }

@@ -6,7 +6,7 @@ import { Broken, beforehand, codeOf, Refused } from '../completion.ts';
 import { refusal } from '../definite-codes.ts';
 import { HttpExchange } from '../http-exchange.ts';
 import { HttpPoll } from '../http-poll.ts';
-import { jsonAnswer } from '../json-answer.ts';
+import { type Json, jsonAnswer, object } from '../json-answer.ts';
 import type { Patience } from '../patience.ts';
 import type { Destination } from '../tls.ts';
 
@@ -35,13 +35,11 @@ export interface RangeOptions {
 /** The number of keys in one answer. A key with a number as its value takes about 100 bytes. */
 const PAGE = 10_000;
 const OLDEST = 100;
-type Json = { readonly [field: string]: unknown };
 
 const text = (value: unknown): string => (typeof value === 'string' ? value : '');
 const count = (value: unknown): number => Number(value ?? 0);
 const encode = (value: string): string => Buffer.from(value, 'utf8').toString('base64');
 const decode = (value: unknown): string => Buffer.from(text(value), 'base64').toString('utf8');
-const object = (value: unknown): Json => (value !== null && typeof value === 'object' ? (value as Json) : {});
 /** Every answer of etcd contains its revision. An answer without one does not come from etcd. */
 function revisionOf({ header }: Json): number {
   const revision = count(object(header).revision);

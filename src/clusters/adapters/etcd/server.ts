@@ -11,7 +11,7 @@ import type { Address } from '../../nemesis/index.ts';
 import { knownNode } from '../known-node.ts';
 import { hostPort, LinkBook, loopback } from '../link-book.ts';
 import { always } from '../patience.ts';
-import { allServe, waitUntil } from '../readiness.ts';
+import { allServe, logFileOf, waitUntil } from '../readiness.ts';
 import { flagSetting, numberSetting } from '../settings.ts';
 import type { ClientOptions, ObservedBelief, RunningSystem, StartContext, SystemClient } from '../system.ts';
 import { versionOf } from '../version.ts';
@@ -66,7 +66,7 @@ class EtcdCluster implements RunningSystem {
     this.#program = program;
     this.version = program.version;
     this.#members = new Map(members.map((member) => [member.name, member]));
-    this.#logs = new Map(program.isEtcd ? members.map(({ name }) => [name, new RaftLog(this.#logFile(name))]) : []);
+    this.#logs = new Map(program.isEtcd ? members.map(({ name }) => [name, new RaftLog(logFileOf(context, name, program.system))]) : []);
     this.#book = new LinkBook(context.links);
     for (const { name, client } of members) this.#observers.set(name, new Gateway(client, always(OBSERVE_MS)));
   }
@@ -88,20 +88,14 @@ class EtcdCluster implements RunningSystem {
       owner: node,
       ...this.#program.command(this.#member(node), [...this.#members.values()], directory, this.#replaced.has(node)),
       cwd: directory,
-      logFile: this.#logFile(node),
+      logFile: logFileOf(this.#context, node, this.#program.system),
     });
   }
 
   async ready(timeoutMs: number): Promise<void> {
-    await allServe([...this.#members.keys()], timeoutMs, {
-      system: this.#program.system,
-      processes: this.#context.processes,
-      signal: this.#context.signal,
-      logFile: (node) => this.#logFile(node),
-      serves: async (node) => {
-        await this.#observer(node).range('ready');
-        return true;
-      },
+    await allServe(this.#context, this.#program.system, timeoutMs, async (node) => {
+      await this.#observer(node).range('ready');
+      return true;
     });
     for (const node of this.#members.keys()) await this.beliefs(node);
   }
@@ -126,10 +120,6 @@ class EtcdCluster implements RunningSystem {
 
   #observer(node: string): Gateway {
     return this.#observers.get(this.#member(node).name) as Gateway;
-  }
-
-  #logFile(node: string): string {
-    return join(this.#context.directory, node, `${this.#program.system}.log`);
   }
 
   /**

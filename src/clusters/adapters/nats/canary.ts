@@ -2,9 +2,11 @@
  * A canary in JetStream: a stream that keeps the last message of one subject. The server that is asked passes reads and
  * writes to the stream's leader. So a read shows what the clients of that server get, and not what its own replica holds.
  */
+
 import { beforehand, type Functions, ok, Refused } from '../completion.ts';
 import { deadlineClient } from '../deadline-client.ts';
 import { Deadline } from '../patience.ts';
+import { Reconnecting } from '../reconnecting.ts';
 import type { SystemClient } from '../system.ts';
 import type { Destination } from '../tls.ts';
 import { JetStream } from './jetstream.ts';
@@ -17,11 +19,8 @@ const NO_SUCH_STREAM = 'JETSTREAM_10059';
 
 export function natsCanary(server: Destination & Login, timeoutMs: number): SystemClient {
   const deadline = new Deadline(timeoutMs);
-  let connection: Nats | null = null;
-  const connected = async (): Promise<JetStream> => {
-    if (connection?.isOpen !== true) connection = await beforehand(Nats.connect(server, deadline.left, server));
-    return new JetStream(connection);
-  };
+  const connection = new Reconnecting(() => beforehand(Nats.connect(server, deadline.left, server)));
+  const connected = async (): Promise<JetStream> => new JetStream(await connection.get());
   const functions: Functions = {
     read: async () => ok((await (await connected()).last(STREAM, SUBJECT))?.value ?? null),
     async write({ value }) {
@@ -29,7 +28,7 @@ export function natsCanary(server: Destination & Login, timeoutMs: number): Syst
       return ok();
     },
   };
-  return deadlineClient(functions, deadline, () => connection?.close());
+  return deadlineClient(functions, deadline, () => connection.close());
 }
 
 /** A stream that exists stays as it is. Throws Broken and Refused. */

@@ -2,12 +2,14 @@
  * The operations of JetStream's clients, by workload: acknowledged publishing to a replicated stream, and the last value
  * of each subject.
  */
+
 import type { Value } from '../../../base/core/index.ts';
 import type { Operation } from '../../../verdicts/workloads/index.ts';
 import { beforehand, type Functions, failed, ok, type Perform, Refused } from '../completion.ts';
 import { deadlineClient } from '../deadline-client.ts';
 import { jsonAnswer } from '../json-answer.ts';
-import { Deadline, type Patience } from '../patience.ts';
+import { Deadline } from '../patience.ts';
+import { Reconnecting } from '../reconnecting.ts';
 import type { ClientOptions, SystemClient } from '../system.ts';
 import type { Destination } from '../tls.ts';
 import { JetStream } from './jetstream.ts';
@@ -37,50 +39,27 @@ const WRONG_LAST_SEQUENCE = new Set(['JETSTREAM_10071', 'JETSTREAM_10164']);
 
 const json = (value: Value | undefined): string => JSON.stringify(value ?? null);
 
-class Connection {
-  readonly #address: Destination;
-  readonly #patience: Patience;
-  readonly #login: Login;
-  #nats: Nats | null = null;
-
-  constructor(address: Destination, patience: Patience, login: Login) {
-    this.#login = login;
-    this.#address = address;
-    this.#patience = patience;
-  }
-
-  async jetStream(): Promise<JetStream> {
-    if (this.#nats?.isOpen !== true) this.#nats = await beforehand(Nats.connect(this.#address, this.#patience, this.#login));
-    return new JetStream(this.#nats);
-  }
-
-  close(): void {
-    this.#nats?.close();
-  }
-}
-
-function sets(connection: Connection, { name, prefix }: Stream): Functions {
+function sets(connected: () => Promise<JetStream>, { name, prefix }: Stream): Functions {
   return {
-    add: async ({ value }) => ok(undefined, await (await connection.jetStream()).publish(`${prefix}${LOG}.add`, json(value))),
-    read: async () => ok((await (await connection.jetStream()).readAll(name)).map((payload) => jsonAnswer(payload))),
+    add: async ({ value }) => ok(undefined, await (await connected()).publish(`${prefix}${LOG}.add`, json(value))),
+    read: async () => ok((await (await connected()).readAll(name)).map((payload) => jsonAnswer(payload))),
   };
 }
 
-function registers(connection: Connection, { name, prefix }: Stream): Functions {
+function registers(connected: () => Promise<JetStream>, { name, prefix }: Stream): Functions {
   const subject = ({ key }: Operation): string => `${prefix}${REGISTERS}.${encodeURIComponent(String(key ?? null)).replaceAll('.', '%2E')}`;
   const read: Perform = async (operation) => {
-    const found = await (await connection.jetStream()).last(name, subject(operation));
+    const found = await (await connected()).last(name, subject(operation));
     return ok(found === null ? null : found.value, found?.seq);
   };
-  const write: Perform = async (operation) =>
-    ok(undefined, await (await connection.jetStream()).publish(subject(operation), json(operation.value)));
+  const write: Perform = async (operation) => ok(undefined, await (await connected()).publish(subject(operation), json(operation.value)));
   /**
    * If the comparison fails, the result has a code, because the client compared with a value from the leader of that
    * moment.
    */
   const cas: Perform = async (operation) => {
     const [expected, next] = operation.value as readonly [Value, Value];
-    const jetStream = await connection.jetStream();
+    const jetStream = await connected();
     const found = await beforehand(jetStream.last(name, subject(operation)));
     if (json(found?.value ?? null) !== json(expected)) return failed('MISMATCH');
     const headers = { 'Nats-Expected-Last-Subject-Sequence': String(found?.seq ?? 0) };
@@ -101,13 +80,14 @@ export function natsClient(
   login: Login = {},
 ): SystemClient {
   const deadline = new Deadline(timeoutMs);
-  const connection = new Connection(address, deadline.left, login);
+  const connection = new Reconnecting(() => beforehand(Nats.connect(address, deadline.left, login)));
+  const connected = async (): Promise<JetStream> => new JetStream(await connection.get());
   const collections: { readonly [workload: string]: Functions } = {
-    set: sets(connection, stream),
-    'set-full': sets(connection, stream),
-    replication: sets(connection, stream),
-    'unique-ids': { generate: async () => ok(await (await connection.jetStream()).publish(`${stream.prefix}${LOG}.id`, 'null')) },
+    set: sets(connected, stream),
+    'set-full': sets(connected, stream),
+    replication: sets(connected, stream),
+    'unique-ids': { generate: async () => ok(await (await connected()).publish(`${stream.prefix}${LOG}.id`, 'null')) },
   };
-  const functions = collections[workload] ?? registers(connection, stream);
+  const functions = collections[workload] ?? registers(connected, stream);
   return deadlineClient(functions, deadline, () => connection.close());
 }

@@ -5,10 +5,9 @@
 import type { Value } from '../../../base/core/index.ts';
 import { Broken, Refused } from '../completion.ts';
 import { refusal } from '../definite-codes.ts';
-import { jsonAnswer } from '../json-answer.ts';
+import { type Json, jsonAnswer, object } from '../json-answer.ts';
 import type { Message, Nats } from './protocol.ts';
 
-type Json = { readonly [field: string]: unknown };
 const BATCH = 1000;
 /**
  * A leader that cannot read its store gives this answer too. In that case the other replicas may have accepted the
@@ -16,8 +15,6 @@ const BATCH = 1000;
  */
 const NOTHING_FOUND = 'wrong last sequence: 0';
 const NOT_FOUND = 10_037;
-
-const object = (value: unknown): Json => (value !== null && typeof value === 'object' ? (value as Json) : {});
 
 function answerOf({ payload }: Message): Json {
   const json = object(jsonAnswer(payload));

@@ -11,7 +11,7 @@ import type { Address } from '../../nemesis/index.ts';
 import { knownNode } from '../known-node.ts';
 import { hostPort, LinkBook, loopback } from '../link-book.ts';
 import { always } from '../patience.ts';
-import { allServe, waitUntil } from '../readiness.ts';
+import { allServe, logFileOf, waitUntil } from '../readiness.ts';
 import type { ClientOptions, ObservedBelief, RunningSystem, StartContext, SystemClient } from '../system.ts';
 import { versionOf } from '../version.ts';
 import { makeStream, natsClient, STREAM } from './client.ts';
@@ -60,7 +60,7 @@ class NatsCluster implements RunningSystem {
       command: this.#context.binary('nats-server'),
       args: ['-c', join(directory, 'nats.conf')],
       cwd: directory,
-      logFile: this.#logFile(node),
+      logFile: logFileOf(this.#context, node, 'nats'),
     });
   }
 
@@ -68,13 +68,7 @@ class NatsCluster implements RunningSystem {
     const deadline = performance.now() + timeoutMs;
     const nodes = [...this.#places.keys()];
     const wait = (serves: (node: string) => Promise<boolean>): Promise<void> =>
-      allServe(nodes, Math.max(1, deadline - performance.now()), {
-        system: 'nats',
-        processes: this.#context.processes,
-        signal: this.#context.signal,
-        logFile: (node) => this.#logFile(node),
-        serves,
-      });
+      allServe(this.#context, 'nats', Math.max(1, deadline - performance.now()), serves);
     await wait((node) => (this.#monitors.get(node) as Monitor).healthy());
     if (!(await waitUntil(() => this.#makeStream(), Math.max(1, deadline - performance.now()), this.#context.signal)))
       throw new LightconeError('LC_ENVIRONMENT', 'nats: the stream could not be made in time', { nodes });
@@ -148,10 +142,6 @@ cluster {
 
   #kept(node: string): string {
     return join(this.#context.directory, node, 'store-at-start');
-  }
-
-  #logFile(node: string): string {
-    return join(this.#context.directory, node, 'nats.log');
   }
 }
 

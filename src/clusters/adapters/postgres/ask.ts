@@ -1,6 +1,6 @@
 /** Questions to one PostgreSQL server, on a connection of their own, for observers. */
 
-import { completionOf } from '../completion.ts';
+import { failureCode } from '../completion.ts';
 import { Deadline, type Patience } from '../patience.ts';
 import type { Destination } from '../tls.ts';
 import type { Login } from './login.ts';
@@ -40,7 +40,7 @@ export async function openPostgres(address: Destination, login: Login, patience:
 /** Describes an error of a session, or of parsing its JSON. Throws any other error again. */
 export function postgresFailure(error: unknown): PostgresFailure {
   if (error instanceof SyntaxError) return { code: 'NOT_POSTGRES', message: '' };
-  return { code: completionOf(error, true).code ?? 'ERROR', message: (error as Error).message };
+  return { code: failureCode(error), message: (error as Error).message };
 }
 
 /** Does the work on one connection. `timeoutMs` is for all of it, including the login. */

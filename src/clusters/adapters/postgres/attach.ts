@@ -2,11 +2,12 @@
  * Attaches to running PostgreSQL servers, one of which is the primary. The run's tables are in a schema of their own,
  * and are deleted with it. Lightcone logs in as the given user, so it sees only what every user may see.
  */
+
 import { LightconeError } from '../../../base/core/index.ts';
 import { AttachedNodes } from '../attached-nodes.ts';
-import { Broken, quietly, Refused } from '../completion.ts';
-import { hostPort } from '../link-book.ts';
+import { quietly } from '../completion.ts';
 import { always } from '../patience.ts';
+import { Reconnecting } from '../reconnecting.ts';
 import type { AttachContext, AttachedSystem, Endpoint, ObservedBelief } from '../system.ts';
 import { postgresClient } from './client.ts';
 import type { Login } from './login.ts';
@@ -17,42 +18,18 @@ const OBSERVE_MS = 2000;
 const ROLE = `SELECT pg_is_in_recovery(),
   pg_wal_lsn_diff(CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END, '0/0')`;
 
-class Observers {
-  readonly #nodes: AttachedNodes;
-  readonly #login: Login;
-  readonly #known = new Map<string, Postgres>();
-
-  constructor(nodes: AttachedNodes, login: Login) {
-    this.#nodes = nodes;
-    this.#login = login;
-  }
-
-  async of(node: string): Promise<Postgres> {
-    const known = this.#known.get(node);
-    if (known?.isOpen === true) return known;
-    const opened = await Postgres.connect(this.#nodes.endpoint(node), always(OBSERVE_MS), this.#login);
-    this.#known.set(node, opened);
-    return opened;
-  }
-
-  /** The server that accepts writes. Throws LC_ENVIRONMENT. */
-  async primary(): Promise<Postgres> {
-    let reason = 'none of them takes writes';
-    for (const node of this.#nodes.names) {
-      try {
-        const server = await this.of(node);
-        if (await server.takesWrites()) return server;
-      } catch (error) {
-        if (!(error instanceof Broken || error instanceof Refused)) throw error;
-        reason = `${node} at ${hostPort(this.#nodes.endpoint(node))} says ${error.code}`;
-      }
+/** The server that accepts writes. Throws LC_ENVIRONMENT. */
+async function findPrimary(nodes: AttachedNodes, observers: Reconnecting<Postgres, string>): Promise<Postgres> {
+  let reason = 'none of them takes writes';
+  for (const node of nodes.names) {
+    try {
+      const server = await observers.get(node);
+      if (await server.takesWrites()) return server;
+    } catch (error) {
+      reason = nodes.describeFailure(node, error);
     }
-    throw new LightconeError('LC_ENVIRONMENT', `postgres: it cannot be attached to: ${reason}`, {});
   }
-
-  close(): void {
-    for (const server of this.#known.values()) server.close();
-  }
+  throw new LightconeError('LC_ENVIRONMENT', `postgres: it cannot be attached to: ${reason}`, {});
 }
 
 export async function attachPostgres(context: AttachContext): Promise<AttachedSystem> {
@@ -62,8 +39,8 @@ export async function attachPostgres(context: AttachContext): Promise<AttachedSy
   const named = context.endpoints.find((one) => one.database !== undefined)?.database;
   const database = named ?? (typeof context.settings.database === 'string' ? context.settings.database : 'postgres');
   const login: Login = { user, database, schema, ...(password === undefined ? {} : { password }) };
-  const observers = new Observers(nodes, login);
-  const primary = await observers.primary();
+  const observers = new Reconnecting((node: string) => Postgres.connect(nodes.endpoint(node), always(OBSERVE_MS), login));
+  const primary = await findPrimary(nodes, observers);
   const { rows } = await primary.query('SHOW server_version');
   await primary.query(`BEGIN; CREATE SCHEMA ${schema}; ${SCHEMA}; COMMIT`);
   return {
@@ -73,9 +50,10 @@ export async function attachPostgres(context: AttachContext): Promise<AttachedSy
       const routes = await Promise.all([options.node, ...others].map((node) => nodes.way(options, nodes.endpoint(node))));
       return postgresClient(routes, options, context.settings, login);
     },
-    ready: (timeoutMs) => nodes.allServe(timeoutMs, async (node) => (await (await observers.of(node)).query('SELECT 1')).rows.length === 1),
+    ready: (timeoutMs) =>
+      nodes.allServe(timeoutMs, async (node) => (await (await observers.get(node)).query('SELECT 1')).rows.length === 1),
     async beliefs(node): Promise<readonly ObservedBelief[]> {
-      const answer = await quietly(observers.of(node).then((observer) => observer.query(ROLE)));
+      const answer = await quietly(observers.get(node).then((observer) => observer.query(ROLE)));
       if (answer === null) return [];
       const [recovering, position] = answer.rows[0] ?? [];
       return [
@@ -85,9 +63,9 @@ export async function attachPostgres(context: AttachContext): Promise<AttachedSy
     },
     async detach() {
       try {
-        await (await observers.primary()).query(`DROP SCHEMA IF EXISTS ${schema} CASCADE`);
+        await (await findPrimary(nodes, observers)).query(`DROP SCHEMA IF EXISTS ${schema} CASCADE`);
       } finally {
-        observers.close();
+        observers.closeAll();
       }
     },
   };

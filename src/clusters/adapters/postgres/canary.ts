@@ -2,10 +2,12 @@
  * The canary's row in PostgreSQL. Every name is qualified and no setting outlives its transaction, so it works through a
  * pooler in transaction mode.
  */
+
 import type { CanaryServer } from '../canary.ts';
 import { beforehand, type Functions, ok, Refused } from '../completion.ts';
 import { deadlineClient } from '../deadline-client.ts';
 import { always, Deadline } from '../patience.ts';
+import { Reconnecting } from '../reconnecting.ts';
 import type { SystemClient } from '../system.ts';
 import type { Login } from './login.ts';
 import { identifier, Postgres, readCommitted } from './protocol.ts';
@@ -35,11 +37,8 @@ const WRITES_PER_SPACE_CHECK = 5;
 
 export function postgresCanary(server: CanaryServer, timeoutMs: number): SystemClient {
   const deadline = new Deadline(timeoutMs);
-  let connection: Postgres | null = null;
-  const query = async (text: string): ReturnType<Postgres['query']> => {
-    if (connection?.isOpen !== true) connection = await Postgres.connect(server, deadline.left, loginOf(server));
-    return await connection.query(limited(text, timeoutMs));
-  };
+  const connection = new Reconnecting(() => Postgres.connect(server, deadline.left, loginOf(server)));
+  const query = async (text: string): ReturnType<Postgres['query']> => await (await connection.get()).query(limited(text, timeoutMs));
   let writes = 0;
   /** After a failure the count stays, so that each write checks again. Other refusals, such as `temp_file_limit`, say nothing. */
   const checkSpace = async (): Promise<void> => {
@@ -60,7 +59,7 @@ export function postgresCanary(server: CanaryServer, timeoutMs: number): SystemC
       return ok();
     },
   };
-  return deadlineClient(functions, deadline, () => connection?.close());
+  return deadlineClient(functions, deadline, () => connection.close());
 }
 
 /** Creates only what is missing: `CREATE SCHEMA IF NOT EXISTS` needs a privilege on the database even if the schema exists. */

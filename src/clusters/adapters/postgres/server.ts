@@ -3,7 +3,8 @@
  * link), so that every pair can be cut. Promotion and re-cloning are actions of an operator, because PostgreSQL decides
  * neither by itself. initdb creates the first node. A node without data clones itself from the current primary.
  */
-import { access, appendFile, chmod, chown, mkdir, rm, stat, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { appendFile, chmod, chown, mkdir, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { getOrCreate, LightconeError } from '../../../base/core/index.ts';
 import { type Address, ProcessClock } from '../../nemesis/index.ts';
@@ -12,7 +13,8 @@ import { knownNode } from '../known-node.ts';
 import { LinkBook } from '../link-book.ts';
 import { causeInLog } from '../log-cause.ts';
 import { always } from '../patience.ts';
-import { allServe, waitUntil } from '../readiness.ts';
+import { allServe, logFileOf, waitUntil } from '../readiness.ts';
+import { Reconnecting } from '../reconnecting.ts';
 import { flagSetting } from '../settings.ts';
 import type { ClientOptions, ObservedBelief, RunningSystem, StartContext, SystemClient } from '../system.ts';
 import { beliefsOf } from './beliefs.ts';
@@ -32,18 +34,12 @@ const STOP_MS = 5000;
 const CLOCK_MS = 3000;
 const CLOCK_WAIT_MS = 5000;
 
-const exists = (path: string): Promise<boolean> =>
-  access(path).then(
-    () => true,
-    () => false,
-  );
-
 export class PostgresCluster implements RunningSystem {
   readonly version: string;
   readonly #context: StartContext;
   readonly #servers: ReadonlyMap<string, Address>;
   readonly #book: LinkBook;
-  readonly #observers = new Map<string, Postgres>();
+  readonly #observers = new Reconnecting((node: string) => Postgres.connect(this.#server(node), always(OBSERVE_MS)));
   readonly #clocks = new Map<string, ProcessClock>();
 
   constructor(context: StartContext, version: string, servers: ReadonlyMap<string, Address>) {
@@ -70,10 +66,12 @@ export class PostgresCluster implements RunningSystem {
     await appendFile(join(this.#data(first), 'postgresql.conf'), configuration(this.#context));
     if (this.#context.links.oneAddress === true) await appendFile(join(this.#data(first), 'pg_hba.conf'), otherNetworks);
     await this.#run(first);
+    if (!(await waitUntil(async () => (await this.#observers.get(first)).isOpen, CLONE_MS, this.#context.signal))) {
+      const cause = await causeInLog(logFileOf(this.#context, first, 'postgres'));
+      throw new LightconeError('LC_ENVIRONMENT', `postgres: ${first} does not serve${cause}`, { node: first });
+    }
     // The tables exist before anybody can wait for a standby that is not there yet.
-    await this.#served(first, async (observer) => {
-      await observer.query(`SET synchronous_commit = local; BEGIN; ${SCHEMA}; COMMIT`);
-    });
+    await (await this.#observers.get(first)).query(`SET synchronous_commit = local; BEGIN; ${SCHEMA}; COMMIT`);
     await Promise.all(others.map((node) => this.startNode(node)));
   }
 
@@ -85,28 +83,24 @@ export class PostgresCluster implements RunningSystem {
   }
 
   async startNode(node: string): Promise<void> {
-    if (!(await exists(join(this.#data(node), 'PG_VERSION')))) await this.#clone(node);
+    if (!existsSync(join(this.#data(node), 'PG_VERSION'))) await this.#clone(node);
     await rm(join(this.#data(node), 'postmaster.pid'), { force: true });
     await this.#run(node);
   }
 
   async ready(timeoutMs: number): Promise<void> {
-    await allServe([...this.#servers.keys()], timeoutMs, {
-      system: 'postgres',
-      processes: this.#context.processes,
-      signal: this.#context.signal,
-      logFile: (node) => this.#logFile(node),
-      serves: async (node) => {
-        const recovering = (await (await this.#observer(node)).query('SELECT pg_is_in_recovery()')).rows[0]?.[0] === 't';
-        if (!recovering) return true;
-        return (await (await this.#observer(node)).query("SELECT 1 FROM pg_stat_wal_receiver WHERE status = 'streaming'")).rows.length > 0;
-      },
+    await allServe(this.#context, 'postgres', timeoutMs, async (node) => {
+      const recovering = (await (await this.#observers.get(node)).query('SELECT pg_is_in_recovery()')).rows[0]?.[0] === 't';
+      if (!recovering) return true;
+      return (
+        (await (await this.#observers.get(node)).query("SELECT 1 FROM pg_stat_wal_receiver WHERE status = 'streaming'")).rows.length > 0
+      );
     });
   }
 
   async beliefs(node: string): Promise<readonly ObservedBelief[]> {
     try {
-      return await beliefsOf(node, await this.#observer(node), async (port) => await this.#nodeBehind(node, port));
+      return await beliefsOf(node, await this.#observers.get(node), async (port) => await this.#nodeBehind(node, port));
     } catch (error) {
       completionOf(error, true);
       return [];
@@ -123,7 +117,7 @@ export class PostgresCluster implements RunningSystem {
       throw new LightconeError('LC_FAULT_UNSUPPORTED', 'postgres: clocks jump only where `settings.ownClock` is true', { node });
     clock.jump(byMs);
     const aheadMs = async (): Promise<number> => {
-      const { rows } = await (await this.#observer(node)).query('SELECT extract(epoch FROM clock_timestamp())');
+      const { rows } = await (await this.#observers.get(node)).query('SELECT extract(epoch FROM clock_timestamp())');
       return Number(rows[0]?.[0]) * 1000 - Date.now();
     };
     if (!(await waitUntil(async () => Math.abs((await aheadMs()) - clock.offsetMs) < CLOCK_MS, CLOCK_WAIT_MS, this.#context.signal)))
@@ -137,7 +131,7 @@ export class PostgresCluster implements RunningSystem {
   readonly actions = {
     /** Makes the node a primary. Reachable standbys then follow it. The old primary is not informed. */
     promote: async (node: string): Promise<void> => {
-      await (await this.#observer(node)).query('SELECT pg_promote(true, 10)');
+      await (await this.#observers.get(node)).query('SELECT pg_promote(true, 10)');
       for (const other of this.#servers.keys()) if (other !== node) await this.#follow(other, node);
     },
     /** Replaces `node`: of the other servers, the one that has received most becomes a primary. */
@@ -145,7 +139,7 @@ export class PostgresCluster implements RunningSystem {
       const others = [...this.#servers.keys()].filter((other) => other !== node);
       const received = await Promise.all(
         others.map(async (other) => {
-          const { rows } = await (await this.#observer(other)).query("SELECT pg_wal_lsn_diff(pg_last_wal_receive_lsn(), '0/0')");
+          const { rows } = await (await this.#observers.get(other)).query("SELECT pg_wal_lsn_diff(pg_last_wal_receive_lsn(), '0/0')");
           return { other, bytes: Number(rows[0]?.[0] ?? -1) };
         }),
       );
@@ -160,7 +154,7 @@ export class PostgresCluster implements RunningSystem {
     },
     /** The standby continues to receive data, but shows nothing new. */
     'pause-replay': async (node: string): Promise<void> => {
-      const observer = await this.#observer(node);
+      const observer = await this.#observers.get(node);
       await observer.query('SELECT pg_wal_replay_pause()');
       const stands = async (): Promise<boolean> =>
         (await observer.query('SELECT pg_get_wal_replay_pause_state()')).rows[0]?.[0] === 'paused';
@@ -168,11 +162,11 @@ export class PostgresCluster implements RunningSystem {
         throw new LightconeError('LC_ENVIRONMENT', `postgres: the replay of ${node} did not pause`, { node });
     },
     'resume-replay': async (node: string): Promise<void> => {
-      await (await this.#observer(node)).query('SELECT pg_wal_replay_resume()');
+      await (await this.#observers.get(node)).query('SELECT pg_wal_replay_resume()');
     },
     /** Ends the wait of commits for a standby. They succeed with a warning. */
     'cancel-waits': async (node: string): Promise<void> => {
-      await (await this.#observer(node)).query("SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'");
+      await (await this.#observers.get(node)).query("SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'");
     },
   };
 
@@ -182,13 +176,13 @@ export class PostgresCluster implements RunningSystem {
 
   /** Sends SIGINT, because SIGTERM would wait for the clients to disconnect. */
   async #end(node: string): Promise<void> {
-    this.#observers.get(node)?.close();
+    this.#observers.close(node);
     await this.#context.processes.stop(node, STOP_MS, 'SIGINT');
   }
 
   async #follow(node: string, primary: string): Promise<void> {
     try {
-      const observer = await this.#observer(node);
+      const observer = await this.#observers.get(node);
       if ((await observer.query('SELECT pg_is_in_recovery()')).rows[0]?.[0] !== 't') return;
       await observer.query(`ALTER SYSTEM SET primary_conninfo = ${literal(await this.#conninfo(node, primary))}`);
       await observer.query('SELECT pg_reload_conf()');
@@ -269,10 +263,6 @@ export class PostgresCluster implements RunningSystem {
     return join(this.#context.directory, node, 'data');
   }
 
-  #logFile(node: string): string {
-    return join(this.#context.directory, node, 'postgres.log');
-  }
-
   /** PostgreSQL refuses to run as root. Its user therefore owns the node's folder, and may enter the run's folder. */
   async #directory(node: string): Promise<void> {
     const directory = join(this.#context.directory, node);
@@ -297,11 +287,11 @@ export class PostgresCluster implements RunningSystem {
 
   async #run(node: string): Promise<void> {
     const { port } = this.#server(node);
-    await this.#spawn(node, 'postgres', ['-D', this.#data(node), '-p', String(port)], this.#logFile(node));
+    await this.#spawn(node, 'postgres', ['-D', this.#data(node), '-p', String(port)], logFileOf(this.#context, node, 'postgres'));
   }
 
   async #tool(node: string, command: string, args: readonly string[]): Promise<void> {
-    const logFile = join(this.#context.directory, node, `${command}.log`);
+    const logFile = logFileOf(this.#context, node, command);
     const { exited } = await this.#spawn(`${node}/${command}`, command, args, logFile);
     const { code } = await exited;
     if (code === 0) return;
@@ -314,19 +304,5 @@ export class PostgresCluster implements RunningSystem {
     const cwd = join(this.#context.directory, owner.split('/')[0] as string);
     const env = command === 'postgres' ? this.#clockOf(owner) : {};
     return this.#context.processes.spawn({ owner, command: this.#context.binary(command), args, cwd, user: USER, logFile, env });
-  }
-
-  async #observer(node: string): Promise<Postgres> {
-    const known = this.#observers.get(node);
-    if (known?.isOpen === true) return known;
-    const observer = await Postgres.connect(this.#server(node), always(OBSERVE_MS));
-    this.#observers.set(node, observer);
-    return observer;
-  }
-
-  async #served(node: string, then: (observer: Postgres) => Promise<void>): Promise<void> {
-    const { signal } = this.#context;
-    if (await waitUntil(async () => (await this.#observer(node)).isOpen, CLONE_MS, signal)) return await then(await this.#observer(node));
-    throw new LightconeError('LC_ENVIRONMENT', `postgres: ${node} does not serve${await causeInLog(this.#logFile(node))}`, { node });
   }
 }

@@ -2,14 +2,13 @@
 import type { Address } from '../../nemesis/index.ts';
 import { codeOf, completionOf, Refused } from '../completion.ts';
 import { HttpExchange } from '../http-exchange.ts';
-import { jsonAnswer } from '../json-answer.ts';
+import { type Json, jsonAnswer } from '../json-answer.ts';
 import { always } from '../patience.ts';
 import type { ObservedBelief } from '../system.ts';
 
 const CREDENTIALS = `Basic ${Buffer.from('guest:guest').toString('base64')}`;
 const VHOST = encodeURIComponent('/');
 
-type Json = { readonly [field: string]: unknown };
 interface Queue {
   readonly node?: string;
   readonly leader?: string;

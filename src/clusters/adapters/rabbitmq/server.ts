@@ -10,7 +10,7 @@ import type { Address } from '../../nemesis/index.ts';
 import { knownNode } from '../known-node.ts';
 import { LinkBook } from '../link-book.ts';
 import { always } from '../patience.ts';
-import { allServe, waitUntil } from '../readiness.ts';
+import { allServe, logFileOf, waitUntil } from '../readiness.ts';
 import { choiceSetting, numberSetting } from '../settings.ts';
 import type { ClientOptions, ObservedBelief, RunningSystem, StartContext, SystemClient } from '../system.ts';
 import { Amqp } from './amqp.ts';
@@ -57,11 +57,8 @@ export class RabbitCluster implements RunningSystem {
     const [first, ...others] = [...this.#places.keys()] as [string, ...string[]];
     for (const node of this.#places.keys()) await this.#openMapper(node);
     await this.startNode(first);
-    await allServe(
-      [first],
-      FIRST_MS,
-      this.#readiness(async (node) => (await this.#management(node).running()).includes(node)),
-    );
+    const isRunning = async (node: string): Promise<boolean> => (await this.#management(node).running()).includes(node);
+    await allServe(this.#context, 'rabbitmq', FIRST_MS, isRunning, { nodes: [first] });
     this.version = await this.#management(first).version();
     await Promise.all(others.map((node) => this.startNode(node)));
   }
@@ -83,7 +80,7 @@ export class RabbitCluster implements RunningSystem {
       args: [],
       cwd: directory,
       env: environment(place, directory, numberSetting(settings, 'netTickSeconds', 4)),
-      logFile: this.#logFile(node),
+      logFile: logFileOf(this.#context, node, 'rabbitmq'),
     });
   }
 
@@ -92,17 +89,10 @@ export class RabbitCluster implements RunningSystem {
     const nodes = [...this.#places.keys()];
     const deadline = performance.now() + timeoutMs;
     const left = (): number => Math.max(1, deadline - performance.now());
-    await allServe(
-      nodes,
-      left(),
-      this.#readiness(async (node) => (await this.#management(node).running()).length === nodes.length),
-    );
+    const wait = (serves: (node: string) => Promise<boolean>): Promise<void> => allServe(this.#context, 'rabbitmq', left(), serves);
+    await wait(async (node) => (await this.#management(node).running()).length === nodes.length);
     await this.#declare(Math.min(left(), DECLARE_MS));
-    await allServe(
-      nodes,
-      left(),
-      this.#readiness(async (node) => (await this.#management(node).queue(QUEUE))?.replicas === nodes.length),
-    );
+    await wait(async (node) => (await this.#management(node).queue(QUEUE))?.replicas === nodes.length);
   }
 
   async beliefs(node: string): Promise<readonly ObservedBelief[]> {
@@ -156,20 +146,11 @@ export class RabbitCluster implements RunningSystem {
     await mapper.listen();
   }
 
-  #readiness(serves: (node: string) => Promise<boolean>) {
-    const { processes, signal } = this.#context;
-    return { system: 'rabbitmq', processes, signal, logFile: (node: string) => this.#logFile(node), serves };
-  }
-
   #management(node: string): Management {
     return this.#managements.get(this.#place(node).name) as Management;
   }
 
   #place(node: string): Place {
     return knownNode('rabbitmq', this.#places, node);
-  }
-
-  #logFile(node: string): string {
-    return join(this.#context.directory, node, 'rabbitmq.log');
   }
 }

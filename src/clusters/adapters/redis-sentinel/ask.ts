@@ -1,6 +1,6 @@
 /** One question to one Redis server or sentinel, on a connection of its own, for observers. */
 
-import { completionOf } from '../completion.ts';
+import { failureCode } from '../completion.ts';
 import { Deadline } from '../patience.ts';
 import type { Destination } from '../tls.ts';
 import { fieldsOf, type Login, Redis } from './resp.ts';
@@ -22,6 +22,6 @@ export async function askRedis(
       redis.close();
     }
   } catch (error) {
-    return completionOf(error, true).code ?? 'ERROR';
+    return failureCode(error);
   }
 }

@@ -5,7 +5,7 @@
  */
 import { LightconeError } from '../../../base/core/index.ts';
 import { AttachedNodes } from '../attached-nodes.ts';
-import { Broken, quietly, Refused } from '../completion.ts';
+import { quietly, Refused } from '../completion.ts';
 import { hostPort } from '../link-book.ts';
 import { always } from '../patience.ts';
 import type { AttachContext, AttachedSystem, ObservedBelief } from '../system.ts';
@@ -41,8 +41,7 @@ async function primaryName(nodes: AttachedNodes, login: Login, wanted: unknown):
     const masters = await asked(nodes.endpoint(node), login, 'SENTINEL', 'MASTERS');
     names = (Array.isArray(masters) ? masters : []).map((master: Reply) => fieldsOf(master).name ?? '');
   } catch (error) {
-    if (!(error instanceof Broken || error instanceof Refused)) throw error;
-    throw new LightconeError('LC_ENVIRONMENT', `redis-sentinel: it cannot be attached to: ${node} at ${at} says ${error.code}`, { node });
+    throw nodes.attachError(node, error);
   }
   const name = wanted ?? (names.length === 1 ? names[0] : undefined);
   if (typeof name === 'string' && names.includes(name)) return name;

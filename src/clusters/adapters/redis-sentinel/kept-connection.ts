@@ -1,5 +1,5 @@
 /** A connection to one Redis server or Sentinel for an observer's repeated commands. It does not keep the process alive. */
-import { Broken, completionOf, Refused } from '../completion.ts';
+import { Broken, failureCode, Refused } from '../completion.ts';
 import { Deadline } from '../patience.ts';
 import type { Destination } from '../tls.ts';
 import { type Login, Redis, type Reply } from './resp.ts';
@@ -12,7 +12,7 @@ function codeOf(error: unknown): string {
   if (error instanceof Refused && error.message.includes('max number of clients')) return 'MAX_CLIENTS';
   if (error instanceof Refused && error.message.includes('invalid password')) return 'WRONGPASS';
   if (error instanceof Refused && error.message.includes('unknown command')) return 'UNKNOWN_COMMAND';
-  return completionOf(error, true).code ?? 'ERROR';
+  return failureCode(error);
 }
 
 export class RedisConnection {

@@ -2,9 +2,11 @@
  * The beliefs of a node. Its server reports its role and position, and its sentinel the primary and the configuration
  * epoch. After a partition, the sentinels of the two halves disagree about exactly these.
  */
+
 import type { Address } from '../../nemesis/index.ts';
 import { quietly } from '../completion.ts';
 import { always } from '../patience.ts';
+import { Reconnecting } from '../reconnecting.ts';
 import type { ObservedBelief } from '../system.ts';
 import { PRIMARY } from './client.ts';
 import { fieldsOf, Redis } from './resp.ts';
@@ -12,18 +14,17 @@ import { fieldsOf, Redis } from './resp.ts';
 const OBSERVE_MS = 1000;
 
 export class Observer {
-  readonly #addresses: { readonly server: Address; readonly sentinel: Address };
   readonly #node: string;
   readonly #nodeOf: (announcedPort: number) => string | null;
   /** The last epoch in which the node's sentinel took it for the primary. Servers do not know epochs. */
   #ledIn: number | null = null;
-  readonly #connections = new Map<'server' | 'sentinel', Redis>();
+  readonly #connections: Reconnecting<Redis, 'server' | 'sentinel'>;
 
   constructor(
     place: { readonly name: string; readonly server: Address; readonly sentinel: Address },
     nodeOf: (announcedPort: number) => string | null,
   ) {
-    this.#addresses = place;
+    this.#connections = new Reconnecting((kind) => Redis.connect(place[kind], always(OBSERVE_MS)));
     this.#node = place.name;
     this.#nodeOf = nodeOf;
   }
@@ -66,26 +67,18 @@ export class Observer {
   }
 
   async failover(): Promise<void> {
-    await (await this.#connected('sentinel')).command('SENTINEL', 'FAILOVER', PRIMARY);
+    await (await this.#connections.get('sentinel')).command('SENTINEL', 'FAILOVER', PRIMARY);
   }
 
   close(): void {
-    for (const connection of this.#connections.values()) connection.close();
+    this.#connections.closeAll();
   }
 
   async #replication(): Promise<{ readonly [name: string]: string }> {
-    return fieldsOf(await (await this.#connected('server')).command('INFO', 'replication'));
+    return fieldsOf(await (await this.#connections.get('server')).command('INFO', 'replication'));
   }
 
   async #primary(): Promise<{ readonly [name: string]: string }> {
-    return fieldsOf(await (await this.#connected('sentinel')).command('SENTINEL', 'MASTER', PRIMARY));
-  }
-
-  async #connected(kind: 'server' | 'sentinel'): Promise<Redis> {
-    const known = this.#connections.get(kind);
-    if (known?.isOpen === true) return known;
-    const connection = await Redis.connect(this.#addresses[kind], always(OBSERVE_MS));
-    this.#connections.set(kind, connection);
-    return connection;
+    return fieldsOf(await (await this.#connections.get('sentinel')).command('SENTINEL', 'MASTER', PRIMARY));
   }
 }

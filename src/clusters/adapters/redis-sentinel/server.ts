@@ -3,7 +3,8 @@
  * which identifies its source by the owner of the socket. Lightcone writes the configurations only once. Redis and
  * Sentinel rewrite them, and use their own versions after a restart.
  */
-import { access, mkdir, rm, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Address } from '../../nemesis/index.ts';
 import { knownNode } from '../known-node.ts';
@@ -85,13 +86,8 @@ class SentinelCluster implements RunningSystem {
 
   async ready(timeoutMs: number): Promise<void> {
     const others = this.#places.size - 1;
-    await allServe([...this.#places.keys()], timeoutMs, {
-      system: 'redis-sentinel',
-      processes: this.#context.processes,
-      signal: this.#context.signal,
-      logFile: (node) => join(this.#context.directory, node, 'redis.log'),
-      serves: (node) => (this.#observers.get(node) as Observer).agrees(others),
-    });
+    const agrees = (node: string): Promise<boolean> => (this.#observers.get(node) as Observer).agrees(others);
+    await allServe(this.#context, 'redis-sentinel', timeoutMs, agrees, { program: 'redis' });
   }
 
   async beliefs(node: string): Promise<readonly ObservedBelief[]> {
@@ -140,11 +136,7 @@ class SentinelCluster implements RunningSystem {
   }
 
   async #writeOnce(path: string, config: readonly (readonly (string | number)[])[]): Promise<void> {
-    const there = await access(path).then(
-      () => true,
-      () => false,
-    );
-    if (!there) await writeFile(path, `${config.map((line) => line.join(' ')).join('\n')}\n`);
+    if (!existsSync(path)) await writeFile(path, `${config.map((line) => line.join(' ')).join('\n')}\n`);
   }
 
   #serverConfig(node: string, directory: string): (readonly (string | number)[])[] {

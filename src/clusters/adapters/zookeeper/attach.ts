@@ -4,8 +4,6 @@
  */
 import { LightconeError } from '../../../base/core/index.ts';
 import { AttachedNodes } from '../attached-nodes.ts';
-import { Broken, Refused } from '../completion.ts';
-import { hostPort } from '../link-book.ts';
 import { always } from '../patience.ts';
 import type { AttachContext, AttachedSystem } from '../system.ts';
 import { beliefsOf, modeOf } from './beliefs.ts';
@@ -35,11 +33,7 @@ export async function attachZooKeeper(context: AttachContext): Promise<AttachedS
     });
     await within(root, makeFolders);
   } catch (error) {
-    if (!(error instanceof Broken || error instanceof Refused)) throw error;
-    const at = hostPort(nodes.endpoint(first));
-    throw new LightconeError('LC_ENVIRONMENT', `zookeeper: it cannot be attached to: ${first} at ${at} says ${error.code}`, {
-      node: first,
-    });
+    throw nodes.attachError(first, error);
   }
   return {
     // The protocol does not say it, and the command that does is seldom allowed.

@@ -1,6 +1,6 @@
 /** The beliefs of a ZooKeeper server (`srvr`): its mode and its last transaction, whose upper half is the epoch. */
 
-import { completionOf, quietly } from '../completion.ts';
+import { failureCode, quietly } from '../completion.ts';
 import type { ObservedBelief } from '../system.ts';
 import type { Destination } from '../tls.ts';
 import { Wire } from '../wire.ts';
@@ -43,7 +43,7 @@ export async function askZooKeeper(
     });
     return { mode: SERVED.exec(text)?.[1] ?? null, zxid: zxidIn(text) ?? 0, peer };
   } catch (error) {
-    return completionOf(error, true).code ?? 'ERROR';
+    return failureCode(error);
   }
 }
 

@@ -3,12 +3,14 @@
  * own state, which may be old. With the scenario's `readMode` `sync`, the server first catches up (ZooKeeper's manual,
  * consistency guarantees).
  */
+
 import type { Value } from '../../../base/core/index.ts';
 import type { Operation } from '../../../verdicts/workloads/index.ts';
 import { beforehand, type Functions, failed, ok, type Perform, Refused } from '../completion.ts';
 import { deadlineClient } from '../deadline-client.ts';
 import { jsonAnswer } from '../json-answer.ts';
 import { Deadline, type Patience } from '../patience.ts';
+import { Reconnecting } from '../reconnecting.ts';
 import { choiceSetting, numberSetting, type Settings } from '../settings.ts';
 import type { ClientOptions, SystemClient } from '../system.ts';
 import type { Destination } from '../tls.ts';
@@ -42,25 +44,17 @@ async function unlessAbsent<T, U>(ask: Promise<T>, otherwise: U): Promise<T | U>
 }
 
 class Connection {
-  readonly #address: Destination;
-  readonly #patience: Patience;
-  readonly #sessionMs: number;
+  readonly #session: Reconnecting<ZooKeeper>;
   readonly #syncs: boolean;
-  readonly #chroot: string;
-  #session: ZooKeeper | null = null;
 
   constructor(address: Destination, patience: Patience, settings: Settings, chroot: string) {
-    this.#chroot = chroot;
-    this.#address = address;
-    this.#patience = patience;
-    this.#sessionMs = numberSetting(settings, 'sessionMs', 6000);
+    const sessionMs = numberSetting(settings, 'sessionMs', 6000);
+    this.#session = new Reconnecting(() => beforehand(ZooKeeper.connect(address, patience, sessionMs, chroot)));
     this.#syncs = choiceSetting(settings, 'readMode', ['local', 'sync', 'serializable']) === 'sync';
   }
 
-  async session(): Promise<ZooKeeper> {
-    if (this.#session?.isOpen === true) return this.#session;
-    this.#session = await beforehand(ZooKeeper.connect(this.#address, this.#patience, this.#sessionMs, this.#chroot));
-    return this.#session;
+  session(): Promise<ZooKeeper> {
+    return this.#session.get();
   }
 
   /** The session for a read of `path`. */
@@ -71,7 +65,7 @@ class Connection {
   }
 
   close(): void {
-    this.#session?.close();
+    this.#session.close();
   }
 }
 

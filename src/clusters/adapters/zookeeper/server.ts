@@ -10,7 +10,7 @@ import type { Address } from '../../nemesis/index.ts';
 import { knownNode } from '../known-node.ts';
 import { LinkBook, loopback } from '../link-book.ts';
 import { always } from '../patience.ts';
-import { allServe } from '../readiness.ts';
+import { allServe, logFileOf } from '../readiness.ts';
 import { numberSetting } from '../settings.ts';
 import type { ClientOptions, ObservedBelief, RunningSystem, StartContext, SystemClient } from '../system.ts';
 import { versionOf } from '../version.ts';
@@ -78,18 +78,12 @@ class Ensemble implements RunningSystem {
       command: this.#context.binary('java'),
       args: [...JVM, ...LOG, '-Dzookeeper.4lw.commands.whitelist=*', '-cp', classes, MAIN, join(directory, 'zoo.cfg')],
       cwd: directory,
-      logFile: this.#logFile(node),
+      logFile: logFileOf(this.#context, node, 'zookeeper'),
     });
   }
 
   async ready(timeoutMs: number): Promise<void> {
-    await allServe([...this.#places.keys()], timeoutMs, {
-      system: 'zookeeper',
-      processes: this.#context.processes,
-      signal: this.#context.signal,
-      logFile: (node) => this.#logFile(node),
-      serves: async (node) => (await modeOf(this.#place(node).client, OBSERVE_MS)) !== null,
-    });
+    await allServe(this.#context, 'zookeeper', timeoutMs, async (node) => (await modeOf(this.#place(node).client, OBSERVE_MS)) !== null);
     await this.#makeFolders();
   }
 
@@ -166,10 +160,6 @@ class Ensemble implements RunningSystem {
 
   #place(node: string): Place {
     return knownNode('zookeeper', this.#places, node);
-  }
-
-  #logFile(node: string): string {
-    return join(this.#context.directory, node, 'zookeeper.log');
   }
 }
 
