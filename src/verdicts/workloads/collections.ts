@@ -25,10 +25,6 @@ class SetQuestions extends Questions {
 }
 
 class CounterQuestions extends Questions {
-  constructor(options: WorkloadOptions) {
-    super(options, 'counter');
-  }
-
   next(client: number): Operation {
     return this.reads(client) ? { f: 'read' } : { f: 'increment' };
   }
@@ -39,10 +35,6 @@ class CounterQuestions extends Questions {
 }
 
 class IdQuestions extends Questions {
-  constructor(options: WorkloadOptions) {
-    super(options, 'unique-ids');
-  }
-
   next(): Operation {
     return { f: 'generate' };
   }
@@ -108,7 +100,7 @@ export const counter: WorkloadKind = {
   initial: 0,
   checks: ['linearizability'],
   functions: ['increment', 'read'],
-  generator: (options) => new CounterQuestions(options),
+  generator: (options) => new CounterQuestions(options, 'counter'),
 };
 
 export const uniqueIds: WorkloadKind = {
@@ -118,7 +110,7 @@ export const uniqueIds: WorkloadKind = {
   initial: null,
   checks: ['unique-ids'],
   functions: ['generate'],
-  generator: (options) => new IdQuestions(options),
+  generator: (options) => new IdQuestions(options, 'unique-ids'),
 };
 
 export const queue: WorkloadKind = {

@@ -13,10 +13,6 @@ const balances = Object.fromEntries(Array.from({ length: ACCOUNTS }, (_, i) => [
 class BankQuestions extends Questions {
   override readonly setup: readonly Operation[] = Object.entries(balances).map(([key, value]) => ({ f: 'open', key, value }));
 
-  constructor(options: WorkloadOptions) {
-    super(options, 'bank');
-  }
-
   next(client: number): Operation {
     if (this.reads(client)) return { f: 'read' };
     const random = this.random(client);
@@ -99,7 +95,7 @@ export const bank: WorkloadKind = {
   initial: balances,
   checks: ['bank'],
   functions: ['open', 'transfer', 'read'],
-  generator: (options) => new BankQuestions(options),
+  generator: (options) => new BankQuestions(options, 'bank'),
 };
 
 export const lock: WorkloadKind = {

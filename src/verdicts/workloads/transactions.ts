@@ -45,10 +45,6 @@ class LongForkQuestions extends Questions {
   readonly #unwritten: number[] = [];
   #groups = 0;
 
-  constructor(options: WorkloadOptions) {
-    super(options, 'long-fork');
-  }
-
   next(client: number): Operation {
     const random = this.random(client);
     if (this.#groups === 0 || (!this.reads(client) && this.#unwritten.length === 0)) {
@@ -66,10 +62,6 @@ class LongForkQuestions extends Questions {
 
 /** All rows get one value or none: a reader sees neither a part nor what was taken back (Galera's dirty reads). */
 class DirtyReadQuestions extends Questions {
-  constructor(options: WorkloadOptions) {
-    super(options, 'dirty-reads');
-  }
-
   next(client: number): Operation {
     const random = this.random(client);
     const keys = random.shuffle(Array.from({ length: this.options.keys }, (_, key) => keyName(key)));
@@ -81,10 +73,6 @@ class DirtyReadQuestions extends Questions {
 
 /** Reads and writes of single keys that depend on each other: a client that saw a write must see its causes. */
 class CausalQuestions extends Questions {
-  constructor(options: WorkloadOptions) {
-    super(options, 'causal');
-  }
-
   next(client: number): Operation {
     const key = keyName(this.random(client).below(this.options.keys));
     return this.reads(client) ? txn(['r', key, null]) : txn(['w', key, this.unique(client)]);
@@ -157,19 +145,19 @@ export const longFork = kind(
   'long-fork',
   'do two readers see two independent writes in opposite orders?',
   ['long-fork'],
-  (options) => new LongForkQuestions(options),
+  (options) => new LongForkQuestions(options, 'long-fork'),
 );
 export const dirtyReads = kind(
   'dirty-reads',
   'does a reader see half a transaction, or one that was taken back?',
   ['read-atomic', 'read-committed'],
-  (options) => new DirtyReadQuestions(options),
+  (options) => new DirtyReadQuestions(options, 'dirty-reads'),
 );
 export const causal = kind(
   'causal',
   'does a client that saw a write also see its causes?',
   ['causal'],
-  (options) => new CausalQuestions(options),
+  (options) => new CausalQuestions(options, 'causal'),
 );
 export const sequential = kind(
   'sequential',

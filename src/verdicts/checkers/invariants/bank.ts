@@ -8,10 +8,9 @@ import { checkFields, type OptionFields, type Value } from '../../../base/core/i
 import { OK, type TraceView } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
 import type { Budget, Checker, CheckResult } from '../checker.ts';
-import { judgeOfOperations } from '../evidence.ts';
 import { showValue, Teller } from '../story.ts';
 import { skipped } from '../versions.ts';
-import { answerOf, type Breach, conclude, rowsOf } from './rows.ts';
+import { answerOf, type Breach, conclude, operationChecker, rowsOf } from './rows.ts';
 
 export interface BankBounds {
   readonly total?: number;
@@ -54,7 +53,7 @@ export function looksLikeBalances(answers: readonly Value[]): boolean {
 
 export function bankWith(bounds: BankBounds): Checker {
   checkFields('bankWith', bounds, BANK_FIELDS);
-  return judgeOfOperations({ name: 'bank', needs: ['op'], needsTime: false, check: (view, budget) => check(view, budget, bounds) });
+  return operationChecker('bank', (view, budget) => check(view, budget, bounds));
 }
 
 export const bank: Checker = bankWith({});

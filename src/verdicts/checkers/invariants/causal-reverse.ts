@@ -5,18 +5,14 @@
  * the read must show. Cost: O(values of all reads + writes log writes).
  */
 import type { Value } from '../../../base/core/index.ts';
-import { FAIL, OK, type TraceView } from '../../trace/index.ts';
+import { FAIL, OK } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
-import type { Budget, Checker, CheckResult } from '../checker.ts';
-import { judgeOfOperations } from '../evidence.ts';
 import { identity } from '../isolation/dependencies.ts';
 import { showValue, Teller } from '../story.ts';
 import { skipped } from '../versions.ts';
-import { answerOf, argumentOf, type Breach, conclude, onlyHas, rowsOf } from './rows.ts';
+import { answerOf, argumentOf, type Breach, conclude, onlyHas, operationChecker, rowsOf } from './rows.ts';
 
-export const causalReverse: Checker = judgeOfOperations({ name: 'causal-reverse', needs: ['op'], needsTime: false, check });
-
-function check(view: TraceView, budget: Budget): CheckResult {
+export const causalReverse = operationChecker('causal-reverse', (view, budget) => {
   const { history } = view;
   const reads = rowsOf(history, ['read']).filter((row) => answerOf(history, row) !== undefined);
   if (!onlyHas(history, ['read', 'write'], ['write']) || reads.some((row) => !Array.isArray(answerOf(history, row) ?? [])))
@@ -82,4 +78,4 @@ function check(view: TraceView, budget: Budget): CheckResult {
     );
   }
   return conclude(view, breaches, stats, { open: meter.exhausted });
-}
+});

@@ -4,18 +4,14 @@
  * G1a). If the rows of one read differ, this is reported but is not a violation, as in Jepsen: weak isolation allows it.
  */
 import type { Value } from '../../../base/core/index.ts';
-import { FAIL, type TraceView } from '../../trace/index.ts';
+import { FAIL } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
-import type { Budget, Checker, CheckResult } from '../checker.ts';
-import { judgeOfOperations } from '../evidence.ts';
 import { identity } from '../isolation/dependencies.ts';
 import { showValue, Teller } from '../story.ts';
 import { skipped } from '../versions.ts';
-import { answerOf, argumentOf, type Breach, conclude, onlyHas, rowsOf } from './rows.ts';
+import { answerOf, argumentOf, type Breach, conclude, onlyHas, operationChecker, rowsOf } from './rows.ts';
 
-export const dirtyReads: Checker = judgeOfOperations({ name: 'dirty-reads', needs: ['op'], needsTime: false, check });
-
-function check(view: TraceView, budget: Budget): CheckResult {
+export const dirtyReads = operationChecker('dirty-reads', (view, budget) => {
   const { history } = view;
   const reads = rowsOf(history, ['read']).filter((row) => answerOf(history, row) !== undefined);
   if (!onlyHas(history, ['read', 'write'], ['read', 'write']) || reads.some((row) => !Array.isArray(answerOf(history, row))))
@@ -68,4 +64,4 @@ function check(view: TraceView, budget: Budget): CheckResult {
   }
   const stats = { reads: reads.length, dirty: breaches.length, inconsistent: warnings.length };
   return conclude(view, breaches, stats, { warnings, open: meter.exhausted });
-}
+});

@@ -7,15 +7,12 @@
 import { lowerBound, type Value } from '../../../base/core/index.ts';
 import { FAIL, type History, INFO, OK, type TraceView } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
-import type { Budget, Checker, CheckResult } from '../checker.ts';
-import { judgeOfOperations } from '../evidence.ts';
+import type { CheckResult } from '../checker.ts';
 import { identity } from '../isolation/dependencies.ts';
 import { showValue, Teller } from '../story.ts';
 import { skipped } from '../versions.ts';
 import { type LogOperation, logOperations, type Message } from './log-operations.ts';
-import { type Breach, conclude } from './rows.ts';
-
-export const kafka: Checker = judgeOfOperations({ name: 'kafka', needs: ['op'], needsTime: false, check });
+import { type Breach, conclude, operationChecker } from './rows.ts';
 
 interface Send {
   readonly row: number;
@@ -39,7 +36,7 @@ interface Log {
   readonly passed: Set<number>;
 }
 
-function check(view: TraceView, budget: Budget): CheckResult {
+export const kafka = operationChecker('kafka', (view, budget) => {
   const operations = logOperations(view);
   if (operations.length === 0) return skipped('kafka is decided for logs with offsets: send, poll');
   const meter = new Meter(budget);
@@ -54,7 +51,7 @@ function check(view: TraceView, budget: Budget): CheckResult {
     logs.losses(operations);
   }
   return logs.result();
-}
+});
 
 class Logs {
   readonly #view: TraceView;

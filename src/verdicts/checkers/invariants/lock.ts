@@ -7,13 +7,9 @@
 import { groupBy, type Value } from '../../../base/core/index.ts';
 import { OK, type TraceView } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
-import type { Budget, Checker, CheckResult } from '../checker.ts';
-import { judgeOfOperations } from '../evidence.ts';
 import { Teller } from '../story.ts';
 import { skipped } from '../versions.ts';
-import { answerOf, argumentOf, type Breach, conclude, rowsOf } from './rows.ts';
-
-export const lock: Checker = judgeOfOperations({ name: 'lock', needs: ['op'], needsTime: false, check });
+import { answerOf, argumentOf, type Breach, conclude, operationChecker, rowsOf } from './rows.ts';
 
 interface Hold {
   readonly row: number;
@@ -34,7 +30,7 @@ const tokenOf = (value: Value | undefined): number | null => {
   return typeof token === 'number' ? token : null;
 };
 
-function check(view: TraceView, budget: Budget): CheckResult {
+export const lock = operationChecker('lock', (view, budget) => {
   const { history } = view;
   if (!history.functions.includes('acquire')) return skipped('locks have acquire and release');
   const meter = new Meter(budget);
@@ -42,9 +38,8 @@ function check(view: TraceView, budget: Budget): CheckResult {
   const breaches: Breach[] = [];
   const holds = holdsOf(view);
   let locks = 0;
-  for (const all of byKey(view, [...holds.keys()]).values()) {
+  for (const list of byKey(view, holds).values()) {
     locks++;
-    const list = all.map((row) => holds.get(row) as Hold);
     if (!meter.spend(list.length)) break;
     breaches.push(...overlaps(list, teller));
   }
@@ -54,42 +49,34 @@ function check(view: TraceView, budget: Budget): CheckResult {
     [acquires, 'acquire'],
     [writes, 'write'],
   ] as const) {
-    const byRow = new Map(all.map((one) => [one.row, one]));
-    for (const rows of byKey(view, [...byRow.keys()]).values()) {
-      if (!meter.spend(rows.length)) break;
-      breaches.push(
-        ...tokens(
-          view,
-          rows.map((row) => byRow.get(row) as Fenced),
-          teller,
-          what,
-        ),
-      );
+    for (const list of byKey(view, all).values()) {
+      if (!meter.spend(list.length)) break;
+      breaches.push(...tokens(view, list, teller, what));
     }
   }
   const count = (kind: string): number => breaches.filter((breach) => breach.kind === kind).length;
   const stats = {
     locks,
-    holds: holds.size,
+    holds: holds.length,
     tokens: acquires.length,
     overlaps: count('two-holders'),
     tokensNotGrowing: count('token-not-growing'),
     staleWrites: count('stale-token-accepted'),
   };
   return conclude(view, breaches, stats, { open: meter.exhausted });
-}
+});
 
 /** The time in which each acknowledged acquire certainly holds its lock. */
-function holdsOf(view: TraceView): ReadonlyMap<number, Hold> {
+function holdsOf(view: TraceView): readonly Hold[] {
   const { history } = view;
   const [acquire, release] = [history.functions.indexOf('acquire'), history.functions.indexOf('release')];
   const open = new Map<string, { row: number; last: number }>();
-  const holds = new Map<number, Hold>();
+  const holds: Hold[] = [];
   const close = (name: string, until: number): void => {
     const held = open.get(name);
     if (held === undefined) return;
     const from = history.complete[held.row] as number;
-    if (until > from) holds.set(held.row, { row: held.row, from, until });
+    if (until > from) holds.push({ row: held.row, from, until });
     open.delete(name);
   };
   for (let row = 0; row < history.count; row++) {
@@ -107,8 +94,8 @@ function holdsOf(view: TraceView): ReadonlyMap<number, Hold> {
   return holds;
 }
 
-function byKey(view: TraceView, rows: readonly number[]): ReadonlyMap<number, readonly number[]> {
-  return groupBy(rows, (row) => view.history.key[row] as number);
+function byKey<T extends Hold | Fenced>(view: TraceView, all: readonly T[]): ReadonlyMap<number, readonly T[]> {
+  return groupBy(all, ({ row }) => view.history.key[row] as number);
 }
 
 function overlaps(holds: readonly Hold[], teller: Teller): readonly Breach[] {

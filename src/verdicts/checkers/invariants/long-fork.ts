@@ -5,16 +5,12 @@
  * form a chain.
  */
 import type { Value } from '../../../base/core/index.ts';
-import { FAIL, type TraceView } from '../../trace/index.ts';
+import { FAIL } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
-import type { Budget, Checker, CheckResult } from '../checker.ts';
-import { judgeOfOperations } from '../evidence.ts';
 import { READ, transactionModelOf, transactionsOf } from '../isolation/transactions.ts';
 import { TransactionTeller } from '../isolation/words.ts';
 import { skipped } from '../versions.ts';
-import { type Breach, conclude } from './rows.ts';
-
-export const longFork: Checker = judgeOfOperations({ name: 'long-fork', needs: ['op'], needsTime: false, check });
+import { type Breach, conclude, operationChecker } from './rows.ts';
 
 /** The reads of one transaction: the keys that it read, and which of them had been written. */
 interface Sight {
@@ -22,7 +18,7 @@ interface Sight {
   readonly seen: ReadonlySet<number>;
 }
 
-function check(view: TraceView, budget: Budget): CheckResult {
+export const longFork = operationChecker('long-fork', (view, budget) => {
   if (transactionModelOf(view) !== 'rw-register') return skipped('long forks are looked for in transactions that read and write registers');
   const meter = new Meter(budget);
   const transactions = transactionsOf(view, 'rw-register');
@@ -70,10 +66,8 @@ function check(view: TraceView, budget: Budget): CheckResult {
   }
   const stats = { groups: groups.size, reads: [...groups.values()].reduce((sum, { length }) => sum + length, 0), forks: breaches.length };
   if (repeated > 0)
-    return {
-      ...conclude(view, [], stats, {
-        open: `${repeated} writes are of a key that had been written before: a read does not identify its write`,
-      }),
-    };
+    return conclude(view, [], stats, {
+      open: `${repeated} writes are of a key that had been written before: a read does not identify its write`,
+    });
   return conclude(view, breaches, stats, { open: meter.exhausted });
-}
+});

@@ -3,17 +3,13 @@
  * another read of the same key was answered, it must not show less. Within one process this is monotonic reads; over all
  * processes it is the order of real time.
  */
-import type { TraceView } from '../../trace/index.ts';
+import { groupBy } from '../../../base/core/index.ts';
 import { Meter } from '../budget.ts';
-import type { Budget, Checker, CheckResult } from '../checker.ts';
-import { judgeOfOperations } from '../evidence.ts';
 import { Teller } from '../story.ts';
 import { skipped } from '../versions.ts';
-import { answerOf, type Breach, conclude, rowsOf } from './rows.ts';
+import { answerOf, type Breach, conclude, operationChecker, rowsOf } from './rows.ts';
 
-export const monotonic: Checker = judgeOfOperations({ name: 'monotonic', needs: ['op'], needsTime: false, check });
-
-function check(view: TraceView, budget: Budget): CheckResult {
+export const monotonic = operationChecker('monotonic', (view, budget) => {
   const { history } = view;
   const all = rowsOf(history, ['read', 'get', 'generate']).filter((row) => answerOf(history, row) !== undefined);
   if (all.length === 0 || all.some((row) => typeof answerOf(history, row) !== 'number'))
@@ -21,12 +17,7 @@ function check(view: TraceView, budget: Budget): CheckResult {
   const meter = new Meter(budget);
   const teller = new Teller(history, view.timed);
   const breaches: Breach[] = [];
-  const keys = new Map<number, number[]>();
-  for (const row of all) {
-    const key = history.key[row] as number;
-    keys.set(key, keys.get(key) ?? []);
-    keys.get(key)?.push(row);
-  }
+  const keys = groupBy(all, (row) => history.key[row]);
   for (const rows of keys.values()) {
     const byEnd = [...rows].sort((x, y) => (history.complete[x] as number) - (history.complete[y] as number));
     let ended = 0;
@@ -49,4 +40,4 @@ function check(view: TraceView, budget: Budget): CheckResult {
   ).length;
   const stats = { reads: all.length, keys: keys.size, backwards: breaches.length, inOneProcess: sameProcess };
   return conclude(view, breaches, stats, { open: meter.exhausted });
-}
+});

@@ -2,21 +2,16 @@
  * Counters that converge (Maelstrom's g-counter and pn-counter). A read after everything has settled (`final`) must show
  * the sum of all acknowledged changes, plus any of the changes with an unknown outcome. Other reads are not checked.
  */
-import type { Value } from '../../../base/core/index.ts';
-import { LightconeError } from '../../../base/core/index.ts';
-import { FAIL, type History, OK, type TraceView } from '../../trace/index.ts';
+import { LightconeError, type Value } from '../../../base/core/index.ts';
+import { FAIL, type History, OK } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
-import type { Budget, Checker, CheckResult } from '../checker.ts';
-import { judgeOfOperations } from '../evidence.ts';
 import { Teller } from '../story.ts';
 import { skipped } from '../versions.ts';
-import { answerOf, argumentOf, type Breach, conclude, onlyHas, rowsOf } from './rows.ts';
-
-export const pnCounter: Checker = judgeOfOperations({ name: 'pn-counter', needs: ['op'], needsTime: false, check });
+import { answerOf, argumentOf, type Breach, conclude, onlyHas, operationChecker, rowsOf } from './rows.ts';
 
 const changing = ['add', 'increment', 'decrement'];
 
-function check(view: TraceView, budget: Budget): CheckResult {
+export const pnCounter = operationChecker('pn-counter', (view, budget) => {
   const { history } = view;
   if (!onlyHas(history, [...changing, 'read', 'get'], [])) return skipped('pn-counter is decided for add, increment, decrement and read');
   const meter = new Meter(budget);
@@ -44,7 +39,7 @@ function check(view: TraceView, budget: Budget): CheckResult {
   const stats = { changes: changes.length, finalReads: reads.length, wrongReads: breaches.length };
   const nothing = reads.length === 0 ? 'no read that succeeded is marked as final (`:final?`), and others promise nothing' : null;
   return conclude(view, breaches, stats, { open: meter.exhausted ?? nothing });
-}
+});
 
 /** Disjoint ranges of integers in ascending order. */
 type Sums = readonly (readonly [least: number, most: number])[];

@@ -3,17 +3,13 @@
  * key, and insert a row only if there is none. Under serializability at most one of them succeeds. Two acknowledged
  * inserts for one key are therefore a G2.
  */
-import { OK, type TraceView } from '../../trace/index.ts';
+import { OK } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
-import type { Budget, Checker, CheckResult } from '../checker.ts';
-import { judgeOfOperations } from '../evidence.ts';
 import { Teller } from '../story.ts';
 import { skipped } from '../versions.ts';
-import { type Breach, conclude, onlyHas, rowsOf } from './rows.ts';
+import { type Breach, conclude, onlyHas, operationChecker, rowsOf } from './rows.ts';
 
-export const predicateInserts: Checker = judgeOfOperations({ name: 'adya-g2', needs: ['op'], needsTime: false, check });
-
-function check(view: TraceView, budget: Budget): CheckResult {
+export const predicateInserts = operationChecker('adya-g2', (view, budget) => {
   const { history } = view;
   if (!onlyHas(history, ['insert'], ['insert'])) return skipped('adya-g2 is decided for inserts');
   const meter = new Meter(budget);
@@ -33,4 +29,4 @@ function check(view: TraceView, budget: Budget): CheckResult {
   }
   const stats = { keys: first.size, illegal: new Set(breaches.map(({ operations: [row] }) => row)).size };
   return conclude(view, breaches, stats, { open: meter.exhausted });
-}
+});

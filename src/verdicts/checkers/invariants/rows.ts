@@ -1,11 +1,17 @@
 /** Helpers for the checkers in this folder: they select the rows of a history by function, and build the result. */
+
 import type { Value } from '../../../base/core/index.ts';
 import { type History, NONE, OK, type TraceView } from '../../trace/index.ts';
-import type { Anomaly, CheckResult } from '../checker.ts';
+import type { Anomaly, Checker, CheckResult } from '../checker.ts';
+import { judgeOfOperations } from '../evidence.ts';
 import { Teller } from '../story.ts';
 
 /** The maximum number of anomalies in a result. `stats` counts all of them. */
 const LISTED_MAX = 100;
+
+/** A checker that needs operations, but not their times. */
+export const operationChecker = (name: string, check: Checker['check']): Checker =>
+  judgeOfOperations({ name, needs: ['op'], needsTime: false, check });
 
 /** The rows with these functions, in order; empty if there are none. */
 export function rowsOf(history: History, functions: readonly string[]): readonly number[] {
@@ -30,11 +36,7 @@ export const argumentOf = (history: History, row: number): Value => {
   return argument === NONE ? null : (history.values[argument] as Value);
 };
 
-export interface Breach {
-  readonly kind: string;
-  readonly message: string;
-  readonly operations: readonly number[];
-}
+export type Breach = Omit<Anomaly, 'key'>;
 
 /**
  * Derives the verdict. Breaches are violations, and warnings are only reported. Without breaches, `open` makes the

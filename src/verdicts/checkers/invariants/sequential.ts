@@ -5,15 +5,10 @@
  * parts. A failed write may have left some, because each part is a transaction of its own.
  */
 import type { Value } from '../../../base/core/index.ts';
-import type { TraceView } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
-import type { Budget, Checker, CheckResult } from '../checker.ts';
-import { judgeOfOperations } from '../evidence.ts';
 import { showValue, Teller } from '../story.ts';
 import { skipped } from '../versions.ts';
-import { answerOf, argumentOf, type Breach, conclude, onlyHas, rowsOf } from './rows.ts';
-
-export const sequential: Checker = judgeOfOperations({ name: 'sequential', needs: ['op'], needsTime: false, check });
+import { answerOf, argumentOf, type Breach, conclude, onlyHas, operationChecker, rowsOf } from './rows.ts';
 
 /** The parts in a read's answer, latest first; null if the answer has another form. */
 export function partsOf(answer: Value | undefined): readonly Value[] | null {
@@ -21,7 +16,7 @@ export function partsOf(answer: Value | undefined): readonly Value[] | null {
   return Array.isArray(list) ? (list as readonly Value[]) : null;
 }
 
-function check(view: TraceView, budget: Budget): CheckResult {
+export const sequential = operationChecker('sequential', (view, budget) => {
   const { history } = view;
   const reads = rowsOf(history, ['read']).filter((row) => answerOf(history, row) !== undefined);
   if (!onlyHas(history, ['read', 'write'], ['read']) || reads.some((row) => partsOf(answerOf(history, row)) === null))
@@ -54,4 +49,4 @@ function check(view: TraceView, budget: Budget): CheckResult {
     breaches.push({ kind: 'not-sequential', message, operations: [row] });
   }
   return conclude(view, breaches, { reads: reads.length, ...counts, broken: breaches.length }, { open: meter.exhausted });
-}
+});

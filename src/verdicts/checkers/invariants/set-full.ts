@@ -8,11 +8,10 @@ import { checkFields, type OptionFields, type Value } from '../../../base/core/i
 import { FAIL, NEVER, OK, type TraceView } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
 import type { Budget, Checker, CheckResult } from '../checker.ts';
-import { judgeOfOperations } from '../evidence.ts';
 import { identity } from '../isolation/dependencies.ts';
 import { showValue, Teller } from '../story.ts';
 import { skipped } from '../versions.ts';
-import { answerOf, argumentOf, type Breach, conclude, onlyHas, rowsOf } from './rows.ts';
+import { answerOf, argumentOf, type Breach, conclude, onlyHas, operationChecker, rowsOf } from './rows.ts';
 
 export interface SetBounds {
   /** Makes stale elements violations too: every read must show all elements acknowledged before it began. */
@@ -34,7 +33,7 @@ interface Element {
 
 export const setWith = (bounds: SetBounds, name = 'set-full'): Checker => {
   checkFields('setWith', bounds, BOUND_FIELDS);
-  return judgeOfOperations({ name, needs: ['op'], needsTime: false, check: (view, budget) => check(view, budget, bounds) });
+  return operationChecker(name, (view, budget) => check(view, budget, bounds));
 };
 
 export const setFull: Checker = setWith({});

@@ -8,11 +8,10 @@ import { checkFields, type OptionFields, type Value } from '../../../base/core/i
 import { FAIL, INFO, OK, type TraceView } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
 import type { Budget, Checker, CheckResult } from '../checker.ts';
-import { judgeOfOperations } from '../evidence.ts';
 import { identity } from '../isolation/dependencies.ts';
 import { showValue, Teller } from '../story.ts';
 import { skipped } from '../versions.ts';
-import { answerOf, argumentOf, type Breach, conclude, onlyHas, rowsOf } from './rows.ts';
+import { answerOf, argumentOf, type Breach, conclude, onlyHas, operationChecker, rowsOf } from './rows.ts';
 
 export interface QueueBounds {
   /** The queue promises delivery at least once: duplicates are reported, but are not violations. */
@@ -31,7 +30,7 @@ interface Item {
 
 export const totalQueueWith = (bounds: QueueBounds): Checker => {
   checkFields('totalQueueWith', bounds, BOUND_FIELDS);
-  return judgeOfOperations({ name: 'total-queue', needs: ['op'], needsTime: false, check: (view, budget) => check(view, budget, bounds) });
+  return operationChecker('total-queue', (view, budget) => check(view, budget, bounds));
 };
 
 export const totalQueue: Checker = totalQueueWith({});

@@ -3,17 +3,12 @@
  * ignored.
  */
 import type { Value } from '../../../base/core/index.ts';
-import type { TraceView } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
-import type { Budget, Checker, CheckResult } from '../checker.ts';
-import { judgeOfOperations } from '../evidence.ts';
 import { showValue, Teller } from '../story.ts';
 import { skipped } from '../versions.ts';
-import { type Breach, conclude, rowsOf } from './rows.ts';
+import { type Breach, conclude, operationChecker, rowsOf } from './rows.ts';
 
-export const uniqueIds: Checker = judgeOfOperations({ name: 'unique-ids', needs: ['op'], needsTime: false, check });
-
-function check(view: TraceView, budget: Budget): CheckResult {
+export const uniqueIds = operationChecker('unique-ids', (view, budget) => {
   const { history } = view;
   if (!history.functions.includes('generate')) return skipped('the history has no answer to `generate`');
   const meter = new Meter(budget);
@@ -38,4 +33,4 @@ function check(view: TraceView, budget: Budget): CheckResult {
   }
   const stats = { generated: answered, distinct: first.size, duplicates: breaches.length };
   return conclude(view, breaches, stats, { open: meter.exhausted === null ? null : `${meter.exhausted} after ${answered} ids` });
-}
+});
