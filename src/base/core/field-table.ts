@@ -26,6 +26,10 @@ export interface FieldTable {
   readonly [field: string]: 'refuse' | 'warn' | DetailedRule<FieldTable>;
 }
 
+/** The table that refuses a mistake in any field of `defaults`. Fields without a default have to be added. */
+export const guardedFields = <T extends object>(defaults: T): { readonly [Field in keyof T]: 'refuse' } =>
+  Object.fromEntries(Object.keys(defaults).map((name) => [name, 'refuse'])) as { [Field in keyof T]: 'refuse' };
+
 export const detailsOf = (fields: FieldTable, name: string): DetailedRule<FieldTable> => {
   const rule = fields[name];
   return typeof rule === 'object' ? rule : {};

@@ -19,7 +19,7 @@ export {
   invariant,
   LightconeError,
 } from './errors.ts';
-export { type FieldTable, type OptionFields, pickFields } from './field-table.ts';
+export { type FieldTable, guardedFields, type OptionFields, pickFields } from './field-table.ts';
 export { Fifo } from './fifo.ts';
 export { isObject, parseJson, percentDecode } from './foreign-data.ts';
 export { getOrCreate } from './get-or-create.ts';

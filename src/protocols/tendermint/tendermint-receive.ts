@@ -3,7 +3,9 @@
  * only a counter (`drops`). The room for messages that are not yet of use (later rounds, the next height, checks under
  * way) is limited for each sender.
  */
-import { getOrCreate, type NodeId, type Token, type Value, type Writer } from '../../base/core/index.ts';
+
+import { getOrCreate, type NodeId, type Token, type Writer } from '../../base/core/index.ts';
+import type { Signed } from '../../base/ordering/index.ts';
 import { type Block, blockId, contextOf, requestContent, type SignedCommand } from './block.ts';
 import {
   type DecidedMessage,
@@ -27,13 +29,6 @@ interface Check {
 interface Early {
   readonly from: NodeId;
   readonly message: TendermintMessage;
-}
-
-/** One signature to check. */
-interface Claim {
-  readonly signer: NodeId;
-  readonly content: Value;
-  readonly signature: Value;
 }
 
 /** Messages of one sender for heights that this node has not reached. */
@@ -206,7 +201,7 @@ export abstract class TendermintReceive extends TendermintChain {
   }
 
   /** Every signature that a message rests on. */
-  protected claimsIn(message: TendermintMessage): readonly Claim[] {
+  protected claimsIn(message: TendermintMessage): readonly Signed[] {
     switch (message.type) {
       case 'vote':
         return [claimOf(message.statement)];
@@ -224,12 +219,12 @@ export abstract class TendermintReceive extends TendermintChain {
     }
   }
 
-  protected claimsInBlock(block: Block): readonly Claim[] {
+  protected claimsInBlock(block: Block): readonly Signed[] {
     return [...block.evidence.flatMap(({ first, second }) => [claimOf(first), claimOf(second)]), ...this.claimsInCommands(block.commands)];
   }
 
   /** Commands that wait here were checked when they came. */
-  protected claimsInCommands(commands: readonly SignedCommand[]): readonly Claim[] {
+  protected claimsInCommands(commands: readonly SignedCommand[]): readonly Signed[] {
     return commands
       .filter((command) => !this.isPooled(command))
       .map(({ session, id, op, admin, client, signature }) => ({
@@ -345,7 +340,7 @@ export abstract class TendermintReceive extends TendermintChain {
   protected abstract synced(from: NodeId): void;
 }
 
-const claimOf = (statement: Statement): Claim => ({
+const claimOf = (statement: Statement): Signed => ({
   signer: statement.signer,
   content: contentOf(statement),
   signature: statement.signature,

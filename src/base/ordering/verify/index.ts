@@ -1,3 +1,3 @@
 export { ReadIndexes } from './read-index.ts';
-export { referenceDigest, replicaDigest } from './reference-state.ts';
+export { referenceDigest, replicaConfig, replicaDigest } from './reference-state.ts';
 export { replicaMutants } from './replica-mutants.ts';

@@ -41,6 +41,13 @@ function orderedBefore(commands: readonly (Command | null)[]): Node<never, never
   return node;
 }
 
+const MOST_WAITING_READS = 1000;
+
+/** The configuration that the replicas of a simulated run and their reference have in common. */
+export function replicaConfig({ snapshotEvery, maxSessions }: Pick<ReplicaConfig, 'snapshotEvery' | 'maxSessions'>): ReplicaConfig {
+  return { snapshotEvery, maxSessions, maxWaitingReads: MOST_WAITING_READS };
+}
+
 /** Returns the state of a replica in a comparable form. */
 export function replicaDigest<M, R>(replica: Replica<M, R>): string {
   const w = new ComparisonWriter();

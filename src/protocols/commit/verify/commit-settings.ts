@@ -2,27 +2,31 @@
 import type { Random } from '../../../base/core/index.ts';
 import { type Settings, settingsOf } from '../../../simulator/index.ts';
 
-export interface CommitSettings {
+/** The settings that all commit protocols have. */
+export interface SiteSettings {
   /** Between two reminders. */
   readonly retryMs: number;
+  readonly snapshotEvery: number;
+  /** `choose`: a participant may refuse without a reason. */
+  readonly votes: 'free' | 'choose';
+  /** The number of sites with a copy of each key. They take part in every write to it. 0: all sites. */
+  readonly copies: number;
+  readonly attemptMs: number;
+  readonly giveUpMs: number;
+  readonly backoffMs: number;
+}
+
+export interface CommitSettings extends SiteSettings {
   /** The number of reminders to vote before the coordinator aborts. */
   readonly voteRetries: number;
   /** The number of decided transactions that a site remembers in each role. */
   readonly remember: number;
-  readonly snapshotEvery: number;
   /** True: participants in doubt also ask each other. */
   readonly cooperative: boolean;
-  /** `choose`: a participant may refuse without a reason. */
-  readonly votes: 'free' | 'choose';
   /** The presumed outcome of a transaction without a record. */
   readonly presumption: 'nothing' | 'abort' | 'commit';
-  /** The number of sites with a copy of each key. They take part in every write to it. 0: all sites. */
-  readonly copies: number;
   /** The number of sites that take part in each write without a copy of its key. */
   readonly readers: number;
-  readonly attemptMs: number;
-  readonly giveUpMs: number;
-  readonly backoffMs: number;
 }
 
 export const defaultCommitSettings: CommitSettings = {

@@ -4,18 +4,12 @@
  * AC4: abort only for a reason. After a crash these promises rely on the disk, so a node must write before it speaks,
  * as far as its presumption requires that (Mohan, Lindsay, Obermarck 1986, 3).
  */
+
 import { fail, type NodeId, type Value } from '../../../base/core/index.ts';
 import type { WatchedWorld } from '../../../simulator/index.ts';
 import { type AnyNode, Invariants, type Reach } from '../../../simulator/index.ts';
-import {
-  type CommitIndication,
-  type CommitMessage,
-  type CommitRecord,
-  DecisionWatch,
-  keyOf,
-  Ledger,
-  type TransactionId,
-} from '../index.ts';
+import { type CommitIndication, type CommitMessage, type CommitRecord, DecisionWatch, keyOf, Ledger } from '../index.ts';
+import { idOf } from './atomic-watch.ts';
 import type { CommitSettings } from './commit-settings.ts';
 
 const at = (tx: string, id: NodeId): string => `${tx}@${id}`;
@@ -123,15 +117,10 @@ export class CommitWatch extends Invariants {
     if (!commit || !this.#own || this.#diskLost) return;
     const hasVoted = (site: NodeId): boolean => {
       const disk = this.#onDisk(site);
-      return disk.participated.get(tx)?.voted === true || disk.forgotten(this.#idOf(tx));
+      return disk.participated.get(tx)?.voted === true || disk.forgotten(idOf(tx));
     };
     const missing = (this.#begun.get(tx)?.writers ?? sites).find((site) => !hasVoted(site));
     if (missing !== undefined) fail('validity', `transaction ${tx} is committed, but n${missing} has not voted yes`);
-  }
-
-  #idOf(tx: string): TransactionId {
-    const [coordinator, number] = tx.split('.').map(Number) as [number, number];
-    return { coordinator, number };
   }
 
   /** A coordinator may forget a transaction only when no participant needs to ask for it any more. */

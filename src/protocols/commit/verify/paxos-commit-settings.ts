@@ -1,10 +1,10 @@
 /** The settings of a simulated Paxos Commit, in milliseconds and plain words. */
+
 import type { Random } from '../../../base/core/index.ts';
 import { type Settings, settingsOf } from '../../../simulator/index.ts';
+import type { SiteSettings } from './commit-settings.ts';
 
-export interface PaxosCommitSettings {
-  /** Between two reminders. */
-  readonly retryMs: number;
+export interface PaxosCommitSettings extends SiteSettings {
   /** The number of reminders before an acceptor takes over and finds the outcome, or aborts. */
   readonly voteRetries: number;
   /** The number of acceptors, 2F + 1. They are the first servers. If there are fewer servers, all are acceptors. */
@@ -12,14 +12,6 @@ export interface PaxosCommitSettings {
   /** True: acceptors send their answers to every resource manager. */
   readonly faster: boolean;
   readonly remember: number;
-  readonly snapshotEvery: number;
-  /** `choose`: a resource manager may refuse without a reason. */
-  readonly votes: 'free' | 'choose';
-  /** The number of sites with a copy of each key. They take part in every write to it. 0: all sites. */
-  readonly copies: number;
-  readonly attemptMs: number;
-  readonly giveUpMs: number;
-  readonly backoffMs: number;
 }
 
 export const defaultPaxosCommitSettings: PaxosCommitSettings = {

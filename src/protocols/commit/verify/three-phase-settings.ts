@@ -1,20 +1,12 @@
 /** The settings of a simulated three-phase commit, in milliseconds and plain words. */
+
 import type { Random } from '../../../base/core/index.ts';
 import { type Settings, settingsOf } from '../../../simulator/index.ts';
+import type { SiteSettings } from './commit-settings.ts';
 
-export interface ThreePhaseSettings {
-  /** Between two reminders. */
-  readonly retryMs: number;
+export interface ThreePhaseSettings extends SiteSettings {
   /** A site counts as failed after this number of unanswered reminders. All delays together must be shorter. */
   readonly patience: number;
-  readonly snapshotEvery: number;
-  /** `choose`: a participant may refuse without a reason. */
-  readonly votes: 'free' | 'choose';
-  /** The number of sites with a copy of each key. They take part in every write to it. 0: all sites. */
-  readonly copies: number;
-  readonly attemptMs: number;
-  readonly giveUpMs: number;
-  readonly backoffMs: number;
 }
 
 export const defaultThreePhaseSettings: ThreePhaseSettings = {

@@ -2,32 +2,16 @@
  * A small world of Multi-Paxos, or of a mutant, for the explorer. Its settings keep the number of states small and the
  * paths to bugs short.
  */
-import { checkFields, type NodeId, type OptionFields } from '../../../base/core/index.ts';
+
+import { checkFields, guardedFields, type OptionFields } from '../../../base/core/index.ts';
 import type { AnyNode, ExploreProtocolOptions, WorldOptions } from '../../../simulator/index.ts';
 import { defaultPaxosConfig, messageSchema, Paxos, type PaxosConfig, paxosProtocol, recordSchema } from '../index.ts';
-
-type PaxosClass = new (id: NodeId, peers: readonly NodeId[], config: PaxosConfig) => Paxos;
+import type { PaxosClass } from './mutants/mutant.ts';
 
 /** Simple time-outs of one length. Time is abstract here, and heartbeats would only multiply the states. */
 export const exploredPaxosConfig: PaxosConfig = { ...defaultPaxosConfig, election: 'time-out', electionSlots: 1 };
 
-const CONFIG_FIELDS: OptionFields<PaxosConfig> = {
-  electionTimeoutUs: 'refuse',
-  election: 'refuse',
-  electionSlots: 'refuse',
-  heartbeatUs: 'refuse',
-  readMode: 'refuse',
-  maxPendingReads: 'refuse',
-  batchReads: 'refuse',
-  maxMessageBytes: 'refuse',
-  maxInflightMessages: 'refuse',
-  maxUncommittedBytes: 'refuse',
-  maxInflightPersists: 'refuse',
-  forwardProposals: 'refuse',
-  trim: 'refuse',
-  retainedEntries: 'refuse',
-  initial: 'refuse',
-};
+const CONFIG_FIELDS: OptionFields<PaxosConfig> = { ...guardedFields(defaultPaxosConfig), initial: 'refuse' };
 
 /** A group of `count` nodes. One client asks each node for one write. */
 export function paxosWorld(

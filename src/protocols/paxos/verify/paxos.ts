@@ -14,7 +14,7 @@ import {
   type Value,
 } from '../../../base/core/index.ts';
 import { Client, KeyValue, keyValue, Replica, type ReplicaConfig } from '../../../base/ordering/index.ts';
-import { referenceDigest, replicaDigest } from '../../../base/ordering/verify/index.ts';
+import { referenceDigest, replicaConfig, replicaDigest } from '../../../base/ordering/verify/index.ts';
 import {
   type AnyNode,
   type Beliefs,
@@ -41,16 +41,13 @@ import {
   recordSchema,
 } from '../index.ts';
 import { paxosDescription } from './description.ts';
+import type { PaxosClass } from './mutants/mutant.ts';
 import { type PaxosSettings, paxosSettings } from './paxos-settings.ts';
 import { WatchedPaxos } from './paxos-watch.ts';
 
 export interface PaxosParts {
   /** Paxos, or a mutant of it. */
-  readonly paxos?: new (
-    id: NodeId,
-    peers: readonly NodeId[],
-    config: PaxosConfig,
-  ) => Paxos;
+  readonly paxos?: PaxosClass;
   /** Replica, or a mutant of it. */
   readonly replica?: new (
     ordering: Node<PaxosMessage, PaxosRecord, OrderingIndication>,
@@ -96,12 +93,6 @@ const goals: readonly Goal[] = [
   { name: 'ballot-refused', about: 'an acceptor refused a ballot, for it had promised a higher one' },
   { name: 'quorums-differ', about: 'the two phases had quorums of different sizes' },
 ];
-
-const MOST_WAITING_READS = 1000;
-
-function replicaConfig({ snapshotEvery, maxSessions }: PaxosSettings): ReplicaConfig {
-  return { snapshotEvery, maxSessions, maxWaitingReads: MOST_WAITING_READS };
-}
 
 /**
  * The time after which a client gives up. It is long enough that all retries together do not overload the slowest
@@ -191,7 +182,7 @@ const SUBJECT_FIELDS: OptionFields<PaxosParts> = { paxos: { otherNames: ['node']
 
 export function paxosSubject(parts: PaxosParts = {}): Subject {
   checkFields('paxosSubject', parts, SUBJECT_FIELDS);
-  const PaxosClass = parts.paxos ?? Paxos;
+  const NodeClass = parts.paxos ?? Paxos;
   const ReplicaClass = parts.replica ?? Replica;
   return {
     name: 'paxos',
@@ -208,7 +199,7 @@ export function paxosSubject(parts: PaxosParts = {}): Subject {
     tolerates: () => withoutLeases,
     create(id, peers, settings) {
       const full = paxosSettings(settings);
-      const paxos = new PaxosClass(id, peers, configOf(full, peers));
+      const paxos = new NodeClass(id, peers, configOf(full, peers));
       return new ReplicaClass(paxos, new KeyValue(), replicaConfig(full)) as unknown as AnyNode;
     },
     client(id, servers, settings, incarnation) {

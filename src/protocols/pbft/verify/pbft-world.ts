@@ -2,7 +2,7 @@
  * A small world of PBFT, or of a mutant, for the explorer. Its settings keep the number of states small and the paths to
  * bugs short.
  */
-import { checkFields, type NodeId, type OptionFields, type Request, type Value } from '../../../base/core/index.ts';
+import { checkFields, guardedFields, type NodeId, type OptionFields, type Request, type Value } from '../../../base/core/index.ts';
 import { KeyValue } from '../../../base/ordering/index.ts';
 import type { AnyNode, Coverage, ExploreProtocolOptions, WorldOptions } from '../../../simulator/index.ts';
 import { HearsayModel, nameOf } from '../../../simulator/index.ts';
@@ -30,20 +30,7 @@ const coverage = (primary: number): readonly Coverage[] => [
   { disk: 'instant', bounds: { timers: 0, crashes: 0, drops: 0, duplicates: 0 }, inputs: [primary] },
 ];
 
-const CONFIG_FIELDS: OptionFields<PbftConfig> = {
-  authentication: 'refuse',
-  viewTimeoutUs: 'refuse',
-  maxDoublings: 'refuse',
-  statusUs: 'refuse',
-  checkpointEvery: 'refuse',
-  window: 'refuse',
-  maxBatchRequests: 'refuse',
-  maxBatchBytes: 'refuse',
-  maxInFlight: 'refuse',
-  maxClients: 'refuse',
-  maxChecks: 'refuse',
-  maxSnapshotBytes: 'refuse',
-};
+const CONFIG_FIELDS: OptionFields<PbftConfig> = guardedFields(defaultPbftConfig);
 
 /** A group of `count` replicas. A different client for each replica asks for one write. */
 export function pbftWorld(count: number, pbft: PbftClass = Pbft, config: Partial<PbftConfig> = {}): Omit<ExploreProtocolOptions, 'seed'> {

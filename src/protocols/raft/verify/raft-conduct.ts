@@ -6,16 +6,11 @@
 import type { NodeId } from '../../../base/core/index.ts';
 import { fail } from '../../../base/core/index.ts';
 import type { WatchedWorld } from '../../../simulator/index.ts';
-import { type Entry, entryKinds, isChange, isJoint, messageTypes, type Raft, type RaftMessage } from '../index.ts';
+import { type Entry, entryKinds, isChange, isJoint, messageTypes, type Raft, type RaftConfig, type RaftMessage } from '../index.ts';
 import type { BeforeStep, RaftReceiverRules } from './raft-receiver-rules.ts';
 
 /** The limits in the settings. The server's own configuration is not trusted. */
-export interface RaftLimits {
-  readonly maxMessageBytes: number;
-  readonly maxInflightMessages: number;
-  readonly maxInflightPersists: number;
-  readonly maxUncommittedBytes: number;
-}
+export type RaftLimits = Pick<RaftConfig, 'maxMessageBytes' | 'maxInflightMessages' | 'maxInflightPersists' | 'maxUncommittedBytes'>;
 
 /** A leadership transfer that takes too long. */
 interface Handover {

@@ -2,40 +2,16 @@
  * A small world of Raft, or of a mutant, for the explorer. Its settings keep the number of states small and the paths to
  * bugs short.
  */
-import { checkFields, type NodeId, type OptionFields } from '../../../base/core/index.ts';
+
+import { checkFields, guardedFields, type OptionFields } from '../../../base/core/index.ts';
 import type { AnyNode, ExploreProtocolOptions, WorldOptions } from '../../../simulator/index.ts';
 import { defaultRaftConfig, messageSchema, Raft, type RaftConfig, raftProtocol, recordSchema } from '../index.ts';
+import type { RaftClass } from './mutants/mutant.ts';
 
 /** One random time-out and no pre-vote. Time is abstract here, so both would only multiply the states. */
 export const exploredRaftConfig: RaftConfig = { ...defaultRaftConfig, electionSlots: 1, preVote: false, checkQuorum: false };
 
-type RaftClass = new (id: NodeId, peers: readonly NodeId[], config: RaftConfig) => Raft;
-
-const CONFIG_FIELDS: OptionFields<RaftConfig> = {
-  version: 'refuse',
-  electionTimeoutUs: 'refuse',
-  heartbeatUs: 'refuse',
-  electionSlots: 'refuse',
-  preVote: 'refuse',
-  retryVotes: 'refuse',
-  checkQuorum: 'refuse',
-  readMode: 'refuse',
-  leasePercent: 'refuse',
-  maxPendingReads: 'refuse',
-  batchReads: 'refuse',
-  maxMessageBytes: 'refuse',
-  maxInflightMessages: 'refuse',
-  maxInflightBytes: 'refuse',
-  maxUncommittedBytes: 'refuse',
-  maxInflightPersists: 'refuse',
-  forwardProposals: 'refuse',
-  validateChanges: 'refuse',
-  stepDownOnRemoval: 'refuse',
-  retainedEntries: 'refuse',
-  witnessLogEntries: 'refuse',
-  priority: 'refuse',
-  initial: 'refuse',
-};
+const CONFIG_FIELDS: OptionFields<RaftConfig> = { ...guardedFields(defaultRaftConfig), initial: 'refuse' };
 
 /** A group of `count` nodes. One client asks each node for one write. */
 export function raftWorld(count: number, raft: RaftClass = Raft, config: Partial<RaftConfig> = {}): Omit<ExploreProtocolOptions, 'seed'> {

@@ -2,6 +2,7 @@
  * The definition of Raft for the simulator: Raft under a Replica with the key-value machine. Mutants replace its class.
  * Only this file determines which settings occur together, and which invariants hold under them.
  */
+
 import {
   checkFields,
   type Node,
@@ -15,7 +16,7 @@ import {
   type Value,
 } from '../../../base/core/index.ts';
 import { Client, KeyValue, keyValue, Replica, type ReplicaConfig } from '../../../base/ordering/index.ts';
-import { ReadIndexes, referenceDigest, replicaDigest } from '../../../base/ordering/verify/index.ts';
+import { ReadIndexes, referenceDigest, replicaConfig, replicaDigest } from '../../../base/ordering/verify/index.ts';
 import {
   type AnyNode,
   type Beliefs,
@@ -44,6 +45,7 @@ import {
   recordSchema,
 } from '../index.ts';
 import { raftDescription } from './description.ts';
+import type { RaftClass } from './mutants/mutant.ts';
 import { RaftQuorums } from './raft-quorums.ts';
 import { RaftRules } from './raft-rules.ts';
 import { type RaftSettings, raftSettings } from './raft-settings.ts';
@@ -52,11 +54,7 @@ type Ordering = Node<RaftMessage, RaftRecord, OrderingIndication>;
 
 export interface RaftParts {
   /** Raft, or a mutant of it. */
-  readonly raft?: new (
-    id: NodeId,
-    peers: readonly NodeId[],
-    config: RaftConfig,
-  ) => Raft;
+  readonly raft?: RaftClass;
   /** Replica, or a mutant of it. */
   readonly replica?: new (
     ordering: Ordering,
@@ -241,12 +239,6 @@ class WatchedRaft extends Invariants {
   }
 }
 
-const MOST_WAITING_READS = 1000;
-
-function replicaConfig({ snapshotEvery, maxSessions }: RaftSettings): ReplicaConfig {
-  return { snapshotEvery, maxSessions, maxWaitingReads: MOST_WAITING_READS };
-}
-
 /**
  * The time after which a client gives up. It is long enough that all retries together do not overload the slowest
  * group.
@@ -354,7 +346,7 @@ const SUBJECT_FIELDS: OptionFields<RaftParts> = {
 /** Raft with a key-value store, as a protocol for the simulator. `parts` replaces its classes, for example with a mutant. */
 export function raftSubject(parts: RaftParts = {}): Subject {
   checkFields('raftSubject', parts, SUBJECT_FIELDS);
-  const RaftClass = parts.raft ?? Raft;
+  const NodeClass = parts.raft ?? Raft;
   const ReplicaClass = parts.replica ?? Replica;
   const { createMachine = () => new KeyValue() } = parts;
   return {
@@ -377,7 +369,7 @@ export function raftSubject(parts: RaftParts = {}): Subject {
     versions: (settings) => (raftSettings(settings).witnesses > 0 ? [2] : [1, 2]),
     create(id, peers, settings, version) {
       const full = raftSettings(settings);
-      const raft = new RaftClass(id, peers, configOf(full, id, peers, version));
+      const raft = new NodeClass(id, peers, configOf(full, id, peers, version));
       return new ReplicaClass(raft, createMachine() as KeyValue, replicaConfig(full)) as unknown as AnyNode;
     },
     client(id, servers, settings, incarnation) {

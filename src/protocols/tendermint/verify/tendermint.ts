@@ -14,8 +14,8 @@ import {
   type Schema,
   type Value,
 } from '../../../base/core/index.ts';
-import { KeyValue, keyValue, QuorumClient, Replica, type ReplicaConfig } from '../../../base/ordering/index.ts';
-import { referenceDigest, replicaDigest } from '../../../base/ordering/verify/index.ts';
+import { KeyValue, keyValue, QuorumClient, Replica } from '../../../base/ordering/index.ts';
+import { referenceDigest, replicaConfig, replicaDigest } from '../../../base/ordering/verify/index.ts';
 import {
   type AnyNode,
   type Beliefs,
@@ -39,14 +39,7 @@ import {
 } from '../index.ts';
 import { tendermintDescription } from './description.ts';
 import type { TendermintMutant } from './mutants/mutant.ts';
-import {
-  configOf,
-  drawTendermintSettings,
-  liarsSurvived,
-  powersOf,
-  type TendermintSettings,
-  tendermintSettings,
-} from './tendermint-settings.ts';
+import { configOf, drawTendermintSettings, liarsSurvived, powersOf, tendermintSettings } from './tendermint-settings.ts';
 import { tendermintSpeech, tendermintTypes } from './tendermint-speech.ts';
 import { TendermintWatch } from './tendermint-watch.ts';
 
@@ -62,12 +55,6 @@ export interface TendermintParts {
 }
 
 type Ordering = Node<TendermintMessage, TendermintRecord, OrderingIndication>;
-
-const MOST_WAITING_READS = 1000;
-
-function replicaConfig({ snapshotEvery, maxSessions }: TendermintSettings): ReplicaConfig {
-  return { snapshotEvery, maxSessions, maxWaitingReads: MOST_WAITING_READS };
-}
 
 const goals: readonly Goal[] = [
   { name: 'round-changed', about: 'a height took more than one round' },
