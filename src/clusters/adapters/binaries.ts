@@ -1,7 +1,9 @@
 /** Finds the binaries of a system, or the packages that contain them. */
+
 import { accessSync, constants, readdirSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { LightconeError } from '../../base/core/index.ts';
+import { attempt } from '../../base/node/attempt.ts';
 import type { Requirement, System } from './system.ts';
 
 /** Tests whether a file can be executed, or a library can be read. */
@@ -22,13 +24,8 @@ function folders(requirement: Requirement, path: string): string[] {
   const own = (requirement.paths ?? []).flatMap((folder) => {
     const [before, after] = folder.split('*') as [string, string | undefined];
     if (after === undefined) return [folder];
-    try {
-      return readdirSync(before)
-        .sort((a, b) => Number(b) - Number(a))
-        .map((name) => `${before}${name}${after}`);
-    } catch {
-      return [];
-    }
+    const names = attempt(() => readdirSync(before)) ?? [];
+    return names.sort((a, b) => Number(b) - Number(a)).map((name) => `${before}${name}${after}`);
   });
   return [...own, ...path.split(delimiter).filter((folder) => folder !== ''), '/usr/sbin', '/usr/local/sbin'];
 }

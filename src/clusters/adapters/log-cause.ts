@@ -3,8 +3,10 @@
  * around it. It knows the formats in which Go, Java, Node.js, Python, Erlang and C programs report fatal errors. If none
  * matches, it takes the last line.
  */
+
 import { open } from 'node:fs/promises';
 import { stripVTControlCharacters } from 'node:util';
+import { parseJson } from '../../base/core/index.ts';
 
 const TAIL_BYTES = 64 << 10;
 const LONGEST = 300;
@@ -26,13 +28,9 @@ const signs: readonly RegExp[] = [
 /** The texts in a log line that is JSON; any other line unchanged. */
 function plain(line: string): string {
   if (!line.startsWith('{')) return line;
-  try {
-    const fields = JSON.parse(line) as { readonly [name: string]: unknown };
-    const said = [fields.msg ?? fields.message, fields.error ?? fields.err].filter((text) => typeof text === 'string');
-    return said.length === 0 ? line : said.join(': ');
-  } catch {
-    return line;
-  }
+  const fields = parseJson(line, {}) as { readonly [name: string]: unknown };
+  const said = [fields.msg ?? fields.message, fields.error ?? fields.err].filter((text) => typeof text === 'string');
+  return said.length === 0 ? line : said.join(': ');
 }
 
 /** The line of `log` that names the cause; '' for an empty log. */

@@ -2,9 +2,11 @@
  * Finds a package that users install themselves. Its peer range is `*`, so that a project's own version never blocks the installation
  * of Lightcone, and the version is checked here. A project that needs another version installs ours under an alias.
  */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
+import { attempt } from '../../base/node/attempt.ts';
 
 interface WantedPackage {
   readonly name: string;
@@ -22,12 +24,8 @@ export interface InstalledPackage {
 }
 
 function locate({ name, accepts }: WantedPackage, specifier: string, from: string): InstalledPackage | null {
-  let entry: string;
-  try {
-    entry = createRequire(from).resolve(specifier);
-  } catch {
-    return null;
-  }
+  const entry = attempt(() => createRequire(from).resolve(specifier));
+  if (entry === undefined) return null;
   // Not every package exports its package.json.
   for (let folder = dirname(entry); folder !== dirname(folder); folder = dirname(folder)) {
     const file = join(folder, 'package.json');

@@ -3,8 +3,10 @@
  * socket, and /proc/PID/fd the process that has it open. This is reliable, and the process needs no changes. Lookups are
  * collected, so that a burst of connections reads the process table only once.
  */
-import { readdirSync, readlinkSync } from 'node:fs';
-import { readText } from '../../base/node/optional-files.ts';
+
+import { readlinkSync } from 'node:fs';
+import { attempt } from '../../base/node/attempt.ts';
+import { namesIn, readText } from '../../base/node/optional-files.ts';
 import { family } from './process-table.ts';
 
 /** The lines of a socket table of the kernel, without the heading. */
@@ -26,22 +28,11 @@ function socketInodes(protocols: readonly string[]): Map<string, string> {
 const portOf = (address: string): number => Number.parseInt(address.slice(address.lastIndexOf(':') + 1), 16);
 
 function socketsOf(pid: number): string[] {
-  let names: string[];
-  try {
-    names = readdirSync(`/proc/${pid}/fd`);
-  } catch {
-    return [];
-  }
-  const inodes: string[] = [];
-  for (const name of names) {
-    try {
-      const target = readlinkSync(`/proc/${pid}/fd/${name}`);
-      if (target.startsWith('socket:[')) inodes.push(target.slice(8, -1));
-    } catch {
-      // Closed since the folder was read.
-    }
-  }
-  return inodes;
+  return namesIn(`/proc/${pid}/fd`).flatMap((name) => {
+    // It may have been closed since the folder was read.
+    const target = attempt(() => readlinkSync(`/proc/${pid}/fd/${name}`));
+    return target?.startsWith('socket:[') ? [target.slice(8, -1)] : [];
+  });
 }
 
 const LISTENING = '0A';

@@ -3,7 +3,9 @@
  * gates, pipes and listeners as the system's connections, but ends at a sink instead of a server. The connection stays
  * open, so that a probe shows the effect of a fault on an existing connection.
  */
+
 import { connect, createServer, type Server, type Socket } from 'node:net';
+import { getOrCreate } from '../../base/core/index.ts';
 import type { Address } from './contract.ts';
 import { type GateFinder, TcpFront } from './tcp-front.ts';
 
@@ -81,12 +83,10 @@ export class LinkProbes {
   async #path(from: string, to: string): Promise<ProbePath> {
     const key = `${from}\n${to}`;
     const target = await this.#sinkAddress;
-    const known = this.#paths.get(key);
-    if (known !== undefined) return known;
-    const front = new TcpFront({ from, to, target, service: 'probe' }, this.#gates);
-    const path: ProbePath = { front, address: front.listen(), socket: null };
-    this.#paths.set(key, path);
-    return path;
+    return getOrCreate(this.#paths, key, () => {
+      const front = new TcpFront({ from, to, target, service: 'probe' }, this.#gates);
+      return { front, address: front.listen(), socket: null };
+    });
   }
 
   #arrived(socket: Socket): void {

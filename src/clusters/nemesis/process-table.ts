@@ -83,13 +83,9 @@ export function family(roots: Iterable<number>, table: readonly ProcessEntry[] =
 
 /** A variable in the environment with which a process was started; null if it is not set or cannot be read. */
 export function environmentOf(pid: number, name: string): string | null {
-  try {
-    const text = readFileSync(`/proc/${pid}/environ`, 'latin1');
-    const found = text.split('\0').find((entry) => entry.startsWith(`${name}=`));
-    return found === undefined ? null : found.slice(name.length + 1);
-  } catch {
-    return null;
-  }
+  const text = attempt(() => readFileSync(`/proc/${pid}/environ`, 'latin1'));
+  const found = text?.split('\0').find((entry) => entry.startsWith(`${name}=`));
+  return found === undefined ? null : found.slice(name.length + 1);
 }
 
 /** Sends a signal. Returns true if the process exists. Signal 0 only tests this. */

@@ -3,7 +3,7 @@
  * which kind of proof, whose, under which key. What was signed for one purpose is worth nothing for another. Both parts
  * are self-delimiting, so no other pair of domain and content has the same bytes.
  */
-import { encodeValue, type NodeId, type Proof, type Value, Writer } from '../../base/core/index.ts';
+import { encodeValue, getOrCreate, type NodeId, type Proof, type Value, Writer } from '../../base/core/index.ts';
 
 /** The scope of proofs. A proof from one cluster or protocol is never valid in another. */
 export interface Domain {
@@ -33,13 +33,8 @@ export class SignedBytes {
 
   #prefix(proof: Proof, signer: NodeId, keyNumber: number): Uint8Array {
     const name = `${proof} ${signer} ${keyNumber}`;
-    let prefix = this.#prefixes.get(name);
-    if (prefix === undefined) {
-      const { protocol, cluster } = this.#domain;
-      prefix = encodeValue(['lightcone', VERSION, protocol, cluster, proof, signer, keyNumber]);
-      this.#prefixes.set(name, prefix);
-    }
-    return prefix;
+    const { protocol, cluster } = this.#domain;
+    return getOrCreate(this.#prefixes, name, () => encodeValue(['lightcone', VERSION, protocol, cluster, proof, signer, keyNumber]));
   }
 }
 

@@ -1,4 +1,5 @@
 /** Better places and settings for a plan's replicas with their price, and needs that exclude each other. */
+import { groupBy } from '../../base/core/index.ts';
 import { leaderPlaces } from './latency.ts';
 import { regionsToTry } from './layouts.ts';
 import type { JudgedNeed } from './needs.ts';
@@ -80,11 +81,7 @@ function ranked(plan: Plan, placements: readonly Placement[]): Placement[] {
 
 /** Leaves out repeated placements, and those that change settings although the same nodes meet as many needs with fewer changes. */
 function withoutNeedless(plan: Plan, placements: readonly Placement[]): Placement[] {
-  const byNodes = new Map<string, Placement[]>();
-  for (const one of placements) {
-    const key = one.plan.nodes.map(({ name, region, zone }) => `${name} ${region}/${zone}`).join();
-    byNodes.set(key, [...(byNodes.get(key) ?? []), one]);
-  }
+  const byNodes = groupBy(placements, (one) => one.plan.nodes.map(({ name, region, zone }) => `${name} ${region}/${zone}`).join());
   return [...byNodes.values()].flatMap((group) => {
     if (group.length === 1) return group;
     const [best, ...others] = ranked(plan, group) as [Placement, ...Placement[]];

@@ -4,7 +4,7 @@
  * are those of Bernstein, Hadzilacos, Goodman (1987), 7.3. Each belief is passed in, and the result is the broken
  * invariant or null.
  */
-import type { NodeId, Value } from '../../base/core/index.ts';
+import { groupBy, type NodeId, type Value } from '../../base/core/index.ts';
 import type { CommitNode } from './commit-node.ts';
 import { keyOf } from './transaction.ts';
 
@@ -53,8 +53,7 @@ export function judgeLedgers(nodes: readonly (CommitNode | null)[]): BrokenPromi
 
 /** Every participant of a committed transaction that is up is prepared or committed. */
 function judgeVotes(live: readonly CommitNode[]): BrokenPromise | null {
-  const bySite = new Map<number, CommitNode[]>();
-  for (const node of live) bySite.set(node.site, [...(bySite.get(node.site) ?? []), node]);
+  const bySite = groupBy(live, ({ site }) => site);
   for (const node of live) {
     for (const { tx, sites, state } of node.ledger.coordinated.values()) {
       if (state !== 'committed') continue;

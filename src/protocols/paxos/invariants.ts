@@ -18,12 +18,8 @@ const same = (a: Entry, b: Entry): boolean =>
 const show = ({ kind, session, id, op }: Entry): string => `${Object.keys(entryKinds)[kind]} ${session}/${id} ${JSON.stringify(op)}`;
 
 const at = <T>(list: (T | undefined)[], id: NodeId, make: () => T): T => {
-  let known = list[id];
-  if (known === undefined) {
-    known = make();
-    list[id] = known;
-  }
-  return known;
+  list[id] ??= make();
+  return list[id];
 };
 
 /** Does it say what was chosen, or stand for it? */

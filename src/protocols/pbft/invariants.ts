@@ -53,12 +53,8 @@ export class PbftInvariants {
   }
 
   #of(id: NodeId): Seen {
-    let seen = this.#seen[id];
-    if (seen === undefined) {
-      seen = new Seen();
-      this.#seen[id] = seen;
-    }
-    return seen;
+    this.#seen[id] ??= new Seen();
+    return this.#seen[id];
   }
 
   /** Those whose disks say so, and all liars: these may say anything. */

@@ -152,9 +152,7 @@ export class Truth {
   }
 
   leaves(id: NodeId, change: ViewChange): void {
-    const all = this.#leaving.get(id) ?? [];
-    all.push(change);
-    this.#leaving.set(id, all);
+    getOrCreate(this.#leaving, id, () => []).push(change);
     this.#views.set(id, Math.max(change.view, this.viewOf(id)));
     this.#left.set(id, Math.max(change.view, this.leftFor(id)));
   }

@@ -3,7 +3,7 @@
  * conditions A1, A2 and B). A prepared batch needs no transferable proof: a lie about P contradicts what f + 1 other
  * replicas say in Q. Every replica repeats the decision before it takes part in the new view.
  */
-import { contentHash, type NodeId, type Schema, schema, type Value } from '../../base/core/index.ts';
+import { contentHash, getOrCreate, type NodeId, type Schema, schema, type Value } from '../../base/core/index.ts';
 import { type Digest, digestSchema, NULL_DIGEST } from './batch.ts';
 
 /** A signature and its signer. */
@@ -68,11 +68,7 @@ export interface Decision {
 const contents = new WeakMap<ViewChange | NewView, Value>();
 
 function contentOf<T extends ViewChange | NewView>(of: T, make: (of: T) => Value): Value {
-  const known = contents.get(of);
-  if (known !== undefined) return known;
-  const made = make(of);
-  contents.set(of, made);
-  return made;
+  return getOrCreate(contents, of, () => make(of));
 }
 
 export const viewChangeContent = (change: ViewChange): Value =>

@@ -93,11 +93,8 @@ export class RaftInvariants {
 
   /** A record of `id` is durable. */
   written(id: NodeId, record: RaftRecord): void {
-    let disk = this.#disks[id];
-    if (disk === undefined) {
-      disk = new Disk();
-      this.#disks[id] = disk;
-    }
+    this.#disks[id] ??= new Disk();
+    const disk = this.#disks[id];
     disk.term = record.term;
     disk.vote = record.vote;
     if (record.snapshot !== null || record.entries.length > 0) disk.last = record.first + record.entries.length - 1;

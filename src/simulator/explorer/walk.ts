@@ -4,7 +4,7 @@
  * depth d among n actors and k steps with probability at least 1 / (n k^(d-1)). The verdict is never `pass`, because
  * walks are samples.
  */
-import { checkFields, type OptionFields, Random, throwIfError } from '../../base/core/index.ts';
+import { checkFields, getOrCreate, type OptionFields, Random, throwIfError } from '../../base/core/index.ts';
 import { boundsInWords, type Exploration, type Finding, type PathStep, type Truncation } from './exploration.ts';
 import { ActionList, type Model, type Property, Successors } from './model.ts';
 import { StateTable } from './state-table.ts';
@@ -113,12 +113,7 @@ class Priorities implements Chooser {
   }
 
   #priority(actor: number): number {
-    let priority = this.#priorityOf.get(actor);
-    if (priority === undefined) {
-      priority = 1 + this.#random.u32();
-      this.#priorityOf.set(actor, priority);
-    }
-    return priority;
+    return getOrCreate(this.#priorityOf, actor, () => 1 + this.#random.u32());
   }
 }
 

@@ -3,7 +3,7 @@
  * beliefs about their digest (or, without digests, their position), of those that still answer, and each node's last reads of each key. The time
  * counts from the last heal or the last answer to an update, whichever is later, to the moment from which all evidence agrees.
  */
-import { checkFields, equalValues, type OptionFields, type Value } from '../../base/core/index.ts';
+import { checkFields, equalValues, getOrCreate, type OptionFields, type Value } from '../../base/core/index.ts';
 import { FAIL, INFO, NONE, OK, type TraceView } from '../trace/index.ts';
 import { Meter } from './budget.ts';
 import type { Anomaly, Budget, Checker, CheckResult, Counterexample } from './checker.ts';
@@ -144,8 +144,7 @@ function beliefEvidence(view: TraceView): Finding {
   const last = new Map<string, Map<string, { value: Value; since: Moment }>>();
   for (const { node, subject, kind: what, value, seq, timeNs } of view.beliefs) {
     if (what !== kind || unheard.has(node)) continue;
-    const nodes = last.get(subject) ?? new Map<string, { value: Value; since: Moment }>();
-    last.set(subject, nodes);
+    const nodes = getOrCreate(last, subject, () => new Map<string, { value: Value; since: Moment }>());
     const before = nodes.get(node);
     if (before === undefined || !equalValues(before.value, value)) nodes.set(node, { value, since: { seq, ns: timeNs ?? Number.NaN } });
   }
@@ -186,8 +185,7 @@ function readEvidence(view: TraceView, quiet: Moment): Finding {
     if ((history.invoke[row] as number) <= quiet.seq || stopped.has(history.nodes[node] as string)) continue;
     // `contains` answers about its argument, reads about the key.
     const name = `${history.key[row]},${f === 'contains' ? history.argument[row] : ''}`;
-    const nodes = keys.get(name) ?? new Map<number, NodeReads>();
-    keys.set(name, nodes);
+    const nodes = getOrCreate(keys, name, () => new Map<number, NodeReads>());
     const before = nodes.get(node);
     if (before === undefined) nodes.set(node, { last: row, since: row });
     else {

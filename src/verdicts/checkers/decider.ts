@@ -2,6 +2,7 @@
  * Which algorithm decides one object: the fastest whose precondition it meets, else search. Every fast algorithm says itself
  * when it does not apply.
  */
+import { partitionPoint } from '../../base/core/index.ts';
 import type { Meter } from './budget.ts';
 import { priorityOf } from './collections.ts';
 import { decideCounting } from './counting.ts';
@@ -38,12 +39,7 @@ const FIRST_WINDOW = 8;
 
 /** Where the contradiction shows: operations called around the moment `at`, ever more of them. */
 function around(part: Part, at: number, witness: readonly number[]): readonly Suspects[] {
-  let middle = 0;
-  for (let high = part.count; middle < high; ) {
-    const half = (middle + high) >>> 1;
-    if ((part.call[half] as number) <= at) middle = half + 1;
-    else high = half;
-  }
+  const middle = partitionPoint(part.count, (index) => (part.call[index] as number) <= at);
   const shown = [...witness, part.ret.indexOf(at)].filter((index) => index >= 0);
   const sets: Suspects[] = [];
   for (let width = FIRST_WINDOW; width < part.count; width *= 2)

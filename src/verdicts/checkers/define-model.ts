@@ -6,6 +6,7 @@
 import {
   checkFields,
   equalValues,
+  getOrCreate,
   LightconeError,
   type OptionFields,
   synchronous,
@@ -206,11 +207,7 @@ class OwnMachine implements Machine {
   /** A value that the step cannot change. */
   #valueAt(id: number): Value | undefined {
     if (id === NONE) return undefined;
-    const known = this.#frozen.get(id);
-    if (known !== undefined) return known;
-    const value = frozen(this.#domain.value(id));
-    this.#frozen.set(id, value);
-    return value;
+    return getOrCreate(this.#frozen, id, () => frozen(this.#domain.value(id)));
   }
 
   /** All states that one of `states` can become, where the answer is the one that was seen. */

@@ -3,7 +3,7 @@
  * hear its leader stands for election again and again; each time the epoch grows, and once it is heard again the
  * leader, whom everybody else followed, must step down (Ongaro's thesis, 9.6, asks for pre-vote against it). Without bounds it measures.
  */
-import { checkFields, type OptionFields } from '../../base/core/index.ts';
+import { checkFields, getOrCreate, type OptionFields } from '../../base/core/index.ts';
 import { type BeliefRecord, epochInWords, type TraceView } from '../trace/index.ts';
 import { Meter } from './budget.ts';
 import type { Anomaly, Budget, Checker, CheckResult } from './checker.ts';
@@ -44,8 +44,7 @@ function groupsOf(beliefs: readonly BeliefRecord[], meter: Meter): ReadonlyMap<s
     if (!meter.spend(1)) break;
     const epoch = epochOf(belief);
     if (epoch === undefined) continue;
-    const group = groups.get(belief.subject) ?? { first: new Map<string, number>(), growth: [], highest: 0 };
-    groups.set(belief.subject, group);
+    const group = getOrCreate(groups, belief.subject, () => ({ first: new Map<string, number>(), growth: [], highest: 0 }));
     const isFirst = !group.first.has(belief.node);
     if (isFirst) group.first.set(belief.node, epoch);
     if (epoch <= group.highest) continue;

@@ -2,6 +2,7 @@
  * One object of a history (a key, or an element of a set) in the normal form of its model: linearizability is local
  * (Herlihy & Wing 1990, theorem 1), so each part is decided alone. Also how a counterexample weakens the operations of a part.
  */
+import { getOrCreate } from '../../base/core/index.ts';
 import { type History, NEVER, NONE } from '../trace/index.ts';
 import { CAS, DIFFERS, type Growth, type Machine, OWN, observes, READ, type Shape, TAKE, type Translator, UPDATE } from './model.ts';
 
@@ -248,9 +249,7 @@ function closeOverCas(part: Part, weak: readonly number[], needed: Set<number>):
   for (const i of weak) {
     if (part.kind[i] !== CAS) continue;
     const made = part.b[i] as number;
-    const sources = makers.get(made);
-    if (sources) sources.push(part.a[i] as number);
-    else makers.set(made, [part.a[i] as number]);
+    getOrCreate(makers, made, () => []).push(part.a[i] as number);
   }
   const work = [...needed];
   for (let value = work.pop(); value !== undefined; value = work.pop()) {

@@ -4,7 +4,7 @@
  * two claims of different epochs at one time are only a warning (the older one may not know yet), unless the older one
  * still acknowledges an update that was asked for after the newer claim.
  */
-import { groupBy, partitionPoint, type Value } from '../../base/core/index.ts';
+import { getOrCreate, groupBy, partitionPoint, type Value } from '../../base/core/index.ts';
 import { type BeliefRecord, epochInWords, NONE, OK, type TraceView } from '../trace/index.ts';
 import { Meter } from './budget.ts';
 import type { Anomaly, Budget, Checker, CheckResult, Counterexample } from './checker.ts';
@@ -47,8 +47,7 @@ export function claimsOf(beliefs: readonly BeliefRecord[]): readonly Claim[] {
     const ordered = belief.clock === undefined;
     if (kind !== 'leader' && kind !== 'role' && kind !== 'epoch') continue;
     const name = JSON.stringify([node, subject]);
-    const view = views.get(name) ?? { epoch: 0, claim: null };
-    views.set(name, view);
+    const view = getOrCreate(views, name, () => ({ epoch: 0, claim: null }));
     const stated = kind === 'epoch' && typeof value === 'number' ? value : (belief.epoch ?? 0);
     if (stated > view.epoch) view.epoch = stated;
     // A node that restarts may go through old epochs again: a claim is of the epoch that it names.
@@ -130,8 +129,7 @@ function doubleEpochs(claims: readonly Claim[]): readonly Leaders[] {
   for (const claim of claims) {
     if (claim.epoch === 0) continue;
     const name = JSON.stringify([claim.subject, claim.epoch]);
-    const nodes = epochs.get(name) ?? new Map<string, Claim>();
-    epochs.set(name, nodes);
+    const nodes = getOrCreate(epochs, name, () => new Map<string, Claim>());
     if (!nodes.has(claim.node)) nodes.set(claim.node, claim);
   }
   return [...epochs.values()].filter(({ size }) => size > 1).map((nodes) => [...nodes.values()] as unknown as Leaders);

@@ -2,7 +2,7 @@
  * Selects the operations for a report and encodes them as columns. Operations that a check names are always kept. If
  * there are too many others, every n-th is kept. Values are shortened texts, numbered in the order in which they appear.
  */
-import type { Value } from '../../base/core/index.ts';
+import { getOrCreate, type Value } from '../../base/core/index.ts';
 import { type History, NEVER, NONE, type TraceView, writeJson } from '../trace/index.ts';
 import { encodeColumn } from './html-columns.ts';
 import type { ColumnCoding, ColumnName, ColumnPart } from './html-payload.ts';
@@ -41,13 +41,7 @@ class Renumbering {
 
   of(id: number): number {
     if (id === NONE) return NONE;
-    let number = this.#numbers.get(id);
-    if (number === undefined) {
-      number = this.texts.length;
-      this.#numbers.set(id, number);
-      this.texts.push(this.#tell(id));
-    }
-    return number;
+    return getOrCreate(this.#numbers, id, () => this.texts.push(this.#tell(id)) - 1);
   }
 }
 

@@ -2,7 +2,7 @@
  * Numbers the clients of a recording. Jepsen gives a client a new number after an operation with an unknown outcome.
  * Other recorders use names, or keep the number. The later operations of such a client then get a process of their own.
  */
-import type { Value } from '../../base/core/index.ts';
+import { getOrCreate, type Value } from '../../base/core/index.ts';
 import type { OperationRecord } from './records.ts';
 
 /** Numbers from here on are assigned by this class. Smaller ones were read. */
@@ -51,10 +51,6 @@ export class JepsenClients {
   }
 
   #number(name: string): number {
-    const known = this.#named.get(name);
-    if (known !== undefined) return known;
-    const number = this.#named.size + (this.#numbered ? GIVEN : 0);
-    this.#named.set(name, number);
-    return number;
+    return getOrCreate(this.#named, name, () => this.#named.size + (this.#numbered ? GIVEN : 0));
   }
 }

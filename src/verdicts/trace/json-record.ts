@@ -1,4 +1,5 @@
 /** Converts one line of the JSON Lines format to one record, and checks every field (record-checker.ts). */
+import { parseJson } from '../../base/core/index.ts';
 import { OperationLineParser } from './operation-line.ts';
 import { excerpt, type ReadLimits, refuse } from './place.ts';
 import { RecordChecker } from './record-checker.ts';
@@ -21,12 +22,8 @@ export class JsonRecordParser {
 
   /** As parse, without the fast path. */
   parseFully(text: string, line: number): TraceRecord {
-    let raw: unknown;
-    try {
-      raw = JSON.parse(text);
-    } catch {
-      refuse('LC_TRACE_SYNTAX', this.#source, line, `not JSON: ${excerpt(text)}`);
-    }
+    const raw = parseJson(text);
+    if (raw === undefined) refuse('LC_TRACE_SYNTAX', this.#source, line, `not JSON: ${excerpt(text)}`);
     return this.#checker.check(raw, text, line);
   }
 }

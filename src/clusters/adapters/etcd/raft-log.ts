@@ -3,7 +3,9 @@
  * used. There, etcd 3.4 combines the current leader with the term of the last applied entry, so a new leader without a
  * committed entry looks like a second leader of the previous term.
  */
+
 import { closeSync, openSync, readSync } from 'node:fs';
+import { attempt } from '../../../base/node/attempt.ts';
 
 /** The number of bytes read at a time. The next call reads the rest. */
 const CHUNK_BYTES = 1 << 20;
@@ -49,12 +51,8 @@ export class RaftLog {
 
   /** The state after everything written so far. null without a file, or before the first line about the state. */
   read(): RaftState | null {
-    let file: number;
-    try {
-      file = openSync(this.#path, 'r');
-    } catch {
-      return this.#state;
-    }
+    const file = attempt(() => openSync(this.#path, 'r'));
+    if (file === undefined) return this.#state;
     try {
       for (let read = CHUNK_BYTES; read === CHUNK_BYTES; ) {
         read = readSync(file, this.#buffer, 0, CHUNK_BYTES, this.#offset);

@@ -3,7 +3,9 @@
  * `target_session_attrs=read-write`. An error before COMMIT is sent is a definite failure, because the server rolls
  * back. If the connection breaks later, the commit may have happened.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { getOrCreate } from '../../../base/core/index.ts';
 import { Broken, beforehand, completionOf, type Functions, Refused } from '../completion.ts';
 import { deadlineClient } from '../deadline-client.ts';
 import { refusal } from '../definite-codes.ts';
@@ -126,8 +128,7 @@ export class Session {
    * can then use the connection.
    */
   async #entered(route: Destination, withinMs: number): Promise<Postgres> {
-    const entering = this.#entering.get(route) ?? this.#enter(route);
-    this.#entering.set(route, entering);
+    const entering = getOrCreate(this.#entering, route, () => this.#enter(route));
     const ended = entering.then(
       () => true,
       () => true,

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { posix } from 'node:path';
-import { LightconeError } from '../../../base/core/index.ts';
+import { LightconeError, parseJson } from '../../../base/core/index.ts';
 import { parseScenario, type Scenario } from '../../../verdicts/scenario/index.ts';
 
 export interface RunOrder {
@@ -34,12 +34,8 @@ export function readOrder(bytes: Uint8Array): RunOrder {
   const refuse = (what: string): never => {
     throw new LightconeError('LC_CODEC', `an order of the queue that cannot be read: ${what}`, { what });
   };
-  let value: { readonly [field: string]: unknown };
-  try {
-    value = JSON.parse(new TextDecoder().decode(bytes)) as typeof value;
-  } catch {
-    return refuse('no JSON');
-  }
+  const value = parseJson(new TextDecoder().decode(bytes)) as { readonly [field: string]: unknown } | undefined;
+  if (value === undefined) return refuse('no JSON');
   if (value === null || typeof value !== 'object' || value.order !== 1) return refuse('not of this version');
   const text = (field: string, pattern: RegExp): string => {
     const found = value[field];

@@ -3,6 +3,7 @@
  * about itself (`role` = leader). Two claims in one epoch are a failed election. Two claims in different epochs only
  * mean that a node has not heard the news yet.
  */
+import { getOrCreate } from '../../../base/core/index.ts';
 import type { TraceView } from '../../../verdicts/trace/index.ts';
 
 export interface Claim {
@@ -48,9 +49,7 @@ export function leadersByEpoch(claims: readonly Claim[]): Map<number, Set<string
   const epochs = new Map<number, Set<string>>();
   for (const { node, epoch } of claims) {
     if (epoch === null) continue;
-    const nodes = epochs.get(epoch) ?? new Set();
-    nodes.add(node);
-    epochs.set(epoch, nodes);
+    getOrCreate(epochs, epoch, () => new Set()).add(node);
   }
   return epochs;
 }

@@ -2,8 +2,7 @@
  * The meaning of a replicated type. It follows from the operations, and from the earlier operations that each of them
  * knew (Burckhardt et al. 2014). It gives the value that a replica must show, without any code of the type.
  */
-import type { NodeId, Value } from '../../../base/core/index.ts';
-import { getOrCreate } from '../../../base/core/index.ts';
+import { getOrCreate, type NodeId, type Value } from '../../../base/core/index.ts';
 
 export interface Operation {
   /** Unique in a run. */
@@ -61,11 +60,11 @@ class Entries {
   }
 
   #replacedBy(operation: Operation): ReadonlySet<Operation> {
-    const known = this.#replaced.get(operation);
-    if (known !== undefined) return known;
-    const replaced = new Set(this.found(operation).filter((earlier) => this.#replaces(this, operation, earlier)));
-    this.#replaced.set(operation, replaced);
-    return replaced;
+    return getOrCreate(
+      this.#replaced,
+      operation,
+      () => new Set(this.found(operation).filter((earlier) => this.#replaces(this, operation, earlier))),
+    );
   }
 }
 

@@ -3,6 +3,7 @@
  * (1993). The sets form a diagram, too: a set takes the answer yes for what it contains, and no for all else. So the
  * likeliest are found without listing all.
  */
+import { getOrCreate } from '../../../base/core/index.ts';
 import { noQuorum } from './availability.ts';
 import { always, Diagram, never, type Place, pair } from './diagram.ts';
 import { type FailureDomain, surroundings } from './failure-domains.ts';
@@ -64,11 +65,5 @@ function smallestSets(diagram: Diagram, condition: Place): Place {
 
 function remembered(work: (a: Place, b: Place) => Place): (a: Place, b: Place) => Place {
   const known = new Map<number, Place>();
-  return (a, b) => {
-    const there = known.get(pair(a, b));
-    if (there !== undefined) return there;
-    const result = work(a, b);
-    known.set(pair(a, b), result);
-    return result;
-  };
+  return (a, b) => getOrCreate(known, pair(a, b), () => work(a, b));
 }

@@ -3,6 +3,7 @@
  * by one clock. It runs beside the looks, which never wait for it. After a change of the lead it writes only once the new
  * leader has shown what it has, since a later write would cover up one that was lost.
  */
+import { getOrCreate } from '../../../base/core/index.ts';
 import type { SystemClient } from '../../../clusters/adapters/index.ts';
 import { takesWrites } from '../graph/graph.ts';
 import type { CanaryOperation } from '../polling/observation.ts';
@@ -99,8 +100,7 @@ export class Canary {
   }
 
   #do(node: string, f: CanaryOperation['f'], value: number | null): Promise<CanaryOperation> {
-    const client = this.#clients.get(node) ?? this.#access.client(node);
-    this.#clients.set(node, client);
+    const client = getOrCreate(this.#clients, node, () => this.#access.client(node));
     return this.#record(node, f, value, () => client.invoke({ f, key: 'canary', ...(value === null ? {} : { value }) }));
   }
 

@@ -4,7 +4,9 @@
  *
  * `?minutes=15&history=orders` limits the history to that range and to the named clusters. The default is the hour of all.
  */
+
 import type { ServerResponse } from 'node:http';
+import { getOrCreate } from '../../../base/core/index.ts';
 import type { FiringAlert } from '../alerts/alerting.ts';
 import type { AlertRule } from '../alerts/rule.ts';
 import { worstFirst } from '../graph/state.ts';
@@ -70,8 +72,7 @@ export class PageStream {
     const events = new Map<string, string>();
     for (const [reader, query] of this.#readers) {
       if (reader.writableNeedDrain) continue;
-      const event = events.get(query) ?? this.#event(query);
-      events.set(query, event);
+      const event = getOrCreate(events, query, () => this.#event(query));
       reader.write(event);
     }
   }

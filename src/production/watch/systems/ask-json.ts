@@ -1,5 +1,6 @@
 /** One question to one server that answers in JSON over HTTP, for observers. */
 
+import { parseJson } from '../../../base/core/index.ts';
 import type { ServerAddress } from '../../../clusters/adapters/index.ts';
 import { Broken, HttpExchange } from '../../../clusters/adapters/index.ts';
 
@@ -21,12 +22,8 @@ export const isUnavailable = (status: number): boolean => status >= 502 && statu
 function jsonIn(status: number, body: string): Json | string {
   if (status === 401 || status === 403 || status === 404) return `HTTP_${status}`;
   const otherwise = isUnavailable(status) || status === 500 ? `HTTP_${status}` : 'NOT_JSON';
-  try {
-    const value: unknown = JSON.parse(body);
-    return value !== null && typeof value === 'object' ? (value as Json) : otherwise;
-  } catch {
-    return otherwise;
-  }
+  const value = parseJson(body);
+  return value !== null && typeof value === 'object' ? (value as Json) : otherwise;
 }
 
 /** `status` is 0 if there was no answer. */

@@ -60,13 +60,10 @@ export class BrachaWatch extends Invariants {
 
   #watched(sender: NodeId, number: string): Watched {
     const key = `${sender}/${number}`;
-    let broadcast = this.#broadcasts.get(key);
-    if (broadcast === undefined) {
+    return getOrCreate(this.#broadcasts, key, () => {
       const fresh = { delivered: new Map(), restarted: new Set(this.#down), words: new Map(), heardReady: new Map() };
-      broadcast = { number, sender, value: null, ...fresh };
-      this.#broadcasts.set(key, broadcast);
-    }
-    return broadcast;
+      return { number, sender, value: null, ...fresh };
+    });
   }
 
   override restarted(id: NodeId): void {
@@ -149,8 +146,7 @@ export class BrachaWatch extends Invariants {
   /** Records that `id` knows that a message is no longer needed, even if `id` has not sent it yet. */
   #heardDone(id: NodeId, word: string): void {
     this.#openSince.get(id)?.delete(word);
-    const known = this.#needsNoMore.get(id) ?? new Set<string>();
-    this.#needsNoMore.set(id, known.add(word));
+    getOrCreate(this.#needsNoMore, id, () => new Set()).add(word);
   }
 
   /** Totality: a node delivers as soon as it has heard from 2f + 1 honest nodes that delivered. */

@@ -5,7 +5,7 @@
  * as far as its presumption requires that (Mohan, Lindsay, Obermarck 1986, 3).
  */
 
-import { fail, type NodeId, type Value } from '../../../base/core/index.ts';
+import { fail, getOrCreate, type NodeId, type Value } from '../../../base/core/index.ts';
 import type { WatchedWorld } from '../../../simulator/index.ts';
 import { type AnyNode, Invariants, type Reach } from '../../../simulator/index.ts';
 import { type CommitIndication, type CommitMessage, type CommitRecord, DecisionWatch, keyOf, Ledger } from '../index.ts';
@@ -76,13 +76,12 @@ export class CommitWatch extends Invariants {
 
   /** Reads the disk of `id`, as a restart would. */
   #onDisk(id: NodeId): Ledger {
-    let ledger = this.#disks.get(id);
-    if (ledger === undefined) {
-      const { remember, presumption } = this.#settings;
-      ledger = new Ledger(id, remember, { commit: presumption !== 'commit', abort: presumption !== 'abort' });
-      this.#disks.set(id, ledger);
-    }
-    return ledger;
+    const { remember, presumption } = this.#settings;
+    return getOrCreate(
+      this.#disks,
+      id,
+      () => new Ledger(id, remember, { commit: presumption !== 'commit', abort: presumption !== 'abort' }),
+    );
   }
 
   override written(id: NodeId, written: unknown): void {

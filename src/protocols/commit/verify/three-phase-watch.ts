@@ -3,8 +3,7 @@
  * Acknowledged records are on the disk. No site commits while a site that never failed is still uncertain (Skeen's
  * condition: no committable state next to a non-committable one).
  */
-import type { NodeId } from '../../../base/core/index.ts';
-import { fail } from '../../../base/core/index.ts';
+import { fail, getOrCreate, type NodeId } from '../../../base/core/index.ts';
 import { keyOf, type ThreePhaseMessage, type ThreePhaseRecord, type TransactionId } from '../index.ts';
 import { AtomicWatch } from './atomic-watch.ts';
 
@@ -23,10 +22,10 @@ export class ThreePhaseWatch extends AtomicWatch {
   override written(id: NodeId, written: unknown): void {
     const record = written as ThreePhaseRecord;
     if (record.type === 'precommitted') {
-      add(this.#precommitted, keyOf(record.tx), id);
+      getOrCreate(this.#precommitted, keyOf(record.tx), () => new Set()).add(id);
       return;
     }
-    if (record.type === 'prepared') add(this.#operational, keyOf(record.tx), id);
+    if (record.type === 'prepared') getOrCreate(this.#operational, keyOf(record.tx), () => new Set()).add(id);
     this.ledgerWritten(id, record);
     if ((record.type === 'finished' || record.type === 'decided') && record.commit) this.#commits(id, record.tx);
     if (record.type === 'finished') this.#operational.get(keyOf(record.tx))?.delete(id);
@@ -67,10 +66,4 @@ export class ThreePhaseWatch extends AtomicWatch {
     if (missing !== undefined)
       fail('precommit-validity', `n${id} begins phase two of transaction ${keyOf(tx)}, but n${missing} has not voted yes`);
   }
-}
-
-function add(sets: Map<string, Set<NodeId>>, key: string, id: NodeId): void {
-  const known = sets.get(key);
-  if (known === undefined) sets.set(key, new Set([id]));
-  else known.add(id);
 }

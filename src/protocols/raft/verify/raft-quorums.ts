@@ -4,7 +4,7 @@
  * on their configuration, and change it one step at a time (thesis 4). These checks show a bug long before two nodes
  * differ.
  */
-import { fail, type NodeId, type OrderingIndication } from '../../../base/core/index.ts';
+import { fail, getOrCreate, type NodeId, type OrderingIndication } from '../../../base/core/index.ts';
 import {
   type Configuration,
   type ConfigurationAt,
@@ -116,9 +116,7 @@ export class RaftQuorums {
   sent(from: NodeId, to: NodeId, m: RaftMessage): void {
     if (m.type !== messageTypes.voteResp || m.reject) return;
     const key = `${m.term}/${to}`;
-    const votes = this.#votes.get(key);
-    if (votes === undefined) this.#votes.set(key, new Set([from]));
-    else votes.add(from);
+    getOrCreate(this.#votes, key, () => new Set()).add(from);
   }
 
   indicated(id: NodeId, indication: OrderingIndication): void {
@@ -142,12 +140,8 @@ export class RaftQuorums {
   }
 
   #disk(id: NodeId): DiskLog {
-    let disk = this.#disks[id];
-    if (disk === undefined) {
-      disk = new DiskLog();
-      this.#disks[id] = disk;
-    }
-    return disk;
+    this.#disks[id] ??= new DiskLog();
+    return this.#disks[id];
   }
 
   /**

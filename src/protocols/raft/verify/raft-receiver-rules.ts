@@ -108,12 +108,8 @@ export class RaftReceiverRules {
   }
 
   #contact(id: NodeId): Contact {
-    let contact = this.#contacts[id];
-    if (contact === undefined) {
-      contact = new Contact();
-      this.#contacts[id] = contact;
-    }
-    return contact;
+    this.#contacts[id] ??= new Contact();
+    return this.#contacts[id];
   }
 
   #isRecent(node: Raft, sinceUs: number): boolean {

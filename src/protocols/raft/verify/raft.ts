@@ -185,11 +185,8 @@ class WatchedRaft extends Invariants {
   override stepped(id: NodeId, node: AnyNode): void {
     if (this.#raft === null) return;
     const raft = (node as unknown as Replica<RaftMessage, RaftRecord>).ordering as Raft;
-    let before = this.#before[id];
-    if (before === undefined) {
-      before = new Unchanged();
-      this.#before[id] = before;
-    }
+    this.#before[id] ??= new Unchanged();
+    const before = this.#before[id];
     const changed = !before.since(raft);
     this.#rules?.stepped(raft, before, changed);
     if (!changed) return;

@@ -81,16 +81,10 @@ export class ReadRules {
   }
 
   #answered({ id, config }: Raft, to: NodeId, term: number): void {
-    let answers = this.#answers[id];
-    if (answers === undefined) {
-      answers = [];
-      this.#answers[id] = answers;
-    }
-    let answer = answers[to];
-    if (answer === undefined) {
-      answer = new Answer();
-      answers[to] = answer;
-    }
+    this.#answers[id] ??= [];
+    const answers = this.#answers[id];
+    answers[to] ??= new Answer();
+    const answer = answers[to];
     answer.term = term;
     answer.reads = this.#reads;
     if (config.readMode === 'lease') answer.atUs = this.#world.localNow(id);

@@ -4,7 +4,7 @@
  * messages on which it has not acted, but may receive them again. Byzantine nodes say what they like, so they need no
  * state. See docs/decisions/009-message-sets.md.
  */
-import type { NodeId } from '../../../base/core/index.ts';
+import { getOrCreate, type NodeId } from '../../../base/core/index.ts';
 import type { ActionList, Model, Property, Successors } from '../model.ts';
 
 /** An event that may happen to a node. */
@@ -89,10 +89,7 @@ export class HearsayModel<L, H> implements Model {
 
   #idOf(local: L): number {
     const key = this.#world.keyOf(local);
-    const known = this.#ids.get(key);
-    if (known !== undefined) return known;
-    this.#ids.set(key, this.#locals.length);
-    return this.#locals.push(local) - 1;
+    return getOrCreate(this.#ids, key, () => this.#locals.push(local) - 1);
   }
 
   /** The events of a single node that change its state. */

@@ -4,7 +4,7 @@
  * violation too. Writes add values, and reads return all values of a key. The last-begun write in a read determines what
  * the read must show. Cost: O(values of all reads + writes log writes).
  */
-import type { Value } from '../../../base/core/index.ts';
+import { getOrCreate, type Value } from '../../../base/core/index.ts';
 import { FAIL, OK } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
 import { identity } from '../isolation/dependencies.ts';
@@ -34,9 +34,7 @@ export const causalReverse = operationChecker('causal-reverse', (view, budget) =
     else writers.set(value, row);
     if (history.status[row] !== OK) continue;
     const key = history.key[row] as number;
-    const list = acknowledged.get(key);
-    if (list) list.push(row);
-    else acknowledged.set(key, [row]);
+    getOrCreate(acknowledged, key, () => []).push(row);
   }
   for (const list of acknowledged.values()) list.sort((x, y) => (history.complete[x] as number) - (history.complete[y] as number));
   const breaches: Breach[] = [];

@@ -3,7 +3,7 @@
  * transaction, and each read returns all rows. No read may show a write of a transaction that was rolled back (Adya's
  * G1a). If the rows of one read differ, this is reported but is not a violation, as in Jepsen: weak isolation allows it.
  */
-import type { Value } from '../../../base/core/index.ts';
+import { getOrCreate, type Value } from '../../../base/core/index.ts';
 import { FAIL } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
 import { identity } from '../isolation/dependencies.ts';
@@ -50,8 +50,7 @@ export const dirtyReads = operationChecker('dirty-reads', (view, budget) => {
         continue;
       }
       const key = history.key[row] as number;
-      const initial = before.get(key) ?? { value, read: row };
-      before.set(key, initial);
+      const initial = getOrCreate(before, key, () => ({ value, read: row }));
       if (name(initial.read, initial.value) === it) continue;
       breaches.push({ kind: 'unwritten', message: `${where}, which nobody wrote`, operations: [row] });
     }

@@ -4,7 +4,7 @@
  * messages or goes back; the sends of one process go back; a failed send or an open transaction is read; committed
  * offsets go back. The lag of a consumer is not a violation. Cycles of transactions (G0, G1c) are not checked.
  */
-import { lowerBound, type Value } from '../../../base/core/index.ts';
+import { getOrCreate, lowerBound, type Value } from '../../../base/core/index.ts';
 import { FAIL, type History, INFO, OK, type TraceView } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
 import type { CheckResult } from '../checker.ts';
@@ -74,18 +74,15 @@ class Logs {
   }
 
   #log(key: string): Log {
-    const known = this.#logs.get(key);
-    if (known !== undefined) return known;
-    const fresh = { sends: new Map(), at: new Map(), read: new Map(), passed: new Set<number>() };
-    const log: Log = { key, ...fresh, offsets: [], furthest: -1, furthestBy: -1 };
-    this.#logs.set(key, log);
-    return log;
+    return getOrCreate(this.#logs, key, () => {
+      const fresh = { sends: new Map(), at: new Map(), read: new Map(), passed: new Set<number>() };
+      return { key, ...fresh, offsets: [], furthest: -1, furthestBy: -1 };
+    });
   }
 
   #place(log: Log, { offset, value }: Message, row: number): void {
     if (offset === null) return;
-    const there = log.at.get(offset) ?? new Map();
-    log.at.set(offset, there);
+    const there = getOrCreate(log.at, offset, () => new Map());
     if (!there.has(identity(value))) there.set(identity(value), { value, row });
   }
 
@@ -93,9 +90,7 @@ class Logs {
     for (const message of sends) {
       if (!this.#meter.spend(1)) return;
       const log = this.#log(message.key);
-      const same = log.sends.get(identity(message.value)) ?? [];
-      log.sends.set(identity(message.value), same);
-      same.push({ row, offset: message.offset });
+      getOrCreate(log.sends, identity(message.value), () => []).push({ row, offset: message.offset });
       if (this.#history.status[row] === OK) this.#sent++;
       this.#place(log, message, row);
     }
@@ -140,8 +135,7 @@ class Logs {
           );
         }
         for (const { value, row } of there) {
-          const place = places.get(identity(value)) ?? { value, offsets: [], rows: [] };
-          places.set(identity(value), place);
+          const place = getOrCreate(places, identity(value), () => ({ value, offsets: [], rows: [] }));
           place.offsets.push(offset);
           place.rows.push(row);
         }
@@ -161,8 +155,7 @@ class Logs {
     for (const operation of operations) {
       const { row, polls, assigned } = operation;
       const process = this.#history.process[row] as number;
-      const consumer = positions.get(process) ?? { last: new Map(), shared: false, moved: new Set() };
-      positions.set(process, consumer);
+      const consumer = getOrCreate(positions, process, () => ({ last: new Map(), shared: false, moved: new Set<string>() }));
       if (assigned !== null) {
         for (const key of consumer.last.keys()) if (!assigned.keys.has(key)) consumer.last.delete(key);
         consumer.shared = assigned.shared;
@@ -283,9 +276,7 @@ class Logs {
     for (const { row, commits: own } of operations)
       if (status[row] !== FAIL)
         for (const [key, offset] of own) {
-          const all = commits.get(key) ?? [];
-          commits.set(key, all);
-          all.push({ offset, row });
+          getOrCreate(commits, key, () => []).push({ offset, row });
         }
     for (const { row, committed } of operations) {
       for (const [key, offset] of committed) {

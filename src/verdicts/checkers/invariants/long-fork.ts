@@ -4,7 +4,7 @@
  * Of two reads of one group, one must contain everything that the other shows. Sorted by size, the reads must therefore
  * form a chain.
  */
-import type { Value } from '../../../base/core/index.ts';
+import { getOrCreate, type Value } from '../../../base/core/index.ts';
 import { FAIL } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
 import { READ, transactionModelOf, transactionsOf } from '../isolation/transactions.ts';
@@ -46,9 +46,7 @@ export const longFork = operationChecker('long-fork', (view, budget) => {
     }
     if (read.size < 2) continue;
     const name = [...read].sort((x, y) => x - y).join();
-    const group = groups.get(name);
-    if (group) group.push({ t, seen });
-    else groups.set(name, [{ t, seen }]);
+    getOrCreate(groups, name, () => []).push({ t, seen });
   }
   const breaches: Breach[] = [];
   for (const group of groups.values()) {

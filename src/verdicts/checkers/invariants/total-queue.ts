@@ -4,7 +4,7 @@
  * may have taken one element. Recovered: the element came out although the outcome of its enqueue was unknown.
  * Duplicate: the element came out more often than it went in.
  */
-import { checkFields, type OptionFields, type Value } from '../../../base/core/index.ts';
+import { checkFields, getOrCreate, type OptionFields, type Value } from '../../../base/core/index.ts';
 import { FAIL, INFO, OK, type TraceView } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
 import type { Budget, Checker, CheckResult } from '../checker.ts';
@@ -41,11 +41,7 @@ function check(view: TraceView, budget: Budget, bounds: QueueBounds): CheckResul
     return skipped('total-queue is decided for enqueue, dequeue and drain');
   const meter = new Meter(budget);
   const items = new Map<Value, Item>();
-  const itemOf = (value: Value): Item => {
-    const item = items.get(identity(value)) ?? { value, tried: [], acknowledged: [], out: [] };
-    items.set(identity(value), item);
-    return item;
-  };
+  const itemOf = (value: Value): Item => getOrCreate(items, identity(value), () => ({ value, tried: [], acknowledged: [], out: [] }));
   let lastEnqueue = -1;
   for (const row of rowsOf(history, ['enqueue'])) {
     if (history.status[row] === FAIL || !meter.spend(1)) continue;

@@ -4,7 +4,7 @@
  * this one's first and last. All subscriptions of a trace are assumed to watch the same data. Changes before the first
  * or after the last event are not checked.
  */
-import { equalValues, lowerBound } from '../../../base/core/index.ts';
+import { equalValues, getOrCreate, lowerBound } from '../../../base/core/index.ts';
 import type { EventRecord, TraceView } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
 import type { Budget, Checker, CheckResult } from '../checker.ts';
@@ -24,8 +24,7 @@ function check(view: TraceView, budget: Budget): CheckResult {
   for (const event of events) {
     if (!meter.spend(1)) break;
     const { subscription, index } = event;
-    const list = subscriptions.get(subscription) ?? [];
-    subscriptions.set(subscription, list);
+    const list = getOrCreate(subscriptions, subscription, () => []);
     const last = list[list.length - 1];
     if (last !== undefined && last.index >= index) {
       const how = last.index === index ? 'again' : `after index ${last.index}`;

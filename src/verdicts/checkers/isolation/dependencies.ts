@@ -2,7 +2,7 @@
  * The result of analysing a model before the search for cycles: anomalies in single reads, the committed transactions,
  * the graph of certain dependencies, and the versions whose order is unknown.
  */
-import type { Value } from '../../../base/core/index.ts';
+import { getOrCreate, type Value } from '../../../base/core/index.ts';
 import { canonicalText, OK } from '../../trace/index.ts';
 import type { DependencyGraph } from './graph.ts';
 import { READ, type Transactions } from './transactions.ts';
@@ -91,8 +91,7 @@ export function lostUpdates(
       done.add(k);
       const version = read.get(k);
       if (version === undefined) continue;
-      const versions = first.get(k) ?? new Map<Value, number>();
-      first.set(k, versions);
+      const versions = getOrCreate(first, k, () => new Map<Value, number>());
       const other = versions.get(version);
       if (other === undefined) versions.set(version, t);
       else anomalies.add('lost-update', [other, t], k, () => tell(other, t, k));

@@ -4,6 +4,7 @@
  * level becomes a question of reachability, which a bit matrix answers. This works for histories with some hundred
  * transactions.
  */
+import { getOrCreate } from '../../../base/core/index.ts';
 import type { Meter } from '../budget.ts';
 import type { OpenOrder } from './dependencies.ts';
 import { type DependencyGraph, RW, WR, WW } from './graph.ts';
@@ -171,8 +172,7 @@ class VersionSearch {
         const e = edges[at] as number;
         const kind = graph.kind[e] as number;
         if ((kind & (WW | WR | RW | order)) === 0) continue;
-        const nodesOfKind = seen.get(kind) ?? new Set();
-        seen.set(kind, nodesOfKind);
+        const nodesOfKind = getOrCreate(seen, kind, () => new Set());
         follow(graph.to[e] as number, t, kind, nodesOfKind);
       }
     }

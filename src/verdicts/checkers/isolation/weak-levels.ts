@@ -4,7 +4,7 @@
  * 2019, section 4; algorithms from AWDIT, Mathur et al. 2025, and Plume 2024). Causal consistency also respects
  * sessions, which are processes, with a vector clock for each transaction.
  */
-import { groupBy, partitionPoint } from '../../../base/core/index.ts';
+import { getOrCreate, groupBy, partitionPoint } from '../../../base/core/index.ts';
 import type { Meter } from '../budget.ts';
 import { componentsOf } from './components.ts';
 import type { Dependencies } from './dependencies.ts';
@@ -110,8 +110,7 @@ class Visibility {
     for (let t = 0; t < count; t++) {
       if (this.#committed[t] === 0) continue;
       const process = history.process[row[t] as number] as number;
-      const session = sessions.get(process) ?? { id: sessions.size, size: 0 };
-      sessions.set(process, session);
+      const session = getOrCreate(sessions, process, () => ({ id: sessions.size, size: 0 }));
       sessionOf[t] = session.id;
       numberOf[t] = ++session.size;
     }

@@ -2,6 +2,7 @@
  * Causal order: no replica receives a change before everything that its author knew when it was made. Changes that arrive
  * together have no order among themselves.
  */
+import { getOrCreate } from '../../../base/core/index.ts';
 import { type Change, type Life, type ReplicaStep, Replicas } from './replica-steps.ts';
 import { stepChecker } from './step-checker.ts';
 
@@ -29,8 +30,7 @@ export class CausalOrder {
 
   /** The first of another one's first changes that a replica lacks. */
   #missing(life: Life, author: Life, before: number): Change | null {
-    const covered = this.#covered.get(life) ?? new Map<Life, number>();
-    this.#covered.set(life, covered);
+    const covered = getOrCreate(this.#covered, life, () => new Map<Life, number>());
     let next = covered.get(author) ?? 0;
     while (next < before && life.known.has(author.changes[next] as Change)) next++;
     covered.set(author, next);

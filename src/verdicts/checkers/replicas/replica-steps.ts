@@ -2,7 +2,7 @@
  * What the replicas of one piece of data know, step by step. A replica tells it by beliefs of the kind `x-changes`: which
  * change it made or received, and what it shows then.
  */
-import { LightconeError, mix32, type Value } from '../../../base/core/index.ts';
+import { getOrCreate, LightconeError, mix32, type Value } from '../../../base/core/index.ts';
 import type { BeliefRecord, TraceView } from '../../trace/index.ts';
 
 export const CHANGES = 'x-changes';
@@ -68,11 +68,7 @@ export class Replicas {
   }
 
   #named(name: string): Change {
-    const known = this.#changes.get(name);
-    if (known !== undefined) return known;
-    const change: Change = { name, number: ++this.#count, by: null, before: 0, told: false };
-    this.#changes.set(name, change);
-    return change;
+    return getOrCreate(this.#changes, name, () => ({ name, number: ++this.#count, by: null, before: 0, told: false }));
   }
 
   /** What was lost in a crash before anybody heard of it may give its name to another change. */

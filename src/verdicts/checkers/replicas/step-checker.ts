@@ -1,4 +1,5 @@
 /** Makes a checker of traces from one that takes the steps of replicas one by one. */
+import { getOrCreate } from '../../../base/core/index.ts';
 import type { TraceView } from '../../trace/index.ts';
 import { Meter } from '../budget.ts';
 import type { Budget, Checker, CheckResult } from '../checker.ts';
@@ -30,8 +31,7 @@ export function stepChecker({ name, anomaly, create, untested }: StepCheckerOpti
     const breaches: Breach[] = [];
     for (const { subject, replica, step } of steps) {
       if (!meter.spend(1 + (step.received ?? step.kept ?? []).length)) break;
-      const checked = subjects.get(subject) ?? create();
-      subjects.set(subject, checked);
+      const checked = getOrCreate(subjects, subject, () => create());
       const message = checked.take(replica, step);
       if (message !== null) breaches.push({ kind: anomaly, message, operations: [] });
     }

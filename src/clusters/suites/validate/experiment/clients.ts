@@ -3,6 +3,7 @@
  * before it begins, so a slow cluster is not flooded. A connection is a process of the history, and a new one after each
  * unknown outcome.
  */
+import { getOrCreate } from '../../../../base/core/index.ts';
 import type { Answer, Connection, Driver, Request } from './driver.ts';
 import type { Ledger, Write } from './ledger.ts';
 import { type Task, wait } from './tasks.ts';
@@ -118,8 +119,7 @@ export class Clients {
   *#send(connection: Connection, request: Request): Task<Answer> {
     const { f, key, value } = request;
     const { node, local } = connection;
-    const process = this.#processes.get(connection) ?? this.#nextProcess++;
-    this.#processes.set(connection, process);
+    const process = getOrCreate(this.#processes, connection, () => this.#nextProcess++);
     const kind = local || key < this.#firstKey ? 'local' : this.#singleWriterKeys.has(key) ? 'single-writer' : 'ordinary';
     const asked = { ...(node === null ? {} : { node }), ...(value === undefined ? {} : { value }) };
     this.#log.add({ type: 'op', phase: 'invoke', process, f, key: this.driver.keyName(key), ...asked }, kind);

@@ -1,4 +1,5 @@
 /** Turns the status of the members of a MongoDB replica set into views. A position is the time of an oplog entry, in seconds. */
+import { getOrCreate } from '../../../../base/core/index.ts';
 import type { Answer, Link, Membership, NamedMember, ReportedFault, Silence, View } from '../../polling/view.ts';
 import { datalessFields } from '../dataless.ts';
 import { type Stall, withStall } from '../stall.ts';
@@ -157,8 +158,7 @@ export class MongoViews {
   }
 
   #observeWrites(node: string, { primary, set }: MongoStatus, nowMs: number): Stall {
-    const detector = this.#stalls.get(node) ?? new WriterProgress();
-    this.#stalls.set(node, detector);
+    const detector = getOrCreate(this.#stalls, node, () => new WriterProgress());
     return detector.observe(primary?.slowWrites ?? [], timeOf(set.optimes.appliedOpTime), nowMs);
   }
 }
