@@ -27,7 +27,7 @@ export {
   whyNoNamespaces,
 } from './namespace-links.ts';
 export { NAMESPACE_NETWORK } from './namespace-rules.ts';
-export { type LoopbackPorts, loopbackPorts } from './ports.ts';
+export { type LoopbackPorts, listenOnLoopback, loopbackPorts } from './ports.ts';
 export { clockLibrary, ProcessClock } from './process-clock.ts';
 export { family, isStillThere } from './process-table.ts';
 export { programPath } from './program.ts';

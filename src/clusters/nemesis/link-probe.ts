@@ -7,6 +7,7 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { getOrCreate } from '../../base/core/index.ts';
 import type { Address } from './contract.ts';
+import { listenOnLoopback } from './ports.ts';
 import { type GateFinder, TcpFront } from './tcp-front.ts';
 
 interface ProbePath {
@@ -29,13 +30,7 @@ export class LinkProbes {
   constructor(gates: GateFinder) {
     this.#gates = gates;
     this.#sink = createServer((socket) => this.#arrived(socket));
-    this.#sinkAddress = new Promise((resolve, reject) => {
-      this.#sink.once('error', reject);
-      this.#sink.listen({ host: '127.0.0.1', port: 0 }, () => {
-        const address = this.#sink.address();
-        resolve({ host: '127.0.0.1', port: typeof address === 'object' && address !== null ? address.port : 0 });
-      });
-    });
+    this.#sinkAddress = listenOnLoopback(this.#sink, { port: 0 });
   }
 
   async probe(from: string, to: string, timeoutMs: number): Promise<boolean> {

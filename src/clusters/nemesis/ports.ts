@@ -3,9 +3,9 @@
  * holds a block by listening on its first port. The kernel thus separates concurrent runs, and frees the block when a
  * run dies. Each port is tested before it is given out.
  */
-import { createServer, type Server } from 'node:net';
+import { createServer, type ListenOptions, type Server } from 'node:net';
 import { LightconeError } from '../../base/core/index.ts';
-import type { Ports } from './contract.ts';
+import type { Address, Ports } from './contract.ts';
 
 const FIRST = 10_240;
 const LAST = 32_000;
@@ -16,16 +16,24 @@ export interface LoopbackPorts extends Ports {
   close(): Promise<void>;
 }
 
-/** null if the port is in use. */
-function listenOn(port: number): Promise<Server | null> {
-  return new Promise((resolve) => {
-    const server = createServer((socket) => socket.destroy());
-    server.once('error', () => resolve(null));
-    server.listen({ host: '127.0.0.1', port, exclusive: true }, () => {
-      server.unref();
-      resolve(server);
+/** Port 0 stands for any free port. */
+export function listenOnLoopback(server: Server, options: ListenOptions): Promise<Address> {
+  return new Promise((resolve, reject) => {
+    server.once('error', reject);
+    server.listen({ host: '127.0.0.1', ...options }, () => {
+      const address = server.address();
+      resolve({ host: '127.0.0.1', port: typeof address === 'object' && address !== null ? address.port : 0 });
     });
   });
+}
+
+/** null if the port is in use. */
+function listenOn(port: number): Promise<Server | null> {
+  const server = createServer((socket) => socket.destroy());
+  return listenOnLoopback(server, { port, exclusive: true }).then(
+    () => server.unref(),
+    () => null,
+  );
 }
 
 const closed = (server: Server): Promise<void> => new Promise((resolve) => server.close(() => resolve()));

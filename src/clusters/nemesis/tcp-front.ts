@@ -4,9 +4,11 @@
  * it; the link back affects only the answers, because handshakes are not modelled. A proxy cannot refuse a connection
  * either: if the target does not listen, the caller is accepted and then dropped (`patienceMs` of OpenLink).
  */
+
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import type { Address, OpenLink } from './contract.ts';
 import type { Carrier, LinkGate } from './link-gate.ts';
+import { listenOnLoopback } from './ports.ts';
 import { TcpPipe } from './tcp-pipe.ts';
 
 /** After a cut, the time to detect that a waiting caller has given up, before the target is contacted. */
@@ -50,13 +52,7 @@ export class TcpFront {
   }
 
   listen(): Promise<Address> {
-    return new Promise((resolve, reject) => {
-      this.#server.once('error', reject);
-      this.#server.listen({ host: '127.0.0.1', port: 0, backlog: 1024 }, () => {
-        const address = this.#server.address();
-        resolve({ host: '127.0.0.1', port: typeof address === 'object' && address !== null ? address.port : 0 });
-      });
-    });
+    return listenOnLoopback(this.#server, { port: 0, backlog: 1024 });
   }
 
   close(): void {

@@ -4,7 +4,9 @@
  * are known in advance. A node registers only to show that it is running; before that, it checks whether its name is
  * taken. (Erlang's distribution protocol, EPMD.)
  */
+
 import { createServer, type Server, type Socket } from 'node:net';
+import { listenOnLoopback } from '../../nemesis/index.ts';
 
 const REQUEST = { alive: 120, port: 122, names: 110 } as const;
 const ANSWER = { alive: 118, port: 119 } as const;
@@ -38,11 +40,8 @@ export class PortMapper {
     this.#server.unref();
   }
 
-  listen(): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#server.once('error', reject);
-      this.#server.listen(this.#port, '127.0.0.1', () => resolve());
-    });
+  async listen(): Promise<void> {
+    await listenOnLoopback(this.#server, { port: this.#port });
   }
 
   close(): void {

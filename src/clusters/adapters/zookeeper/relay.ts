@@ -4,7 +4,7 @@
  * first packet by that of the link back. It does nothing else: the link itself carries out cuts and delays.
  */
 import { createConnection, createServer, type Server, type Socket } from 'node:net';
-import type { Address } from '../../nemesis/index.ts';
+import { type Address, listenOnLoopback } from '../../nemesis/index.ts';
 import { hostPort } from '../link-book.ts';
 
 /** The version (negative), the server's number, and the length of the address. */
@@ -34,11 +34,8 @@ export class ElectionRelay {
     });
   }
 
-  listen(port: number): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#server.once('error', reject);
-      this.#server.listen(port, '127.0.0.1', resolve);
-    });
+  async listen(port: number): Promise<void> {
+    await listenOnLoopback(this.#server, { port });
   }
 
   /** The address at which the called server reaches the caller: the relay of the opposite direction. */

@@ -5,7 +5,6 @@ import { rmSync } from 'node:fs';
 import type { JsMsg } from '@nats-io/jetstream';
 import { checkFields, type OptionFields } from '../../../base/core/index.ts';
 import type { RunOutcome } from '../campaign/run-outcome.ts';
-import type { QueueAddress } from './queue-address.ts';
 import { MOST_ATTEMPTS, makeConsumer, type Queue, token } from './queue-streams.ts';
 import { packFiles } from './run-files.ts';
 import { type RunOrder, readOrder } from './run-order.ts';
@@ -22,25 +21,15 @@ export interface WorkerSystem {
   readonly module: string | null;
 }
 
-export interface QueueWorkerOptions {
-  readonly address: QueueAddress;
+export interface QueueWorkerOptions extends WorkerSettings {
   readonly systems: readonly WorkerSystem[];
-  /** The number of parallel runs. */
-  readonly slots: number;
   /** The version of Lightcone that this worker runs. */
   readonly version: string;
-  /** Host and process of the worker, shown in results. */
-  readonly worker: string;
   /**
    * Makes one run in a process of its own. `directory` holds the run's files; null if the run ended too early to have
    * any.
    */
   readonly run: (order: RunOrder, system: WorkerSystem) => Promise<{ readonly outcome: RunOutcome; readonly directory: string | null }>;
-  readonly stopped: () => boolean;
-  readonly nowMs: () => number;
-  readonly log: (text: string) => void;
-  /** The worker ends after this many milliseconds without a run. Default: it never ends. */
-  readonly idleMs?: number;
 }
 
 const WORKER_FIELDS: OptionFields<QueueWorkerOptions> = {

@@ -9,12 +9,14 @@ import { showPresence } from './worker-presence.ts';
 
 export interface WorkerSettings {
   readonly address: QueueAddress;
+  /** The number of parallel runs. */
   readonly slots: number;
   /** Host and process of the worker, shown in results. */
   readonly worker: string;
   readonly stopped: () => boolean;
   readonly nowMs: () => number;
   readonly log: (text: string) => void;
+  /** The worker ends after this many milliseconds without work. Default: it never ends. */
   readonly idleMs?: number;
 }
 

@@ -123,18 +123,14 @@ function forAllClients(...signals: AbortSignal[]): AbortSignal {
 }
 
 /** The state of one run. */
-interface Session {
+interface Session extends Started {
   readonly system: System;
-  readonly directory: RunDirectory;
   readonly scenario: Scenario;
   readonly options: SystemRunOptions;
   readonly recorder: Recorder;
-  readonly running: RunningSystem;
-  readonly machinery: Machinery;
   readonly generator: Generator;
   readonly clients: Clients;
   readonly beliefs: BeliefPoll;
-  readonly nodes: readonly string[];
 }
 
 /**
@@ -202,8 +198,9 @@ async function recorded(
   scenario: Scenario,
   kind: WorkloadKind,
   options: SystemRunOptions,
-  { directory, machinery, running, nodes }: Started,
+  started: Started,
 ): Promise<RecordedRun> {
+  const { directory, running, nodes } = started;
   const { workload, seed } = scenario;
   const { clients, keys = 5, readShare = 0.5, timeoutMs = DEFAULT_TIMEOUT_MS, placement = 'roaming' } = workload;
   const { version } = running;
@@ -238,19 +235,7 @@ async function recorded(
     chance,
   });
   const beliefs = new BeliefPoll(running, recorder, nodes);
-  const session: Session = {
-    system,
-    directory,
-    scenario,
-    options,
-    recorder,
-    running,
-    machinery,
-    generator,
-    clients: working,
-    beliefs,
-    nodes,
-  };
+  const session: Session = { ...started, system, scenario, options, recorder, generator, clients: working, beliefs };
   try {
     const facts = await phases(session);
     if (recorder.failure !== null) throw recorder.failure;
