@@ -4,7 +4,7 @@
  * Editors sort a deprecated name last, and strike it out among automatic imports, only if its declaration has the tag.
  * In the source the tag stays on the entry point, because our own uses of these names are not deprecated.
  */
-import { globSync, readFileSync, writeFileSync } from 'node:fs';
+import { globSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 const MARK = '/** @deprecated Internal. */';
@@ -36,7 +36,10 @@ function tagDeclaration(file: string, name: string): void {
   const before = text.slice(0, start);
   if (before.endsWith(`${TAG} */\n`)) return;
   const openComment = before.endsWith('*/\n') ? before.replace(/\s*\*\/\n$/, '\n *') : `${before}/**`;
+  const { atime, mtime } = statSync(file);
   writeFileSync(file, `${openComment} ${TAG} */\n${text.slice(start)}`);
+  // A newer declaration would make the next `tsc -b` check all dependent projects again.
+  utimesSync(file, atime, mtime);
 }
 
 /** `dist` is the folder of the built declarations. A second call changes nothing. */
