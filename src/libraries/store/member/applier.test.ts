@@ -1,3 +1,4 @@
+/** `queryObjects` takes a snapshot of the whole heap, which is large in a shared worker, so this file needs its own process. */
 import { setImmediate } from 'node:timers/promises';
 import { queryObjects } from 'node:v8';
 import { expect, it } from 'vitest';
