@@ -26,6 +26,8 @@ withRuntime(root, script, args, () => {
     return undefined;
   }
   const source = join(root, 'src', 'cli', 'shell', 'process-io.ts');
-  const main = existsSync(source) ? source : join(root, 'dist', 'cli', 'shell', 'process-io.js');
+  // The test command names the checkout that it has just built, because the chunks load seconds faster than the sources.
+  const runsSources = existsSync(source) && process.env.LIGHTCONE_BUILT_CHECKOUT !== root;
+  const main = runsSources ? source : join(root, 'dist', 'cli', 'shell', 'process-io.js');
   return import(pathToFileURL(main).href).then((cli) => cli.main(args));
 });

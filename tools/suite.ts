@@ -9,6 +9,7 @@ import { root } from './modules.ts';
 
 const programs = {
   build: 'tools/build.ts',
+  run: 'tools/run.js',
   tsc: 'node_modules/typescript/bin/tsc',
   biome: 'node_modules/@biomejs/biome/bin/biome',
   vitest: 'node_modules/vitest/vitest.mjs',

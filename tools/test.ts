@@ -4,7 +4,7 @@
  * lines sum up. `all --oldest TIME` runs only the long tests whose last pass is oldest.
  */
 import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { LightconeError } from '../src/base/core/index.ts';
 import { isContinuous } from './continuous.ts';
 import { installFurtherServers } from './further-servers.ts';
@@ -47,8 +47,10 @@ async function main(level: Level, args: readonly string[]): Promise<void> {
   const missing = checkInstalled();
   if (missing.length > 0) throw new LightconeError('LC_ENVIRONMENT', `${missing.join('; ')}: run \`npm ci\``);
   const isWhole = args.length === 0;
+  // The built command of CI does not build its pages on first use, as the sources do.
+  const pages = level === 'ci' ? ['tools/build-web.ts', 'tools/build-lab.ts'] : [];
   // Some tests and the other type checks read `dist`, so it is built first, while missing servers are installed.
-  const building = check('build', [['build']]);
+  const building = check('build', [['build'], ...pages.map((script) => ['run', script] as const)]);
   const lacking = isWhole || oldest !== null ? await prepareServers(process.env) : [];
   if (level === 'all' && mayInstall(process.env))
     for (const failure of await installFurtherServers()) console.log(`LC_ENVIRONMENT: ${failure}`);
@@ -65,7 +67,9 @@ async function main(level: Level, args: readonly string[]): Promise<void> {
     ),
     await check('biome', [['biome', 'check', '.']], 'idle'),
   ];
-  const tests = async (): Promise<Step[]> => (oldest === null ? [await runSuite(level, args)] : runOldestTests(oldest));
+  // In CI, `bin/lightcone.js` runs `dist`, as it does for users. The other levels and the documented commands run the sources.
+  const environment = level === 'ci' ? { LIGHTCONE_BUILT_CHECKOUT: resolve(root) } : {};
+  const tests = async (): Promise<Step[]> => (oldest === null ? [await runSuite(level, args, environment)] : runOldestTests(oldest));
   const [checked, tested] = await Promise.all([isWhole && level !== 'test' ? checks() : [], tests()]);
   steps.push(...checked, ...tested);
   if (isWhole && isContinuous(process.env)) {

@@ -1,6 +1,6 @@
 /** For tests: an `Io` that records what a verb prints, the example of a service of one's own, and the solver for `planner`. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { LightconeError } from '../base/core/index.ts';
@@ -57,16 +57,10 @@ export async function runInProcess(line: string): Promise<{ code: number; out: s
 /** The command that a run says repeats it, as a line for `runInProcess`. */
 export const rerunOf = (out: string): string => /again: npx lightcone (.*)/i.exec(out)?.[1] ?? 'none';
 
-/** `my-system.ts` and its service in a folder, on the sources instead of an installed package. */
+/** Copies `my-system.ts` and its service into a folder. */
 export function writeExampleSystem(folder: string): void {
   const example = fileURLToPath(new URL('../../examples/my-service/', import.meta.url));
-  const entry = (name: string): string => new URL(`../api/${name}.ts`, import.meta.url).href;
-  const text = readFileSync(join(example, 'my-system.ts'), 'utf8');
-  writeFileSync(
-    join(folder, 'my-system.ts'),
-    text.replaceAll(/'lightcone\/(\w+)'/g, (_whole, name: string) => `'${entry(name)}'`),
-  );
-  copyFileSync(join(example, 'service.mjs'), join(folder, 'service.mjs'));
+  for (const name of ['my-system.ts', 'service.mjs']) copyFileSync(join(example, name), join(folder, name));
 }
 
 export interface Ended {

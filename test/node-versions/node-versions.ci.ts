@@ -46,7 +46,8 @@ describe.skipIf(!hasOtherNodes).each([22, 26] as const)('on Node.js %i (needs Li
     const node = installNode(major);
     const version = execFileSync(node, ['--version'], { encoding: 'utf8' }).trim();
     const line = 'bin/lightcone.js simulate ./examples/locked-notes/program.ts --scenario test/released/program-runs-1/locked-notes.json';
-    const { status, stdout, stderr } = spawnSync(node, [...line.split(' '), '--json'], { cwd: root, encoding: 'utf8' });
+    const { LIGHTCONE_BUILT_CHECKOUT: _built, ...env } = process.env;
+    const { status, stdout, stderr } = spawnSync(node, [...line.split(' '), '--json'], { cwd: root, env, encoding: 'utf8' });
     expect([status, stderr]).toEqual([1, '']);
     const report = JSON.parse(stdout);
     const note = `It was saved on Node.js 24, and this is ${version}: repeat it on Node.js 24.`;

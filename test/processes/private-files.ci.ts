@@ -1,7 +1,7 @@
 /** The commands leave the user's files alone: without root, with the rights of a container, and after `kill -9`. */
 import { execFileSync, spawn } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ended } from '../../src/cli/testing.ts';
 import { whyNoFence } from '../../src/services/real-runner/index.ts';
@@ -60,7 +60,8 @@ function createMachine() {
     const prelude = `mount --bind "$CHECKOUT" ../checkout; mount --bind "$NODE" ../bin/node; ${mounts} exec setpriv ${rights} "$@"`;
     const [file = '', ...words] = [...(isRoot ? ['unshare', '--mount', 'sh', '-ec', prelude, 'sh'] : []), 'node'];
     const PATH = [join(top, 'bin'), dirname(process.execPath), process.env.PATH].join(':');
-    const env = { PATH, HOME: join(top, 'home'), TMPDIR: join(top, 't'), CHECKOUT: root, NODE: process.execPath };
+    const built = process.env.LIGHTCONE_BUILT_CHECKOUT && { LIGHTCONE_BUILT_CHECKOUT: resolve(checkout) };
+    const env = { PATH, HOME: join(top, 'home'), TMPDIR: join(top, 't'), CHECKOUT: root, NODE: process.execPath, ...built };
     const child = spawn(file, [...words, join(checkout, 'bin/lightcone.js'), ...args], { cwd: project, env });
     onTestFinished(() => void child.kill('SIGKILL'));
     return child;

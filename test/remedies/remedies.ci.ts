@@ -69,7 +69,7 @@ describe('in the simulator', { timeout: 600_000 }, () => {
   it('an index is tried on SQLite, unless --no-remedies is given', async () => {
     const folder = writeProject({
       'package.json': '{ "type": "module" }',
-      'program.js': `import { defineProgram } from '${pathToFileURL(join(root, 'src/api/programs.ts'))}';
+      'program.js': `import { defineProgram } from 'lightcone/programs';
 export default defineProgram({ entry: './server.js', nodes: 1, faults: [], operations: { join: ({ url }) => fetch(url, { method: 'POST' }) } });`,
       'server.js': `import { createServer } from 'node:http';
 import { DatabaseSync } from 'node:sqlite';
