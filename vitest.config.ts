@@ -8,7 +8,7 @@ const CHANGES_PROCESS = /\bvi\.(useFakeTimers|stub|spyOn\((globalThis|performanc
 
 /**
  * Starting a process and loading the sources costs more than most test files do, so all files except campaigns share workers.
- * Simulated programs patch Node.js: those of `npm test` share only with each other, and those of CI run alone. Vitest restores
+ * Simulated programs patch Node.js, so the files that run them share only with each other. Vitest restores
  * spies after each file, but a file runs alone if it replaces timers, globals or built-in modules, uses the terminals (whose
  * module cleans up only once), or says in a comment that it "needs its own process". A file that "takes minutes" runs alone
  * too, and starts first. A campaign that "needs idle cores" runs after all others, by itself.
@@ -19,8 +19,9 @@ function workersOf(path: string): 'idle cores' | 'long' | 'own process' | 'progr
   if (text.includes('This file takes minutes')) return 'long';
   if (CHANGES_PROCESS.test(text)) return 'own process';
   const module = moduleOf(path);
-  if (module === 'services/simulated-runner' || text.includes('/simulated-runner/'))
-    return path.endsWith('.ci.ts') ? 'own process' : 'programs';
+  if (module === 'services/simulated-runner') return 'programs';
+  // The command's use of threads depends on the time zones and the memory of earlier runs in its process.
+  if (text.includes('/simulated-runner/')) return path.endsWith('.ci.ts') ? 'own process' : 'programs';
   return module !== null && isPure(module) ? 'shared, pure' : 'shared';
 }
 
@@ -51,6 +52,7 @@ export function configFor(suffixes: readonly string[], timeoutMinutes: number, e
       maxWorkers: Math.ceil(1.5 * availableParallelism()),
       // Campaigns measure memory and speed, and keep the defaults.
       execArgv: suffixes.includes('campaign') ? [] : workerFlags,
+      setupFiles: ['test', 'ci'].includes(process.env.LIGHTCONE_SUITE ?? '') ? ['./test/support/worker-setup.ts'] : [],
       experimental: {
         // Node.js runs the sources itself, as it does for users. Vite's module runner makes every call between files slower.
         viteModuleRunner: false,

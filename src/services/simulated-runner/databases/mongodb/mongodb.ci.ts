@@ -8,6 +8,7 @@ import { createFolder } from '../../testing.ts';
 afterAll(createFolder());
 
 const [, { env, lacks }] = threadedServers;
+// This changes the environment, so this file needs its own process.
 Object.assign(process.env, env);
 
 const COUNTER = `import { MongoClient } from '${import.meta.resolve('mongodb')}';

@@ -6,7 +6,7 @@ import { searchProgram, simulatedProgram } from '../../index.ts';
 import { answersOf, clients, createFolder, folder, store } from '../../testing.ts';
 
 afterAll(createFolder());
-/** Each is given once in a process. */
+/** Each warning is given once in a process, so this file needs its own process. */
 const warnings: unknown[] = [];
 const spy = vi.spyOn(process, 'emitWarning').mockImplementation((text) => void warnings.push(text));
 afterAll(() => spy.mockRestore());

@@ -1,3 +1,4 @@
+/** This file needs its own process, because it examines the loader of Node.js before any simulation has replaced that loader. */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import nodeModule from 'node:module';

@@ -1,4 +1,4 @@
-/** One finding for each cause, deadlocks, choices and guesses, with a service on PostgreSQL. */
+/** One finding for each cause, deadlocks, choices and guesses, with a service on PostgreSQL. This file takes minutes. */
 import { writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { OperationContext } from '../../../definition/index.ts';

@@ -11,7 +11,7 @@ import { refusedIn } from './one-session.ts';
 import { createPostgres } from './server.ts';
 
 afterAll(createFolder());
-/** Of all tests of this file, because only the first pass in a process warns. */
+/** Of all tests of this file. Only the first pass in a process warns, so this file needs its own process. */
 const warnings: unknown[][] = [];
 vi.spyOn(process, 'emitWarning').mockImplementation((...args) => void warnings.push(args));
 
