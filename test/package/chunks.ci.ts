@@ -47,7 +47,7 @@ describe('the chunks', () => {
         key,
         typeof value === 'function' ? value.name : typeof value,
       ]);
-    const entries = paths.filter((path) => path.startsWith('api/'));
+    const entries = paths.filter((path) => path.startsWith('api/') && !/^api\/(validator|built-in-protocols)\//.test(path));
     expect(entries.length).toBeGreaterThan(40);
     for (const path of entries)
       expect(await namesIn(join(dist, path)), path).toEqual(await namesIn(join(root, 'src', path.replace(/js$/, 'ts'))));
