@@ -49,7 +49,7 @@ export function configFor(suffixes: readonly string[], timeoutMinutes: number, e
       // Of the tests that a file marks as concurrent.
       maxConcurrency: 3,
       // Tests with real servers wait more than they work. Vitest would take a share of more than 100 % for 100 %.
-      maxWorkers: Math.ceil(1.5 * availableParallelism()),
+      maxWorkers: Math.ceil((suffixes.join() === 'ci' ? 2 : 1.5) * availableParallelism()),
       // Campaigns measure memory and speed, and keep the defaults.
       execArgv: suffixes.includes('campaign') ? [] : workerFlags,
       setupFiles: ['test', 'ci'].includes(process.env.LIGHTCONE_SUITE ?? '') ? ['./test/support/worker-setup.ts'] : [],
