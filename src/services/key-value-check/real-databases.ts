@@ -1,5 +1,4 @@
 /** The databases of a key-value program: the real runner's servers and `setup`, behind links that the nemesis can cut. */
-import { AsyncLocalStorage } from 'node:async_hooks';
 import { fileURLToPath } from 'node:url';
 import { LightconeError } from '../../base/core/index.ts';
 import { type Requirement, type StartContext, systemNamed } from '../../clusters/adapters/index.ts';
@@ -18,7 +17,6 @@ import {
   type Variables,
   withProjectTools,
 } from '../definition/index.ts';
-import type { Launch, RealSetupStep } from '../real-runner/index.ts';
 import { HOST } from './listening.ts';
 import { setupGuardOption } from './setup-guard.ts';
 
@@ -53,34 +51,34 @@ export async function startDatabases(
   { addresses, databaseLinks }: DatabaseLinks,
   env: Variables,
   { directory, signal }: StartContext,
-): Promise<() => Promise<void>> {
+): Promise<() => Promise<unknown>> {
   const { isInLoopbackNetwork, prepareDatabases, whyNoFence } = await import('../real-runner/index.ts');
-  const { name, databases: kinds, setupSteps, entry, command = PLAIN_START } = program;
+  const { databases: kinds, setupSteps, entry, command = PLAIN_START } = program;
   const isFenced = setupSteps !== undefined && isInLoopbackNetwork() && whyNoFence() === null;
   const portOf = (kind: DatabaseName): number => addressIn(addresses, kind).port;
   const folder = startFolderOf(entry, command);
-  const launchOf = (file: string, args: readonly string[], cwd: string, own: Variables = {}): Launch => {
+  const launchOf = (file: string, args: readonly string[], cwd: string, own: Variables = {}) => {
     const variables = { ...(process.env as Variables), ...env, ...own };
     variables.NODE_OPTIONS = `${setupGuardOption(envFilesOf(program), kinds.map(portOf))} ${variables.NODE_OPTIONS ?? ''}`;
-    return { command: { file, args, cwd }, environment: () => ({ ...variables, PATH: withProjectTools(variables.PATH, cwd) }) };
+    return { command: { file, args, cwd }, env: { ...variables, PATH: withProjectTools(variables.PATH, cwd) } };
   };
-  const launchScript = (url: URL): Launch =>
-    launchOf(process.execPath, [...envFileOptionsOf(command), fileURLToPath(url)], folder ?? directory);
-  const setup = (setupSteps?.steps ?? []).map((step, index): RealSetupStep => {
+  const projectFolder = folder ?? packageFolderOf(entry);
+  const steps = (setupSteps?.steps ?? []).map((step, index) => {
     const { label } = step;
     if (kinds.length === 0 || (step.kind === 'command' && !isFenced)) {
       const what = `\`check\` does not run the \`setup\` step ${label}, since a real process could reach a real database`;
       throw new LightconeError('LC_USAGE', `${what}: use \`simulate\`, or name the SQL files of that step`, { step: index });
     }
-    if (step.kind === 'command')
-      return { label, ...launchOf('sh', ['-c', step.command], step.cwd ?? folder ?? packageFolderOf(entry), step.env) };
-    if (step.kind === 'module') return { label, ...launchScript(step.url) };
-    if (step.kind === 'sql') return { label, run: () => runSqlFiles(step.files, kinds, addresses) };
-    // The function of a key-value program may start processes, which the runner forbids within its own async context.
-    return { label, run: AsyncLocalStorage.bind(() => step.run(addresses)) };
+    if (step.kind === 'command') return { label, ...launchOf('sh', ['-c', step.command], step.cwd ?? projectFolder, step.env) };
+    if (step.kind !== 'module') return { label };
+    return { label, ...launchOf(process.execPath, [...envFileOptionsOf(command), fileURLToPath(step.url)], folder ?? directory) };
   });
+  const runStep = async (index: number): Promise<void> => {
+    const step = setupSteps?.steps[index];
+    if (step?.kind === 'sql') await runSqlFiles(step.files, kinds, addresses);
+    if (step?.kind === 'function') await step.run(addresses);
+  };
   const plainServer = { names: [], users: [], settings: {}, socketPaths: [], needsTls: false };
   const databases = kinds.map((kind) => ({ ...plainServer, kind, ports: [portOf(kind)] }));
-  const services = [{ name, instances: ['n1'], port: undefined, ...launchScript(entry) }];
-  return prepareDatabases({ name, services, databases, setup }, { isFenced, databaseLinks, signal });
+  return prepareDatabases({ projectFolder, databases, steps, isFenced, databaseLinks }, runStep, signal);
 }

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { judgeRun, runOnSystem, type SystemReport } from '../../clusters/suites/index.ts';
 import type { Scenario } from '../../verdicts/scenario/index.ts';
-import type { ProgramDefinition } from '../definition/index.ts';
+import type { DatabaseAddresses, ProgramDefinition } from '../definition/index.ts';
 import { clients, createFolder, folder, store } from '../simulated-runner/testing.ts';
 import { programSystem } from './real-nodes.ts';
 
@@ -83,6 +83,13 @@ describe('a program on real processes', () => {
       { databases: ['redis'], setup: { command: 'true' } } as const,
       'does not run the `setup` step',
     ],
+    [
+      'whose setup function throws',
+      'unseeded.mjs',
+      store(),
+      { databases: ['redis'], setup: () => Promise.reject(new Error('no seed')) } as const,
+      'failed: no seed',
+    ],
     ['that ends at once', 'ends.mjs', "throw new Error('no database');", {}, 'n1 ended while it started (exit code 1): Error: no database'],
   ])('is refused in words: one %s', async (_, file, source, more, sentence) => {
     await expect(check(file, source, more)).rejects.toThrow(sentence);
@@ -103,9 +110,11 @@ require('net').connect(REDIS_PORT, REDIS_HOST);`;
   );
 });
 
-it('without a fence, a setup function may start a process, and a script keeps its own proxy', async () => {
+it('without a fence, a setup function may block on a client of its database, and a script keeps its own proxy', async () => {
   writeFileSync(new URL('proxy.cjs', folder), "throw new Error('the proxy is ' + process.env.HTTP_PROXY);");
-  const setup = [() => execFileSync('true'), './proxy.cjs'];
+  const ping = ({ redis }: DatabaseAddresses) =>
+    expect(execFileSync('redis-cli', ['-u', redis.url, 'PING'], { encoding: 'utf8', timeout: 60_000 })).toBe('PONG\n');
+  const setup = [ping, './proxy.cjs'];
   const checked = check('proxied.mjs', store(), { databases: ['redis'], env: { HTTP_PROXY: 'http://proxy.example' }, setup });
   await expect(checked).rejects.toThrow('the proxy is http://proxy.example');
 });

@@ -163,7 +163,7 @@ class RealNodes implements RunningSystem {
   readonly #databases: DatabaseAddresses;
   /** Links of each client to its nodes: faults can cut them. */
   readonly #links = new Map<string, Promise<Address>>();
-  #stopDatabases: (() => Promise<void>) | undefined;
+  #stopDatabases: (() => Promise<unknown>) | undefined;
   #tried = false;
 
   constructor(program: CheckedProgram, context: StartContext, places: ReadonlyMap<string, Place>, databases: DatabaseAddresses) {

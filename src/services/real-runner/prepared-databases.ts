@@ -1,31 +1,33 @@
-/** Temporary databases with their `setup`, for services that the caller starts itself. */
-import { Outside } from './network/outside.ts';
-import type { RealProgram } from './program.ts';
-import { Deployment, type DeploymentParts } from './run/deployment.ts';
-import { runSetup } from './run/setup.ts';
-
-const WITHOUT_CLIENTS = { hosts: new Map(), mailHosts: [], operations: {}, timeoutMs: 0, atLeastOnce: [], ignore: [], accept: {} };
-
 /**
- * The steps run in the fence of the first service. They write real files, because the services will look for those.
- * Resolves with the function that ends the servers. Rejects with LC_ENVIRONMENT or LC_FILE.
+ * Temporary databases with their `setup`, for services that the caller starts itself. A thread relays their connections, because a
+ * function of `setup` may block the caller's thread while a client such as `psql` runs.
  */
+import { LightconeError } from '../../base/core/index.ts';
+import { ThreadPool } from '../../base/node/thread-pool.ts';
+import type { DatabasesOrder, DatabasesRequest } from './databases-thread.ts';
+import { abortable } from './run/waiting.ts';
+
+const SCRIPT = new URL(`./databases-thread${import.meta.url.endsWith('.ts') ? '.ts' : '.js'}`, import.meta.url);
+
+/** `runStep` runs the steps without a command. Resolves with the function that ends the servers. Rejects with LC_ENVIRONMENT or LC_FILE. */
 export async function prepareDatabases(
-  given: Pick<RealProgram, 'name' | 'services' | 'databases' | 'setup'>,
-  options: Required<Pick<DeploymentParts, 'isFenced' | 'databaseLinks' | 'signal'>>,
-): Promise<() => Promise<void>> {
-  const program = { ...WITHOUT_CLIENTS, ...given };
-  const failure = new AbortController();
-  const fail = (error: unknown): void => failure.abort(error);
-  const signal = AbortSignal.any([options.signal, failure.signal]);
-  const outside = new Outside({ program, mail: { add() {} }, runStub: (work) => work(), fail });
-  const deployment = new Deployment({ ...options, program, outside, signal, fail });
+  order: DatabasesOrder,
+  runStep: (index: number) => Promise<void>,
+  signal: AbortSignal,
+): Promise<() => Promise<unknown>> {
+  const thread = new ThreadPool<DatabasesRequest, number | 'ready'>({ script: SCRIPT, data: { order }, stopRequest: 'stop' }).start();
   try {
-    await deployment.open();
-    await runSetup(program, deployment, signal);
+    for (;;) {
+      const next = await abortable(thread.receive(), signal);
+      if (next === 'ready') return thread.stop;
+      if (next === null) throw new LightconeError('LC_BUG', 'the thread of the databases has ended during `setup`');
+      void runStep(next).then(
+        () => thread.send({}),
+        (error: unknown) => thread.send({ failure: error instanceof Error ? error.message : String(error) }),
+      );
+    }
   } catch (error) {
-    await deployment.close();
+    await thread.stop();
     throw error;
   }
-  return () => deployment.close();
 }
