@@ -1,8 +1,7 @@
 /** The findings that a command has printed during its search, and what has become of them since. */
 import { isDeepStrictEqual } from 'node:util';
 import { causeKeyOf, type SearchOutcome } from '../../services/findings/index.ts';
-import type { DescribedFinding, Remedy } from '../../services/race-search/index.ts';
-import { acceptLine } from '../../services/race-search/index.ts';
+import { acceptLine, type DescribedFinding, type Remedy } from '../../services/race-search/index.ts';
 import { inlineRemedies, type Layout } from './finding-layout.ts';
 
 export class PrintedFindings {

@@ -2,7 +2,6 @@
  * The nodes of a cluster that the user operates: their addresses by name, the clients' links to them, and a wait until
  * all of them answer.
  */
-
 import { LightconeError } from '../../base/core/index.ts';
 import { failureCode } from './completion.ts';
 import { hostPort, LinkBook } from './link-book.ts';

@@ -1,5 +1,4 @@
 /** Finds the binaries of a system, or the packages that contain them. */
-
 import { accessSync, constants, readdirSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { LightconeError } from '../../base/core/index.ts';

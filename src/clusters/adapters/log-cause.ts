@@ -3,7 +3,6 @@
  * around it. It knows the formats in which Go, Java, Node.js, Python, Erlang and C programs report fatal errors. If none
  * matches, it takes the last line.
  */
-
 import { open } from 'node:fs/promises';
 import { stripVTControlCharacters } from 'node:util';
 import { parseJson } from '../../base/core/index.ts';

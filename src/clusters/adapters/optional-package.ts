@@ -2,7 +2,6 @@
  * Finds a package that users install themselves. Its peer range is `*`, so that a project's own version never blocks the installation
  * of Lightcone, and the version is checked here. A project that needs another version installs ours under an alias.
  */
-
 import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';

@@ -2,7 +2,6 @@
  * Waits until servers are ready. It polls until the deadline, an interruption, or the end of a process, and then names
  * the node and the cause from its log. A server that cannot start is an error of the environment, not a verdict.
  */
-
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LightconeError } from '../../base/core/index.ts';

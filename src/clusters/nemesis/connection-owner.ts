@@ -3,7 +3,6 @@
  * socket, and /proc/PID/fd the process that has it open. This is reliable, and the process needs no changes. Lookups are
  * collected, so that a burst of connections reads the process table only once.
  */
-
 import { readlinkSync } from 'node:fs';
 import { attempt } from '../../base/node/attempt.ts';
 import { namesIn, readText } from '../../base/node/optional-files.ts';

@@ -3,7 +3,6 @@
  * gates, pipes and listeners as the system's connections, but ends at a sink instead of a server. The connection stays
  * open, so that a probe shows the effect of a fault on an existing connection.
  */
-
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { getOrCreate } from '../../base/core/index.ts';
 import type { Address } from './contract.ts';

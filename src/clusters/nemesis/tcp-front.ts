@@ -4,7 +4,6 @@
  * it; the link back affects only the answers, because handshakes are not modelled. A proxy cannot refuse a connection
  * either: if the target does not listen, the caller is accepted and then dropped (`patienceMs` of OpenLink).
  */
-
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import type { Address, OpenLink } from './contract.ts';
 import type { Carrier, LinkGate } from './link-gate.ts';

@@ -1,7 +1,6 @@
 /** Lets the validation suite test a simulated cluster. */
 import { checkFields, type OptionFields } from '../../base/core/index.ts';
-import type { Subject } from '../../simulator/index.ts';
-import { delayMs, runScenario, syncMs } from '../../simulator/index.ts';
+import { delayMs, runScenario, type Subject, syncMs } from '../../simulator/index.ts';
 import type { Timing, ValidationTarget } from './validate/index.ts';
 
 /** The timing of the built-in Raft with its default settings. */

@@ -13,8 +13,7 @@ import {
   timingSafeEqual,
   verify,
 } from 'node:crypto';
-import type { NodeId, Proof, Value } from '../../base/core/index.ts';
-import { getOrCreate } from '../../base/core/index.ts';
+import { getOrCreate, type NodeId, type Proof, type Value } from '../../base/core/index.ts';
 import type { Engine } from './engine.ts';
 import { DER } from './key-encoding.ts';
 import type { Keyring } from './keyring.ts';

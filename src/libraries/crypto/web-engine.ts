@@ -2,8 +2,7 @@
  * The engine on WebCrypto (`crypto.subtle`): browsers, workers and Node.js alike. The same proofs as node-engine.ts, to
  * the byte; only the answers come later. Imported keys and session keys are kept as promises, so each is made once.
  */
-import type { NodeId, Proof, Value } from '../../base/core/index.ts';
-import { getOrCreate } from '../../base/core/index.ts';
+import { getOrCreate, type NodeId, type Proof, type Value } from '../../base/core/index.ts';
 import type { AsyncEngine } from './engine.ts';
 import { DER } from './key-encoding.ts';
 import type { Keyring } from './keyring.ts';

@@ -1,7 +1,6 @@
 /** The published JSON Schema of plans, as data. `parsePlan` judges by it. */
 import { planProtocols } from '../../base/core/index.ts';
-import type { JsonSchema } from '../../verdicts/scenario/index.ts';
-import { objectSchema as object } from '../../verdicts/scenario/index.ts';
+import { type JsonSchema, objectSchema as object } from '../../verdicts/scenario/index.ts';
 import { dataKinds } from './kinds-of-data.ts';
 import { cassandraLevels } from './plan.ts';
 import { practices } from './practices.ts';

@@ -2,8 +2,7 @@
  * The requests of clients to a site, for every commit protocol: a read, a session, a transaction. A request within a
  * session is one transaction, however often it is repeated. The client gets its answer once the transaction is decided.
  */
-import type { NodeId, Reply, RequestInput, Value, Writer } from '../../base/core/index.ts';
-import { checkRequest } from '../../base/core/index.ts';
+import { checkRequest, type NodeId, type Reply, type RequestInput, type Value, type Writer } from '../../base/core/index.ts';
 import { type OutOf, SiteNode } from './site.ts';
 import { keyOf, type TransactionId, transactionOf } from './transaction.ts';
 

@@ -5,8 +5,7 @@
  */
 import type { NodeId, Value } from '../../base/core/index.ts';
 import { valueBytes } from '../../base/ordering/index.ts';
-import type { Ballot } from './ballot.ts';
-import { makeBallot } from './ballot.ts';
+import { type Ballot, makeBallot } from './ballot.ts';
 import { quorumValue } from './configuration.ts';
 import { type Entry, type EntryKind, entryKinds, makeEntry, messageTypes, NO_ENTRIES, type PaxosMessage } from './message.ts';
 import { PaxosLearner } from './paxos-learner.ts';

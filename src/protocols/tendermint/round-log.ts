@@ -3,8 +3,7 @@
  * (the paper's log of all messages). Its second statement takes up room only if other validators say the same.
  */
 import type { NodeId, Writer } from '../../base/core/index.ts';
-import type { Block } from './block.ts';
-import { blockSchema } from './block.ts';
+import { type Block, blockSchema } from './block.ts';
 import { type Statement, statementSchema, type VoteType } from './statement.ts';
 
 export interface Proposed {

@@ -3,7 +3,6 @@
  * only a counter (`drops`). The room for messages that are not yet of use (later rounds, the next height, checks under
  * way) is limited for each sender.
  */
-
 import { getOrCreate, type NodeId, type Token, type Writer } from '../../base/core/index.ts';
 import type { Signed } from '../../base/ordering/index.ts';
 import { type Block, blockId, contextOf, requestContent, type SignedCommand } from './block.ts';

@@ -9,8 +9,7 @@ import type { DatabaseAddresses } from './databases/addresses.ts';
 import { type DatabaseName, databaseNames, type EngineChoice, isEngineChoice } from './databases/kinds.ts';
 import { type ClusterLayout, hostNamesOf, type ReplicasDefinition } from './databases/layout.ts';
 import { checkedClusters } from './databases/replicas.ts';
-import type { ServersDefinition } from './databases/servers.ts';
-import { checkServers, needsCreations } from './databases/servers.ts';
+import { checkServers, needsCreations, type ServersDefinition } from './databases/servers.ts';
 import {
   checkDefinitionFields,
   checkEnv,

@@ -1,7 +1,6 @@
 /** The entries of `hosts` that name further mail servers. */
 import { isMailOrigin, refuseDefinition } from './deployment.ts';
-import type { HostStub } from './hosts.ts';
-import { parseAddress } from './hosts.ts';
+import { type HostStub, parseAddress } from './hosts.ts';
 
 export interface MailHost {
   /** As the definition has it. */

@@ -2,8 +2,7 @@
 import type { OptionFields } from '../../base/core/index.ts';
 import type { DatabaseAddresses } from './databases/addresses.ts';
 import { checkDefinitionFields, refuseDefinition } from './deployment.ts';
-import type { SetupStep } from './setup.ts';
-import { isRecord } from './setup.ts';
+import { isRecord, type SetupStep } from './setup.ts';
 
 /** The previous release, and how it differs from the definition. */
 export interface UpgradeOptions {

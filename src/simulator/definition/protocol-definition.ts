@@ -3,8 +3,7 @@
  * comparison says about it. `defineProtocol` makes one from the parts of a node. `protocolOf` makes one from functions
  * that create a `Subject` and an explored world, for protocols that need more freedom.
  */
-import type { Formula } from '../../base/core/index.ts';
-import { checkFields, LightconeError, nearest, type OptionFields, pickFields } from '../../base/core/index.ts';
+import { checkFields, type Formula, LightconeError, nearest, type OptionFields, pickFields } from '../../base/core/index.ts';
 import { type ExploredPart, type ExploreProtocolOptions, exploreProtocol, type ProtocolExploration } from '../explorer/explore-protocol.ts';
 import type { Quarry } from '../search/hunt.ts';
 import type { KnownBug } from './known-bug.ts';

@@ -21,8 +21,7 @@ import {
 } from '../../base/core/index.ts';
 import { type Conclusion, conclude, countOperations, type Evidence } from '../../verdicts/checkers/index.ts';
 import type { Fault, FaultAction } from '../../verdicts/scenario/index.ts';
-import type { History } from '../../verdicts/trace/index.ts';
-import { FINAL_QUESTIONS } from '../../verdicts/trace/index.ts';
+import { FINAL_QUESTIONS, type History } from '../../verdicts/trace/index.ts';
 import { checkInvariantResult, Invariants, type Subject } from '../definition/subject.ts';
 import { CONTROLLED_FAULTS_DUE, ControlledFaults } from '../faults/controlled-faults.ts';
 import { CAUSED_WORK_DUE, endUs, FaultDriver, type FaultListener, LIAR_WAKES } from '../faults/fault-driver.ts';

@@ -13,8 +13,7 @@ import type { Settings, Subject } from '../definition/subject.ts';
 import type { Distances, Plan } from '../plans/plan.ts';
 import { withScript } from '../plans/script.ts';
 import { Recorder } from '../run/recorder.ts';
-import type { JudgedRun, RunResult } from '../run/simulate.ts';
-import { simulate } from '../run/simulate.ts';
+import { type JudgedRun, type RunResult, simulate } from '../run/simulate.ts';
 import type { Observer, OperationHalf, WatchedWorld } from '../world/observer.ts';
 
 /** One-way delay inside the cluster, in milliseconds. */

@@ -2,10 +2,8 @@
  * Models of collections: sets, first-in first-out queues, stacks, priority queues. States are interned sequences of interned
  * values. Elements of a set that nobody reads as a whole are objects of their own.
  */
-import type { Value } from '../../base/core/index.ts';
-import { LightconeError } from '../../base/core/index.ts';
-import type { History } from '../trace/index.ts';
-import { FAIL, INFO, NONE, OK } from '../trace/index.ts';
+import { LightconeError, type Value } from '../../base/core/index.ts';
+import { FAIL, type History, INFO, NONE, OK } from '../trace/index.ts';
 import { type Domain, memoized } from './domain.ts';
 import {
   EMPTY,

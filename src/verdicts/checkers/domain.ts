@@ -2,8 +2,7 @@
  * Values and composite states as small integers. The history's own values keep their index; values that only the
  * model makes (a sum, a concatenation) and states that are sequences of values (a queue, a set) are added here.
  */
-import type { Value } from '../../base/core/index.ts';
-import { equalValues, LightconeError } from '../../base/core/index.ts';
+import { equalValues, LightconeError, type Value } from '../../base/core/index.ts';
 import type { History } from '../trace/index.ts';
 
 const hex = (byte: number): string => byte.toString(16).padStart(2, '0');

@@ -3,10 +3,8 @@
  * into a normal form (kind, a, b); the search only sees these. Four kinds (read, write, cas, differs) form the register
  * family, which the fast algorithms understand; several models reduce to it (a mutex is a register under cas).
  */
-import type { Value } from '../../base/core/index.ts';
-import { LightconeError } from '../../base/core/index.ts';
-import type { History } from '../trace/index.ts';
-import { FAIL, NONE, OK } from '../trace/index.ts';
+import { LightconeError, type Value } from '../../base/core/index.ts';
+import { FAIL, type History, NONE, OK } from '../trace/index.ts';
 import type { Domain } from './domain.ts';
 
 /** What `step` answers when the operation cannot have happened in that state. */

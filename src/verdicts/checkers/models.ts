@@ -3,8 +3,7 @@
  * stands in model.ts.
  */
 import { LightconeError } from '../../base/core/index.ts';
-import type { History } from '../trace/index.ts';
-import { FAIL, NONE, OK } from '../trace/index.ts';
+import { FAIL, type History, NONE, OK } from '../trace/index.ts';
 import { priorityQueue, queue, set, stack } from './collections.ts';
 import { type Domain, memoized } from './domain.ts';
 import { appending, growsInto } from './growth.ts';

@@ -4,6 +4,7 @@
  * service gave all acknowledged writes, else because its write had returned before the other's began; the initial
  * value is older than all. Where a value was written twice a key is undecided.
  */
+import { getOrCreate } from '../../base/core/index.ts';
 import { type History, NONE, OK, type TraceView } from '../trace/index.ts';
 import { Meter } from './budget.ts';
 import type { Anomaly, Budget, Checker, CheckResult } from './checker.ts';
@@ -76,12 +77,7 @@ class KeySessions {
 
   #session(row: number): Session {
     const process = this.#history.process[row] as number;
-    let session = this.#sessions.get(process);
-    if (session === undefined) {
-      session = { write: NONE, seen: NONE, seenBy: NONE, anySeenBy: NONE };
-      this.#sessions.set(process, session);
-    }
-    return session;
+    return getOrCreate(this.#sessions, process, () => ({ write: NONE, seen: NONE, seenBy: NONE, anySeenBy: NONE }));
   }
 
   #rank(write: number): number {

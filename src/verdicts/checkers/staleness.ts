@@ -4,7 +4,7 @@
  * the store did. t-visibility of a write: until when reads still missed it (its last stale read). k-staleness of a
  * read: how many such newer writes. Both are lower bounds. (Bailis et al., Probabilistically Bounded Staleness, 2012.)
  */
-import { checkFields, type OptionFields, partitionPoint } from '../../base/core/index.ts';
+import { checkFields, getOrCreate, type OptionFields, partitionPoint } from '../../base/core/index.ts';
 import { type History, NEVER, OK, type TraceView } from '../trace/index.ts';
 import { Meter } from './budget.ts';
 import type { Anomaly, Budget, Checker, CheckResult, Counterexample } from './checker.ts';
@@ -126,11 +126,7 @@ function staleReads(history: History, versioned: VersionedHistory, versions: Ver
   const found: Omit<StaleRead, 'versions'>[] = [];
   for (const row of versions.reads) {
     const value = history.result[row] as number;
-    let by = latest.get(value);
-    if (by === undefined) {
-      by = writtenBy(history, versioned, versions, row);
-      latest.set(value, by);
-    }
+    const by = getOrCreate(latest, value, () => writtenBy(history, versioned, versions, row));
     if (by === null || by === NEVER) continue;
     const i = firstAfter(calls, by);
     if (i === calls.length) continue;

@@ -2,7 +2,7 @@
  * What staleness and sessions share: per key, who wrote which value and who saw it. For histories of registers and
  * key-value stores; a successful cas counts as a write, a delete as a write of null, an initial value as a write at the beginning.
  */
-import type { Value } from '../../base/core/index.ts';
+import { getOrCreate, type Value } from '../../base/core/index.ts';
 import { FAIL, NONE, OK, type TraceView } from '../trace/index.ts';
 import type { CheckResult } from './checker.ts';
 import { Domain } from './domain.ts';
@@ -41,11 +41,7 @@ export function versionsOf(view: TraceView): VersionedHistory | null {
   const keys = new Map<number, { writes: number[]; reads: number[]; writersOf: Map<number, number[]>; key: number }>();
   for (let row = 0; row < history.count; row++) {
     const key = history.key[row] as number;
-    let versions = keys.get(key);
-    if (versions === undefined) {
-      versions = { writes: [], reads: [], writersOf: new Map(), key };
-      keys.set(key, versions);
-    }
+    const versions = getOrCreate(keys, key, () => ({ writes: [], reads: [], writersOf: new Map(), key }));
     const status = history.status[row];
     const result = history.result[row] as number;
     if (isRead[history.f[row] as number]) {

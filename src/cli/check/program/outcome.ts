@@ -1,6 +1,5 @@
 /** The verdict of a search on real processes. */
-import type { JudgedSearch } from '../../../services/findings/index.ts';
-import { FindingList } from '../../../services/findings/index.ts';
+import { FindingList, type JudgedSearch } from '../../../services/findings/index.ts';
 import type { RealFinding, RealProgram, RealResult } from '../../../services/real-runner/index.ts';
 import { conclude } from '../../../verdicts/checkers/index.ts';
 

@@ -1,7 +1,6 @@
 /** The file of `--html` for a search of either runner. */
 import { type Redactor, redactValue } from '../../../services/definition/index.ts';
-import type { JudgedSearch } from '../../../services/findings/index.ts';
-import { outcomeLines } from '../../../services/findings/index.ts';
+import { type JudgedSearch, outcomeLines } from '../../../services/findings/index.ts';
 import { acceptLine, type DescribedFinding, headlineOf } from '../../../services/race-search/index.ts';
 import { oneLine, type PageFinding } from '../../../verdicts/report/index.ts';
 import { htmlFindings } from '../../../verdicts/report/node/index.ts';

@@ -1,8 +1,7 @@
 /** What SARIF, annotations and the job summary say about a search. Its texts are redacted, and its paths begin at the repository's root. */
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
-import type { JudgedSearch } from '../../../services/findings/index.ts';
-import { outcomeLines } from '../../../services/findings/index.ts';
+import { type JudgedSearch, outcomeLines } from '../../../services/findings/index.ts';
 import type { BlamedStatement, Remedy } from '../../../services/race-search/index.ts';
 import { oneLine } from '../../../verdicts/report/index.ts';
 import { commandLine } from '../../shell/rerun.ts';

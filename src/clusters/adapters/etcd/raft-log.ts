@@ -3,7 +3,6 @@
  * used. There, etcd 3.4 combines the current leader with the term of the last applied entry, so a new leader without a
  * committed entry looks like a second leader of the previous term.
  */
-
 import { closeSync, openSync, readSync } from 'node:fs';
 import { attempt } from '../../../base/node/attempt.ts';
 

@@ -2,7 +2,6 @@
  * Attaches to a running NATS cluster with JetStream. The run's stream has a name of its own and is deleted after the
  * run.
  */
-
 import { AttachedNodes } from '../attached-nodes.ts';
 import { Broken, Refused } from '../completion.ts';
 import { type Json, object } from '../json-answer.ts';

@@ -2,7 +2,6 @@
  * A canary in JetStream: a stream that keeps the last message of one subject. The server that is asked passes reads and
  * writes to the stream's leader. So a read shows what the clients of that server get, and not what its own replica holds.
  */
-
 import { beforehand, type Functions, ok, Refused } from '../completion.ts';
 import { deadlineClient } from '../deadline-client.ts';
 import { Deadline } from '../patience.ts';

@@ -2,7 +2,6 @@
  * The operations of JetStream's clients, by workload: acknowledged publishing to a replicated stream, and the last value
  * of each subject.
  */
-
 import type { Value } from '../../../base/core/index.ts';
 import type { Operation } from '../../../verdicts/workloads/index.ts';
 import { beforehand, type Functions, failed, ok, type Perform, Refused } from '../completion.ts';

@@ -2,7 +2,6 @@
  * Attaches to running PostgreSQL servers, one of which is the primary. The run's tables are in a schema of their own,
  * and are deleted with it. Lightcone logs in as the given user, so it sees only what every user may see.
  */
-
 import { LightconeError } from '../../../base/core/index.ts';
 import { AttachedNodes } from '../attached-nodes.ts';
 import { quietly } from '../completion.ts';

@@ -2,7 +2,6 @@
  * The canary's row in PostgreSQL. Every name is qualified and no setting outlives its transaction, so it works through a
  * pooler in transaction mode.
  */
-
 import type { CanaryServer } from '../canary.ts';
 import { beforehand, type Functions, ok, Refused } from '../completion.ts';
 import { deadlineClient } from '../deadline-client.ts';

@@ -3,7 +3,6 @@
  * `target_session_attrs=read-write`. An error before COMMIT is sent is a definite failure, because the server rolls
  * back. If the connection breaks later, the commit may have happened.
  */
-
 import { setTimeout as sleep } from 'node:timers/promises';
 import { getOrCreate } from '../../../base/core/index.ts';
 import { Broken, beforehand, completionOf, type Functions, Refused } from '../completion.ts';

@@ -1,5 +1,4 @@
 /** The operations of RabbitMQ's clients: confirmed publishing to one durable queue, and taking messages from it. */
-
 import type { Value } from '../../../base/core/index.ts';
 import type { Address } from '../../nemesis/index.ts';
 import { beforehand, ok, type Perform } from '../completion.ts';

@@ -4,7 +4,6 @@
  * are known in advance. A node registers only to show that it is running; before that, it checks whether its name is
  * taken. (Erlang's distribution protocol, EPMD.)
  */
-
 import { createServer, type Server, type Socket } from 'node:net';
 import { listenOnLoopback } from '../../nemesis/index.ts';
 

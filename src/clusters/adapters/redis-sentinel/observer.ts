@@ -2,7 +2,6 @@
  * The beliefs of a node. Its server reports its role and position, and its sentinel the primary and the configuration
  * epoch. After a partition, the sentinels of the two halves disagree about exactly these.
  */
-
 import type { Address } from '../../nemesis/index.ts';
 import { quietly } from '../completion.ts';
 import { always } from '../patience.ts';

@@ -3,7 +3,6 @@
  * own state, which may be old. With the scenario's `readMode` `sync`, the server first catches up (ZooKeeper's manual,
  * consistency guarantees).
  */
-
 import type { Value } from '../../../base/core/index.ts';
 import type { Operation } from '../../../verdicts/workloads/index.ts';
 import { beforehand, type Functions, failed, ok, type Perform, Refused } from '../completion.ts';

@@ -3,8 +3,7 @@
  * the workload.
  */
 import { checkers, countOperations, survivalCounts, unlimitedBudget } from '../../../verdicts/checkers/index.ts';
-import type { CheckOutcome } from '../../../verdicts/report/index.ts';
-import { plural } from '../../../verdicts/report/index.ts';
+import { type CheckOutcome, plural } from '../../../verdicts/report/index.ts';
 import { FAIL, NONE, OK, type TraceView } from '../../../verdicts/trace/index.ts';
 
 export interface RunCounts {

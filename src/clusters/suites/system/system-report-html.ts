@@ -1,8 +1,7 @@
 /** The HTML page for a run on a real system. It includes the nodes' logs if their times can be placed in the trace. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import type { LogLine, NodeLog } from '../../../verdicts/report/index.ts';
-import { effectsInWords } from '../../../verdicts/report/index.ts';
+import { effectsInWords, type LogLine, type NodeLog } from '../../../verdicts/report/index.ts';
 import { htmlReport } from '../../../verdicts/report/node/index.ts';
 import { historyDocument } from '../html-sources.ts';
 import type { SystemReport } from './system-report.ts';

@@ -4,7 +4,6 @@
  *
  * `?minutes=15&history=orders` limits the history to that range and to the named clusters. The default is the hour of all.
  */
-
 import type { ServerResponse } from 'node:http';
 import { getOrCreate } from '../../../base/core/index.ts';
 import type { FiringAlert } from '../alerts/alerting.ts';

@@ -1,8 +1,7 @@
 /** One question to one server that answers in JSON over HTTP, for observers. */
 
 import { parseJson } from '../../../base/core/index.ts';
-import type { ServerAddress } from '../../../clusters/adapters/index.ts';
-import { Broken, HttpExchange } from '../../../clusters/adapters/index.ts';
+import { Broken, HttpExchange, type ServerAddress } from '../../../clusters/adapters/index.ts';
 
 export type Json = { readonly [field: string]: unknown };
 

@@ -4,8 +4,7 @@
  * Byzantine or restarted during it. If more than f nodes are faulty, nothing is promised.
  */
 import { fail, getOrCreate, type NodeId, type Request } from '../../../base/core/index.ts';
-import type { WatchedWorld } from '../../../simulator/index.ts';
-import { Invariants, type Reach } from '../../../simulator/index.ts';
+import { Invariants, type Reach, type WatchedWorld } from '../../../simulator/index.ts';
 import type { BrachaMessage, Deal, Delivered } from '../index.ts';
 
 const PATIENCE_US = 4_000_000;

@@ -4,8 +4,7 @@
  * synchrony). If more players are faulty than the game tolerates, nothing is promised.
  */
 import { getOrCreate, InvariantViolation, type NodeId, type Request, type Schema, type Value } from '../../../base/core/index.ts';
-import type { WatchedWorld } from '../../../simulator/index.ts';
-import { Invariants, type Reach } from '../../../simulator/index.ts';
+import { Invariants, type Reach, type WatchedWorld } from '../../../simulator/index.ts';
 import type { Decided, GameMessage } from '../index.ts';
 
 /** The known facts about one game. */

@@ -1,6 +1,5 @@
 /** The causal store as one value: how it is simulated and explored, what its sessions promise, and its mutants. */
-import type { NodeId, Value } from '../../../base/core/index.ts';
-import { formula } from '../../../base/core/index.ts';
+import { formula, type NodeId, type Value } from '../../../base/core/index.ts';
 import { RetryingClient } from '../../../base/ordering/index.ts';
 import {
   type AnyNode,

@@ -1,6 +1,5 @@
 /** Chain replication as one value: how it is simulated and explored, and its mutants. */
-import type { NodeId, Request } from '../../../base/core/index.ts';
-import { formula } from '../../../base/core/index.ts';
+import { formula, type NodeId, type Request } from '../../../base/core/index.ts';
 import { comparedTimes, defineProtocol } from '../../../simulator/index.ts';
 import { Chain, type ChainMessage, type ChainRecord, chainMessages, chainRecords, chainTimers, type Line, type Write } from '../index.ts';
 

@@ -4,8 +4,7 @@
  * promises of its own messages.
  */
 import { fail, getOrCreate, type NodeId, type Value } from '../../../base/core/index.ts';
-import type { WatchedWorld } from '../../../simulator/index.ts';
-import { type AnyNode, Invariants, type Reach } from '../../../simulator/index.ts';
+import { type AnyNode, Invariants, type Reach, type WatchedWorld } from '../../../simulator/index.ts';
 import { type CommitIndication, type CommitRecord, DecisionWatch, keyOf, Ledger, type TransactionId } from '../index.ts';
 
 interface Begun {

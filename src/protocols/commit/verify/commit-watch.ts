@@ -4,10 +4,8 @@
  * AC4: abort only for a reason. After a crash these promises rely on the disk, so a node must write before it speaks,
  * as far as its presumption requires that (Mohan, Lindsay, Obermarck 1986, 3).
  */
-
 import { fail, getOrCreate, type NodeId, type Value } from '../../../base/core/index.ts';
-import type { WatchedWorld } from '../../../simulator/index.ts';
-import { type AnyNode, Invariants, type Reach } from '../../../simulator/index.ts';
+import { type AnyNode, Invariants, type Reach, type WatchedWorld } from '../../../simulator/index.ts';
 import { type CommitIndication, type CommitMessage, type CommitRecord, DecisionWatch, keyOf, Ledger } from '../index.ts';
 import { idOf } from './atomic-watch.ts';
 import type { CommitSettings } from './commit-settings.ts';

@@ -1,5 +1,4 @@
 /** The settings of a simulated three-phase commit, in milliseconds and plain words. */
-
 import type { Random } from '../../../base/core/index.ts';
 import { type Settings, settingsOf } from '../../../simulator/index.ts';
 import type { SiteSettings } from './commit-settings.ts';

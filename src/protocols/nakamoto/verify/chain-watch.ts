@@ -5,8 +5,7 @@
  * violation.
  */
 import { fail, getOrCreate, type NodeId } from '../../../base/core/index.ts';
-import type { WatchedWorld } from '../../../simulator/index.ts';
-import { type AnyNode, Invariants, type Reach } from '../../../simulator/index.ts';
+import { type AnyNode, Invariants, type Reach, type WatchedWorld } from '../../../simulator/index.ts';
 import {
   type Block,
   blockId,

@@ -2,7 +2,6 @@
  * A small world of Multi-Paxos, or of a mutant, for the explorer. Its settings keep the number of states small and the
  * paths to bugs short.
  */
-
 import { checkFields, guardedFields, type OptionFields } from '../../../base/core/index.ts';
 import type { AnyNode, ExploreProtocolOptions, WorldOptions } from '../../../simulator/index.ts';
 import { defaultPaxosConfig, messageSchema, Paxos, type PaxosConfig, paxosProtocol, recordSchema } from '../index.ts';

@@ -1,6 +1,5 @@
 /** ABD registers as one value: how they are simulated and explored, and their mutants. */
-import type { NodeId } from '../../../base/core/index.ts';
-import { formula } from '../../../base/core/index.ts';
+import { formula, type NodeId } from '../../../base/core/index.ts';
 import { defineProtocol } from '../../../simulator/index.ts';
 import { Abd, type AbdMessage, type AbdRecord, type AbdTask, abdMessages, abdRecords } from '../index.ts';
 

@@ -1,6 +1,5 @@
 /** The store as one value: how it is simulated and explored, and its mutants. */
-import type { Value } from '../../../base/core/index.ts';
-import { formula } from '../../../base/core/index.ts';
+import { formula, type Value } from '../../../base/core/index.ts';
 import { type ComparedProtocol, defineProtocol } from '../../../simulator/index.ts';
 import {
   type Copy,

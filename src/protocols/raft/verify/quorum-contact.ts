@@ -2,8 +2,7 @@
  * Check-quorum (thesis 6.2): a leader that a quorum does not answer steps down after one or two election time-outs. A
  * leader that a quorum answers does not step down on its own, unless its disk hangs. All times are on the leader's own clock.
  */
-import type { NodeId } from '../../../base/core/index.ts';
-import { fail } from '../../../base/core/index.ts';
+import { fail, type NodeId } from '../../../base/core/index.ts';
 import type { WatchedWorld } from '../../../simulator/index.ts';
 import type { Raft } from '../index.ts';
 import { isQuorum } from './raft-quorums.ts';

@@ -3,8 +3,7 @@
  * and to whom (Raft figure 2, "Rules for Servers"; thesis 3.10, 4.2.2, 4.3, 6.4, 9.6, 10.2; limits:
  * src/protocols/raft/README.md).
  */
-import type { NodeId } from '../../../base/core/index.ts';
-import { fail } from '../../../base/core/index.ts';
+import { fail, type NodeId } from '../../../base/core/index.ts';
 import type { WatchedWorld } from '../../../simulator/index.ts';
 import { type Entry, entryKinds, isChange, isJoint, messageTypes, type Raft, type RaftConfig, type RaftMessage } from '../index.ts';
 import type { BeforeStep, RaftReceiverRules } from './raft-receiver-rules.ts';

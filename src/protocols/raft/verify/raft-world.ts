@@ -2,7 +2,6 @@
  * A small world of Raft, or of a mutant, for the explorer. Its settings keep the number of states small and the paths to
  * bugs short.
  */
-
 import { checkFields, guardedFields, type OptionFields } from '../../../base/core/index.ts';
 import type { AnyNode, ExploreProtocolOptions, WorldOptions } from '../../../simulator/index.ts';
 import { defaultRaftConfig, messageSchema, Raft, type RaftConfig, raftProtocol, recordSchema } from '../index.ts';

@@ -2,7 +2,6 @@
  * The definition of Raft for the simulator: Raft under a Replica with the key-value machine. Mutants replace its class.
  * Only this file determines which settings occur together, and which invariants hold under them.
  */
-
 import {
   checkFields,
   type Node,

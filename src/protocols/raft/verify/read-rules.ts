@@ -4,8 +4,7 @@
  * time-out ago, on their own clocks, a quorum promised to elect no other server, and the leader has ordered no server
  * to campaign.
  */
-import type { NodeId, OrderingIndication, Request } from '../../../base/core/index.ts';
-import { fail } from '../../../base/core/index.ts';
+import { fail, type NodeId, type OrderingIndication, type Request } from '../../../base/core/index.ts';
 import type { WatchedWorld } from '../../../simulator/index.ts';
 import { type Configuration, messageTypes, type Raft, type RaftMessage } from '../index.ts';
 import { isQuorum } from './raft-quorums.ts';

@@ -1,9 +1,7 @@
 /** Tendermint's own invariants in the simulator, and the goals that a run reached. */
-import type { NodeId } from '../../../base/core/index.ts';
-import { fail } from '../../../base/core/index.ts';
+import { fail, type NodeId } from '../../../base/core/index.ts';
 import type { Replica } from '../../../base/ordering/index.ts';
-import type { WatchedWorld } from '../../../simulator/index.ts';
-import { type AnyNode, Invariants, type Reach } from '../../../simulator/index.ts';
+import { type AnyNode, Invariants, type Reach, type WatchedWorld } from '../../../simulator/index.ts';
 import {
   blockId,
   hasHonest,

@@ -5,8 +5,7 @@
  * enough honest services were ready. No honest voter is convicted. The rules for askers are in vote-conduct.ts.
  */
 import { fail, getOrCreate, type NodeId } from '../../../base/core/index.ts';
-import type { WatchedWorld } from '../../../simulator/index.ts';
-import { type AnyNode, Invariants, type Reach } from '../../../simulator/index.ts';
+import { type AnyNode, Invariants, type Reach, type WatchedWorld } from '../../../simulator/index.ts';
 import {
   type Answer,
   type Certificate,

@@ -1,5 +1,4 @@
 /** Helpers for the checkers in this folder: they select the rows of a history by function, and build the result. */
-
 import type { Value } from '../../../base/core/index.ts';
 import { type History, NONE, OK, type TraceView } from '../../trace/index.ts';
 import type { Anomaly, Checker, CheckResult } from '../checker.ts';

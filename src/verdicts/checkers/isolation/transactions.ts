@@ -3,8 +3,7 @@
  * read, write or append is a transaction with one micro-operation. The answer of an ok transaction tells what it did; of
  * any other only the writes are known. Names: `r` (read, get), `w` (write, put), `append`.
  */
-import type { Value } from '../../../base/core/index.ts';
-import { LightconeError } from '../../../base/core/index.ts';
+import { LightconeError, type Value } from '../../../base/core/index.ts';
 import { type History, Interner, NONE, OK, type TraceView } from '../../trace/index.ts';
 import { showValue } from '../story.ts';
 

@@ -1,5 +1,4 @@
 /** The pages that are shown in a browser, each one file built from `web`. */
-
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { getOrCreate } from '../../../base/core/index.ts';

@@ -3,8 +3,7 @@
  * 5 s: they are asked for as often only while something is wrong.
  */
 
-import type { ServerAddress } from '../../../../clusters/adapters/index.ts';
-import { HttpExchange } from '../../../../clusters/adapters/index.ts';
+import { HttpExchange, type ServerAddress } from '../../../../clusters/adapters/index.ts';
 import { type Answer, hasAnswered, type View } from '../../polling/view.ts';
 
 const EVERY_MS = 20_000;

@@ -1,7 +1,6 @@
 /** Asks MySQL or MariaDB servers for their part of the replication graph, all at the same time. It only reads. */
 
-import type { ServerAddress } from '../../../../clusters/adapters/index.ts';
-import { Broken, loadMysql, MysqlSession, Refused } from '../../../../clusters/adapters/index.ts';
+import { Broken, loadMysql, MysqlSession, Refused, type ServerAddress } from '../../../../clusters/adapters/index.ts';
 import { steadyUnixTime } from '../../polling/steady-time.ts';
 import type { Silence, View } from '../../polling/view.ts';
 import { KeptSession } from '../kept-session.ts';

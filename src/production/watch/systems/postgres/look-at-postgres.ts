@@ -1,7 +1,6 @@
 /** Asks PostgreSQL servers for their part of the replication graph, all at the same time. It only reads. */
 
-import type { PostgresAddress } from '../../../../clusters/adapters/index.ts';
-import { Deadline, identifier, openPostgres, postgresFailure } from '../../../../clusters/adapters/index.ts';
+import { Deadline, identifier, openPostgres, type PostgresAddress, postgresFailure } from '../../../../clusters/adapters/index.ts';
 import { FENCE_DATABASE, FENCE_STANDBY } from '../../graph/fences.ts';
 import type { Answer, Link, ReportedFault, Silence, View } from '../../polling/view.ts';
 import { KeptSession } from '../kept-session.ts';

@@ -1,6 +1,5 @@
 /** What is left of a Redis server's view if it refuses `INFO`: its role, offset and link, from `ROLE`. */
-import type { RedisReply } from '../../../../clusters/adapters/index.ts';
-import { nodeAt } from '../../../../clusters/adapters/index.ts';
+import { nodeAt, type RedisReply } from '../../../../clusters/adapters/index.ts';
 import type { AccessProblem, Answer, Link } from '../../polling/view.ts';
 
 /** `ROLE` calls a link connected until `repl-timeout`, so that is no proof that the other end runs. */

@@ -1,7 +1,6 @@
 /** Asks ZooKeeper servers for their mode and last transaction (`srvr`), all at the same time. It only reads. */
 
-import type { ServerAddress } from '../../../../clusters/adapters/index.ts';
-import { askZooKeeper } from '../../../../clusters/adapters/index.ts';
+import { askZooKeeper, type ServerAddress } from '../../../../clusters/adapters/index.ts';
 import { type Answer, hasAnswered, type Silence, type View } from '../../polling/view.ts';
 import { silenceOf } from '../silence.ts';
 

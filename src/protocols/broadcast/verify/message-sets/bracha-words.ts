@@ -5,8 +5,7 @@
  * the sender's name.
  */
 import { getOrCreate, type NodeId, type Request } from '../../../../base/core/index.ts';
-import type { Hearsay, Judgement, Neighbour, Offer } from '../../../../simulator/index.ts';
-import { Life, subsets } from '../../../../simulator/index.ts';
+import { type Hearsay, type Judgement, Life, type Neighbour, type Offer, subsets } from '../../../../simulator/index.ts';
 import type { BrachaConfig, BrachaMessage, Broadcast, Delivered, ReliableBroadcast } from '../../index.ts';
 
 export type BrachaClass = new (id: NodeId, peers: readonly NodeId[], config: BrachaConfig) => ReliableBroadcast;

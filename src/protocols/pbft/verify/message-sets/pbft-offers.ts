@@ -3,10 +3,8 @@
  * receives just enough messages for that rule, from honest replicas and from the Byzantine one. More messages would
  * change nothing, and fewer would have no effect.
  */
-import type { NodeId } from '../../../../base/core/index.ts';
-import { groupBy } from '../../../../base/core/index.ts';
-import type { Offer } from '../../../../simulator/index.ts';
-import { subsets } from '../../../../simulator/index.ts';
+import { groupBy, type NodeId } from '../../../../base/core/index.ts';
+import { type Offer, subsets } from '../../../../simulator/index.ts';
 import { type MessageType, messageTypes, NULL_DIGEST, type ViewChange } from '../../index.ts';
 import { type Heard, heard, type PbftLiar } from './pbft-liar.ts';
 import { type Happening, type Replica, saidBy } from './pbft-replica.ts';

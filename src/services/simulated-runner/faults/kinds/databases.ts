@@ -1,8 +1,7 @@
 /** The faults that take a database server, or any other node, away for a while. */
 import type { NodeId } from '../../../../base/core/index.ts';
 import { serverNodeOf } from '../../databases/lockstep/server-node.ts';
-import type { EffectContext, Running } from '../effect-context.ts';
-import { type Hit, hitOn } from '../effect-context.ts';
+import { type EffectContext, type Hit, hitOn, type Running } from '../effect-context.ts';
 import { anyOf, type EffectDefinition, type FaultKindDefinition, type Theme } from '../fault-kind.ts';
 import { durationOf, type Incident } from '../incident.ts';
 import { allNodes, hasPeers, hasRealDatabase, isAtNode, isAtRealDatabase } from './conditions.ts';

@@ -1,7 +1,6 @@
 /** The faults that come from how instances are started and replaced. */
 import type { NodeId } from '../../../../base/core/index.ts';
-import type { EffectContext } from '../effect-context.ts';
-import { type Hit, hitOn } from '../effect-context.ts';
+import { type EffectContext, type Hit, hitOn } from '../effect-context.ts';
 import { anyOf, type FaultKindDefinition, type Theme } from '../fault-kind.ts';
 import { asFault } from '../incident.ts';
 import { always, hasPeers, instances, isAfterOpening } from './conditions.ts';

@@ -1,8 +1,7 @@
 /** The faults of the links of an instance. The simulator carries them out itself, unless they are aimed. */
 import type { Random } from '../../../../base/core/index.ts';
 import type { FaultAction } from '../../../../verdicts/scenario/index.ts';
-import type { EffectContext } from '../effect-context.ts';
-import { type Hit, hitOn } from '../effect-context.ts';
+import { type EffectContext, type Hit, hitOn } from '../effect-context.ts';
 import type { FaultKindDefinition, FaultTargets } from '../fault-kind.ts';
 import { durationOf, type Incident, LOSE_ANSWER } from '../incident.ts';
 import { allNodes, always, hasPeers, instances, isAfterOpening } from './conditions.ts';

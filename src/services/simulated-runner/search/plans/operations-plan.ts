@@ -4,8 +4,7 @@
  */
 
 import { Random } from '../../../../base/core/index.ts';
-import type { Plan, PlannedOperation } from '../../../../simulator/index.ts';
-import { reliableLinks } from '../../../../simulator/index.ts';
+import { type Plan, type PlannedOperation, reliableLinks } from '../../../../simulator/index.ts';
 import type { Fault } from '../../../../verdicts/scenario/index.ts';
 import type { ProgramFault } from '../../../definition/index.ts';
 import type { FaultTargets } from '../../faults/fault-kind.ts';

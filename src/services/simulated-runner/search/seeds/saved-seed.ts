@@ -1,7 +1,6 @@
 /** Decides how the saved run of a seed is repeated, now that the service or `accept` may have changed. */
 import { type Plan, simulate } from '../../../../simulator/index.ts';
-import type { AcceptedFinding } from '../../../findings/index.ts';
-import { FindingList } from '../../../findings/index.ts';
+import { type AcceptedFinding, FindingList } from '../../../findings/index.ts';
 import { settingsOf } from '../../run/settings.ts';
 import { inTurn } from '../../run/simulation.ts';
 import { endingAt, type SeenViolation, surviving } from '../../run/violations.ts';
