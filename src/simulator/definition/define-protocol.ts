@@ -33,32 +33,33 @@ export interface Making<S, P> {
   readonly parts: P;
 }
 
+const KEPT_FIELDS = {
+  messageTypes: 'refuse',
+  describe: 'refuse',
+  describeMessage: 'refuse',
+  actions: 'refuse',
+  service: 'refuse',
+  epochs: 'refuse',
+  speech: 'refuse',
+  survivesLiars: 'refuse',
+  backends: 'refuse',
+  clientsAskAll: 'refuse',
+  drawAdmin: 'refuse',
+  operation: 'refuse',
+  withoutCas: 'refuse',
+  promises: 'refuse',
+  stateDigest: 'refuse',
+  stateAfter: 'refuse',
+  load: 'refuse',
+  beyond: 'refuse',
+  watches: 'refuse',
+  mustConverge: 'refuse',
+  mayStall: 'refuse',
+  differs: 'refuse',
+} as const;
+
 /** The parts of a `Subject` that keep their form. */
-type Kept = Pick<
-  Subject,
-  | 'messageTypes'
-  | 'describe'
-  | 'describeMessage'
-  | 'actions'
-  | 'service'
-  | 'epochs'
-  | 'speech'
-  | 'survivesLiars'
-  | 'backends'
-  | 'clientsAskAll'
-  | 'drawAdmin'
-  | 'operation'
-  | 'withoutCas'
-  | 'promises'
-  | 'stateDigest'
-  | 'stateAfter'
-  | 'load'
-  | 'beyond'
-  | 'watches'
-  | 'mustConverge'
-  | 'mayStall'
-  | 'differs'
->;
+type Kept = Pick<Subject, keyof typeof KEPT_FIELDS>;
 
 /** `S`: the settings. `P`: what a mutant may replace, for example the class of the node. */
 export interface ProtocolSpec<M, R, I, S extends object, P extends object> extends Partial<Kept> {
@@ -176,28 +177,7 @@ const SPEC_FIELDS: OptionFields<AnySpec> = {
   late: 'refuse',
   explore: { fields: { about: 'warn', nodes: 'refuse', settings: 'refuse', coverage: 'refuse', inputs: 'refuse', observer: 'refuse' } },
   compared: 'refuse',
-  messageTypes: 'refuse',
-  describe: 'refuse',
-  describeMessage: 'refuse',
-  actions: 'refuse',
-  service: 'refuse',
-  epochs: 'refuse',
-  speech: 'refuse',
-  survivesLiars: 'refuse',
-  backends: 'refuse',
-  clientsAskAll: 'refuse',
-  drawAdmin: 'refuse',
-  operation: 'refuse',
-  withoutCas: 'refuse',
-  promises: 'refuse',
-  stateDigest: 'refuse',
-  stateAfter: 'refuse',
-  load: 'refuse',
-  beyond: 'refuse',
-  watches: 'refuse',
-  mustConverge: 'refuse',
-  mayStall: 'refuse',
-  differs: 'refuse',
+  ...KEPT_FIELDS,
 };
 
 function refuse(what: string): never {

@@ -1,33 +1,18 @@
 /** The settings of a simulated Multi-Paxos, with times in milliseconds. Missing settings have the defaults of Paxos. */
+import type { LogSettings } from '../../../base/ordering/verify/index.ts';
 import { settingsOf } from '../../../simulator/index.ts';
 import { defaultPaxosConfig } from '../index.ts';
 
 /** The settings and their values. Missing ones have the defaults of Paxos. */
-export interface PaxosSettings {
+export interface PaxosSettings extends LogSettings {
   /** One round of the election. */
   readonly electionTimeoutMs: number;
-  readonly heartbeatMs: number;
   /** The difference between a majority and the quorums of phase 2. The quorums of phase 1 are larger accordingly. */
   readonly smallerPhase2: number;
   readonly readMode: 'index' | 'log';
-  readonly batchReads: boolean;
-  readonly maxInflightMessages: number;
-  readonly maxInflightPersists: number;
-  readonly maxMessageBytes: number;
-  readonly maxUncommittedBytes: number;
-  readonly forwardProposals: boolean;
   readonly trim: 'any' | 'quorum' | 'all';
-  readonly retainedEntries: number;
-  readonly snapshotEvery: number;
-  /** The maximum number of sessions that a server remembers. The one that was idle longest is removed first. */
-  readonly maxSessions: number;
   /** The number of servers that are no members at first. They are the last ones, and at least three members remain. */
   readonly outsiders: number;
-  readonly attemptMs: number;
-  /** The number of attempts of a client at a server that does not answer. */
-  readonly triesEach: number;
-  readonly giveUpMs: number;
-  readonly backoffMs: number;
 }
 
 export const defaultPaxosSettings: PaxosSettings = {

@@ -5,10 +5,12 @@
 
 import {
   checkFields,
+  guardedFields,
   type Node,
   type NodeId,
   type OptionFields,
   type OrderingIndication,
+  pickFields,
   type Random,
   type Schema,
   type Value,
@@ -70,17 +72,9 @@ function configOf(settings: PaxosSettings, peers: readonly NodeId[]): PaxosConfi
   const initial = settings.smallerPhase2 === 0 ? firstConfiguration(members) : firstConfiguration(members, undefined, phase2);
   return {
     ...defaultPaxosConfig,
+    ...pickFields(settings, guardedFields(defaultPaxosConfig)),
     electionTimeoutUs: settings.electionTimeoutMs * 1000,
     heartbeatUs: settings.heartbeatMs * 1000,
-    readMode: settings.readMode,
-    batchReads: settings.batchReads,
-    maxInflightMessages: settings.maxInflightMessages,
-    maxInflightPersists: settings.maxInflightPersists,
-    maxMessageBytes: settings.maxMessageBytes,
-    maxUncommittedBytes: settings.maxUncommittedBytes,
-    forwardProposals: settings.forwardProposals,
-    trim: settings.trim,
-    retainedEntries: settings.retainedEntries,
     initial,
   };
 }

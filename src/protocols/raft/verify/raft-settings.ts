@@ -1,25 +1,15 @@
 /** The settings of a simulated Raft, with times in milliseconds. Missing settings have the defaults of Raft. */
+import type { LogSettings } from '../../../base/ordering/verify/index.ts';
 import { settingsOf } from '../../../simulator/index.ts';
 import { defaultRaftConfig } from '../index.ts';
 
 /** The settings and their values. Missing ones have the defaults of Raft. */
-export interface RaftSettings {
+export interface RaftSettings extends LogSettings {
   readonly electionTimeoutMs: number;
-  readonly heartbeatMs: number;
   readonly electionSlots: number;
   readonly preVote: boolean;
   readonly checkQuorum: boolean;
   readonly readMode: 'index' | 'lease';
-  readonly batchReads: boolean;
-  readonly maxInflightMessages: number;
-  readonly maxInflightPersists: number;
-  readonly maxMessageBytes: number;
-  readonly maxUncommittedBytes: number;
-  readonly forwardProposals: boolean;
-  readonly retainedEntries: number;
-  readonly snapshotEvery: number;
-  /** The maximum number of sessions that a server remembers. The one that was idle longest is removed first. */
-  readonly maxSessions: number;
   /**
    * At first the last `spares` servers are no members. The `learners` before them do not vote, and the `witnesses`
    * before those store no data.
@@ -29,11 +19,6 @@ export interface RaftSettings {
   readonly witnesses: number;
   /** Lower priorities for higher ids. */
   readonly priorities: boolean;
-  readonly attemptMs: number;
-  /** The number of attempts of a client at a server that does not answer. */
-  readonly triesEach: number;
-  readonly giveUpMs: number;
-  readonly backoffMs: number;
 }
 
 export const defaultRaftSettings: RaftSettings = {
