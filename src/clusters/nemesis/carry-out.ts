@@ -7,10 +7,10 @@ import { checkFields, LightconeError, type OptionFields, type Value } from '../.
 import { within } from '../../base/node/timeout.ts';
 import { type Fault, type FaultKind, faultTargets, type Link, resolveFault, targetResolver } from '../../verdicts/scenario/index.ts';
 import { ActiveLinkFaults, isLinkFault, type LinkFault } from './active-link-faults.ts';
-import { refuseUnsupported, type SystemHooks, supportedFaults, unsupported } from './capabilities.ts';
-import type { Links, Processes } from './contract.ts';
+import { refuseUnsupported, supportedFaults, unsupported } from './capabilities.ts';
+import type { Links } from './contract.ts';
 import { LinkVerifier } from './link-verification.ts';
-import { type NodeFault, NodeFaults } from './node-faults.ts';
+import { type NodeFault, type NodeFaultOptions, NodeFaults } from './node-faults.ts';
 
 /** The time that the schedule waits for an answer about the current leader. */
 const LEADER_MS = 1000;
@@ -50,16 +50,13 @@ export interface CarriedOut {
   readonly why?: string;
 }
 
-export interface CarryOutOptions {
+export interface CarryOutOptions extends NodeFaultOptions {
   readonly faults: readonly Fault[];
-  readonly nodes: readonly string[];
   /** The clients. A `loss` or `delay` that names no links also affects their links to the nodes. */
   readonly clients?: readonly string[];
   readonly links: Links;
   /** False if the traffic between nodes bypasses our links. Link faults then affect only the links of clients. */
   readonly peerLinks?: boolean;
-  readonly processes: Processes;
-  readonly system: SystemHooks;
   /** The faults that the system declares. Default: all that are possible on this machine. */
   readonly capabilities?: readonly FaultKind[];
   /** The current leader, as far as it is known. */
@@ -74,8 +71,6 @@ export interface CarryOutOptions {
   readonly note?: (text: string) => void;
   /** When aborted, all faults are removed at once. */
   readonly signal?: AbortSignal;
-  /** The log file for helper programs. */
-  readonly logFile: string;
 }
 
 const CARRY_OUT_FIELDS: OptionFields<CarryOutOptions> = {

@@ -20,16 +20,12 @@ import { type SearchAnswer, searchPart, searchScarceFirst } from './wgl.ts';
 
 export const algorithms = ['zones', 'chains', 'toggles', 'counting', 'fifo', 'lifo', 'priority', 'search'] as const;
 
-export interface Decision {
-  readonly verdict: 'pass' | 'violation' | 'unknown';
+export interface Decision extends SearchAnswer {
   readonly algorithm: (typeof algorithms)[number];
   /** Where a violation shows, the likeliest first. */
   readonly suspects: readonly Suspects[];
   /** `seq` of the completion that no order got past, where the algorithm knows it; else -1. */
   readonly stuckAt: number;
-  readonly states: number;
-  readonly reached: number;
-  readonly completions: number;
 }
 
 /** States of earlier searches that are kept for the next one; more would take from its memory. */

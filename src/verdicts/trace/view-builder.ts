@@ -5,21 +5,16 @@
  */
 import { checkFields, type OptionFields } from '../../base/core/index.ts';
 import type { TraceView } from './history.ts';
-import { HistoryBuilder } from './history-builder.ts';
+import { HistoryBuilder, type HistoryBuilderOptions } from './history-builder.ts';
 import { defaultLimits, refuse } from './place.ts';
 import { RecordChecker } from './record-checker.ts';
 import { type BeliefRecord, type FaultRecord, type Header, type RecordType, TRACE_VERSION, type TraceRecord } from './records.ts';
 
-export interface ViewOptions {
-  /** The name of the input in error messages. */
-  readonly source?: string;
+export interface ViewOptions extends HistoryBuilderOptions {
   /** The kinds to keep besides `op`. The default is all except `msg`. A kind that is not kept is not `present`. */
   readonly keep?: Iterable<RecordType>;
   /** The maximum number of records of each kind. One more is refused (LC_TRACE_LIMIT), so no record is dropped silently. */
   readonly maxKept?: number;
-  /** See HistoryBuilderOptions. */
-  readonly dropEchoes?: boolean;
-  readonly checked?: boolean;
 }
 
 const VIEW_FIELDS: OptionFields<ViewOptions> = {

@@ -7,6 +7,7 @@ import type { CheckResult } from '../../../verdicts/checkers/index.ts';
 import { evidenceOf, type FaultBite, NO_TARGET, plural, RUN_OVER } from '../../../verdicts/report/index.ts';
 import type { Scenario } from '../../../verdicts/scenario/index.ts';
 import { type FaultRecord, INFO, NONE, OK, type TraceView } from '../../../verdicts/trace/index.ts';
+import type { CarriedOut } from '../../nemesis/index.ts';
 import type { RunFacts } from './run-on-system.ts';
 
 /** Clients may notice an error a moment after it occurs, and for a moment after the fault has ended. */
@@ -20,14 +21,7 @@ const countedFaults = new Set(['loss', 'bandwidth', 'slow-close', 'half-open']);
 /** The fields used here of the nemesis' record of a fault (CarriedOut in nemesis). */
 interface Detail {
   readonly atMs?: number;
-  readonly carriedOut?: {
-    readonly beganMs?: number;
-    readonly verified?: boolean | null;
-    readonly met?: number;
-    readonly connections?: number;
-    readonly why?: string;
-    readonly wrong?: readonly string[];
-  };
+  readonly carriedOut?: Partial<CarriedOut>;
 }
 
 /** One entry for each resolved fault, and one for each planned fault that was not carried out. */
