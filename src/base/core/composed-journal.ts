@@ -5,6 +5,7 @@
  */
 import type { Writer } from './codec.ts';
 import type { ComposedRecord, ModuleRecord } from './composed-schema.ts';
+import { getOrCreate } from './get-or-create.ts';
 import type { Schema } from './schema.ts';
 
 export class ComposedJournal {
@@ -26,11 +27,7 @@ export class ComposedJournal {
       }
     }
     const byModule = new Map<string, unknown[]>();
-    for (const { module, record } of this.#alive) {
-      const records = byModule.get(module);
-      if (records === undefined) byModule.set(module, [record]);
-      else records.push(record);
-    }
+    for (const { module, record } of this.#alive) getOrCreate(byModule, module, () => []).push(record);
     return byModule;
   }
 

@@ -1,4 +1,5 @@
 /** Finds the line at which a text file is damaged. Nothing here quotes the file, which may hold a secret. */
+import { partitionPoint } from '../core/index.ts';
 
 /** Git's markers have seven characters by default. A conflict that is half resolved may have any of them left. */
 const CONFLICT_MARKER = /(?<=^|[\r\n])(<{7,}|\|{7,}|={7,}|>{7,})(?=[ \r\n]|$)/;
@@ -27,13 +28,7 @@ function parserMessageOf(text: string): string {
 /** A binary search for the fewest lines that contain the token. */
 function findLineOfUnexpectedToken(text: string): number {
   const ends = Array.from(text.matchAll(LINE_BREAK), ({ index }) => index + 1);
-  let [low, high] = [0, ends.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (UNEXPECTED_TOKEN.test(parserMessageOf(text.slice(0, ends[middle])))) high = middle;
-    else low = middle + 1;
-  }
-  return low + 1;
+  return partitionPoint(ends.length, (line) => !UNEXPECTED_TOKEN.test(parserMessageOf(text.slice(0, ends[line])))) + 1;
 }
 
 /** For a text that is not JSON. `isCutOff`: the text is valid as far as it goes. */

@@ -1,6 +1,6 @@
 /** `lightcone check --history FILE` checks whether a recorded history keeps its promise. */
 
-import type { Value } from '../../base/core/index.ts';
+import { parseJson, type Value } from '../../base/core/index.ts';
 import { type CheckProgress, checkHistory, historyDocument } from '../../clusters/suites/index.ts';
 import { parseBudget } from '../../verdicts/checkers/index.ts';
 import { exitCodeOf, renderJson, renderJunit, renderText } from '../../verdicts/report/index.ts';
@@ -63,11 +63,9 @@ export async function checkRecorded(path: string, args: Arguments, io: Io): Prom
 
 function initialValue(json: string | undefined): Value | undefined {
   if (json === undefined) return undefined;
-  try {
-    return JSON.parse(json) as Value;
-  } catch {
-    throw usageError(`--initial takes a JSON value such as 0, null or '"a"', not ${JSON.stringify(json)}`, { given: json });
-  }
+  const value = parseJson(json);
+  if (value !== undefined) return value as Value;
+  throw usageError(`--initial takes a JSON value such as 0, null or '"a"', not ${JSON.stringify(json)}`, { given: json });
 }
 
 function tell({ stage, bytes, totalBytes, operations, check: checker }: CheckProgress): string {

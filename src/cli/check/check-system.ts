@@ -64,11 +64,9 @@ export async function scenarioOf(system: System, args: Arguments, seed: number):
       throw usageError(`${name} names its ${scenario.nodes.length} nodes: leave --nodes out`);
     scenario = { ...scenario, seed, ...(durationMs === undefined ? {} : { durationMs }) };
   }
-  const {
-    clients = scenario.workload.clients,
-    rate,
-    kind,
-  } = { clients: args.integer('clients'), rate: args.integer('rate'), kind: args.text('workload') };
+  const clients = args.integer('clients') ?? scenario.workload.clients;
+  const rate = args.integer('rate');
+  const kind = args.text('workload');
   const kinds = [...(system.workloads ?? []).map((own) => own.name), ...Object.keys(workloads)];
   if (kind !== undefined && !kinds.includes(kind))
     throw usageError(`--workload does not know ${JSON.stringify(kind)}; ${suggestion(kind, kinds)}`, { given: kind });
@@ -111,16 +109,9 @@ export function stageInWords({ stage, leftMs, operations }: Stage): string {
 }
 
 export function rerunOf(name: string, args: Arguments, seed: number, attachment: Attachment | undefined): string {
-  const given = (option: string): string | undefined => args.text(option);
+  const repeated = ['scenario', 'time', 'nodes', 'clients', 'links', 'rate', 'workload', 'budget'];
   return rerunCommand(['check', name], {
-    scenario: given('scenario'),
-    time: given('time'),
-    nodes: given('nodes'),
-    clients: given('clients'),
-    links: given('links'),
-    rate: given('rate'),
-    workload: given('workload'),
-    budget: given('budget'),
+    ...Object.fromEntries(repeated.map((option) => [option, args.text(option)])),
     'no-fence': args.has('no-fence'),
     seed,
     ...(attachment === undefined ? {} : rerunOptions(name, args, attachment.endpoints)),

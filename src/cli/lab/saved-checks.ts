@@ -1,5 +1,5 @@
 /** Reads the verdict and the violations back from the `report.json` of a run. */
-import { LightconeError } from '../../base/core/index.ts';
+import { LightconeError, parseJson } from '../../base/core/index.ts';
 import type { Verdict } from '../../verdicts/checkers/index.ts';
 import type { CheckOutcome } from '../../verdicts/report/index.ts';
 
@@ -18,12 +18,7 @@ export function savedChecks(json: string, path: string): { readonly verdict: Ver
     list(field(value, 'operations'))
       .map((operation) => field(operation, 'row'))
       .map((row) => (Number.isSafeInteger(row) ? (row as number) : damaged()));
-  let report: unknown;
-  try {
-    report = JSON.parse(json);
-  } catch {
-    damaged();
-  }
+  const report = parseJson(json) ?? damaged();
   const checks = list(field(report, 'checks')).map((check): CheckOutcome => {
     const example = field(check, 'counterexample');
     const anomalies = list(field(check, 'anomalies')).map((anomaly) => ({

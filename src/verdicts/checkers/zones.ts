@@ -5,6 +5,7 @@
  * Linearizable iff no two forward zones overlap and no backward zone lies inside a forward one. With compare-and-set
  * the unit is a chain of values (cas-chains.ts); the zones are the same.
  */
+import { lowerBound } from '../../base/core/index.ts';
 
 /** What stands together, by number: first response and last invocation. */
 export interface Zones {
@@ -33,22 +34,10 @@ export function clash(zones: Zones): readonly [number, number] | null {
   for (let g = 0; g < count; g++) {
     const from = last[g] as number;
     if ((first[g] as number) < from) continue;
-    const i = lastBefore(starts, from);
+    const i = lowerBound(starts, from) - 1;
     if (i >= 0 && (first[g] as number) < (ends[i] as number)) return [groupStartingAt(zones, starts[i] as number), g];
   }
   return null;
-}
-
-/** Index of the last entry that is smaller than `bound`, or -1. */
-function lastBefore(sorted: Int32Array, bound: number): number {
-  let low = 0;
-  let high = sorted.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((sorted[middle] as number) < bound) low = middle + 1;
-    else high = middle;
-  }
-  return low - 1;
 }
 
 function groupStartingAt({ count, first, last }: Zones, start: number): number {

@@ -12,6 +12,7 @@ import { judgeRun } from './judge.ts';
 import { attemptAroundPartition, attemptWithRotatingLiars } from './live-byzantine.ts';
 import { type Conclusion, finding, type Property, type TestResult, verdictOf, withEvidence } from './result.ts';
 import { withoutPartitions } from './skip-reasons.ts';
+import { halves } from './splits.ts';
 import { type LyingCluster, profileOf, type TargetRun, type ValidationTarget } from './target.ts';
 
 /**
@@ -194,14 +195,7 @@ export async function networkPartitionByzantine(target: ValidationTarget, who: n
     const { runs, ...found } = await beyond(target, liars, seed);
     return { ...test, ...found, fields: { consensusAchieved: found.verdict === 'FAIL' ? false : null, ...about, runs } };
   }
-  const half = Math.floor(target.nodes.length / 2);
-  const split: Fault = {
-    fault: 'partition',
-    shape: 'groups',
-    groups: [target.nodes.slice(0, half), target.nodes.slice(half)],
-    atMs: 500,
-    forMs: 1500,
-  };
+  const split: Fault = { fault: 'partition', shape: 'groups', groups: halves(target.nodes), atMs: 500, forMs: 1500 };
   const attempts: Attempt[] = [];
   for (const [i, way] of ways.slice(0, 4).entries())
     attempts.push(await attempt(target, seed + i, lying, liars > 1 ? `${way}+collude` : way, [split]));

@@ -85,6 +85,8 @@ interface Connection {
 
 /** Packets arrive in order. If one is lost or late, the connection ends, and a later contact opens a new one. */
 class Links implements SyncProtocol {
+  readonly copy: Copy;
+  readonly records: Value[];
   readonly outbox: Outgoing[] = [];
   readonly #saved: SavedReplication;
   /** The latest connection to each peer, and from each peer. */
@@ -92,14 +94,8 @@ class Links implements SyncProtocol {
 
   constructor(id: NodeId, kind: ReplicatedKind) {
     this.#saved = new SavedReplication(id, kind);
-  }
-
-  get copy(): Copy {
-    return this.#saved.copy;
-  }
-
-  get records(): Value[] {
-    return this.#saved.records;
+    this.copy = this.#saved.copy;
+    this.records = this.#saved.records;
   }
 
   start(records: readonly Value[]): void {
@@ -159,6 +155,8 @@ type ExchangeMessage = readonly [type: 'question' | 'answer', round: number, mes
 
 /** The steps of `exchange` and `answerExchange` of `lightcone/sync`, which are asynchronous and so cannot run in a simulated node. */
 class Exchanges implements SyncProtocol {
+  readonly copy: Copy;
+  readonly records: Value[];
   readonly outbox: Outgoing[] = [];
   readonly #saved: SavedReplication;
   /** The number of the open question to each peer. */
@@ -166,14 +164,8 @@ class Exchanges implements SyncProtocol {
 
   constructor(id: NodeId, kind: ReplicatedKind) {
     this.#saved = new SavedReplication(id, kind);
-  }
-
-  get copy(): Copy {
-    return this.#saved.copy;
-  }
-
-  get records(): Value[] {
-    return this.#saved.records;
+    this.copy = this.#saved.copy;
+    this.records = this.#saved.records;
   }
 
   start(records: readonly Value[]): void {
@@ -278,21 +270,17 @@ class LatticeGossip implements SyncProtocol {
   readonly #kind: ReplicatedKind;
   readonly #lattice: StateLattice;
   #state: Value = null;
-  #copy: Copy;
+  copy: Copy;
 
   constructor(id: NodeId, kind: ReplicatedKind) {
     this.#id = id;
     this.#kind = kind;
-    this.#copy = kind.create('reader');
+    this.copy = kind.create('reader');
     const open = (replica: string): Replicated<Copy, Change> => {
       const copy = kind.create(replica);
       return { value: copy, merge: (change, options) => dataOf(copy).merge(change, options), state: () => dataOf(copy).state() };
     };
     this.#lattice = latticeOf(open, ({ value: copy }, op: Value) => void copy.apply(...(op as unknown as [Asked, string])));
-  }
-
-  get copy(): Copy {
-    return this.#copy;
   }
 
   start(records: readonly Value[]): void {
@@ -315,8 +303,8 @@ class LatticeGossip implements SyncProtocol {
 
   #set(state: Value): void {
     this.#state = state;
-    this.#copy = this.#kind.create('reader');
-    this.#copy.merge(state);
+    this.copy = this.#kind.create('reader');
+    this.copy.merge(state);
     this.records.push(state);
   }
 }

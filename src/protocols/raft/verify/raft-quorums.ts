@@ -110,7 +110,7 @@ export class RaftQuorums {
   }
 
   written(id: NodeId, record: RaftRecord): void {
-    this.#disk(id).write(record);
+    this.disk(id).write(record);
   }
 
   sent(from: NodeId, to: NodeId, m: RaftMessage): void {
@@ -136,10 +136,6 @@ export class RaftQuorums {
 
   /** What the disk of `id` has. */
   disk(id: NodeId): DiskLog {
-    return this.#disk(id);
-  }
-
-  #disk(id: NodeId): DiskLog {
     this.#disks[id] ??= new DiskLog();
     return this.#disks[id];
   }
@@ -157,7 +153,7 @@ export class RaftQuorums {
   #elected(node: Raft, seen: Seen): void {
     const { id, term } = node;
     const votes = this.#votes.get(`${term}/${id}`);
-    const own = this.#disk(id);
+    const own = this.disk(id);
     const ownVote = own.term > term || (own.term === term && own.vote === id);
     const voted = (voter: NodeId): boolean => (voter === id ? ownVote : votes?.has(voter) === true);
     if (this.#diskLost || this.#inForce(node, seen).some((configuration) => isQuorum(configuration, voted))) return;
@@ -188,7 +184,7 @@ export class RaftQuorums {
     if (this.#diskLost) return;
     const term = log.term(index);
     const configurations = this.#inForce(node, seen);
-    const holds = (voter: NodeId): boolean => this.#disk(voter).holds(index, term);
+    const holds = (voter: NodeId): boolean => this.disk(voter).holds(index, term);
     if (!configurations.some((configuration) => isQuorum(configuration, holds))) {
       const names = node.configuration.voters.filter(holds).map((voter) => `n${voter}`);
       fail('committed-by-quorum', `n${id} committed entry ${index} of term ${term}, on disk of ${names.join(', ') || 'nobody'} only`);
@@ -200,10 +196,10 @@ export class RaftQuorums {
   /** No server without a committed entry could be elected, according to the disks. */
   #noRival(configuration: Configuration, leader: NodeId, index: number, term: number): void {
     for (const id of configuration.voters) {
-      const log = this.#disk(id);
+      const log = this.disk(id);
       if (log.holds(index, term) || configuration.witnesses.includes(id)) continue;
       const wouldVote = (voter: NodeId): boolean => {
-        const other = this.#disk(voter);
+        const other = this.disk(voter);
         return log.lastTerm > other.lastTerm || (log.lastTerm === other.lastTerm && log.last >= other.last);
       };
       if (!isQuorum(configuration, wouldVote)) continue;

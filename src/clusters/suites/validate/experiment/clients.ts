@@ -95,8 +95,7 @@ export class Clients {
 
   #pool(node: string | null, local: boolean): Pool {
     const pools = local ? this.#pools.local : this.#pools.ordinary;
-    if (!pools.has(node)) pools.set(node, { pinned: { node, local, number: 0 }, free: [], waiting: [], size: 0 });
-    return pools.get(node) as Pool;
+    return getOrCreate(pools, node, () => ({ pinned: { node, local, number: 0 }, free: [], waiting: [], size: 0 }));
   }
 
   *#acquire(asked: string | null, via: Via): Task<Connection> {

@@ -105,16 +105,13 @@ export class PbftViews implements Hearsay<Replica, Happening> {
   #liarsViews(view: number, changes: readonly Heard[]): readonly Heard[] {
     const those = changes.filter(({ message }) => message.view === view);
     const key = [view, ...those.map(({ told }) => told).sort()].join('/');
-    let begun = this.#begun.get(key);
-    if (begun === undefined) {
+    return getOrCreate(this.#begun, key, () => {
       const honest = those.flatMap(({ message: { body } }) => (body?.type === 'viewChange' ? [body.change] : []));
-      begun = [null, ...this.#words.batches.keys(), NULL_DIGEST].flatMap((choice) => {
+      return [null, ...this.#words.batches.keys(), NULL_DIGEST].flatMap((choice) => {
         const taken = this.#liar.newViews(view, choice, honest, this.nodes).find(({ message }) => this.#isTaken(view, message));
         return taken === undefined ? [] : [heard(taken.from, taken.words, taken.message)];
       });
-      this.#begun.set(key, begun);
-    }
-    return begun;
+    });
   }
 
   #isTaken(view: number, message: PbftMessage): boolean {
