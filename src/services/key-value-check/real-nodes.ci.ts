@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import pg from 'pg';
 import { afterAll, describe, expect, it } from 'vitest';
 import { judgeRun, runOnSystem, type SystemReport } from '../../clusters/suites/index.ts';
 import type { Scenario } from '../../verdicts/scenario/index.ts';
@@ -24,11 +25,12 @@ async function check(
   source: string,
   more: Partial<ProgramDefinition> = {},
   change: Partial<Scenario> = {},
+  signal = new AbortController().signal,
 ): Promise<SystemReport> {
   writeFileSync(new URL(file, folder), source);
   const system = programSystem({ ...clients, entry: file, nodes: 1, ...more }, file, folder);
   const made = { ...(system.scenarios.default?.({ nodes: more.nodes ?? 1, durationMs: 3000, seed: 1 }) as Scenario), ...change };
-  const run = await runOnSystem(system, made, { root, signal: new AbortController().signal, settleMs: 0 });
+  const run = await runOnSystem(system, made, { root, signal, settleMs: 0 });
   return judgeRun(run, made, system, { rerun: '' });
 }
 
@@ -117,4 +119,17 @@ it('without a fence, a setup function may block on a client of its database, and
   const setup = [ping, './proxy.cjs'];
   const checked = check('proxied.mjs', store(), { databases: ['redis'], env: { HTTP_PROXY: 'http://proxy.example' }, setup });
   await expect(checked).rejects.toThrow('the proxy is http://proxy.example');
+});
+
+it('an interruption during the setup is no failure of the environment, and raises no error in a client that was left open', async () => {
+  const interruption = new AbortController();
+  const errors: Error[] = [];
+  const setup = async ({ postgres }: DatabaseAddresses) => {
+    await new pg.Client(postgres.url).on('error', (error) => errors.push(error)).connect();
+    interruption.abort();
+    await new Promise(() => {});
+  };
+  const checked = check('interrupted.mjs', store(), { databases: ['postgres'], setup }, {}, interruption.signal);
+  await expect(checked).rejects.toMatchObject({ code: 'LC_INTERRUPTED' });
+  expect(errors).toEqual([]);
 });

@@ -2,6 +2,8 @@
  * Temporary databases with their `setup`, for services that the caller starts itself. A thread relays their connections, because a
  * function of `setup` may block the caller's thread while a client such as `psql` runs.
  */
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import type { Socket } from 'node:net';
 import { LightconeError } from '../../base/core/index.ts';
 import { ThreadPool } from '../../base/node/thread-pool.ts';
 import type { DatabasesOrder, DatabasesRequest } from './databases-thread.ts';
@@ -16,10 +18,19 @@ export async function prepareDatabases(
   signal: AbortSignal,
 ): Promise<() => Promise<unknown>> {
   const thread = new ThreadPool<DatabasesRequest, number | 'ready'>({ script: SCRIPT, data: { order }, stopRequest: 'stop' }).start();
+  const ports = order.databases.flatMap((database) => database.ports);
+  const sockets: Socket[] = [];
+  const noteSocket = (message: unknown): void => void sockets.push((message as { readonly socket: Socket }).socket);
+  const stop = (): Promise<unknown> => {
+    // A client that a step has left open would report the end of its server as an uncaught error.
+    for (const socket of sockets) if (ports.includes(socket.remotePort ?? 0)) socket.removeAllListeners().destroy();
+    return thread.stop();
+  };
+  subscribe('net.client.socket', noteSocket);
   try {
     for (;;) {
       const next = await abortable(thread.receive(), signal);
-      if (next === 'ready') return thread.stop;
+      if (next === 'ready') return stop;
       if (next === null) throw new LightconeError('LC_BUG', 'the thread of the databases has ended during `setup`');
       void runStep(next).then(
         () => thread.send({}),
@@ -27,7 +38,9 @@ export async function prepareDatabases(
       );
     }
   } catch (error) {
-    await thread.stop();
-    throw error;
+    await stop();
+    throw signal.aborted ? new LightconeError('LC_INTERRUPTED', 'interrupted during `setup`') : error;
+  } finally {
+    unsubscribe('net.client.socket', noteSocket);
   }
 }
