@@ -23,7 +23,13 @@ const limit = isGiven('until') || isGiven('seeds') ? [] : ['--until', '10m'];
 const time = (preset: string) => ({ type: 'string', default: preset }) as const;
 
 /** Parts of the paths of the campaigns that use `EXAMPLE_SEEDS`. */
-const EXAMPLE_CAMPAIGNS = ['examples/galleries/', 'examples/upgrades.campaign', 'repetition.campaign', 'children/packages.campaign'];
+const EXAMPLE_CAMPAIGNS = [
+  'examples/galleries/',
+  'examples/upgrades.campaign',
+  'repetition.campaign',
+  'replicas/ledger.campaign',
+  'children/packages.campaign',
+];
 
 const soaks: { readonly [name: string]: () => Promise<number> } = {
   async proofs() {

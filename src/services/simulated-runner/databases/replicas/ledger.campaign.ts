@@ -1,5 +1,7 @@
 /** The ledger beside an oracle that knows nothing of it: the rows that clients were told of, and the rows that they find. */
+
 import { afterAll, describe, expect, it } from 'vitest';
+import { EXAMPLE_SEEDS } from '../../../../../test/support/level.ts';
 import { threadedServers } from '../../../../../test/support/threaded-servers.ts';
 import { simulate } from '../../../../simulator/index.ts';
 import { type CheckContext, defaultFaults, type OperationContext } from '../../../definition/index.ts';
@@ -112,8 +114,8 @@ describe.each([
 });
 
 it.for([
-  [{ count: 1, synchronous: true }, 400],
-  [{ count: 2, synchronous: true }, 100],
+  [{ count: 1, synchronous: true }, 2 * EXAMPLE_SEEDS],
+  [{ count: 2, synchronous: true }, EXAMPLE_SEEDS],
 ] as const)('with %j no acknowledged commit is lost in %i seeds', { timeout: 3_600_000 }, async ([replicas, seeds]) => {
   const runs = await runSeeds('postgres', replicas, seeds);
   expect(runs.filter(({ missing, lostWrites }) => missing[0] + lostWrites > 0)).toEqual([]);
