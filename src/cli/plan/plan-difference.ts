@@ -1,13 +1,8 @@
 /** What a change of a plan does: figures before and after, side by side. */
 import { type Answer, losesWrites } from '../../production/plan/index.ts';
-import type { Section } from '../shell/sections.ts';
+import type { Report } from '../shell/sections.ts';
 import { msText, upText } from './plan-figures.ts';
 import { waits } from './plan-sections.ts';
-
-export interface Difference {
-  readonly headline: string;
-  readonly sections: readonly Section[];
-}
 
 const arrow = (before: string, after: string): string => (before === after ? before : `${before} → ${after}`);
 const ms = (before: number | null, after: number | null): string =>
@@ -25,7 +20,7 @@ function writeLoss(now: Answer, then: Answer): string[] {
   return losesWrites(now.plan, then.plan.lost) ? ['The newest acknowledged writes can be lost: a failover may go on without them.'] : [];
 }
 
-export function planDifference(now: Answer, then: Answer, what: string): Difference {
+export function planDifference(now: Answer, then: Answer, what: string): Pick<Report, 'headline' | 'sections'> {
   const rows = now.latency.clients.map(({ region, median }, i) => {
     const other = then.latency.clients[i]?.median ?? median;
     return [region, ms(median.write, other.write), ms(median.newestRead, other.newestRead), ms(median.anyRead, other.anyRead)];

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { isSystem, openTarget } from '../../api/validator/index.ts';
-import { LightconeError } from '../../base/core/index.ts';
+import { groupBy, LightconeError } from '../../base/core/index.ts';
 import { systems } from '../../clusters/adapters/index.ts';
 import {
   hideSecrets,
@@ -37,14 +37,8 @@ function show(io: Io, protocol: string, results: readonly TestResult[]): void {
   io.out(`\n${wrapped(summaryInWords(protocol, results), '', io.width)}\n`);
   for (const result of results) if (result.verdict !== 'SKIP') io.out(resultInWords(result, io.width));
   const skipped = results.filter(({ verdict }) => verdict === 'SKIP');
-  for (const reason of new Set(skipped.map((result) => result.reason ?? 'it does not apply')))
-    io.out(
-      skippedInWords(
-        skipped.filter((result) => (result.reason ?? 'it does not apply') === reason),
-        reason,
-        io.width,
-      ),
-    );
+  const byReason = groupBy(skipped, ({ reason }) => reason ?? 'it does not apply');
+  for (const [reason, group] of byReason) io.out(skippedInWords(group, reason, io.width));
 }
 
 /** The definition that a name or file stands for. */

@@ -37,7 +37,7 @@ import {
 import { type CheckOutcome, evidenceOf, type HistoryReport, overall, skippedChecks } from '../../verdicts/report/index.ts';
 import { type TimeUnit, type TraceFormat, TraceReader, type TraceView } from '../../verdicts/trace/index.ts';
 import { openHistory } from './history-input.ts';
-import { placed } from './history-place.ts';
+import { withPlace } from './history-place.ts';
 import { refuseOtherFile } from './other-files.ts';
 
 export interface CheckProgress {
@@ -143,7 +143,9 @@ export async function checkHistory(options: CheckHistoryOptions): Promise<Histor
       if (decided.result.verdict === 'violation') explain = decided.explain;
       return partlyJudged(undecidedModel(view, decided.result), leftOut);
     });
-  else for (const checker of checkersOf(special, options)) await run(checker.name, () => judge(checker, view, budget, path));
+  else
+    for (const checker of checkersOf(special, options))
+      await run(checker.name, () => withPlace(view.history, path, () => checker.check(view, budget)));
   const applicable = special !== null || checks[0]?.result.verdict === 'pass' ? beliefCheckers : [...beliefCheckers, ...weakerCheckers];
   for (const checker of applicable) if (hasEvidence(checker, view)) await run(checker.name, () => checker.check(view, budget));
   // Last, within what is left of the budget: no counterexample takes from a verdict.
@@ -269,14 +271,6 @@ function partlyJudged(result: CheckResult, leftOut: ReadonlyMap<string, number>)
   return { ...result, verdict: 'unknown', reason: `the model does not have all that was asked: ${what}; all else is linearizable` };
 }
 
-function judge(checker: Checker, view: TraceView, budget: Budget, source: string): CheckResult {
-  try {
-    return checker.check(view, budget);
-  } catch (error) {
-    throw placed(error, view.history, source);
-  }
-}
-
 /**
  * null if the operations are transactions, or if the header names a model of several objects. Checkers then skip with
  * the reason.
@@ -286,11 +280,7 @@ function fittingModel(view: TraceView, asked: string | undefined, source: string
   const { model } = view.header;
   if (model !== undefined && !Object.hasOwn(models, model)) return null;
   if (view.history.count === 0 || view.history.functions.includes('txn')) return null;
-  try {
-    return modelOf(view, undefined);
-  } catch (error) {
-    throw placed(error, view.history, source);
-  }
+  return withPlace(view.history, source, () => modelOf(view, undefined));
 }
 
 function linearizabilityOf(view: TraceView, model: Model | null, budget: Budget, source: string): DecidedLinearizability {
@@ -299,11 +289,7 @@ function linearizabilityOf(view: TraceView, model: Model | null, budget: Budget,
     const result = tested(view, { verdict: 'skip', anomalies: [], counterexample: null, reason, stats: {} });
     return { result, explain: () => result };
   }
-  try {
-    return decideLinearizability(view, { model, budget });
-  } catch (error) {
-    throw placed(error, view.history, source);
-  }
+  return withPlace(view.history, source, () => decideLinearizability(view, { model, budget }));
 }
 
 function hasEvidence(checker: Checker, view: TraceView): boolean {

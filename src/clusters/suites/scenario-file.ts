@@ -1,6 +1,6 @@
 /** Reads scenarios (YAML 1.2, which includes JSON) and saved runs. An error is one sentence with file, line and value. */
 import { stringify } from 'yaml';
-import { LightconeError } from '../../base/core/index.ts';
+import { parseJson } from '../../base/core/index.ts';
 import { type DocumentKind, placeInText, readDocument, textOf } from '../../base/node/yaml-document.ts';
 import { parseReplay, type ReplayFile } from '../../simulator/index.ts';
 import { parseScenario, type Scenario } from '../../verdicts/scenario/index.ts';
@@ -17,13 +17,7 @@ export async function readScenarioFile(path: string): Promise<Scenario> {
  * parseReplay.
  */
 export async function readReplayFile(path: string): Promise<ReplayFile | null> {
-  let value: unknown;
-  try {
-    value = JSON.parse(await textOf(path, scenarioDocument));
-  } catch (error) {
-    if (error instanceof LightconeError) throw error;
-    return null;
-  }
+  const value = parseJson(await textOf(path, scenarioDocument));
   return typeof value === 'object' && value !== null && 'replay' in value ? parseReplay(value, path) : null;
 }
 

@@ -7,7 +7,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { checkFields, type OptionFields } from '../../../base/core/index.ts';
+import { checkFields, groupBy, type OptionFields } from '../../../base/core/index.ts';
 import type { Scenario } from '../../../verdicts/scenario/index.ts';
 import { scenarioYaml } from '../scenario-file.ts';
 import type { Launcher } from './campaign.ts';
@@ -63,13 +63,8 @@ export interface Regression {
 
 /** The first run of each kind of violation. */
 export function distinctFailures(runs: readonly CampaignRun[]): readonly CampaignRun[] {
-  const seen = new Set<string>();
-  return runs.filter(({ verdict, broken }) => {
-    const kind = broken.join('+');
-    if (verdict !== 'violation' || seen.has(kind)) return false;
-    seen.add(kind);
-    return true;
-  });
+  const violations = runs.filter(({ verdict }) => verdict === 'violation');
+  return [...groupBy(violations, ({ broken }) => broken.join('+')).values()].map(([first]) => first);
 }
 
 /** Identifies a candidate together with the violation that must occur again. */
@@ -149,7 +144,6 @@ async function one(failure: CampaignRun, deadlineMs: number, options: Regression
 
 /** Outcomes that an earlier, interrupted process recorded. Each is used once. */
 function recorded(state: CampaignState): (key: string) => boolean | null | undefined {
-  const left = new Map<string, (boolean | null)[]>();
-  for (const { key, failed } of state.tries) left.set(key, [...(left.get(key) ?? []), failed]);
-  return (key) => left.get(key)?.shift();
+  const left = groupBy(state.tries, ({ key }) => key);
+  return (key) => left.get(key)?.shift()?.failed;
 }

@@ -49,29 +49,23 @@ export interface JoinedMessage {
 
 /** Joins the parts of one owner's messages, in the order of the stream. */
 export class PartCollector {
-  readonly #parts = new Map<string, Uint8Array[]>();
-  readonly #sizes = new Map<string, number>();
+  readonly #attempts = new Map<string, { readonly parts: readonly Uint8Array[]; readonly size: number }>();
 
   /** Returns the message when it is complete, otherwise null. */
   take(subject: string, data: Uint8Array): JoinedMessage | null {
     const [, , , name, attempt, what] = subject.split('.');
     if (name === undefined || attempt === undefined) return null;
     const key = `${name}.${attempt}`;
+    const earlier = this.#attempts.get(key) ?? { parts: [], size: 0 };
     if (what === 'part') {
-      const size = (this.#sizes.get(key) ?? 0) + data.length;
-      this.#sizes.set(key, size);
+      const size = earlier.size + data.length;
       // No worker sends that much, so it is not kept.
-      this.#parts.set(key, size > MOST_BYTES ? [] : [...(this.#parts.get(key) ?? []), data]);
+      this.#attempts.set(key, { parts: size > MOST_BYTES ? [] : [...earlier.parts, data], size });
       return null;
     }
-    const content = Buffer.concat(this.#parts.get(key) ?? []);
+    const content = Buffer.concat(earlier.parts);
     // Also the parts of workers that died while they sent them.
-    for (const other of [...this.#parts.keys()]) if (other.startsWith(`${name}.`)) this.#forget(other);
+    for (const other of [...this.#attempts.keys()]) if (other.startsWith(`${name}.`)) this.#attempts.delete(other);
     return what === 'done' ? { name, content, last: data } : null;
-  }
-
-  #forget(key: string): void {
-    this.#parts.delete(key);
-    this.#sizes.delete(key);
   }
 }

@@ -8,12 +8,9 @@ import type { Queue } from './queue-streams.ts';
 import { type PackedFiles, type SentFile, unpackFiles } from './run-files.ts';
 import type { RunOrder } from './run-order.ts';
 
-export interface RunResult {
+export interface RunResult extends Omit<PackedFiles, 'content'> {
   readonly result: 1;
   readonly outcome: RunOutcome;
-  readonly files: readonly SentFile[];
-  readonly sha256: string;
-  readonly left: readonly SentFile[];
 }
 
 /**

@@ -3,12 +3,12 @@
  * acknowledged, every node must return them within the SLA; only a strictly later time is a violation. If the timing of
  * the target is known, the same writes during a partition must converge after its heal within the derived bound.
  */
-import { type Fault, SCENARIO_VERSION, type Scenario } from '../../../verdicts/scenario/index.ts';
+import type { Fault, Scenario } from '../../../verdicts/scenario/index.ts';
 import { type ConvergenceTime, HEAL_LIMIT_MS, measureConvergence } from './convergence-time.ts';
 import { finding, limitsOf, type TestResult, verdictOf, withEvidence } from './result.ts';
 import { withoutOperations } from './skip-reasons.ts';
 import { halves } from './splits.ts';
-import { convergenceBoundMs, profileOf, type ValidationTarget } from './target.ts';
+import { convergenceBoundMs, profileOf, scenarioHead, type ValidationTarget } from './target.ts';
 
 const MOST_CLIENTS = 100;
 const SPLIT_MS = 3000;
@@ -18,10 +18,7 @@ const BATCHES = { least: 10, most: 50 } as const;
 
 function writes(target: ValidationTarget, seed: number, count: number, faults: readonly Fault[]): Scenario {
   return {
-    scenario: SCENARIO_VERSION,
-    name: 'eventual-consistency bounds',
-    target: target.scenarioTarget,
-    nodes: target.nodes.map((name) => ({ name })),
+    ...scenarioHead(target, 'eventual-consistency bounds'),
     workload: { kind: 'kv', clients: Math.min(count, MOST_CLIENTS), operations: count, keys: count, keyOrder: 'sequential', readShare: 0 },
     faults,
     checks: [{ check: 'convergence' }],

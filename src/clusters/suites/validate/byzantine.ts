@@ -5,7 +5,7 @@
  * it. A protocol that promises to survive only crashes is skipped, not passed. `live-byzantine.ts` tests running clusters.
  */
 import { Random } from '../../../base/core/index.ts';
-import { type Fault, SCENARIO_VERSION, type Scenario } from '../../../verdicts/scenario/index.ts';
+import type { Fault, Scenario } from '../../../verdicts/scenario/index.ts';
 import { OK, type TraceView } from '../../../verdicts/trace/index.ts';
 import { convergence } from './convergence.ts';
 import { judgeRun } from './judge.ts';
@@ -13,7 +13,7 @@ import { attemptAroundPartition, attemptWithRotatingLiars } from './live-byzanti
 import { type Conclusion, finding, type Property, type TestResult, verdictOf, withEvidence } from './result.ts';
 import { withoutPartitions } from './skip-reasons.ts';
 import { halves } from './splits.ts';
-import { type LyingCluster, profileOf, type TargetRun, type ValidationTarget } from './target.ts';
+import { type LyingCluster, profileOf, scenarioHead, type TargetRun, type ValidationTarget } from './target.ts';
 
 /**
  * The nodes needed to outvote f Byzantine nodes under partial synchrony. Quorums of n - f overlap in more than f nodes
@@ -67,10 +67,7 @@ function scenarioOf(
   others: readonly Fault[],
 ): Scenario {
   return {
-    scenario: SCENARIO_VERSION,
-    name: `${liars.join(', ')} lie: ${behaviour}`,
-    target: target.scenarioTarget,
-    nodes: target.nodes.map((name) => ({ name })),
+    ...scenarioHead(target, `${liars.join(', ')} lie: ${behaviour}`),
     workload: { kind: 'kv', clients: 4, operations: OPERATIONS, ratePerSecond: 50, keys: 4, readShare: 0.25 },
     faults: [...liars.map((node): Fault => ({ fault: 'adversary', node, behaviour, atMs: 0 })), ...others],
     checks: [{ check: 'linearizability' }],

@@ -2,14 +2,14 @@
  * Linearizability (framework B): many processes read and write a few keys concurrently, during partitions, kills and
  * loss, so that some outcomes are unknown (`info`). The whole history is checked, including failed operations.
  */
-import { type Fault, SCENARIO_VERSION, type Scenario } from '../../../verdicts/scenario/index.ts';
+import type { Fault, Scenario } from '../../../verdicts/scenario/index.ts';
 import { type History, INFO, OK } from '../../../verdicts/trace/index.ts';
 import { judgeRun, NO_EFFECT } from './judge.ts';
 import { untestedByCuts } from './leader-cut.ts';
 import { isRead } from './partition-evidence.ts';
 import { limitsOf, type TestResult, verdictOf, withEvidence } from './result.ts';
 import { withoutLinearizability, withoutPartitions } from './skip-reasons.ts';
-import { mustAcknowledge, perform, profileOf, type ValidationTarget } from './target.ts';
+import { mustAcknowledge, perform, profileOf, scenarioHead, type ValidationTarget } from './target.ts';
 
 export interface LinearizabilitySize {
   /** 50 to 100,000. */
@@ -43,10 +43,7 @@ function faultsFor(target: ValidationTarget, durationMs: number): Fault[] {
 function scenarioOf(target: ValidationTarget, seed: number, { operations, processes }: LinearizabilitySize): Scenario {
   const ratePerSecond = Math.max(20, Math.ceil(operations / (target.virtualTime ? 60 : 20)));
   return {
-    scenario: SCENARIO_VERSION,
-    name: 'linearizability',
-    target: target.scenarioTarget,
-    nodes: target.nodes.map((name) => ({ name })),
+    ...scenarioHead(target, 'linearizability'),
     workload: { kind: 'kv', clients: processes, operations, ratePerSecond, keys: 10, readShare: 0.5, timeoutMs: 300 },
     faults: faultsFor(target, Math.max(target.virtualTime ? 0 : 2000, (operations / ratePerSecond) * 1000)),
     checks: [{ check: 'linearizability' }],

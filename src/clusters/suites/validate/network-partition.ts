@@ -2,17 +2,26 @@
  * The tests of one long network partition (framework A). The groups are always cut from each other, and messages are
  * lost inside each group. Durations are in the target's seconds, which are virtual in a simulation.
  */
-import { type Fault, SCENARIO_VERSION, type Scenario } from '../../../verdicts/scenario/index.ts';
+import type { Fault, Scenario } from '../../../verdicts/scenario/index.ts';
 import { type ConvergenceTime, HEAL_LIMIT_MS, measureConvergence } from './convergence-time.ts';
 import { judgeRun, NO_EFFECT } from './judge.ts';
 import { possibleLeaders, untestedByCuts } from './leader-cut.ts';
 import { answers, partitionWindow } from './partition-evidence.ts';
 import { finding, limitsOf, type TestResult, verdictOf, withEvidence, worst } from './result.ts';
 import { withoutPartitions, withoutSingleWriter } from './skip-reasons.ts';
-import { cutRemainingNodes, detailsOf, splitSetting, untestedIn, violatedIn } from './split-brain.ts';
+import { cutRemainingNodes, detailsOf, splitWorkload, untestedIn, violatedIn } from './split-brain.ts';
 import { type JudgedSplit, judgeSplit, type ScenarioDetail } from './split-verdict.ts';
 import { byGroups, groupsOfSizes, halves } from './splits.ts';
-import { convergenceBoundMs, perform, profileOf, quorumOf, settleMs, type TargetRun, type ValidationTarget } from './target.ts';
+import {
+  convergenceBoundMs,
+  perform,
+  profileOf,
+  quorumOf,
+  scenarioHead,
+  settleMs,
+  type TargetRun,
+  type ValidationTarget,
+} from './target.ts';
 
 export interface NetworkPartition {
   readonly partitionGroups: readonly (readonly string[])[];
@@ -44,9 +53,8 @@ function groupsAround(target: ValidationTarget, first: readonly string[]): strin
 async function longSplit(target: ValidationTarget, seed: number, partition: NetworkPartition): Promise<JudgedSplit> {
   const { partitionGroups, durationSeconds, messageLossRate = 0.1 } = partition;
   const scenario: Scenario = {
-    scenario: SCENARIO_VERSION,
-    name: 'network partition: split brain',
-    ...splitSetting(target, 10),
+    ...scenarioHead(target, 'network partition: split brain'),
+    workload: splitWorkload(target, 10),
     faults: partitionFaults(partition, settleMs(target)),
     checks: [{ check: 'split-brain' }],
     seed,
@@ -123,10 +131,7 @@ function updatesScenario(
   const nodes = [...new Set([...first, ...target.nodes])];
   const partitionGroups = groupsOfSizes(nodes, [cutOff, nodes.length - cutOff]);
   return {
-    scenario: SCENARIO_VERSION,
-    name: 'network partition: convergence',
-    target: target.scenarioTarget,
-    nodes: target.nodes.map((name) => ({ name })),
+    ...scenarioHead(target, 'network partition: convergence'),
     workload: { kind: 'kv', clients, operations, ratePerSecond: updateRate, keys: operations, readShare: 0, keyOrder: 'sequential' },
     faults: partitionFaults({ partitionGroups, durationSeconds }, settleMs(target)),
     checks: [{ check: 'convergence' }],

@@ -1,32 +1,27 @@
 /** Split-brain prevention (framework B): one partition after another, with time to recover in between. All must pass. */
-import { SCENARIO_VERSION, type Scenario } from '../../../verdicts/scenario/index.ts';
+import type { Scenario } from '../../../verdicts/scenario/index.ts';
 import { NO_EFFECT } from './judge.ts';
 import { nextToCut, untestedByCuts } from './leader-cut.ts';
 import { type Conclusion, limitsOf, type TestResult, withEvidence, worst } from './result.ts';
 import { withoutSingleWriter } from './skip-reasons.ts';
 import { type JudgedSplit, judgeSplit, type ScenarioDetail } from './split-verdict.ts';
 import { byGroups, realSplits, type Split, standardSplits } from './splits.ts';
-import { perform, placementFor, profileOf, quorumOf, settleMs, type ValidationTarget } from './target.ts';
+import { perform, placementFor, profileOf, quorumOf, scenarioHead, settleMs, type ValidationTarget } from './target.ts';
 
 const SPLIT_MS = 5000;
 const RECOVERY_MS = 2000;
 
-/** The nodes and the workload of a test of partitions. Each node has a client, which sends `ratePerNode` operations a second. */
-export function splitSetting(target: ValidationTarget, ratePerNode: number): Pick<Scenario, 'target' | 'nodes' | 'workload'> {
+/** The workload of a test of partitions. Each node has a client, which sends `ratePerNode` operations a second. */
+export function splitWorkload(target: ValidationTarget, ratePerNode: number): Scenario['workload'] {
   const clients = target.nodes.length;
   const load = { clients, operations: 1_000_000, ratePerSecond: ratePerNode * clients };
-  return {
-    target: target.scenarioTarget,
-    nodes: target.nodes.map((name) => ({ name })),
-    workload: { kind: 'kv', ...load, keys: 4, readShare: 0.25, placement: placementFor(target) },
-  };
+  return { kind: 'kv', ...load, keys: 4, readShare: 0.25, placement: placementFor(target) };
 }
 
 function splitScenario(target: ValidationTarget, split: Split, seed: number): Scenario {
   return {
-    scenario: SCENARIO_VERSION,
-    name: `split ${split.name}`,
-    ...splitSetting(target, 20),
+    ...scenarioHead(target, `split ${split.name}`),
+    workload: splitWorkload(target, 20),
     faults: [{ fault: 'partition', ...split.shape, atMs: settleMs(target), forMs: SPLIT_MS }],
     checks: [{ check: 'split-brain' }, { check: 'linearizability' }],
     seed,

@@ -2,7 +2,7 @@
  * A target of the validation suite: anything that runs a scenario and returns its trace, together with what it promises.
  * Simulated protocols, real systems and running clusters are targets.
  */
-import type { FaultKind, Scenario } from '../../../verdicts/scenario/index.ts';
+import { type FaultKind, SCENARIO_VERSION, type Scenario } from '../../../verdicts/scenario/index.ts';
 import type { TraceView } from '../../../verdicts/trace/index.ts';
 import { type Convergence, convergence } from './convergence.ts';
 import type { Cut } from './leader-cut.ts';
@@ -202,4 +202,9 @@ export function quorumOf({ nodes, tolerates }: Pick<ValidationTarget, 'nodes' | 
  */
 export function convergenceBoundMs(timing: Timing): number {
   return 2 * timing.heartbeatMs + 6 * timing.delayMaxMs + 2 * timing.syncMaxMs + 2 * timing.electionTimeoutMaxMs;
+}
+
+/** The fields with which every scenario of the suite begins. */
+export function scenarioHead(target: ValidationTarget, name: string): Pick<Scenario, 'scenario' | 'name' | 'target' | 'nodes'> {
+  return { scenario: SCENARIO_VERSION, name, target: target.scenarioTarget, nodes: target.nodes.map((node) => ({ name: node })) };
 }

@@ -3,6 +3,7 @@
  * such as `seed-17`. What a description or a result holds is left to the caller. Everything from the network is validated.
  */
 import { randomBytes } from 'node:crypto';
+import { parseJson } from '../../../../base/core/index.ts';
 import { resultsOf } from '../large-messages.ts';
 import { type Queue, RESULTS, RUNS, runSubject, subjectsOf } from '../queue-streams.ts';
 import { sameModule, systemToken } from '../run-order.ts';
@@ -56,14 +57,10 @@ export const printable = (text: string): string => text.slice(0, LONGEST_REASON)
 
 /** Null for a malformed report. */
 export function readReport(bytes: Uint8Array): Report | null {
-  try {
-    const { kind, worker, reason } = JSON.parse(new TextDecoder().decode(bytes)) as { readonly [field: string]: unknown };
-    const known = [...ANSWER_KINDS, ...PROOF_KINDS].find((each) => each === kind);
-    if (known === undefined || typeof worker !== 'string' || typeof reason !== 'string') return null;
-    return { kind: known, worker: printable(worker), reason: printable(reason) };
-  } catch {
-    return null;
-  }
+  const { kind, worker, reason } = (parseJson(new TextDecoder().decode(bytes)) ?? {}) as { readonly [field: string]: unknown };
+  const known = [...ANSWER_KINDS, ...PROOF_KINDS].find((each) => each === kind);
+  if (known === undefined || typeof worker !== 'string' || typeof reason !== 'string') return null;
+  return { kind: known, worker: printable(worker), reason: printable(reason) };
 }
 
 export async function isDescribed({ manager }: Queue, search: string): Promise<boolean> {

@@ -3,7 +3,7 @@
  * by a write that every correct store orders after it. Stores resolve concurrent writes in different ways, and a write
  * with an unknown outcome may take effect at any time, or never.
  */
-import type { Outcome } from '../../../../base/core/index.ts';
+import { getOrCreate, type Outcome } from '../../../../base/core/index.ts';
 
 /** Two writes through one node that are closer than this may get the same time stamp. */
 export const SAME_NODE_GAP_MS = 5;
@@ -40,8 +40,7 @@ export class Ledger {
   begin(key: number, node: string | null, beganMs: number): Write {
     const write: Write = { key, value: this.#writes.length + 1, node, beganMs, endedMs: beganMs, outcome: 'info', seenMs: new Map() };
     this.#writes.push(write);
-    if (!this.#byKey.has(key)) this.#byKey.set(key, []);
-    this.#byKey.get(key)?.push(write);
+    getOrCreate(this.#byKey, key, () => []).push(write);
     return write;
   }
 
