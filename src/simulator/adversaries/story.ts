@@ -4,7 +4,7 @@
  * another version, later messages that name the proposal by its hash also have another version, which names the other
  * proposal. Votes therefore match their proposals.
  */
-import { hashText, mix32, type NodeId } from '../../base/core/index.ts';
+import { equalValues, hashText, mix32, type NodeId } from '../../base/core/index.ts';
 
 type Swap = readonly [from: string | Uint8Array, to: string | Uint8Array];
 
@@ -14,7 +14,6 @@ const MOST_SWAPS = 64;
 const MOST_VERSIONS = 256;
 
 const isBytes = (value: unknown): value is Uint8Array => value instanceof Uint8Array;
-const sameBytes = (a: Uint8Array, b: Uint8Array): boolean => a.length === b.length && a.every((byte, i) => byte === b[i]);
 const names = (value: unknown): value is string | Uint8Array =>
   (typeof value === 'string' || isBytes(value)) && value.length >= NAMING_LENGTH;
 
@@ -60,7 +59,7 @@ export class Story {
   /** What names something differently in both versions names it so from now on. */
   #learn(one: unknown, other: unknown): void {
     if (names(one) && names(other)) {
-      if (isBytes(one) === isBytes(other) && this.#swapped(one) === one && !equal(one, other)) this.#swaps.push([one, other]);
+      if (isBytes(one) === isBytes(other) && this.#swapped(one) === one && !equalValues(one, other)) this.#swaps.push([one, other]);
       if (this.#swaps.length > MOST_SWAPS) this.#swaps = this.#swaps.slice(1);
     } else if (isObject(one) && isObject(other)) {
       for (const [field, value] of Object.entries(one)) this.#learn(value, other[field]);
@@ -68,7 +67,7 @@ export class Story {
   }
 
   #swapped(value: unknown): unknown {
-    if (names(value)) return this.#swaps.find(([from]) => equal(from, value))?.[1] ?? value;
+    if (names(value)) return this.#swaps.find(([from]) => equalValues(from, value))?.[1] ?? value;
     if (Array.isArray(value)) {
       const items = value.map((item) => this.#swapped(item));
       return items.every((item, i) => item === value[i]) ? value : items;
@@ -82,7 +81,3 @@ export class Story {
 
 const isObject = (value: unknown): value is { readonly [field: string]: unknown } =>
   typeof value === 'object' && value !== null && !isBytes(value);
-
-function equal(a: string | Uint8Array, b: string | Uint8Array): boolean {
-  return isBytes(a) && isBytes(b) ? sameBytes(a, b) : a === b;
-}

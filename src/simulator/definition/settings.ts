@@ -1,5 +1,5 @@
 /** The settings of a run, checked against the defaults of the protocol. */
-import { checkFields, LightconeError, type OptionFields, type Random, type Value } from '../../base/core/index.ts';
+import { checkFields, getOrCreate, LightconeError, type OptionFields, type Random, type Value } from '../../base/core/index.ts';
 import type { Settings } from './subject.ts';
 
 /** The values that a seed picks from, for each setting that it may change, or a function that draws them together. */
@@ -23,23 +23,20 @@ export function settingsOf<S extends object>(protocol: string, defaults: S, rule
   checkFields('settingsOf', rules, RULE_FIELDS);
   const known = defaults as unknown as { readonly [name: string]: Value };
   const checked = new WeakMap<Settings, S>();
-  return (settings) => {
-    const before = checked.get(settings);
-    if (before !== undefined) return before;
-    for (const [name, value] of Object.entries(settings)) {
-      if (!Object.hasOwn(known, name)) {
-        const names = Object.keys(known);
-        const has = names.length === 0 ? 'it has none' : `it has ${names.join(', ')}`;
-        throw new LightconeError('LC_USAGE', `${protocol} has no setting "${name}" (${has})`, { name });
+  return (settings) =>
+    getOrCreate(checked, settings, () => {
+      for (const [name, value] of Object.entries(settings)) {
+        if (!Object.hasOwn(known, name)) {
+          const names = Object.keys(known);
+          const has = names.length === 0 ? 'it has none' : `it has ${names.join(', ')}`;
+          throw new LightconeError('LC_USAGE', `${protocol} has no setting "${name}" (${has})`, { name });
+        }
+        const wanted = mismatch(value, known[name], rules.choices?.[name as keyof S], rules.whole === true);
+        if (wanted !== null)
+          throw new LightconeError('LC_USAGE', `the setting ${name} is ${wanted}, not ${JSON.stringify(value)}`, { name, value });
       }
-      const wanted = mismatch(value, known[name], rules.choices?.[name as keyof S], rules.whole === true);
-      if (wanted !== null)
-        throw new LightconeError('LC_USAGE', `the setting ${name} is ${wanted}, not ${JSON.stringify(value)}`, { name, value });
-    }
-    const full = { ...defaults, ...settings };
-    checked.set(settings, full);
-    return full;
-  };
+      return { ...defaults, ...settings };
+    });
 }
 
 /** Returns what the value should be, or null if it is that. */

@@ -80,17 +80,16 @@ class Search {
     this.table.read(index, state);
     actions.length = 0;
     model.actions(state, actions);
-    let produced = 0;
+    const before = this.generated;
     for (let a = 0; a < actions.length; a++) {
       const action = actions.codes[a] as number;
       successors.count = 0;
       model.next(state, action, successors);
       const { count } = successors;
-      produced += count;
-      for (let i = 0; i < count; i++) if (!this.#insert(i, index, action)) return this.#count(produced);
+      this.generated += count;
+      for (let i = 0; i < count; i++) if (!this.#insert(i, index, action)) return false;
     }
-    this.generated += produced;
-    if (produced === 0) return this.#atEnd(index, state);
+    if (this.generated === before) return this.#atEnd(index, state);
     return true;
   }
 
@@ -99,11 +98,6 @@ class Search {
     if (this.options.bounds?.expired?.() !== true) return false;
     this.truncated = 'expired';
     return true;
-  }
-
-  #count(produced: number): boolean {
-    this.generated += produced;
-    return false;
   }
 
   /** Adds next state `i`, and checks it if it is new. Returns false if the search must end. */

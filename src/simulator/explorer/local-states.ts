@@ -29,22 +29,17 @@ export class LocalStates implements Registry {
   readonly #memo = new TupleTable(2);
   readonly #outcomes: (readonly Outcome[])[] = [];
   readonly #writer = new ComparisonWriter(4096);
-  readonly #peers: readonly NodeId[];
 
   constructor(options: WorldOptions) {
     this.options = options;
-    this.#peers = options.nodes;
   }
 
   /** The possible results of an input in a local state. */
   transition(local: number, code: number): readonly Outcome[] {
     const at = this.#memo.insert2(local, code);
-    const known = this.#outcomes[at];
-    if (known !== undefined) return known;
     const state = this.states[local] as LocalState;
-    const outcomes = this.#branch((transition) => transition.run(state, code));
-    this.#outcomes[at] = outcomes;
-    return outcomes;
+    this.#outcomes[at] ??= this.#branch((transition) => transition.run(state, code));
+    return this.#outcomes[at];
   }
 
   /** The possible results of a node's first start. */
@@ -71,7 +66,7 @@ export class LocalStates implements Registry {
   }
 
   create(id: NodeId): AnyNode {
-    return this.options.create(id, this.#peers);
+    return this.options.create(id, this.options.nodes);
   }
 
   parcelId(parcel: Parcel): number {

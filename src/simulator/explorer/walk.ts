@@ -45,16 +45,10 @@ interface Chooser {
   choose(state: Int32Array, actions: ActionList, step: number): number;
 }
 
-class Uniform implements Chooser {
-  readonly #random: Random;
-  constructor(random: Random) {
-    this.#random = random;
-  }
-  begin(): void {}
-  choose(_state: Int32Array, actions: ActionList): number {
-    return actions.codes[this.#random.below(actions.length)] as number;
-  }
-}
+const uniform = (random: Random): Chooser => ({
+  begin() {},
+  choose: (_state, actions) => actions.codes[random.below(actions.length)] as number,
+});
 
 /**
  * Always chooses the enabled actor with the highest priority. At each change point, that actor gets the lowest
@@ -141,7 +135,7 @@ class Walker {
     this.options = options;
     this.random = new Random(options.seed, 'explorer');
     this.chooser =
-      options.strategy === 'random' ? new Uniform(this.random) : new Priorities(model, this.random, options.depth, options.bugDepth ?? 3);
+      options.strategy === 'random' ? uniform(this.random) : new Priorities(model, this.random, options.depth, options.bugDepth ?? 3);
     this.seen = new StateTable(model.width, options.bytes ?? 2 ** 26);
     this.#successors = new Successors(model.width);
     this.#always = model.properties.filter(({ kind }) => kind === 'always');

@@ -4,7 +4,7 @@
  * and the used part of the bounds. All transitions are remembered, so most next states cost a few table look-ups. Time
  * is abstract: clocks stand still, and any timer that is set may fire next.
  */
-import { checkFields, LightconeError, type NodeId, throwIfError } from '../../base/core/index.ts';
+import { checkFields, getOrCreate, LightconeError, type NodeId, throwIfError } from '../../base/core/index.ts';
 import { ListTable, TupleTable } from './interning.ts';
 import { type AnyNode, INPUT, inputCode, type LocalState, type Outcome, type Parcel } from './local-state.ts';
 import { LocalStates } from './local-states.ts';
@@ -297,14 +297,11 @@ export class WorldModel implements Model {
   #historyId(value: unknown): number {
     const { observer } = this.options;
     const key = observer?.key(value) ?? '';
-    const known = this.#historyIds.get(key);
-    if (known !== undefined) return known;
-    const id = this.#histories.length;
-    const broken = observer?.broken(value) ?? null;
-    // An InvariantViolation names its invariant. Any other Error would match no property.
-    this.#histories.push({ value, broken: broken?.invariant === undefined ? throwIfError(broken) : broken });
-    this.#historyIds.set(key, id);
-    return id;
+    return getOrCreate(this.#historyIds, key, () => {
+      const broken = observer?.broken(value) ?? null;
+      // An InvariantViolation names its invariant. Any other Error would match no property.
+      return this.#histories.push({ value, broken: broken?.invariant === undefined ? throwIfError(broken) : broken }) - 1;
+    });
   }
 
   // Telling.

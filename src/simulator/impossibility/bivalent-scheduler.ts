@@ -59,14 +59,11 @@ export function keepUndecided(run: AsynchronousRun, steps: number): Kept {
   let longestWait = 0;
   let bivalent = isBivalent(run);
   while (run.steps < steps && run.decisions.size === 0 && run.underWay.length > 0) {
-    let chosen = -1;
-    for (let at = 0; at < run.underWay.length; at++) {
+    const chosen = run.underWay.findIndex((_, at) => {
       const next = run.copy(at);
       next.deliver(at);
-      if (!isBivalent(next)) continue;
-      chosen = at;
-      break;
-    }
+      return isBivalent(next);
+    });
     if (chosen < 0) bivalent = false;
     const at = Math.max(0, chosen);
     longestWait = Math.max(longestWait, run.steps - (run.underWay[at]?.sentAt ?? 0));

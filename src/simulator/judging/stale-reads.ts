@@ -4,7 +4,7 @@
  * exactly the value at that revision. A client that always asks for the newest revision that it has seen therefore reads
  * its own writes and never goes back. Nothing else is guaranteed.
  */
-import { partitionPoint } from '../../base/core/index.ts';
+import { getOrCreate, partitionPoint } from '../../base/core/index.ts';
 import { FAIL, type History, NONE, OK } from '../../verdicts/trace/index.ts';
 
 /** A read that was allowed to be stale and was served as one. */
@@ -38,9 +38,7 @@ class Writes {
       this.by.set(argument[row] as number, row);
       if (status[row] !== OK || revision[row] === NONE) continue;
       this.#all.push(row);
-      const known = this.#ordered.get(key[row] as number);
-      if (known === undefined) this.#ordered.set(key[row] as number, [row]);
-      else known.push(row);
+      getOrCreate(this.#ordered, key[row] as number, () => []).push(row);
     }
     for (const rows of [this.#all, ...this.#ordered.values()]) rows.sort((a, b) => (revision[a] as number) - (revision[b] as number));
     let latest = NONE;

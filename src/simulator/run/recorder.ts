@@ -205,7 +205,7 @@ export class Recorder implements Observer {
     this.#timers.set(id, localUs);
   }
 
-  #writeState(id: NodeId, life: { readonly node: AnyNode; readonly indications: readonly unknown[]; state?: NodeState }): NodeState {
+  #writeState(id: NodeId, life: Life): NodeState {
     const state = this.#describe.describedState(this.#subject, life.node, life.indications);
     if (life.state === undefined || !this.#describe.isSameState(state, life.state)) {
       life.state = state;

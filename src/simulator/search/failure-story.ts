@@ -56,7 +56,6 @@ const ms = (timeNs = 0): number => timeNs / 1e6;
 const shown = (value: Value | undefined): string => (value === undefined ? '' : ` ${JSON.stringify(value)}`);
 
 function operationLines(records: readonly TraceRecord[], withCodes: boolean): string[] {
-  const lines: string[] = [];
   const open = new Map<number, OperationRecord>();
   const line = (invoked: OperationRecord, end: OperationRecord | null): string => {
     const answer =
@@ -76,8 +75,7 @@ function operationLines(records: readonly TraceRecord[], withCodes: boolean): st
       order.push(record);
     } else if (invoked !== undefined) ends.set(invoked, record);
   }
-  for (const invoked of order) lines.push(line(invoked, ends.get(invoked) ?? null));
-  return lines;
+  return order.map((invoked) => line(invoked, ends.get(invoked) ?? null));
 }
 
 /** Describes an invocation or a completion. */

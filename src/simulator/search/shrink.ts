@@ -232,8 +232,10 @@ class Shrinker {
       () => this.#plan.faults.length,
       (from, to) => {
         const faults = this.#plan.faults.filter((_, i) => i < from || i >= to);
+        // How much time the deleted chunk leaves empty.
+        const [first, next] = [this.#plan.faults[from], this.#plan.faults[to]];
+        const gapMs = first === undefined || next === undefined ? 0 : next.atMs - first.atMs;
         // Moving the rest forward first: a shorter run makes all later attempts cheaper.
-        const gapMs = gap(this.#plan.faults, from, to, (fault) => fault.atMs);
         return (gapMs > 0 && this.#try(shifted(this.#plan, faults, from, gapMs))) || this.#try({ ...this.#plan, faults });
       },
     );
@@ -366,13 +368,6 @@ class Shrinker {
       this.#result = kept.result;
     }
   }
-}
-
-/** How much time a deleted chunk leaves empty. */
-function gap<T>(items: readonly T[], from: number, to: number, at: (item: T) => number): number {
-  const first = items[from];
-  const next = items[to];
-  return first === undefined || next === undefined ? 0 : at(next) - at(first);
 }
 
 /** `faults` in place of the plan's, those from `index` on `byMs` earlier, and so the operations and the end. */

@@ -54,17 +54,13 @@ export class SymbolicCrypto {
   }
 
   #name(signer: NodeId, content: Value, proof: Proof, readers: readonly NodeId[] | null): string {
-    return (proof === 'signature' ? 'sig-' : 'mac-') + this.#digest(signer, content, readers);
-  }
-
-  #digest(signer: NodeId, content: Value, readers: readonly NodeId[] | null): string {
     const w = this.#writer;
     w.reset();
     w.uint(this.#seed);
     w.uint(signer);
     w.value(content);
     if (readers !== null) w.value(readers);
-    return digest(w.bytes, w.length);
+    return (proof === 'signature' ? 'sig-' : 'mac-') + digest(w.bytes, w.length);
   }
 
   /**

@@ -3,7 +3,7 @@
  * signs, and the keys that each reader accepts. A reader accepts a new key if the newest key that it knows of that
  * server vouches for it. The previous key stays valid for a grace period. Every server begins with key 0.
  */
-import type { NodeId } from '../../base/core/index.ts';
+import { getOrCreate, type NodeId } from '../../base/core/index.ts';
 
 interface Known {
   readonly number: number;
@@ -43,11 +43,8 @@ export class SymbolicKeys {
   }
 
   #known(reader: NodeId, node: NodeId): Known[] {
-    const of = reader === node ? this.#own : (this.#others.get(reader) ?? new Map<NodeId, Known[]>());
-    if (reader !== node) this.#others.set(reader, of);
-    const known = of.get(node) ?? first();
-    of.set(node, known);
-    return known;
+    const of = reader === node ? this.#own : getOrCreate(this.#others, reader, () => new Map<NodeId, Known[]>());
+    return getOrCreate(of, node, first);
   }
 
   /** The server restarted. Its host keeps its own secrets and forgets the announcements of other servers. */

@@ -1,5 +1,5 @@
 /** The one violation with which a page opens: its sentence, its operations and its moment. */
-import { beliefSource } from '../../base/core/index.ts';
+import { beliefSource, getOrCreate } from '../../base/core/index.ts';
 import type { TraceView } from '../trace/index.ts';
 import type { CheckOutcome } from './report.ts';
 
@@ -41,7 +41,6 @@ export function secondLeader({ beliefs }: TraceView): number {
     const source = beliefSource(kind);
     if (source.kind !== 'role' || value !== 'leader' || epoch === undefined) return false;
     const term = JSON.stringify([subject === node ? '' : subject, source.module, epoch]);
-    if (!leaders.has(term)) leaders.set(term, node);
-    return leaders.get(term) !== node;
+    return getOrCreate(leaders, term, () => node) !== node;
   });
 }

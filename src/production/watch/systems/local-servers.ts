@@ -4,6 +4,7 @@
  */
 import { readlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { attempt } from '../../../base/node/attempt.ts';
 import { namesIn, readText } from '../../../base/node/optional-files.ts';
 import { watchedSystems } from './table.ts';
 
@@ -39,12 +40,9 @@ function listeningPorts(proc: string): ReadonlyMap<string, number> {
 function portsOf(proc: string, pid: string, listening: ReadonlyMap<string, number>): readonly number[] {
   const folder = join(proc, pid, 'fd');
   const found = namesIn(folder).flatMap((name) => {
-    try {
-      const inode = /^socket:\[(\d+)\]$/.exec(readlinkSync(join(folder, name)))?.[1];
-      return listening.get(inode ?? '') ?? [];
-    } catch {
-      return [];
-    }
+    const target = attempt(() => readlinkSync(join(folder, name))) ?? '';
+    const inode = /^socket:\[(\d+)\]$/.exec(target)?.[1];
+    return listening.get(inode ?? '') ?? [];
   });
   return [...new Set(found)];
 }

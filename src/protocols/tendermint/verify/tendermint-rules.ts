@@ -17,6 +17,7 @@ import {
   totalPower,
   type VoteType,
 } from '../index.ts';
+import { powerBehind } from './overdue.ts';
 import type { Testimony } from './testimony.ts';
 
 export const show = ({ type, height, round, value, validRound }: Statement): string =>
@@ -110,10 +111,7 @@ export class TendermintRules {
   #sees(node: Tendermint | null, round: number, type: VoteType, value?: string | null): boolean {
     if (node === null || node.height !== this.#height) return true;
     const votes = node.log(round)?.votes(type) ?? [];
-    let power = 0;
-    for (const member of node.validators.members)
-      if (votes.some((vote) => vote.signer === member.id && (value === undefined || vote.value === value))) power += member.power;
-    return isQuorum(power, totalPower(node.validators));
+    return isQuorum(powerBehind(votes, node.validators, value), totalPower(node.validators));
   }
 
   #lockBefore(id: NodeId, height: number, round: number) {

@@ -181,7 +181,6 @@ export const tendermintSpeech: LyingSpeech<TendermintMessage> = {
   withProof(message, signature) {
     switch (message.type) {
       case 'proposal':
-        return { ...message, statement: { ...message.statement, signature } };
       case 'vote':
         return { ...message, statement: { ...message.statement, signature } };
       case 'snapshot':

@@ -29,6 +29,7 @@ import {
 import {
   heightsAndRounds,
   messageSchema,
+  type PowerChange,
   recordSchema,
   requestContent,
   Tendermint,
@@ -74,19 +75,14 @@ const goals: readonly Goal[] = [
  */
 const beyond: readonly string[] = ['mixed-versions'];
 
-interface Power {
-  readonly id: NodeId;
-  readonly power: number;
-}
-
 /** Returns the voting powers at the newest height of any honest server. */
-function newestPowers(world: World, beliefs: Beliefs): readonly Power[] {
+function newestPowers(world: World, beliefs: Beliefs): readonly PowerChange[] {
   let best = -1;
   for (let i = 0; i < beliefs.members.length; i++) {
     if (beliefs.members[i] === null || world.liars.has(i + 1)) continue;
     if (best < 0 || (beliefs.position[i] as number) > (beliefs.position[best] as number)) best = i;
   }
-  if (best >= 0) return beliefs.members[best] as unknown as readonly Power[];
+  if (best >= 0) return beliefs.members[best] as unknown as readonly PowerChange[];
   return powersOf(tendermintSettings(world.plan.settings), world.servers);
 }
 

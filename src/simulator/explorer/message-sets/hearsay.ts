@@ -120,14 +120,10 @@ export class HearsayModel<L, H> implements Model {
 
   /** -1: outside. */
   #after(id: number, { key, happening }: Offer<H>): number {
-    const name = `${id}/${key}`;
-    let next = this.#memo.get(name);
-    if (next === undefined) {
+    return getOrCreate(this.#memo, `${id}/${key}`, () => {
       const after = this.#world.after(this.#locals[id] as L, happening);
-      next = after === null ? -1 : this.#idOf(after);
-      this.#memo.set(name, next);
-    }
-    return next;
+      return after === null ? -1 : this.#idOf(after);
+    });
   }
 
   canonicalise(state: Int32Array): void {

@@ -9,8 +9,9 @@ import {
   Refused,
 } from '../../../../clusters/adapters/index.ts';
 import { steadyUnixTime } from '../../polling/steady-time.ts';
-import type { Silence, View } from '../../polling/view.ts';
+import type { Silence } from '../../polling/view.ts';
 import { silenceOf } from '../silence.ts';
+import type { Asking } from '../watched-system.ts';
 import { type AdminCommand, type Hello, readClientWrites, readHello, readMongoStatus } from './status.ts';
 import { type MongoReport, MongoViews } from './views.ts';
 
@@ -89,10 +90,7 @@ class Member {
 }
 
 /** Keeps a connection to each member until it is closed. */
-export function mongodbCollector(servers: readonly Server[]): {
-  look(timeoutMs: number): Promise<readonly View[]>;
-  close(): Promise<void>;
-} {
+export function mongodbCollector(servers: readonly Server[]): Required<Pick<Asking, 'look' | 'close'>> {
   const members = servers.map((server) => new Member(server));
   const views = new MongoViews();
   return {

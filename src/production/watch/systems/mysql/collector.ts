@@ -2,9 +2,10 @@
 
 import { Broken, loadMysql, MysqlSession, Refused, type ServerAddress } from '../../../../clusters/adapters/index.ts';
 import { steadyUnixTime } from '../../polling/steady-time.ts';
-import type { Silence, View } from '../../polling/view.ts';
+import type { Silence } from '../../polling/view.ts';
 import { KeptSession } from '../kept-session.ts';
 import { silenceOf, turnsClientsAway, unexpectedError } from '../silence.ts';
+import type { Asking } from '../watched-system.ts';
 import { type MysqlStatus, readMysqlStatus } from './status.ts';
 import type { MysqlReport } from './topology.ts';
 import { MysqlViews } from './views.ts';
@@ -77,10 +78,7 @@ async function ask({ node, user }: ServerAddress, session: KeptSession<MysqlSess
 }
 
 /** Keeps a connection to each server until it is closed, and remembers what moved between two observations. */
-export function mysqlCollector(servers: readonly ServerAddress[]): {
-  look(timeoutMs: number): Promise<readonly View[]>;
-  close(): Promise<void>;
-} {
+export function mysqlCollector(servers: readonly ServerAddress[]): Required<Pick<Asking, 'look' | 'close'>> {
   const views = new MysqlViews();
   const kept = servers.map((server) => ({
     server,

@@ -5,6 +5,7 @@ import { FENCE_DATABASE, FENCE_STANDBY } from '../../graph/fences.ts';
 import type { Answer, Link, ReportedFault, Silence, View } from '../../polling/view.ts';
 import { KeptSession } from '../kept-session.ts';
 import { type Stall, withStall } from '../stall.ts';
+import type { Asking } from '../watched-system.ts';
 import { listed } from '../words.ts';
 import { type Admission, readAdmission } from './admission.ts';
 import { commitVerdict, statisticsHidden } from './commit.ts';
@@ -187,10 +188,7 @@ function withAdmission(silence: Silence, admission: Admission | undefined, user:
 }
 
 /** Keeps a connection to each server until it is closed, and remembers which of them are logical subscribers. */
-export function postgresCollector(servers: readonly PostgresAddress[]): {
-  look(timeoutMs: number): Promise<readonly View[]>;
-  close(): Promise<void>;
-} {
+export function postgresCollector(servers: readonly PostgresAddress[]): Required<Pick<Asking, 'look' | 'close'>> {
   const subscribers = new Subscribers();
   const kept = servers.map((server) => ({
     server,

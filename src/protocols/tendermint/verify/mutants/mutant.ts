@@ -20,10 +20,7 @@ export const mutant = (id: string, about: string, expected: string, node: Tender
 });
 
 export const clientMutant = (id: string, about: string, expected: string, client: QuorumClientClass): TendermintMutant => ({
-  id,
-  about,
-  expected,
-  node: Tendermint,
+  ...mutant(id, about, expected, Tendermint),
   client,
 });
 
