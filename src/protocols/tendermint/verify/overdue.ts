@@ -8,8 +8,14 @@ import { type RoundLog, type Statement, type Tendermint, timers, type ValidatorS
 /** Returns the voting power of the `votes` for `value`, or of all votes. Each validator counts once. */
 export function powerBehind(votes: readonly Statement[], { members }: ValidatorSet, value?: string | null): number {
   let power = 0;
-  for (const member of members)
-    if (votes.some((vote) => vote.signer === member.id && (value === undefined || vote.value === value))) power += member.power;
+  for (const member of members) {
+    for (let i = 0; i < votes.length; i++) {
+      const vote = votes[i] as Statement;
+      if (vote.signer !== member.id || (value !== undefined && vote.value !== value)) continue;
+      power += member.power;
+      break;
+    }
+  }
   return power;
 }
 

@@ -1,5 +1,4 @@
 /** The ledger beside an oracle that knows nothing of it: the rows that clients were told of, and the rows that they find. */
-
 import { afterAll, describe, expect, it } from 'vitest';
 import { EXAMPLE_SEEDS } from '../../../../../test/support/level.ts';
 import { threadedServers } from '../../../../../test/support/threaded-servers.ts';
