@@ -1,4 +1,7 @@
-/** `lightcone check` on the services of bench/zoo. The names of findings are released, because users put them into `accept`. */
+/**
+ * `lightcone check` on the services of bench/zoo. The names of findings are released, because users put them into `accept`.
+ * The search waits for jobs in real time, so this campaign needs idle cores.
+ */
 import { it } from 'vitest';
 import { check } from '../../bench/command/simulate.ts';
 import { programOf } from '../../bench/zoo/catalog.ts';
