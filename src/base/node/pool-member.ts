@@ -5,7 +5,7 @@ import { LightconeError } from '../core/index.ts';
 /** What the pool adds to `workerData`. */
 export interface MemberData {
   readonly slot: number;
-  /** Its messages are the requests. */
+  /** Carries the requests of the pool, and the messages of the thread. */
   readonly port: MessagePort;
   /** A shared word that counts the requests which `waitForRequest` has not taken. */
   readonly requestCount: Int32Array;
