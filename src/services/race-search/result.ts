@@ -11,6 +11,10 @@ export interface Progress {
 export interface ComparisonCoverage {
   /** Operations of which it is known what they need, read and write. The other totals grow until all are. */
   readonly operations: Progress;
+  /** The candidates of each quick round that has begun. The total of the first round grows until all operations are known. */
+  readonly rounds?: readonly Progress[];
+  /** Present once the quick rounds have ended, and their findings are confirmed. */
+  readonly hasEndedRounds?: true;
   /** Pairs of operations that share data. */
   readonly pairs: Progress;
   /** Pairs that share none. */
@@ -46,6 +50,8 @@ export interface ComparisonOptions {
   readonly keepGoing: boolean;
   /** The name of a finding: only its operations are compared. */
   readonly only?: string | undefined;
+  /** It ends after the quick rounds, which try the unprotected cycles of dependencies. It has no effect with `only`. */
+  readonly quick?: boolean | undefined;
   /** What would be listed under "To review" is a finding. */
   readonly strict?: boolean | undefined;
   /** For tests of the reduction. `none` also runs what commutes, and `strongest` leaves the blind search out however few the pairs are. */
@@ -64,6 +70,8 @@ export interface ComparisonResult<Finding = ComparisonFinding> {
   readonly coverage: ComparisonCoverage;
   /** What was not reached because the comparison ended early, such as `3 of 10 pairs`. Empty if it is complete. */
   readonly left: readonly string[];
+  /** Present if `quick` has ended the comparison: what only the whole search tries, as a list of nouns. */
+  readonly leftOut?: string | undefined;
   /** Why a comparison without findings is no pass, such as that no operation ever succeeded. */
   readonly gaps: readonly string[];
   /** Limits of a pass, such as an operation that never succeeded. */
