@@ -1,5 +1,6 @@
 /** Who has read and changed which rows and columns in a run, and the cycles of those dependencies. */
 export { callsOfSteps } from './calls.ts';
+export { type Candidate, candidatesOf, isLikely, likeliestFirst } from './candidates.ts';
 export {
   canonicalName,
   conflicts,
@@ -19,4 +20,5 @@ export {
 export { type Cycle, cyclesOf, type Edge, edgesOf } from './graph.ts';
 export { accessOfChange, columnKey, isWriting, MOST_ALTERNATIVES, type Overlap, overlapInTable, overlapOf } from './same-rows.ts';
 export { canonicalValue } from './same-values.ts';
+export { type Trace, traceOf } from './trace.ts';
 export { type Use, usesOf } from './uses.ts';

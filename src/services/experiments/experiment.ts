@@ -17,6 +17,8 @@ export interface OperationCall {
   readonly settleMs: number;
   /** The tables of MySQL that it writes, whose counters are slow to move. Absent: not known. */
   readonly tables?: readonly string[];
+  /** In real time: pollers wait at the proxy, so that a queued job is compared as data. A group needs it on all calls. */
+  readonly holdsPollers?: true;
 }
 
 export const MOST_CALLS = 3;
@@ -300,6 +302,8 @@ export interface Outcome {
   readonly loginLock?: 'seen' | 'possible' | undefined;
   /** On real processes: files other than logs and caches have changed. No step shows when. */
   readonly hasChangedFiles?: boolean;
+  /** On real processes: a call did not end while the pollers were held, so they were released. */
+  readonly hasNeededPollers?: true;
   readonly crashes: readonly Crash[];
   /** Present for a schedule of the kind `redelivery`. */
   readonly redelivery?: {

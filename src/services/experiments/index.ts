@@ -7,6 +7,7 @@ export {
   type Crash,
   callOfMail,
   type Experiment,
+  firstIdOf,
   hasMissedAim,
   type Interruption,
   MOST_CALLS,

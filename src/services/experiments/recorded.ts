@@ -17,6 +17,8 @@ export interface RecordedOperation {
   readonly isRefusal: boolean;
   /** It no longer replays unless it has an effect other than the `ambientEffects`. */
   readonly mustChangeData: boolean;
+  /** The tables, keys and hosts that it has changed when it was recorded, apart from the `ambientEffects`. Absent: not known. */
+  readonly places?: readonly string[] | undefined;
   /** A page view, a login or the like. Its races seldom matter, so they are tried last. */
   readonly isMinor?: boolean;
   /** A first view often fills a cache, so that its survey costs restarts. It is surveyed after the other operations. */

@@ -78,6 +78,8 @@ export class Comparison {
     const total = this.#hasAnswer && !isSurveyed ? known : Object.keys(this.#program.operations).length - needless;
     return {
       operations: { done: isSurveyed ? total : known, total },
+      rounds: this.#order.rounds.progress,
+      ...(this.#order.hasEndedRounds && { hasEndedRounds: true }),
       pairs: progressOf('pairs'),
       skippedPairs: listed.skippedPairs,
       triples: progressOf('triples'),
@@ -114,6 +116,7 @@ export class Comparison {
     const { idlePlaces, unstableTexts, unusedPatterns } = this.#knowledge.effects.exclusions;
     const parts = [
       [coverage.operations, 'operation', ''],
+      ...this.#order.rounds.progress.map((round, i) => [round, 'candidate', `in the ${i === 0 ? 'first' : 'second'} round `] as const),
       [coverage.redeliveries ?? { done: 0, total: 0 }, 'operation', 'the redeliveries of '],
       [coverage.pairs, 'pair', ''],
       [coverage.triples, 'triple', ''],
@@ -126,12 +129,15 @@ export class Comparison {
     const neverRepeated = [...failures].filter(([operation]) => this.#program.atLeastOnce.includes(operation)).map(describeFailure);
     const hasRaces = comparesRaces(this.#program);
     const { refusedElsewhere } = this.#knowledge.outcomes.preparedRuns;
-    const isComplete = this.#order.isSurveyed && left.length === 0 && this.#request.only === undefined;
+    const { isQuick, hasEndedRounds } = this.#order;
+    if (!hasEndedRounds && !isQuick && left.length > 0) left.push('all later experiments');
+    const isComplete = !isQuick && this.#order.isSurveyed && left.length === 0 && this.#request.only === undefined;
     return {
       findings: this.#units.findings.all,
       review: this.#units.findings.review,
       coverage,
       left: this.#hasAnswer ? [] : !this.#order.isSurveyed && left.length === 0 ? ['all pairs'] : left,
+      ...(isQuick && { leftOut: this.#leftOut }),
       gaps: [
         ...this.#knowledge.outcomes.replayFailures.values(),
         ...this.#units.gaps,
@@ -148,9 +154,9 @@ export class Comparison {
           ? [`the statements of ${listLabels(withUnreachedSteps)} that come only after several other operations`]
           : []),
         ...(unstableTexts.size > 0 ? [`races in ${[...unstableTexts].join(', ')}, where serial runs also differ from each other`] : []),
-        ...(hasRaces && !this.#survey.searchesBlindly && this.#request.only === undefined ? [NO_BLIND_SEARCH] : []),
+        ...(hasRaces && !isQuick && !this.#survey.searchesBlindly && this.#request.only === undefined ? [NO_BLIND_SEARCH] : []),
         ...[...profiles.values()].flatMap(({ untriedChoices }) => untriedChoices ?? []),
-        ...(abilities.includes('skip-time') ? [] : [`work that begins more than ${timing.longWaitMs / 1000} s after an answer`]),
+        ...(abilities.includes('skip-time') || isQuick ? [] : [`work that begins more than ${timing.longWaitMs / 1000} s after an answer`]),
         ...never.map((operation) => `${hasRaces ? 'the races of' : 'repetitions after'} ${operation}`),
         ...(idlePlaces.length > 0
           ? [
@@ -163,6 +169,17 @@ export class Comparison {
       ],
       notes: isComplete ? unusedPatterns.map((pattern) => `\`ignore\` has ${JSON.stringify(pattern)}, which matched nothing`) : [],
     };
+  }
+
+  get #leftOut(): string {
+    return [
+      'the other holds and starting states',
+      'three requests at once',
+      'races in memory',
+      'races of jobs',
+      ...(this.#request.interruptions.length > 0 ? ['retries after faults'] : []),
+      ...(this.#program.comparesRedelivery ? ['redeliveries'] : []),
+    ].join(', ');
   }
 
   get #limitsOfRecording(): readonly string[] {

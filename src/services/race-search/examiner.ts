@@ -74,10 +74,17 @@ export class Examiner {
     this.#knowledge = knowledge;
   }
 
-  *judge(experiment: Experiment, listed: readonly ExcuseId[] = []): Work<{ readonly outcome: Outcome; readonly verdict: Verdict }> {
+  *judge(
+    experiment: Experiment,
+    listed: readonly ExcuseId[] = [],
+    skipsRetimings = false,
+  ): Work<{ readonly outcome: Outcome; readonly verdict: Verdict }> {
     const outcome = yield* this.#knowledge.outcomes.of(experiment);
     const showsNothing = hasMissedAim(experiment, outcome) || this.#knowledge.outcomes.hasLostLogin(outcome);
-    return { outcome, verdict: showsNothing ? [] : yield* verdictOf(this.#knowledge, { experiment, outcome }, false, listed) };
+    return {
+      outcome,
+      verdict: showsNothing ? [] : yield* verdictOf({ ...this.#knowledge, skipsRetimings }, { experiment, outcome }, false, listed),
+    };
   }
 
   /**
@@ -123,30 +130,45 @@ export class Examiner {
     return resultsOf(later) === resultsOf(trial) && isEmpty(effects.differenceOf(later, trial, { excuses: new Excuses(() => false) }));
   }
 
-  /** Null if the objection does not come again. */
-  *confirm(suspicion: Objection): Work<Confirmation | null> {
-    if (this.#knowledge.isRealTime !== true) return yield* this.#confirmOnFreshProcesses(suspicion);
-    const { outcomes } = this.#knowledge;
+  /** In real time: repeats the experiment on used processes. Null if the objection does not come again. */
+  *repeat(suspicion: Objection): Work<Confirmation | null> {
+    const knowledge = { ...this.#knowledge, skipsRetimings: true };
+    const { outcomes } = knowledge;
     const { experiment } = suspicion.trial;
-    if ((yield* learnUnstableTexts(this.#knowledge, suspicion)) && (yield* verdictOf(this.#knowledge, suspicion.trial)).length === 0)
-      return null;
-    let [seen, tried, latest] = [1, 1, suspicion];
-    for (; tried < REPEATS; tried++) {
-      const { outcome } = yield* outcomes.run(experiment, outcomes.needsFreshProcesses(experiment) ? 'fresh' : 'any');
-      const verdict = hasMissedAim(experiment, outcome) ? [] : yield* verdictOf(this.#knowledge, { experiment, outcome });
+    const processes = outcomes.needsFreshProcesses(experiment) ? 'fresh' : 'any';
+    // A rare timer may have written during the serial run, and a rate limit may have been reached since then.
+    if (processes === 'any') yield* outcomes.run(suspicion.order.experiment, processes);
+    yield* learnUnstableTexts(knowledge, suspicion);
+    if ((yield* verdictOf(knowledge, suspicion.trial)).length === 0) return null;
+    let [seen, objection] = [1, suspicion];
+    for (let tried = 1; tried < REPEATS; tried++) {
+      const { outcome } = yield* outcomes.run(experiment, processes);
+      const verdict = hasMissedAim(experiment, outcome) ? [] : yield* verdictOf(knowledge, { experiment, outcome });
       const again = verdict.find(({ excuse }) => excuse === suspicion.excuse);
-      if (again !== undefined) [seen, latest] = [seen + 1, again];
+      if (again !== undefined) [seen, objection] = [seen + 1, again];
     }
-    // A line to review is not worth a start.
-    if (seen > 1 && suspicion.excuse !== undefined) return { objection: latest, runId: undefined, repeats: { seen, tried } };
-    while (seen > 1 && tried++ < REPEATS + FRESH_TRIES) {
-      const confirmation = yield* this.#confirmOnFreshProcesses(latest, tried === REPEATS + FRESH_TRIES);
-      if (confirmation !== null) return { ...confirmation, repeats: { seen: seen + 1, tried } };
-    }
-    const how = seen === 1 ? `once, but not in ${REPEATS - 1} further runs` : `${seen} times, but not on newly started processes`;
+    if (seen > 1) return { objection, runId: undefined, repeats: { seen, tried: REPEATS } };
+    return this.#giveUp(suspicion, `once, but not in ${REPEATS - 1} further runs`);
+  }
+
+  #giveUp(suspicion: Objection, how: string): null {
     if (suspicion.excuse === undefined)
       this.unconfirmed.set(nameOf(suspicion), `which was seen ${how} (${describe(suspicion, this.#knowledge.timing).summary})`);
     return null;
+  }
+
+  /** Null if the objection does not come again. `repeated` is what `repeat` has returned, if it has been called. */
+  *confirm(suspicion: Objection, repeated?: Confirmation): Work<Confirmation | null> {
+    if (this.#knowledge.isRealTime !== true) return yield* this.#confirmOnFreshProcesses(suspicion);
+    const onUsed = repeated ?? (yield* this.repeat(suspicion));
+    // A line to review is not worth a start.
+    if (onUsed?.repeats === undefined || suspicion.excuse !== undefined) return onUsed;
+    const { seen } = onUsed.repeats;
+    for (let tries = 1; tries <= FRESH_TRIES; tries++) {
+      const confirmation = yield* this.#confirmOnFreshProcesses(onUsed.objection, tries === FRESH_TRIES);
+      if (confirmation !== null) return { ...confirmation, repeats: { seen: seen + 1, tried: REPEATS + tries } };
+    }
+    return this.#giveUp(suspicion, `${seen} times, but not on newly started processes`);
   }
 
   /** With `warmsUp`, the processes first serve the serial run, because first requests may take further steps, such as loading settings. */
@@ -160,10 +182,13 @@ export class Examiner {
       if (suspicion.excuse === undefined) this.unconfirmed.set(nameOf(suspicion), NEEDS_USED_PROCESSES);
       return null;
     }
+    const endsAlike = (a: Trial, b: Trial): boolean => isEmpty(effects.differenceOf(a, b)) && resultsOf(a) === resultsOf(b);
+    // In real time, the serial run has just been repeated among the sightings. One more equal sighting needs no second start.
+    const isAsBefore = this.#knowledge.isRealTime === true && endsAlike({ experiment, outcome }, suspicion.trial);
     // If the nearest serial run is the same on fresh processes, the others need not be made again.
-    const order: Trial = { ...suspicion.order, outcome: yield* outcomes.of(suspicion.order.experiment, true) };
-    const isReliable = isEmpty(effects.differenceOf(order, suspicion.order)) && resultsOf(order) === resultsOf(suspicion.order);
-    const verdict = yield* verdictOf(this.#knowledge, { experiment, outcome }, !isReliable);
+    const isReliable =
+      isAsBefore || endsAlike({ ...suspicion.order, outcome: yield* outcomes.of(suspicion.order.experiment, true) }, suspicion.order);
+    const verdict = yield* verdictOf({ ...this.#knowledge, skipsRetimings: isAsBefore }, { experiment, outcome }, !isReliable);
     const objection = verdict.find(({ excuse }) => excuse === suspicion.excuse) ?? verdict[0];
     return objection === undefined ? null : { objection, runId };
   }

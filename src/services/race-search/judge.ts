@@ -11,6 +11,7 @@ import type {
   Timing,
   Work,
 } from '../experiments/index.ts';
+import { abilityNeededBy } from '../experiments/index.ts';
 import { AnswerJudge, unstoredValue, type WrongAnswer } from './answers.ts';
 import { deadlockIn } from './deadlocks.ts';
 import { type Difference, isEmpty, type Line } from './effects/difference.ts';
@@ -67,6 +68,8 @@ export interface Knowledge {
   readonly abilities: readonly Ability[];
   /** As in `Runner`. */
   readonly isRealTime?: boolean;
+  /** Serial runs with other timing seldom explain a plain overlap, so they can wait until its cause has proved to be new. */
+  readonly skipsRetimings?: boolean;
   /** Whether the definition accepts the finding of that name. */
   isAccepted(name: string): boolean;
 }
@@ -204,13 +207,13 @@ export class Judge {
     return order;
   }
 
-  /** In the simulator: whether the run has only other timing than one whose twin is known, and the same effects. */
+  /** Whether the run has only other timing than one whose twin is known, and the same effects. */
   #repeatsCandidate(order: Trial): boolean {
-    const { effects, isRealTime } = this.#knowledge;
+    const { effects } = this.#knowledge;
     const idsOf = ({ outcome }: Trial): string => outcome.answers.map(({ id }) => id).join();
     const isSame = (known: Trial): boolean =>
       idsOf(known) === idsOf(order) && isEmpty(effects.differenceOf(order, known, { excuses: new Excuses(() => false) }));
-    return isRealTime !== true && this.#candidates.some((candidate) => isSame(candidate.order));
+    return this.#candidates.some((candidate) => isSame(candidate.order));
   }
 
   /** Returns the first of the runs that fits. */
@@ -276,6 +279,15 @@ export class Judge {
     return isEmpty(difference) ? null : { kind: 'answer', trial, order, wrong: { id, order, difference } };
   }
 
+  #retimingsOf(orders: readonly Experiment[], hasBackgroundWork: boolean): readonly Experiment[] {
+    const { experiment, outcome } = this.#trial;
+    const isPlain =
+      !hasBackgroundWork && abilityNeededBy(experiment) !== 'stall' && outcome.answers.every(({ requests }) => requests.length <= 1);
+    return isPlain && this.#knowledge.skipsRetimings === true
+      ? []
+      : orders.flatMap((order) => retimings(this.#trial, order, hasBackgroundWork));
+  }
+
   *#judgeOverlap(): Work<Objection | null> {
     const trial = this.#trial;
     const { experiment } = trial;
@@ -289,10 +301,12 @@ export class Judge {
       .flatMap(({ outcome }) => outcome.answers)
       .filter((own) => !own.ok && !hasServerError(own) && answerOf(trial, own.id)?.error === own.error && own.requests.length === 1);
     const whole = wholeOrders(trial).filter(({ calls }) => usual.every(({ id }) => calls.some((call) => call.id === id)));
-    const hasBackgroundWork = solos.some(({ outcome }) =>
-      outcome.steps.some(({ isBackground, isEmpty: isIdle }) => isBackground && !isIdle),
-    );
-    const retimed = whole.flatMap((order) => retimings(trial, order, hasBackgroundWork));
+    // In real time, reads that the experiment has not waited for come and go by chance.
+    const awaitsReads = this.#knowledge.isRealTime !== true || experiment.settleMs > this.#knowledge.timing.quietMs;
+    const isWork = (step: ServiceStep): boolean => step.isBackground && !step.isEmpty && (awaitsReads || step.writes.length > 0);
+    const hasBackgroundWork =
+      !experiment.calls.every(({ holdsPollers }) => holdsPollers) && solos.some(({ outcome }) => outcome.steps.some(isWork));
+    const retimed = this.#retimingsOf(whole, hasBackgroundWork);
     const losesUpdate = (): boolean => {
       const objection = this.#objection();
       const isOverwritten = solos.some((solo) => isEmpty(effects.differenceOf(trial, solo)));

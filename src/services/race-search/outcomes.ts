@@ -44,15 +44,10 @@ interface Origin {
   readonly preparedRuns: PreparedRuns;
 }
 
-/** What used processes do when earlier experiments have exhausted a rate limit or a pool, or filled a cache. */
-function isDoubtful(experiment: Experiment, outcome: Outcome): boolean {
-  const { answers, prefixAnswers } = outcome;
+/** What used processes do when earlier experiments have exhausted a rate limit or a pool. */
+function isExhausted({ answers, prefixAnswers }: Outcome): boolean {
   const hasOnlyErrors = answers.length > 1 && answers.every(({ ok, status }) => !ok && (status ?? 500) >= 500);
-  return (
-    hasMissedAim(experiment, outcome) ||
-    hasOnlyErrors ||
-    [...prefixAnswers.slice(0, 1), ...answers.slice(0, 1)].some(({ status }) => status === 429)
-  );
+  return hasOnlyErrors || [...prefixAnswers.slice(0, 1), ...answers.slice(0, 1)].some(({ status }) => status === 429);
 }
 
 /** A writing request that succeeds without any step can only have changed the memory of its process, as when it sets a feature flag. */
@@ -62,17 +57,15 @@ function hasWrittenMemory({ prefixAnswers, answers, steps }: Outcome): boolean {
   return withoutSteps.some(({ ok, requests }) => ok && requests.some((request) => /^(POST|PUT|PATCH|DELETE) /.test(request)));
 }
 
-const aimOf = ({ calls, schedule }: Experiment): string =>
-  JSON.stringify([
-    calls[0]?.operation,
-    schedule.kind === 'overlap' ? schedule.hold.aim : schedule.kind === 'retry' ? schedule.aim : schedule,
-  ]);
-
 export class Outcomes {
   /** Operations whose results depend on the memory of a process. Their experiments always get fresh processes. */
   readonly statefulOperations = new Set<string>();
   /** Operations that leave something in memory which expires within minutes. The processes rest before and after their experiments. */
   readonly cachingOperations = new Set<string>();
+  /** Operations whose calls do not end while the pollers are held. */
+  readonly pollerUsers = new Set<string>();
+  /** Told of each new outcome. */
+  onOutcome = (_outcome: Outcome, _experiment: Experiment): void => undefined;
   /** The crashes that have not been reported yet, each with the experiment that had it. */
   readonly crashes: (Crash & { readonly experiment: Experiment })[] = [];
   /** Why each recorded request has not replayed, by its name. */
@@ -94,12 +87,9 @@ export class Outcomes {
   /** The least recently used come first. */
   readonly #known = new Map<string, FinishedRun>();
   #knownSize = 0;
-  /** In real time: the aims that fresh processes have missed too, so that no further start is spent on them. */
-  readonly #unreachableAims: Set<string> | null;
 
   constructor(isRealTime = false) {
     this.#isRealTime = isRealTime;
-    this.#unreachableAims = isRealTime ? new Set() : null;
   }
 
   switchTo(worker: number): void {
@@ -133,7 +123,7 @@ export class Outcomes {
 
   /** An operation's first run does not know its tables yet, which makes no difference without MySQL. */
   #keyOf(experiment: Experiment): string {
-    const calls = experiment.calls.map((call) => ({ ...call, tables: call.tables ?? [] }));
+    const calls = experiment.calls.map(({ tables = [], ...call }) => ({ ...call, tables }));
     return `${this.#enter(experiment).id} ${JSON.stringify({ ...experiment, calls })}`;
   }
 
@@ -162,11 +152,10 @@ export class Outcomes {
     const isUsable = known !== undefined && (known.isFresh || !needsFresh);
     if (isUsable) this.#remember(key, known);
     const { outcome, isFresh } = isUsable ? known : yield* this.run(experiment, needsFresh ? 'fresh' : 'any');
-    if (isFresh || !isDoubtful(experiment, outcome)) return outcome;
-    if (hasMissedAim(experiment, outcome) && this.#unreachableAims?.has(aimOf(experiment)) === true) return outcome;
-    const fresh = (yield* this.run(experiment, 'fresh')).outcome;
-    if (hasMissedAim(experiment, fresh)) this.#unreachableAims?.add(aimOf(experiment));
-    return fresh;
+    if (isFresh || !(hasMissedAim(experiment, outcome) || isExhausted(outcome))) return outcome;
+    // In real time, a step that has not come is not worth a start.
+    const hasOnlyMissed = this.#isRealTime && hasMissedAim(experiment, outcome) && !isExhausted(outcome);
+    return hasOnlyMissed && isUsable ? outcome : (yield* this.run(experiment, hasOnlyMissed ? 'any' : 'fresh')).outcome;
   }
 
   /**
@@ -207,6 +196,8 @@ export class Outcomes {
     }
     for (const [name, reason] of Object.entries(outcome.replayFailures ?? {}))
       if (!this.replayFailures.has(name)) this.replayFailures.set(name, reason);
+    for (const { operation } of outcome.hasNeededPollers ? [...prefix, ...calls] : []) this.pollerUsers.add(operation);
+    this.onOutcome(outcome, experiment);
     this.crashes.push(...outcome.crashes.map((crash) => ({ ...crash, experiment })));
     this.#remember(this.#keyOf(experiment), { outcome, isFresh, runId });
     return { outcome, isFresh, runId };

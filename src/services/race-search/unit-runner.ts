@@ -7,7 +7,6 @@ import type { CaseContext } from './cases/context.ts';
 import { Findings } from './causes/findings.ts';
 import { deadlockTablesIn } from './deadlocks.ts';
 import { Examiner, findingOfBreakdown, isOfData } from './examiner.ts';
-import { EXCUSES, type ExcuseId, isGuess } from './excuses/table.ts';
 import { labelOf, nameOf } from './finding.ts';
 import type { Knowledge, Objection } from './judge.ts';
 import { crashName } from './name-words.ts';
@@ -20,7 +19,6 @@ import type { UnitReport } from './unit-report.ts';
 import type { Unit } from './units.ts';
 
 const MOST_LABELS = 4;
-const GUESSES = (Object.keys(EXCUSES) as ExcuseId[]).filter(isGuess);
 
 const ABILITY_WORDS = {
   together: 'with requests that begin together',
@@ -38,8 +36,17 @@ const PAIR_LIMITS = {
   'many-steps': ` at every conflicting statement: there are more than ${MOST_POINTS}, so only the likeliest were held`,
 } as const;
 
+export interface Manner {
+  /** False: objections are only collected in `postponed`. */
+  mayExamine?(): boolean;
+  /** True: the objection is left for a later round, and only collected in `deferred`. */
+  defers?(objection: Objection): boolean;
+  /** Gets the outcome of each case. True stops the unit, which then `hasGivenWay`. */
+  givesWay?(outcome: Outcome): boolean;
+}
+
 /** What is known of the unit that is being tried. */
-interface UnitState {
+interface UnitState extends Manner {
   readonly label: string;
   /** It has a finding that the definition does not accept. */
   hasFinding: boolean;
@@ -47,20 +54,18 @@ interface UnitState {
   readonly lesser: Objection[];
   /** Some of its cases were left out, because another unit has a finding. */
   hasLeftOutCases?: boolean;
-  /** False: objections are only collected in `postponed`. */
-  mayExamine(): boolean;
+  readonly deferred: Objection[];
   readonly postponed: Objection[];
   /** The user has asked for one of its findings. */
   readonly isNamed?: boolean | undefined;
-  /** It stops as soon as the lock of a login keeps its calls apart, and is then `isBehindLogin`. */
-  readonly stopsAtLoginLock?: boolean;
-  isBehindLogin?: boolean;
+  hasGivenWay?: boolean;
 }
 
-const newState = ({ label, isNamed }: Pick<Unit, 'label' | 'isNamed'>, mayExamine = () => true): UnitState => ({
+const newState = ({ label, isNamed }: Pick<Unit, 'label' | 'isNamed'>, manner: Manner = {}): UnitState => ({
   label,
   isNamed,
-  mayExamine,
+  ...manner,
+  deferred: [],
   hasFinding: false,
   lesser: [],
   postponed: [],
@@ -174,42 +179,25 @@ export class UnitRunner {
     return this.#isDone(unit) || unit.parts.some((part) => this.#racing.has(part));
   }
 
-  /** Runs the cases up to the first objections that could be findings, and returns those without examining them. */
-  *screen(cases: (context: CaseContext) => Work<void>): Work<readonly Objection[]> {
-    const [examiner, runner, { strict }] = [this.#examiner, this.#runner, this.#request];
-    const objections: Objection[] = [];
-    const isOver = (): boolean => this.hasToStop || objections.length > 0;
-    function* attempt(experiment: Experiment): Work<Outcome | null> {
-      const needed = abilityNeededBy(experiment);
-      const isPossible =
-        (needed === null || runner.abilities.includes(needed)) && !(runner.servesInTurn && overlapsOnOneInstance(experiment));
-      if (isOver() || !isPossible) return null;
-      const { outcome, verdict } = yield* examiner.judge(experiment, strict === true ? [] : GUESSES);
-      objections.push(...verdict);
-      return outcome;
-    }
-    yield* this.guarded(cases({ ...this.#contextOf(newState({ label: '' })), isOver, attempt }));
-    return objections;
+  /** Compares some cases of a unit, with what the survey knows so far. It is not done after that. */
+  *compareEarly(unit: Unit, manner: Manner = {}): Work<UnitState> {
+    const state = newState(unit, manner);
+    if (!this.hasToStop && !this.skips(unit)) yield* this.guarded(this.#tryUnit(state, unit.cases(this.#contextOf(state))));
+    return state;
   }
 
-  /** Compares a unit with what the survey knows so far. It is not done after that. */
-  *compareEarly(unit: Unit): Work<void> {
-    yield* this.#run(unit, newState(unit), unit.isNamed !== true);
-  }
-
-  *#run(unit: Unit, state: UnitState, isEarly: boolean): Work<void> {
-    if (!this.hasToStop && !this.skips(unit)) yield* this.guarded(this.#tryUnit(state, unit.cases({ ...this.#contextOf(state), isEarly })));
-  }
-
-  /** The unit is done unless it has `postponed` objections, or `isBehindLogin`. */
-  *compare(unit: Unit, mayExamine?: () => boolean, stopsAtLoginLock = false): Work<UnitState> {
-    const state = { ...newState(unit, mayExamine), stopsAtLoginLock };
-    if (this.hasToStop || this.#isDone(unit)) return state;
-    yield* this.#run(unit, state, false);
-    if (state.postponed.length > 0 || state.isBehindLogin === true) return state;
+  /** The unit is done unless it has `postponed` objections, or `hasGivenWay`. */
+  *compare(unit: Unit, manner: Manner = {}): Work<UnitState> {
+    if (this.hasToStop || this.#isDone(unit)) return newState(unit);
+    const state = yield* this.compareEarly(unit, manner);
+    if (state.postponed.length > 0 || state.hasGivenWay === true) return state;
     this.#compared.add(keyOfUnit(unit));
     this.done[unit.kind]++;
     return state;
+  }
+
+  hasFinding(label: string): boolean {
+    return this.#racing.has(label);
   }
 
   /** Judges a single experiment. Returns false if its step did not come. */
@@ -280,14 +268,13 @@ export class UnitRunner {
         else getOrCreate(this.#pairLimits, PAIR_LIMITS[limit], () => new Set()).add(state.label);
       },
       searchesBlindly: this.#survey.searchesBlindly || state.isNamed === true,
-      isEarly: false,
       mayStall: this.#request.interruptions.includes('stall'),
       hasFinding: (...operations) => {
         const hasFinding = this.#racing.has(labelOf(operations));
         state.hasLeftOutCases ||= hasFinding;
         return hasFinding;
       },
-      isOver: () => this.hasToStop || state.isBehindLogin === true,
+      isOver: () => this.hasToStop || state.hasGivenWay === true,
       attempt: (experiment) => this.#attempt(state, experiment),
     };
   }
@@ -307,11 +294,11 @@ export class UnitRunner {
 
   *#tryUnit(state: UnitState, cases: Work<unknown>): Work<void> {
     yield* cases;
-    for (const objection of state.lesser) if (!this.hasToStop) yield* this.#examine(state, objection);
+    for (const objection of state.hasGivenWay === true ? [] : state.lesser) if (!this.hasToStop) yield* this.#examine(state, objection);
   }
 
   *#attempt(state: UnitState, experiment: Experiment): Work<Outcome | null> {
-    if (this.hasToStop || state.isBehindLogin === true || (state.hasFinding && !mayShowAnotherCause(experiment))) return null;
+    if (this.hasToStop || state.hasGivenWay === true || (state.hasFinding && !mayShowAnotherCause(experiment))) return null;
     const needed = abilityNeededBy(experiment);
     if (needed !== null && !this.#runner.abilities.includes(needed)) {
       const limit = `${state.label} ${ABILITY_WORDS[needed]}, which this runner cannot arrange`;
@@ -320,21 +307,22 @@ export class UnitRunner {
       return null;
     }
     if (this.#runner.servesInTurn && overlapsOnOneInstance(experiment)) return null;
-    const { outcome, verdict } = yield* this.#examiner.judge(experiment, this.findings.listedGuessesFor(experiment));
+    const { outcome, verdict } = yield* this.#examiner.judge(experiment, this.findings.listedGuessesFor(experiment), true);
     this.#fixCheck?.record({ experiment, outcome });
     if (hasMissedAim(experiment, outcome)) this.#missedAims.add(JSON.stringify(experiment));
     if (this.#knowledge.outcomes.hasLostLogin(outcome)) this.#withoutLogin.add(state.label);
     for (const objection of verdict) {
-      if (isOfData(objection)) yield* this.#examine(state, objection);
+      if (state.defers?.(objection) === true) state.deferred.push(objection);
+      else if (isOfData(objection)) yield* this.#examine(state, objection);
       else if (!state.lesser.some((other) => isAlike(other, objection))) state.lesser.push(objection);
     }
     yield* this.#examineCrashes();
-    state.isBehindLogin = state.stopsAtLoginLock === true && outcome.loginLock === 'seen';
-    return this.hasToStop || state.isBehindLogin ? null : outcome;
+    state.hasGivenWay = state.givesWay?.(outcome) === true;
+    return this.hasToStop || state.hasGivenWay ? null : outcome;
   }
 
   *#examine(state: UnitState, objection: Objection): Work<void> {
-    if (state.postponed.length > 0 || !state.mayExamine()) return void state.postponed.push(objection);
+    if (state.postponed.length > 0 || state.mayExamine?.() === false) return void state.postponed.push(objection);
     const key = JSON.stringify([objection.trial.experiment, objection.excuse, nameOf(objection)]);
     const names = this.#examined.get(key) ?? (yield* this.findings.examine(objection));
     this.#examined.set(key, names);

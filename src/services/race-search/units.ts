@@ -8,7 +8,6 @@ import { retryCases } from './cases/retry-cases.ts';
 import { tripleCases, triplesOf } from './cases/triple-cases.ts';
 import { mayMixValues, rollbackPairsOf } from './cases/variable-cases.ts';
 import { labelOf } from './finding.ts';
-import { likelihoodOfPair } from './order/likely-races.ts';
 import { parseFindingName } from './order/named-finding.ts';
 import { redeliveryCases } from './redelivery/redelivery-cases.ts';
 import { shareData } from './reduction/commuting-pairs.ts';
@@ -84,11 +83,9 @@ function listRaceUnits(survey: Survey, { interruptions }: ComparisonOptions, nam
       searchesBlindly || blindGroups.some((group) => group.includes(a.operation) && group.includes(b.operation)),
     );
     if (unit === null) return [];
-    // Each recorded pair has its own starting state, so its likely race is not tried ahead of its other experiments.
-    const likelihood = a === b || starts.recorded === undefined ? Number.MAX_SAFE_INTEGER : likelihoodOfPair(a, b);
-    return { unit, likelihood, comesLast: starts.comesLast(a.operation) || starts.comesLast(b.operation) };
+    return { unit, comesLast: starts.comesLast(a.operation) || starts.comesLast(b.operation) };
   });
-  sharing.sort((a, b) => Number(a.comesLast) - Number(b.comesLast) || b.likelihood - a.likelihood);
+  sharing.sort((a, b) => Number(a.comesLast) - Number(b.comesLast));
   const interrupted = interruptions.length === 0 ? [] : profiles.filter(({ isReader }) => !isReader);
   const units = [
     ...sharing.map(({ unit }) => unit),

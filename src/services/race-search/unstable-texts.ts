@@ -21,9 +21,9 @@ function differingTexts({ extra, missing }: Difference): readonly string[] {
   });
 }
 
-/** Repeats the serial run of an objection to a text, and excludes the texts that vary. Returns whether there were any. */
-export function* learnUnstableTexts({ outcomes, effects }: Knowledge, objection: Objection): Work<boolean> {
-  if (objection.kind !== 'effects' || differingTexts(objection.difference).length === 0) return false;
+/** Repeats the serial run of an objection to a text, and excludes the texts that vary. */
+export function* learnUnstableTexts({ outcomes, effects }: Knowledge, objection: Objection): Work<void> {
+  if (objection.kind !== 'effects' || differingTexts(objection.difference).length === 0) return;
   const { experiment } = objection.order;
   const unstable: string[] = [];
   for (let run = 0; run < FURTHER_RUNS; run++) {
@@ -31,5 +31,4 @@ export function* learnUnstableTexts({ outcomes, effects }: Knowledge, objection:
     unstable.push(...differingTexts(effects.differenceOf({ experiment, outcome }, objection.order)));
   }
   for (const name of unstable) effects.exclusions.unstableTexts.add(name);
-  return unstable.length > 0;
 }

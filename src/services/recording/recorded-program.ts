@@ -60,6 +60,7 @@ export class RecordedProgram implements RecordedOperations {
         failureHint: describeHiddenValues(request, variables),
         isMinor:
           !isAction || isLogin || isLogout || (effects?.every(isOfSessionOrCache) === true && !hasOwnEffects && winners.length === 0),
+        places: effects?.flatMap(({ kind, place }) => (kind === 'cache' || ambientPlaces.includes(place) ? [] : place)),
         isPageView: !isAction,
         isRefusal: isRefused,
         mustChangeData: isAction && hasOwnEffects,

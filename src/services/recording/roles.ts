@@ -20,7 +20,7 @@ export interface Role {
   readonly isLogout: boolean;
 }
 
-const LOGIN = /\b(log|sign) ?in\b/;
+const LOGIN = /(\b(log|sign) ?|log)in\b/;
 const LOGOUT = /\b((log|sign) ?out|log ?off)\b|^(delete|destroy) (auth |user )?session$/;
 const ACCOUNTS = /(user|account|member|customer)s?$/i;
 const TOKEN_PARAMETER = /[?&]\w*(token|code|signature)=[^&]{6}/i;

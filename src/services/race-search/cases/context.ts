@@ -20,8 +20,6 @@ export interface CaseContext {
   readonly mayStall: boolean;
   /** As in `Survey`, and always for the pair that the user asks for. */
   readonly searchesBlindly: boolean;
-  /** The unit was brought forward for a likely race. It leaves its rarer orders for its own turn. */
-  readonly isEarly: boolean;
   /** Whether the pair of these operations has a finding. */
   hasFinding(first: string, second: string): boolean;
   /** No more experiments are needed, because the comparison ends at a finding. */

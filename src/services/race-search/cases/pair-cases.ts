@@ -7,14 +7,11 @@ import { meetOnlyOnce } from '../reduction/commuting-pairs.ts';
 import { HoldPoints } from '../reduction/hold-points.ts';
 import type { Profile } from '../survey/survey.ts';
 import { type CaseContext, isEarlyOccurrence, overlapAt, probesFor, solosOf } from './context.ts';
-import { findFit } from './recorded-cases.ts';
+import { inRecordedStates } from './recorded-cases.ts';
 import { rowOrderCases } from './row-order-cases.ts';
 import { groupIn, type Situation, situationsOf } from './situations.ts';
 import { canBeHeld, togetherCases } from './together-cases.ts';
 import { endsAsApart, mayMixValues } from './variable-cases.ts';
-
-const NEVER_OVERLAPPED =
-  'some requests never overlapped, because only the first instance accepts them, and that serves one at a time: give it more workers';
 
 const isOk = ({ outcome }: Trial): boolean => outcome.answers[0]?.ok === true;
 
@@ -91,7 +88,7 @@ export function* overlapCases(context: CaseContext, group: Experiment, mayShareM
   if (a.instance !== b.instance || context.instances === 1) yield* rowOrderCases(context, group, solos);
   // A hold switches between the calls only twice. More switches matter if each call can overtake the other, in several places.
   const hasFurtherOrders = inA * inB > 1 || mayShareMemory || context.survey.isExhaustive;
-  if ((hasFurtherOrders && !context.isEarly) || !solos.every(canBeHeld)) yield* togetherCases(context, group, solos, true);
+  if (hasFurtherOrders || !solos.every(canBeHeld)) yield* togetherCases(context, group, solos, true);
 }
 
 /** Whether the survey has seen that the operation keeps something in the memory of its process. */
@@ -107,28 +104,8 @@ export function* sharedVariableCases(context: CaseContext, first: Profile, secon
   if (context.searchesBlindly || !(yield* endsAsApart(context, beside, beside))) yield* overlapCases(context, beside, true);
 }
 
-/** A pair with a recorded operation is tried in its possible states, up to the first in which each request works alone. */
-export function* recordedPairCases(context: CaseContext, first: Profile, second: Profile): Work<void> {
-  const { starts } = context.survey;
-  const candidates = starts.candidatesOf(first.operation, second.operation);
-  let isCompared = false;
-  for (const start of candidates) {
-    starts.choose([first.operation, second.operation], start);
-    const fit = yield* findFit(context, first, second, start === candidates.at(-1) && first !== second);
-    if (fit === null) continue;
-    const isConfined = fit.instance === 0 && context.instances > 1;
-    if (isConfined) context.addPairLimit('one-instance');
-    yield* pairCases(isConfined ? { ...context, instances: 1 } : context, first, second);
-    if (isConfined && context.servesInTurn()) context.addGap(NEVER_OVERLAPPED);
-    if (fit.worksAlone || context.isOver()) return;
-    isCompared = true;
-  }
-  if (first === second)
-    context.addGap(
-      `${first.operation} replayed once, but not a second time from the same data: look for a value that expires or works only once, or skip it`,
-    );
-  else if (!isCompared) context.addPairLimit('no-state');
-}
+export const recordedPairCases = (context: CaseContext, first: Profile, second: Profile): Work<void> =>
+  inRecordedStates(context, first, second, (inState) => pairCases(inState, first, second));
 
 export function* pairCases(context: CaseContext, first: Profile, second: Profile): Work<void> {
   const { survey, instances } = context;
@@ -151,7 +128,7 @@ export function* pairCases(context: CaseContext, first: Profile, second: Profile
     if (instances > 1 && mayShareMemory && situation.isEssential && !context.isOver() && !context.servesInTurn())
       yield* overlapCases(context, groupIn(survey, situation, pair, 0, probes), true);
   }
-  if (!mayShareMemory && !context.isEarly && mayMixValues(survey, first, second)) yield* besideCases(context, pair, probes);
+  if (!mayShareMemory && mayMixValues(survey, first, second)) yield* besideCases(context, pair, probes);
 }
 
 /** Looks for a shared variable of two operations that also share data. */

@@ -10,6 +10,9 @@ import { serialRun } from '../serial-orders.ts';
 import type { Profile } from '../survey/survey.ts';
 import { type CaseContext, mergeActions, needsOf } from './context.ts';
 
+const NEVER_OVERLAPPED =
+  'some requests never overlapped, because only the first instance accepts them, and that serves one at a time: give it more workers';
+
 const keyOf = (operations: readonly string[]): string => labelOf([...new Set(operations)]);
 
 /** The state from which each operation starts alone, and each pair together. Without a recording there are none. */
@@ -84,7 +87,7 @@ export function whyHidden(effects: Effects, trial: Trial): string | null {
     : null;
 }
 
-export interface Fit {
+interface Fit {
   /** For the second call. It is the first instance if only that has the logins or files of the replay. */
   readonly instance: number;
   /** False: one request works only after the other, as a booking after a cancellation. */
@@ -92,15 +95,10 @@ export interface Fit {
 }
 
 /** How two operations work in the state that is chosen for them. Null: in no order. With `isRepeated`, the first has been sent before. */
-export function* findFit(
-  { survey, outcomes, instances }: CaseContext,
-  first: Profile,
-  second: Profile,
-  isRepeated: boolean,
-): Work<Fit | null> {
+function* findFit({ survey, outcomes, instances }: CaseContext, first: Profile, second: Profile, isRepeated: boolean): Work<Fit | null> {
   function* works(ids: readonly number[], instance: number, mustChangeData: boolean): Work<boolean> {
     const calls = [first, second].map(({ operation }, i) => survey.callOf({ operation, variant: 0 }, i + 1, i * instance));
-    const group = survey.experimentOf(mergeActions(survey, needsOf(first), needsOf(second)), calls);
+    const group = survey.withoutJobs(survey.experimentOf(mergeActions(survey, needsOf(first), needsOf(second)), calls));
     const experiment = serialRun(
       group,
       ids.map((id) => ({ id })),
@@ -116,4 +114,32 @@ export function* findFit(
   for (const instance of first === second ? [] : choices)
     if (yield* works(isFirstWorking ? [1, 2] : [2, 1], instance, false)) return { instance, worksAlone: false };
   return null;
+}
+
+/** A pair with a recorded operation is tried in its possible states, up to the first in which each request works alone. */
+export function* inRecordedStates(
+  context: CaseContext,
+  first: Profile,
+  second: Profile,
+  cases: (context: CaseContext) => Work<void>,
+): Work<void> {
+  const { starts } = context.survey;
+  const candidates = starts.candidatesOf(first.operation, second.operation);
+  let isCompared = false;
+  for (const start of candidates) {
+    starts.choose([first.operation, second.operation], start);
+    const fit = yield* findFit(context, first, second, start === candidates.at(-1) && first !== second);
+    if (fit === null) continue;
+    const isConfined = fit.instance === 0 && context.instances > 1;
+    if (isConfined) context.addPairLimit('one-instance');
+    yield* cases(isConfined ? { ...context, instances: 1 } : context);
+    if (isConfined && context.servesInTurn()) context.addGap(NEVER_OVERLAPPED);
+    if (fit.worksAlone || context.isOver()) return;
+    isCompared = true;
+  }
+  if (first === second)
+    context.addGap(
+      `${first.operation} replayed once, but not a second time from the same data: look for a value that expires or works only once, or skip it`,
+    );
+  else if (!isCompared) context.addPairLimit('no-state');
 }

@@ -53,7 +53,8 @@ export function groupIn(
   probes: readonly OperationCall[] = [],
 ): Experiment {
   const calls = pair.map(({ operation }, i) => survey.callOf({ operation, variant: variants[i] ?? 0 }, i + 1, i * instance));
-  return survey.experimentOf(before, calls, probes);
+  const group = survey.experimentOf(before, calls, probes);
+  return survey.hasPeriodicWork && !survey.areJobsInvolved(...pair) ? survey.withoutJobs(group) : group;
 }
 
 /** The first has only what the two operations need. */

@@ -1,9 +1,8 @@
 /** The experiments in which one operation is held while two others run, as when a value is changed and changed back. */
 
-import { conflicts, intersects, isDeletion, isInsert } from '../../dependencies/index.ts';
+import { conflicts, intersects, isDeletion, isInsert, isWriting } from '../../dependencies/index.ts';
 import type { Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
-import { unlockedReadsIn } from '../order/likely-races.ts';
 import { HoldPoints } from '../reduction/hold-points.ts';
 import type { Profile, Survey } from '../survey/survey.ts';
 import { type CaseContext, mergeActions, needsOf, overlapAt, probesFor, solosOf } from './context.ts';
@@ -14,6 +13,13 @@ export type Triple = readonly [held: Profile, second: Profile, third: Profile];
 const MOST_BLIND_OPERATIONS = 4;
 const MOST_TRIPLES_PER_OPERATION = 6;
 
+/** Whether the operation reads that data before it takes any lock, and then writes. The findAndModify of MongoDB is mostly no lock. */
+function readsBeforeWriting({ trace: { steps, uses } }: Profile, data: readonly string[]): boolean {
+  const read = uses.find((use) => !isWriting(use.access) && intersects([use.data], data));
+  if (read === undefined || steps.slice(0, read.index + 1).some(({ kind, peer }) => kind === 'lock' && peer !== 'mongodb')) return false;
+  return uses.some(({ index, hasEffect }) => hasEffect && index > read.index);
+}
+
 /** Two calls can hide from `held` what one cannot: they change the rows that it has read without a lock, and may change them back. */
 function likelyTriples(held: Profile, rivals: readonly Profile[]): readonly Triple[] {
   const changedBy = ({ paths }: Profile): readonly string[] =>
@@ -23,7 +29,7 @@ function likelyTriples(held: Profile, rivals: readonly Profile[]): readonly Trip
     const createsAgain = second.needs.includes(third.operation) && second.paths.flat().some(isDeletion);
     const [ofSecond, ofThird] = [changedBy(second), createsAgain ? third.data.writes : changedBy(third)];
     const shared = ofSecond.filter((table) => intersects([table], ofThird));
-    return second !== third && !isDisabled && unlockedReadsIn(held.paths[0] ?? [], shared).length > 0;
+    return second !== third && !isDisabled && readsBeforeWriting(held, shared);
   };
   const triples: Triple[] = [];
   for (const second of rivals)
@@ -40,7 +46,7 @@ export function triplesOf(survey: Survey, named: readonly string[]): readonly Tr
     const rivals = writers.filter(({ data }) => conflicts(data, held.data));
     if (survey.isExhaustive || named.length > 0 || (survey.searchesBlindly && profiles.length <= MOST_BLIND_OPERATIONS))
       return rivals.flatMap((second) => rivals.map((third): Triple => [held, second, third]));
-    const contending = rivals.filter(({ data }) => unlockedReadsIn(held.paths[0] ?? [], data.writes).length > 0);
+    const contending = rivals.filter(({ data }) => readsBeforeWriting(held, data.writes));
     return likelyTriples(
       held,
       survey

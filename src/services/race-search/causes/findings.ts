@@ -2,7 +2,7 @@
 
 import type { Experiment, Work } from '../../experiments/index.ts';
 import { solosOf } from '../cases/context.ts';
-import type { Examiner } from '../examiner.ts';
+import { type Confirmation, type Examiner, verdictOf } from '../examiner.ts';
 import type { ExcuseId } from '../excuses/table.ts';
 import { type ComparisonFinding, nameOf, type ReviewItem } from '../finding.ts';
 import type { Objection } from '../judge.ts';
@@ -13,6 +13,7 @@ import type { ComparisonOptions } from '../result.ts';
 import type { Survey } from '../survey/survey.ts';
 import { Causes } from './causes.ts';
 import { type Conflict, conflictsOf } from './conflicts.ts';
+import { judgeWithJobs, mayLackJobs } from './jobs.ts';
 import { Review } from './review.ts';
 
 const NOT_WAITED = 'It is not known whether the service mends this minutes later: the login of `prepare` had expired by then.';
@@ -83,10 +84,23 @@ export class Findings {
     this.#handOver();
   }
 
-  /** Returns the names under which the objection belongs to findings. */
-  *examine(suspicion: Objection): Work<readonly string[]> {
-    const known = yield* this.#join(suspicion);
+  /** Returns the names under which the objection belongs to findings. Only a new cause costs further experiments. */
+  *examine(screened: Objection): Work<readonly string[]> {
+    const known = yield* this.#join(screened);
     if (known !== null) return known;
+    const verdict = yield* verdictOf(this.#survey.knowledge, screened.trial, false, this.listedGuessesFor(screened.trial.experiment));
+    const suspicion = verdict.find(({ excuse }) => excuse === screened.excuse) ?? verdict[0];
+    if (suspicion === undefined) return [];
+    if (!mayLackJobs(this.#survey, suspicion.trial.experiment)) return yield* this.#confirmUnlessMended(suspicion);
+    const repeated = yield* this.#examiner.repeat(suspicion);
+    const left = repeated === null ? [] : yield* judgeWithJobs(this.#survey, this.#examiner, suspicion);
+    if (left === null) return yield* this.#confirm(suspicion, [], repeated as Confirmation);
+    const names: string[] = [];
+    for (const objection of left) names.push(...((yield* this.#join(objection)) ?? (yield* this.#confirmUnlessMended(objection))));
+    return names;
+  }
+
+  *#confirmUnlessMended(suspicion: Objection): Work<readonly string[]> {
     const left = yield* this.#examiner.awaitMending(suspicion, this.#survey.hasPeriodicWork);
     const names: string[] = [];
     for (const objection of left ?? [suspicion]) {
@@ -112,8 +126,8 @@ export class Findings {
     return conflicts.map((conflict) => nameOf(conflict.objection));
   }
 
-  *#confirm(suspicion: Objection, notes: readonly string[]): Work<readonly string[]> {
-    const confirmation = yield* this.#examiner.confirm(suspicion);
+  *#confirm(suspicion: Objection, notes: readonly string[], repeated?: Confirmation): Work<readonly string[]> {
+    const confirmation = yield* this.#examiner.confirm(suspicion, repeated);
     if (confirmation === null) return [];
     const { objection } = confirmation;
     if (objection.excuse !== undefined) this.#review.add(confirmation, objection.excuse);

@@ -1,43 +1,45 @@
 /**
  * The order of a comparison's work, as the tasks of an agenda.
  *
- * 1. Each operation runs, and is overlapped with itself at once if its statements show a likely race.
- * 2. The likely races between two operations follow.
- * 3. The survey learns the rest: limits, at which the likely races are tried again, and further starting states.
+ * 1. Each operation is traced. The first round tries the likely candidates of all pairs, a few of each pair at a time.
+ * 2. The second round tries the other candidates, limits and logins. A quick comparison ends here.
+ * 3. The survey learns the rest: background work, the other limits, and further starting states.
  * 4. Each unit gets all its experiments. Those that have run before are not run again.
- *
- * A likely race that the judge objects to only brings its unit forward. Findings are thus named as in the order of the units.
  */
 
 import { intersects, joinUses } from '../../dependencies/index.ts';
-import type { RecordedOperation, Work } from '../../experiments/index.ts';
-import { likelyCases } from '../cases/likely-cases.ts';
-import { isOfData } from '../examiner.ts';
+import type { Outcome, RecordedOperation, Work } from '../../experiments/index.ts';
+import type { Pair } from '../cases/candidate-cases.ts';
 import { labelOf } from '../finding.ts';
 import type { ComparedProgram, ComparisonOptions } from '../result.ts';
 import { findFurtherStates, findUnrelatedStates } from '../survey/further-states.ts';
 import { findLimits } from '../survey/limits.ts';
 import { findUsesOfMemory } from '../survey/memory.ts';
 import { searchNeeds } from '../survey/needs.ts';
-import { prepareForOverlaps } from '../survey/profiling.ts';
+import { prepareForOverlaps, watchOperation } from '../survey/profiling.ts';
 import { keepRecordedOrder, surveyRecorded, unlessStartIsLost } from '../survey/recorded.ts';
 import type { Profile, Survey } from '../survey/survey.ts';
 import type { UnitRunner } from '../unit-runner.ts';
-import { comparesRaces, listUnits, operationsNamedBy, pairUnit, type Unit, type Units } from '../units.ts';
+import { comparesRaces, listUnits, operationsNamedBy, type Unit, type Units } from '../units.ts';
 import { Agenda, type Task } from './agenda.ts';
-import { LIKELIHOOD, type LikelyRace, LikelyRaces } from './likely-races.ts';
+import { parseFindingName } from './named-finding.ts';
+import { QuickRounds } from './quick-rounds.ts';
+import type { Visit } from './round.ts';
 
 const STAGE = {
   start: 0,
   handWritten: 1,
   recorded: 2,
   afterRecording: 3,
-  likelyPairs: 4,
-  likelyLimits: 5,
-  limits: 6,
-  states: 7,
-  units: 8,
-  behindLogin: 9,
+  firstRound: 4,
+  suspicions: 5,
+  pageViews: 6,
+  secondRound: 7,
+  afterRounds: 8,
+  limits: 9,
+  states: 10,
+  units: 11,
+  longUnits: 12,
 };
 
 /** `survey` overlaps nothing, and `likely` leaves the units to the caller. */
@@ -46,15 +48,25 @@ export type Extent = 'survey' | 'likely' | 'all';
 /** If an operation of `--only` fails alone, this many of the operations defined before it are tried first as prerequisites. */
 const NEAREST_NEEDS = 3;
 
+/** In real time, a unit with more cases is finished after the other units. */
+const MOST_CASES_IN_A_ROW = 40;
+
+function pairsOf({ profiles }: Survey): readonly Pair[] {
+  const names = [...profiles.keys()];
+  // Neighbours in a recording or definition are the likeliest to work on the same rows.
+  return names.flatMap((_, distance) => names.slice(distance).map((later, i): Pair => [names[i] as string, later]));
+}
+
 export class SearchOrder {
   /** Of the operations that are known so far. */
   listed: Units = { units: [], skippedPairs: 0 };
   isSurveyed = false;
+  hasEndedRounds = false;
+  readonly isQuick: boolean;
+  readonly rounds: QuickRounds;
   /** The number of recorded operations that `only` does not need. */
   needless = 0;
   readonly #agenda = new Agenda();
-  readonly #likelyRaces = new LikelyRaces();
-  readonly #lessLikely: LikelyRace[] = [];
   readonly #survey: Survey;
   readonly #runner: UnitRunner;
   readonly #program: ComparedProgram;
@@ -72,13 +84,26 @@ export class SearchOrder {
     this.#request = request;
     this.#extent = extent;
     this.#named = operationsNamedBy(request.only, program);
+    this.isQuick = request.quick === true && request.only === undefined && extent !== 'survey';
+    const askedFor = parseFindingName(request.only, program);
+    const isWanted = (pair: Pair): boolean =>
+      extent !== 'survey' &&
+      comparesRaces(program) &&
+      (askedFor === null || (survey.starts.recorded !== undefined && labelOf(pair) === labelOf(askedFor.operations)));
+    this.rounds = new QuickRounds(survey, runner, isWanted);
     this.#add(STAGE.start, () => this.#start());
     this.#open(STAGE.handWritten, () => this.#addSteps(STAGE.handWritten, searchNeeds(survey, survey.handWritten)));
     this.#open(STAGE.recorded, () => this.#addRecorded());
     this.#open(STAGE.afterRecording, () => this.#addAfterRecording());
-    this.#open(STAGE.likelyPairs, () => this.#addLikelyPairs());
-    this.#add(STAGE.states, () => this.#addStates(), true);
-    this.#open(STAGE.units, () => this.#addUnits());
+    this.#open(STAGE.firstRound, () => this.#addFirstRound(STAGE.firstRound, pairsOf(survey)));
+    this.#open(STAGE.suspicions, () =>
+      this.#addSecondRound(
+        STAGE.suspicions,
+        pairsOf(survey).filter((pair) => this.rounds.suspects(pair)),
+      ),
+    );
+    this.#open(STAGE.secondRound, () => this.#addSecondRound(STAGE.secondRound, pairsOf(survey)));
+    this.#add(STAGE.afterRounds, () => this.#endRounds(), true);
   }
 
   get isFinished(): boolean {
@@ -132,13 +157,8 @@ export class SearchOrder {
     return this.#named.length > 0 && this.#named.every((name) => this.#survey.profiles.has(name));
   }
 
-  #propose(held: Profile, other: Profile): LikelyRace | null {
-    const isWanted = this.#extent !== 'survey' && this.#named.length === 0 && comparesRaces(this.#program);
-    return isWanted ? this.#likelyRaces.propose(held, other) : null;
-  }
-
   *#start(): Work<void> {
-    yield* this.#survey.learnRoutine();
+    yield* this.#survey.learnRoutine(this.#survey.starts.recorded?.isForwardOnly);
     if (this.#named.length > 0 && this.#extent !== 'survey' && this.#survey.starts.recorded === undefined) yield* this.#tryNamedAlone();
   }
 
@@ -154,6 +174,7 @@ export class SearchOrder {
       for (const step of searchNeeds(survey, near, true)) if (!this.#knowsNamed) yield* step;
     }
     for (const learn of this.#knowsNamed ? [prepareForOverlaps, findLimits] : []) {
+      for (const name of this.#named) yield* watchOperation(survey, name, 'long');
       for (const name of this.#named) yield* learn(survey, name);
       for (const unit of this.#list()) if (unit.isNamed === true) yield* this.#runner.compareEarly(unit);
       if (this.#runner.hasToStop) return;
@@ -169,71 +190,78 @@ export class SearchOrder {
 
   *#takeStep(stage: number, step: Work<Profile | null>, steps: Iterator<Work<Profile | null>, void>): Work<void> {
     const profile = yield* step;
-    const race = profile && this.#propose(profile, profile);
-    if (race !== null && race.likelihood < LIKELIHOOD.sameData) this.#lessLikely.push(race);
-    else if (race !== null) this.#addFor(race.held, stage, (task) => this.#tryLikely(task, race));
-    if (profile !== null && this.#named.length === 0)
-      this.#addFor(profile.operation, race === null ? STAGE.limits : STAGE.likelyLimits, (task) =>
-        this.#tryLimits(task, profile.operation, race),
-      );
+    if (profile !== null) this.#addFirstRound(stage, [[profile.operation, profile.operation]]);
     this.#addSteps(stage, steps);
   }
 
-  *#tryLimits(task: Task, operation: string, race: LikelyRace | null): Work<void> {
-    yield* findLimits(this.#survey, operation);
-    if (race !== null) yield* this.#tryLikely(task, race, true);
+  #addFirstRound(stage: number, pairs: readonly Pair[]): void {
+    for (const visit of this.rounds.planFirst(pairs)) this.#addFor(visit.pair[0], stage, (task) => this.#takeTurn(task, visit, 0));
   }
 
-  *#tryLikely(task: Task, race: LikelyRace, inAllStates = false): Work<void> {
-    const survey = this.#survey;
-    const operations = [...new Set([race.held, race.other])];
-    for (const operation of operations) yield* prepareForOverlaps(survey, operation);
-    const objections = yield* this.#runner.screen((context) => likelyCases(context, race, inAllStates));
-    if (objections.length === 0) return;
-    const work = (): Work<void> => this.#bringForward(operations, operations.length === 1 && objections.some(isOfData));
-    // A missing key is harmless if it is a cache, which only the operations that read it show.
-    const lacksKey = objections.some((each) => 'difference' in each && each.difference.missing.some(({ fact }) => fact.store === 'redis'));
-    if (lacksKey && task.stage === STAGE.handWritten) this.#add(STAGE.afterRecording, work, true, task.place);
-    else if (this.#mayExamine(task)) yield* work();
-    else this.#add(task.stage, work, true, task.place);
+  *#takeTurn(task: Task, visit: Visit, turn: number): Work<void> {
+    const result = yield* this.rounds.takeTurn(visit, turn, () => this.#mayExamine(task));
+    // Each pair has its next turn when all have had this one.
+    const nextStage = STAGE.suspicions - 1 / (turn + 2);
+    if (result === 'postponed') this.#add(task.stage, (again) => this.#takeTurn(again, visit, turn), true, task.place);
+    else if (result === 'unfinished') this.#add(nextStage, (next) => this.#takeTurn(next, visit, turn + 1), false, task.place);
   }
 
-  /** A wrong answer may be due to wrong data at a limit, and a race of two operations to the race of one with itself. Those name the cause. */
-  *#bringForward(operations: readonly string[], namesItsCause: boolean): Work<void> {
+  #addSecondRound(stage: number, pairs: readonly Pair[]): void {
+    for (const visit of this.rounds.planSecond(pairs)) this.#addFor(visit.pair[0], stage, (task) => this.#revisit(task, visit));
+  }
+
+  *#revisit(task: Task, visit: Visit): Work<void> {
+    const result = yield* this.rounds.revisit(visit, () => this.#mayExamine(task));
+    if (result === 'postponed') this.#add(task.stage, (again) => this.#revisit(again, visit), true, task.place);
+  }
+
+  *#endRounds(): Work<void> {
     const survey = this.#survey;
-    for (const operation of namesItsCause ? [] : operations) yield* findLimits(survey, operation);
-    const [first, second] = survey.profilesOf(operations) as readonly [Profile, Profile?];
-    const units = [pairUnit(survey, first, first), ...(second ? [pairUnit(survey, second, second), pairUnit(survey, first, second)] : [])];
-    for (const unit of units) if (unit !== null) yield* this.#runner.compareEarly(unit);
+    this.hasEndedRounds = true;
+    this.isSurveyed = this.isQuick;
+    if (this.isQuick) return;
+    this.#list();
+    const isForwardOnly = survey.starts.recorded?.isForwardOnly === true;
+    if (survey.tellsTimersApart && survey.hasPeriodicWork && !isForwardOnly) yield* survey.learnRoutine(true);
+    for (const { operation, watch } of isForwardOnly ? [] : survey.profiles.values())
+      if (watch !== 'long') this.#add(STAGE.afterRounds, () => watchOperation(survey, operation, 'long'));
+    this.#open(STAGE.limits, () => this.#addLimits());
+    this.#add(STAGE.states, () => this.#addStates(), true);
+    this.#open(STAGE.units, () => this.#addUnits());
   }
 
   #addRecorded(): void {
-    const { operations = [] } = this.#survey.starts.recorded ?? {};
+    const { operations = [], isForwardOnly } = this.#survey.starts.recorded ?? {};
     // A replay waits for the jobs of a request only as long as its survey has shown them to take.
     const needed = operations.filter(({ name }) => this.#named.length === 0 || this.#named.includes(name) || this.#survey.hasPeriodicWork);
     this.needless = operations.length - needed.length;
     for (const operation of needed.toSorted((a, b) => Number(a.isPageView === true) - Number(b.isPageView === true))) {
       const work = (task: Task): Work<void> => unlessStartIsLost(this.#survey, operation, this.#visitRecorded(task, operation));
-      this.#add(STAGE.recorded, work, operation.winners !== undefined);
+      this.#add(
+        operation.isPageView && !isForwardOnly ? STAGE.pageViews : STAGE.recorded,
+        work,
+        operation.winners !== undefined || operation.isPageView,
+      );
     }
   }
 
-  /** A starting state is slow to reach. The first visit is for the likely race, and the second for the rest. */
+  /** Where a starting state is slow to reach, the experiments that begin there follow at once. */
   *#visitRecorded(task: Task, operation: RecordedOperation): Work<void> {
-    const survey = this.#survey;
-    const profile = yield* surveyRecorded(survey, operation);
-    if (profile === null) return;
-    const race = survey.starts.comesLast(operation.name) ? null : this.#propose(profile, profile);
-    if (race !== null) yield* this.#tryLikely(task, race);
-    const finish = (visit: Task): Work<void> => unlessStartIsLost(survey, operation, this.#finishRecorded(visit, operation.name));
-    if (survey.starts.recorded?.isForwardOnly || operation.isPageView || this.#named.length > 0) yield* finish(task);
-    else this.#add(STAGE.limits, finish, false, task.place);
+    const [survey, { name }] = [this.#survey, operation];
+    if ((yield* surveyRecorded(survey, operation)) === null) return;
+    if (operation.isPageView) keepRecordedOrder(survey);
+    if (survey.starts.recorded?.isForwardOnly) {
+      yield* this.rounds.tryAtOnce(pairsOf(survey).filter((pair) => pair.includes(name)));
+      if (!this.isQuick) yield* this.#finishRecorded(task, name);
+    } else if (survey.knowledge.isRealTime !== true)
+      for (const visit of this.rounds.planFirst([[name, name]])) yield* this.#takeTurn(task, visit, 0);
   }
 
   /** Compares the units that start from the state before this operation. */
   *#finishRecorded(task: Task, operation: string): Work<void> {
     const { starts } = this.#survey;
     if (this.#runner.hasToStop || (this.#named.length > 0 && !this.#named.includes(operation))) return;
+    yield* watchOperation(this.#survey, operation, 'long');
     yield* findLimits(this.#survey, operation);
     if (this.#extent === 'survey' || starts.comesLast(operation) || (this.#named.length > 0 && !this.#knowsNamed)) return;
     const isDue = ({ label }: Unit): boolean =>
@@ -252,19 +280,17 @@ export class SearchOrder {
     this.#addSteps(STAGE.afterRecording, searchNeeds(this.#survey, [...failures.keys()]));
   }
 
-  #addLikelyPairs(): void {
+  #addLimits(): void {
     const survey = this.#survey;
+    const { operations = [], isForwardOnly } = survey.starts.recorded ?? {};
+    for (const { name } of isForwardOnly ? [] : operations)
+      if (survey.profiles.has(name)) this.#add(STAGE.limits, (task) => this.#finishRecorded(task, name));
     const profiles = survey.profilesOf(survey.handWritten);
-    const between = profiles.flatMap((a, i) => profiles.slice(i + 1).flatMap((b) => [this.#propose(a, b), this.#propose(b, a)]));
-    const races = [...this.#lessLikely, ...between.filter((race) => race !== null)].sort((a, b) => b.likelihood - a.likelihood);
-    for (const race of races) this.#addFor(race.held, STAGE.likelyPairs, (task) => this.#tryLikely(task, race));
-    this.#list();
-    if (this.#named.length === 0) return;
     const { writes } = joinUses(survey.profilesOf(this.#named).map(({ data }) => data));
     const mayBeProbe = ({ isReader, data, operation }: Profile): boolean =>
       isReader && (intersects(data.reads, writes) || survey.knowledge.outcomes.statefulOperations.has(operation));
     for (const { operation } of profiles.filter((each) => this.#isWanted(each) || mayBeProbe(each)))
-      this.#add(STAGE.limits, () => findLimits(survey, operation));
+      this.#addFor(operation, STAGE.limits, () => findLimits(survey, operation));
   }
 
   /** A request is delivered again after other operations too. */
@@ -294,9 +320,11 @@ export class SearchOrder {
    * A unit whose calls wait for the lock of their common login is finished last, because they can race only outside that lock.
    */
   *#compare(task: Task, unit: Unit): Work<void> {
-    const mayComeLast = this.#extent === 'all' && task.stage < STAGE.behindLogin && this.#survey.starts.recorded?.isForwardOnly !== true;
-    const { postponed, isBehindLogin } = yield* this.#runner.compare(unit, () => this.#mayExamine(task), mayComeLast);
-    if (isBehindLogin === true) this.#add(STAGE.behindLogin, (again) => this.#compare(again, unit));
+    const mayComeLast = this.#extent === 'all' && task.stage < STAGE.longUnits && this.#survey.starts.recorded?.isForwardOnly !== true;
+    let casesLeft = this.#survey.knowledge.isRealTime === true && unit.isNamed !== true ? MOST_CASES_IN_A_ROW : Number.POSITIVE_INFINITY;
+    const givesWay = ({ loginLock }: Outcome): boolean => mayComeLast && (loginLock === 'seen' || --casesLeft < 0);
+    const { postponed, hasGivenWay } = yield* this.#runner.compare(unit, { mayExamine: () => this.#mayExamine(task), givesWay });
+    if (hasGivenWay === true) this.#add(STAGE.longUnits, (again) => this.#compare(again, unit));
     else if (postponed.length > 0) this.#add(task.stage, (again) => this.#compare(again, unit), true, task.place);
   }
 }

@@ -333,7 +333,6 @@ export class RemedyTrial {
       hasSeveralInstances: runner.hasSeveralInstances,
       mayStall: false,
       searchesBlindly: false,
-      isEarly: false,
       hasFinding: () => false,
       isOver,
       addGap: ignore,

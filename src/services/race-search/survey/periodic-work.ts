@@ -12,6 +12,25 @@ interface Poll extends DataUse {
 export class PeriodicWork {
   readonly #signatures = new Set<string>();
   readonly #polls: Poll[] = [];
+  readonly #data = new Set<string>();
+  /** In how many experiments each other background step has come. */
+  readonly #lateCounts = new Map<string, number>();
+
+  /** A rare timer may come once on each of two instances. */
+  get hasSeenLateWork(): boolean {
+    return [...this.#lateCounts.values()].some((count) => count > (this.exists ? 2 : 0));
+  }
+
+  /** Takes the steps of an experiment with operations. */
+  observe(steps: readonly ServiceStep[]): void {
+    for (const late of new Set(steps.flatMap(({ isBackground, signature }) => (isBackground && !this.has(signature) ? signature : []))))
+      this.#lateCounts.set(late, (this.#lateCounts.get(late) ?? 0) + 1);
+  }
+
+  /** Whether any periodic work reads or writes that data. */
+  uses(data: readonly string[]): boolean {
+    return intersects([...this.#data], data);
+  }
 
   get exists(): boolean {
     return this.#signatures.size > 0;
@@ -25,6 +44,7 @@ export class PeriodicWork {
   learn(idleSteps: readonly ServiceStep[]): boolean {
     const known = this.#signatures.size;
     for (const { signature } of idleSteps) this.#signatures.add(signature);
+    for (const name of idleSteps.flatMap(({ reads, usesNoTable }) => (usesNoTable ? [] : reads))) this.#data.add(name);
     for (const steps of groupBy(idleSteps, ({ node, signature }) => `${node} ${signature}`).values()) {
       const periodMs = Math.max(...steps.map(({ atUs }, i) => (atUs - (steps[i - 1]?.atUs ?? 0)) / 1000));
       if (steps.length > 1 && periodMs <= LONGEST_POLL_MS * 1.1) this.#polls.push({ ...joinUses(steps), periodMs: Math.ceil(periodMs) });

@@ -1,13 +1,15 @@
 /** Learns what has to be known of an operation before it is overlapped: its data, its background work and its noise. */
+
 import { MOST_CHANGES } from '../../database-changes/index.ts';
-import { intersects, joinUses, MEMORY } from '../../dependencies/index.ts';
-import type { ServiceStep, Work } from '../../experiments/index.ts';
+import { joinUses, MEMORY } from '../../dependencies/index.ts';
+import type { Experiment, Work } from '../../experiments/index.ts';
 import { needsOf } from '../cases/context.ts';
 import { whyHidden } from '../cases/recorded-cases.ts';
 import { isEmpty } from '../effects/difference.ts';
 import { isReader, type Trial } from '../effects/effects.ts';
 import { Excuses } from '../excuses/table.ts';
 import { serialRun } from '../serial-orders.ts';
+import { measureBackground, neededWatchOf } from './background-work.ts';
 import { examineMemory } from './memory.ts';
 import { type Profile, type Survey, succeeded } from './survey.ts';
 
@@ -19,47 +21,51 @@ function identityIn(request: string): string {
   return headers.filter((header) => !NEUTRAL_HEADER.test(header)).join('\n');
 }
 
-/** Null if none of the steps is background work. */
-function settleMsOf({ timing, leastSettleMs }: Survey, steps: readonly ServiceStep[], pollMs: number): number | null {
-  const lastUs = Math.max(0, ...steps.flatMap(({ isBackground, atUs }) => (isBackground ? atUs : [])));
-  const backgroundMs = Math.max(leastSettleMs, Math.ceil((2 * lastUs) / 1000) + pollMs + 4 * timing.quietMs);
-  return lastUs === 0 ? null : Math.min(backgroundMs, Math.max(timing.longWaitMs, leastSettleMs));
+function watchOf({ timing, shortWaitMs }: Survey, { experiment }: Trial, watch: Profile['watch']): Experiment {
+  if (watch !== 'long') return { ...experiment, settleMs: watch === 'short' ? shortWaitMs : timing.quietMs };
+  return { ...experiment, calls: experiment.calls.map(({ holdsPollers, ...call }) => call), settleMs: timing.longWaitMs };
 }
 
-/** How long the operation's background work takes. In a recorded product, what a twin lacks was the work of a rare timer. */
-function* measureBackground(survey: Survey, long: Trial): Work<number> {
-  const [steps, { quietMs }] = [survey.stepsOf(long.outcome), survey.timing];
-  const pollMs = survey.routine.pollMs(survey.tellsTimersApart ? survey.useOf(long.outcome).writes : undefined);
-  const settleMs = settleMsOf(survey, steps, pollMs);
-  if (settleMs === null || !survey.tellsTimersApart || !survey.hasPeriodicWork) return settleMs ?? quietMs;
-  const twin = yield* survey.run({ ...long.experiment, settleMs, isTwin: true });
-  survey.knowledge.effects.learnNoise(long, twin);
-  const [{ writes }, again] = [survey.useOf(twin.outcome), new Set(twin.outcome.steps.map(({ signature }) => signature))];
-  const isOwn = (step: ServiceStep): boolean => survey.isPoll(step) || again.has(step.signature) || intersects(step.writes, writes);
-  return settleMsOf(survey, steps.filter(isOwn), pollMs) ?? quietMs;
-}
-
-/** Runs the operation again, and waits long. If it ends as the first run did, it also shows that no memory of the process matters. */
-function* runWithLongWait(survey: Survey, operation: string, found: Trial): Work<Trial> {
+/** Runs the operation again. If it ends as the first run did, it also shows that no memory of the process matters. */
+function* runAgain(survey: Survey, operation: string, found: Trial, experiment: Experiment): Work<Trial> {
   const { effects, outcomes } = survey.knowledge;
-  const experiment = { ...found.experiment, settleMs: survey.timing.longWaitMs };
   const hasSteps = survey.stepsOf(found.outcome).length > 0;
-  const long = yield* survey.run(experiment);
-  const isSame = !effects.differBeyondChance(found, long);
+  const again = yield* survey.run(experiment);
+  const isSame = !effects.differBeyondChance(found, again);
   if (!hasSteps) outcomes.statefulOperations.add(operation);
-  if (isSame) return long;
+  if (isSame) return again;
   if (hasSteps) yield* examineMemory(survey, operation, found);
   return yield* survey.run(experiment);
 }
 
 /** `found` is the first run in which the operation has worked. */
 export function* addProfile(survey: Survey, found: Trial): Work<Profile> {
-  const { starts } = survey;
-  const { effects, outcomes, isRealTime } = survey.knowledge;
+  const { outcomes, isRealTime } = survey.knowledge;
   const operation = found.experiment.calls[0]?.operation as string;
-  const long = yield* runWithLongWait(survey, operation, found);
+  const watch = neededWatchOf(survey, found);
+  const again = yield* runAgain(survey, operation, found, watchOf(survey, found, watch));
   // A first request may load settings, and in real time it is slow. It then cannot stand for the later ones.
-  if (isRealTime === true || survey.shapeOf(found) !== survey.shapeOf(long)) outcomes.forget(found.experiment);
+  if (watch !== 'none' && (isRealTime === true || survey.shapeOf(found) !== survey.shapeOf(again))) outcomes.forget(found.experiment);
+  yield* setProfile(survey, found, again, watch);
+  return survey.profileOf(operation);
+}
+
+/** Watches the operation unless it was watched as long before. By default, as long as the signs of background work ask for. */
+export function* watchOperation(survey: Survey, operation: string, wanted?: Profile['watch']): Work<void> {
+  const { found, watch: earlier } = survey.profileOf(operation);
+  const watch = earlier === 'long' ? earlier : (wanted ?? neededWatchOf(survey, found));
+  if (watch === earlier || watch === 'none') return;
+  const watched = yield* survey.run(watchOf(survey, found, watch));
+  if (survey.stepsOf(watched.outcome).some(({ isBackground }) => isBackground)) yield* setProfile(survey, found, watched, watch);
+  else survey.update(operation, { watch });
+}
+
+function* setProfile(survey: Survey, found: Trial, long: Trial, watch: Profile['watch']): Work<void> {
+  const { starts } = survey;
+  const { effects, outcomes } = survey.knowledge;
+  const operation = found.experiment.calls[0]?.operation as string;
+  if (watch !== 'long' && neededWatchOf(survey, long) === 'long')
+    return yield* setProfile(survey, found, yield* survey.run(watchOf(survey, found, 'long')), 'long');
   const hidden = starts.isRecorded(operation) && !starts.comesLast(operation) ? whyHidden(effects, long) : null;
   if (hidden !== null) outcomes.replayFailures.set(operation, `${operation} could not be compared: ${hidden}`);
   const isOnlyReading = isReader(effects, long);
@@ -75,7 +81,10 @@ export function* addProfile(survey: Survey, found: Trial): Work<Profile> {
     data: joinUses([...uses, { reads: inMemory, writes: isOnlyReading ? [] : inMemory }]),
     paths,
     identity: identityIn(found.outcome.answers[0]?.requests[0] ?? ''),
-    settleMs: yield* measureBackground(survey, long),
+    found,
+    trace: survey.traceOf(long),
+    watch,
+    ...(watch === 'long' ? yield* measureBackground(survey, long) : { settleMs: survey.timing.quietMs, hasLateWrites: false }),
     hasChoices: found.outcome.answers.some((answer) => answer.hasChoices),
     isReader: isOnlyReading,
     isCached: false,
@@ -84,7 +93,6 @@ export function* addProfile(survey: Survey, found: Trial): Work<Profile> {
     choices: [],
   };
   survey.profiles.set(operation, profile);
-  return profile;
 }
 
 /** Runs two calls one after the other, as the judge will. Returns whether they leave more behind than one call. */
@@ -106,11 +114,20 @@ function* runTwice(survey: Survey, profile: Profile, solo: Trial): Work<boolean>
   return ![solo, other].every((each) => succeeded(each) && hasEffect(each)) || ![solo, other].some(leavesTheSame);
 }
 
+/** Runs the operation's twin once. */
+export function* learnNoiseOf(survey: Survey, operation: string): Work<void> {
+  const { needs, hasTwin } = survey.profileOf(operation);
+  if (hasTwin) return;
+  const solo = yield* survey.runUnlessKnown(survey.soloAfter(needs, operation));
+  survey.knowledge.effects.learnNoise(solo, yield* survey.run({ ...solo.experiment, isTwin: true }));
+  survey.update(operation, { hasTwin: true });
+}
+
 export function* prepareForOverlaps(survey: Survey, operation: string): Work<void> {
   const profile = survey.profileOf(operation);
   if (profile.accumulates !== undefined) return;
+  yield* learnNoiseOf(survey, operation);
   const solo = yield* survey.runUnlessKnown(survey.soloAfter(profile.needs, operation));
-  survey.knowledge.effects.learnNoise(solo, yield* survey.run({ ...solo.experiment, isTwin: true }));
   const isPure = profile.isReader && profile.data.writes.length === 0;
   survey.update(operation, { accumulates: !isPure && (yield* runTwice(survey, profile, solo)) });
 }

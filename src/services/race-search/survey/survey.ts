@@ -1,6 +1,6 @@
 /** What is known of the operations and of the services' periodic work. The other files of this folder find it out. */
 
-import { type DataUse, hiddenWrites, joinUses } from '../../dependencies/index.ts';
+import { conflicts, type DataUse, hiddenWrites, joinUses, type Trace, traceOf } from '../../dependencies/index.ts';
 import {
   type Experiment,
   LostStart,
@@ -33,7 +33,14 @@ export interface Profile {
   readonly data: DataUse;
   /** The steps that it has taken alone: after its needs, and then in other states. */
   readonly paths: readonly (readonly ServiceStep[])[];
+  /** The first run in which it has worked. */
+  readonly found: Trial;
+  readonly trace: Trace;
+  /** How long it was watched for background work. Until the watch is `long`, its experiments hold the pollers. */
+  readonly watch: 'none' | 'short' | 'long';
   readonly settleMs: number;
+  /** It writes after its answer, even if the pollers are held. */
+  readonly hasLateWrites: boolean;
   readonly hasChoices: boolean;
   /** The headers of its first request that may say who is asking. */
   readonly identity: string;
@@ -48,6 +55,8 @@ export interface Profile {
   readonly hasEffect: boolean;
   /** It changes many rows. A run of all such operations could exceed the limit of one experiment. */
   readonly isBulky: boolean;
+  /** Present once its noise is known. */
+  readonly hasTwin?: true;
   /** False: two calls leave the same data as one. Absent until the operation is prepared for overlaps. */
   readonly accumulates?: boolean;
   /** Null: no limit was met. Absent: not known yet. */
@@ -74,7 +83,8 @@ export interface NearLimit {
   readonly isThreshold?: boolean;
 }
 
-const MOST_IDLE_WATCHES = 5;
+const MOST_IDLE_WATCHES = 4;
+const SHORT_WAIT_MS = 1500;
 const MOST_BLIND_PAIRS = 28;
 const MOST_BLIND_STEPS_IN_REAL_TIME = 16;
 
@@ -114,6 +124,9 @@ export class Survey {
     this.starts = new Starts(program.recorded);
     this.knowledge = knowledge;
     this.runner = runner;
+    knowledge.outcomes.onOutcome = ({ steps }, { calls }) => {
+      if (calls.length > 0 && calls.every((call) => call.holdsPollers || !this.hasPeriodicWork)) this.routine.observe(steps);
+    };
     this.renewals = new Renewals(knowledge.effects.noise);
     this.timing = knowledge.timing;
     this.handWritten = operations.filter((operation) => !this.starts.isRecorded(operation));
@@ -134,6 +147,11 @@ export class Survey {
 
   get hasPeriodicWork(): boolean {
     return this.routine.exists;
+  }
+
+  /** In real time: how long work is waited for that no poller has to begin. */
+  get shortWaitMs(): number {
+    return Math.max(this.leastSettleMs, Math.min(SHORT_WAIT_MS, this.timing.longWaitMs));
   }
 
   /** The longest pause between two polls of a worker. */
@@ -201,11 +219,48 @@ export class Survey {
     return joinUses([...steps, { reads: [], writes: hiddenWrites(this.stepsOf(outcome), outcome) }]);
   }
 
+  traceOf({ experiment, outcome }: Trial): Trace {
+    return traceOf(experiment, outcome, this.stepsOf(outcome));
+  }
+
   callOf({ operation, variant }: Action, id: number, instance = 0): OperationCall {
     const profile = this.profiles.get(operation);
-    if (profile === undefined) return { operation, id, variant, instance, settleMs: this.timing.quietMs };
+    const isUnwatched = profile === undefined ? this.starts.isRecorded(operation) : profile.watch !== 'long';
+    const call = { operation, id, variant, instance, settleMs: this.timing.quietMs, ...(isUnwatched && this.#holding) };
+    if (profile === undefined) return call;
     const tables = profile.data.writes.flatMap((name) => /^mysql (.+)/.exec(name)?.[1] ?? []);
-    return { operation, id, variant: profile.hasChoices ? variant : 0, instance, settleMs: profile.settleMs, tables };
+    return { ...call, variant: profile.hasChoices ? variant : 0, settleMs: profile.settleMs, tables };
+  }
+
+  get #holding(): Pick<OperationCall, 'holdsPollers'> {
+    return this.knowledge.isRealTime === true && this.hasPeriodicWork ? { holdsPollers: true } : {};
+  }
+
+  /** In real time: the experiment without a wait for background work, if no such work writes while the pollers are held. */
+  withoutJobs(experiment: Experiment): Experiment {
+    const { isRealTime, outcomes } = this.knowledge;
+    const needsWait = ({ operation }: Action): boolean => this.profileOf(operation).hasLateWrites || outcomes.pollerUsers.has(operation);
+    if (isRealTime !== true || experiment.calls.some(needsWait) || experiment.probes.length > 0) return experiment;
+    const settleMs = this.timing.quietMs;
+    return { ...experiment, settleMs, calls: experiment.calls.map((call) => ({ ...call, settleMs, ...this.#holding })) };
+  }
+
+  /** The experiment with the waits that its operations are now known to need. */
+  withJobs(experiment: Experiment): Experiment {
+    const [prefix = [], calls = []] = [experiment.prefix, experiment.calls].map((all) =>
+      all.map((call) => this.callOf(call, call.id, call.instance)),
+    );
+    return { ...experiment, prefix, calls, settleMs: Math.max(...calls.map(({ settleMs }) => settleMs)) };
+  }
+
+  /** Whether a job of one operation uses what the other operation uses, apart from a queue to which both only add. */
+  areJobsInvolved(first: Profile, second: Profile): boolean {
+    const [a = [], b = []] = [first, second].map(({ paths }) => paths.flat().filter(({ kind }) => kind !== 'commit'));
+    const isOfQueue = (step: ServiceStep): boolean =>
+      (step.isBackground || step.isPlainInsert === true) && step.reads.length > 0 && step.reads.every((name) => this.routine.uses([name]));
+    const meets = (own: readonly ServiceStep[], others: readonly ServiceStep[]): boolean =>
+      conflicts(joinUses(own.filter(({ isBackground }) => isBackground)), joinUses(others.filter((step) => !isOfQueue(step))));
+    return first === second || meets(a, b) || meets(b, a);
   }
 
   /** A serial run of `calls`. */
@@ -256,12 +311,12 @@ export class Survey {
     this.startUp = { reads: reads.filter((name) => !['postgres *', 'mysql *'].includes(name)), writes };
   }
 
-  /** Watches the services without any operation. */
-  *learnRoutine(): Work<void> {
+  /** Watches the services without any operation. With `untilKnown`, it goes on while rare timers show. */
+  *learnRoutine(untilKnown = false): Work<void> {
     const { effects } = this.knowledge;
     for (const { kind, place } of this.starts.recorded?.ambientEffects ?? []) if (kind === 'insert') effects.pageTables.add(place);
     try {
-      for (let left = this.tellsTimersApart ? MOST_IDLE_WATCHES : 1; left > 0; left--) {
+      for (let left = untilKnown ? MOST_IDLE_WATCHES : 1; left > 0; left--) {
         const idle = yield* this.run({ ...this.experimentOf([], []), settleMs: this.timing.longWaitMs });
         effects.exclusions.learnIdle(effects.factsOf(idle));
         if (!this.routine.learn(idle.outcome.steps)) return;

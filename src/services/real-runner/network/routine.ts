@@ -1,6 +1,8 @@
 /** What the services do while no client asks them anything: polls and heartbeats. The polls also show when the workers have no job left. */
+
 import { getOrCreate } from '../../../base/core/index.ts';
 import type { ServiceStep } from '../../experiments/index.ts';
+import { type Poll, Polls } from './polls.ts';
 
 /** How often an operation runs before its statements count as known. */
 const WATCHED_PHASES = 8;
@@ -19,6 +21,7 @@ export interface LearntRoutine {
   readonly statements: ReadonlyMap<string, readonly number[]>;
   readonly chances: ReadonlyMap<string, PollChance>;
   readonly jobPolls: ReadonlyMap<string, string>;
+  readonly polls: ReadonlyMap<string, Poll>;
 }
 
 export class Routine {
@@ -26,6 +29,9 @@ export class Routine {
   isLearning = false;
   /** Counts the steps that are not routine. */
   activity = 0;
+  /** Counts those of them that write. */
+  writeCount = 0;
+  readonly polls = new Polls();
   /** Polls that are so frequent that they come with each request of an operation, which may also send them itself. */
   readonly doubtful = new Set<string>();
   readonly #signatures = new Set<string>();
@@ -45,11 +51,18 @@ export class Routine {
   }
 
   get learnt(): LearntRoutine {
-    return { signatures: this.#signatures, statements: this.#statements, chances: this.#chances, jobPolls: this.#jobPolls };
+    return {
+      signatures: this.#signatures,
+      statements: this.#statements,
+      chances: this.#chances,
+      jobPolls: this.#jobPolls,
+      polls: this.polls.known,
+    };
   }
 
   /** Adds what another session has learnt. */
-  adopt({ signatures, statements, chances, jobPolls }: LearntRoutine): void {
+  adopt({ signatures, statements, chances, jobPolls, polls }: LearntRoutine): void {
+    for (const [key, poll] of polls) getOrCreate(this.polls.known, key, () => poll).hasWriters ||= poll.hasWriters;
     for (const signature of signatures) this.#signatures.add(signature);
     for (const [statement, times] of statements) getOrCreate(this.#statements, statement, () => [...times]);
     for (const [key, known] of chances) if (known.chance < LEAST_CHANCE) this.#chances.set(key, known);
@@ -91,9 +104,12 @@ export class Routine {
     const { signature, idleSignature = signature } = step;
     if (this.isLearning) this.#signatures.add(signature);
     if (this.isLearning && opensWork) getOrCreate(this.#statements, `${service} ${statement}`, () => []).push(performance.now());
+    if (this.isLearning && opensWork) this.polls.learn(service, statement, step);
+    this.polls.note(service, statement, step, this.hasStep(step));
     if (this.hasStep(step)) return void this.#emptyPolls.add(signature);
     if (opensWork && this.#signatures.has(idleSignature)) this.#jobPolls.set(idleSignature, service);
     this.activity++;
+    if (step.writes.length > 0) this.writeCount++;
     this.#emptyPolls.clear();
   }
 

@@ -89,10 +89,34 @@ export class Tap {
   readonly #heldOwners = new Set<Owner | null>();
   #paused: (() => void)[] | null = null;
   #suspended = { instances: [] as readonly TappedInstance[], held: [] as (() => void)[] };
+  /** Null unless polls are being held. */
+  #heldPolls: (() => void)[] | null = null;
+  /** The date of the latest step of a process that was starting. */
+  #startMs = 0;
+
+  /** The services that wait at their server for a job. */
+  get #blockedServices(): readonly string[] {
+    return [...this.links].flatMap(({ waitsForWork, instance }) => (waitsForWork ? instance.service : []));
+  }
 
   /** Whether the workers have no job left. */
   get isDrained(): boolean {
-    return this.routine.isDrained([...this.links].flatMap(({ waitsForWork, instance }) => (waitsForWork ? instance.service : [])));
+    return this.routine.isDrained(this.#blockedServices);
+  }
+
+  /** Whether a poll has yet to see what was written. */
+  get hasDuePolls(): boolean {
+    return this.routine.polls.isAnyDue(this.#blockedServices, this.#startMs);
+  }
+
+  get heldPollCount(): number {
+    return this.#heldPolls?.length ?? 0;
+  }
+
+  /** It lasts until `resume` at the latest. */
+  holdPolls(holds: boolean): void {
+    for (const release of holds ? [] : (this.#heldPolls ?? [])) release();
+    this.#heldPolls = holds ? (this.#heldPolls ?? []) : null;
   }
 
   /** The links whose peers are at work, or wait for a lock. */
@@ -121,6 +145,8 @@ export class Tap {
   /** Returns whether work other than routine has had to wait. */
   resume(): boolean {
     const { hasLateWork } = this;
+    this.holdPolls(false);
+    if (this.#paused !== null) this.routine.polls.forgetWrites();
     for (const resume of this.#paused ?? []) resume();
     [this.#paused, this.hasLateWork] = [null, false];
     return hasLateWork;
@@ -166,7 +192,9 @@ export class Tap {
       link.transaction?.owner === undefined &&
       !this.routine.hasStatement(service, request.statement);
     this.hasLateWork ||= isLate && request.kind !== 'begin';
-    if (paused !== null) await this.#hold(link, owner, paused);
+    const isPoll = isBackground && link.transaction?.owner === undefined && this.routine.polls.isWorthHolding(service, request.statement);
+    const queue = paused ?? (isPoll ? this.#heldPolls : null);
+    if (queue !== null) await this.#hold(link, owner, queue);
     if (this.control.holdsRequest({ service, node, isBackground }, link.peer, request)) await this.#hold(link, owner);
     return { owner, isLate, sentAt: this.control.steps.length };
   }
@@ -198,6 +226,7 @@ export class Tap {
     const isBackground = owner === null;
     const step = this.control.record({ service: instance.service, node: instance.id, isBackground, ...owner }, content);
     this.routine.note(instance.service, content.statement, step, opensWork);
+    if (this.isStarting) this.#startMs = Date.now();
     instance.isUsed ||= !this.isStarting && !this.routine.hasStep(step);
     if (isBackground && step.writes.length > 0) instance.backgroundWrites.add(step.idleSignature ?? step.signature);
     if (stack !== undefined) this.traced.push({ step, stack });

@@ -51,8 +51,7 @@ export async function compareInSessions(
   const defaultCount = defaultCountOf(session);
   const count = (): number => options.workers ?? defaultCount(comparison.share);
   // A replay waits for the jobs of a request only as long as its survey has shown them to take, so a recording is surveyed in its order.
-  const canReplay = (): boolean =>
-    runner.states === undefined || comparison.coverage.operations.done >= comparison.coverage.operations.total;
+  const canReplay = (): boolean => runner.states === undefined || comparison.coverage.rounds?.length !== 0;
   const wantsWorkers = (): boolean => count() > 1 && canReplay();
 
   await runner.run(comparison.run(wantsWorkers), goesOn);

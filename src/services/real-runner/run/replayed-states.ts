@@ -35,6 +35,8 @@ export class ReplayedStates implements StartingStates {
     const settle = async (name: string): Promise<void> => {
       await waiting.sleep(this.settleMs.get(name) ?? 0, () => deployment.tap.isDrained);
       await deployment.start();
+      // A state without some requests may need many others again. Their jobs run together at its end.
+      if (this.settleMs.has(name) && start.without.length === 0) await waiting.drain();
     };
     const context = {
       url,
@@ -65,7 +67,7 @@ export class ReplayedStates implements StartingStates {
       return again;
     }
     for (const name of unexpected) this.#broken.add(name);
-    await session.waiting.rest();
+    await session.waiting.drain();
     await session.checkpoint();
     return failures;
   }

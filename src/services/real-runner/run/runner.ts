@@ -1,4 +1,5 @@
 /** Real processes as a runner of experiments. Starts are slow, so the processes live on as long as the comparison allows it. */
+
 import { LightconeError } from '../../../base/core/index.ts';
 import {
   type Ability,
@@ -11,6 +12,7 @@ import {
   type Timing,
   type Work,
 } from '../../experiments/index.ts';
+import { LONGEST_POLL_PAUSE_MS } from '../network/polls.ts';
 import type { LearntRoutine } from '../network/routine.ts';
 import type { Instance } from './instance.ts';
 import { ReplayedStates } from './replayed-states.ts';
@@ -19,8 +21,6 @@ import { type Observations, RealStage } from './stage.ts';
 import { CurrentStart, type Effort, type StartingStates } from './starting-states.ts';
 
 const LONG_WAIT_MS = 1500;
-/** Sees two polls of a worker that asks every three seconds. */
-const LONG_WAIT_WITH_WORKERS_MS = 7000;
 /** Outlasts a lease or a sweeper of one minute. */
 const RECOVERY_MS = 65_000;
 /** Times in whole seconds have to differ between a run and its twin. */
@@ -103,7 +103,7 @@ export class RealRunner implements Runner {
       stallMs: 8000,
       lagMs: 0,
       get longWaitMs() {
-        return Math.max(program.settleMs ?? 0, hasWorkers || !deployment.tap.routine.isEmpty ? LONG_WAIT_WITH_WORKERS_MS : LONG_WAIT_MS);
+        return Math.max(program.settleMs ?? 0, hasWorkers || !deployment.tap.routine.isEmpty ? LONGEST_POLL_PAUSE_MS : LONG_WAIT_MS);
       },
       recoveryMs: RECOVERY_MS,
     };
@@ -250,7 +250,9 @@ export class RealRunner implements Runner {
     const stage = new RealStage(session, experiment, this.timing, this.observations);
     const isIdle = experiment.prefix.length + experiment.calls.length === 0 && experiment.patch === undefined;
     this.#isCarryingOut = true;
-    const observed = await (isIdle ? this.#watchIdle(experiment) : stage.carryOut());
+    session.deployment.tap.routine.isLearning = isIdle;
+    const observed = await stage.carryOut();
+    session.deployment.tap.routine.isLearning = false;
     this.#isCarryingOut = false;
     for (const { sources } of traced) sources.stopTracing();
     const hasLostProcess = session.deployment.startCount > starts;
@@ -286,18 +288,5 @@ export class RealRunner implements Runner {
     const reply = await this.#attempt(experiment, 'fresh');
     this.#keepsLoginsInMemory ||= wasRestarted && refusals.some((refusal) => !this.#usualRefusals.has(refusal));
     return reply;
-  }
-
-  /** Learns the polls and heartbeats. If there are any, slower ones are likely too. */
-  async #watchIdle(experiment: Experiment): Promise<Omit<Outcome, 'prepared'>> {
-    const { tap } = this.#session.deployment;
-    const watch = (settleMs: number) =>
-      new RealStage(this.#session, { ...experiment, settleMs }, this.timing, this.observations).carryOut();
-    tap.routine.isLearning = true;
-    const short = await watch(experiment.settleMs);
-    tap.resume();
-    const outcome = this.timing.longWaitMs > experiment.settleMs ? await watch(this.timing.longWaitMs) : short;
-    tap.routine.isLearning = false;
-    return outcome === short ? short : { ...outcome, crashes: [...short.crashes, ...outcome.crashes] };
   }
 }

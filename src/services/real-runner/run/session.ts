@@ -209,7 +209,8 @@ export class Session {
   /** Stops the pollers, which would otherwise keep their tables busy, and take jobs that belong to no experiment. */
   async pause(): Promise<void> {
     const { tap } = this.deployment;
-    const isBusy = (): boolean => tap.awaitingLinks.length > 0 || [...tap.links].some(({ transaction }) => transaction !== undefined);
+    const isBusy = (): boolean =>
+      tap.awaitingLinks.length > 0 || [...tap.links].some(({ transaction, holds }) => transaction && holds === 0);
     tap.pause();
     for (let waits = 0; waits < TRANSACTION_WAITS && isBusy(); waits++) await this.waiting.pause();
   }

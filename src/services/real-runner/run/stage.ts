@@ -18,7 +18,7 @@ import { findLoginLock, type LoginWait, observeWait } from './login-lock.ts';
 import type { Session } from './session.ts';
 
 /** The judge puts the length of a hold into its serial runs, and reuses those only if it is the same. */
-const nominalHoldOf = (ms: number): number => [0, 16, 64, 256].find((each) => each >= ms) ?? 1000 * Math.ceil(ms / 1000);
+const nominalHoldOf = (ms: number): number => [0, 16, 32, 64, 128, 256, 512].find((each) => each >= ms) ?? 1000 * Math.ceil(ms / 1000);
 const PROBE = { method: 'GET', path: '/lightcone-probe', headers: { host: 'localhost' }, body: Buffer.alloc(0) };
 
 /** What the experiments of a search have shown so far. */
@@ -46,6 +46,7 @@ export class RealStage implements Stage {
   readonly #observations: Observations;
   readonly #callers = new Map<number, Caller>();
   #loginWait: LoginWait | null = null;
+  #hasNeededPollers = false;
 
   constructor(session: Session, experiment: Experiment, timing: Timing, observations: Observations) {
     this.#session = session;
@@ -90,14 +91,19 @@ export class RealStage implements Stage {
     // A serial run has to meet the same timeouts of the service as the overlap did.
     const isSerialHold = schedule.kind === 'serial' && schedule.hold !== undefined && this.control.heldCount > 0;
     if (schedule.kind === 'retry' || isSerialHold) return void (await waiting.sleep(wantedMs));
+    if (this.#tap.routine.isLearning) {
+      await waiting.sleep(wantedMs);
+      // If there are any polls, slower ones are likely too.
+      return void (await waiting.sleep(this.timing.longWaitMs - wantedMs));
+    }
     const ms = Math.min(wantedMs, Math.max(settleMs, longWaitMs));
     const isDrained = (): boolean => this.#tap.isDrained;
     const [only] = calls;
     if (ms === longWaitMs && calls.length === 1 && only !== undefined && !drains.has(only.operation)) {
       const endMs = this.nowMs + ms;
-      const [wasDrained, { activity }] = [await waiting.sleep(ms, isDrained), this.#tap.routine];
+      const [wasDrained, { writeCount }] = [await waiting.sleep(ms, isDrained), this.#tap.routine];
       await waiting.sleep(endMs - this.nowMs);
-      return void drains.set(only.operation, wasDrained && activity === this.#tap.routine.activity);
+      return void drains.set(only.operation, wasDrained && writeCount === this.#tap.routine.writeCount);
     }
     const allDrain = [...prefix, ...calls].every((call) => call.settleMs <= quietMs || drains.get(call.operation) === true);
     await waiting.sleep(
@@ -106,8 +112,21 @@ export class RealStage implements Stage {
     );
   }
 
+  /** A call may wait for its own job, or for a connection or lock that a held poller has. */
+  async #untilOrStarved(condition: () => boolean, limitMs?: number): Promise<boolean> {
+    const [{ waiting }, tap] = [this.#session, this.#tap];
+    const isWatched = (): boolean => limitMs === undefined && tap.heldPollCount > 0;
+    await waiting.until(() => condition() || isWatched(), limitMs);
+    if (isWatched()) await waiting.until(condition, 2 * this.timing.slackMs);
+    const waitsForHeldCall = tap.awaitingLinks.length > 0 || (limitMs ?? 0) < this.timing.slackMs;
+    if (condition() || (limitMs !== undefined && (tap.heldPollCount === 0 || waitsForHeldCall))) return condition();
+    this.#hasNeededPollers = true;
+    tap.holdPolls(false);
+    return waiting.until(condition, limitMs);
+  }
+
   async until(condition: () => boolean, limitMs?: number): Promise<boolean> {
-    if (await this.#session.waiting.until(condition, limitMs)) return true;
+    if (await this.#untilOrStarved(condition, limitMs)) return true;
     const [held, waiting] = this.#experiment.calls.map(({ id }) => this.#callers.get(id));
     if (this.#experiment.schedule.kind === 'overlap' && this.control.heldCount > 0 && held !== undefined && waiting?.answer === null)
       this.#loginWait ??= observeWait(held, waiting, this.#tap);
@@ -141,6 +160,7 @@ export class RealStage implements Stage {
   }
 
   beginAlone(call: OperationCall, state: unknown): Caller {
+    if (this.#experiment.prefix.includes(call)) this.#tap.holdPolls(call.holdsPollers === true);
     return this.#session.call(call, { state, streamName: `before ${call.id} ${this.#observations.count}`, delayMs: 0 });
   }
 
@@ -150,6 +170,8 @@ export class RealStage implements Stage {
 
   beginGroup(): ReturnType<Stage['beginGroup']> {
     const { outside } = this.#session;
+    const { calls } = this.#experiment;
+    if (calls.length > 0) this.#tap.holdPolls(calls.every(({ holdsPollers }) => holdsPollers));
     outside.beginPhase();
     return () => ({ outsideCalls: [...outside.calls], stubState: outside.stubWrites.overwritten });
   }
@@ -174,6 +196,7 @@ export class RealStage implements Stage {
       ...observed,
       ...(this.#tap.patcher && { patchReport: this.#tap.patcher.takeReport() }),
       ...(this.#loginWait && calls[1] && { loginLock: findLoginLock(this.#loginWait, calls[1].id, observed.steps) }),
+      ...(this.#hasNeededPollers && { hasNeededPollers: true }),
       heldMs: nominalHoldOf(observed.heldMs),
     };
     return withLines(outcome, this.#tap.traced);

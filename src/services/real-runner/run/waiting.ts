@@ -2,6 +2,7 @@
  * Waiting in real time. Only time in which nothing computes counts towards a limit, so a slow or busy machine changes no schedule.
  * The services are at rest when no statement is open, no thread runs, and nothing but routine has been sent for a moment.
  */
+import { LONGEST_POLL_PAUSE_MS } from '../network/polls.ts';
 import type { DatabaseKind } from '../program.ts';
 import type { Deployment } from './deployment.ts';
 
@@ -125,6 +126,11 @@ export class Waiting {
       for (const thread of alwaysBusy) this.#spinning.add(thread);
       return;
     }
+  }
+
+  /** Waits for rest, and until the pollers have taken the jobs that were queued. */
+  async drain(): Promise<void> {
+    await this.sleep(2 * LONGEST_POLL_PAUSE_MS, () => !this.#deployment.tap.hasDuePolls);
   }
 
   /** Lets the time pass, and then waits for rest. Resolves with true if `isOver` has ended that early. */

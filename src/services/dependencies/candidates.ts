@@ -1,0 +1,125 @@
+/**
+ * Predicts cycles from the runs that two calls have alone. If the first call is held after a step while the second runs, each
+ * dependency before that step points one way, and each later dependency the other way. A lock for which the second call would wait
+ * protects that cycle.
+ *
+ *     held:    SELECT count(*) --rw--.   (hold)    .--> INSERT
+ *     other:                          '--> INSERT, after its own SELECT --rw
+ */
+import { hash } from 'node:crypto';
+import { groupBy } from '../../base/core/index.ts';
+import type { ServiceStep } from '../experiments/index.ts';
+import { type Edge, edgesOf } from './graph.ts';
+import { isWriting, overlapInTable } from './same-rows.ts';
+import type { Trace } from './trace.ts';
+import type { Use } from './uses.ts';
+
+/** The likeliest first. The first two lead from a stale read to a write, with no other stale read in between. */
+const KINDS = ['same-data', 'other-data', 'lock-order', 'earlier-read', 'partial-write', 'two-reads'] as const;
+
+/** A hold that would give at least one cycle. */
+export interface Candidate {
+  readonly step: ServiceStep;
+  readonly kind: (typeof KINDS)[number];
+  /** The statements of its cycles. Shared code gives the same name in all pairs. */
+  readonly name: string;
+  /** The values show that the two calls use the same rows. */
+  readonly isCertain: boolean;
+  readonly isProtected: boolean;
+}
+
+/** A use of the held call, and a use of the other call. */
+type Meeting = Pick<Edge, 'from' | 'to' | 'isCertain'>;
+
+export const isLikely = ({ kind }: Candidate): boolean => kind === 'same-data' || kind === 'other-data';
+
+export const likeliestFirst = (a: Candidate, b: Candidate): number =>
+  KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind) || Number(b.isCertain) - Number(a.isCertain);
+
+const locksRows = ({ access, step, isAssumed }: Use): boolean =>
+  !isAssumed && step.peer !== 'redis' && !['read', 'insert'].includes(access.action) && !step.isEmpty;
+const isSharedLock = ({ step }: Use): boolean => /for (key )?share|share mode|skip locked/i.test(step.sql ?? step.signature);
+
+/** The rows that the held call locks in a transaction, and that the other call may lock too. */
+function sharedLocksOf(own: readonly Use[], others: readonly Use[]): readonly Meeting[] {
+  const byData = groupBy(others.filter(locksRows), ({ data }) => data);
+  return own
+    .filter((from) => locksRows(from) && from.step.isInTransaction)
+    .flatMap((from) =>
+      (byData.get(from.data) ?? []).flatMap((to) => {
+        const overlap = overlapInTable(from.access, to.access);
+        return overlap === null ? [] : { from, to, isCertain: overlap.isCertain && ![from, to].some(isSharedLock) };
+      }),
+    );
+}
+
+/** An update or a deletion also misses the rows that are inserted later. */
+const isStaleRead = ({ from, to }: Meeting): boolean =>
+  to.hasEffect && (!isWriting(from.access) || (from.access.action !== 'insert' && to.access.action === 'insert'));
+
+/** The earliest step after which a hold puts the held call's use first. */
+const holdOf = (meeting: Meeting): number => (isStaleRead(meeting) ? Math.min(meeting.from.at, meeting.from.index) : meeting.from.at);
+
+/** A signature may be cut within a list of columns. */
+const nameOf = (...uses: readonly Use[]): string =>
+  uses.map(({ step, access }) => [step.signature, ...(access.columnWrites ?? []).map(({ column }) => column)]).join('\n');
+
+/** The likeliest come first. */
+export function candidatesOf({ steps, uses }: Trace, other: Trace): readonly Candidate[] {
+  const later = (use: Use): Use => {
+    const [index = 0, at = 0, startAt = 0] = [use.index, use.at, use.startAt].map((time) => time + steps.length);
+    return { ...use, call: 'other', index, at, startAt };
+  };
+  const others = other.uses.map(later);
+  const edges = edgesOf([...uses, ...others]).filter(({ from, to }) => from.hasEffect || to.hasEffect);
+  const locks = sharedLocksOf(uses, others);
+  const dependent = [...new Set(edges.map(({ from }) => from))].sort((a, b) => a.index - b.index);
+  const lastsUntil = ({ index, step }: Use, hold: number): boolean =>
+    index <= hold && steps.slice(index, hold + 1).every((each) => each.connection !== step.connection || each.isInTransaction);
+  const staleReads = new Set(edges.filter(isStaleRead).map(holdOf));
+  // One hold after the last of several reads makes them all stale. But any write may take a lock, which no later hold gets past.
+  const lastReadFrom = (first: number): number => {
+    const end = steps.findIndex(({ kind }, i) => i > first && kind !== 'read');
+    return Math.max(...[...staleReads].filter((i) => i < end), first);
+  };
+  const found: Candidate[] = [];
+  const add = (kind: Candidate['kind'], hold: number, opening: Meeting, closing: Use | undefined): void => {
+    if (closing === undefined) return;
+    const isProtected =
+      kind !== 'lock-order' && locks.some(({ from, to, isCertain }) => isCertain && to.index <= opening.to.at && lastsUntil(from, hold));
+    found.push({
+      step: steps[hold] as ServiceStep,
+      kind,
+      name: nameOf(opening.from, opening.to, closing),
+      isCertain: opening.isCertain,
+      isProtected,
+    });
+  };
+  for (const edge of edges) {
+    const hold = holdOf(edge);
+    // A foreign key links a deleted row with any write.
+    const closings = (
+      edge.to.access.action === 'delete' ? uses.filter((use) => use.hasEffect || dependent.includes(use)) : dependent
+    ).filter((use) => use.at > hold && use !== edge.from);
+    const writes = closings.filter(({ access }) => isWriting(access));
+    const write = writes.find(({ data, step }) => data === edge.data || step.kind === 'call');
+    if (!isStaleRead(edge)) add('partial-write', hold, edge, closings[0]);
+    else if (writes.length === 0) add('two-reads', hold, edge, closings[0]);
+    else {
+      add(write === undefined ? 'other-data' : 'same-data', lastReadFrom(hold), edge, write ?? writes[0]);
+      add('earlier-read', hold, edge, write ?? writes[0]);
+    }
+  }
+  for (const lock of locks) {
+    const isReversed = ({ from, to }: Meeting): boolean =>
+      from.index > lock.from.index && to.index < lock.to.index && to.step.isInTransaction && lastsUntil(lock.from, from.index);
+    add('lock-order', lock.from.index, lock, locks.find(isReversed)?.from);
+  }
+  found.sort(
+    (a, b) => Number(a.isProtected) - Number(b.isProtected) || likeliestFirst(a, b) || steps.indexOf(a.step) - steps.indexOf(b.step),
+  );
+  return Array.from(groupBy(found, ({ step }) => step).values(), (alike) => {
+    const name = hash('sha1', [...new Set(alike.map((each) => each.name))].sort().join());
+    return { ...(alike[0] as Candidate), name };
+  });
+}

@@ -1,0 +1,34 @@
+/** What the run of one call says about its other runs. Ids and tokens that are generated differ there. */
+import { type Experiment, firstIdOf, type Outcome, type ServiceStep } from '../experiments/index.ts';
+import { type Use, usesOf } from './uses.ts';
+
+export interface Trace {
+  readonly steps: readonly ServiceStep[];
+  readonly uses: readonly Use[];
+}
+
+/** A value of this length may be a random id of the starting state. So may a shorter value that the prefix has stored. */
+const SHORTEST_RANDOM = { anywhere: 16, inPrefix: 6 };
+/** A loop is represented by its first rounds. */
+const MOST_ROUNDS = 8;
+
+/** `steps` are those of the outcome that belong to the call. */
+export function traceOf(experiment: Experiment, { changes, prefixChanges }: Outcome, steps: readonly ServiceStep[]): Trace {
+  const stored = new Set(prefixChanges.flatMap(({ after }) => Object.values(after ?? {}).map(String)));
+  const isRandom = (value: string): boolean => value.length >= SHORTEST_RANDOM[stored.has(value) ? 'inPrefix' : 'anywhere'];
+  const stable = <T extends string | readonly string[]>(values: Readonly<Record<string, T>>): Record<string, T> =>
+    Object.fromEntries(Object.entries(values).filter(([, value]) => ![value].flat().map(String).some(isRandom)));
+  const keys = changes.flatMap(({ before, after, keyColumns }) => (before === null ? String(keyColumns.map((key) => after?.[key])) : []));
+  const newIds = new Set(keys.filter((key) => Number(key) >= firstIdOf(experiment) && !stored.has(key)));
+  const firstWrite = steps.findIndex(({ writes }) => writes.length > 0);
+  // Alone, each call gets the same ids. Together, neither knows the new rows of the other.
+  const isOfNewRow = ({ access, index }: Use): boolean =>
+    index > firstWrite && Object.values(access.where).some((values) => values.every((value) => newIds.has(value)));
+  const uses = usesOf({ steps, changes }, new Map(steps.map((step) => [step, 'own'])))
+    .filter((use) => use.step.occurrence < MOST_ROUNDS && !isOfNewRow(use))
+    .map(({ access, ...use }) => ({
+      ...use,
+      access: { ...access, name: use.data, where: stable(access.where), rows: access.rows.map(stable) },
+    }));
+  return { steps, uses: uses.sort((a, b) => a.index - b.index) };
+}

@@ -1,0 +1,65 @@
+/** The experiments of the quick rounds: one hold for each candidate. The pair's whole unit uses their outcomes again. */
+import { type Candidate, candidatesOf, isLikely, likeliestFirst } from '../../dependencies/index.ts';
+import { type Experiment, type OperationCall, SQLITE, type Work } from '../../experiments/index.ts';
+import type { Trial } from '../effects/effects.ts';
+import { type Profile, succeeded } from '../survey/survey.ts';
+import { type CaseContext, isEarlyOccurrence, overlapAt, probesFor, solosOf } from './context.ts';
+import { inRecordedStates } from './recorded-cases.ts';
+import { groupIn, situationsOf } from './situations.ts';
+import { togetherCases } from './together-cases.ts';
+
+/** Two operations in the order of the survey, or the same operation twice. */
+export type Pair = readonly [string, string];
+
+export interface CandidateChoice {
+  /** The likely candidates are also tried near the limits, and with other values. */
+  readonly inAllStates: boolean;
+  /** Gets the likeliest first. */
+  choose<T extends Candidate>(candidates: readonly T[]): readonly T[];
+  onTried(): void;
+}
+
+export const canBeAimedAt = ({ step }: Candidate): boolean => isEarlyOccurrence(step);
+
+function* holdCandidates(context: CaseContext, group: Experiment, choice: CandidateChoice, isFirstState: boolean): Work<void> {
+  const { survey } = context;
+  const solos = (yield* solosOf(context, group)) as readonly [Trial, Trial];
+  const callOf = ({ experiment }: Trial): OperationCall => experiment.calls[0] as OperationCall;
+  const against = (held: Trial, other: Trial) => {
+    // A call that is refused alone may take its usual steps during the hold.
+    const trace = succeeded(other) ? survey.traceOf(other) : survey.profileOf(callOf(other).operation).trace;
+    return candidatesOf(survey.traceOf(held), trace).map((candidate) => ({ ...candidate, held, other }));
+  };
+  const [a, b] = solos;
+  const isSymmetric = callOf(a).operation === callOf(b).operation && survey.shapeOf(a) === survey.shapeOf(b);
+  const all = [...against(a, b), ...(isSymmetric ? [] : against(b, a))].filter(
+    (each) => canBeAimedAt(each) && (isFirstState || isLikely(each)),
+  );
+  const chosen = choice.choose(all.sort(likeliestFirst));
+  for (const { step, held, other } of chosen.filter((each) => each.step.peer !== SQLITE)) {
+    const outcome = yield* context.attempt(overlapAt(context, group, step, [held, other].map(callOf), [other]));
+    choice.onTried();
+    if (outcome === null || outcome.loginLock === 'seen') return;
+  }
+  if (chosen.some(({ step }) => step.peer === SQLITE)) yield* togetherCases(context, group, solos, false);
+}
+
+export function* candidateCases(outer: CaseContext, operations: Pair, choice: CandidateChoice): Work<void> {
+  const { survey } = outer;
+  const pair = operations.map((operation) => survey.profileOf(operation)) as [Profile, Profile];
+  function* cases(context: CaseContext): Work<void> {
+    const situations = situationsOf(survey, ...pair).filter(({ isEssential }, i) => isEssential && (choice.inAllStates || i === 0));
+    for (const [i, situation] of situations.entries()) {
+      if (context.isOver() || (i > 0 && context.hasFinding(...operations))) return;
+      const group = groupIn(
+        survey,
+        situation,
+        pair,
+        Math.min(1, context.instances - 1),
+        choice.inAllStates ? probesFor(context, pair) : [],
+      );
+      yield* holdCandidates(context, survey.withoutJobs(group), choice, i === 0);
+    }
+  }
+  yield* operations.some((operation) => survey.starts.isRecorded(operation)) ? inRecordedStates(outer, ...pair, cases) : cases(outer);
+}

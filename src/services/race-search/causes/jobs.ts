@@ -1,0 +1,47 @@
+/** Lets the jobs run, once for each new cause that has shown without them. They may mend the damage, or they may be the damage. */
+import { intersects, isWriting, nameOfAccess, nameOfFact } from '../../dependencies/index.ts';
+import { type Experiment, hasMissedAim, type Work } from '../../experiments/index.ts';
+import type { Examiner, Verdict } from '../examiner.ts';
+import { Excuses } from '../excuses/table.ts';
+import type { Objection } from '../judge.ts';
+import { watchOperation } from '../survey/profiling.ts';
+import type { Survey } from '../survey/survey.ts';
+
+/** Whether background work may have been cut off in the experiment. */
+export function mayLackJobs(survey: Survey, { calls }: Experiment): boolean {
+  const isUnwatched = calls.some(({ operation }) => (survey.profiles.get(operation)?.watch ?? 'long') !== 'long');
+  return calls.every(({ holdsPollers }) => holdsPollers) || (isUnwatched && survey.routine.hasSeenLateWork);
+}
+
+/** Whether some of the damage lasts until the jobs have ended, and is in data that no background work tries to change. */
+function* outlastsJobs(survey: Survey, objection: Objection): Work<boolean> {
+  if (objection.kind !== 'effects') return objection.kind !== 'results';
+  const [{ trial, difference }, { routine, timing, knowledge }] = [objection, survey];
+  const { writes } = survey.useOf(trial.outcome);
+  const damaged = [...difference.extra, ...difference.missing].map(({ fact }) => nameOfFact(fact));
+  const calls = trial.experiment.calls.map(({ holdsPollers, ...call }) => call);
+  for (const settleMs of [survey.shortWaitMs + routine.pollMs(writes), timing.longWaitMs + survey.shortWaitMs]) {
+    const later = yield* survey.runUnlessKnown({ ...trial.experiment, calls, settleMs });
+    const steps = survey.stepsOf(later.outcome).filter(({ isBackground }) => isBackground);
+    const { extra, missing } = knowledge.effects.differenceOf(later, trial, { excuses: new Excuses(() => false) });
+    const changed = [
+      ...[...extra, ...missing].map(({ fact }) => nameOfFact(fact)),
+      ...steps.flatMap((step) => step.accesses.filter(isWriting).map((access) => nameOfAccess(step, access))),
+    ];
+    const lasting = hasMissedAim(later.experiment, later.outcome) ? [] : damaged.filter((name) => !intersects([name], changed));
+    if (lasting.length === 0) return false;
+    // A poll that has found nothing may wait for the rows to age.
+    const haveJobsRun = !routine.uses(writes) || steps.some((step) => survey.isPoll(step));
+    if (haveJobsRun && lasting.some((name) => !routine.uses([name]))) break;
+  }
+  return true;
+}
+
+/** Null if the jobs make no difference to the suspicion. Otherwise what is left to object to when they run. */
+export function* judgeWithJobs(survey: Survey, examiner: Examiner, suspicion: Objection): Work<Verdict | null> {
+  const { experiment } = suspicion.trial;
+  const needsPollers = experiment.calls.some(({ operation }) => survey.knowledge.outcomes.pollerUsers.has(operation));
+  if (!needsPollers && (yield* outlastsJobs(survey, suspicion))) return null;
+  for (const { operation } of experiment.calls) yield* watchOperation(survey, operation, 'long');
+  return (yield* examiner.judge(survey.withJobs(experiment))).verdict;
+}

@@ -1,0 +1,105 @@
+/** Carries out the visits of the two quick rounds. */
+import { isLikely } from '../../dependencies/index.ts';
+import type { Work } from '../../experiments/index.ts';
+import { type CandidateChoice, candidateCases, type Pair } from '../cases/candidate-cases.ts';
+import { isOfData } from '../examiner.ts';
+import { labelOf } from '../finding.ts';
+import type { Objection } from '../judge.ts';
+import { MOST_POINTS } from '../reduction/hold-points.ts';
+import type { Progress } from '../result.ts';
+import { findLimits } from '../survey/limits.ts';
+import { learnNoiseOf, watchOperation } from '../survey/profiling.ts';
+import type { Survey } from '../survey/survey.ts';
+import type { Manner, UnitRunner } from '../unit-runner.ts';
+import { Round, type Visit } from './round.ts';
+
+/** `postponed`: the same is to be done again when objections may be examined. */
+type VisitResult = 'finished' | 'unfinished' | 'postponed';
+
+const CANDIDATES_PER_TURN = 2;
+
+/**
+ * What the first round leaves to the second. A wrong answer may be due to wrong data at another hold or at a limit, which names the
+ * cause better. A key of Redis may be a cache, which only the operations that read it show.
+ */
+const isUnclear = (objection: Objection): boolean =>
+  objection.excuse !== undefined ||
+  !isOfData(objection) ||
+  ('difference' in objection && objection.difference.missing.some(({ fact }) => fact.store === 'redis'));
+
+export class QuickRounds {
+  readonly #survey: Survey;
+  readonly #runner: UnitRunner;
+  readonly #isWanted: (pair: Pair) => boolean;
+  #first: Round | undefined;
+  #second: Round | undefined;
+  /** The labels of the pairs with an objection that the first round has left, and that no guess excuses. */
+  readonly #suspected = new Set<string>();
+
+  constructor(survey: Survey, runner: UnitRunner, isWanted: (pair: Pair) => boolean) {
+    this.#survey = survey;
+    this.#runner = runner;
+    this.#isWanted = isWanted;
+  }
+
+  get progress(): readonly Progress[] {
+    return [this.#first, this.#second].flatMap((round) => (round === undefined ? [] : { done: round.done, total: round.total }));
+  }
+
+  suspects(pair: Pair): boolean {
+    return this.#suspected.has(labelOf(pair));
+  }
+
+  planFirst(pairs: readonly Pair[]): readonly Visit[] {
+    this.#first ??= new Round(this.#survey, 'first');
+    return this.#first.plan(pairs.filter(this.#isWanted));
+  }
+
+  planSecond(pairs: readonly Pair[]): readonly Visit[] {
+    this.#second ??= new Round(this.#survey, 'second');
+    return this.#second.plan(pairs.filter(this.#isWanted));
+  }
+
+  *#try({ pair }: Visit, choice: CandidateChoice, manner: Manner): Work<boolean> {
+    for (const learn of [watchOperation, learnNoiseOf]) for (const operation of pair) yield* learn(this.#survey, operation);
+    const label = labelOf(pair);
+    const { postponed, deferred } = yield* this.#runner.compareEarly(
+      { kind: 'pairs', label, parts: [], cases: (context) => candidateCases(context, pair, choice) },
+      manner,
+    );
+    if (deferred.some(({ excuse }) => excuse === undefined)) this.#suspected.add(label);
+    return postponed.length === 0;
+  }
+
+  /** Tries the next few candidates of the first round. */
+  *takeTurn(visit: Visit, turn: number, mayExamine = () => true): Work<VisitResult> {
+    const end = (turn + 1) * CANDIDATES_PER_TURN;
+    let hasMore = false;
+    const choose: CandidateChoice['choose'] = (candidates) => {
+      const due = candidates.filter(visit.isDue);
+      hasMore ||= due.length > end;
+      return due.slice(end - CANDIDATES_PER_TURN, end);
+    };
+    const choice = { inAllStates: false, choose, onTried: visit.advance };
+    if (!(yield* this.#try(visit, choice, { mayExamine, defers: isUnclear }))) return 'postponed';
+    if (!hasMore) visit.finish();
+    return hasMore ? 'unfinished' : 'finished';
+  }
+
+  /** Tries all candidates of the second round. A likely candidate that has done no harm may guard a limit. */
+  *revisit(visit: Visit, mayExamine = () => true): Work<VisitResult> {
+    const needsLimits = visit.isLikely && !this.#runner.hasFinding(labelOf(visit.pair));
+    for (const operation of needsLimits ? visit.pair : []) yield* findLimits(this.#survey, operation);
+    const choose: CandidateChoice['choose'] = (candidates) =>
+      candidates.filter(visit.isDue).filter((each, i) => isLikely(each) || i < MOST_POINTS);
+    if (!(yield* this.#try(visit, { inAllStates: true, choose, onTried: visit.advance }, { mayExamine }))) return 'postponed';
+    visit.finish();
+    return 'finished';
+  }
+
+  /** Both rounds, for pairs whose starting state will not come again. */
+  *tryAtOnce(pairs: readonly Pair[]): Work<void> {
+    for (const visit of this.planFirst(pairs)) for (let turn = 0; (yield* this.takeTurn(visit, turn)) === 'unfinished'; turn++);
+    for (const visit of this.planSecond(pairs)) yield* this.revisit(visit);
+  }
+}

@@ -1,0 +1,51 @@
+/**
+ * Finds out how long an operation's background work takes. In real time that costs a long wait for each operation. So the quick rounds
+ * wait only where there is a sign of such work, and hold the pollers. The whole search watches every operation after those rounds.
+ */
+import { intersects } from '../../dependencies/index.ts';
+import type { ServiceStep, Work } from '../../experiments/index.ts';
+import type { Trial } from '../effects/effects.ts';
+import type { Profile, Survey } from './survey.ts';
+
+/** Null if none of the steps is background work. */
+function settleMsOf({ timing, leastSettleMs }: Survey, steps: readonly ServiceStep[], pollMs: number): number | null {
+  const lastUs = Math.max(0, ...steps.flatMap(({ isBackground, atUs }) => (isBackground ? atUs : [])));
+  const backgroundMs = Math.max(leastSettleMs, Math.ceil((2 * lastUs) / 1000) + pollMs + 4 * timing.quietMs);
+  return lastUs === 0 ? null : Math.min(backgroundMs, Math.max(timing.longWaitMs, leastSettleMs));
+}
+
+/** In a recorded product, what a twin lacks was the work of a rare timer. */
+function* withoutRareTimers(survey: Survey, long: Trial, settleMs: number | null): Work<readonly ServiceStep[]> {
+  const steps = survey.stepsOf(long.outcome).filter(({ isBackground }) => isBackground);
+  if (settleMs === null || !survey.tellsTimersApart || !survey.hasPeriodicWork) return steps;
+  const twin = yield* survey.run({ ...long.experiment, settleMs, isTwin: true });
+  survey.knowledge.effects.learnNoise(long, twin);
+  const [{ writes }, again] = [survey.useOf(twin.outcome), new Set(twin.outcome.steps.map(({ signature }) => signature))];
+  return steps.filter((step) => survey.isPoll(step) || again.has(step.signature) || intersects(step.writes, writes));
+}
+
+export function* measureBackground(survey: Survey, long: Trial): Work<Pick<Profile, 'settleMs' | 'hasLateWrites'>> {
+  const pollMs = survey.routine.pollMs(survey.tellsTimersApart ? survey.useOf(long.outcome).writes : undefined);
+  const steps = yield* withoutRareTimers(survey, long, settleMsOf(survey, survey.stepsOf(long.outcome), pollMs));
+  const isHoldable = (step: ServiceStep): boolean => survey.isPoll(step) && step.peer !== 'redis' && step.kind !== 'call';
+  const first = steps.find((step) => isHoldable(step) || step.writes.length > 0);
+  return { settleMs: settleMsOf(survey, steps, pollMs) ?? survey.timing.quietMs, hasLateWrites: first !== undefined && !isHoldable(first) };
+}
+
+/** How long the operation of this run has to be watched before it is overlapped. */
+export function neededWatchOf(survey: Survey, trial: Trial): Profile['watch'] {
+  const { starts, routine, knowledge, timing } = survey;
+  const { experiment, outcome } = trial;
+  const operation = experiment.calls[0]?.operation as string;
+  const recorded = starts.recorded?.operations.find(({ name }) => name === operation);
+  const { writes } = survey.useOf(outcome);
+  const showsEffects = recorded !== undefined && knowledge.effects.factsOf(trial).length > 0;
+  const hasJobs =
+    survey.stepsOf(outcome).some((step) => step.isBackground && (recorded === undefined || step.writes.length > 0)) ||
+    routine.uses(showsEffects ? writes.filter((name) => name.startsWith('redis ')) : writes);
+  if (knowledge.isRealTime !== true || survey.leastSettleMs > 0 || hasJobs || knowledge.outcomes.pollerUsers.has(operation)) return 'long';
+  // What the recording shows beyond this run has come later, or is the work of a poller.
+  const isComplete = recorded?.places?.every((place) => writes.some((name) => name.includes(place.toLowerCase())) || routine.uses(writes));
+  if (showsEffects && isComplete === true && !routine.hasSeenLateWork) return 'none';
+  return survey.shortWaitMs < timing.longWaitMs ? 'short' : 'long';
+}

@@ -1,0 +1,65 @@
+/** Which polls may find work. A poll is due from a write to the rows that it asks for until it gets its usual answer again. */
+import { getOrCreate } from '../../../base/core/index.ts';
+import { intersects, overlapOf } from '../../dependencies/index.ts';
+import type { ServiceStep } from '../../experiments/index.ts';
+
+/** Sees two polls of a worker that asks every three seconds. A statement with longer pauses comes from a rare timer. */
+export const LONGEST_POLL_PAUSE_MS = 7000;
+
+export interface Poll {
+  readonly service: string;
+  readonly step: ServiceStep;
+  /** The date of its latest answer. */
+  seenMs: number;
+  /** Some request has written its rows. */
+  hasWriters: boolean;
+}
+
+function mayFind(poll: ServiceStep, write: ServiceStep): boolean {
+  const isApart = (written: ServiceStep['accesses'][number]): boolean => {
+    const asked = poll.accesses.filter(({ name }) => name === written.name);
+    return asked.length > 0 && asked.every((access) => overlapOf(access, written) === null);
+  };
+  return !write.accesses.every(isApart);
+}
+
+export class Polls {
+  /** By service and statement. */
+  readonly known = new Map<string, Poll>();
+  readonly #due = new Set<Poll>();
+
+  learn(service: string, statement: string, step: ServiceStep): void {
+    if (!step.usesNoTable && step.kind !== 'call')
+      getOrCreate(this.known, `${service} ${statement}`, () => ({ service, step, seenMs: 0, hasWriters: false }));
+  }
+
+  /** With `isRoutine`, the step is as it was while the services were idle. */
+  note(service: string, statement: string, step: ServiceStep, isRoutine: boolean): void {
+    for (const poll of isRoutine || step.writes.length === 0 ? [] : this.known.values()) {
+      if (!intersects(poll.step.reads, step.writes) || !(mayFind(poll.step, step) || (step.kind === 'commit' && poll.hasWriters))) continue;
+      poll.hasWriters = true;
+      this.#due.add(poll);
+    }
+    const own = step.isBackground ? this.known.get(`${service} ${statement}`) : undefined;
+    if (own === undefined) return;
+    own.seenMs = Date.now();
+    if (isRoutine) this.#due.delete(own);
+  }
+
+  /** The clients of Redis mostly share one connection, and its queues wake their workers at once. */
+  isWorthHolding(service: string, statement: string): boolean {
+    const poll = this.known.get(`${service} ${statement}`);
+    return poll?.hasWriters === true && poll.step.peer !== 'redis';
+  }
+
+  /** A service in `blocked` waits at its server for a job. Polls begin anew at `startMs`, the date of the latest start. */
+  isAnyDue(blocked: readonly string[], startMs: number): boolean {
+    const isExpected = ({ seenMs }: Poll): boolean => Math.max(seenMs, startMs) > Date.now() - LONGEST_POLL_PAUSE_MS;
+    return [...this.#due].some((poll) => isExpected(poll) && !blocked.includes(poll.service));
+  }
+
+  /** The databases have been put back. */
+  forgetWrites(): void {
+    this.#due.clear();
+  }
+}
