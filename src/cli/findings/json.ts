@@ -43,10 +43,13 @@ export const reviewJson = (review: readonly ReviewItem[] = []): readonly object[
     accept: acceptLine(name),
   }));
 
-function comparisonJson({ coverage, notes, gaps, notTested, gone }: NonNullable<SearchOutcome['comparison']>): object {
+function comparisonJson({ coverage, notes, gaps, notTested, gone, leftOut }: NonNullable<SearchOutcome['comparison']>): object {
   const { operations, pairs, skippedPairs, triples, retries, redeliveries, experiments } = coverage;
   return {
     operations,
+    rounds: coverage.rounds,
+    rounds_complete: coverage.hasEndedRounds === true,
+    left_out: leftOut,
     pairs,
     skipped_pairs: skippedPairs,
     triples,

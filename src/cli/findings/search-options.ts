@@ -13,6 +13,12 @@ export const pullRequestOptions: readonly Option[] = [
   },
 ];
 
+export const quickOption: Option = {
+  name: 'quick',
+  kind: 'flag',
+  summary: 'try only the likely races, and say what is left out; for pull requests',
+};
+
 /** The value of `--faults`: all, none, or kinds joined by commas. */
 export function faultsAsked<Kind extends string>(text: string | undefined, kinds: readonly Kind[]): readonly Kind[] | undefined {
   if (text === undefined || text === 'all') return undefined;

@@ -14,7 +14,8 @@ const projects = [
     folder: '.',
     name: 'lightcone-races',
     files: { 'lightcone/program.mjs': NODE_PROGRAM, 'pnpm-lock.yaml': '', 'package.json': '{ "scripts": { "build": "tsc" } }' },
-    steps: /install -y postgresql redis-server\n.*pnpm install --frozen-lockfile.*npm run build.*lightcone simulate \.\/lightcone/s,
+    steps:
+      /install -y postgresql redis-server\n.*pnpm install --frozen-lockfile.*npm run build.*lightcone simulate \.\/lightcone.*'pull_request' && '--quick'/s,
   },
   {
     folder: 'my #api',

@@ -1,7 +1,7 @@
 /** `lightcone init program --workflow` writes a GitHub workflow for a definition that exists. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { isProgram } from '../../services/definition/index.ts';
+import { hasOwnOperations, isProgram } from '../../services/definition/index.ts';
 import { DEFINITION, type Fields, findCiSetup } from '../../services/project-reader/index.ts';
 import { importGuarded } from '../check/import-guard.ts';
 import { pathWithin, relativePath, repositoryRoot } from '../findings/pull-request/repository.ts';
@@ -32,6 +32,7 @@ export async function initWorkflow(args: Arguments, io: Io): Promise<number> {
   const source = workflowSource({
     name,
     verb: hasCommand(fields) ? 'check' : 'simulate',
+    hasOperations: hasOwnOperations(exported),
     definition: `./${relativePath('.', file)}`,
     folder,
     databases: Array.isArray(fields.databases) ? fields.databases : [],

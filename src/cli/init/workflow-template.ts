@@ -7,6 +7,8 @@ import { rerunCommand } from '../shell/rerun.ts';
 export interface WorkflowPlan {
   readonly name: string;
   readonly verb: 'simulate' | 'check';
+  /** False for a key-value program, which has no `--quick`. */
+  readonly hasOperations: boolean;
   /** From `folder`. */
   readonly definition: string;
   /** Where the command runs, from the root of the repository. */
@@ -42,6 +44,7 @@ function machineSteps({ verb, databases }: WorkflowPlan): readonly CiStep[] {
 export function workflowSource(plan: WorkflowPlan): string {
   const { name, verb, definition, folder, setup } = plan;
   const steps = stringify([...machineSteps(plan), ...setup.steps], { lineWidth: 0 }).trimEnd();
+  const quick = plan.hasOperations ? ` \${{ github.event_name == 'pull_request' && '--quick' || '' }}` : '';
   return `# Searches each pull request for races. A finding, or a search without a verdict, fails the job.
 # It needs no secrets, so it also runs for forks. Never change its trigger to pull_request_target: it runs the code of the pull request.
 name: ${name}
@@ -65,9 +68,9 @@ jobs:
         with:
           persist-credentials: false
 ${[steps, ...setup.missing.map((line) => `# ${line}`)].join('\n').replace(/^/gm, '      ')}
-      - run: ${scalar(rerunCommand([verb, definition], { sarif: 'lightcone.sarif' }).replace('npx', 'npx --no-install'))}
+      - run: ${scalar(rerunCommand([verb, definition], { sarif: 'lightcone.sarif' }).replace('npx', 'npx --no-install') + quick)}
         working-directory: ${scalar(folder)}
-      # The upload of an incomplete search would close the alerts that it did not reach.
+      # The upload of an incomplete search would close the alerts that it did not reach. That of a pull request closes none on main.
       - id: sarif
         if: \${{ !cancelled() }}
         run: echo "complete=$(jq '.runs[0].invocations[0].executionSuccessful' lightcone.sarif)" >> "$GITHUB_OUTPUT"

@@ -106,10 +106,9 @@ export function concludeRecording(job: RecordJob, saved: Recording): number {
   return job.undelivered.length === 0 ? 0 : exitCodes.environment;
 }
 
-/** Races come first. Crashes and retries take several times as long. */
 function describeNextCheck({ file, args }: RecordJob): string {
   const command = rerunCommand(['check', /^\.{0,2}\//.test(file) ? file : `./${file}`], {
-    faults: 'none',
+    quick: true,
     'no-fence': args.has('no-fence'),
   });
   return `Next: ${command}${args.has('database') ? ' --database URL' : ''}`;

@@ -9,13 +9,15 @@ export const COVERAGE_LIMIT_MS = 600_000;
 export interface SearchAsked extends SeedsAsked {
   readonly keepGoing: boolean;
   readonly skipComparison: boolean;
+  readonly quick?: boolean;
+  readonly skipSeeds?: boolean;
   readonly only: string | undefined;
   readonly untilCovered: boolean;
 }
 
 /** `what` names the protocol or the key-value program. */
 export function refuseOptionsOfOperations(args: Arguments, what: string): void {
-  const given = ['keep-going', 'no-keep-going', 'no-remedies', 'only', 'strict', 'upgrade-from'].find((name) => args.has(name));
+  const given = ['keep-going', 'no-keep-going', 'no-remedies', 'only', 'quick', 'strict', 'upgrade-from'].find((name) => args.has(name));
   const option = args.text('until') === 'covered' ? 'until covered' : given;
   if (option !== undefined) throw usageError(`--${option} is for programs with \`operations\`, not for ${what}: leave it out`, { option });
 }
@@ -43,11 +45,16 @@ export function searchAsked(file: string, simulated: SearchedProgram, seeds: See
   const skipComparison = repeatsSeed || (shard !== undefined && parseShard(shard, '--shard').index > 1);
   const untilCovered = seeds.isDefaultLimit || until === 'covered';
   const keepsGoingByDefault = definition.check === undefined && until !== 'violation' && !args.has('no-keep-going');
+  // Without a database server, no statement shows a candidate. Only seeds test a `check` or a rollout.
+  const quick = args.has('quick') && definition.compare && definition.databases.length > 0;
+  const needsSeeds = definition.check !== undefined || simulated.rollouts !== undefined || args.has('seed') || args.has('seeds');
   return {
     ...seeds,
     ...(untilCovered && { seeds: LAST_SEED - seeds.firstSeed + 1 }),
     ...(seeds.isDefaultLimit && { limitMs: COVERAGE_LIMIT_MS }),
     which: describeSeeds(seeds, untilCovered, hasComparison && !skipComparison, simulated.rollouts !== undefined),
+    skipSeeds: quick && !needsSeeds,
+    quick,
     keepGoing: args.has('keep-going') || keepsGoingByDefault,
     skipComparison,
     only,

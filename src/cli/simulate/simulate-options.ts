@@ -3,7 +3,7 @@ import { allProgramFaults } from '../../services/definition/index.ts';
 import { PROGRAM_SEEDS } from '../../services/simulated-runner/index.ts';
 import { huntBudget } from '../../simulator/index.ts';
 import { faultKinds } from '../../verdicts/scenario/index.ts';
-import { pullRequestOptions } from '../findings/search-options.ts';
+import { pullRequestOptions, quickOption } from '../findings/search-options.ts';
 import type { Option, OptionGroup } from '../shell/verb.ts';
 import { COVERAGE_LIMIT_MS } from './program-options.ts';
 import { DEFAULT_LIMIT_MS, LAST_SEED } from './seeds-asked.ts';
@@ -21,6 +21,7 @@ const protocolFaultsOption: Option = {
 };
 
 const ofOperations: readonly Option[] = [
+  { ...quickOption, excludes: ['queue', 'scenario'] },
   {
     name: 'only',
     kind: 'text',

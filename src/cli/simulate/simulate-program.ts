@@ -91,9 +91,10 @@ function checkOptions(file: string, given: ProgramSeeds, args: Arguments): void 
 
 async function search(file: string, simulated: SearchedProgram, given: ProgramSeeds, args: Arguments, io: Io): Promise<number> {
   const asked = searchAsked(file, simulated, given, args);
-  const { firstSeed, seeds, keepGoing, skipComparison, only, untilCovered } = asked;
-  if (!args.has('json') && only === undefined) announceSearch(io, simulated.program.name, asked.which);
-  else if (!args.has('json')) io.out(`Simulating ${simulated.program.name}: the comparison with serial runs for ${only}.`);
+  const { firstSeed, seeds, keepGoing, skipComparison, skipSeeds = false, quick, only, untilCovered } = asked;
+  const subject = only ?? (skipSeeds ? 'the likely races' : undefined);
+  if (!args.has('json') && subject === undefined) announceSearch(io, simulated.program.name, asked.which);
+  else if (!args.has('json')) io.out(`Simulating ${simulated.program.name}: the comparison with serial runs for ${subject}.`);
   if (!args.has('json')) showRelease(io, simulated);
   // A database takes seconds to start, which are not taken from the search.
   await inTurn(() => undefined);
@@ -115,6 +116,8 @@ async function search(file: string, simulated: SearchedProgram, given: ProgramSe
     firstSeed,
     seeds,
     skipComparison,
+    skipSeeds,
+    quick,
     only,
     untilCovered,
     onProgress(progress, share) {
@@ -156,11 +159,11 @@ function reportNoFinding(finished: FinishedSearch, asked: SearchAsked, printed: 
   const seed = args.has('seed') || args.has('shard') ? firstSeed : undefined;
   const ran = { seed, seeds: skipComparison && hasOperations && result.runs === 1 ? undefined : Math.max(1, result.runs) };
   const covering = hasOperations && (untilCovered || left.length > 0) ? { seed, until: 'covered' } : undefined;
-  const again = only !== undefined ? { only } : left.length > 0 && covering !== undefined ? covering : ran;
+  const again = only !== undefined ? { only } : left.length > 0 && covering !== undefined ? covering : asked.skipSeeds ? {} : ran;
   const summary = summarizeSeeds(io, args, result, {
     asked,
     seconds,
-    again: commandLine(simulateCommand(finished, again)),
+    again: commandLine(simulateCommand(finished, { quick: asked.quick, ...again })),
     engines: simulated.subject.engines,
     program: searched,
     isCovered: hasOperations ? left.length === 0 : undefined,

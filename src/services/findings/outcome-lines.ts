@@ -1,27 +1,8 @@
 /** The sentences about a search that the commands and `checkProgram` print. */
 import { oneLine, plural } from '../../verdicts/report/index.ts';
-import { type ComparisonCoverage, headlineOf, type ReviewItem } from '../race-search/index.ts';
+import { headlineOf, type ReviewItem } from '../race-search/index.ts';
+import { describeComparison } from './coverage-lines.ts';
 import type { RolloutCoverage, SearchOutcome } from './outcome.ts';
-
-export function describeComparison({
-  operations,
-  pairs,
-  skippedPairs,
-  triples,
-  retries,
-  redeliveries,
-  experiments,
-}: ComparisonCoverage): string {
-  return [
-    `${operations.done} of ${plural(operations.total, 'operation')}`,
-    ...(pairs.total + skippedPairs === 0 ? [] : [`${pairs.done} of ${plural(pairs.total, 'pair')}`]),
-    ...(skippedPairs === 0 ? [] : [`${plural(skippedPairs, 'pair')} without shared data skipped`]),
-    ...(triples.total === 0 ? [] : [`${triples.done} of ${plural(triples.total, 'triple')}`]),
-    ...(retries.total === 0 ? [] : [`${retries.done} of ${retries.total} interrupted and retried`]),
-    ...(redeliveries === undefined || redeliveries.total === 0 ? [] : [`${redeliveries.done} of ${redeliveries.total} delivered again`]),
-    plural(experiments, 'experiment'),
-  ].join(', ');
-}
 
 function describeRollouts({ from, migrations, seeds, operations, notes }: RolloutCoverage): readonly string[] {
   const only = (['new', 'old'] as const).flatMap((release) =>
@@ -76,7 +57,8 @@ export function outcomeLines({
       [`seen in seed ${failure.seed}, but not confirmed: ${name}: ${summary}`, ...(findings.length > 0 ? [reason] : [])].join('; '),
     ),
     ...(rollouts === undefined ? [] : describeRollouts(rollouts)),
-    ...(comparison === undefined ? [] : [`compared with serial runs: ${describeComparison(comparison.coverage)}`]),
+    ...(comparison === undefined ? [] : [`compared with serial runs: ${describeComparison(comparison)}`]),
+    ...(comparison?.leftOut === undefined ? [] : [`--quick left out: ${comparison.leftOut}`]),
     ...(comparison?.notes ?? []).map((note) => `note: ${note}`),
     ...accepted.map(({ name, reason }) => `accepted: ${name} (${reason})`),
     ...acceptedNotSeen.map((entry) => `accepted, but no longer found: ${entry}`),

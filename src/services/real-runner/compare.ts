@@ -49,7 +49,8 @@ export async function compare(
   let beforeTrials: RealResult | undefined;
   const resultNow = (): RealResult => {
     const { result } = comparison;
-    if (beforeTrials !== undefined) return { ...beforeTrials, findings: result.findings.map(withRun) };
+    const remedyExperiments = result.coverage.experiments - (beforeTrials ?? result).coverage.experiments;
+    if (beforeTrials !== undefined) return { ...beforeTrials, findings: result.findings.map(withRun), remedyExperiments };
     return {
       ...result,
       findings: result.findings.map(withRun),
@@ -68,6 +69,8 @@ export async function compare(
   };
   const comparison: Comparison = new Comparison(compared, runner, {
     ...options,
+    // Without a database server, no statement shows a candidate.
+    quick: options.quick && program.databases.length > 0,
     onFinding: (finding) => options.onFinding?.(withRun(finding), resultNow()),
   });
   const goesOn = (): boolean => options.onProgress?.(comparison.coverage, comparison.share) !== false;

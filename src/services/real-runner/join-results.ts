@@ -17,6 +17,8 @@ export function joinResults(first: RealResult, second: RealResult): RealResult {
     review: [...(first.review ?? []), ...(second.review ?? [])],
     coverage: {
       operations: add(a.operations, b.operations),
+      rounds: [0, 1].flatMap((round) => ((a.rounds?.[round] ?? b.rounds?.[round]) ? add(a.rounds?.[round], b.rounds?.[round]) : [])),
+      ...(a.hasEndedRounds && b.hasEndedRounds && { hasEndedRounds: true }),
       pairs: add(a.pairs, b.pairs),
       skippedPairs: a.skippedPairs + b.skippedPairs,
       triples: add(a.triples, b.triples),
@@ -25,9 +27,11 @@ export function joinResults(first: RealResult, second: RealResult): RealResult {
       experiments: a.experiments + b.experiments,
     },
     left: union('left'),
+    leftOut: [...new Set([first, second].flatMap(({ leftOut }) => leftOut ?? []))].join('; ') || undefined,
     gaps: union('gaps'),
     notTested: [...union('notTested'), "pairs of a test's request and an operation of the definition"],
     notes: union('notes'),
     servers: first.servers,
+    remedyExperiments: second.remedyExperiments,
   };
 }

@@ -59,6 +59,8 @@ export interface RealFinding extends DescribedFinding {
 export interface RealResult extends ComparisonResult<RealFinding> {
   /** Such as `PostgreSQL 15.8`. */
   readonly servers: readonly string[];
+  /** The experiments that tried remedies, which `coverage` does not count. */
+  readonly remedyExperiments?: number | undefined;
 }
 
 export interface SearchOptions extends RunOptions, Omit<ComparisonOptions, 'onFinding'> {

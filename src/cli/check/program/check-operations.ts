@@ -4,7 +4,7 @@ import { dirname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { LightconeError } from '../../../base/core/index.ts';
 import { envFilesAround, publicNamesOf, type Redactor, redactError } from '../../../services/definition/index.ts';
-import { checkOnly, checkOperationCount, describeComparison } from '../../../services/findings/index.ts';
+import { checkOnly, checkOperationCount, describeProgress } from '../../../services/findings/index.ts';
 import { realProgramOf, type TranslatedProgram } from '../../../services/project-reader/index.ts';
 import { type RealFinding, type RealResult, searchProcesses, whyNoFence } from '../../../services/real-runner/index.ts';
 import { oneLine } from '../../../verdicts/report/index.ts';
@@ -106,6 +106,7 @@ async function search(file: string, program: TranslatedProgram, args: Arguments,
       printed,
       engines,
       unreplaced,
+      remedyExperiments: result?.remedyExperiments,
       isInterrupted: io.signal.aborted,
       seconds,
       args,
@@ -127,6 +128,7 @@ async function search(file: string, program: TranslatedProgram, args: Arguments,
     interruptions,
     keepGoing,
     only,
+    quick: args.has('quick'),
     strict: args.has('strict'),
     signal: io.interruption,
     parallel: parallelAsked(file, args, io),
@@ -134,7 +136,7 @@ async function search(file: string, program: TranslatedProgram, args: Arguments,
     onNotice: (text) => io.err(oneLine(text)),
     onProgress(coverage, share) {
       const found = listed.length === 0 ? '' : `; ${counted(listed.length, 'finding')}`;
-      io.progress(estimate.addTo(`comparing with serial runs: ${describeComparison(coverage)}${found}`, share, io.nowMs() - startMs));
+      io.progress(estimate.addTo(`${describeProgress(coverage)}${found}`, share, io.nowMs() - startMs));
       return !io.signal.aborted && io.nowMs() - startMs < limitMs;
     },
     onFinding,

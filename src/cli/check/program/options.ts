@@ -2,7 +2,7 @@
 import { allProgramFaults, type ProgramFault } from '../../../services/definition/index.ts';
 import type { Interruption } from '../../../services/experiments/index.ts';
 import { interruptionsOf } from '../../../services/findings/index.ts';
-import { databaseOption, faultsAsked, pullRequestOptions, untilMs } from '../../findings/search-options.ts';
+import { databaseOption, faultsAsked, pullRequestOptions, quickOption, untilMs } from '../../findings/search-options.ts';
 import { type Arguments, usageError } from '../../shell/arguments.ts';
 import { parseTime } from '../../shell/duration.ts';
 import { type Command, commandLine } from '../../shell/rerun.ts';
@@ -14,6 +14,7 @@ const MOST_INSTANCES = 15;
 const POSSIBLE: readonly Interruption[] = ['kill', 'reset'];
 
 export const programOptions: readonly Option[] = [
+  quickOption,
   {
     name: 'faults',
     kind: 'text',

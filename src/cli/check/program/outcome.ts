@@ -1,5 +1,5 @@
 /** The verdict of a search on real processes. */
-import { FindingList, type JudgedSearch } from '../../../services/findings/index.ts';
+import { describeStop, FindingList, type JudgedSearch } from '../../../services/findings/index.ts';
 import type { RealFinding, RealProgram, RealResult } from '../../../services/real-runner/index.ts';
 import { conclude } from '../../../verdicts/checkers/index.ts';
 
@@ -31,14 +31,15 @@ export function judgeResult(
   const gaps = [
     ...(isInterrupted && left.length > 0 ? ['interrupted'] : []),
     ...(comparison?.gaps ?? []),
-    ...(left.length === 0 ? [] : [`the search was stopped before it had covered ${left.join(', ')}`]),
+    ...describeStop({ left, comparison }),
   ];
+  const isWhole = notReached.length === 0 && !isNarrowed && comparison?.leftOut === undefined;
   return {
     findings: list.sorted,
     review: list.review,
     unconfirmed: [],
     accepted: list.accepted,
-    acceptedNotSeen: notReached.length === 0 && gaps.length === 0 && !isNarrowed && error === undefined ? list.acceptedNotSeen : [],
+    acceptedNotSeen: isWhole && gaps.length === 0 && error === undefined ? list.acceptedNotSeen : [],
     // The comparison does not know the gaps that only real processes have.
     comparison: comparison !== undefined && gaps.length > 0 ? { ...comparison, gone: undefined } : comparison,
     left,

@@ -56,6 +56,31 @@ function report(
   return { out: textOf('out'), err: textOf('err'), files, exit, annotations, earlyOut: io.outText() };
 }
 
+describe('the quick rounds', () => {
+  const open = { done: 0, total: 5 };
+  const coverage = { ...COMPLETE.coverage, pairs: open, retries: open, rounds: [done, done] };
+  const quick: Partial<RealResult> = { coverage: { ...coverage, hasEndedRounds: true }, leftOut: 'limits and triples' };
+
+  it('can pass, and every output says what was left out', () => {
+    const { out, exit, files } = report(quick, '--quick --junit a.xml --html a.html --sarif a.sarif');
+    expect([exit, files.length]).toEqual([0, 3]);
+    for (const text of [out, ...files.map(({ content }) => content)]) expect(text).toContain('--quick left out: limits and triples');
+    expect(out).toContain('Again: npx lightcone check program.mjs --quick');
+    expect(JSON.parse(report(quick, '--quick --json').out).comparison).toMatchObject({ rounds_complete: true, left_out: quick.leftOut });
+  });
+
+  it('claim no pair or retry, and call no entry of `accept` stale', () => {
+    expect(report(quick, '--quick', { accept: { 'retry:pay': 'known' } }).out).not.toMatch(/pair|retried|no longer found/);
+  });
+
+  it.each([
+    [coverage, 'were not complete'],
+    [{ ...coverage, hasEndedRounds: true as const }, 'were complete'],
+  ])('are named in the reason of a search that was stopped', (reached, words) => {
+    expect(JSON.parse(report({ coverage: reached, left: ['5 of 5 pairs'] }, '--json').out).reason).toContain(words);
+  });
+});
+
 describe('a finding that was printed when it was confirmed', () => {
   const first = { ...RACE, causeId: 'cause 0' };
 

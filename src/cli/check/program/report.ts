@@ -21,6 +21,7 @@ export interface FinishedCheck
   readonly judged: JudgedSearch<RealFinding>;
   /** The settings that may have led to a real server. */
   readonly unreplaced: readonly string[];
+  readonly remedyExperiments?: number | undefined;
 }
 
 /** The last write of the damaged data comes first. */
@@ -70,10 +71,10 @@ function reportOf(check: FinishedCheck): Report {
     result: judged.result,
     exit: exitCodeOf(judged.result.verdict, isInterrupted && isIncomplete),
     scope: `the serial comparison on real processes, in ${seconds.toFixed(1)} s`,
-    rerun: findings[0]?.rerun ?? commandWith(file, args, { only, until: isIncomplete ? 'covered' : undefined }),
+    rerun: findings[0]?.rerun ?? commandWith(file, args, { only, quick: args.has('quick'), until: isIncomplete ? 'covered' : undefined }),
     isIncomplete,
     only: only === undefined ? undefined : checkCommand(file, args, { only }),
-    fields: { fenced: !args.has('no-fence'), unreplaced_settings: unreplaced },
+    fields: { fenced: !args.has('no-fence'), unreplaced_settings: unreplaced, remedy_experiments: check.remedyExperiments },
   };
 }
 

@@ -7,7 +7,7 @@ import { checkFields, LightconeError, type OptionFields, pickFields } from '../.
 import { type CampaignResult, evidenceIn, noResults, type Plan, type RunResult } from '../../../simulator/index.ts';
 import { plural } from '../../../verdicts/report/index.ts';
 import { hasComparison } from '../../definition/index.ts';
-import { causeKeyOf, describeComparison, FindingList, type RolloutCoverage } from '../../findings/index.ts';
+import { causeKeyOf, describeProgress, FindingList, type RolloutCoverage } from '../../findings/index.ts';
 import { hasPendingRemedy } from '../../race-search/index.ts';
 import { statusOfCode } from '../../wire/index.ts';
 import { Complaints } from '../run/complaints.ts';
@@ -66,7 +66,9 @@ export interface ProgramSearch extends Omit<SeedRange, 'isCovered' | 'reportedDe
   readonly onPartialResult?: (sofar: JudgedProgram) => void;
 }
 
-export interface PausingSearch extends ProgramSearch, Pick<ComparisonRequest, 'createThreads'> {
+export interface PausingSearch extends ProgramSearch, Pick<ComparisonRequest, 'createThreads' | 'quick'> {
+  /** Of the seeds, only the first runs, without faults. */
+  readonly skipSeeds?: boolean;
   /** Called once for each finding that is confirmed while the search goes on. The search waits for it, so it may run the program. */
   readonly onConfirmed?: (finding: Finding, sofar: JudgedProgram) => Promise<void>;
   /** Asked when the search has ended, and after each experiment that tries a remedy. Absent: no remedy is tried. */
@@ -173,7 +175,8 @@ class Search {
 
   async run(): Promise<JudgedProgram> {
     const findings = this.#findings;
-    const needsSeeds = this.#asked.only === undefined;
+    const needsFirstRun = this.#asked.only === undefined;
+    const needsSeeds = needsFirstRun && this.#asked.skipSeeds !== true;
     let error: string | undefined;
     if (this.#firstCalls === undefined) await this.#runFirst();
     if (this.#nothingWorks !== undefined) return this.#nothingWorks;
@@ -182,22 +185,23 @@ class Search {
       const compares = hasComparison(ownOperationsOf(this.#simulated)) && this.#asked.skipComparison !== true;
       const isRollout = this.#simulated.rollouts !== undefined;
       if (compares && !isRollout) await this.#compare();
-      if (!this.#isStopped && (findings.isEmpty || (needsSeeds && this.#keepGoing))) await this.#runFirst();
+      if ((!this.#isStopped || this.#comparison?.leftOut !== undefined) && (findings.isEmpty || (needsFirstRun && this.#keepGoing)))
+        await this.#runFirst();
       if (this.#nothingWorks !== undefined) return this.#nothingWorks;
       await this.#passOnConfirmed();
       if (needsSeeds && isRollout) this.#goesOn('running each release alone');
       if (needsSeeds && !this.#isStopped && !this.#endsAtFinding) await this.#runSeeds();
       // Releases that cannot run side by side have no serial runs to compare with.
       if (compares && isRollout && !this.#endsAtFinding && !findings.sorted.some(({ kind }) => kind === 'upgrade')) await this.#compare();
-      if (this.#keepGoing && needsSeeds) for (const finding of this.#first?.findings ?? []) findings.add(finding);
-      if (needsSeeds && !this.#endsAtFinding && this.#first !== undefined)
+      if (this.#keepGoing && needsFirstRun) for (const finding of this.#first?.findings ?? []) findings.add(finding);
+      if (needsFirstRun && !this.#endsAtFinding && this.#first !== undefined)
         await addSeedDeadlocks(this.#simulated, this.#asked, { seeds: this.#seeds, firstRun: this.#first.run }, findings);
       await this.#tryRemedies();
     } catch (thrown) {
       if (findings.isEmpty) throw thrown;
       error = thrown instanceof LightconeError ? `${thrown.code}: ${thrown.message}` : String((thrown as Error).stack ?? thrown);
     }
-    if (findings.isEmpty && needsSeeds) for (const finding of this.#first?.findings ?? []) findings.add(finding);
+    if (findings.isEmpty && needsFirstRun) for (const finding of this.#first?.findings ?? []) findings.add(finding);
     this.#publish();
     return judgeSearch(this.#simulated, {
       options: this.#asked,
@@ -236,7 +240,8 @@ class Search {
   /** Whether the search has covered the program as it is defined. */
   get #isComplete(): boolean {
     const isCompared = !hasComparison(ownOperationsOf(this.#simulated)) || this.#comparison?.left.length === 0;
-    return isCompared && this.#goal?.isReached === true && this.#asked.faults === undefined && this.#asked.nodes === undefined;
+    const { faults, nodes, quick } = this.#asked;
+    return isCompared && this.#goal?.isReached === true && faults === undefined && nodes === undefined && !quick;
   }
 
   /** Passes on the result so far if it has changed. The comparison may add to a finding after it has confirmed it. */
@@ -277,7 +282,7 @@ class Search {
 
   async #compare(): Promise<void> {
     const { program, rollouts } = this.#simulated;
-    const { nodes = program.nodes, faults = faultsOf(program), only, strict, createThreads } = this.#asked;
+    const { nodes = program.nodes, faults = faultsOf(program), only, quick, strict, createThreads } = this.#asked;
     const compare = this.#elsewhere?.compare ?? (rollouts === undefined ? compareWithSerialRuns : compareReleases);
     const experiments = this.#firstCalls?.record.bind(this.#firstCalls);
     this.#comparison = await compare(experiments === undefined ? this.#simulated : { ...this.#simulated, experiments }, {
@@ -285,9 +290,10 @@ class Search {
       faults,
       keepGoing: this.#keepGoing,
       only,
+      quick,
       strict,
       createThreads,
-      onProgress: (coverage, share) => this.#goesOn(`comparing with serial runs: ${describeComparison(coverage)}`, share),
+      onProgress: (coverage, share) => this.#goesOn(describeProgress(coverage), share),
       onFinding: (finding) => this.#findings.add(finding),
       offerTrials: (runTrials) => {
         this.#runTrials = runTrials;
@@ -295,6 +301,8 @@ class Search {
       // It pauses without `onConfirmed` too, so that a test and the command have the same runs.
       pause: { isDue: () => this.#isPauseDue, take: () => this.#passOnConfirmed() },
     });
+    const { leftOut } = this.#comparison;
+    if (leftOut !== undefined && this.#asked.skipSeeds) this.#comparison = { ...this.#comparison, leftOut: `all seeds, ${leftOut}` };
     for (const finding of this.#comparison.findings) this.#findings.add(finding);
     for (const item of this.#comparison.review ?? []) this.#findings.addToReview(item);
     this.#publish();

@@ -18,7 +18,7 @@ import { ownOperationsOf, type SearchedProgram } from '../searched-program.ts';
 import { compareInThreads, type Exchange, type ExperimentThreads, relayExperiments } from './parallel.ts';
 import { type Pause, type RunnerSettings, SimulatedRunner } from './simulated-runner.ts';
 
-export interface ComparisonRequest extends Pick<ComparisonOptions, 'keepGoing' | 'only' | 'strict' | 'reduction'> {
+export interface ComparisonRequest extends Pick<ComparisonOptions, 'keepGoing' | 'only' | 'quick' | 'strict' | 'reduction'> {
   readonly nodes: number;
   readonly faults: readonly ProgramFault[];
   /** Called after each experiment, outside the simulation but perhaps within a turn. False ends the comparison. */
@@ -63,6 +63,7 @@ export async function startComparison(simulated: SearchedProgram, request: Compa
     keepGoing,
     only,
     strict,
+    quick: request.quick,
     reduction: request.reduction,
     onFinding: (finding) => request.onFinding?.(runner.withReplay(finding)),
   };

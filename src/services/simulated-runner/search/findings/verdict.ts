@@ -1,6 +1,7 @@
 /** The verdict of a search. Nothing that happens only sometimes is one: runs are repeated at the end, and have to give the same bytes. */
 import { type CampaignResult, concludeCampaign, evidenceIn, type Plan } from '../../../../simulator/index.ts';
 import { indentRest, oneLine } from '../../../../verdicts/report/index.ts';
+import { describeStop } from '../../../findings/index.ts';
 import { atUsualDate } from '../controls/calendar.ts';
 import { redeliveryGaps } from '../redelivery/redelivery-coverage.ts';
 import { whyPassNotRepeated, whyUnsteady } from '../repetition.ts';
@@ -85,7 +86,7 @@ export async function judgeSearch(simulated: SearchedProgram, ended: EndedSearch
     ...gapsElsewhere,
     ...(found.rollouts?.gaps ?? []),
     ...new Set([...(found.comparison?.gaps ?? []), ...redeliveryGaps(seeds, ownOperationsOf(simulated)?.atLeastOnce ?? [])]),
-    ...(found.left.length === 0 ? [] : [`the search was stopped before it had covered ${found.left.join(', ')}`]),
+    ...describeStop(found),
   ];
   const judged = verdictOf(doubt?.replacesEmptyRuns === true ? withoutEmptyRuns(result) : result, outcome, {
     seed: doubt?.seed ?? firstSeed,
