@@ -1,6 +1,6 @@
 /** A report as the document of `--json`. */
 import type { SearchOutcome } from '../../services/findings/index.ts';
-import { acceptLine, headlineOf, type Remedy, type ReviewItem } from '../../services/race-search/index.ts';
+import { acceptLine, type ComparisonResult, headlineOf, type Remedy, type ReviewItem } from '../../services/race-search/index.ts';
 import type { Report, ReportedFinding, Summary } from './report.ts';
 
 /** JSON is printed at the end, so a pending trial will not come. */
@@ -43,7 +43,7 @@ export const reviewJson = (review: readonly ReviewItem[] = []): readonly object[
     accept: acceptLine(name),
   }));
 
-function comparisonJson({ coverage, notes, gaps, notTested, gone, leftOut }: NonNullable<SearchOutcome['comparison']>): object {
+function comparisonJson({ coverage, notes, gaps, notTested, gone, leftOut, remedyExperiments }: ComparisonResult<unknown>): object {
   const { operations, pairs, skippedPairs, triples, retries, redeliveries, experiments } = coverage;
   return {
     operations,
@@ -56,6 +56,7 @@ function comparisonJson({ coverage, notes, gaps, notTested, gone, leftOut }: Non
     retries,
     redeliveries,
     experiments,
+    remedy_experiments: remedyExperiments,
     gone,
     notes,
     gaps,

@@ -1,42 +1,20 @@
 import { expect, it } from 'vitest';
-import { TimeEstimate } from './time-estimate.ts';
+import { estimateTimeLeft } from './time-estimate.ts';
 
-function linesAt(reports: readonly (readonly [seconds: number, share: number])[], limitMs = Number.POSITIVE_INFINITY): string[] {
-  const estimate = new TimeEstimate(limitMs);
-  return reports.map(([seconds, share]) => estimate.addTo('work', share, seconds * 1000));
-}
+const ends = (count: number, secondsAt = (piece: number) => piece): number[] =>
+  Array.from({ length: count }, (_, piece) => 1000 * (500 + secondsAt(piece)));
 
-it('the estimate waits until the pace is known, and leaves out the time before the first report', () => {
-  expect(
-    linesAt([
-      [100, 0],
-      [101, 0.05],
-      [130, 0.2],
-      [180, 0.8],
-      [200, 1],
-    ]),
-  ).toEqual(['work', 'work', 'about 2 min left: work', 'about 20 s left: work', 'work']);
+it('a steady pace gives an estimate, whatever came before the first piece', () => {
+  expect([100, 640].map((total) => estimateTimeLeft(ends(40), total))).toEqual(['60 s', '10 min']);
 });
 
-it('the seeds do not inherit the pace of the comparison', () => {
-  expect(
-    linesAt([
-      [0, 0],
-      [600, 1],
-      [601, 0],
-      [611, 0.5],
-    ]).at(-1),
-  ).toBe('about 10 s left: work');
-});
-
-it('the estimate names a time limit that comes first', () => {
-  expect(
-    linesAt(
-      [
-        [0, 0],
-        [120, 0.1],
-      ],
-      600_000,
-    ).at(-1),
-  ).toBe('about 18 min left (time limit in 8 min): work');
+it.each([
+  ['no piece is done', ends(0)],
+  ['few pieces are done', ends(15)],
+  ['few pieces are left', ends(985)],
+  ['little time has passed', ends(40, (piece) => piece / 10)],
+  ['the pace rises', ends(200, Math.sqrt)],
+  ['one piece took long', ends(40, (piece) => (piece < 30 ? piece : piece + 15))],
+])('there is no estimate if %s', (_, endsMs) => {
+  expect(estimateTimeLeft(endsMs, 1000)).toBeNull();
 });

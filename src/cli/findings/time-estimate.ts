@@ -1,39 +1,22 @@
-/** Estimates the time that a part of a search still takes, from its pace so far. */
+/** Estimates the time that a known number of similar pieces of work still take, from the pace of the finished pieces. */
 
-/** An estimate from less time or work than this would be noise. */
-const LEAST_MS = 3000;
-const LEAST_SHARE = 0.01;
+/** With fewer pieces or less time, behind or ahead, a single slow piece would spoil the estimate. */
+const LEAST = { pieces: 20, ms: 10_000 };
+/** The factor by which the two halves of the finished pieces may differ in time. */
+const STEADY = 1.3;
 
 function roughly(ms: number): string {
   const seconds = ms / 1000;
-  if (seconds <= 55) return `${Math.max(5, 5 * Math.round(seconds / 5))} s`;
-  return seconds < 5400 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`;
+  if (seconds <= 115) return `${5 * Math.round(seconds / 5)} s`;
+  return seconds < 10_800 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`;
 }
 
-export class TimeEstimate {
-  readonly #limitMs: number;
-  /** The pace counts from the first report of a part, which leaves out the start of the services. */
-  #start: { readonly elapsedMs: number; readonly share: number } | null = null;
-  #latestShare = 0;
-
-  /** `limitMs` is the time after which the search is stopped. */
-  constructor(limitMs: number) {
-    this.#limitMs = limitMs;
-  }
-
-  /**
-   * Puts the estimate before the line, where a narrow terminal does not cut it off. `share` is the part of the work that is
-   * done, from 0 to 1. If it falls to less than half, the next part has begun.
-   */
-  addTo(line: string, share: number | undefined, elapsedMs: number): string {
-    if (share === undefined) return line;
-    if (this.#start === null || share < this.#latestShare / 2) this.#start = { elapsedMs, share };
-    this.#latestShare = share;
-    const spentMs = elapsedMs - this.#start.elapsedMs;
-    const done = share - this.#start.share;
-    if (spentMs < LEAST_MS || done < LEAST_SHARE || share >= 1) return line;
-    const leftMs = (spentMs / done) * (1 - share);
-    const [needed, allowed] = [roughly(leftMs), roughly(Math.min(leftMs, this.#limitMs - elapsedMs))];
-    return `about ${needed} left${allowed === needed ? '' : ` (time limit in ${allowed})`}: ${line}`;
-  }
+/** `endsMs` has the time at which each finished piece ended. Returns null unless the pace is steady. */
+export function estimateTimeLeft(endsMs: readonly number[], total: number): string | null {
+  const [half, left] = [(endsMs.length - 1) >> 1, total - endsMs.length];
+  const [lastMs = 0, middleMs = 0, firstMs = 0] = [0, half, 2 * half].map((back) => endsMs.at(-1 - back));
+  const halvesMs = [middleMs - firstMs, lastMs - middleMs];
+  const leftMs = ((lastMs - middleMs) / half) * left;
+  if (Math.min(2 * half, left) < LEAST.pieces || Math.min(lastMs - firstMs, leftMs) < LEAST.ms) return null;
+  return Math.max(...halvesMs) > STEADY * Math.min(...halvesMs) ? null : roughly(leftMs);
 }

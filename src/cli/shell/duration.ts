@@ -12,6 +12,10 @@ export function parseTime(option: string, given: string): number {
   return ms;
 }
 
+/** A timer that keeps no thread alive. Node.js would run a timer of over 24 days at once, so that is never set. */
+export const setLimitTimer = (ms: number, onLimit: () => void): NodeJS.Timeout | undefined =>
+  ms < 2 ** 31 ? setTimeout(onLimit, Math.max(0, ms)).unref() : undefined;
+
 /** The duration in seconds or minutes: `45 s`, `3 min 20 s`. */
 export function timeLeft(ms: number): string {
   const seconds = Math.ceil(ms / 1000);

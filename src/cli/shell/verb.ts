@@ -105,6 +105,8 @@ export interface Io {
    * thread of its own: it then calls `deliverReport` itself.
    */
   handOver?(report: PendingReport | null): void;
+  /** Ends the command's thread soon after the process has run this long. Returns that limit as a value of `nowMs`. */
+  endAfter?(limitMs: number): number;
   /** `aborted` is true as soon as the user presses Ctrl-C, even in the middle of a search. */
   readonly signal: { readonly aborted: boolean };
   /** The same for whoever waits: it wakes them at once, but only between two pieces of work. */

@@ -16,6 +16,7 @@ import type { Io, PendingReport, Verb } from './verb.ts';
 export type WorkerMessage =
   | { readonly kind: 'out' | 'err' | 'progress'; readonly text: string }
   | { readonly kind: 'report'; readonly report: PendingReport | null }
+  | { readonly kind: 'limit'; readonly limitMs: number }
   | { readonly kind: 'exit'; readonly code: number };
 
 /** The data with which the thread starts. */
@@ -44,6 +45,11 @@ function workerIo(port: MessagePort, { flag: shared, width, reportWidth }: Worke
     err: (text) => tell({ kind: 'err', text }),
     progress: (text) => tell({ kind: 'progress', text }),
     handOver: (report) => tell({ kind: 'report', report }),
+    endAfter(limitMs) {
+      tell({ kind: 'limit', limitMs });
+      // In every thread, `performance.now()` counts from the start of the process.
+      return limitMs;
+    },
     signal,
     interruption: controller.signal,
     breathe(sofar) {

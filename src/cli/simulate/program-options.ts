@@ -17,7 +17,9 @@ export interface SearchAsked extends SeedsAsked {
 
 /** `what` names the protocol or the key-value program. */
 export function refuseOptionsOfOperations(args: Arguments, what: string): void {
-  const given = ['keep-going', 'no-keep-going', 'no-remedies', 'only', 'quick', 'strict', 'upgrade-from'].find((name) => args.has(name));
+  const given = ['keep-going', 'no-keep-going', 'no-remedies', 'only', 'quick', 'strict', 'time', 'upgrade-from'].find((name) =>
+    args.has(name),
+  );
   const option = args.text('until') === 'covered' ? 'until covered' : given;
   if (option !== undefined) throw usageError(`--${option} is for programs with \`operations\`, not for ${what}: leave it out`, { option });
 }
@@ -51,7 +53,7 @@ export function searchAsked(file: string, simulated: SearchedProgram, seeds: See
   return {
     ...seeds,
     ...(untilCovered && { seeds: LAST_SEED - seeds.firstSeed + 1 }),
-    ...(seeds.isDefaultLimit && { limitMs: COVERAGE_LIMIT_MS }),
+    ...(seeds.isDefaultLimit && { limitMs: args.has('time') ? Number.POSITIVE_INFINITY : COVERAGE_LIMIT_MS }),
     which: describeSeeds(seeds, untilCovered, hasComparison && !skipComparison, simulated.rollouts !== undefined),
     skipSeeds: quick && !needsSeeds,
     quick,

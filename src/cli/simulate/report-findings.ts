@@ -36,6 +36,8 @@ export interface FinishedSearch extends Invocation {
   readonly searched: JudgedProgram;
   readonly keepGoing: boolean;
   readonly seconds: number;
+  /** The limit of `--time`, as a value of `io.nowMs()`. Shrinking takes at most half of the time that is left. */
+  readonly endMs: number;
   readonly io: Io;
   rerunOf(finding: Finding): string;
 }
@@ -151,7 +153,10 @@ export class FindingsReport {
   async print(search: FinishedSearch, finding: Finding, sharers = 2): Promise<void> {
     const { simulated, io } = search;
     const what = isSingle(search) ? `the failure of seed ${finding.failure.seed}` : finding.name;
-    const explained = await explainFinding(simulated, finding, {
+    const leftMs = search.endMs - io.nowMs();
+    const explain = leftMs > 0 ? explainFinding : unexplainedFinding;
+    const explained = await explain(simulated, finding, {
+      endMs: io.nowMs() + leftMs / 2,
       limitMs: shrinkLimitMs(),
       shareMs: this.#shrinkMsLeft / sharers,
       nowMs: () => io.nowMs(),

@@ -22,6 +22,7 @@ const protocolFaultsOption: Option = {
 
 const ofOperations: readonly Option[] = [
   { ...quickOption, excludes: ['queue', 'scenario'] },
+  { name: 'time', kind: 'text', value: 'TIME', excludes: ['scenario'], summary: 'limit of the whole command, with its start and remedies' },
   {
     name: 'only',
     kind: 'text',

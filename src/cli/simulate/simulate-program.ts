@@ -24,13 +24,15 @@ import {
   setupLinesOf,
   shrinkLimitMs,
 } from '../../services/simulated-runner/index.ts';
+import { announceEndOfRounds } from '../findings/end-of-rounds.ts';
 import type { PrintedFindings } from '../findings/printed-findings.ts';
 import { checkOutputFiles, withPullRequestOutputs } from '../findings/pull-request/outputs.ts';
 import { namesInArguments, redactedIo } from '../findings/redacted-io.ts';
-import { limitRemedies } from '../findings/remedy-time.ts';
 import { renderFiles, showReport } from '../findings/render.ts';
-import { TimeEstimate } from '../findings/time-estimate.ts';
+import { estimateTimeLeft } from '../findings/time-estimate.ts';
+import { limitCommand, shareTime } from '../findings/time-limit.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
+import { parseTime } from '../shell/duration.ts';
 import { writeOutput } from '../shell/output-file.ts';
 import { wrapped } from '../shell/report.ts';
 import { commandLine } from '../shell/rerun.ts';
@@ -72,7 +74,7 @@ export async function simulateProgram(file: string, exported: unknown, given: Pr
         args,
         safeIo,
       );
-    return await search(file, load(exported, releaseAsked(args)), given, args, safeIo);
+    return await search(file, () => load(exported, releaseAsked(args)), given, args, safeIo);
   } catch (error) {
     throw redactError(error, redact);
   }
@@ -89,14 +91,20 @@ function checkOptions(file: string, given: ProgramSeeds, args: Arguments): void 
   shrinkLimitMs();
 }
 
-async function search(file: string, simulated: SearchedProgram, given: ProgramSeeds, args: Arguments, io: Io): Promise<number> {
+function announceProgram(simulated: SearchedProgram, { only, skipSeeds, which }: SearchAsked, io: Io): void {
+  if (only === undefined && !skipSeeds) announceSearch(io, simulated.program.name, which);
+  else io.out(`Simulating ${simulated.program.name}: the comparison with serial runs for ${only ?? 'the likely races'}.`);
+  showRelease(io, simulated);
+}
+
+async function search(file: string, load: () => SearchedProgram, given: ProgramSeeds, args: Arguments, io: Io): Promise<number> {
+  const timeMs = args.has('time') ? parseTime('time', args.text('time') as string) : Number.POSITIVE_INFINITY;
+  const endMs = limitCommand(io, timeMs);
+  const simulated = load();
   const asked = searchAsked(file, simulated, given, args);
-  const { firstSeed, seeds, keepGoing, skipComparison, skipSeeds = false, quick, only, untilCovered } = asked;
-  const subject = only ?? (skipSeeds ? 'the likely races' : undefined);
-  if (!args.has('json') && subject === undefined) announceSearch(io, simulated.program.name, asked.which);
-  else if (!args.has('json')) io.out(`Simulating ${simulated.program.name}: the comparison with serial runs for ${subject}.`);
-  if (!args.has('json')) showRelease(io, simulated);
-  // A database takes seconds to start, which are not taken from the search.
+  const { seeds, keepGoing } = asked;
+  if (!args.has('json')) announceProgram(simulated, asked, io);
+  // A database takes seconds to start, which `--until` does not count.
   await inTurn(() => undefined);
   if (!args.has('json')) for (const line of setupLinesOf(simulated.program)) io.out(wrapped(`setup: ${line}`, '  ', io.width));
   let startMs = io.nowMs();
@@ -107,29 +115,32 @@ async function search(file: string, simulated: SearchedProgram, given: ProgramSe
     commandLine(simulateCommand({ file, simulated, args }, origin === 'seed' ? { seed: failure.seed } : { only: name }));
   const finishedWith = (searched: JudgedProgram): FinishedSearch => {
     const seconds = (io.nowMs() - startMs) / 1000;
-    return { file, simulated, searched, keepGoing, seconds, args, io, rerunOf };
+    return { file, simulated, searched, keepGoing, seconds, endMs, args, io, rerunOf };
   };
   const report = new FindingsReport();
-  const estimate = new TimeEstimate(asked.limitMs);
+  const time = shareTime(args, io, Math.min(timeMs, asked.limitMs), () => Math.min(endMs, startMs + asked.limitMs));
+  const noteRounds = announceEndOfRounds(args, io);
+  const seedEndsMs: number[] = [];
+  let found: readonly Finding[] = [];
   const request: Parameters<typeof searchWith>[1] = {
+    ...asked,
     ...options,
-    firstSeed,
-    seeds,
-    skipComparison,
-    skipSeeds,
-    quick,
-    only,
-    untilCovered,
-    onProgress(progress, share) {
-      io.progress(estimate.addTo(progress, share, io.nowMs() - startMs));
-      return !io.signal.aborted && io.nowMs() - startMs < asked.limitMs;
+    onCoverage: (coverage) => noteRounds(coverage, found.length),
+    onSeed: () => void seedEndsMs.push(io.nowMs()),
+    onProgress(progress) {
+      const left = args.has('seeds') ? estimateTimeLeft(seedEndsMs, seeds) : null;
+      io.progress(left === null ? progress : `the remaining seeds take about ${left}: ${progress}`);
+      return time.searchesOn(found);
     },
-    triesRemedies: limitRemedies(args, io, asked.limitMs),
-    onPartialResult: (sofar) => report.handOver(finishedWith(sofar)),
+    triesRemedies: time.triesRemedies,
+    onPartialResult(sofar) {
+      found = sofar.findings;
+      report.handOver(finishedWith(sofar));
+    },
     async onConfirmed(finding, sofar) {
       const pausedMs = io.nowMs();
       await report.print(finishedWith(sofar), finding);
-      // Shrinking and explaining are not taken from the time of the search.
+      // Shrinking and explaining count only for `--time`.
       startMs += io.nowMs() - pausedMs;
     },
     onFinding({ name, origin, failure }) {

@@ -68,6 +68,8 @@ export interface ComparisonResult<Finding = ComparisonFinding> {
   /** Present if the finding of `only` is fixed: its operations work, and none of their `orders` gave any finding. */
   readonly gone?: { readonly name: string; readonly orders: number } | undefined;
   readonly coverage: ComparisonCoverage;
+  /** On real processes: the experiments that tried remedies, which `coverage` does not count. */
+  readonly remedyExperiments?: number | undefined;
   /** What was not reached because the comparison ended early, such as `3 of 10 pairs`. Empty if it is complete. */
   readonly left: readonly string[];
   /** Present if `quick` has ended the comparison: what only the whole search tries, as a list of nouns. */

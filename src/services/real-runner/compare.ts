@@ -40,7 +40,11 @@ export async function compare(
 ): Promise<RealResult> {
   const { program, deployment } = session;
   const limits = new Limits(session, runner);
-  runner.onOutcome = limits.observe.bind(limits);
+  runner.onOutcome = (experiment, outcome) => {
+    // An experiment that was cut off proves nothing.
+    options.signal?.throwIfAborted();
+    limits.observe(experiment, outcome);
+  };
   const withRun = ({ evidence, ...finding }: ComparisonFinding): RealFinding => ({
     ...finding,
     repeats: evidence.repeats ?? { seen: 1, tried: 1 },
@@ -73,7 +77,7 @@ export async function compare(
     quick: options.quick && program.databases.length > 0,
     onFinding: (finding) => options.onFinding?.(withRun(finding), resultNow()),
   });
-  const goesOn = (): boolean => options.onProgress?.(comparison.coverage, comparison.share) !== false;
+  const goesOn = (): boolean => options.onProgress?.(comparison.coverage) !== false;
   try {
     if (options.parallel !== undefined && runner instanceof RealRunner)
       await compareInSessions(comparison, { session, runner, limits }, options.parallel, goesOn);
@@ -84,6 +88,7 @@ export async function compare(
     if (beforeTrials.findings.some(hasPendingRemedy) && triesRemedies()) await comparison.tryRemedies(triesRemedies);
   } catch (error) {
     if (options.signal?.aborted !== true) throw error;
+    if (beforeTrials === undefined && comparison.result.left.length === 0) return { ...resultNow(), left: ['late background work'] };
   }
   return resultNow();
 }

@@ -59,13 +59,11 @@ export interface RealFinding extends DescribedFinding {
 export interface RealResult extends ComparisonResult<RealFinding> {
   /** Such as `PostgreSQL 15.8`. */
   readonly servers: readonly string[];
-  /** The experiments that tried remedies, which `coverage` does not count. */
-  readonly remedyExperiments?: number | undefined;
 }
 
 export interface SearchOptions extends RunOptions, Omit<ComparisonOptions, 'onFinding'> {
-  /** Called after each experiment, with the estimated share of the work that is done. False ends the search. */
-  onProgress?(coverage: ComparisonCoverage, share: number): boolean;
+  /** Called after each experiment. False ends the search. */
+  onProgress?(coverage: ComparisonCoverage): boolean;
   /** Called when a finding, also an accepted one, is confirmed or renamed. `sofar` is the result if the search ended now. */
   onFinding?(finding: RealFinding, sofar: RealResult): void;
   /** Asked when the search has ended, and after each experiment that tries a remedy. Absent: no remedy is tried. */

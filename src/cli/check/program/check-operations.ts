@@ -8,12 +8,13 @@ import { checkOnly, checkOperationCount, describeProgress } from '../../../servi
 import { realProgramOf, type TranslatedProgram } from '../../../services/project-reader/index.ts';
 import { type RealFinding, type RealResult, searchProcesses, whyNoFence } from '../../../services/real-runner/index.ts';
 import { oneLine } from '../../../verdicts/report/index.ts';
+import { announceEndOfRounds } from '../../findings/end-of-rounds.ts';
 import { PrintedFindings } from '../../findings/printed-findings.ts';
 import { checkOutputFiles } from '../../findings/pull-request/outputs.ts';
 import { namesInArguments, redactedIo } from '../../findings/redacted-io.ts';
-import { limitRemedies } from '../../findings/remedy-time.ts';
-import { TimeEstimate } from '../../findings/time-estimate.ts';
+import { limitCommand, shareTime } from '../../findings/time-limit.ts';
 import type { Arguments } from '../../shell/arguments.ts';
+import { setLimitTimer } from '../../shell/duration.ts';
 import { warnOfUnprotectedFiles } from '../../shell/no-fence.ts';
 import { counted, wrapped } from '../../shell/report.ts';
 import { deliverReport } from '../../shell/supervision/handover.ts';
@@ -78,50 +79,47 @@ function checkSearchable(program: TranslatedProgram, only: string | undefined, i
   if (why !== null) throw new LightconeError('LC_ENVIRONMENT', why, { fence: false });
 }
 
+/** Returns the function that judges the result of a search that begins now. */
+function beginCheck(file: string, program: TranslatedProgram, args: Arguments, io: Io, redact: Redactor) {
+  const { name, unreplaced } = program;
+  const { keepGoing, notTested } = searchAsked(args, program.faults);
+  const [startMs, printed] = [io.nowMs(), new PrintedFindings()];
+  const isNarrowed = ['only', 'faults', 'nodes'].some((option) => args.has(option));
+  const circumstances = { keepGoing, only: args.text('only'), notTested: [...program.notTested, ...notTested], isNarrowed };
+  return (result: RealResult | undefined, error?: string): FinishedCheck => {
+    const labels = (result?.servers ?? []).map((label, i) => [program.databases[i]?.kind, label]);
+    const engines = labels.length === 0 ? undefined : Object.fromEntries(labels);
+    const seconds = (io.nowMs() - startMs) / 1000;
+    const isInterrupted = io.signal.aborted;
+    const judged = judgeResult(program, result, { ...circumstances, isInterrupted, error });
+    return { file, name, judged, printed, engines, unreplaced, isInterrupted, seconds, args, redact };
+  };
+}
+
 async function search(file: string, program: TranslatedProgram, args: Arguments, io: Io, redact: Redactor): Promise<number> {
   const [only, isFenced] = [args.text('only'), !args.has('no-fence')];
-  const { interruptions, keepGoing, limitMs, notTested } = searchAsked(args, program.faults);
+  const { interruptions, keepGoing, limitMs } = searchAsked(args, program.faults);
   checkSearchable(program, only, isFenced);
   announce(program, args, io);
 
-  const startMs = io.nowMs();
-  const circumstances = {
-    keepGoing,
-    only,
-    notTested: [...program.notTested, ...notTested],
-    isNarrowed: ['only', 'faults', 'nodes'].some((name) => args.has(name)),
-  };
-  const judge = (result: RealResult | undefined, error?: string) =>
-    judgeResult(program, result, { ...circumstances, isInterrupted: io.signal.aborted, error });
-  const printed = new PrintedFindings();
-  const checkOf = (result: RealResult | undefined, error?: string): FinishedCheck => {
-    const labels = (result?.servers ?? []).map((label, i) => [program.databases[i]?.kind, label]);
-    const { name, unreplaced } = program;
-    const engines = labels.length === 0 ? undefined : Object.fromEntries(labels);
-    const seconds = (io.nowMs() - startMs) / 1000;
-    return {
-      file,
-      name,
-      judged: judge(result, error),
-      printed,
-      engines,
-      unreplaced,
-      remedyExperiments: result?.remedyExperiments,
-      isInterrupted: io.signal.aborted,
-      seconds,
-      args,
-      redact,
-    };
-  };
+  const checkOf = beginCheck(file, program, args, io, redact);
   const reportOf = (result: RealResult | undefined, error?: string): PendingReport => renderReport(checkOf(result, error), io);
-
+  const endMs = limitCommand(io, limitMs);
+  const { searchesOn, triesRemedies } = shareTime(args, io, limitMs, () => endMs);
+  const noteRounds = announceEndOfRounds(args, io);
   let sofar: RealResult | undefined;
   let listed: readonly RealFinding[] = [];
-  const estimate = new TimeEstimate(limitMs);
+  const timeout = new AbortController();
+  const timer = setLimitTimer(endMs - io.nowMs(), () => {
+    // The servers may take too long to stop.
+    io.handOver?.(reportOf(sofar));
+    timeout.abort(new Error('the time limit was reached'));
+  });
   const onFinding = (_: RealFinding, result: RealResult): void => {
     sofar = { ...result, left: ['the rest of the search, which was cut off'] };
-    listed = judge(sofar).findings;
-    reportSoFar(checkOf(sofar), io);
+    const check = checkOf(sofar);
+    listed = check.judged.findings;
+    reportSoFar(check, io);
   };
   const report = await searchProcesses(program, {
     isFenced,
@@ -130,22 +128,24 @@ async function search(file: string, program: TranslatedProgram, args: Arguments,
     only,
     quick: args.has('quick'),
     strict: args.has('strict'),
-    signal: io.interruption,
+    signal: AbortSignal.any([io.interruption, timeout.signal]),
     parallel: parallelAsked(file, args, io),
     onStep: (text) => io.progress(oneLine(text)),
     onNotice: (text) => io.err(oneLine(text)),
-    onProgress(coverage, share) {
-      const found = listed.length === 0 ? '' : `; ${counted(listed.length, 'finding')}`;
-      io.progress(estimate.addTo(`${describeProgress(coverage)}${found}`, share, io.nowMs() - startMs));
-      return !io.signal.aborted && io.nowMs() - startMs < limitMs;
+    onProgress(coverage) {
+      noteRounds(coverage, listed.length);
+      io.progress(describeProgress(coverage) + (listed.length === 0 ? '' : `; ${counted(listed.length, 'finding')}`));
+      return searchesOn(listed);
     },
     onFinding,
-    triesRemedies: limitRemedies(args, io, limitMs),
-  }).then(reportOf, (error: unknown) => {
-    if (io.signal.aborted) return reportOf(sofar);
-    if (listed.length === 0) throw error;
-    return reportOf(sofar, messageOf(error));
-  });
+    triesRemedies,
+  })
+    .finally(() => clearTimeout(timer))
+    .then(reportOf, (error: unknown) => {
+      if (io.signal.aborted || timeout.signal.aborted) return reportOf(sofar);
+      if (listed.length === 0) throw error;
+      return reportOf(sofar, messageOf(error));
+    });
   io.handOver?.(report);
   return io.handOver === undefined ? deliverReport(report, io) : report.exit;
 }

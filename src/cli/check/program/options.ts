@@ -46,7 +46,12 @@ export const programOptions: readonly Option[] = [
 
 /** Options of systems that a program with `operations` takes too, with the meaning that they have there. */
 export const reinterpretedOptions: readonly Option[] = [
-  { name: 'time', kind: 'text', value: 'TIME', summary: 'the same as --until TIME' },
+  {
+    name: 'time',
+    kind: 'text',
+    value: 'TIME',
+    summary: 'limit of the whole command, with its start and remedies; the same as --until TIME',
+  },
   {
     name: 'nodes',
     kind: 'integer',

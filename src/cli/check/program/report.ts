@@ -21,7 +21,6 @@ export interface FinishedCheck
   readonly judged: JudgedSearch<RealFinding>;
   /** The settings that may have led to a real server. */
   readonly unreplaced: readonly string[];
-  readonly remedyExperiments?: number | undefined;
 }
 
 /** The last write of the damaged data comes first. */
@@ -74,7 +73,7 @@ function reportOf(check: FinishedCheck): Report {
     rerun: findings[0]?.rerun ?? commandWith(file, args, { only, quick: args.has('quick'), until: isIncomplete ? 'covered' : undefined }),
     isIncomplete,
     only: only === undefined ? undefined : checkCommand(file, args, { only }),
-    fields: { fenced: !args.has('no-fence'), unreplaced_settings: unreplaced, remedy_experiments: check.remedyExperiments },
+    fields: { fenced: !args.has('no-fence'), unreplaced_settings: unreplaced },
   };
 }
 

@@ -2,6 +2,7 @@
 import { fstatSync } from 'node:fs';
 import { SHARE_ENV, Worker } from 'node:worker_threads';
 import { errorKinds, exitCodes } from '../../../base/core/index.ts';
+import { setLimitTimer } from '../duration.ts';
 import type { Io, PendingReport } from '../verb.ts';
 import type { WorkerMessage, WorkerStart } from '../worker-io.ts';
 import { deliverReport } from './handover.ts';
@@ -106,8 +107,14 @@ export class CommandThread {
     this.#interruption.noteProgress();
     if (message.kind === 'exit') this.#end(message.code);
     else if (message.kind === 'report') this.#keepReport(message.report);
+    else if (message.kind === 'limit') this.#endAfter(message.limitMs);
     else if (message.kind === 'progress') this.#terminal.line.show(message.text);
     else this.#terminal[message.kind](message.text);
+  }
+
+  #endAfter(limitMs: number): void {
+    const text = `ended by the time limit of ${limitMs / 1000} s, in a step that could not be stopped`;
+    setLimitTimer(Math.max(0, limitMs - performance.now()) + GRACE_MS, () => this.#abandon(text, exitCodes.unknown));
   }
 
   #noteExit(code: number): void {

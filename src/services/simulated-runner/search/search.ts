@@ -8,7 +8,7 @@ import { type CampaignResult, evidenceIn, noResults, type Plan, type RunResult }
 import { plural } from '../../../verdicts/report/index.ts';
 import { hasComparison } from '../../definition/index.ts';
 import { causeKeyOf, describeProgress, FindingList, type RolloutCoverage } from '../../findings/index.ts';
-import { hasPendingRemedy } from '../../race-search/index.ts';
+import { type ComparisonCoverage, hasPendingRemedy } from '../../race-search/index.ts';
 import { statusOfCode } from '../../wire/index.ts';
 import { Complaints } from '../run/complaints.ts';
 import type { UpgradedProgram } from '../run/releases/release.ts';
@@ -69,6 +69,8 @@ export interface ProgramSearch extends Omit<SeedRange, 'isCovered' | 'reportedDe
 export interface PausingSearch extends ProgramSearch, Pick<ComparisonRequest, 'createThreads' | 'quick'> {
   /** Of the seeds, only the first runs, without faults. */
   readonly skipSeeds?: boolean;
+  /** Called after each experiment. */
+  readonly onCoverage?: (coverage: ComparisonCoverage) => void;
   /** Called once for each finding that is confirmed while the search goes on. The search waits for it, so it may run the program. */
   readonly onConfirmed?: (finding: Finding, sofar: JudgedProgram) => Promise<void>;
   /** Asked when the search has ended, and after each experiment that tries a remedy. Absent: no remedy is tried. */
@@ -293,7 +295,10 @@ class Search {
       quick,
       strict,
       createThreads,
-      onProgress: (coverage, share) => this.#goesOn(describeProgress(coverage), share),
+      onProgress: (coverage, share) => {
+        this.#asked.onCoverage?.(coverage);
+        return this.#goesOn(describeProgress(coverage), share);
+      },
       onFinding: (finding) => this.#findings.add(finding),
       offerTrials: (runTrials) => {
         this.#runTrials = runTrials;

@@ -84,6 +84,8 @@ export interface ShrinkLimits {
   readonly limitMs: number;
   /** The part of `limitMs` that this failure may use. The default is all of it. */
   readonly shareMs?: number;
+  /** The value of `nowMs` at which the time limit of the command ends shrinking. */
+  readonly endMs?: number;
   nowMs(): number;
   /** Ctrl-C. */
   readonly signal?: { readonly aborted: boolean };
@@ -101,6 +103,7 @@ export async function shrinkInTime(simulated: SearchedProgram, failure: Failure,
   let cutShort: string | null = null;
   const small = await shrinkUntil(simulated, failure, () => {
     if (limits.signal?.aborted === true) cutShort = 'Shrinking was interrupted.';
+    else if (limits.nowMs() >= (limits.endMs ?? Number.POSITIVE_INFINITY)) cutShort = 'Shrinking stopped because of --time.';
     else if (limits.nowMs() - startMs >= (limits.shareMs ?? limits.limitMs))
       cutShort = `Shrinking stopped at its limit of ${limits.limitMs / 1000} s; ${VARIABLE} sets another.`;
     return cutShort !== null;
