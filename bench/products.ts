@@ -4,37 +4,53 @@ import { figuresOf } from './products/figures.ts';
 import { install } from './products/install.ts';
 import { pairOf } from './products/judge.ts';
 import type { Product } from './products/product.ts';
+import { quickFigures } from './products/quick-figures.ts';
 import { record } from './products/record.ts';
+import { referenceFigures, type Sides } from './products/reference-figures.ts';
 import { describeScore, type Score, scoreOf } from './products/score.ts';
 import { loadResult, runSearch, type Search } from './products/search.ts';
-import { type Mode, readSettings } from './products/settings.ts';
+import { type Build, type Mode, readSettings, type Settings } from './products/settings.ts';
 
 export const name = 'products';
 
 function planSearches(product: Product, mode: Mode, build: string): Search[] {
-  const pairs = mode === 'whole' ? [null] : [...new Set(product.labels.map(({ names }) => pairOf(names[0])))];
-  return pairs.map((pair) => ({ product, build, pair }));
+  const pairs = mode !== 'aimed' ? [null] : [...new Set(product.labels.map(({ names }) => pairOf(names[0])))];
+  return pairs.map((pair) => ({ product, build, mode, pair }));
+}
+
+/** Prepares the build, and returns the function that searches a product with it. */
+function scorerOf(build: Build, { optionsOf, stopsEarly }: Settings): (product: Product, mode: Mode) => Promise<Score> {
+  const command = build.prepare?.();
+  return async (product, mode) => {
+    console.log(`  ${product.name}, ${mode}, ${build.name}${command === undefined ? ' (saved)' : ''}`);
+    const searches = planSearches(product, mode, build.name);
+    if (command !== undefined) {
+      install(product);
+      record(product, command);
+      for (const search of searches) await runSearch(search, command, optionsOf(mode), stopsEarly);
+    }
+    const score = scoreOf(product, searches.map(loadResult));
+    for (const line of describeScore(score)) console.log(`    ${line}`);
+    return score;
+  };
 }
 
 export async function run(): Promise<Figure[]> {
-  const { products, modes, build, optionsOf, isRescoring } = readSettings();
-  const command = isRescoring ? null : build.prepare();
+  const settings = readSettings();
+  const { products, modes, build, reference } = settings;
+  const [scoreOurs, scoreTheirs] = [scorerOf(build, settings), reference && scorerOf(reference, settings)];
   const figures: Figure[] = [];
   for (const mode of modes) {
     const scores: Score[] = [];
+    const compared: Sides[] = [];
     for (const product of products) {
-      console.log(`  ${product.name}, ${mode}`);
-      const searches = planSearches(product, mode, build.name);
-      if (command !== null) {
-        install(product);
-        record(product, command);
-        for (const search of searches) await runSearch(search, command, optionsOf(mode));
-      }
-      const score = scoreOf(product, searches.map(loadResult));
-      for (const line of describeScore(score)) console.log(`    ${line}`);
-      scores.push(score);
+      const ours = await scoreOurs(product, mode);
+      scores.push(ours);
+      if (mode === 'whole' && scoreTheirs !== null) compared.push({ ours, theirs: await scoreTheirs(product, mode) });
     }
     figures.push(...figuresOf(mode, build.name, scores));
+    if (mode === 'quick') figures.push(...quickFigures(scores));
+    if (compared.length > 0) figures.push(...referenceFigures(compared, reference?.prepare === null));
   }
   return figures;
 }

@@ -39,6 +39,8 @@ export interface Simulation extends Pick<Report, 'verdict'> {
 
 type Variables = { readonly [name: string]: string };
 
+const SIMULATOR_ENV: Variables = { LIGHTCONE_ENGINE: 'real', LIGHTCONE_CACHE: 'off' };
+
 interface SimulateOptions {
   readonly seeds: number;
   readonly until?: string;
@@ -71,13 +73,16 @@ function parseReport(stdout: string, stderr: string): Report {
 export function simulate(program: string, { seeds, until, shrinks = true, triesRemedies, stopsAt }: SimulateOptions): Promise<Simulation> {
   const command = ['simulate', program, '--seeds', String(seeds), '--parallel', '1', '--json', ...(until ? ['--until', until] : [])];
   if (triesRemedies === false) command.push('--no-remedies');
-  const env = { LIGHTCONE_ENGINE: 'real', LIGHTCONE_CACHE: 'off', ...(!shrinks && { LIGHTCONE_SHRINK_SECONDS: '0' }) };
+  const env = { ...SIMULATOR_ENV, ...(!shrinks && { LIGHTCONE_SHRINK_SECONDS: '0' }) };
   return search(command, dirname(program), env, stopsAt);
 }
 
 /** On real processes. */
 export const check = (program: string, env: Variables = {}): Promise<Simulation> =>
   search(['check', program, '--json'], dirname(program), env);
+
+export const searchQuickly = (verb: 'simulate' | 'check', program: string): Promise<Simulation> =>
+  search([verb, program, '--quick', '--no-remedies', '--parallel', '1', '--json'], dirname(program), verb === 'check' ? {} : SIMULATOR_ENV);
 
 async function search(command: readonly string[], cwd: string, env: Variables, stopsAt?: SimulateOptions['stopsAt']): Promise<Simulation> {
   const interruptsAt = (line: string): boolean => {

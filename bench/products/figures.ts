@@ -3,6 +3,8 @@ import type { Figure } from '../measure.ts';
 import type { Score, TimedJudgement } from './score.ts';
 import type { Mode } from './settings.ts';
 
+const TIMED: Record<Mode, string> = { aimed: 'all searches', whole: 'until the last known race or the end', quick: 'until the end' };
+
 const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
 
 const withVerdict = (judgements: readonly TimedJudgement[], verdict: string): TimedJudgement[] =>
@@ -17,10 +19,10 @@ function timeOf(mode: Mode, { product, results, failures, judgements, known, mis
     `${known.length - missed.length} of ${known.length} found`,
     `${results.filter(({ report }) => report.left.length === 0).length} of ${results.length + failures} searches complete`,
     `${sum(results.map(({ cpuSeconds }) => cpuSeconds)).toFixed(0)} CPU s`,
-    ...(mode === 'whole' ? real.map(({ finding, seconds }) => `${finding.name} ${seconds.toFixed(0)} s`) : []),
+    ...(mode !== 'aimed' ? real.map(({ finding, seconds }) => `${finding.name} ${seconds.toFixed(0)} s`) : []),
   ];
   return {
-    metric: `${mode}: ${product.name}, ${mode === 'whole' ? 'until the last known race or the end' : 'all searches'}`,
+    metric: `${mode}: ${product.name}, ${TIMED[mode]}`,
     value: failures > 0 ? null : value,
     unit: 's',
     note: notes.join('; '),

@@ -2,9 +2,11 @@
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { runNode } from '../command/run-node.ts';
+import { sampleWaiting, type Waiting } from '../command/waiting.ts';
 import { writeAimedDefinition } from './aimed-definition.ts';
 import { folderOf } from './cache.ts';
 import type { Product } from './product.ts';
+import type { Mode } from './settings.ts';
 
 export interface Statement {
   readonly role: string;
@@ -24,12 +26,14 @@ interface Report {
   readonly findings: readonly Finding[];
   /** What the search did not reach. */
   readonly left: readonly unknown[];
+  readonly comparison?: { readonly experiments: number; readonly remedy_experiments?: number; readonly left_out?: string };
 }
 
 export interface Search {
   readonly product: Product;
   readonly build: string;
-  /** Such as `editPage+movePage`. Null for the whole search. */
+  readonly mode: Mode;
+  /** Such as `editPage+movePage`. Null unless the search is aimed. */
   readonly pair: string | null;
 }
 
@@ -39,10 +43,16 @@ export interface SearchResult {
   readonly cpuSeconds: number;
   /** By the name under which a finding was first printed. */
   readonly secondsUntil: Readonly<Record<string, number>>;
+  /** It was interrupted once it had printed all known races. */
+  readonly wasInterrupted?: boolean;
+  /** Only of a quick search. */
+  readonly waiting?: Waiting | undefined;
+  /** The lines of standard error, each with its second. */
+  readonly log?: readonly string[];
   readonly report: Report;
 }
 
-const fileOf = ({ product, build, pair }: Search): string => join(folderOf(product, 'reports'), build, `${pair ?? 'whole'}.json`);
+const fileOf = ({ product, build, mode, pair }: Search): string => join(folderOf(product, 'reports'), build, `${pair ?? mode}.json`);
 
 /** Returns null if the search has not run, or has failed. */
 export const loadResult = (search: Search): SearchResult | null =>
@@ -69,27 +79,32 @@ async function inCopyOfProject<T>(product: Product, use: (copy: string) => Promi
   }
 }
 
-export async function runSearch(search: Search, command: string, options: readonly string[]): Promise<void> {
-  const { product, pair } = search;
+export async function runSearch(search: Search, command: string, options: readonly string[], stopsEarly: boolean): Promise<void> {
+  const { product, mode, pair } = search;
   const file = fileOf(search);
   const aim = pair === null ? ['./program.mjs'] : [writeAimedDefinition(product, pair), '--only', `race:${pair}`];
   const args = [command, 'check', ...aim, '--faults', 'none', '--parallel', '1', '--json', ...options];
   const startMs = performance.now();
   const elapsedSeconds = (): number => (performance.now() - startMs) / 1000;
   const secondsUntil: Record<string, number> = {};
-  const noteFinding = (line: string): boolean => {
+  const known = product.labels.filter(({ verdict }) => verdict === 'real');
+  const log: string[] = [];
+  const noteLine = (line: string): boolean => {
+    log.push(`${elapsedSeconds().toFixed(1)} ${line}`);
     const name = /^found (\S+) /.exec(line)?.[1];
     if (name !== undefined) secondsUntil[name] ??= elapsedSeconds();
-    return false;
+    return stopsEarly && mode === 'whole' && known.every(({ names }) => names.some((each) => each in secondsUntil));
   };
-  const { stdout, stderr, cpuSeconds } = await inCopyOfProject(product, (copy) => runNode(args, copy, { interruptsAt: noteFinding }));
+  const running = inCopyOfProject(product, (copy) => runNode(args, copy, { interruptsAt: noteLine }));
+  const waiting = mode === 'quick' ? await sampleWaiting(running) : undefined;
+  const { stdout, stderr, cpuSeconds, wasInterrupted } = await running;
   const report = parseReport(stdout);
   if (report === null) {
     rmSync(file, { force: true });
     console.log(`  ${product.name}: the search ended without a report:\n${stdout}${stderr}`);
     return;
   }
-  const result: SearchResult = { options, wallSeconds: elapsedSeconds(), cpuSeconds, secondsUntil, report };
+  const result: SearchResult = { options, wallSeconds: elapsedSeconds(), cpuSeconds, secondsUntil, wasInterrupted, waiting, log, report };
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, JSON.stringify(result, null, 2));
 }

@@ -8,27 +8,30 @@ import { buildCommand } from '../command/simulate.ts';
 import { PRODUCTS } from './catalog.ts';
 import type { Product } from './product.ts';
 
-const MODES = ['aimed', 'whole'] as const;
+const MODES = ['aimed', 'whole', 'quick'] as const;
 export type Mode = (typeof MODES)[number];
 
-/** Most aimed searches are complete long before their limit. */
-const DEFAULT_TIMES: Record<Mode, string> = { aimed: '10m', whole: '4m' };
+/** The release against which the bars of the whole search are set. */
+export const REFERENCE = '46d25837';
 
 /** The Lightcone under test. */
 export interface Build {
   /** Names the folder of its reports. */
   readonly name: string;
-  /** Builds it if necessary, and returns the script of its command. */
-  prepare(): string;
+  /** Builds it if necessary, and returns the script of its command. Null: its saved reports are used. */
+  readonly prepare: (() => string) | null;
 }
 
 export interface Settings {
   readonly products: readonly Product[];
   readonly modes: readonly Mode[];
   readonly build: Build;
+  /** Null: the whole search is not compared. */
+  readonly reference: Build | null;
+  /** A whole search is interrupted once it has printed all known races. */
+  readonly stopsEarly: boolean;
   /** For `check`. */
   optionsOf(mode: Mode): readonly string[];
-  readonly isRescoring: boolean;
 }
 
 function select<T>(variable: string, all: readonly T[], nameOf: (item: T) => string): readonly T[] {
@@ -55,13 +58,29 @@ function findBuild(given: string | undefined): Build {
   return { name: commit.slice(0, 8), prepare: () => commandOf(prepareReference(commit)) };
 }
 
+function findReference(build: Build): Build | null {
+  const [use] = select('PRODUCTS_REFERENCE', ['measure', 'saved', 'none'], String);
+  if (use === 'none' || build.name === REFERENCE) return null;
+  return use === 'saved' ? { name: REFERENCE, prepare: null } : { ...findBuild(REFERENCE), name: `${REFERENCE}-beside-${build.name}` };
+}
+
 export function readSettings(): Settings {
-  const { PRODUCTS_BUILD, PRODUCTS_TIME, PRODUCTS_OPTIONS = '--no-remedies', PRODUCTS_RESCORE } = process.env;
+  const { PRODUCTS_BUILD, PRODUCTS_TIME = '10m', PRODUCTS_OPTIONS, PRODUCTS_RESCORE, PRODUCTS_STOP } = process.env;
+  const build = findBuild(PRODUCTS_BUILD);
+  const modes = select('PRODUCTS_MODE', build.name === REFERENCE ? MODES.filter((mode) => mode !== 'quick') : MODES, String);
+  const reference = modes.includes('whole') ? findReference(build) : null;
+  const rescoring = PRODUCTS_RESCORE === '1' && { prepare: null };
+  const further = PRODUCTS_OPTIONS?.split(' ').filter(Boolean);
   return {
     products: select('PRODUCTS', PRODUCTS, ({ name }) => name),
-    modes: select('PRODUCTS_MODE', MODES, String),
-    build: findBuild(PRODUCTS_BUILD),
-    optionsOf: (mode) => ['--time', PRODUCTS_TIME ?? DEFAULT_TIMES[mode], ...PRODUCTS_OPTIONS.split(' ').filter(Boolean)],
-    isRescoring: PRODUCTS_RESCORE === '1',
+    modes,
+    build: { ...build, ...rescoring },
+    reference: reference && { ...reference, ...rescoring },
+    stopsEarly: PRODUCTS_STOP === '1',
+    optionsOf: (mode) => [
+      '--time',
+      PRODUCTS_TIME,
+      ...(mode === 'quick' ? ['--quick', ...(further ?? [])] : (further ?? ['--no-remedies'])),
+    ],
   };
 }

@@ -64,6 +64,11 @@ function share(
   };
 }
 
+const figuresOfServices = (rows: readonly Row[]): Figure[] =>
+  rows
+    .filter(({ result }) => result !== undefined)
+    .map((row) => ({ metric: row.service.name, value: Number(isRight(row)), unit: 'right', note: describeRow(row) }));
+
 export function figuresOf(rows: readonly Row[]): Figure[] {
   const buggy = rows.filter(isBuggy);
   const correct = rows.filter((row) => !isBuggy(row));
@@ -81,8 +86,18 @@ export function figuresOf(rows: readonly Row[]): Figure[] {
     { metric: 'correct services with a finding, or without PASS', bar: '<= 10', ...share(alarms, correct) },
     ...(hasAllResults ? [{ metric: 'lines under "To review" for each correct service', bar: '<= 1', ...perService }] : []),
     { metric: 'causes with the right statements', bar: '>= 100', ...share(explained, buggy) },
-    ...rows
-      .filter(({ result }) => result !== undefined)
-      .map((row) => ({ metric: row.service.name, value: Number(isRight(row)), unit: 'right', note: describeRow(row) })),
+    ...figuresOfServices(rows),
+  ];
+}
+
+/** The bugs include those that need a fault, which `--quick` leaves out. */
+export function quickFiguresOf(rows: readonly Row[]): Figure[] {
+  const buggy = rows.filter(isBuggy);
+  const correct = rows.filter((row) => !isBuggy(row));
+  const alarms = correct.filter((row) => !isRight(row));
+  return [
+    { metric: 'bugs found with --quick, for the right reason', bar: '>= 80', ...share(buggy.filter(isRight), buggy) },
+    { metric: 'correct services with a finding, or without PASS', bar: '<= 10', ...share(alarms, correct) },
+    ...figuresOfServices(rows),
   ];
 }

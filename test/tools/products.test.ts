@@ -1,0 +1,30 @@
+import { expect, it } from 'vitest';
+import type { Label, Product } from '../../bench/products/product.ts';
+import { quickFigures } from '../../bench/products/quick-figures.ts';
+import { referenceFigures } from '../../bench/products/reference-figures.ts';
+import { type Score, scoreOf } from '../../bench/products/score.ts';
+
+const real = (...names: [string, ...string[]]): Label => ({ names, verdict: 'real', reason: '', table: 't', causes: [] });
+const labels = [real('race:a+a:t', 'race:a+a:u'), real('race:b+b:t')];
+const product: Product = { name: 'shop', packages: { registry: 'npm', names: [] }, labels };
+
+function scoreWith(secondsUntil: Record<string, number>, left: readonly string[] = []): Score {
+  const report = { findings: Object.keys(secondsUntil).map((name) => ({ name, summary: '' })), left };
+  return scoreOf(product, [{ options: ['--time', '10m'], wallSeconds: 200, cpuSeconds: 1, secondsUntil, report }]);
+}
+
+const all = scoreWith({ 'race:a+a:t': 20, 'race:b+b:t': 60, 'race:a+a:u': 150 });
+const some = scoreWith({ 'race:a+a:u': 30, 'race:c+c:t': 40 }, ['1 of 3 pairs']);
+
+it.each([
+  ['a race counts at its first sighting, and a missed race with the time limit', all, some, [0.1, 0, 0]],
+  ['a lost race and an unlabelled finding count against their bars', some, all, [10, 1, 1]],
+  ['a search without a report meets no bar', all, scoreOf(product, [null]), [null, null, null]],
+])('beside the reference, %s', (_, ours, theirs, values) => {
+  const figures = referenceFigures([{ ours, theirs }], true).filter(({ bar }) => bar !== undefined);
+  expect(figures).toMatchObject(values.map((value) => ({ value, note: expect.stringContaining('from saved reports') })));
+});
+
+it('a quick search that was stopped has not ended, and waiting needs samples', () => {
+  expect(quickFigures([all, some]).map(({ value }) => value)).toEqual([75, 50, 0, null, null]);
+});
