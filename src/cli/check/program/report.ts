@@ -70,7 +70,7 @@ function reportOf(check: FinishedCheck): Report {
     result: judged.result,
     exit: exitCodeOf(judged.result.verdict, isInterrupted && isIncomplete),
     scope: `the serial comparison on real processes, in ${seconds.toFixed(1)} s`,
-    rerun: findings[0]?.rerun ?? commandWith(file, args, { only, until: isIncomplete ? 'covered' : undefined }),
+    rerun: findings[0]?.rerun ?? commandWith(file, args, { only, quick: args.has('quick'), until: isIncomplete ? 'covered' : undefined }),
     isIncomplete,
     only: only === undefined ? undefined : checkCommand(file, args, { only }),
     fields: { fenced: !args.has('no-fence'), unreplaced_settings: unreplaced },
