@@ -138,6 +138,8 @@ export interface Experiment {
   readonly hasShortIds?: boolean | undefined;
   /** The same experiment with other random numbers, counters, times and latencies. What differs then is noise. */
   readonly isTwin?: boolean;
+  /** In real time: the twin need not wait for the next second. */
+  readonly mayShareTimes?: true;
   /** The remedy that is on trial. Experiments with different patches share neither processes nor databases. */
   readonly patch?: Patch;
 }

@@ -99,6 +99,16 @@ const mayBeNoise = ({ extra, missing }: Difference): boolean =>
     ? [...extra, ...missing].every(({ fact }) => fact.kind === 'updated')
     : extra.some(({ fact }) => missing.some((line) => line.fact.scope === fact.scope));
 
+/** Some field differs in its digits, and has enough of them for a time. */
+function mayBeOfTimes({ extra, missing }: Difference): boolean {
+  const digitsOf = (text = ''): string => text.replace(/\D/g, '');
+  const differs = ([path, text]: readonly [string, string]): boolean => {
+    const others = missing.map(({ leaves }) => digitsOf(leaves.get(path)));
+    return digitsOf(text).length >= 6 && !others.includes(digitsOf(text)) && others.some(({ length }) => length >= 6);
+  };
+  return extra.length === 0 || missing.length === 0 || extra.some(({ leaves }) => [...leaves].some(differs));
+}
+
 /** An updated row ends with another amount. */
 function losesAmount({ extra, missing }: Difference): boolean {
   const differs = (a: Line, b: Line): boolean =>
@@ -174,8 +184,10 @@ export class Judge {
     return { experiment, outcome: yield* this.#knowledge.outcomes.of(experiment, this.#needsFreshRuns) };
   }
 
-  *#learnNoise(order: Trial): Work<void> {
-    const twin = yield* this.#run({ ...order.experiment, isTwin: true });
+  /** `difference` is what the noise is to explain. */
+  *#learnNoise(order: Trial, difference?: Difference): Work<void> {
+    const mayShareTimes = this.#knowledge.isRealTime === true && difference !== undefined && !mayBeOfTimes(difference);
+    const twin = yield* this.#run({ ...order.experiment, isTwin: true, ...(mayShareTimes && { mayShareTimes }) });
     // The result of a race is no noise.
     if (!this.#isRacy(order) && !this.#isRacy(twin)) this.#knowledge.effects.learnNoise(order, twin);
   }
@@ -227,7 +239,7 @@ export class Judge {
     }
     for (const { order, difference } of tried) {
       const needsTwin = !isEmpty(difference) && mayBeNoise(difference) && !this.#repeatsCandidate(order);
-      if (needsTwin) yield* this.#learnNoise(order);
+      if (needsTwin) yield* this.#learnNoise(order, difference);
       const candidate = this.#compare(order);
       if (fits(candidate)) return this.#explainBy(order);
       this.#candidates.push(candidate);

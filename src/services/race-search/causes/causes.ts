@@ -204,6 +204,13 @@ export class Causes {
     return causes.length === 0 ? undefined : causes.flatMap(({ damage }) => [...damage]);
   }
 
+  /** Whether these operations have shown a cause already. */
+  hasPairOf({ trial }: Objection): boolean {
+    return this.#causes.some(
+      ({ conflict }) => labelOfExperiment(conflict.objection.trial.experiment) === labelOfExperiment(trial.experiment),
+    );
+  }
+
   knows(conflict: Conflict): boolean {
     return this.#causeOf(conflict) !== undefined;
   }

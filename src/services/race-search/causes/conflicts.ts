@@ -73,14 +73,14 @@ function conflictOfRetry(objection: Objection): Conflict {
 }
 
 /**
- * Returns null if the objection is not confirmed yet and has no known cycle. Its cause is then new, and experiments to find that
+ * Without `mayProbe`, returns null if the objection has no known cycle. Its cause is then new, and experiments to find that
  * cause can wait for the confirmation.
  */
 export function* conflictsOf(
   survey: Survey,
   objection: Objection,
   knownDamage: KnownDamage,
-  isConfirmed: boolean,
+  mayProbe: boolean,
 ): Work<readonly Conflict[] | null> {
   const { experiment, outcome } = objection.trial;
   let rest = damageOf(objection);
@@ -92,7 +92,7 @@ export function* conflictsOf(
     rest = rest.filter((name) => !blame.damage.includes(name));
   };
   const all = yield* suspectsOf(survey, objection);
-  if (!isConfirmed && all.length > 0 && !all.some((suspect) => knownDamage(suspect))) return null;
+  if (!mayProbe && all.length > 0 && !all.some((suspect) => knownDamage(suspect))) return null;
   for (const suspect of all) add({ suspect, damage: rest.filter((name) => knownDamage(suspect)?.includes(name)) });
   while (rest.length > 0) {
     const suspects = blames.length === 0 ? all : yield* suspectsOf(survey, narrow(objection, rest));

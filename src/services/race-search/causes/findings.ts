@@ -110,14 +110,15 @@ export class Findings {
     return names;
   }
 
-  *#conflictsOf(objection: Objection, isConfirmed: boolean): Work<readonly Conflict[] | null> {
+  *#conflictsOf(objection: Objection, mayProbe: boolean): Work<readonly Conflict[] | null> {
     if (objection.excuse !== undefined) return [];
-    return yield* conflictsOf(this.#survey, objection, (cycle) => this.#causes.damageOf(cycle), isConfirmed);
+    return yield* conflictsOf(this.#survey, objection, (cycle) => this.#causes.damageOf(cycle), mayProbe);
   }
 
   /** Null if the objection has a cause that is not known yet. */
   *#join(objection: Objection): Work<readonly string[] | null> {
-    const conflicts = yield* this.#conflictsOf(objection, false);
+    // A further hold of a pair mostly shows its cause again, which is cheaper to find out than to confirm.
+    const conflicts = yield* this.#conflictsOf(objection, this.#causes.hasPairOf(objection));
     if (conflicts === null) return null;
     const isKnown = objection.excuse === undefined ? conflicts.every((each) => this.#causes.knows(each)) : this.#review.join(objection);
     if (!isKnown) return null;

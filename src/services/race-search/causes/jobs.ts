@@ -1,6 +1,8 @@
 /** Lets the jobs run, once for each new cause that has shown without them. They may mend the damage, or they may be the damage. */
-import { intersects, isWriting, nameOfAccess, nameOfFact } from '../../dependencies/index.ts';
+
+import { intersects, isWriting, nameOfAccess, nameOfChange, nameOfFact } from '../../dependencies/index.ts';
 import { type Experiment, hasMissedAim, type Work } from '../../experiments/index.ts';
+import type { Trial } from '../effects/effects.ts';
 import type { Examiner, Verdict } from '../examiner.ts';
 import { Excuses } from '../excuses/table.ts';
 import type { Objection } from '../judge.ts';
@@ -12,6 +14,9 @@ export function mayLackJobs(survey: Survey, { calls }: Experiment): boolean {
   const isUnwatched = calls.some(({ operation }) => (survey.profiles.get(operation)?.watch ?? 'long') !== 'long');
   return calls.every(({ holdsPollers }) => holdsPollers) || (isUnwatched && survey.routine.hasSeenLateWork);
 }
+
+const rowsAddedTo = (name: string, { outcome }: Trial): number =>
+  outcome.changes.filter((change) => change.before === null && intersects([name], [nameOfChange(change)])).length;
 
 /** Whether some of the damage lasts until the jobs have ended, and is in data that no background work tries to change. */
 function* outlastsJobs(survey: Survey, objection: Objection): Work<boolean> {
@@ -29,10 +34,13 @@ function* outlastsJobs(survey: Survey, objection: Objection): Work<boolean> {
       ...steps.flatMap((step) => step.accesses.filter(isWriting).map((access) => nameOfAccess(step, access))),
     ];
     const lasting = hasMissedAim(later.experiment, later.outcome) ? [] : damaged.filter((name) => !intersects([name], changed));
-    if (lasting.length === 0) return false;
+    // Jobs that only mark their rows leave a surplus row. If they call a host, that call says more.
+    const keepsSurplus = (name: string): boolean =>
+      rowsAddedTo(name, later) === rowsAddedTo(name, trial) && rowsAddedTo(name, trial) > rowsAddedTo(name, objection.order);
+    if (lasting.length === 0 && (steps.some(({ kind }) => kind === 'call') || !damaged.some(keepsSurplus))) return false;
     // A poll that has found nothing may wait for the rows to age.
     const haveJobsRun = !routine.uses(writes) || steps.some((step) => survey.isPoll(step));
-    if (haveJobsRun && lasting.some((name) => !routine.uses([name]))) break;
+    if (haveJobsRun && (lasting.length === 0 || lasting.some((name) => !routine.uses([name])))) break;
   }
   return true;
 }

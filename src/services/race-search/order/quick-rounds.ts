@@ -1,5 +1,5 @@
 /** Carries out the visits of the two quick rounds. */
-import { isLikely } from '../../dependencies/index.ts';
+import { isLikely, nameOfFact } from '../../dependencies/index.ts';
 import type { Work } from '../../experiments/index.ts';
 import { type CandidateChoice, candidateCases, type Pair } from '../cases/candidate-cases.ts';
 import { isOfData } from '../examiner.ts';
@@ -20,12 +20,14 @@ const CANDIDATES_PER_TURN = 2;
 
 /**
  * What the first round leaves to the second. A wrong answer may be due to wrong data at another hold or at a limit, which names the
- * cause better. A key of Redis may be a cache, which only the operations that read it show.
+ * cause better. A key of Redis may be a cache, which only the operations that read it show. And damage in a queue needs runs with its jobs.
  */
-const isUnclear = (objection: Objection): boolean =>
-  objection.excuse !== undefined ||
-  !isOfData(objection) ||
-  ('difference' in objection && objection.difference.missing.some(({ fact }) => fact.store === 'redis'));
+function isUnclear({ routine, knowledge }: Survey, objection: Objection): boolean {
+  if (objection.excuse !== undefined || objection.kind !== 'effects') return objection.excuse !== undefined || !isOfData(objection);
+  const { extra, missing } = objection.difference;
+  const isInQueue = knowledge.isRealTime === true && [...extra, ...missing].every(({ fact }) => routine.uses([nameOfFact(fact)]));
+  return isInQueue || missing.some(({ fact }) => fact.store === 'redis');
+}
 
 export class QuickRounds {
   readonly #survey: Survey;
@@ -81,7 +83,7 @@ export class QuickRounds {
       return due.slice(end - CANDIDATES_PER_TURN, end);
     };
     const choice = { inAllStates: false, choose, onTried: visit.advance };
-    if (!(yield* this.#try(visit, choice, { mayExamine, defers: isUnclear }))) return 'postponed';
+    if (!(yield* this.#try(visit, choice, { mayExamine, defers: (objection) => isUnclear(this.#survey, objection) }))) return 'postponed';
     if (!hasMore) visit.finish();
     return hasMore ? 'unfinished' : 'finished';
   }

@@ -56,9 +56,16 @@ export class Round implements Progress {
     return pair.some((operation) => starts.comesLast(operation) || knowledge.outcomes.statefulOperations.has(operation));
   }
 
+  /** 0 for an operation with itself, 1 for two operations with the same writes, as two users' requests of one kind have, and otherwise 2. */
+  #kinshipOf(pair: Pair): number {
+    const writesOf = (operation: string): string =>
+      String(this.#survey.profileOf(operation).trace.steps.flatMap(({ writes, signature }) => (writes.length > 0 ? signature : [])));
+    return pair[0] === pair[1] ? 0 : new Set(pair.map(writesOf)).size;
+  }
+
   #visitOf(pair: Pair, candidates: readonly Candidate[]): readonly Visit[] {
     const [a, b] = pair.map((operation) => this.#survey.profileOf(operation));
-    const keyOf = ({ name }: Candidate): string => `${a === b} ${a?.identity === b?.identity} ${name}`;
+    const keyOf = ({ name }: Candidate): string => `${this.#kinshipOf(pair)} ${a?.identity === b?.identity} ${name}`;
     const takersOf = (candidate: Candidate): Set<Pair> => getOrCreate(this.#takers, keyOf(candidate), () => new Set());
     const taken = new Set(candidates.filter((each) => takersOf(each).size >= (this.#isFirst ? 1 : MOST_PAIRS_PER_CANDIDATE)).map(keyOf));
     const own = candidates.filter((each) => !taken.has(keyOf(each)));
@@ -80,7 +87,7 @@ export class Round implements Progress {
     const rated = pairs.flatMap((pair) => {
       const isNew = this.#planned.size < this.#planned.add(JSON.stringify(pair)).size;
       const [best, ...others] = isNew ? this.#candidatesOf(pair) : [];
-      return best === undefined ? [] : { pair, best, others, group: 2 * Number(this.#comesLast(pair)) + Number(pair[0] !== pair[1]) };
+      return best === undefined ? [] : { pair, best, others, group: 3 * Number(this.#comesLast(pair)) + this.#kinshipOf(pair) };
     });
     rated.sort((a, b) => a.group - b.group || (a.group === 0 ? 0 : likeliestFirst(a.best, b.best)));
     return rated.flatMap(({ pair, best, others }) => this.#visitOf(pair, [best, ...others]));

@@ -237,7 +237,8 @@ export class RealRunner implements Runner {
   ): Promise<{ readonly outcome: Outcome; readonly isFresh: boolean } | null> {
     const session = this.#session;
     const key = keyOfTwins(experiment);
-    const shiftMs = experiment.isTwin === true ? (this.#groupEnds.get(key) ?? 0) + TWIN_SHIFT_MS - Date.now() : 0;
+    const shiftMs =
+      experiment.isTwin === true && !experiment.mayShareTimes ? (this.#groupEnds.get(key) ?? 0) + TWIN_SHIFT_MS - Date.now() : 0;
     if (shiftMs > 0) await session.waiting.sleep(shiftMs);
     const effort = this.#needsRestart ? 'restart' : this.#hasRestarted ? 'rebuild' : 'continue';
     this.#noteBuilt((await this.#start?.enter(experiment, effort)) ?? null);

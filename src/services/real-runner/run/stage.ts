@@ -105,11 +105,9 @@ export class RealStage implements Stage {
       await waiting.sleep(endMs - this.nowMs);
       return void drains.set(only.operation, wasDrained && writeCount === this.#tap.routine.writeCount);
     }
-    const allDrain = [...prefix, ...calls].every((call) => call.settleMs <= quietMs || drains.get(call.operation) === true);
-    await waiting.sleep(
-      ms,
-      allDrain && calls.length + prefix.length > 0 && ms <= longWaitMs && schedule.kind !== 'redelivery' ? isDrained : undefined,
-    );
+    const withJobs = [...prefix, ...calls].filter((call) => call.settleMs > quietMs);
+    const allDrain = withJobs.length > 0 && withJobs.every(({ operation }) => drains.get(operation) === true);
+    await waiting.sleep(ms, allDrain && ms <= longWaitMs && schedule.kind !== 'redelivery' ? isDrained : undefined);
   }
 
   /** A call may wait for its own job, or for a connection or lock that a held poller has. */
