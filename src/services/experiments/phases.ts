@@ -62,7 +62,8 @@ export async function runPhases(stage: Stage, experiment: Experiment, views: rea
   const startMs = stage.dateMs;
   stage.beginPhase();
   const readOutside = stage.beginGroup();
-  control.answerDelayMs = isTwin === true ? TWIN_DELAY_MS : 0;
+  // In real time, the twins of single calls are enough to show the durations.
+  control.answerDelayMs = isTwin === true && !(stage.isRealTime && calls.length > 1) ? TWIN_DELAY_MS : 0;
   const group = await runSchedule(stage, calls, schedule);
   const groupEndMs = stage.dateMs;
   await stage.sleep(settleMs);

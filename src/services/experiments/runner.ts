@@ -11,9 +11,9 @@ export interface ExperimentRequest {
   readonly experiment: Experiment;
   /**
    * `any` processes may have served earlier experiments, and `rested` ones have been idle since then. `fresh` processes have served
-   * none, and `own` processes serve no later one either.
+   * none, and `own` processes serve no later one either. In real time, `traced` is `any` with the source lines that `own` gives.
    */
-  readonly processes: 'any' | 'rested' | 'fresh' | 'own';
+  readonly processes: 'any' | 'rested' | 'fresh' | 'own' | 'traced';
 }
 
 /** A service has kept an experiment from ending. */

@@ -8,8 +8,6 @@ import { type ExcuseId, Excuses, isGuess } from './excuses/table.ts';
 import { type ComparisonFinding, type Evidence, labelOfExperiment, nameOf } from './finding.ts';
 import { Judge, type Knowledge, type Objection } from './judge.ts';
 import { crashName, joinName } from './name-words.ts';
-import { learnUnstableTexts } from './unstable-texts.ts';
-import { describe } from './words.ts';
 
 export function findingOfBreakdown({ kind, service, error, summary }: Breakdown, evidence: Evidence): ComparisonFinding {
   return { name: kind === 'crash' ? crashName(service, error) : joinName(kind, service), kind, summary, details: [], evidence };
@@ -48,10 +46,6 @@ export function* verdictOf(knowledge: Knowledge, trial: Trial, needsFreshRuns = 
   // Each of several guesses may be enough by itself.
   return doubts.length > 0 ? doubts : [{ ...strict, excuse: guesses[0] as ExcuseId }];
 }
-
-/** In real time: the runs of an experiment on used processes, and the tries on fresh ones. */
-const REPEATS = 4;
-const FRESH_TRIES = 2;
 
 const NEEDS_USED_PROCESSES =
   'which came only on processes that had served other experiments: if it needs a setting in memory, set that in `prepare`';
@@ -130,65 +124,19 @@ export class Examiner {
     return resultsOf(later) === resultsOf(trial) && isEmpty(effects.differenceOf(later, trial, { excuses: new Excuses(() => false) }));
   }
 
-  /** In real time: repeats the experiment on used processes. Null if the objection does not come again. */
-  *repeat(suspicion: Objection): Work<Confirmation | null> {
-    const knowledge = { ...this.#knowledge, skipsRetimings: true };
-    const { outcomes } = knowledge;
-    const { experiment } = suspicion.trial;
-    const processes = outcomes.needsFreshProcesses(experiment) ? 'fresh' : 'any';
-    // A rare timer may have written during the serial run, and a rate limit may have been reached since then.
-    if (processes === 'any') yield* outcomes.run(suspicion.order.experiment, processes);
-    yield* learnUnstableTexts(knowledge, suspicion);
-    if ((yield* verdictOf(knowledge, suspicion.trial)).length === 0) return null;
-    let [seen, objection] = [1, suspicion];
-    for (let tried = 1; tried < REPEATS; tried++) {
-      const { outcome } = yield* outcomes.run(experiment, processes);
-      const verdict = hasMissedAim(experiment, outcome) ? [] : yield* verdictOf(knowledge, { experiment, outcome });
-      const again = verdict.find(({ excuse }) => excuse === suspicion.excuse);
-      if (again !== undefined) [seen, objection] = [seen + 1, again];
-    }
-    if (seen > 1) return { objection, runId: undefined, repeats: { seen, tried: REPEATS } };
-    return this.#giveUp(suspicion, `once, but not in ${REPEATS - 1} further runs`);
-  }
-
-  #giveUp(suspicion: Objection, how: string): null {
-    if (suspicion.excuse === undefined)
-      this.unconfirmed.set(nameOf(suspicion), `which was seen ${how} (${describe(suspicion, this.#knowledge.timing).summary})`);
-    return null;
-  }
-
-  /** Null if the objection does not come again. `repeated` is what `repeat` has returned, if it has been called. */
-  *confirm(suspicion: Objection, repeated?: Confirmation): Work<Confirmation | null> {
-    if (this.#knowledge.isRealTime !== true) return yield* this.#confirmOnFreshProcesses(suspicion);
-    const onUsed = repeated ?? (yield* this.repeat(suspicion));
-    // A line to review is not worth a start.
-    if (onUsed?.repeats === undefined || suspicion.excuse !== undefined) return onUsed;
-    const { seen } = onUsed.repeats;
-    for (let tries = 1; tries <= FRESH_TRIES; tries++) {
-      const confirmation = yield* this.#confirmOnFreshProcesses(onUsed.objection, tries === FRESH_TRIES);
-      if (confirmation !== null) return { ...confirmation, repeats: { seen: seen + 1, tried: REPEATS + tries } };
-    }
-    return this.#giveUp(suspicion, `${seen} times, but not on newly started processes`);
-  }
-
-  /** With `warmsUp`, the processes first serve the serial run, because first requests may take further steps, such as loading settings. */
-  *#confirmOnFreshProcesses(suspicion: Objection, warmsUp = false): Work<Confirmation | null> {
+  /** In the simulator. Null if the objection does not come again on fresh processes. */
+  *confirm(suspicion: Objection): Work<Confirmation | null> {
     const { outcomes, effects } = this.#knowledge;
     const { experiment } = suspicion.trial;
-    const isWarm = warmsUp && !outcomes.needsFreshProcesses(experiment);
-    if (isWarm) yield* outcomes.run(suspicion.order.experiment, 'fresh');
-    const { outcome, runId } = yield* outcomes.run(experiment, isWarm ? 'any' : 'own');
+    const { outcome, runId } = yield* outcomes.run(experiment, 'own');
     if (hasMissedAim(experiment, outcome)) {
       if (suspicion.excuse === undefined) this.unconfirmed.set(nameOf(suspicion), NEEDS_USED_PROCESSES);
       return null;
     }
-    const endsAlike = (a: Trial, b: Trial): boolean => isEmpty(effects.differenceOf(a, b)) && resultsOf(a) === resultsOf(b);
-    // In real time, the serial run has just been repeated among the sightings. One more equal sighting needs no second start.
-    const isAsBefore = this.#knowledge.isRealTime === true && endsAlike({ experiment, outcome }, suspicion.trial);
     // If the nearest serial run is the same on fresh processes, the others need not be made again.
-    const isReliable =
-      isAsBefore || endsAlike({ ...suspicion.order, outcome: yield* outcomes.of(suspicion.order.experiment, true) }, suspicion.order);
-    const verdict = yield* verdictOf({ ...this.#knowledge, skipsRetimings: isAsBefore }, { experiment, outcome }, !isReliable);
+    const order: Trial = { ...suspicion.order, outcome: yield* outcomes.of(suspicion.order.experiment, true) };
+    const isReliable = isEmpty(effects.differenceOf(order, suspicion.order)) && resultsOf(order) === resultsOf(suspicion.order);
+    const verdict = yield* verdictOf(this.#knowledge, { experiment, outcome }, !isReliable);
     const objection = verdict.find(({ excuse }) => excuse === suspicion.excuse) ?? verdict[0];
     return objection === undefined ? null : { objection, runId };
   }

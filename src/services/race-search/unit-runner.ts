@@ -41,6 +41,8 @@ export interface Manner {
   mayExamine?(): boolean;
   /** True: the objection is left for a later round, and only collected in `deferred`. */
   defers?(objection: Objection): boolean;
+  /** New causes may wait for `confirmWaiting`. */
+  readonly mayWait?: boolean;
   /** Gets the outcome of each case. True stops the unit, which then `hasGivenWay`. */
   givesWay?(outcome: Outcome): boolean;
 }
@@ -196,8 +198,13 @@ export class UnitRunner {
     return state;
   }
 
+  /** As in `Findings`. */
+  *confirmWaiting(onlyIfDue = false): Work<void> {
+    for (const label of yield* this.findings.confirmWaiting(onlyIfDue)) this.#racing.add(label);
+  }
+
   hasFinding(label: string): boolean {
-    return this.#racing.has(label);
+    return this.#racing.has(label) || this.findings.isWaitingFor(label);
   }
 
   /** Judges a single experiment. Returns false if its step did not come. */
@@ -324,8 +331,8 @@ export class UnitRunner {
   *#examine(state: UnitState, objection: Objection): Work<void> {
     if (state.postponed.length > 0 || state.mayExamine?.() === false) return void state.postponed.push(objection);
     const key = JSON.stringify([objection.trial.experiment, objection.excuse, nameOf(objection)]);
-    const names = this.#examined.get(key) ?? (yield* this.findings.examine(objection));
-    this.#examined.set(key, names);
+    const names = this.#examined.get(key) ?? (yield* this.findings.examine(objection, state.mayWait));
+    if (names.length > 0 || !this.findings.isWaitingFor(state.label)) this.#examined.set(key, names);
     if (names.length > 0) this.#racing.add(state.label);
     state.hasFinding ||= names.some((name) => this.findings.isOpen(name));
   }

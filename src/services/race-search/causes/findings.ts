@@ -4,7 +4,7 @@ import type { Experiment, Work } from '../../experiments/index.ts';
 import { solosOf } from '../cases/context.ts';
 import { type Confirmation, type Examiner, verdictOf } from '../examiner.ts';
 import type { ExcuseId } from '../excuses/table.ts';
-import { type ComparisonFinding, nameOf, type ReviewItem } from '../finding.ts';
+import { type ComparisonFinding, labelOfExperiment, nameOf, type ReviewItem } from '../finding.ts';
 import type { Objection } from '../judge.ts';
 import { Advice } from '../remedies/advice.ts';
 import { diagnose } from '../remedies/diagnosis.ts';
@@ -15,6 +15,7 @@ import { Causes } from './causes.ts';
 import { type Conflict, conflictsOf } from './conflicts.ts';
 import { judgeWithJobs, mayLackJobs } from './jobs.ts';
 import { Review } from './review.ts';
+import { type Sighted, Sightings } from './sightings.ts';
 
 const NOT_WAITED = 'It is not known whether the service mends this minutes later: the login of `prepare` had expired by then.';
 
@@ -24,6 +25,9 @@ export class Findings {
   readonly #options: ComparisonOptions;
   readonly #causes: Causes;
   readonly #review: Review;
+  readonly #sightings: Sightings;
+  /** The suspicions that lack only their sighting on new processes, each with the further experiments of its pair that were objected to. */
+  readonly #waiting: (Sighted & { readonly sinceMs: number; readonly followers: Objection[] })[] = [];
   readonly #breakdowns = new Map<string, ComparisonFinding>();
   /** The state in which each finding was last handed over, in the order of their confirmation. */
   readonly #current = new Map<string, ComparisonFinding>();
@@ -38,6 +42,7 @@ export class Findings {
       isAccepted: survey.knowledge.isAccepted,
       knownSteps: () => [...survey.profiles.values()].flatMap(({ paths }) => paths.flat()),
     });
+    this.#sightings = new Sightings(survey.knowledge, examiner.unconfirmed);
     this.#review = new Review(survey.timing);
   }
 
@@ -79,33 +84,47 @@ export class Findings {
     return [name, ...aliases].some(this.#survey.knowledge.isAccepted);
   }
 
+  #leaderOf(label: string) {
+    return this.#waiting.find(({ objection }) => labelOfExperiment(objection.trial.experiment) === label);
+  }
+
+  /** Whether that pair has a suspicion for `confirmWaiting`. */
+  isWaitingFor(label: string): boolean {
+    return this.#leaderOf(label) !== undefined;
+  }
+
   addBreakdown(finding: ComparisonFinding): void {
     if (!this.#breakdowns.has(finding.name)) this.#breakdowns.set(finding.name, finding);
     this.#handOver();
   }
 
-  /** Returns the names under which the objection belongs to findings. Only a new cause costs further experiments. */
-  *examine(screened: Objection): Work<readonly string[]> {
-    const known = yield* this.#join(screened);
+  /**
+   * Returns the names under which the objection belongs to findings. Only a new cause costs further experiments. With `mayWait`, its
+   * last sighting may be left to `confirmWaiting`.
+   */
+  *examine(screened: Objection, mayWait = false): Work<readonly string[]> {
+    const leader = this.#leaderOf(labelOfExperiment(screened.trial.experiment));
+    leader?.followers.push(screened);
+    const known = leader === undefined ? yield* this.#join(screened) : [];
     if (known !== null) return known;
     const verdict = yield* verdictOf(this.#survey.knowledge, screened.trial, false, this.listedGuessesFor(screened.trial.experiment));
     const suspicion = verdict.find(({ excuse }) => excuse === screened.excuse) ?? verdict[0];
     if (suspicion === undefined) return [];
-    if (!mayLackJobs(this.#survey, suspicion.trial.experiment)) return yield* this.#confirmUnlessMended(suspicion);
-    const repeated = yield* this.#examiner.repeat(suspicion);
-    const left = repeated === null ? [] : yield* judgeWithJobs(this.#survey, this.#examiner, suspicion);
-    if (left === null) return yield* this.#confirm(suspicion, [], repeated as Confirmation);
+    if (!mayLackJobs(this.#survey, suspicion.trial.experiment)) return yield* this.#confirmUnlessMended(suspicion, mayWait);
+    const sighted = yield* this.#sightings.repeat(suspicion);
+    const left = sighted === null ? [] : yield* judgeWithJobs(this.#survey, this.#examiner, suspicion);
+    if (left === null) return yield* this.#finish(sighted, [], mayWait);
     const names: string[] = [];
-    for (const objection of left) names.push(...((yield* this.#join(objection)) ?? (yield* this.#confirmUnlessMended(objection))));
+    for (const objection of left) names.push(...((yield* this.#join(objection)) ?? (yield* this.#confirmUnlessMended(objection, mayWait))));
     return names;
   }
 
-  *#confirmUnlessMended(suspicion: Objection): Work<readonly string[]> {
+  *#confirmUnlessMended(suspicion: Objection, mayWait: boolean): Work<readonly string[]> {
     const left = yield* this.#examiner.awaitMending(suspicion, this.#survey.hasPeriodicWork);
     const names: string[] = [];
     for (const objection of left ?? [suspicion]) {
       const joined = objection === suspicion ? null : yield* this.#join(objection);
-      names.push(...(joined ?? (yield* this.#confirm(objection, left === null ? [NOT_WAITED] : []))));
+      names.push(...(joined ?? (yield* this.#confirm(objection, left === null ? [NOT_WAITED] : [], mayWait))));
     }
     return names;
   }
@@ -127,8 +146,42 @@ export class Findings {
     return conflicts.map((conflict) => nameOf(conflict.objection));
   }
 
-  *#confirm(suspicion: Objection, notes: readonly string[], repeated?: Confirmation): Work<readonly string[]> {
-    const confirmation = yield* this.#examiner.confirm(suspicion, repeated);
+  *#confirm(suspicion: Objection, notes: readonly string[], mayWait: boolean): Work<readonly string[]> {
+    if (this.#survey.knowledge.isRealTime !== true) return yield* this.#add(yield* this.#examiner.confirm(suspicion), notes);
+    return yield* this.#finish(yield* this.#sightings.repeat(suspicion), notes, mayWait);
+  }
+
+  *#finish(sighted: Sighted | null, notes: readonly string[], mayWait: boolean): Work<readonly string[]> {
+    // A line to review is not worth a start.
+    if (sighted === null || sighted.objection.excuse !== undefined) return yield* this.#add(sighted, notes);
+    const { keepGoing, only } = this.#options;
+    if (!mayWait || !keepGoing || only !== undefined || notes.length > 0)
+      return yield* this.#add(yield* this.#sightings.afterStart(sighted), notes);
+    this.#sightings.noteWaiting(sighted);
+    this.#waiting.push({ ...sighted, sinceMs: Date.now(), followers: [] });
+    return [];
+  }
+
+  /**
+   * A start may take as long as a whole round, so one start serves all suspicions that are waiting. With `onlyIfDue`, that happens when
+   * the first has waited as long as a start takes. Returns the labels of the pairs that have got a finding.
+   */
+  *confirmWaiting(onlyIfDue: boolean): Work<readonly string[]> {
+    if (onlyIfDue && Date.now() < (this.#waiting[0]?.sinceMs ?? 0) + this.#sightings.startMs) return [];
+    const labels: string[] = [];
+    const waiting = this.#waiting.splice(0);
+    for (const [i, { sinceMs, followers, ...sighted }] of waiting.entries()) {
+      const names = yield* this.#add(yield* this.#sightings.afterStart(sighted, i > 0), []);
+      if (names.length > 0) labels.push(labelOfExperiment(sighted.objection.trial.experiment));
+    }
+    // The starting state may have been built again since, with other ids.
+    for (const { trial, excuse } of waiting.flatMap(({ followers }) => followers))
+      for (const objection of (yield* this.#examiner.judge(trial.experiment, [], true)).verdict)
+        if (objection.excuse === excuse) yield* this.examine(objection, true);
+    return this.#waiting.length === 0 || onlyIfDue ? labels : [...labels, ...(yield* this.confirmWaiting(false))];
+  }
+
+  *#add(confirmation: Confirmation | null, notes: readonly string[]): Work<readonly string[]> {
     if (confirmation === null) return [];
     const { objection } = confirmation;
     if (objection.excuse !== undefined) this.#review.add(confirmation, objection.excuse);

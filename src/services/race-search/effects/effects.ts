@@ -106,7 +106,11 @@ export class Effects {
   /** Whether two runs of one experiment differ in more than ids, tokens and times. */
   differBeyondChance(a: Trial, b: Trial): boolean {
     for (const field of randomFieldsOfStubs(a.outcome, b.outcome)) this.#randomStubFields.add(field);
-    const [facts, others, noise] = [this.#allFacts(a), this.#allFacts(b), new Noise(this.noise.setupDateMs)];
+    // Within the second of its last change, a row keeps its time.
+    const textOf = (row: unknown): string => this.noise.withoutTimes(JSON.stringify(row));
+    const factsIn = (trial: Trial) =>
+      this.#allFacts(trial).filter(({ kind, before, value }) => kind !== 'updated' || textOf(before) !== textOf(value));
+    const [facts, others, noise] = [factsIn(a), factsIn(b), new Noise(this.noise.setupDateMs)];
     noise.learn(facts, others);
     const shapeOf = (trial: Trial, all: readonly Fact[]): string =>
       [trial.outcome.answers.map(({ status }) => status), all.map(({ value, scope }) => printValue(value, scope, () => '')).sort()].join();

@@ -67,8 +67,9 @@ export class QuickRounds {
     const label = labelOf(pair);
     const { postponed, deferred } = yield* this.#runner.compareEarly(
       { kind: 'pairs', label, parts: [], cases: (context) => candidateCases(context, pair, choice) },
-      manner,
+      { ...manner, mayWait: true },
     );
+    yield* this.#runner.confirmWaiting(true);
     if (deferred.some(({ excuse }) => excuse === undefined)) this.#suspected.add(label);
     return postponed.length === 0;
   }
@@ -103,5 +104,6 @@ export class QuickRounds {
   *tryAtOnce(pairs: readonly Pair[]): Work<void> {
     for (const visit of this.planFirst(pairs)) for (let turn = 0; (yield* this.takeTurn(visit, turn)) === 'unfinished'; turn++);
     for (const visit of this.planSecond(pairs)) yield* this.revisit(visit);
+    yield* this.#runner.confirmWaiting();
   }
 }

@@ -102,6 +102,7 @@ export class SearchOrder {
         pairsOf(survey).filter((pair) => this.rounds.suspects(pair)),
       ),
     );
+    this.#add(STAGE.pageViews, () => runner.confirmWaiting(), true);
     this.#open(STAGE.secondRound, () => this.#addSecondRound(STAGE.secondRound, pairsOf(survey)));
     this.#add(STAGE.afterRounds, () => this.#endRounds(), true);
   }
@@ -217,6 +218,7 @@ export class SearchOrder {
 
   *#endRounds(): Work<void> {
     const survey = this.#survey;
+    yield* this.#runner.confirmWaiting();
     this.hasEndedRounds = true;
     this.isSurveyed = this.isQuick;
     if (this.isQuick) return;

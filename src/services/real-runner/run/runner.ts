@@ -242,9 +242,9 @@ export class RealRunner implements Runner {
     if (shiftMs > 0) await session.waiting.sleep(shiftMs);
     const effort = this.#needsRestart ? 'restart' : this.#hasRestarted ? 'rebuild' : 'continue';
     this.#noteBuilt((await this.#start?.enter(experiment, effort)) ?? null);
-    await this.#reset(processes !== 'any');
+    await this.#reset(processes !== 'any' && processes !== 'traced');
     // Its outcome may become the evidence of a finding.
-    const traced = processes === 'own' ? session.deployment.instances : [];
+    const traced = processes === 'own' || processes === 'traced' ? session.deployment.instances : [];
     for (const { sources } of traced) sources.startTracing();
     if (traced.length > 0) await session.waiting.rest();
     const [isFresh, wasRestarted, starts] = [this.#isFresh, this.#hasRestarted, session.deployment.startCount];

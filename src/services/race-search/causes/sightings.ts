@@ -1,0 +1,103 @@
+/**
+ * Confirms a suspicion in real time, where no run repeats exactly.
+ *
+ * 1. The nearest serial run is made again. A rare timer may have written in it, or a rate limit may have been reached since.
+ * 2. The experiment is repeated on the same processes.
+ * 3. The serial run is made once more, and many more times if the difference has come only now and then.
+ * 4. The experiment runs on newly started processes. Their first requests may be slow or load settings, so it gets a second try there.
+ */
+import { type ExperimentRequest, hasMissedAim, type Work } from '../../experiments/index.ts';
+import { type Confirmation, verdictOf } from '../examiner.ts';
+import { nameOf } from '../finding.ts';
+import type { Knowledge, Objection } from '../judge.ts';
+import { learnUnstableTexts } from '../unstable-texts.ts';
+import { describe } from '../words.ts';
+import { damageOf } from './damage.ts';
+
+export type Sighted = Confirmation & { readonly repeats: { readonly seen: number; readonly tried: number } };
+
+const REPEATS = 4;
+const TRIES_AFTER_START = 2;
+/** They show, nine times out of ten, what a service does at random in one request out of ten. */
+const RUNS_AGAINST_CHANCE = 22;
+
+export class Sightings {
+  /** How long the latest start has taken. At first it includes `setup`. */
+  startMs: number;
+  readonly #knowledge: Knowledge;
+  /** As in `Examiner`. */
+  readonly #unconfirmed: Map<string, string>;
+
+  constructor(knowledge: Knowledge, unconfirmed: Map<string, string>) {
+    this.#knowledge = { ...knowledge, skipsRetimings: true };
+    this.#unconfirmed = unconfirmed;
+    this.startMs = Date.now() - knowledge.timing.setupDateMs;
+  }
+
+  *#tryAgain({ trial: { experiment }, excuse }: Objection, processes: ExperimentRequest['processes']): Work<Objection | undefined> {
+    const { outcome } = yield* this.#knowledge.outcomes.run(experiment, processes);
+    const verdict = hasMissedAim(experiment, outcome) ? [] : yield* verdictOf(this.#knowledge, { experiment, outcome });
+    return verdict.find((objection) => objection.excuse === excuse);
+  }
+
+  /** Whether the objection holds against that many further runs of its serial order. */
+  *#outlasts({ order, trial }: Objection, runs: number): Work<boolean> {
+    const { outcomes } = this.#knowledge;
+    for (let run = 0; run < runs; run++) {
+      if (!outcomes.needsFreshProcesses(trial.experiment)) yield* outcomes.run(order.experiment, 'any');
+      if ((yield* verdictOf(this.#knowledge, trial)).length > 0) continue;
+      // That run may be the rare kind, which must not stand for its order.
+      outcomes.forget(order.experiment);
+      return false;
+    }
+    return true;
+  }
+
+  #noteDoubt(suspicion: Objection, how: string): null {
+    if (suspicion.excuse === undefined)
+      this.#unconfirmed.set(nameOf(suspicion), `which was seen ${how} (${describe(suspicion, this.#knowledge.timing).summary})`);
+    return null;
+  }
+
+  /** Steps 1 to 3. Null if the objection does not hold. */
+  *repeat(suspicion: Objection): Work<Sighted | null> {
+    const { experiment } = suspicion.trial;
+    const processes = this.#knowledge.outcomes.needsFreshProcesses(experiment) ? 'fresh' : 'any';
+    yield* learnUnstableTexts(this.#knowledge, suspicion);
+    if (!(yield* this.#outlasts(suspicion, 1))) return null;
+    let [seen, objection] = [1, suspicion];
+    for (let tried = 1; tried < REPEATS; tried++) {
+      const again = yield* this.#tryAgain(suspicion, processes);
+      if (again !== undefined) [seen, objection] = [seen + 1, again];
+    }
+    if (seen === 1) return this.#noteDoubt(suspicion, `once, but not in ${REPEATS - 1} further runs`);
+    const mayBeChance = seen < REPEATS && experiment.schedule.kind === 'overlap' && experiment.settleMs <= this.#knowledge.timing.quietMs;
+    if (!(yield* this.#outlasts(objection, mayBeChance ? RUNS_AGAINST_CHANCE : 1))) return null;
+    return { objection, runId: undefined, repeats: { seen, tried: REPEATS } };
+  }
+
+  /** For the case that the search ends before `afterStart`. */
+  noteWaiting({ objection, repeats }: Sighted): void {
+    this.#noteDoubt(objection, `${repeats.seen} times, but not yet on newly started processes`);
+  }
+
+  /** Step 4. With `hasJustStarted`, the processes have been started for another suspicion. */
+  *afterStart({ objection: suspicion, repeats: { seen } }: Sighted, hasJustStarted = false): Work<Sighted | null> {
+    const isStateful = this.#knowledge.outcomes.needsFreshProcesses(suspicion.trial.experiment);
+    const known = damageOf(suspicion);
+    for (let tries = 1, sightings = seen; tries <= TRIES_AFTER_START; tries++) {
+      const [starts, beginMs] = [isStateful || (tries === 1 && !hasJustStarted), Date.now()];
+      const objection = yield* this.#tryAgain(suspicion, starts ? 'own' : 'traced');
+      if (starts) this.startMs = Date.now() - beginMs;
+      const damage = objection === undefined ? [] : damageOf(objection);
+      const isKnown = (name: string): boolean => known.includes(name);
+      if (objection === undefined || !(damage.some(isKnown) || nameOf(objection) === nameOf(suspicion))) continue;
+      sightings++;
+      // What only a first request writes is no damage.
+      if (tries === 1 && !isStateful && !damage.every(isKnown)) continue;
+      this.#unconfirmed.delete(nameOf(suspicion));
+      return { objection, runId: undefined, repeats: { seen: sightings, tried: REPEATS + tries } };
+    }
+    return this.#noteDoubt(suspicion, `${seen} times, but not on newly started processes`);
+  }
+}
