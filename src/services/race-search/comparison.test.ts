@@ -116,7 +116,11 @@ async function compare(wallet: Wallet, abilities: readonly Ability[], more: Part
   };
   const comparison = new Comparison(program, runner, { interruptions: [], keepGoing: true, ...more });
   await runner.run(comparison.run(), () => true);
-  return { ...comparison.result, experiments: requests.map(({ experiment }) => experiment) };
+  return {
+    ...comparison.result,
+    experiments: requests.map(({ experiment }) => experiment),
+    starts: requests.filter(({ processes }) => ['fresh', 'own'].includes(processes)).length,
+  };
 }
 
 const ALL: readonly Ability[] = ['kill', 'reset', 'stall', 'lag', 'together', 'redelivery', 'skip-time'];
@@ -262,6 +266,18 @@ describe('the comparison in real time', () => {
   it('counts how often a finding has come again', async () => {
     const { findings } = await compare({ losesUpdates: true, lossesInRealTime: [true, false, true, false] }, []);
     expect(findings.map(({ name, evidence }) => [name, evidence.repeats])).toEqual([['race:topUp+topUp:wallets', { seen: 3, tried: 5 }]]);
+  });
+
+  it('starts the processes once for a finding', async () =>
+    expect(await compare({ losesUpdates: true, lossesInRealTime: [true] }, [])).toMatchObject({ findings: [{}], starts: 1 }));
+
+  it('reports no difference that serial runs also have now and then', async () => {
+    const counts = { overlap: 0, serial: 0 };
+    const noteIn = (_: number, { schedule, calls, isTwin }: Experiment): string => {
+      const isRare = schedule.kind === 'overlap' ? counts.overlap++ % 2 === 0 : calls.length > 1 && !isTwin && ++counts.serial % 15 === 0;
+      return isRare ? 'swept' : 'kept';
+    };
+    expect((await compare({ losesUpdates: false, lossesInRealTime: [false], noteIn }, [])).findings).toEqual([]);
   });
 
   it('takes a text whose words come in any order for the same text', async () => {

@@ -115,7 +115,10 @@ export class RealStage implements Stage {
     const [{ waiting }, tap] = [this.#session, this.#tap];
     const isWatched = (): boolean => limitMs === undefined && tap.heldPollCount > 0;
     await waiting.until(() => condition() || isWatched(), limitMs);
-    if (isWatched()) await waiting.until(condition, 2 * this.timing.slackMs);
+    const endMs = this.nowMs + this.timing.longestHoldMs;
+    // Only short waits see the pauses of a request that keeps asking for the result of its job.
+    for (let idleMs = 0; isWatched() && idleMs < 2 * this.timing.slackMs; idleMs += 2)
+      await waiting.until(() => condition() || this.nowMs > endMs, 2);
     const waitsForHeldCall = tap.awaitingLinks.length > 0 || (limitMs ?? 0) < this.timing.slackMs;
     if (condition() || (limitMs !== undefined && (tap.heldPollCount === 0 || waitsForHeldCall))) return condition();
     this.#hasNeededPollers = true;
