@@ -17,23 +17,42 @@ import { Comparison } from './comparison.ts';
 import type { Extent } from './order/search-order.ts';
 import type { ComparisonOptions } from './result.ts';
 
-/** Each table has the column `amount`. A row has 0 there until it is written. */
+/** A statement uses the column `amount`, unless it names `TABLE.COLUMN`. A row has 0 there until it is written. INSERT ignores its row. */
 export type Statement =
   | readonly ['BEGIN' | 'COMMIT' | 'ROLLBACK']
   | readonly ['SELECT' | 'LOCK', table: string, row: number]
-  | readonly ['SET' | 'ADD', table: string, row: number, amount: number];
+  | readonly ['SET' | 'ADD' | 'INSERT', table: string, row: number, amount: number];
 
 /** Gets the amount of each statement's row. It may return 'refused' or 'fails'. */
 export type Handler = (state: Set<string>) => Generator<Statement, unknown, number>;
 
-const KINDS = { BEGIN: 'begin', COMMIT: 'commit', ROLLBACK: 'write', SELECT: 'read', LOCK: 'lock', SET: 'write', ADD: 'write' } as const;
+const KINDS = {
+  BEGIN: 'begin',
+  COMMIT: 'commit',
+  ROLLBACK: 'write',
+  SELECT: 'read',
+  LOCK: 'lock',
+  SET: 'write',
+  ADD: 'write',
+  INSERT: 'write',
+} as const;
+/** A LOCK of this table is an advisory lock of the transaction. */
+export const ADVISORY = 'advisory';
+const ADVISORY_STEP = { usesNoTable: true, reads: ['postgres *'], accesses: [] } as const;
 export const MODEL_DATE_MS = Date.UTC(2027, 0, 1);
 
-function accessOf(verb: Statement[0], name: string, row: number | undefined, amount: number): Access {
-  const ofRow = { name, isWhole: false, where: { id: [String(row)] } };
+function accessOf(verb: Statement[0], place: string, row: number | undefined, amount: number): Access {
+  const [name = '', column = 'amount'] = place.split('.');
+  const ofRow = {
+    name,
+    isWhole: false,
+    where: { id: [String(row)] },
+    ...(place !== name && { readColumns: verb === 'SET' ? ['id'] : ['id', column] }),
+  };
+  if (verb === 'INSERT') return { ...ofRow, where: {}, action: 'insert', insert: 'plain', writes: true, rows: [] };
   if (verb === 'SET' || verb === 'ADD')
-    return { ...ofRow, action: 'update', writes: true, rows: [], columnWrites: [{ column: 'amount', isRelative: verb === 'ADD' }] };
-  return { ...ofRow, action: verb === 'LOCK' ? 'lock' : 'read', writes: false, rows: [{ amount: String(amount) }] };
+    return { ...ofRow, action: 'update', writes: true, rows: [], columnWrites: [{ column, isRelative: verb === 'ADD' }] };
+  return { ...ofRow, action: verb === 'LOCK' ? 'lock' : 'read', writes: false, rows: [{ [column]: String(amount) }] };
 }
 
 class Database {
@@ -45,10 +64,12 @@ class Database {
   readonly answers: Answer[] = [];
 
   changesSince(earlier: ReadonlyMap<string, number>): readonly Change[] {
-    return [...this.rows].sort().flatMap(([key, amount]) => {
-      const [table = '', id = ''] = key.split(' ');
-      const before = { id, amount: earlier.get(key) ?? 0 };
-      return before.amount === amount ? [] : { store: 'postgres', table, keyColumns: ['id'], before, after: { id, amount } };
+    return [...this.rows].sort().flatMap(([key, amount]): Change | Change[] => {
+      const [place = '', id = ''] = key.split(' ');
+      const [table = '', column = 'amount'] = place.split('.');
+      if (id === 'new') return earlier.has(key) ? [] : { store: 'postgres', table, keyColumns: [], before: null, after: { amount } };
+      const before = { id, [column]: earlier.get(key) ?? 0 };
+      return before[column] === amount ? [] : { store: 'postgres', table, keyColumns: ['id'], before, after: { id, [column]: amount } };
     });
   }
 }
@@ -94,18 +115,19 @@ class Request {
 
   #execute([verb, table, row, amount]: Statement): boolean {
     const { rows, locks, steps } = this.#database;
-    const key = `${table} ${row}`;
+    const key = `${table} ${verb === 'INSERT' ? `new ${this.#call.id} ${steps.length}` : row}`;
+    const lock = key.replace(/\.\w+/, '');
     const needsLock = verb === 'LOCK' || amount !== undefined;
-    if (needsLock && (locks.get(key) ?? this) !== this) return false;
-    if (needsLock && this.#uncommitted !== null) locks.set(key, this);
+    if (needsLock && (locks.get(lock) ?? this) !== this) return false;
+    if (needsLock && this.#uncommitted !== null) locks.set(lock, this);
     const stored = this.#uncommitted?.get(key) ?? rows.get(key) ?? 0;
     const result = verb === 'SET' ? amount : stored + (amount ?? 0);
     const written = verb === 'COMMIT' ? [...(this.#uncommitted ?? [])] : amount === undefined ? [] : [[key, result] as const];
     if (verb === 'BEGIN') this.#uncommitted = new Map();
     if (verb === 'COMMIT' || verb === 'ROLLBACK') this.#endTransaction();
     for (const [each, value] of written) (this.#uncommitted ?? rows).set(each, value);
-    const signature = `api request: ${verb} ${table ?? ''}`;
-    const reads = table === undefined ? [] : [`postgres ${table}`];
+    const signature = `api request: ${table === ADVISORY ? 'SELECT pg_advisory_xact_lock(?)' : `${verb} ${table ?? ''}`}`;
+    const reads = table === undefined ? [] : [`postgres ${table.split('.')[0]}`];
     steps.push({
       kind: KINDS[verb],
       signature,
@@ -121,9 +143,11 @@ class Request {
       isEmpty: false,
       collision: null,
       reads,
-      writes: written.map(([each]) => `postgres ${each.split(' ')[0]}`),
+      writes: written.map(([each]) => `postgres ${each.split(/[ .]/)[0]}`),
       filters: [],
       accesses: table === undefined ? [] : [accessOf(verb, table, row, result)],
+      ...(verb === 'INSERT' && { isPlainInsert: true }),
+      ...(table === ADVISORY && ADVISORY_STEP),
     });
     this.#next = this.#handler.next(result);
     return true;

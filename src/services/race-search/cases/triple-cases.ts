@@ -57,7 +57,7 @@ export function* tripleCases(context: CaseContext, triple: Triple): Work<void> {
   const group = survey.experimentOf(mergeActions(survey, ...triple.map((each) => needsOf(each))), calls, probesFor(context, triple));
   const [held, second, third] = (yield* solosOf(context, group)) as readonly [Trial, Trial, Trial];
   const points = new HoldPoints(survey, held, second, instances === 1 && context.searchesBlindly);
-  points.widen([...survey.stepsOf(third.outcome), ...triple[2].paths.flat()]);
+  points.widen([...survey.stepsOf(third.outcome), ...triple[2].paths.flat()], triple[2].changedColumns);
   for (const step of points) {
     const outcome = yield* context.attempt(overlapAt(context, group, step, calls, [second, third]));
     if (outcome !== null) points.learn(step, outcome);

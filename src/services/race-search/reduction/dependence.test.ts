@@ -1,7 +1,7 @@
 /** Which holds the statements of two calls leave, where the model of the other tests lacks those statements. */
 import { expect, it } from 'vitest';
 import { type ServiceStep, sqliteStep } from '../../experiments/index.ts';
-import { racingSteps } from './dependence.ts';
+import { changedColumnsIn, racingSteps, readsOf } from './dependence.ts';
 
 /** The statements from BEGIN up to COMMIT are in a transaction. */
 const stepsOf = (...statements: readonly string[]): ServiceStep[] =>
@@ -46,6 +46,32 @@ it('the commands that come in one step with their EXEC conflict as any others do
   const steps = stepsOf('SELECT * FROM counts', 'UPDATE counts SET n = 1').map((step): ServiceStep => ({ ...step, kind: 'commit' }));
   const footprint = { steps, hidden: [], rows: { changes: [], generated: new Set<string>() } };
   expect(racingSteps(footprint, footprint)).toEqual(steps.slice(0, 1));
+});
+
+it.each([
+  ['name', 0],
+  ['price', 1],
+  ['total', 1],
+  ['xmin', 1],
+  ['*', 1],
+])('two reads of %s get %i holds against an update of price, from which the database computes total', (column, count) => {
+  const [before, after] = [1, 2].map((price) => ({ name: 'pen', price, total: 3 * price }));
+  const changedColumns = changedColumnsIn([
+    { store: 'sqlite', table: 'items', keyColumns: [], before: before ?? null, after: after ?? null },
+  ]);
+  const reader = { steps: stepsOf(`SELECT ${column} FROM items`, `SELECT ${column} FROM items`), hidden: [], rows: null };
+  expect(racingSteps(reader, { ...reader, steps: stepsOf('UPDATE items SET price = 2'), changedColumns })).toHaveLength(count);
+});
+
+it.each([
+  ['SELECT FOUND_ROWS()', []],
+  ["SELECT set_config('app.user', $1, true)", []],
+  ["SELECT GET_LOCK('cart', 5) AS taken", ['sqlite (advisory locks)']],
+  ['SELECT pg_advisory_unlock(hashtext($1))', ['sqlite (advisory locks)']],
+  ["SELECT FOUND_ROWS(), nextval('numbers')", ['sqlite *']],
+  ['SELECT now()', ['sqlite *']],
+])('%s uses %j', (sql, data) => {
+  expect(stepsOf(sql).flatMap((step) => readsOf({ ...step, usesNoTable: true }))).toEqual(data);
 });
 
 it.each([

@@ -1,43 +1,54 @@
 /**
  * Which steps of a call depend on another call: their order can change what either call sees or leaves. All other steps commute with
- * that call. Where the statements do not show the tables or the rows, a step counts as dependent.
+ * that call. Where the statements do not show the tables, rows or columns, a step counts as dependent.
  */
 
 import type { Change } from '../../database-changes/index.ts';
 import {
   accessOfChange,
+  canonicalName,
   canonicalValue,
-  type DataUse,
+  columnKey,
   hiddenWrites,
   intersects,
   isDeletion,
   isUnknownData,
-  joinUses,
-  MOST_ALTERNATIVES,
   nameOfAccess,
   nameOfChange,
   overlapInTable,
+  sharedColumns,
 } from '../../dependencies/index.ts';
 import type { Outcome, ServiceStep } from '../../experiments/index.ts';
 import type { Access } from '../../wire/index.ts';
 import { leavesOf } from '../effects/values.ts';
 
 const SHORTEST_GENERATED = 6;
-
-interface Rows {
-  readonly changes: readonly Change[];
-  /** Values that the prefix has stored. They may be others in another run. */
-  readonly generated: ReadonlySet<string>;
-}
+/** Each update changes these columns of PostgreSQL. */
+const SYSTEM_COLUMNS = ['xmin', 'xmax', 'ctid'];
+const NAMED_LOCK = /: select (pg_\w*advisory\w+|(get|release|is_free)_lock)\((hashtext\w*\(|[^(])*$/i;
+const OWN_SESSION = /: select ((found_rows|last_insert_id|row_count|set_config|current_setting)\([^(]*)+$/i;
 
 /** What a call touches. */
 export interface Footprint {
   readonly steps: readonly ServiceStep[];
   /** What it writes although no statement names it. */
   readonly hidden: readonly string[];
-  /** Null: any rows of its tables. */
-  readonly rows: Rows | null;
+  /** Null: any rows of its tables. The prefix has stored the `generated` values, which may be others in another run. */
+  readonly rows: { readonly changes: readonly Change[]; readonly generated: ReadonlySet<string> } | null;
+  /** Absent: any columns. */
+  readonly changedColumns?: readonly string[] | undefined;
   readonly changesFiles?: boolean;
+}
+
+const nameOfColumn = (table: string, column: string): string => `${canonicalName(table)} ${columnKey(column)}`;
+
+/** Includes generated columns and those that triggers set. */
+export function changedColumnsIn(changes: readonly Change[]): readonly string[] {
+  const namesOf = ({ before, after, ...place }: Change): readonly string[] =>
+    Object.keys({ ...before, ...after })
+      .filter((column) => JSON.stringify(before?.[column]) !== JSON.stringify(after?.[column]))
+      .map((column) => nameOfColumn(nameOfChange(place), column));
+  return [...new Set(changes.flatMap(namesOf))];
 }
 
 /** `steps` are those of the outcome without polls. */
@@ -45,12 +56,14 @@ export function footprintOf(steps: readonly ServiceStep[], outcome: Outcome): Fo
   const hidden = hiddenWrites(steps, outcome);
   const stored = outcome.prefixChanges.flatMap(({ after }) => [...leavesOf(after, '').values()].flat());
   const generated = new Set(stored.filter(({ length }) => length >= SHORTEST_GENERATED).map(canonicalValue));
-  return {
-    steps,
-    hidden,
-    changesFiles: outcome.hasChangedFiles === true,
-    rows: hidden.length > 0 ? null : { changes: outcome.changes, generated },
-  };
+  const rows = hidden.length > 0 ? null : { changes: outcome.changes, generated };
+  return { steps, hidden, rows, changedColumns: changedColumnsIn(outcome.changes), changesFiles: outcome.hasChangedFiles === true };
+}
+
+/** The `reads` of a step, where all advisory locks count as one table, and the state of its own session as no data. */
+export function readsOf({ usesNoTable, signature, peer, reads }: ServiceStep): readonly string[] {
+  if (usesNoTable && NAMED_LOCK.test(signature)) return [`${peer} (advisory locks)`];
+  return usesNoTable && OWN_SESSION.test(signature) ? [] : reads;
 }
 
 /** The commands of a Redis transaction come in one step with their EXEC. */
@@ -60,34 +73,48 @@ const isBareCommit = ({ kind, reads }: ServiceStep): boolean => kind === 'commit
  * What other calls can notice of a step. These count as writes too: a lock, a write that has found nothing to change, and a script,
  * function or call, which may do anything.
  */
-export const effectsOf = ({ kind, reads, writes }: ServiceStep): readonly string[] => [
-  ...writes,
-  ...(kind === 'lock' || kind === 'job' || (kind === 'write' && writes.length === 0) ? reads : reads.filter(isUnknownData)),
-];
+export function effectsOf(step: ServiceStep): readonly string[] {
+  const { kind, writes, usesNoTable } = step;
+  const affectsAll = usesNoTable || kind === 'lock' || kind === 'job' || (kind === 'write' && writes.length === 0);
+  return [...writes, ...readsOf(step).filter((name) => affectsAll || isUnknownData(name))];
+}
 
-const useOf = ({ steps, hidden }: Footprint): DataUse =>
-  joinUses([...steps.map((step) => ({ reads: step.reads, writes: effectsOf(step) })), { reads: [], writes: hidden }]);
+export const allEffectsOf = ({ steps, hidden }: Footprint): readonly string[] => [...new Set([...steps.flatMap(effectsOf), ...hidden])];
 
-/** False only if the condition certainly selects the row neither before nor after its change. The rows of an answer hold only for its own run. */
-function maySelect(access: Access, { generated }: Rows, change: Change): boolean {
-  const where = Object.fromEntries(
-    Object.entries(access.where).filter(
-      ([, values]) => values.length <= MOST_ALTERNATIVES && !values.some((value) => generated.has(canonicalValue(value))),
-    ),
-  );
-  return overlapInTable({ ...access, where, rows: [] }, accessOfChange(change)) !== null;
+const writersOf = ({ steps }: Footprint, table: string): readonly ServiceStep[] =>
+  steps.filter((step) => !isBareCommit(step) && intersects([table], effectsOf(step)));
+
+/** False if the step is not understood, or one of its accesses to the table fails the test. */
+function allAccesses(step: ServiceStep, table: string, test: (access: Access) => boolean): boolean {
+  const accesses = step.accesses.filter((access) => intersects([table], [nameOfAccess(step, access)]));
+  return accesses.length > 0 && ![table, ...step.reads].some(isUnknownData) && accesses.every(test);
+}
+
+/** Whether `step` may notice what `writer` does to the table. A plain read does not notice an update of other columns. */
+export function sharesColumn(step: ServiceStep, writer: Footprint, table: string): boolean {
+  if (!intersects([table], [...readsOf(step), ...step.writes])) return false;
+  const isUnchanged = (column: string): boolean =>
+    writer.changedColumns?.includes(nameOfColumn(table, column)) === false && !SYSTEM_COLUMNS.includes(column);
+  const isApart = (read: Access): boolean => {
+    const isUnseen = (other: Access): boolean => other.action === 'read' || sharedColumns(other, read)?.length === 0;
+    const isPlain = read.action === 'read' && read.readColumns?.every(isUnchanged) === true;
+    return isPlain && writersOf(writer, table).every((each) => allAccesses(each, table, isUnseen));
+  };
+  return intersects([table], writer.hidden) || !allAccesses(step, table, isApart);
 }
 
 /** Whether `step` may touch a row of the table that `writer` writes or locks. Only the net changes of a single write show its rows. */
-function mayTouch(step: ServiceStep, reader: Footprint, writer: Footprint, table: string): boolean {
-  if (!intersects([table], [...step.reads, ...step.writes])) return false;
-  const { rows } = reader;
-  const writing = writer.steps.filter((each) => !isBareCommit(each) && intersects([table], effectsOf(each)));
+function sharesRow(step: ServiceStep, { rows }: Footprint, writer: Footprint, table: string): boolean {
+  if (isBareCommit(step) || !sharesColumn(step, writer, table)) return false;
+  const [write, ...further] = writersOf(writer, table);
   const changes = writer.rows?.changes.filter((change) => intersects([table], [nameOfChange(change)])) ?? [];
-  const filters = step.accesses.filter((access) => intersects([table], [nameOfAccess(step, access)]));
-  const showsRows = writing.length === 1 && writing[0]?.kind === 'write' && changes.length >= Math.max(1, writing[0].rowCount ?? 0);
-  if (rows === null || !showsRows || filters.length === 0 || [table, ...step.reads].some(isUnknownData)) return true;
-  return filters.some((filter) => changes.some((change) => maySelect(filter, rows, change)));
+  if (rows === null || further.length > 0 || write?.kind !== 'write' || changes.length < Math.max(1, write.rowCount ?? 0)) return true;
+  return !allAccesses(step, table, (access) => {
+    // Generated values and the rows of an answer hold only for their own run.
+    const stable = Object.entries(access.where).filter(([, values]) => !values.some((value) => rows.generated.has(canonicalValue(value))));
+    const condition = { ...access, where: Object.fromEntries(stable), rows: [] };
+    return changes.every((change) => overlapInTable(condition, accessOfChange(change)) === null);
+  });
 }
 
 /** A foreign key links a deletion with the writes of other tables. */
@@ -107,7 +134,7 @@ function snapshotsAndLocksBefore(dependent: readonly ServiceStep[], steps: reado
     return [
       earlier.find(({ signature }) => /consistent snapshot/i.test(signature)),
       earlier.find(({ reads }) => reads.length > 0),
-      earlier.find(({ kind, reads }) => kind === 'read' && reads.length > 0),
+      earlier.find(({ kind, reads, usesNoTable }) => kind === 'read' && reads.length > 0 && !usesNoTable),
       earlier.findLast(({ writes }) => writes.length > 0 && effectsOf(step).length > 0),
     ].filter((each) => each !== undefined);
   });
@@ -115,19 +142,20 @@ function snapshotsAndLocksBefore(dependent: readonly ServiceStep[], steps: reado
 
 /** In the order of `own.steps`. */
 export function dependentSteps(own: Footprint, other: Footprint): readonly ServiceStep[] {
-  const use = useOf(other);
-  const statements = other.steps.filter((step) => !isBareCommit(step));
+  const written = allEffectsOf(other);
   const writesOf = (step: ServiceStep): readonly string[] => [...effectsOf(step), ...(step.reads.length > 0 ? own.hidden : [])];
+  const isRead = (table: string): boolean => other.steps.some((each) => !isBareCommit(each) && sharesColumn(each, own, table));
   const sharesTable = (step: ServiceStep): boolean =>
-    intersects([...step.reads, ...writesOf(step)], use.writes) ||
+    intersects(writesOf(step), written) ||
+    written.some((table) => sharesColumn(step, other, table)) ||
     // A plain read sees a transaction's writes only at its commit.
-    (!step.isInTransaction && intersects([...writesOf(step), ...(step.kind === 'commit' ? own.hidden : [])], use.reads));
-  const sharesRow = (step: ServiceStep): boolean =>
+    (!step.isInTransaction && [...writesOf(step), ...(step.kind === 'commit' ? own.hidden : [])].some(isRead));
+  const meetsAtRow = (step: ServiceStep): boolean =>
     own.rows === null ||
     other.rows === null ||
-    (!isBareCommit(step) && use.writes.some((table) => mayTouch(step, own, other, table))) ||
-    writesOf(step).some((table) => statements.some((each) => mayTouch(each, other, own, table)));
-  const first = own.steps.findIndex((step) => sharesTable(step) && sharesRow(step));
+    written.some((table) => sharesRow(step, own, other, table)) ||
+    writesOf(step).some((table) => other.steps.some((each) => sharesRow(each, other, own, table)));
+  const first = own.steps.findIndex((step) => sharesTable(step) && meetsAtRow(step));
   if (first < 0) return [];
   // Once the calls have met, they may go on with other rows than they do alone.
   const dependent = own.steps.filter((step, i) => (i >= first && sharesTable(step)) || mayMeetAtForeignKey(step, other));

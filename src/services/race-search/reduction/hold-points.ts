@@ -4,8 +4,10 @@ import { intersects, joinUses } from '../../dependencies/index.ts';
 import { type Outcome, type ServiceStep, SQLITE } from '../../experiments/index.ts';
 import { isEarlyOccurrence } from '../cases/context.ts';
 import type { Trial } from '../effects/effects.ts';
-import { type Survey, succeeded } from '../survey/survey.ts';
+import { type Profile, type Survey, succeeded } from '../survey/survey.ts';
+import { withoutAppends } from './commuting-pairs.ts';
 import { dependentSteps, effectsOf, type Footprint, footprintOf, racingSteps } from './dependence.ts';
+import { readsRenewedTime } from './renewals.ts';
 
 /** An ORM may send a hundred statements for one request. */
 export const MOST_POINTS = 16;
@@ -79,10 +81,11 @@ export class HoldPoints {
   /** `held` and `other` are the runs that the two calls have alone. With `mayShareMemory`, no step is known to commute. */
   constructor(survey: Survey, held: Trial, other: Trial, mayShareMemory = false) {
     this.#survey = survey;
-    const isSame = operationIn(held) === operationIn(other);
+    const [a, b] = [held, other].map((trial) => survey.profileOf(operationIn(trial))) as [Profile, Profile];
     const footprintIn = (trial: Trial): Footprint => {
-      const footprint = footprintOf(survey.stepsOf(trial.outcome), trial.outcome);
-      return isSame ? footprint : { ...footprint, steps: survey.pathOf(operationIn(trial), trial.outcome) };
+      const [all, path] = [survey.stepsOf(trial.outcome), survey.pathOf(operationIn(trial), trial.outcome)];
+      const steps = a === b && readsRenewedTime(all, path) ? all : path;
+      return { ...footprintOf(all, trial.outcome), steps: withoutAppends(a, b, steps) };
     };
     this.#own = footprintIn(held);
     this.#otherAlone = other.outcome;
@@ -91,7 +94,7 @@ export class HoldPoints {
     this.#areApart = !this.#own.steps.some(({ node }) => this.#other.steps.some((step) => step.node === node));
     // A call that is refused when it runs alone may take its usual steps once the held call has changed what it reads.
     if (!succeeded(other) && dependentSteps(this.#own, this.#other).length > 0)
-      this.widen(survey.profileOf(operationIn(other)).paths.flat());
+      this.widen(withoutAppends(a, b, b.paths.flat()), b.changedColumns);
     this.#points = this.#choose();
   }
 
@@ -115,9 +118,10 @@ export class HoldPoints {
     if (unexpected.length > 0) this.widen(unexpected);
   }
 
-  /** Adds steps that the other call may take during a hold, and chooses the hold points again. */
-  widen(steps: readonly ServiceStep[]): void {
-    this.#other = { ...this.#other, steps: [...this.#other.steps, ...steps], rows: null };
+  /** Adds steps that the other call may take during a hold, and the columns that they change. Chooses the hold points again. */
+  widen(steps: readonly ServiceStep[], columns?: readonly string[]): void {
+    const changedColumns = columns && this.#other.changedColumns?.concat(columns);
+    this.#other = { ...this.#other, steps: [...this.#other.steps, ...steps], rows: null, changedColumns };
     this.#points = this.#choose();
   }
 

@@ -1,15 +1,24 @@
 /** The reduced search against the full one, on a model of a database. */
 import { describe, expect, it } from 'vitest';
+import { byLevel } from '../../../../test/support/level.ts';
 import { Random } from '../../../base/core/index.ts';
-import { type Handler, MODEL_DATE_MS, ModelRunner } from '../testing.ts';
+import { ADVISORY, type Handler, MODEL_DATE_MS, ModelRunner } from '../testing.ts';
 
 const INSTRUCTIONS = ['read', 'read', 'check', 'branch', 'store', 'set', 'add', 'add', 'lock'] as const;
 
-/** Up to six statements on three tables with two rows each. Some of them may form a transaction. */
-function drawHandler(random: Random): Handler {
+const SERVICES = {
+  'three tables': { tables: ['apples', 'boxes', 'crates'], instructions: INSTRUCTIONS },
+  'columns, advisory locks and a log': {
+    tables: ['apples.size', 'apples.weight', 'boxes.size'],
+    instructions: [...INSTRUCTIONS, 'mutex', 'log', 'log'],
+  },
+} as const;
+
+/** Up to six statements on tables with two rows each. Some of them may form a transaction. */
+function drawHandler(random: Random, { tables, instructions }: (typeof SERVICES)[keyof typeof SERVICES]): Handler {
   const code = Array.from({ length: random.between(2, 6) }, () => ({
-    kind: random.pick(INSTRUCTIONS),
-    table: random.pick(['apples', 'boxes', 'crates']),
+    kind: random.pick(instructions),
+    table: random.pick(tables),
     row: random.pick([1, 1, 1, 2]),
     amount: random.between(1, 3),
   }));
@@ -20,6 +29,8 @@ function drawHandler(random: Random): Handler {
       if (i === begin) yield ['BEGIN'];
       if (skips) skips = false;
       else if (kind === 'read' || kind === 'lock') value += yield [kind === 'read' ? 'SELECT' : 'LOCK', table, row];
+      else if (kind === 'mutex') yield ['LOCK', ADVISORY, row];
+      else if (kind === 'log') yield ['INSERT', 'entries', 0, value];
       else if (kind === 'branch') skips = (yield ['SELECT', table, row]) === 0;
       else if (kind !== 'check') yield [kind === 'add' ? 'ADD' : 'SET', table, row, kind === 'store' ? value + amount : amount];
       else if ((yield ['SELECT', table, row]) >= amount) return 'refused';
@@ -39,12 +50,12 @@ async function racingPairsOf(handlers: Record<string, Handler>, reduction: 'none
   return { pairs: names.map((name) => name.split(':')[1]), experiments: coverage.experiments };
 }
 
-it('the reduced search finds each racing pair of drawn services that the full search finds, in half of the experiments', async () => {
+it.each(Object.entries(SERVICES))('with %s, half of the experiments find each racing pair of the full search', async (_, service) => {
   const total = { races: 0, full: 0, reduced: 0 };
   const lost = [];
-  for (let seed = 1; seed <= 60; seed++) {
+  for (let seed = 1; seed <= byLevel({ test: 60, all: 400 }); seed++) {
     const random = new Random(seed, 'service');
-    const handlers = { first: drawHandler(random), second: drawHandler(random) };
+    const handlers = { first: drawHandler(random, service), second: drawHandler(random, service) };
     const [full, reduced] = [await racingPairsOf(handlers, 'none'), await racingPairsOf(handlers, 'strongest')];
     lost.push(...full.pairs.filter((pair) => !reduced.pairs.includes(pair)).map((pair) => `seed ${seed}: ${pair}`));
     total.races += full.pairs.length;
@@ -78,6 +89,36 @@ describe('holds', () => {
 
   it('are skipped if the calls use different rows of a table', async () => {
     expect(await holdsOf({ a: increase('accounts', 1), b: increase('accounts', 2) }, 'a', 'b')).toEqual([]);
+  });
+
+  it('are skipped after a read of other columns than the other call changes', async () => {
+    const show = (column: string): Handler =>
+      function* () {
+        yield ['SET', 'copies', 1, 1 + (yield ['SELECT', column, 1]) + (yield ['SELECT', 'accounts.size', 1])];
+      };
+    const b = increase('accounts.size', 1);
+    expect(await holdsOf({ a: show('accounts.weight'), b }, 'a', 'b')).toEqual([]);
+    expect(await holdsOf({ a: show('accounts.size'), b }, 'a', 'b')).toEqual(['SELECT accounts.size']);
+  });
+
+  it('are skipped before an insert into a log, unless a call reads that log', async () => {
+    const logged = (table: string): Handler =>
+      function* () {
+        yield ['ADD', 'accounts', 1, 1];
+        yield ['INSERT', 'entries', 0, 1];
+        yield ['SELECT', table, 1];
+      };
+    expect(await holdsOf({ a: logged('settings') }, 'a', 'a')).toEqual([]);
+    expect(await holdsOf({ a: logged('entries') }, 'a', 'a')).toContain('ADD accounts');
+  });
+
+  it('come after an advisory lock only if the other call takes such a lock too', async () => {
+    const locked: Handler = function* (state) {
+      yield ['LOCK', ADVISORY, 1];
+      yield* increase('accounts', 1)(state);
+    };
+    expect(await holdsOf({ locked, b: increase('accounts', 1) }, 'locked', 'b')).toEqual(['SELECT accounts']);
+    expect(await holdsOf({ locked }, 'locked', 'locked')).toContain('SELECT pg_advisory_xact_lock(?)');
   });
 
   it('are not skipped for a row that is changed and changed back', async () => {

@@ -78,14 +78,19 @@ async function tryRowLock(conditions: Conditions) {
   if (conditions.losesPoints === 'always') runner.conditions = conditions;
   await runner.run(comparison.run());
   runner.conditions = conditions;
+  runner.requests.length = 0;
   await comparison.tryRemedies(() => true);
   const finding = comparison.result.findings.find(({ name }) => !name.endsWith('points'));
   const { status, result } = finding?.remedies?.find(({ kind }) => kind === 'row-lock') ?? {};
-  return { text: `${status}: ${result}`, patches: new Set(runner.requests.flatMap(({ experiment }) => experiment.patch ?? [])).size };
+  return {
+    text: `${status}: ${result}`,
+    experiments: runner.requests.length,
+    patches: new Set(runner.requests.flatMap(({ experiment }) => experiment.patch ?? [])).size,
+  };
 }
 
-it('a remedy that works needs only one start', async () => {
-  expect(await tryRowLock({})).toEqual({ text: expect.stringMatching(/^works: .*no wrong data\.$/), patches: 1 });
+it('a remedy that works needs only one start and few experiments', async () => {
+  expect(await tryRowLock({})).toEqual({ text: expect.stringMatching(/^works: .*no wrong data\.$/), patches: 1, experiments: 9 });
 });
 
 it.each<[string, Conditions, RegExp]>([

@@ -6,7 +6,7 @@
  * 3. A migration must not refuse what other operations write into its table.
  * 4. The pair runs from its other starting states, as far as the budget allows, and so do other pairs with the same cause.
  * 5. A recording is replayed to its end.
- * The control run is steps 1 and 2 without the remedy. A serial run that changes with the remedy gets a control run of its own.
+ * The control run repeats the finding without the remedy, if need be by steps 1 and 2. A serial run that changes gets its own control run.
  */
 import { plural } from '../../../verdicts/report/index.ts';
 import { intersects } from '../../dependencies/index.ts';
@@ -24,8 +24,10 @@ import { type CaseContext, mergeActions, needsOf } from '../cases/context.ts';
 import { overlapCases } from '../cases/pair-cases.ts';
 import { damageIn, damageOf } from '../causes/damage.ts';
 import { deadlockIn } from '../deadlocks.ts';
-import { operationOf, type Trial } from '../effects/effects.ts';
+import { isEmpty } from '../effects/difference.ts';
+import { answerOf, operationOf, type Trial } from '../effects/effects.ts';
 import { Examiner, isOfData } from '../examiner.ts';
+import { Excuses } from '../excuses/table.ts';
 import { labelOfExperiment, nameOf, placeOf, withoutFocus } from '../finding.ts';
 import type { Objection } from '../judge.ts';
 import { BrokenRun } from '../outcomes.ts';
@@ -39,7 +41,7 @@ import { shapeOfStep } from './statements.ts';
 
 const MOST_OTHER_WRITERS = 3;
 const MOST_RELATED_PAIRS = 3;
-/** Longer calls are held only at the statements that conflict. */
+/** Longer calls, and calls that share no memory, are held only at the statements that conflict. */
 const MOST_STEPS_FOR_ALL_HOLDS = 16;
 const OTHER_WRITERS = 'It was not tried with all other operations, whose writes it may refuse.';
 const NO_REPLAY = 'the requests no longer work as in the search even without it, as when a code or a login has expired';
@@ -67,8 +69,8 @@ function resultOf(error: unknown): TrialResult {
 const errorCodesIn = ({ steps }: Pick<Outcome, 'steps'>): readonly string[] => steps.flatMap(({ errorCode }) => errorCode ?? []);
 
 /** The length of a hold makes no other order. */
-const keyOfOrder = ({ prefix, calls, schedule }: Experiment): string =>
-  JSON.stringify([prefix, calls, schedule.kind === 'overlap' ? schedule.hold.aim : schedule]);
+const keyOfOrder = ({ prefix, calls, probes, schedule }: Experiment): string =>
+  JSON.stringify([prefix, calls, probes, schedule.kind === 'overlap' ? { ...schedule, hold: schedule.hold.aim } : schedule]);
 
 function serialPairOf(experiment: Experiment): Experiment {
   const turns = experiment.calls.slice(0, 2).map(({ id }) => ({ id }));
@@ -83,7 +85,7 @@ export class RemedyTrial {
   readonly #others: readonly Advice[];
   /** The errors that the operations also get without the remedy. */
   readonly #usualErrors: ReadonlySet<string>;
-  readonly #orders = new Set<string>();
+  readonly #orders = new Map<string, Outcome>();
   /** The new errors of the call that loses the race. */
   readonly #loserErrors = new Set<string>();
   #skippedOrders = 0;
@@ -106,6 +108,8 @@ export class RemedyTrial {
   *runControl(): Work<TrialResult | null> {
     let isOverlapping = false;
     try {
+      if (yield* this.#repeatsExactly()) return null;
+      this.#survey.knowledge.outcomes.usePatch(undefined);
       yield* this.#repeatSerialRuns();
       isOverlapping = true;
       yield* this.#repeatOverlaps();
@@ -115,6 +119,19 @@ export class RemedyTrial {
       if (result.status !== 'fails') return result;
       return isOverlapping && error instanceof Ending ? null : new Ending('not-tried', NO_REPLAY).result;
     }
+  }
+
+  /** Whether the order of the finding leaves the same wrong data again. No serial run is then needed to judge it. */
+  *#repeatsExactly(): Work<boolean> {
+    const { kind, trial, order } = this.#advice.conflict.objection;
+    const { effects, isRealTime } = this.#survey.knowledge;
+    if (kind !== 'effects') return false;
+    // A trial overlaps its calls on used processes, and only in real time has the finding been confirmed on those.
+    if (isRealTime !== true) yield* this.#survey.run(order.experiment);
+    const now = yield* this.#survey.run(trial.experiment);
+    const endsAs = (other: Trial): boolean => isEmpty(effects.differenceOf(now, other, { excuses: new Excuses(() => false) }));
+    const hasSameAnswers = trial.outcome.answers.every(({ id, status }) => answerOf(now, id)?.status === status);
+    return !hasMissedAim(now.experiment, now.outcome) && hasSameAnswers && endsAs(trial) && !endsAs(order);
   }
 
   /**
@@ -235,7 +252,7 @@ export class RemedyTrial {
       yield* this.#expectSameEnd(now, before);
     }
     if (!isApplied) throw new Ending('not-tried', 'the proxy could not tell which request sends these statements');
-    this.#orders.add(keyOfOrder(conflict.objection.order.experiment));
+    this.#orders.set(keyOfOrder(conflict.objection.order.experiment), conflict.objection.order.outcome);
   }
 
   *#repeatOverlaps(): Work<void> {
@@ -246,7 +263,9 @@ export class RemedyTrial {
     if (!this.#orders.has(keyOfOrder(decisive)))
       throw new Ending('not-tried', outcome?.patchReport?.obstacle ?? 'the order of the finding could not be forced again');
     const pair = serialPairOf(experiment);
-    yield* overlapCases(this.#contextOf(), pair, diagnosis.party.path.length + diagnosis.other.path.length <= MOST_STEPS_FOR_ALL_HOLDS);
+    const mayShareMemory = pair.calls[0]?.instance === pair.calls[1]?.instance || this.#survey.knowledge.outcomes.needsFreshProcesses(pair);
+    const isShort = diagnosis.party.path.length + diagnosis.other.path.length <= MOST_STEPS_FOR_ALL_HOLDS;
+    yield* overlapCases(this.#contextOf(), pair, mayShareMemory && isShort);
   }
 
   /** A read with FOR UPDATE has another signature. */
@@ -347,6 +366,8 @@ export class RemedyTrial {
     const needed = experiment && abilityNeededBy(experiment);
     if (experiment === null || (needed !== null && !this.#survey.runner.abilities.includes(needed))) return null;
     const { outcomes } = this.#survey.knowledge;
+    const known = this.#orders.get(keyOfOrder(experiment));
+    if (known !== undefined) return known;
     const outcome = yield* outcomes.of(experiment);
     const { obstacle = null } = outcome.patchReport ?? {};
     if (obstacle !== null) this.#skippedOrders++;
@@ -364,7 +385,7 @@ export class RemedyTrial {
     // SQLite's errors are not seen.
     const hasServerError = outcome.answers.some(({ status }) => status === 500);
     for (const error of errors.length === 0 && hasServerError ? ['an error'] : errors) this.#loserErrors.add(error);
-    this.#orders.add(keyOfOrder(experiment));
+    this.#orders.set(keyOfOrder(experiment), outcome);
     return outcome;
   }
 

@@ -3,6 +3,8 @@
 import { intersects, MEMORY } from '../../dependencies/index.ts';
 import type { Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
+import { footprintOfProfile } from '../reduction/commuting-pairs.ts';
+import { readsOf, sharesColumn } from '../reduction/dependence.ts';
 import { actionsOf, type Profile, type Survey, succeeded } from './survey.ts';
 
 /** For each table or key that the operation reads. A table with more writers, such as that of the sessions, would link all operations. */
@@ -17,11 +19,13 @@ const isWriter = ({ isReader, isCached }: Profile): boolean => !isReader || isCa
 
 /** The operation itself, and the writers of its data that are nearest to it in the definition. */
 function relatedWriters(survey: Survey, profile: Profile, writers: readonly Profile[]): readonly Profile[] {
-  const used = profile.paths.flat().flatMap((step) => (step.isPlainInsert ? [] : [...step.reads, ...step.writes]));
+  const steps = profile.paths.flat().filter(({ isPlainInsert }) => !isPlainInsert);
+  const used = [...steps.flatMap((step) => [...readsOf(step), ...step.writes]), ...profile.data.reads.filter((name) => name === MEMORY)];
   const nearest = survey.nearestFirst(profile.operation, writers);
-  const related = [...new Set([...used, ...profile.data.reads.filter((name) => name === MEMORY)])].flatMap((name) =>
-    nearest.filter(({ data }) => intersects(data.writes, [name])).slice(0, MOST_WRITERS),
-  );
+  const changes = (writer: Profile, name: string): boolean =>
+    intersects(writer.data.writes, [name]) &&
+    (name === MEMORY || steps.some((step) => sharesColumn(step, footprintOfProfile(writer), name)));
+  const related = [...new Set(used)].flatMap((name) => nearest.filter((writer) => changes(writer, name)).slice(0, MOST_WRITERS));
   return writers.filter((each) => each === profile || related.includes(each));
 }
 

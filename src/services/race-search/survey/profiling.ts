@@ -7,6 +7,7 @@ import { whyHidden } from '../cases/recorded-cases.ts';
 import { isEmpty } from '../effects/difference.ts';
 import { isReader, type Trial } from '../effects/effects.ts';
 import { Excuses } from '../excuses/table.ts';
+import { changedColumnsIn } from '../reduction/dependence.ts';
 import { serialRun } from '../serial-orders.ts';
 import { examineMemory } from './memory.ts';
 import { type Profile, type Survey, succeeded } from './survey.ts';
@@ -74,6 +75,7 @@ export function* addProfile(survey: Survey, found: Trial): Work<Profile> {
     needs: found.experiment.prefix.map((call) => call.operation),
     data: joinUses([...uses, { reads: inMemory, writes: isOnlyReading ? [] : inMemory }]),
     paths,
+    changedColumns: changedColumnsIn(long.outcome.changes),
     identity: identityIn(found.outcome.answers[0]?.requests[0] ?? ''),
     settleMs: yield* measureBackground(survey, long),
     hasChoices: found.outcome.answers.some((answer) => answer.hasChoices),

@@ -15,6 +15,7 @@ import {
 import { Starts } from '../cases/recorded-cases.ts';
 import type { Trial } from '../effects/effects.ts';
 import type { Knowledge } from '../judge.ts';
+import { changedColumnsIn } from '../reduction/dependence.ts';
 import { Renewals } from '../reduction/renewals.ts';
 import type { ComparedProgram, ComparisonOptions } from '../result.ts';
 import type { ChoiceGroup } from './choices.ts';
@@ -31,6 +32,7 @@ export interface Profile {
   /** The operations after which it succeeds and has an effect. */
   readonly needs: readonly string[];
   readonly data: DataUse;
+  readonly changedColumns: readonly string[];
   /** The steps that it has taken alone: after its needs, and then in other states. */
   readonly paths: readonly (readonly ServiceStep[])[];
   readonly settleMs: number;
@@ -163,9 +165,10 @@ export class Survey {
 
   /** Takes a further run that the operation has had alone. */
   addPath(operation: string, outcome: Outcome): void {
-    const { data, paths } = this.profileOf(operation);
+    const { data, paths, changedColumns } = this.profileOf(operation);
     const path = this.pathOf(operation, outcome);
     this.update(operation, { data: joinUses([data, this.useOf(outcome, path)]), paths: [...paths, path] });
+    this.update(operation, { changedColumns: [...changedColumns, ...changedColumnsIn(outcome.changes)] });
   }
 
   /** Before the survey: leaves out the other handwritten operations, unless they are few. */
@@ -189,7 +192,7 @@ export class Survey {
 
   /** Equal for two runs that take the same steps, and succeed or fail alike. */
   shapeOf(trial: Trial): string {
-    return [succeeded(trial), ...this.stepsOf(trial.outcome).map((step) => step.signature + step.isEmpty)].join();
+    return [succeeded(trial), ...this.stepsOf(trial.outcome).map((step) => step.signature + step.isEmpty + step.collision)].join();
   }
 
   /** The steps of a run that the operation has had alone, with its renewals as reads. */
