@@ -8,8 +8,6 @@ import { type ExcuseId, Excuses, isGuess } from './excuses/table.ts';
 import { type ComparisonFinding, type Evidence, labelOfExperiment, nameOf } from './finding.ts';
 import { Judge, type Knowledge, type Objection } from './judge.ts';
 import { crashName, joinName } from './name-words.ts';
-import { learnUnstableTexts } from './unstable-texts.ts';
-import { describe } from './words.ts';
 
 export function findingOfBreakdown({ kind, service, error, summary }: Breakdown, evidence: Evidence): ComparisonFinding {
   return { name: kind === 'crash' ? crashName(service, error) : joinName(kind, service), kind, summary, details: [], evidence };
@@ -49,10 +47,6 @@ export function* verdictOf(knowledge: Knowledge, trial: Trial, needsFreshRuns = 
   return doubts.length > 0 ? doubts : [{ ...strict, excuse: guesses[0] as ExcuseId }];
 }
 
-/** In real time: the runs of an experiment on used processes, and the tries on fresh ones. */
-const REPEATS = 4;
-const FRESH_TRIES = 2;
-
 const NEEDS_USED_PROCESSES =
   'which came only on processes that had served other experiments: if it needs a setting in memory, set that in `prepare`';
 
@@ -74,10 +68,17 @@ export class Examiner {
     this.#knowledge = knowledge;
   }
 
-  *judge(experiment: Experiment, listed: readonly ExcuseId[] = []): Work<{ readonly outcome: Outcome; readonly verdict: Verdict }> {
+  *judge(
+    experiment: Experiment,
+    listed: readonly ExcuseId[] = [],
+    skipsRetimings = false,
+  ): Work<{ readonly outcome: Outcome; readonly verdict: Verdict }> {
     const outcome = yield* this.#knowledge.outcomes.of(experiment);
     const showsNothing = hasMissedAim(experiment, outcome) || this.#knowledge.outcomes.hasLostLogin(outcome);
-    return { outcome, verdict: showsNothing ? [] : yield* verdictOf(this.#knowledge, { experiment, outcome }, false, listed) };
+    return {
+      outcome,
+      verdict: showsNothing ? [] : yield* verdictOf({ ...this.#knowledge, skipsRetimings }, { experiment, outcome }, false, listed),
+    };
   }
 
   /**
@@ -123,39 +124,11 @@ export class Examiner {
     return resultsOf(later) === resultsOf(trial) && isEmpty(effects.differenceOf(later, trial, { excuses: new Excuses(() => false) }));
   }
 
-  /** Null if the objection does not come again. */
+  /** In the simulator. Null if the objection does not come again on fresh processes. */
   *confirm(suspicion: Objection): Work<Confirmation | null> {
-    if (this.#knowledge.isRealTime !== true) return yield* this.#confirmOnFreshProcesses(suspicion);
-    const { outcomes } = this.#knowledge;
-    const { experiment } = suspicion.trial;
-    if ((yield* learnUnstableTexts(this.#knowledge, suspicion)) && (yield* verdictOf(this.#knowledge, suspicion.trial)).length === 0)
-      return null;
-    let [seen, tried, latest] = [1, 1, suspicion];
-    for (; tried < REPEATS; tried++) {
-      const { outcome } = yield* outcomes.run(experiment, outcomes.needsFreshProcesses(experiment) ? 'fresh' : 'any');
-      const verdict = hasMissedAim(experiment, outcome) ? [] : yield* verdictOf(this.#knowledge, { experiment, outcome });
-      const again = verdict.find(({ excuse }) => excuse === suspicion.excuse);
-      if (again !== undefined) [seen, latest] = [seen + 1, again];
-    }
-    // A line to review is not worth a start.
-    if (seen > 1 && suspicion.excuse !== undefined) return { objection: latest, runId: undefined, repeats: { seen, tried } };
-    while (seen > 1 && tried++ < REPEATS + FRESH_TRIES) {
-      const confirmation = yield* this.#confirmOnFreshProcesses(latest, tried === REPEATS + FRESH_TRIES);
-      if (confirmation !== null) return { ...confirmation, repeats: { seen: seen + 1, tried } };
-    }
-    const how = seen === 1 ? `once, but not in ${REPEATS - 1} further runs` : `${seen} times, but not on newly started processes`;
-    if (suspicion.excuse === undefined)
-      this.unconfirmed.set(nameOf(suspicion), `which was seen ${how} (${describe(suspicion, this.#knowledge.timing).summary})`);
-    return null;
-  }
-
-  /** With `warmsUp`, the processes first serve the serial run, because first requests may take further steps, such as loading settings. */
-  *#confirmOnFreshProcesses(suspicion: Objection, warmsUp = false): Work<Confirmation | null> {
     const { outcomes, effects } = this.#knowledge;
     const { experiment } = suspicion.trial;
-    const isWarm = warmsUp && !outcomes.needsFreshProcesses(experiment);
-    if (isWarm) yield* outcomes.run(suspicion.order.experiment, 'fresh');
-    const { outcome, runId } = yield* outcomes.run(experiment, isWarm ? 'any' : 'own');
+    const { outcome, runId } = yield* outcomes.run(experiment, 'own');
     if (hasMissedAim(experiment, outcome)) {
       if (suspicion.excuse === undefined) this.unconfirmed.set(nameOf(suspicion), NEEDS_USED_PROCESSES);
       return null;
