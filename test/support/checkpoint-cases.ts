@@ -39,17 +39,32 @@ export async function checkCheckpoints(server: DatabaseServer, { write, read, ch
     expect(await writeAndRead(n)).toEqual(after);
   }
   const afterThird = await writeAndRead(3);
+  const save = async () => ({ checkpoint: await contents.checkpoint(), data: await read() });
+  const saved = [];
   for (const n of [4, 5]) {
-    await contents.checkpoint();
+    saved.push(await save());
     await checkRestore(n);
   }
   expect([await contents.rewind(), await read()]).toEqual([true, atOpening]);
   expect(await writeAndRead(3)).toEqual(afterThird);
 
+  // This checkpoint is on another branch than the second.
+  await write(6);
+  saved.push(await save());
+  const afterSeventh = new Map<unknown, unknown>();
+  for (const { checkpoint, data } of [...saved, ...saved.toReversed()]) {
+    expect([await checkpoint.select(), await contents.restore(), await read()]).toEqual([true, true, data]);
+    await checkRestore(7);
+    if (afterSeventh.has(checkpoint)) expect(await read()).toEqual(afterSeventh.get(checkpoint));
+    afterSeventh.set(checkpoint, await read());
+  }
+  expect([await contents.rewind(), await read()]).toEqual([true, atOpening]);
+  await write(3);
+
   await changeSchema?.();
   await contents.checkpoint();
   await checkRestore(4);
-  if (changeSchema !== undefined) expect(await contents.rewind()).toBe(false);
+  if (changeSchema !== undefined) expect([await contents.rewind(), await saved[0]?.checkpoint.select()]).toEqual([false, false]);
 
   const beforeClose = await read();
   await contents.close();

@@ -26,6 +26,14 @@ export interface ContentsOptions {
   readonly computesVirtualColumns?: boolean;
 }
 
+/** A checkpoint that outlasts later checkpoints. It is held in this process's memory, and needs no release. */
+export interface Checkpoint {
+  /** An estimate of that memory. */
+  readonly bytes: number;
+  /** Makes it the checkpoint again. `restore` has to follow. False: that was not possible, as after DDL. */
+  select(): Promise<boolean>;
+}
+
 /** The databases of one run, as a client of the test sees them. The services do not notice these methods, except `slowDownRows`. */
 export interface Contents {
   /**
@@ -57,7 +65,7 @@ export interface Contents {
    * From now on `restore` returns to the present rows, keys and counters, and `takeChanges` counts from here. It can be called again, and
    * also after DDL. It ends `slowDownRows`. This method and the next two are only for real processes.
    */
-  checkpoint(): Promise<void>;
+  checkpoint(): Promise<Checkpoint>;
   /** Forgets the checkpoint, and returns to the opening. False: that was not possible, as after DDL, and the servers have to be reset. */
   rewind(): Promise<boolean>;
   /**

@@ -1,15 +1,16 @@
 /**
  * The store of a real server, which has a checkpoint and can be closed. Each kind of database moves its checkpoint cheaply as long as it
- * could still restore. Otherwise, as after DDL, the server's stores are closed and opened again, and the way back to the opening is lost.
+ * could still restore. Otherwise, as after DDL, the server's stores are closed and opened again, and all earlier checkpoints are lost.
  */
 import { LightconeError } from '../../base/core/index.ts';
-import type { Change } from './contents.ts';
-import { joinStores, type Store, TooManyChanges } from './store.ts';
+import type { Change, Checkpoint } from './contents.ts';
+import { joinCheckpoints, joinStores, type Store, TooManyChanges } from './store.ts';
 
 export interface MovableStore extends Store {
   /** False: the store has to be opened again instead. */
   tryCheckpoint(): Promise<boolean>;
-  rewind(): Promise<boolean>;
+  /** Is called right after the opening or `tryCheckpoint`. */
+  saveCheckpoint(): Checkpoint;
   /** Sessions that came from a `connect` function are left to its owner. */
   close(): Promise<void>;
 }
@@ -30,7 +31,12 @@ export async function openRealStore(open: () => Promise<readonly MovableStore[]>
       throw error;
     });
   let stores: readonly MovableStore[] | null = await openOrRelease();
-  let canRewind = true;
+  const opening = saveCheckpoint();
+  function saveCheckpoint(): Checkpoint {
+    const owners = current();
+    const { bytes, select } = joinCheckpoints(owners.map((store) => store.saveCheckpoint()));
+    return { bytes, select: async () => stores === owners && select() };
+  }
   function current(): readonly MovableStore[] {
     if (stores === null) throw new Error('the contents of the database have been closed');
     return stores;
@@ -44,7 +50,6 @@ export async function openRealStore(open: () => Promise<readonly MovableStore[]>
     await Promise.all(closing);
   }
   async function reopen(): Promise<void> {
-    canRewind = false;
     await close();
     stores = await openOrRelease();
   }
@@ -75,10 +80,11 @@ export async function openRealStore(open: () => Promise<readonly MovableStore[]>
           if (counters?.count && left.length > 0) await counters.advance(left.splice(0, counters.count), tables);
       },
     },
-    async checkpoint(): Promise<void> {
+    async checkpoint(): Promise<Checkpoint> {
       if (!(await Promise.all(current().map(tryCheckpoint))).every(Boolean)) await reopen();
+      return saveCheckpoint();
     },
-    rewind: async () => canRewind && joinStores(current()).rewind(),
+    rewind: async () => (await opening.select()) && joinStores(current()).restore(),
     close,
   };
 }

@@ -1,7 +1,16 @@
 /** The part of `Contents` that each kind of database implements, and what the implementations share. */
 import { isUtf8 } from 'node:buffer';
 import { getOrCreate, LightconeError } from '../../base/core/index.ts';
-import { type Change, COUNTER_RANGE, type Contents, type Json, type JsonObject, MOST_CHANGES, MOST_COUNTERS } from './contents.ts';
+import {
+  type Change,
+  type Checkpoint,
+  COUNTER_RANGE,
+  type Contents,
+  type Json,
+  type JsonObject,
+  MOST_CHANGES,
+  MOST_COUNTERS,
+} from './contents.ts';
 
 /** A TCP address, or the path of a Unix socket. */
 export type ServerAddress = { readonly host: string; readonly port: number } | { readonly path: string };
@@ -27,6 +36,11 @@ export interface Counters {
 }
 
 const unsupported = (method: string): Promise<never> => Promise.reject(new Error(`only the stores of real processes have \`${method}\``));
+
+export const joinCheckpoints = (parts: readonly Checkpoint[]): Checkpoint => ({
+  bytes: parts.reduce((sum, { bytes }) => sum + bytes, 0),
+  select: async () => (await Promise.all(parts.map((part) => part.select()))).every(Boolean),
+});
 
 /** Joins the stores of all databases of a program. */
 export function joinStores(stores: readonly Store[]): Contents {
@@ -55,7 +69,7 @@ export function joinStores(stores: readonly Store[]): Contents {
     },
     slowDownRows: async (tables) => (await Promise.all(stores.map((store) => store.slowDownRows?.(tables) ?? true))).every(Boolean),
     restore: async () => (await Promise.all(stores.map((store) => store.restore()))).every(Boolean),
-    checkpoint: async () => void (await Promise.all(stores.map((store) => store.checkpoint?.() ?? unsupported('checkpoint')))),
+    checkpoint: async () => joinCheckpoints(await Promise.all(stores.map((store) => store.checkpoint?.() ?? unsupported('checkpoint')))),
     rewind: async () => (await Promise.all(stores.map((store) => store.rewind?.() ?? unsupported('rewind')))).every(Boolean),
     async close(): Promise<void> {
       const closing = stores.map((store) => store.close?.() ?? unsupported('close'));

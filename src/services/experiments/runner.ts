@@ -27,6 +27,8 @@ export type ExperimentReply = {
   readonly isFresh: boolean;
   /** Names what else the runner has kept of the run, such as a replay. */
   readonly runId?: number;
+  /** In real time: the starting states to which the worker can return, by `keyOfStart`. Equal numbers mean the same ids and times. */
+  readonly keptBuilds?: ReadonlyMap<string, number>;
 } & ({ readonly outcome: Outcome } | { readonly outcome: null; readonly breakdown: Breakdown });
 
 /** A generator, because the simulator needs the next experiment in the middle of a synchronous run. */

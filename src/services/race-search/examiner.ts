@@ -128,6 +128,7 @@ export class Examiner {
     if (this.#knowledge.isRealTime !== true) return yield* this.#confirmOnFreshProcesses(suspicion);
     const { outcomes } = this.#knowledge;
     const { experiment } = suspicion.trial;
+    if (outcomes.forgetEarlierVisits(experiment) && (yield* verdictOf(this.#knowledge, suspicion.trial)).length === 0) return null;
     if ((yield* learnUnstableTexts(this.#knowledge, suspicion)) && (yield* verdictOf(this.#knowledge, suspicion.trial)).length === 0)
       return null;
     let [seen, tried, latest] = [1, 1, suspicion];

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Experiment, ExperimentRequest, Outcome, Work } from '../experiments/index.ts';
+import { type Experiment, type ExperimentRequest, keyOfStart, type Outcome, stateBefore, type Work } from '../experiments/index.ts';
 import { Outcomes } from './outcomes.ts';
 import { ModelRunner } from './testing.ts';
 
@@ -39,4 +39,33 @@ it('the experiment after a writing request without any step gets new processes',
   }
   await runner.run(runAll());
   expect(runner.requests.map(({ processes }) => processes)).toEqual(['any', 'fresh', 'any']);
+});
+
+/** Returns whether an experiment in the state before `before` had to run. The worker reports `builds` as kept. */
+function visit(outcomes: Outcomes, before: string, builds: { readonly [before: string]: number }): boolean {
+  const work = outcomes.of({ ...twice, start: stateBefore(before) });
+  if (work.next().done === true) return false;
+  const keptBuilds = new Map(Object.entries(builds).map(([name, build]) => [keyOfStart(stateBefore(name)), build]));
+  work.next({ ...new ModelRunner({ *signUp() {} }).carryOut({ experiment: twice, processes: 'any' }), keptBuilds });
+  return true;
+}
+
+it.each([
+  ['is reused if the worker has kept its build', { a: 1 }, false],
+  ['is made again if the worker has another build', { a: 2 }, true],
+  ['is made again if the worker has dropped its state', {}, true],
+])('in real time, an outcome of an earlier visit %s', (_, builds, runsAgain) => {
+  const outcomes = new Outcomes(true);
+  visit(outcomes, 'a', { a: 1 });
+  visit(outcomes, 'b', builds);
+  expect([visit(outcomes, 'a', builds), visit(outcomes, 'a', builds)]).toEqual([runsAgain, false]);
+});
+
+it('an outcome of a kept state holds neither for a confirmation in a later visit nor on another worker', () => {
+  const outcomes = new Outcomes(true);
+  const forget = (): boolean => outcomes.forgetEarlierVisits({ ...twice, start: stateBefore('a') });
+  for (const before of ['a', 'b']) visit(outcomes, before, { a: 1 });
+  expect([forget(), visit(outcomes, 'a', { a: 1 }), forget()]).toEqual([true, true, false]);
+  outcomes.switchTo(1);
+  expect(visit(outcomes, 'a', { a: 1 })).toBe(true);
 });

@@ -4,6 +4,7 @@ import {
   type Breakdown,
   type Crash,
   type Experiment,
+  type ExperimentReply,
   type ExperimentRequest,
   hasMissedAim,
   keyOfStart,
@@ -31,6 +32,9 @@ export class BrokenRun extends Error {
 
 type FinishedRun = Pick<Evidence, 'runId'> & { readonly outcome: Outcome; readonly isFresh: boolean };
 
+/** `visit` is as in `Origin`, and `build` as in `keptBuilds`. */
+type KnownRun = FinishedRun & { readonly visit: number; readonly build: number | undefined };
+
 /** Bounds the memory. The size of an outcome is the number of its steps, changes and calls. */
 const MOST_REMEMBERED_SIZE = 150_000;
 
@@ -42,6 +46,9 @@ interface Origin {
   readonly id: number;
   readonly start: string;
   readonly preparedRuns: PreparedRuns;
+  /** In real time: how often the worker has returned to the state, and the earliest of these visits whose outcomes count. */
+  visit: number;
+  firstValidVisit: number;
 }
 
 /** What used processes do when earlier experiments have exhausted a rate limit or a pool, or filled a cache. */
@@ -86,13 +93,16 @@ export class Outcomes {
   readonly #hasFilledCaches: boolean[] = [];
   /** In the simulator, for each worker: the next experiment must not see what the latest has left in memory. */
   readonly #needsRestart: boolean[] = [];
-  /** In the simulator by their starting state. In real time by their worker, and only the latest. */
-  readonly #origins = new Map<string | number, Origin>();
+  /** By their starting state, and in real time also by their worker. */
+  readonly #origins = new Map<string, Origin>();
+  /** In real time, for each worker: its current starting state, and the states that it has kept. */
+  readonly #starts: string[] = [];
+  readonly #keptBuilds: ExperimentReply['keptBuilds'][] = [];
   #originCount = 0;
   #patch: Patch | undefined;
   readonly #withoutLogin = new WeakSet<Outcome>();
   /** The least recently used come first. */
-  readonly #known = new Map<string, FinishedRun>();
+  readonly #known = new Map<string, KnownRun>();
   #knownSize = 0;
   /** In real time: the aims that fresh processes have missed too, so that no further start is spent on them. */
   readonly #unreachableAims: Set<string> | null;
@@ -123,12 +133,33 @@ export class Outcomes {
     return this.#withoutLogin.has(outcome);
   }
 
-  /** In real time, a state that is reached again, or on another worker, has other ids and times. */
+  /** In real time, a state that is replayed again, or on another worker, has other ids and times. */
   #enter(experiment: Experiment): Origin {
     const start = keyOfStart(experiment.start);
-    const key = this.#isRealTime ? this.#worker : start;
-    if (this.#origins.get(key)?.start !== start) this.#origins.delete(key);
-    return getOrCreate(this.#origins, key, () => ({ id: this.#originCount++, start, preparedRuns: this.preparedRuns.inOtherState() }));
+    const key = this.#isRealTime ? `${this.#worker} ${start}` : start;
+    const revisited = this.#isRealTime && this.#starts[this.#worker] !== start ? this.#origins.get(key) : undefined;
+    this.#starts[this.#worker] = start;
+    if (revisited !== undefined) revisited.visit++;
+    if (revisited !== undefined && this.#buildOf(revisited) === undefined) this.#origins.delete(key);
+    const preparedRuns = this.preparedRuns.inOtherState();
+    return getOrCreate(this.#origins, key, () => ({ id: this.#originCount++, start, preparedRuns, visit: 0, firstValidVisit: 0 }));
+  }
+
+  #buildOf({ start }: Origin): number | undefined {
+    return this.#keptBuilds[this.#worker]?.get(start);
+  }
+
+  /** Within a visit an outcome outlasts its build, because an operation that uses its state up gets a new build for each experiment. */
+  #isValid({ visit, build }: KnownRun, origin: Origin): boolean {
+    return visit === origin.visit || (visit >= origin.firstValidVisit && build !== undefined && build === this.#buildOf(origin));
+  }
+
+  /** A kept state ages, so a difference from the serial runs of earlier visits proves nothing. False: there was no such visit. */
+  forgetEarlierVisits(experiment: Experiment): boolean {
+    const origin = this.#enter(experiment);
+    const hadEarlierVisits = origin.firstValidVisit < origin.visit;
+    origin.firstValidVisit = origin.visit;
+    return hadEarlierVisits;
   }
 
   /** An operation's first run does not know its tables yet, which makes no difference without MySQL. */
@@ -143,7 +174,7 @@ export class Outcomes {
     this.#known.delete(key);
   }
 
-  #remember(key: string, run: FinishedRun): void {
+  #remember(key: string, run: KnownRun): void {
     this.#drop(key);
     while (this.#knownSize > MOST_REMEMBERED_SIZE) this.#drop(this.#known.keys().next().value as string);
     this.#known.set(key, run);
@@ -159,7 +190,7 @@ export class Outcomes {
     const needsFresh = mustBeFresh || this.needsFreshProcesses(experiment);
     const key = this.#keyOf(experiment);
     const known = this.#known.get(key);
-    const isUsable = known !== undefined && (known.isFresh || !needsFresh);
+    const isUsable = known !== undefined && this.#isValid(known, this.#enter(experiment)) && (known.isFresh || !needsFresh);
     if (isUsable) this.#remember(key, known);
     const { outcome, isFresh } = isUsable ? known : yield* this.run(experiment, needsFresh ? 'fresh' : 'any');
     if (isFresh || !isDoubtful(experiment, outcome)) return outcome;
@@ -197,6 +228,7 @@ export class Outcomes {
     const patched = this.#patch === undefined ? experiment : { ...experiment, patch: this.#patch };
     const reply = yield { experiment: patched, processes: needsRestart ? 'fresh' : needsRest ? 'rested' : processes };
     const { isFresh, runId } = reply;
+    this.#keptBuilds[this.#worker] = reply.keptBuilds;
     if (reply.outcome === null) throw new BrokenRun(reply.breakdown, { experiment, outcome: null, runId });
     const outcome = origin.preparedRuns.align(reply.outcome);
     this.#needsRestart[this.#worker] = !this.#isRealTime && hasWrittenMemory(outcome);
@@ -208,7 +240,7 @@ export class Outcomes {
     for (const [name, reason] of Object.entries(outcome.replayFailures ?? {}))
       if (!this.replayFailures.has(name)) this.replayFailures.set(name, reason);
     this.crashes.push(...outcome.crashes.map((crash) => ({ ...crash, experiment })));
-    this.#remember(this.#keyOf(experiment), { outcome, isFresh, runId });
+    this.#remember(this.#keyOf(experiment), { outcome, isFresh, runId, visit: origin.visit, build: this.#buildOf(origin) });
     return { outcome, isFresh, runId };
   }
 }

@@ -1,4 +1,5 @@
 /** The parts of the runner that the helpers of tests put together themselves. */
+export { ProcessView } from './fence/process-view.ts';
 export { startKeeper } from './keeper/keeper.ts';
 export { Authority } from './network/certificates.ts';
 export { SessionPool } from './parallel/session-pool.ts';

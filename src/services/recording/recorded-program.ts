@@ -108,14 +108,9 @@ export class RecordedProgram implements RecordedOperations {
     return [[earlier, ...logouts], logouts].map((without) => ({ ...stateBefore(later), without }));
   }
 
-  /** Whether the replay in `state` can go on to `start`. */
-  canReach(state: unknown, start: StartingState): boolean {
-    return this.#replayIn(state).canReach(start);
-  }
-
-  /** The status of each request that the replay in `state` has sent, by its name. */
-  statusesIn(state: unknown): ReadonlyMap<string, number> {
-    return this.#replayIn(state).statuses;
+  /** How far the replay in `state` has come. Later replays do not change the result. */
+  progressIn(state: unknown): Pick<Replay, 'canReach' | 'statuses'> {
+    return this.#replayIn(state);
   }
 
   /** Goes on with the replay in `state`. Resolves with the `replayFailures` of an outcome. */

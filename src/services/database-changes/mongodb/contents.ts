@@ -4,7 +4,7 @@
  */
 import { bson } from '../../../base/node/lazy-packages.ts';
 import { type Document, documentsIn, timestampValue } from '../../wire/index.ts';
-import type { Change, JsonObject } from '../contents.ts';
+import type { Change, Checkpoint, JsonObject } from '../contents.ts';
 import type { MovableStore } from '../real-store.ts';
 import {
   changesOf,
@@ -89,13 +89,19 @@ class MongodbStore implements MovableStore {
 
   async tryCheckpoint(): Promise<boolean> {
     await this.takeChanges();
-    this.#setBaselines('current');
+    for (const document of this.#documents) document.baseline = document.current;
     return this.#isRestorable;
   }
 
-  rewind(): Promise<boolean> {
-    this.#setBaselines('original');
-    return this.restore();
+  saveCheckpoint(): Checkpoint {
+    const changed = this.#documents.filter(({ baseline, original }) => !isSame(baseline, original));
+    const baselines = new Map(changed.map((document) => [document, document.baseline]));
+    const select = async (): Promise<boolean> => {
+      for (const document of this.#documents) document.baseline = document.original;
+      for (const [document, baseline] of baselines) document.baseline = baseline;
+      return true;
+    };
+    return { bytes: changed.reduce((sum, { baseline }) => sum + (baseline?.length ?? 0), 0), select };
   }
 
   async close(): Promise<void> {
@@ -125,8 +131,8 @@ class MongodbStore implements MovableStore {
     return total === undefined ? 0 : Number(decode(total).count);
   }
 
-  #setBaselines(version: 'current' | 'original'): void {
-    for (const documents of this.#touched.values()) for (const document of documents.values()) document.baseline = document[version];
+  get #documents(): readonly Touched[] {
+    return [...this.#touched.values()].flatMap((documents) => [...documents.values()]);
   }
 
   #tableOf(namespace: string): string {

@@ -3,7 +3,7 @@
  * the opening, reads their originals. Cascades are not logged, so the foreign keys are followed here. Each restore replaces the snapshot,
  * so that InnoDB can purge the index records of the rows that are gone.
  */
-import { type Change, COUNTER_RANGE } from '../contents.ts';
+import { type Change, type Checkpoint, COUNTER_RANGE } from '../contents.ts';
 import type { MovableStore } from '../real-store.ts';
 import {
   type Counters,
@@ -84,7 +84,6 @@ class MysqlStore implements MovableStore {
   readonly counters: Counters;
   readonly #session: OwnSession;
   readonly #server: Server;
-  readonly #countersAtOpening: readonly Counter[];
   readonly #tables = new Map<string, WrittenRows>();
   readonly #findOpenTransaction: () => Promise<'busy' | 'idle'>;
   readonly #log: ChangeLog;
@@ -107,7 +106,6 @@ class MysqlStore implements MovableStore {
     this.#session = session;
     this.#snapshot = snapshot;
     this.#schema = schema;
-    this.#countersAtOpening = schema.counters;
     this.#counters = schema.counters;
     this.counters = { count: schema.counters.length, advance: (nextValues, tables) => this.#advanceCounters(nextValues, tables) };
   }
@@ -170,10 +168,15 @@ class MysqlStore implements MovableStore {
     return this.#isRestorable;
   }
 
-  rewind(): Promise<boolean> {
-    for (const rows of this.#tables.values()) rows.forgetCheckpoint();
-    this.#counters = this.#countersAtOpening;
-    return this.restore();
+  saveCheckpoint(): Checkpoint {
+    const counters = this.#counters;
+    const tables = [...this.#tables.values()].map((rows) => ({ rows, saved: rows.saveCheckpoint() }));
+    const select = async (): Promise<boolean> => {
+      for (const { rows, saved } of tables) rows.selectCheckpoint(saved);
+      this.#counters = counters;
+      return true;
+    };
+    return { bytes: tables.reduce((sum, { saved }) => sum + JSON.stringify([...saved]).length, 0), select };
   }
 
   async close(): Promise<void> {

@@ -23,7 +23,7 @@ export class WrittenRows {
   readonly table: Table;
   readonly #versions = new Map<string, Versions>();
   /** The rows that were written before the checkpoint, as they were at the opening and at the checkpoint. */
-  readonly #earlier = new Map<string, Versions>();
+  #earlier = new Map<string, Versions>();
 
   constructor(table: Table) {
     this.table = table;
@@ -103,10 +103,17 @@ export class WrittenRows {
     this.markRestored();
   }
 
-  forgetCheckpoint(): void {
+  saveCheckpoint(): ReadonlyMap<string, Versions> {
+    return new Map(this.#earlier);
+  }
+
+  /** A row that only one of the two checkpoints lists is in the other as it was at the opening. */
+  selectCheckpoint(saved: ReadonlyMap<string, Versions>): void {
     for (const [key, { original, current }] of this.#earlier)
       this.#versions.set(key, { original, current: this.#versions.get(key)?.current ?? current });
-    this.#earlier.clear();
+    for (const [key, { original, current }] of saved)
+      this.#versions.set(key, { original: current, current: this.#versions.get(key)?.current ?? original });
+    this.#earlier = new Map(saved);
   }
 
   #byKey(lines: readonly string[]): ReadonlyMap<string, readonly string[]> {

@@ -1,6 +1,6 @@
 /** Reads and undoes the changes in each database of PostgreSQL, through the functions of `change-log.ts`. */
 
-import type { Change, ContentsOptions, JsonObject } from '../contents.ts';
+import type { Change, Checkpoint, ContentsOptions, JsonObject } from '../contents.ts';
 import type { MovableStore } from '../real-store.ts';
 import {
   changesOf,
@@ -14,7 +14,7 @@ import {
   wholeTableChange,
 } from '../store.ts';
 import { installation, SESSION_SETTINGS } from './change-log.ts';
-import { CHECKPOINT, FORGET_CHECKPOINT, HAS_SAME_SCHEMA, REMOVAL } from './checkpoint.ts';
+import { CHECKPOINT, HAS_SAME_SCHEMA, REMOVAL, SAVED_OPENING, selectCheckpoint } from './checkpoint.ts';
 import { DDL_WATCH } from './ddl-watch.ts';
 import { RESET_STATISTICS, ROW_ORDER } from './row-order.ts';
 import { addSlowRowTriggers, DROP_SLOW_ROW_TRIGGERS } from './slow-rows.ts';
@@ -144,9 +144,11 @@ export async function openPostgresStore(connect: Connect, database: string, isDe
   const query = createQuery(connect, database);
   await queryWhenFree(query, REMOVAL);
   const store = await openDatabase(query, isDefault ? null : database, { computesVirtualColumns: true, keepsRowOrder: true });
-  async function runIfSameSchema(sql: string): Promise<boolean> {
+  let latest = SAVED_OPENING;
+  async function runIfSameSchema<Row>(sql: string): Promise<Row[] | null> {
     const same = await retryWhileBusy(() => unlessDropped(query(`${DROP_SLOW_ROW_TRIGGERS}; ${HAS_SAME_SCHEMA}`), []));
-    return same !== 'busy' && same.length > 0 && (await retryWhileBusy(() => query(sql))) !== 'busy';
+    const rows = same !== 'busy' && same.length > 0 ? await retryWhileBusy(() => query<Row>(sql)) : null;
+    return rows === 'busy' ? null : rows;
   }
   return {
     ...store,
@@ -159,8 +161,15 @@ export async function openPostgresStore(connect: Connect, database: string, isDe
       await query(limitRowTriggers(mostWrites));
       return changes;
     },
-    tryCheckpoint: () => runIfSameSchema(CHECKPOINT),
-    rewind: async () => (await runIfSameSchema(FORGET_CHECKPOINT)) && store.restore(),
+    async tryCheckpoint(): Promise<boolean> {
+      const rows = await runIfSameSchema<{ readonly saved: string }>(CHECKPOINT);
+      latest = rows?.[0]?.saved ?? latest;
+      return rows !== null;
+    },
+    saveCheckpoint(): Checkpoint {
+      const sql = selectCheckpoint(latest);
+      return { bytes: sql.length, select: async () => (await runIfSameSchema(sql)) !== null };
+    },
     close: async () => void (await unlessDropped(queryWhenFree(query, REMOVAL), [])),
   };
 }

@@ -1,6 +1,6 @@
 /** Reads and undoes the changes in Redis. It keeps a copy of all keys, and reads again only those that may have changed. */
 import { groupBy } from '../../../base/core/index.ts';
-import type { Change } from '../contents.ts';
+import type { Change, Checkpoint } from '../contents.ts';
 import type { MovableStore } from '../real-store.ts';
 import { compareText, type ServerAddress, type Store } from '../store.ts';
 import type { Command, Reply } from './connection.ts';
@@ -85,6 +85,10 @@ class RedisStore implements Store {
     }
     store.#groupsAtOpening = await store.#readConsumerGroups(store.#streamNames);
     return store;
+  }
+
+  get bytes(): number {
+    return [...this.#baseline.values()].reduce((sum, entries) => sum + JSON.stringify(entries).length, 0);
   }
 
   async takeChanges(mostWrites?: number): Promise<readonly Change[]> {
@@ -188,12 +192,12 @@ class RedisStore implements Store {
   }
 }
 
-/** A checkpoint is a second store. To the first, what the second restores is a write like any other. */
+/** Each checkpoint is a store, to which the restores of the others are ordinary writes. A closed store reconnects, and reads all keys. */
 export async function openRedisStore(address: ServerAddress): Promise<MovableStore> {
   const first = await RedisStore.open(address);
   let latest = first;
   async function switchTo(store: RedisStore): Promise<void> {
-    if (latest !== first) await latest.close();
+    if (latest !== first && latest !== store) await latest.close();
     latest = store;
   }
   return {
@@ -203,7 +207,10 @@ export async function openRedisStore(address: ServerAddress): Promise<MovableSto
       await switchTo(await RedisStore.open(address));
       return true;
     },
-    rewind: () => switchTo(first).then(() => first.restore()),
+    saveCheckpoint(): Checkpoint {
+      const store = latest;
+      return { bytes: store.bytes, select: () => switchTo(store).then(() => true) };
+    },
     close: () => switchTo(first).then(() => first.close()),
   };
 }

@@ -104,14 +104,21 @@ export class ProcessView {
     ];
   }
 
+  /** Changes when a TCP socket begins to listen, and is cheap to read. */
+  readSocketCounts(): string {
+    const inUse = ['sockstat', 'sockstat6'].map((name) => readText(`/proc/${this.#pid}/net/${name}`)?.match(/^TCP6?: inuse \d+/m));
+    return `${inUse} ${this.countOfTcp('CurrEstab')}`;
+  }
+
+  /** Takes milliseconds, because the kernel walks a table whose size follows the machine's memory. */
   listeningEndpoints(): readonly Endpoint[] {
     const tables = namesIn(`/proc/${this.#pid}/net`).filter((name) => name === 'tcp' || name === 'tcp6');
     const text = tables.map((name) => readFileSync(`/proc/${this.#pid}/net/${name}`, 'latin1')).join('');
     return Array.from(text.matchAll(LISTEN), ([, host = '', port = '']) => ({ host: hostOf(host), port: Number.parseInt(port, 16) }));
   }
 
-  /** A counter of the namespace: the connections that were refused, or the segments that were sent. */
-  countOfTcp(name: 'AttemptFails' | 'OutSegs'): number {
+  /** A counter of the namespace: the connections that were refused or are open, or the segments that were sent. */
+  countOfTcp(name: 'AttemptFails' | 'CurrEstab' | 'OutSegs'): number {
     const lines = readText(`/proc/${this.#pid}/net/snmp`)?.match(/^Tcp: .*/gm) ?? [];
     const [names = [], values = []] = lines.map((line) => line.split(' '));
     return Number(values[names.indexOf(name)] ?? 0);

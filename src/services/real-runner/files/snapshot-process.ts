@@ -4,7 +4,7 @@ import { type FileChange, type RestoreOptions, type SnapshotName, Snapshots } fr
 
 export type SnapshotOrder =
   | { readonly do: 'open'; readonly overlays: readonly Overlay[]; readonly store: string }
-  | { readonly do: 'save'; readonly names: readonly SnapshotName[]; readonly mapped?: readonly string[] }
+  | { readonly do: 'save'; readonly names: readonly SnapshotName[]; readonly mapped?: readonly string[]; readonly kept?: readonly number[] }
   | { readonly do: 'compare'; readonly name: SnapshotName }
   | { readonly do: 'list' }
   | { readonly do: 'restore'; readonly name: SnapshotName; readonly options: RestoreOptions };
@@ -17,7 +17,7 @@ function carryOut(order: SnapshotOrder): readonly FileChange[] {
       snapshots = new Snapshots(order.overlays, order.store);
       return [];
     case 'save':
-      snapshots.save(order.names, order.mapped);
+      snapshots.save(order.names, order.mapped, order.kept);
       return [];
     case 'compare':
       return snapshots.changesSince(order.name);

@@ -23,8 +23,8 @@ import { bytesOf, ChangeTracker, type FileState, toBytePath } from './change-tra
 import type { Overlay } from './layer.ts';
 import { isWithin } from './mount-table.ts';
 
-/** `original` is before `setup`, `first` after `prepare`, and `checkpoint` the start of the current experiments. */
-export type SnapshotName = 'original' | 'first' | 'checkpoint';
+/** `original` is before `setup`, `first` after `prepare`, and `checkpoint` the start of the current experiments. Kept states have numbers. */
+export type SnapshotName = 'original' | 'first' | 'checkpoint' | number;
 
 export interface FileChange {
   readonly path: string;
@@ -32,6 +32,7 @@ export interface FileChange {
   readonly kind: FileState['kind'] | null;
   readonly isNew: boolean;
   readonly version: string | null;
+  readonly bytes?: number;
 }
 
 export interface RestoreOptions {
@@ -84,8 +85,9 @@ export class Snapshots {
     this.#store = toBytePath(store);
   }
 
-  /** `mapped` are the files that processes can write through shared memory. */
-  save(names: readonly SnapshotName[], mapped: readonly string[] = []): void {
+  /** `mapped` are the files that processes can write through shared memory. Of the numbered snapshots, only `kept` stay. */
+  save(names: readonly SnapshotName[], mapped: readonly string[] = [], kept?: readonly number[]): void {
+    for (const name of this.#saved.keys()) if (typeof name === 'number' && kept?.includes(name) === false) this.#saved.delete(name);
     for (const path of mapped) this.#tracker.hashed.add(path);
     this.#tracker.scan();
     const states = new Map(this.#tracker.states);
@@ -169,5 +171,5 @@ export class Snapshots {
 }
 
 function describe({ path, now, saved }: Difference): FileChange {
-  return { path, kind: now?.kind ?? null, isNew: saved === null, version: now?.version ?? null };
+  return { path, kind: now?.kind ?? null, isNew: saved === null, version: now?.version ?? null, bytes: Number(now?.stats.size ?? 0) };
 }

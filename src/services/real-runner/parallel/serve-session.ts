@@ -21,7 +21,7 @@ export async function serveSession(program: RealProgram): Promise<never> {
     for await (const [order] of on(port, 'message', { signal }) as AsyncIterable<[Order]>) {
       if (order.do === 'experiment') {
         runner.adopt(order.learnt);
-        for (const [operation, ms] of order.settleMs ?? []) runner.states?.settleMs?.set(operation, ms);
+        for (const [operation, ms] of order.settleMs ?? []) runner.states?.settleMs.set(operation, ms);
         sendToPool<Report>({ reply: await runner.reply(order.request), learnt: runner.learnt });
       } else if (order.do === 'linger') {
         await runner.linger();

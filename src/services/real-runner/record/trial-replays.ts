@@ -55,7 +55,7 @@ export class TrialReplays {
     const written = [...new Set(steps.flatMap(({ writes }) => writes))].sort();
     return {
       failure,
-      statuses: [...recorded.statusesIn(test.state).values()],
+      statuses: [...recorded.progressIn(test.state).statuses.values()],
       facts: new Set([...counted, ...steps.map(statementOf), `writes only ${written}`]),
       statements: steps.map(({ text }) => text).join('\n'),
     };

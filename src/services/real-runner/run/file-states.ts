@@ -24,6 +24,8 @@ export class FileStates {
   hasRemovedFiles = false;
   /** The services have failed after such a removal, so they need a restart with each. */
   servicesRememberFiles = false;
+  /** How many restarts have made new files. The running processes may need these, and earlier snapshots lack them. */
+  startsWithNewFiles = 0;
   readonly #deployment: Deployment;
   /** The running processes have made files as they started, which the state after `prepare` lacks. */
   #hasNewStartFiles = false;
@@ -36,18 +38,20 @@ export class FileStates {
     return this.#deployment.files.ask({ do: 'compare', name });
   }
 
-  /** The snapshot also becomes the checkpoint. */
-  async save(name: SnapshotName): Promise<void> {
-    if (name !== 'checkpoint') this.#hasNewStartFiles = false;
+  /** The snapshot also becomes the checkpoint. `kept` lists the numbered snapshots that are still needed. */
+  async save(name: SnapshotName, kept?: readonly number[]): Promise<void> {
+    if (name === 'original' || name === 'first') this.#hasNewStartFiles = false;
     const { files, instances } = this.#deployment;
     const mapped = instances.flatMap(({ machine, isUp }) => (isUp ? (machine.view?.mappedFiles() ?? []) : [])).map(toBytePath);
-    await files.ask({ do: 'save', names: [name, 'checkpoint'], mapped });
+    await files.ask({ do: 'save', names: [name, 'checkpoint'], mapped, ...(kept && { kept }) });
   }
 
   /** Adds what the services have written as they started, such as their pid files, to the checkpoint. */
-  async saveAfterRestart(): Promise<void> {
-    this.#hasNewStartFiles ||= this.findNewEntry(await this.changesSince('checkpoint')) !== undefined;
-    await this.save('checkpoint');
+  async saveAfterRestart(name: SnapshotName = 'checkpoint'): Promise<void> {
+    const hasNewFiles = this.findNewEntry(await this.changesSince('checkpoint')) !== undefined;
+    this.#hasNewStartFiles ||= hasNewFiles;
+    this.startsWithNewFiles += Number(hasNewFiles);
+    await this.save(name);
   }
 
   /** Returns the path of an entry that a restore would remove. */

@@ -13,6 +13,8 @@ import { Sources } from '../sources/sources.ts';
 import { describeEnding, describeOutput, errorIn, Output } from './output.ts';
 
 const POLL_MS = 15;
+/** The sockets are listed this often even if their counts stay the same, since one may have replaced another. */
+const POLLS_PER_LISTING = 64;
 const LONGEST_START_MS = 600_000;
 /** A start is given up after so much time in which nothing computes. Without the fence that cannot be seen, so all time counts. */
 const LONGEST_IDLE_MS = { fenced: 30_000, open: 120_000 };
@@ -47,6 +49,8 @@ export class Instance implements TappedInstance, HttpTarget {
   readonly sources: Sources;
   readonly serving = new Map<Owner, number>();
   readonly backgroundWrites = new Set<string>();
+  /** Those that came before it listened, such as migrations. A later start either repeats them as early, or skips them. */
+  writesBeforeListening: ReadonlySet<string> = new Set();
   readonly databaseNames = new Set<string>();
   /** The ports at which Lightcone listens in its fence. */
   readonly takenPorts = new Set<number>();
@@ -118,6 +122,7 @@ export class Instance implements TappedInstance, HttpTarget {
     });
     const problem = await this.#untilReady(life, signal);
     life.isReady = problem === null;
+    this.writesBeforeListening = new Set(this.options.mustListen ? this.backgroundWrites : []);
     if (problem === null) return;
     const lines = this.output.take();
     await this.stop();
@@ -134,7 +139,7 @@ export class Instance implements TappedInstance, HttpTarget {
     const { port, mustListen, definition } = this.options;
     const mode = view === null ? 'open' : 'fenced';
     const endMs = performance.now() + LONGEST_START_MS;
-    for (let idleMs = 0, settledMs = 0; idleMs < LONGEST_IDLE_MS[mode] && performance.now() < endMs; ) {
+    for (let idleMs = 0, settledMs = 0, polls = 0, listed = ''; idleMs < LONGEST_IDLE_MS[mode] && performance.now() < endMs; polls++) {
       await sleep(POLL_MS);
       signal.throwIfAborted();
       if (life.ending === 0) return 'its command has ended, but has to keep running in the foreground';
@@ -143,7 +148,10 @@ export class Instance implements TappedInstance, HttpTarget {
       idleMs += isBusy ? 0 : POLL_MS;
       settledMs = isBusy ? Math.max(0, settledMs - 4 * POLL_MS) : settledMs + POLL_MS;
       const isSettled = settledMs >= SETTLED_MS[mode];
-      if (definition.port !== null && (await this.#findEndpoint(isSettled && mustListen && definition.port === undefined))) return null;
+      const sockets = `${view?.readSocketCounts()} ${isSettled}`;
+      const mayListen = definition.port !== null && (view === null || sockets !== listed || polls % POLLS_PER_LISTING === 0);
+      listed = sockets;
+      if (mayListen && (await this.#findEndpoint(isSettled && mustListen && definition.port === undefined))) return null;
       if (isSettled && !mustListen) return null;
     }
     const others = this.#listening().map((endpoint) => endpoint.port);

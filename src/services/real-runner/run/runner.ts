@@ -13,10 +13,10 @@ import {
 } from '../../experiments/index.ts';
 import type { LearntRoutine } from '../network/routine.ts';
 import type { Instance } from './instance.ts';
-import { ReplayedStates } from './replayed-states.ts';
+import { type Effort, ReplayedStates } from './replayed-states.ts';
 import type { Session } from './session.ts';
 import { type Observations, RealStage } from './stage.ts';
-import { CurrentStart, type Effort, type StartingStates } from './starting-states.ts';
+import { CurrentStart } from './starting-states.ts';
 
 const LONG_WAIT_MS = 1500;
 /** Sees two polls of a worker that asks every three seconds. */
@@ -58,7 +58,7 @@ export class RealRunner implements Runner {
   readonly hasSeveralInstances: boolean;
   readonly observations: Observations = { hasGotPage: false, drains: new Map(), count: 0 };
   /** Undefined without a recording. */
-  readonly states: StartingStates | undefined;
+  readonly states: ReplayedStates | undefined;
   /** Told of each outcome. */
   onOutcome = (_experiment: Experiment, _outcome: Outcome): void => undefined;
   readonly #session: Session;
@@ -81,13 +81,13 @@ export class RealRunner implements Runner {
   #writesOfStart: readonly (readonly [Instance, string])[];
 
   /** `startMs` is the date before `setup`. */
-  constructor(session: Session, startMs: number, states?: StartingStates) {
+  constructor(session: Session, startMs: number, states?: ReplayedStates) {
     const { program, deployment, waiting } = session;
     this.#session = session;
     this.states = states;
     this.#start = states === undefined ? null : new CurrentStart(states);
     this.#writesOfStart = deployment.instances.flatMap((instance) =>
-      [...instance.backgroundWrites].map((signature) => [instance, signature] as const),
+      [...instance.backgroundWrites].filter((each) => !instance.writesBeforeListening.has(each)).map((each) => [instance, each] as const),
     );
     this.instanceNames = deployment.instances.map(({ name }) => name);
     this.frontCount = deployment.fronts.length;
@@ -151,7 +151,7 @@ export class RealRunner implements Runner {
       let reply = await this.#attempt(experiment, processes);
       while (reply === null) reply = await this.#attempt(experiment, processes);
       this.onOutcome(experiment, reply.outcome);
-      return reply;
+      return { ...reply, ...(this.states && { keptBuilds: this.states.pruneBuilds() }) };
     } catch (error) {
       const instance = this.#session.deployment.instances.find(({ name }) => error instanceof LightconeError && error.data.node === name);
       // An instance that stays down after an experiment is a finding. One that does not start on restored data ends the search.
@@ -212,12 +212,23 @@ export class RealRunner implements Runner {
   /** Returns false if the outcome may be due to a starting state that was used up. That state has then been built again. */
   async #holdsOnStart(start: CurrentStart, experiment: Experiment, outcome: Outcome, wasRestarted: boolean): Promise<boolean> {
     const effort = start.judge(experiment, outcome);
-    if (effort === null) return true;
+    if (effort === null) return this.#checkRefusals(start, experiment, outcome);
     this.#keepsLoginsInMemory ||= wasRestarted && refusalsIn(experiment, outcome).length > 0;
     const needed = wasRestarted || this.#needsRestart ? 'restart' : effort;
     await start.build(needed);
     this.#noteBuilt(needed);
     return false;
+  }
+
+  /** Returns false if a refused call fails alone too, so that the loaded state has been replaced by a replay. */
+  async #checkRefusals(start: CurrentStart, experiment: Experiment, outcome: Outcome): Promise<boolean> {
+    for (const call of start.findDoubtedCalls(experiment, outcome)) {
+      const schedule = { kind: 'serial', turns: [{ id: call.id }] } as const;
+      const alone = { ...experiment, prefix: [], calls: [call], schedule, settleMs: call.settleMs, probes: [], isTwin: false };
+      for (let isDone = false; !isDone; ) isDone = (await this.#attempt(alone, 'any')) !== null;
+      if (this.states?.isLoaded !== true) return false;
+    }
+    return true;
   }
 
   /** Brings the program into its first state. */
@@ -239,7 +250,7 @@ export class RealRunner implements Runner {
     const key = keyOfTwins(experiment);
     const shiftMs = experiment.isTwin === true ? (this.#groupEnds.get(key) ?? 0) + TWIN_SHIFT_MS - Date.now() : 0;
     if (shiftMs > 0) await session.waiting.sleep(shiftMs);
-    const effort = this.#needsRestart ? 'restart' : this.#hasRestarted ? 'rebuild' : 'continue';
+    const effort = this.#needsRestart ? 'restart' : this.#hasRestarted && this.#keepsLoginsInMemory ? 'rebuild' : 'continue';
     this.#noteBuilt((await this.#start?.enter(experiment, effort)) ?? null);
     await this.#reset(processes !== 'any');
     // Its outcome may become the evidence of a finding.

@@ -4,6 +4,7 @@ import { LightconeError } from '../../../base/core/index.ts';
 import { type Contents, joinStores } from '../../database-changes/index.ts';
 import { isSamePatch, type Migration, type OperationCall, type Patch, Patcher } from '../../experiments/index.ts';
 import { isSafeMethod, oneLine } from '../../wire/index.ts';
+import type { SnapshotName } from '../files/snapshots.ts';
 import { type HttpRequest, type HttpResponse, sendTo } from '../network/http-messages.ts';
 import { Outside } from '../network/outside.ts';
 import type { RealProgram } from '../program.ts';
@@ -34,6 +35,15 @@ export interface CallOptions {
   readonly streamName: string;
   /** Is added to the client's timeout. */
   readonly delayMs: number;
+}
+
+/** The databases, the files and the state of the test at a checkpoint. */
+export interface SavedState {
+  /** An estimate of its memory and disk space. */
+  readonly bytes: number;
+  isOutdated(): boolean;
+  /** Returns to it under the running processes, and makes it the checkpoint. After false, only `rewind` leads to a known state. */
+  load(): Promise<boolean>;
 }
 
 export class Session {
@@ -215,25 +225,37 @@ export class Session {
   }
 
   /** Puts the databases, the files and the state of the test back, and ends the pause. False: that was not possible. */
-  async restore(): Promise<boolean> {
+  async restore(files: SnapshotName = 'checkpoint'): Promise<boolean> {
     const { tap } = this.deployment;
     for (let round = 1; ; round++) {
       await this.pause();
       if (!(await abortable((this.contents as Contents).restore(), this.signal))) return false;
-      if (!(await this.deployment.fileStates.restore('checkpoint'))) return false;
+      if (!(await this.deployment.fileStates.restore(files))) return false;
       if (!tap.resume() || round === MOST_RESTORES) return this.test.restore();
       // Late work of an earlier experiment must not count for the next.
       await this.waiting.rest();
     }
   }
 
-  /** From now on, `restore` returns to this moment. */
-  async checkpoint(): Promise<void> {
+  /** From now on, `restore` returns to this moment. Of the earlier checkpoints, only those with `keptIds` may still be loaded. */
+  async checkpoint(id: number, keptIds: readonly number[]): Promise<SavedState> {
+    const { contents } = this;
+    const { fileStates, tap } = this.deployment;
+    const { startsWithNewFiles } = fileStates;
     await this.pause();
-    await abortable((this.contents as Contents).checkpoint(), this.signal);
-    this.test.remember();
-    await this.deployment.fileStates.save('checkpoint');
-    this.deployment.tap.resume();
+    const rows = await abortable((contents as Contents).checkpoint(), this.signal);
+    const selectTestState = this.test.remember();
+    await fileStates.save(id, keptIds);
+    tap.resume();
+    return {
+      bytes: (await fileStates.changesSince('first')).reduce((sum, { bytes = 0 }) => sum + bytes, rows.bytes),
+      isOutdated: () => this.contents !== contents || fileStates.startsWithNewFiles !== startsWithNewFiles,
+      load: async () => {
+        if (fileStates.findRestartCause(await fileStates.changesSince(id)) !== undefined) return false;
+        await this.pause();
+        return (await abortable(rows.select(), this.signal)) && selectTestState() && this.restore(id);
+      },
+    };
   }
 
   /** Forgets the checkpoint, and returns to the state after `prepare`. New processes may need the logins of `prepare` made again. */
@@ -243,13 +265,10 @@ export class Session {
     if (restarts) await Promise.all(instances.map((instance) => instance.stop()));
     await this.pause();
     const isRewound =
-      (await abortable((this.contents as Contents).rewind(), this.signal)) &&
-      this.#rewindTest() &&
-      (await fileStates.restore('first')) &&
-      (await this.restore());
+      (await abortable((this.contents as Contents).rewind(), this.signal)) && this.#rewindTest() && (await this.restore('first'));
     if (!isRewound) return this.renew();
     if (instances.every(({ isUp }) => isUp)) return;
-    await ((await this.startOnRestoredFiles()) ? fileStates.save('first') : this.renew());
+    await ((await this.startOnRestoredFiles()) ? fileStates.saveAfterRestart('first') : this.renew());
   }
 
   /** Starts the operation. Its first request waits at the gate. */

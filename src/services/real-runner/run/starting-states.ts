@@ -2,19 +2,8 @@
  * Keeps the program in the starting state of a recorded experiment. Only databases and files are put back between experiments, so a session
  * in memory can be used up. A request that then fails where it should succeed gets the state built again.
  */
-import { type Experiment, keyOfStart, type Outcome, type StartingState } from '../../experiments/index.ts';
-
-/** `continue` may go on from the current state. `rebuild` begins with the first state, and `restart` also with new processes. */
-export type Effort = 'continue' | 'rebuild' | 'restart';
-
-export interface StartingStates {
-  /** Afterwards `Session.restore` returns to `start`. Undefined is the state after `prepare`. */
-  moveTo(start: StartingState | undefined, effort: Effort): Promise<Outcome['replayFailures']>;
-  /** The time that the background work of each operation needs, as `observe` has seen it. */
-  readonly settleMs?: Map<string, number>;
-  /** Gets each experiment before it runs. */
-  observe?(experiment: Experiment): void;
-}
+import { type Experiment, keyOfStart, type OperationCall, type Outcome, type StartingState } from '../../experiments/index.ts';
+import type { Effort, ReplayedStates } from './replayed-states.ts';
 
 /** The call that found the state untouched, with its answer. Of calls that overlap, at least one should succeed. */
 function firstCallOf({ prefix, calls, schedule }: Experiment, { prefixAnswers, answers }: Outcome) {
@@ -37,7 +26,7 @@ const greatestOf = (efforts: readonly (Effort | undefined)[]): Effort =>
 
 export class CurrentStart {
   failures: Outcome['replayFailures'];
-  readonly #states: StartingStates;
+  readonly #states: ReplayedStates;
   #start: StartingState | undefined;
   /** `effort` built the current state. `served` lists the operations of each experiment that has run on that state. */
   #built = { effort: 'continue' as Effort, served: [] as (readonly string[])[] };
@@ -45,10 +34,14 @@ export class CurrentStart {
   readonly #effortsAfter = new Map<string, Effort>();
   /** The operations of the only experiment that came before the latest failure. */
   #suspects: readonly string[] = [];
-  /** For each call: its main changes on this state, or null if it fails there. */
+  /** For each state and call: its main changes, or null if it fails there. */
   readonly #usual = new Map<string, readonly string[] | null>();
+  /** The operations that have succeeded since the state was entered. */
+  readonly #working = new Set<string>();
+  /** The result for which the current experiment is being repeated. */
+  #doubtedResult: string | null = null;
 
-  constructor(states: StartingStates) {
+  constructor(states: ReplayedStates) {
     this.#states = states;
   }
 
@@ -58,12 +51,10 @@ export class CurrentStart {
 
   /** Resolves with the effort with which the state was built, or with null. `least` is the effort that a change of the state needs. */
   async enter(experiment: Experiment, least: Effort): Promise<Effort | null> {
-    this.#states.observe?.(experiment);
+    this.#states.observe(experiment);
     const needed = greatestOf(this.#built.served.at(-1)?.map((operation) => this.#effortsAfter.get(operation)) ?? []);
-    if (keyOfStart(experiment.start) !== keyOfStart(this.#start)) {
-      [this.#start, this.#suspects] = [experiment.start, []];
-      this.#usual.clear();
-    } else if (needed === 'continue') return null;
+    if (keyOfStart(experiment.start) !== keyOfStart(this.#start)) [this.#start, this.#suspects] = [experiment.start, []];
+    else if (needed === 'continue') return null;
     await this.build(greatestOf([least, needed]));
     return this.#built.effort;
   }
@@ -71,12 +62,26 @@ export class CurrentStart {
   /** The program has begun again, and is in the state after `prepare`. */
   forget(): void {
     this.#start = undefined;
+    this.#usual.clear();
     this.#built = { effort: 'restart', served: [] };
   }
 
   async build(effort: Effort): Promise<void> {
     this.failures = await this.#states.moveTo(this.#start, effort);
     this.#built = { effort, served: [] };
+    this.#working.clear();
+  }
+
+  #keyOf({ operation, instance, variant }: OperationCall, isAlone: boolean): string {
+    return JSON.stringify([this.#start, operation, instance, variant, isAlone]);
+  }
+
+  /** The calls that may have been refused because the state was loaded. Running each alone tells that from a refusal due to another call. */
+  findDoubtedCalls({ prefix, calls }: Experiment, { prefixAnswers, answers }: Outcome): readonly OperationCall[] {
+    const all = [...prefix, ...calls].map((call, i) => ({ call, answer: prefixAnswers[i] ?? answers.find(({ id }) => id === call.id) }));
+    for (const { call, answer } of all) if (answer?.ok === true) this.#working.add(call.operation);
+    const answered = this.#states.isLoaded ? all.flatMap(({ call, answer }) => (typeof answer?.status === 'number' ? call : [])) : [];
+    return answered.filter((call) => !this.#working.has(call.operation) && this.#usual.get(this.#keyOf(call, true)) !== null);
   }
 
   /** Null if the outcome holds. Otherwise the experiment is to be repeated after the state has been built with this effort. */
@@ -85,22 +90,29 @@ export class CurrentStart {
     const operations = [...experiment.prefix, ...experiment.calls].map(({ operation }) => operation);
     const isFirst = served.push(operations) === 1;
     const first = firstCallOf(experiment, outcome);
+    const doubted = this.#doubtedResult;
+    this.#doubtedResult = null;
     if (first === null) return null;
     const { call, answer, isAlone } = first;
-    const key = JSON.stringify([call.operation, call.instance, call.variant, isAlone]);
+    const key = this.#keyOf(call, isAlone);
+    const { isLoaded } = this.#states;
     const [usual, changes] = [this.#usual.get(key), mainChangesOf(outcome)];
     // Another call may undo the changes, and those of background work may come after the wait.
     const showsChanges = operations.length === 1 && experiment.settleMs === call.settleMs;
-    const works = answer.ok && (!showsChanges || (usual ?? []).every((kind) => changes.includes(kind)));
+    const works = answer.ok && (!showsChanges || (usual ?? (isLoaded ? ['any'] : [])).every((kind) => changes.includes(kind)));
     const isAsRecorded = call.instance + call.variant === 0 && this.#start?.before === call.operation && this.#start.without.length === 0;
-    const shouldWork = usual === undefined ? !isAlone || (isAsRecorded && Object.keys(this.failures ?? {}).length === 0) : usual !== null;
+    const shouldWork =
+      usual === undefined ? isLoaded || !isAlone || (isAsRecorded && Object.keys(this.failures ?? {}).length === 0) : usual !== null;
+    const result = `${answer.ok} ${changes}`;
+    if (works && doubted !== null && doubted !== result) this.#states.noteStaleState();
     for (const operation of works && isFirst ? this.#suspects : []) this.#effortsAfter.set(operation, effort);
     if (works || !shouldWork || (isFirst && effort === 'restart')) {
       if (usual === undefined || usual === null || !works) this.#usual.set(key, answer.ok ? (showsChanges ? changes : []) : null);
       this.#suspects = [];
       return null;
     }
-    if (served.length === 2) this.#suspects = served[0] ?? [];
+    this.#doubtedResult = result;
+    if (served.length === 2 && !isLoaded) this.#suspects = served[0] ?? [];
     return isFirst && effort === 'rebuild' ? 'restart' : 'rebuild';
   }
 }
