@@ -143,7 +143,8 @@ const unlessDropped = <T>(work: Promise<T>, fallback: T): Promise<T> =>
 export async function openPostgresStore(connect: Connect, database: string, isDefault: boolean): Promise<MovableStore> {
   const query = createQuery(connect, database);
   await queryWhenFree(query, REMOVAL);
-  const store = await openDatabase(query, isDefault ? null : database, { computesVirtualColumns: true, keepsRowOrder: true });
+  const options = { computesVirtualColumns: true, keepsRowOrder: true, watchesDdl: true };
+  const store = await openDatabase(query, isDefault ? null : database, options);
   let latest = SAVED_OPENING;
   async function runIfSameSchema<Row>(sql: string): Promise<Row[] | null> {
     const same = await retryWhileBusy(() => unlessDropped(query(`${DROP_SLOW_ROW_TRIGGERS}; ${HAS_SAME_SCHEMA}`), []));

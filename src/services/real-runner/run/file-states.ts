@@ -9,14 +9,6 @@ import type { Instance } from './instance.ts';
 /** Background work may write while its files are put back. */
 const MOST_TRIES = 3;
 
-/** A process keeps a part of such a file in its memory, as an embedded database does, and may crash if the file changes under it. */
-function findHeldFiles(changes: readonly FileChange[], instances: readonly Instance[]): readonly string[] {
-  const paths = changes.flatMap(({ path, kind }) => (kind === 'file' && !isLog(path) ? path : []));
-  if (paths.length === 0) return [];
-  const held = new Set(instances.flatMap(({ machine }) => machine.view?.filesOpenForUpdate().map(toBytePath) ?? []));
-  return paths.filter((path) => held.has(path));
-}
-
 export class FileStates {
   /** The files that stay between experiments, each with its version. Null until the file has been built again. */
   readonly caches = new Map<string, string | null>();
@@ -29,6 +21,8 @@ export class FileStates {
   readonly #deployment: Deployment;
   /** The running processes have made files as they started, which the state after `prepare` lacks. */
   #hasNewStartFiles = false;
+  /** The latest changes, if no process held them. A restore follows each review, and need not read all memory maps again. */
+  #unheldChanges: string | null = null;
 
   constructor(deployment: Deployment) {
     this.#deployment = deployment;
@@ -60,9 +54,19 @@ export class FileStates {
     return changes.find(({ path, isNew }) => isNew && !isLog(path) && !this.caches.has(path) && !holdsCache(path))?.path;
   }
 
+  /** A process keeps a part of such a file in its memory, as an embedded database does, and may crash if the file changes under it. */
+  #findHeldFiles(changes: readonly FileChange[], instances: readonly Instance[]): readonly string[] {
+    const paths = changes.flatMap(({ path, kind }) => (kind === 'file' && !isLog(path) ? path : []));
+    const key = JSON.stringify([changes, instances.map(({ id }) => id), this.#deployment.startCount]);
+    if (paths.length === 0 || key === this.#unheldChanges) return [];
+    const held = new Set(instances.flatMap(({ machine }) => machine.view?.filesOpenForUpdate().map(toBytePath) ?? []));
+    this.#unheldChanges = paths.some((path) => held.has(path)) ? null : key;
+    return paths.filter((path) => held.has(path));
+  }
+
   /** Returns the path of a change that can be undone only while the services are down. */
   findRestartCause(changes: readonly FileChange[]): string | undefined {
-    const [held] = findHeldFiles(changes, this.#deployment.instances).filter((path) => !this.caches.has(path));
+    const [held] = this.#findHeldFiles(changes, this.#deployment.instances).filter((path) => !this.caches.has(path));
     return held ?? (this.servicesRememberFiles ? this.findNewEntry(changes) : undefined);
   }
 
@@ -78,7 +82,8 @@ export class FileStates {
       running.length === 0 ? ['/'] : everyInstance.flatMap(({ isUp, dataFolder }) => (isUp ? [] : toBytePath(dataFolder)));
     if (name === 'original') for (const path of this.caches.keys()) this.caches.set(path, null);
     for (let tries = 1; tries <= MOST_TRIES; tries++) {
-      const spared = name === 'original' ? [] : [...this.caches.keys(), ...findHeldFiles(await this.changesSince(name), running)];
+      const spared = name === 'original' ? [] : [...this.caches.keys(), ...this.#findHeldFiles(await this.changesSince(name), running)];
+      this.#unheldChanges = null;
       try {
         const undone = await files.ask({ do: 'restore', name, options: { spared, idleFolders, followsComparison: name !== 'original' } });
         this.hasRemovedFiles = instances.some(({ isUp }) => isUp) && (this.hasRemovedFiles || this.findNewEntry(undone) !== undefined);
