@@ -63,6 +63,7 @@ export class Sightings {
   *repeat(suspicion: Objection): Work<Sighted | null> {
     const { experiment } = suspicion.trial;
     const processes = this.#knowledge.outcomes.needsFreshProcesses(experiment) ? 'fresh' : 'any';
+    this.#knowledge.outcomes.forgetEarlierVisits(experiment);
     yield* learnUnstableTexts(this.#knowledge, suspicion);
     if (!(yield* this.#outlasts(suspicion, 1))) return null;
     let [seen, objection] = [1, suspicion];
