@@ -116,7 +116,7 @@ export class Comparison {
     const { idlePlaces, unstableTexts, unusedPatterns } = this.#knowledge.effects.exclusions;
     const parts = [
       [coverage.operations, 'operation', ''],
-      ...this.#order.rounds.progress.map((round, i) => [round, 'candidate', `in the ${i === 0 ? 'first' : 'second'} round `] as const),
+      ...this.#order.rounds.progress.map((round, i) => [round, `${i === 0 ? 'first' : 'second'}-round candidate`, ''] as const),
       [coverage.redeliveries ?? { done: 0, total: 0 }, 'operation', 'the redeliveries of '],
       [coverage.pairs, 'pair', ''],
       [coverage.triples, 'triple', ''],

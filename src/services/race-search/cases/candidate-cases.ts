@@ -58,6 +58,8 @@ export function* candidateCases(outer: CaseContext, operations: Pair, choice: Ca
         Math.min(1, context.instances - 1),
         choice.inAllStates ? probesFor(context, pair) : [],
       );
+      // These runs may show that the calls need the pollers.
+      yield* solosOf(context, survey.withoutJobs(group));
       yield* holdCandidates(context, survey.withoutJobs(group), choice, i === 0);
     }
   }

@@ -154,6 +154,8 @@ export class Findings {
   *#finish(sighted: Sighted | null, notes: readonly string[], mayWait: boolean): Work<readonly string[]> {
     // A line to review is not worth a start.
     if (sighted === null || sighted.objection.excuse !== undefined) return yield* this.#add(sighted, notes);
+    const known = yield* this.#join(sighted.objection);
+    if (known !== null) return known;
     const { keepGoing, only } = this.#options;
     if (!mayWait || !keepGoing || only !== undefined || notes.length > 0)
       return yield* this.#add(yield* this.#sightings.afterStart(sighted), notes);

@@ -32,6 +32,8 @@ export function* surveyRecorded(survey: Survey, operation: RecordedOperation): W
   const { name, winners } = operation;
   const found = yield* (winners === undefined ? replay : replayLoser)(survey, operation);
   const profile = found && (yield* addProfile(survey, found));
+  // If this run is made now, its twin need not wait for the next second.
+  if (profile?.watch === 'none') yield* survey.runUnlessKnown(survey.soloAfter([], name));
   const needsRestarts = runner.isRealTime === true && knowledge.outcomes.statefulOperations.has(name);
   if (!starts.recorded?.isForwardOnly && (needsRestarts || runner.usesUpStart?.(name))) starts.postpone(name);
   return profile;

@@ -113,14 +113,16 @@ export class RealStage implements Stage {
   /** A call may wait for its own job, or for a connection or lock that a held poller has. */
   async #untilOrStarved(condition: () => boolean, limitMs?: number): Promise<boolean> {
     const [{ waiting }, tap] = [this.#session, this.#tap];
-    const isWatched = (): boolean => limitMs === undefined && tap.heldPollCount > 0;
-    await waiting.until(() => condition() || isWatched(), limitMs);
-    const endMs = this.nowMs + this.timing.longestHoldMs;
+    const { slackMs, longestHoldMs } = this.timing;
+    if (!(await waiting.until(() => condition() || (tap.heldPollCount > 0 && (limitMs ?? slackMs) >= slackMs), limitMs))) return false;
+    const endMs = this.nowMs + longestHoldMs;
     // Only short waits see the pauses of a request that keeps asking for the result of its job.
-    for (let idleMs = 0; isWatched() && idleMs < 2 * this.timing.slackMs; idleMs += 2)
-      await waiting.until(() => condition() || this.nowMs > endMs, 2);
-    const waitsForHeldCall = tap.awaitingLinks.length > 0 || (limitMs ?? 0) < this.timing.slackMs;
-    if (condition() || (limitMs !== undefined && (tap.heldPollCount === 0 || waitsForHeldCall))) return condition();
+    for (let idleMs = 0; idleMs < 2 * slackMs; idleMs += 2) {
+      if (await waiting.until(() => condition() || this.nowMs > endMs, 2)) break;
+      const waitsForLock = limitMs !== undefined && tap.awaitingLinks.length > 0;
+      if (waitsForLock) return waiting.until(condition, limitMs);
+    }
+    if (condition()) return true;
     this.#hasNeededPollers = true;
     tap.holdPolls(false);
     return waiting.until(condition, limitMs);
