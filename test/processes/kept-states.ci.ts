@@ -73,6 +73,11 @@ describe.skipIf(whyNoFence() !== null)('in the fence', { timeout: 120_000 }, () 
     await run(stateBefore('add'));
     expect(await run(WITHOUT_BUY, ['pay', 'buy'])).toEqual({ answer: 409, requests: 3, starts: 0 });
     await run(stateBefore('ship'));
+    // A replay is refused too, so the build stays.
+    const builds = runner.states?.pruneBuilds();
+    expect(await run(stateBefore('ship'), ['buy'])).toEqual({ answer: 409, requests: 6, starts: 0 });
+    expect(runner.states?.pruneBuilds()).toEqual(builds);
+    await run(stateBefore('ship'));
     expect(await run(WITHOUT_BUY, ['buy', 'pay'])).toMatchObject({ answer: '/add/buy/pay /add/buy/pay', starts: 0 });
 
     await run(stateBefore('buy'));

@@ -19,8 +19,8 @@ export class FileStates {
   /** How many restarts have made new files. The running processes may need these, and earlier snapshots lack them. */
   startsWithNewFiles = 0;
   readonly #deployment: Deployment;
-  /** The running processes have made files as they started, which the state after `prepare` lacks. */
-  #hasNewStartFiles = false;
+  /** `startsWithNewFiles` when the state after `prepare` was saved. */
+  #startsBeforeFirst = 0;
   /** The latest changes, if no process held them. A restore follows each review, and need not read all memory maps again. */
   #unheldChanges: string | null = null;
 
@@ -34,7 +34,7 @@ export class FileStates {
 
   /** The snapshot also becomes the checkpoint. `kept` lists the numbered snapshots that are still needed. */
   async save(name: SnapshotName, kept?: readonly number[]): Promise<void> {
-    if (name === 'original' || name === 'first') this.#hasNewStartFiles = false;
+    if (name === 'original' || name === 'first') this.#startsBeforeFirst = this.startsWithNewFiles;
     const { files, instances } = this.#deployment;
     const mapped = instances.flatMap(({ machine, isUp }) => (isUp ? (machine.view?.mappedFiles() ?? []) : [])).map(toBytePath);
     await files.ask({ do: 'save', names: [name, 'checkpoint'], mapped, ...(kept && { kept }) });
@@ -42,9 +42,7 @@ export class FileStates {
 
   /** Adds what the services have written as they started, such as their pid files, to the checkpoint. */
   async saveAfterRestart(name: SnapshotName = 'checkpoint'): Promise<void> {
-    const hasNewFiles = this.findNewEntry(await this.changesSince('checkpoint')) !== undefined;
-    this.#hasNewStartFiles ||= hasNewFiles;
-    this.startsWithNewFiles += Number(hasNewFiles);
+    if (this.findNewEntry(await this.changesSince('checkpoint')) !== undefined) this.startsWithNewFiles++;
     await this.save(name);
   }
 
@@ -71,7 +69,7 @@ export class FileStates {
   }
 
   async needsRestartToRewind(): Promise<boolean> {
-    return this.#hasNewStartFiles || this.findRestartCause(await this.changesSince('first')) !== undefined;
+    return this.startsWithNewFiles > this.#startsBeforeFirst || this.findRestartCause(await this.changesSince('first')) !== undefined;
   }
 
   /** Resolves with false if running processes have prevented it. Rejects with LC_ENVIRONMENT. */

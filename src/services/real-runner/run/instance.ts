@@ -14,7 +14,7 @@ import { describeEnding, describeOutput, errorIn, Output } from './output.ts';
 
 const POLL_MS = 15;
 /** The sockets are listed this often even if their counts stay the same, since one may have replaced another. */
-const POLLS_PER_LISTING = 64;
+const POLLS_PER_LISTING = 32;
 const LONGEST_START_MS = 600_000;
 /** A start is given up after so much time in which nothing computes. Without the fence that cannot be seen, so all time counts. */
 const LONGEST_IDLE_MS = { fenced: 30_000, open: 120_000 };
@@ -140,13 +140,14 @@ export class Instance implements TappedInstance, HttpTarget {
     const mode = view === null ? 'open' : 'fenced';
     const endMs = performance.now() + LONGEST_START_MS;
     for (let idleMs = 0, settledMs = 0, polls = 0, listed = ''; idleMs < LONGEST_IDLE_MS[mode] && performance.now() < endMs; polls++) {
-      await sleep(POLL_MS);
+      const pollMs = mustListen && polls > POLLS_PER_LISTING ? 3 * POLL_MS : POLL_MS;
+      await sleep(pollMs);
       signal.throwIfAborted();
       if (life.ending === 0) return 'its command has ended, but has to keep running in the foreground';
       if (life.ending !== undefined) return `its command has ended with ${describeEnding(life.ending)}`;
       const isBusy = (view?.busyThreads().length ?? 0) > 0;
-      idleMs += isBusy ? 0 : POLL_MS;
-      settledMs = isBusy ? Math.max(0, settledMs - 4 * POLL_MS) : settledMs + POLL_MS;
+      idleMs += isBusy ? 0 : pollMs;
+      settledMs = isBusy ? Math.max(0, settledMs - 4 * pollMs) : settledMs + pollMs;
       const isSettled = settledMs >= SETTLED_MS[mode];
       const sockets = `${view?.readSocketCounts()} ${isSettled}`;
       const mayListen = definition.port !== null && (view === null || sockets !== listed || polls % POLLS_PER_LISTING === 0);

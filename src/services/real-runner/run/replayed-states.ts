@@ -46,8 +46,8 @@ export class ReplayedStates {
   #needsRestarts = false;
   /** By the keys of their states. The least recently used come first. */
   readonly #kept = new Map<string, Build>();
-  /** `startCount` is that of the deployment when the build was entered. */
-  #current: { readonly build: Build; readonly startCount: number } | undefined;
+  /** `startCount` is that of the deployment when the build was entered, and `replaced` was kept for its state until then. */
+  #current: { readonly build: Build; readonly startCount: number; readonly replaced: Build | undefined } | undefined;
   #buildCount = 0;
   #staleCount = 0;
 
@@ -92,6 +92,13 @@ export class ReplayedStates {
     return !saved.isOutdated() && ![...progress.statuses.keys()].some(mayLackJob);
   }
 
+  /** A replay has shown that the replaced build was sound. It is kept again, so that its serial runs hold. False: there is none. */
+  keepReplacedBuild(start: StartingState | undefined): boolean {
+    const replaced = this.#current?.replaced;
+    if (replaced !== undefined) this.#kept.set(keyOfStart(start), replaced);
+    return replaced !== undefined;
+  }
+
   /** Drops the states that are outdated or beyond the limits. Returns the `keptBuilds` of a reply. */
   pruneBuilds(): ReadonlyMap<string, number> {
     let bytes = 0;
@@ -115,11 +122,10 @@ export class ReplayedStates {
 
   #use(start: StartingState | undefined, build: Build): Failures {
     const { startCount, tap } = this.#session.deployment;
-    this.#current = { build, startCount };
+    this.#current = { build, startCount, replaced: this.#kept.get(keyOfStart(start)) };
     this.#kept.delete(keyOfStart(start));
     // The trial of a remedy has to see the replayed requests.
-    const mayKeep = start !== undefined && tap.patcher === null && this.#staleCount <= MOST_STALE_STATES;
-    if (mayKeep) this.#kept.set(keyOfStart(start), build);
+    if (start !== undefined && tap.patcher === null && this.#staleCount <= MOST_STALE_STATES) this.#kept.set(keyOfStart(start), build);
     return build.failures;
   }
 

@@ -214,7 +214,7 @@ export class RealRunner implements Runner {
     const effort = start.judge(experiment, outcome);
     if (effort === null) return this.#checkRefusals(start, experiment, outcome);
     this.#keepsLoginsInMemory ||= wasRestarted && refusalsIn(experiment, outcome).length > 0;
-    const needed = wasRestarted || this.#needsRestart ? 'restart' : effort;
+    const needed = (wasRestarted && this.states?.isLoaded !== true) || this.#needsRestart ? 'restart' : effort;
     await start.build(needed);
     this.#noteBuilt(needed);
     return false;

@@ -264,9 +264,8 @@ export class Session {
     if (restarts && this.program.prepare !== undefined) return this.renew();
     if (restarts) await Promise.all(instances.map((instance) => instance.stop()));
     await this.pause();
-    const isRewound =
-      (await abortable((this.contents as Contents).rewind(), this.signal)) && this.#rewindTest() && (await this.restore('first'));
-    if (!isRewound) return this.renew();
+    const isRewound = await abortable((this.contents as Contents).rewind(), this.signal);
+    if (!isRewound || !this.#rewindTest() || !(await this.restore('first'))) return this.renew();
     if (instances.every(({ isUp }) => isUp)) return;
     await ((await this.startOnRestoredFiles()) ? fileStates.saveAfterRestart('first') : this.renew());
   }

@@ -109,7 +109,7 @@ export class CurrentStart {
     if (works || !shouldWork || (isFirst && effort === 'restart')) {
       if (usual === undefined || usual === null || !works) this.#usual.set(key, answer.ok ? (showsChanges ? changes : []) : null);
       this.#suspects = [];
-      return null;
+      return doubted === result && effort === 'rebuild' && this.#states.keepReplacedBuild(this.#start) ? 'continue' : null;
     }
     this.#doubtedResult = result;
     if (served.length === 2 && !isLoaded) this.#suspects = served[0] ?? [];
