@@ -18,16 +18,7 @@ export {
   nameOfFact,
 } from './data-use.ts';
 export { type Cycle, cyclesOf, type Edge, edgesOf } from './graph.ts';
-export {
-  accessOfChange,
-  columnKey,
-  isWriting,
-  MOST_ALTERNATIVES,
-  type Overlap,
-  overlapInTable,
-  overlapOf,
-  sharedColumns,
-} from './same-rows.ts';
+export { accessOfChange, columnKey, isWriting, type Overlap, overlapInTable, overlapOf, sharedColumns } from './same-rows.ts';
 export { canonicalValue } from './same-values.ts';
 export { type Trace, traceOf } from './trace.ts';
 export { type Use, usesOf } from './uses.ts';

@@ -13,7 +13,7 @@ export interface Overlap {
 type Image = ReadonlyMap<string, readonly string[]>;
 
 /** A longer list in a condition counts as any value, because two lists are compared pair by pair. */
-export const MOST_ALTERNATIVES = 50;
+const MOST_ALTERNATIVES = 50;
 const POSSIBLE: Overlap = { isCertain: false, rows: '' };
 
 /** MySQL ignores the case of a column. A path of MongoDB belongs to its first field. */

@@ -65,11 +65,10 @@ export function wholeOrders(trial: Trial): readonly Experiment[] {
         { postponesBackground: true },
       ),
     ];
-  const orders = permutations(trial.outcome.answers.map(({ id }) => id));
-  return runsOf(
-    trial,
-    orders.map((ids) => ids.flatMap((id) => requestsOf(trial.outcome, id))),
-  );
+  // A refused call has probably come after a successful call, even if it has ended first.
+  const answers = trial.outcome.answers.toSorted((a, b) => (experiment.calls.length > 2 ? Number(b.ok) - Number(a.ok) : 0));
+  const orders = permutations(answers).map((order) => order.flatMap(({ id }) => requestsOf(trial.outcome, id)));
+  return runsOf(trial, orders);
 }
 
 /** The requests of operations with several requests take turns as they did in the experiment, but none overlap. */

@@ -1,11 +1,11 @@
 /** The experiments for one pair of operations: in several states, each is held at its steps while the other runs. */
 
-import { intersects, MEMORY } from '../../dependencies/index.ts';
+import { MEMORY } from '../../dependencies/index.ts';
 import { type Experiment, type OperationCall, type Outcome, SQLITE, type Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { meetOnlyOnce } from '../reduction/commuting-pairs.ts';
 import { HoldPoints } from '../reduction/hold-points.ts';
-import type { Profile, Survey } from '../survey/survey.ts';
+import type { Profile } from '../survey/survey.ts';
 import { type CaseContext, isEarlyOccurrence, overlapAt, probesFor, solosOf } from './context.ts';
 import { inRecordedStates } from './recorded-cases.ts';
 import { rowOrderCases } from './row-order-cases.ts';
@@ -107,15 +107,6 @@ export function* sharedVariableCases(context: CaseContext, first: Profile, secon
 export const recordedPairCases = (context: CaseContext, first: Profile, second: Profile): Work<void> =>
   inRecordedStates(context, first, second, (inState) => pairCases(inState, first, second));
 
-/** Even two single statements can deadlock if both write several rows. The essential situations show whether they do. */
-function racingSituationsOf(survey: Survey, first: Profile, second: Profile): readonly Situation[] {
-  const all = situationsOf(survey, first, second);
-  if (!meetOnlyOnce(first, second)) return all;
-  if (first !== second && !intersects(first.data.writes, second.data.writes)) return [];
-  const writesRows = [...first.paths, ...second.paths].flat().some(({ kind, rowCount = 2 }) => kind !== 'read' && rowCount > 1);
-  return all.filter(({ isEssential }) => isEssential || writesRows);
-}
-
 export function* pairCases(context: CaseContext, first: Profile, second: Profile): Work<void> {
   const { survey, instances } = context;
   const pair = [first, second] as const;
@@ -123,7 +114,7 @@ export function* pairCases(context: CaseContext, first: Profile, second: Profile
   const hasMemory = pair.some((each) => usesMemory(context, each));
   const mayShareMemory = hasMemory || context.searchesBlindly;
   const shapes = new Set<string>();
-  for (const situation of mayShareMemory ? situationsOf(survey, first, second) : racingSituationsOf(survey, first, second)) {
+  for (const situation of !mayShareMemory && first !== second && meetOnlyOnce(survey, ...pair) ? [] : situationsOf(survey, ...pair)) {
     if (context.isOver()) return;
     const apart = groupIn(survey, situation, pair, Math.min(1, instances - 1), probes);
     const solos = yield* solosOf(context, apart);

@@ -1,8 +1,10 @@
 /** The experiments in which one operation is held while two others run, as when a value is changed and changed back. */
 
-import { conflicts, intersects, isDeletion, isInsert, isWriting } from '../../dependencies/index.ts';
+import { conflicts, intersects, isDeletion, isInsert, isWriting, type Use } from '../../dependencies/index.ts';
 import type { Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
+import { footprintOfProfile } from '../reduction/commuting-pairs.ts';
+import { sharesColumn } from '../reduction/dependence.ts';
 import { HoldPoints } from '../reduction/hold-points.ts';
 import type { Profile, Survey } from '../survey/survey.ts';
 import { type CaseContext, mergeActions, needsOf, overlapAt, probesFor, solosOf } from './context.ts';
@@ -13,9 +15,10 @@ export type Triple = readonly [held: Profile, second: Profile, third: Profile];
 const MOST_BLIND_OPERATIONS = 4;
 const MOST_TRIPLES_PER_OPERATION = 6;
 
-/** Whether the operation reads that data before it takes any lock, and then writes. The findAndModify of MongoDB is mostly no lock. */
-function readsBeforeWriting({ trace: { steps, uses } }: Profile, data: readonly string[]): boolean {
-  const read = uses.find((use) => !isWriting(use.access) && intersects([use.data], data));
+/** Whether the operation reads what `rivals` change in `data` before any lock, and then writes. The findAndModify of MongoDB is mostly no lock. */
+function readsBeforeWriting({ trace: { steps, uses } }: Profile, data: readonly string[], ...rivals: readonly Profile[]): boolean {
+  const isChanged = (use: Use): boolean => rivals.every((rival) => sharesColumn(use.step, footprintOfProfile(rival), use.data));
+  const read = uses.find((use) => !isWriting(use.access) && intersects([use.data], data) && isChanged(use));
   if (read === undefined || steps.slice(0, read.index + 1).some(({ kind, peer }) => kind === 'lock' && peer !== 'mongodb')) return false;
   return uses.some(({ index, hasEffect }) => hasEffect && index > read.index);
 }
@@ -29,13 +32,9 @@ function likelyTriples(held: Profile, rivals: readonly Profile[]): readonly Trip
     const createsAgain = second.needs.includes(third.operation) && second.paths.flat().some(isDeletion);
     const [ofSecond, ofThird] = [changedBy(second), createsAgain ? third.data.writes : changedBy(third)];
     const shared = ofSecond.filter((table) => intersects([table], ofThird));
-    return second !== third && !isDisabled && readsBeforeWriting(held, shared);
+    return second !== third && !isDisabled && readsBeforeWriting(held, shared, second, third);
   };
-  const triples: Triple[] = [];
-  for (const second of rivals)
-    for (const third of rivals)
-      if (triples.length < MOST_TRIPLES_PER_OPERATION && isLikely([held, second, third])) triples.push([held, second, third]);
-  return triples;
+  return rivals.flatMap((second) => rivals.map((third): Triple => [held, second, third]).filter(isLikely));
 }
 
 /** If the user has `named` operations, these are all their triples. */
@@ -46,14 +45,9 @@ export function triplesOf(survey: Survey, named: readonly string[]): readonly Tr
     const rivals = writers.filter(({ data }) => conflicts(data, held.data));
     if (survey.isExhaustive || named.length > 0 || (survey.searchesBlindly && profiles.length <= MOST_BLIND_OPERATIONS))
       return rivals.flatMap((second) => rivals.map((third): Triple => [held, second, third]));
-    const contending = rivals.filter(({ data }) => readsBeforeWriting(held, data.writes));
-    return likelyTriples(
-      held,
-      survey
-        .nearestFirst(held.operation, contending)
-        .toSorted((a, b) => Number(a === held) - Number(b === held))
-        .slice(0, MOST_TRIPLES_PER_OPERATION),
-    );
+    const contending = rivals.filter((rival) => readsBeforeWriting(held, rival.data.writes, rival));
+    const nearest = survey.nearestFirst(held.operation, contending).toSorted((a, b) => Number(a === held) - Number(b === held));
+    return likelyTriples(held, nearest.slice(0, MOST_TRIPLES_PER_OPERATION)).slice(0, MOST_TRIPLES_PER_OPERATION);
   });
 }
 
@@ -63,7 +57,7 @@ export function* tripleCases(context: CaseContext, triple: Triple): Work<void> {
   const group = survey.experimentOf(mergeActions(survey, ...triple.map((each) => needsOf(each))), calls, probesFor(context, triple));
   const [held, second, third] = (yield* solosOf(context, group)) as readonly [Trial, Trial, Trial];
   const points = new HoldPoints(survey, held, second, instances === 1 && context.searchesBlindly);
-  points.widen([...survey.stepsOf(third.outcome), ...triple[2].paths.flat()], triple[2].changedColumns);
+  points.widen([...survey.pathOf(triple[2].operation, third.outcome), ...triple[2].paths.flat()], triple[2].changedColumns);
   for (const step of points) {
     const outcome = yield* context.attempt(overlapAt(context, group, step, calls, [second, third]));
     if (outcome !== null) points.learn(step, outcome);

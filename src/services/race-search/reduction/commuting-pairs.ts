@@ -1,8 +1,8 @@
 /** Which pairs of operations need no experiment, by all the runs that each has had alone. */
 
-import { conflicts, type DataUse, intersects, isDeletion, joinUses } from '../../dependencies/index.ts';
-import { type ServiceStep, SQLITE } from '../../experiments/index.ts';
-import type { Profile } from '../survey/survey.ts';
+import { conflicts, type DataUse, intersects, joinUses } from '../../dependencies/index.ts';
+import { SQLITE } from '../../experiments/index.ts';
+import type { Profile, Survey } from '../survey/survey.ts';
 import { type Footprint, racingSteps, readsOf } from './dependence.ts';
 
 /** Whether the operation does nothing to the table but add one row, which has never collided with another. */
@@ -12,50 +12,46 @@ function onlyAppendsTo({ paths }: Profile, table: string): boolean {
   return appends && Math.max(...uses.map(({ length }) => length)) === 1;
 }
 
-const commonLogOf = (a: Profile, b: Profile): string | undefined =>
-  a.data.writes.findLast((table) => onlyAppendsTo(a, table) && onlyAppendsTo(b, table));
-
 /** Whether one writes what the other uses. A single table to which two different operations only append, such as an audit log, does not count. */
 export function shareData(a: Profile, b: Profile): boolean {
   if (!conflicts(a.data, b.data)) return false;
-  const log = a === b ? undefined : commonLogOf(a, b);
-  const withoutLog = ({ reads, writes }: DataUse): DataUse => ({
-    reads: reads.filter((name) => name !== log),
-    writes: writes.filter((name) => name !== log),
-  });
+  const log = a.data.writes.find((table) => a !== b && onlyAppendsTo(a, table) && onlyAppendsTo(b, table));
+  const withoutLog = ({ reads, writes }: DataUse): DataUse => ({ reads, writes: writes.filter((name) => name !== log) });
   return conflicts(withoutLog(a.data), withoutLog(b.data));
 }
 
 /** False if the operation may take steps that its `paths` lack, or uses data that they do not name. */
 function showsAllSteps({ paths, data, nearLimit, predecessors, isCached }: Profile): boolean {
   const named = joinUses(paths.flat());
-  const isNamed = [...data.reads, ...data.writes].every((name) => intersects([name], [...named.reads, ...named.writes]));
-  const writesOnlyNamed = data.writes.every((name) => intersects([name], named.writes));
+  const isNamed = (['reads', 'writes'] as const).every((use) => data[use].every((name) => intersects([name], named[use])));
   const canBeHeld = paths.flat().every(({ peer }) => peer !== SQLITE);
-  return nearLimit === null && predecessors !== undefined && !isCached && isNamed && writesOnlyNamed && canBeHeld;
+  return nearLimit === null && predecessors !== undefined && !isCached && isNamed && canBeHeld;
 }
 
-/** The steps of either operation, with their inserts into a common log as reads. A transaction or a foreign key could give them an order. */
-export function withoutAppends(a: Profile, b: Profile, steps: readonly ServiceStep[]): readonly ServiceStep[] {
-  const all = [...a.paths, ...b.paths].flat();
-  const log = [a, b].every(showsAllSteps) && !all.some(isDeletion) ? commonLogOf(a, b) : undefined;
-  const isAppend = ({ isPlainInsert, writes, collision }: ServiceStep): boolean =>
-    isPlainInsert === true && writes[0] === log && !collision;
-  if (log === undefined || all.some((step) => isAppend(step) && step.isInTransaction)) return steps;
-  return steps.map((step) => (isAppend(step) ? { ...step, kind: 'read', writes: [] } : step));
+/** A table to which both only append, or which no operation reads. Within a transaction, a trigger may make an append race with its like. */
+export function logOf({ profiles }: Survey, held: Profile, other: Profile): string | undefined {
+  const isUnread = (table: string): boolean =>
+    [...profiles.values()].every(({ paths }) => paths.flat().every((step) => step.isPlainInsert || !intersects(readsOf(step), [table])));
+  const isLog = (table: string): boolean =>
+    onlyAppendsTo(held, table) &&
+    (intersects(other.data.writes, [table]) ? onlyAppendsTo(other, table) : isUnread(table)) &&
+    !(held === other && held.paths.flat().some(({ isInTransaction, writes }) => isInTransaction && writes.includes(table)));
+  return [held, other].every(showsAllSteps) ? held.data.writes.findLast(isLog) : undefined;
 }
 
 /** Of all the runs that the operation has had alone. */
-export function footprintOfProfile({ paths, data, changedColumns }: Profile, steps: readonly ServiceStep[] = paths.flat()): Footprint {
+export function footprintOfProfile({ paths, data, changedColumns }: Profile): Footprint {
   const { writes } = joinUses(paths.flat());
-  return { steps, hidden: data.writes.filter((name) => !intersects([name], writes)), rows: null, changedColumns };
+  return { steps: paths.flat(), hidden: data.writes.filter((name) => !intersects([name], writes)), rows: null, changedColumns };
 }
 
 /** Whether each of two operations meets the other in at most one step, as a login check meets a change of the user. Every order is then serial. */
-export function meetOnlyOnce(a: Profile, b: Profile): boolean {
-  const footprintOf = (profile: Profile, steps: readonly ServiceStep[]): Footprint =>
-    footprintOfProfile(profile, withoutAppends(a, b, steps));
-  const canRace = (held: Profile, other: Profile): boolean =>
-    held.paths.some((steps) => racingSteps(footprintOf(held, steps), footprintOf(other, other.paths.flat())).length > 0);
-  return [a, b].every(showsAllSteps) && !canRace(a, b) && !canRace(b, a);
+export function meetOnlyOnce(survey: Survey, a: Profile, b: Profile): boolean {
+  const changed = a.data.writes.filter((table) => !onlyAppendsTo(a, table));
+  if (![a, b].every(showsAllSteps) || intersects(changed, b.data.writes)) return false;
+  const canRace = (held: Profile, other: Profile): boolean => {
+    const own = { ...footprintOfProfile(held), log: logOf(survey, held, other) };
+    return held.paths.some((steps) => racingSteps({ ...own, steps }, footprintOfProfile(other)).length > 0);
+  };
+  return !canRace(a, b) && !canRace(b, a);
 }

@@ -23,8 +23,7 @@ import type { Access } from '../../wire/index.ts';
 import { leavesOf } from '../effects/values.ts';
 
 const SHORTEST_GENERATED = 6;
-/** Each update changes these columns of PostgreSQL. */
-const SYSTEM_COLUMNS = ['xmin', 'xmax', 'ctid'];
+const POSTGRES_ROW_VERSIONS = ['xmin', 'xmax', 'ctid'];
 const NAMED_LOCK = /: select (pg_\w*advisory\w+|(get|release|is_free)_lock)\((hashtext\w*\(|[^(])*$/i;
 const OWN_SESSION = /: select ((found_rows|last_insert_id|row_count|set_config|current_setting)\([^(]*)+$/i;
 
@@ -37,17 +36,17 @@ export interface Footprint {
   readonly rows: { readonly changes: readonly Change[]; readonly generated: ReadonlySet<string> } | null;
   /** Absent: any columns. */
   readonly changedColumns?: readonly string[] | undefined;
+  /** A table to which it only appends, in an order that the other call cannot notice. */
+  readonly log?: string | undefined;
   readonly changesFiles?: boolean;
 }
 
-const nameOfColumn = (table: string, column: string): string => `${canonicalName(table)} ${columnKey(column)}`;
-
-/** Includes generated columns and those that triggers set. */
+/** Each is `PEER TABLE COLUMN`. They include generated columns and those that triggers set. */
 export function changedColumnsIn(changes: readonly Change[]): readonly string[] {
   const namesOf = ({ before, after, ...place }: Change): readonly string[] =>
     Object.keys({ ...before, ...after })
       .filter((column) => JSON.stringify(before?.[column]) !== JSON.stringify(after?.[column]))
-      .map((column) => nameOfColumn(nameOfChange(place), column));
+      .map((column) => `${canonicalName(nameOfChange(place))} ${columnKey(column)}`);
   return [...new Set(changes.flatMap(namesOf))];
 }
 
@@ -74,12 +73,9 @@ const isBareCommit = ({ kind, reads }: ServiceStep): boolean => kind === 'commit
  * function or call, which may do anything.
  */
 export function effectsOf(step: ServiceStep): readonly string[] {
-  const { kind, writes, usesNoTable } = step;
-  const affectsAll = usesNoTable || kind === 'lock' || kind === 'job' || (kind === 'write' && writes.length === 0);
-  return [...writes, ...readsOf(step).filter((name) => affectsAll || isUnknownData(name))];
+  const affectsAll = step.usesNoTable || ['lock', 'job'].includes(step.kind) || (step.kind === 'write' && step.writes.length === 0);
+  return [...step.writes, ...readsOf(step).filter((name) => affectsAll || isUnknownData(name))];
 }
-
-export const allEffectsOf = ({ steps, hidden }: Footprint): readonly string[] => [...new Set([...steps.flatMap(effectsOf), ...hidden])];
 
 const writersOf = ({ steps }: Footprint, table: string): readonly ServiceStep[] =>
   steps.filter((step) => !isBareCommit(step) && intersects([table], effectsOf(step)));
@@ -94,7 +90,7 @@ function allAccesses(step: ServiceStep, table: string, test: (access: Access) =>
 export function sharesColumn(step: ServiceStep, writer: Footprint, table: string): boolean {
   if (!intersects([table], [...readsOf(step), ...step.writes])) return false;
   const isUnchanged = (column: string): boolean =>
-    writer.changedColumns?.includes(nameOfColumn(table, column)) === false && !SYSTEM_COLUMNS.includes(column);
+    writer.changedColumns?.includes(`${canonicalName(table)} ${columnKey(column)}`) === false && !POSTGRES_ROW_VERSIONS.includes(column);
   const isApart = (read: Access): boolean => {
     const isUnseen = (other: Access): boolean => other.action === 'read' || sharedColumns(other, read)?.length === 0;
     const isPlain = read.action === 'read' && read.readColumns?.every(isUnchanged) === true;
@@ -142,20 +138,19 @@ function snapshotsAndLocksBefore(dependent: readonly ServiceStep[], steps: reado
 
 /** In the order of `own.steps`. */
 export function dependentSteps(own: Footprint, other: Footprint): readonly ServiceStep[] {
-  const written = allEffectsOf(other);
+  const written = [...new Set([...other.steps.flatMap(effectsOf), ...other.hidden])].filter((table) => table !== own.log);
   const writesOf = (step: ServiceStep): readonly string[] => [...effectsOf(step), ...(step.reads.length > 0 ? own.hidden : [])];
-  const isRead = (table: string): boolean => other.steps.some((each) => !isBareCommit(each) && sharesColumn(each, own, table));
+  const isRead = (table: string): boolean =>
+    table !== own.log && other.steps.some((each) => !isBareCommit(each) && sharesColumn(each, own, table));
   const sharesTable = (step: ServiceStep): boolean =>
     intersects(writesOf(step), written) ||
     written.some((table) => sharesColumn(step, other, table)) ||
     // A plain read sees a transaction's writes only at its commit.
     (!step.isInTransaction && [...writesOf(step), ...(step.kind === 'commit' ? own.hidden : [])].some(isRead));
   const meetsAtRow = (step: ServiceStep): boolean =>
-    own.rows === null ||
-    other.rows === null ||
     written.some((table) => sharesRow(step, own, other, table)) ||
     writesOf(step).some((table) => other.steps.some((each) => sharesRow(each, other, own, table)));
-  const first = own.steps.findIndex((step) => sharesTable(step) && meetsAtRow(step));
+  const first = own.steps.findIndex((step) => sharesTable(step) && (own.rows === null || other.rows === null || meetsAtRow(step)));
   if (first < 0) return [];
   // Once the calls have met, they may go on with other rows than they do alone.
   const dependent = own.steps.filter((step, i) => (i >= first && sharesTable(step)) || mayMeetAtForeignKey(step, other));
@@ -171,6 +166,7 @@ export function racingSteps(own: Footprint, other: Footprint): readonly ServiceS
   const dependent = dependentSteps(own, other);
   const last = dependent.at(-1);
   if (last === undefined) return [];
-  const isSeenEarly = effectsOf(last).length > 0 && own.steps.slice(own.steps.indexOf(last) + 1).some(({ writes }) => writes.length > 0);
+  const laterWrites = own.steps.slice(own.steps.indexOf(last) + 1).flatMap(({ writes }) => writes);
+  const isSeenEarly = effectsOf(last).length > 0 && laterWrites.some((table) => table !== own.log);
   return isSeenEarly || own.changesFiles === true ? dependent : dependent.slice(0, -1);
 }

@@ -5,8 +5,8 @@ import { type Outcome, type ServiceStep, SQLITE } from '../../experiments/index.
 import { isEarlyOccurrence } from '../cases/context.ts';
 import type { Trial } from '../effects/effects.ts';
 import { type Profile, type Survey, succeeded } from '../survey/survey.ts';
-import { withoutAppends } from './commuting-pairs.ts';
-import { dependentSteps, effectsOf, type Footprint, footprintOf, racingSteps } from './dependence.ts';
+import { logOf } from './commuting-pairs.ts';
+import { dependentSteps, effectsOf, type Footprint, footprintOf, racingSteps, readsOf } from './dependence.ts';
 import { readsRenewedTime } from './renewals.ts';
 
 /** An ORM may send a hundred statements for one request. */
@@ -47,18 +47,20 @@ function firstOfSharedLocks(steps: readonly ServiceStep[], other: Outcome): read
 
 /**
  * The later steps of `held` at which a hold would give the same as in `overlap`. There a lock of the open transaction has stopped the
- * other call before it did anything. The lock lasts until the transaction ends, unless a rollback, a function or another server releases it.
+ * other call before it changed their data. The lock lasts to the commit, unless a rollback, a function or another server releases it.
  */
 function equivalentHolds(held: readonly ServiceStep[], step: ServiceStep, { hit, wasBlocked, steps }: Outcome): readonly ServiceStep[] {
   if (hit === null || !wasBlocked || !step.isInTransaction) return [];
   const after = steps.slice(steps.findIndex((each) => each.signature === step.signature && each.occurrence === hit.step.occurrence) + 1);
   const resumed = after.findIndex(({ node, isBackground }) => node === hit.step.node && isBackground === step.isBackground);
-  if (resumed < 0 || after.slice(0, resumed).some((each) => effectsOf(each).length > 0)) return [];
+  const effects = after.slice(0, resumed).filter((each) => effectsOf(each).length > 0);
+  if (resumed < 0 || effects.some((each) => each.isInTransaction || each.accesses[0]?.action !== 'update')) return [];
   const later = held.slice(held.indexOf(step) + 1);
   const end = later.findIndex(
     ({ peer, isInTransaction, reads, signature }) =>
       peer !== step.peer || /: rollback/i.test(signature) || !isInTransaction || reads.includes(`${peer} *`),
   );
+  if (intersects(joinUses(later).reads, effects.flatMap(effectsOf))) return [];
   return later.slice(0, Math.max(0, end));
 }
 
@@ -69,7 +71,7 @@ export class HoldPoints {
   /** There were more points than are tried. */
   isCutOff = false;
   readonly #survey: Survey;
-  readonly #own: Footprint;
+  #own: Footprint;
   readonly #otherAlone: Outcome;
   readonly #triesAll: boolean;
   /** The two calls run on different instances, so that each step shows whose it is. */
@@ -84,17 +86,15 @@ export class HoldPoints {
     const [a, b] = [held, other].map((trial) => survey.profileOf(operationIn(trial))) as [Profile, Profile];
     const footprintIn = (trial: Trial): Footprint => {
       const [all, path] = [survey.stepsOf(trial.outcome), survey.pathOf(operationIn(trial), trial.outcome)];
-      const steps = a === b && readsRenewedTime(all, path) ? all : path;
-      return { ...footprintOf(all, trial.outcome), steps: withoutAppends(a, b, steps) };
+      return { ...footprintOf(all, trial.outcome), steps: a === b && readsRenewedTime(all, path) ? all : path };
     };
-    this.#own = footprintIn(held);
+    this.#own = { ...footprintIn(held), log: logOf(survey, a, b) };
     this.#otherAlone = other.outcome;
     this.#triesAll = mayShareMemory || survey.isExhaustive;
     this.#other = footprintIn(other);
     this.#areApart = !this.#own.steps.some(({ node }) => this.#other.steps.some((step) => step.node === node));
     // A call that is refused when it runs alone may take its usual steps once the held call has changed what it reads.
-    if (!succeeded(other) && dependentSteps(this.#own, this.#other).length > 0)
-      this.widen(withoutAppends(a, b, b.paths.flat()), b.changedColumns);
+    if (!succeeded(other) && dependentSteps(this.#own, this.#other).length > 0) this.widen(b.paths.flat(), b.changedColumns);
     this.#points = this.#choose();
   }
 
@@ -115,11 +115,14 @@ export class HoldPoints {
       this.#other.steps.some((each) => each.signature === signature) ||
       this.#own.steps.some((each) => each.signature === signature && each.occurrence === occurrence);
     const unexpected = this.#survey.stepsOf(overlap).filter((each) => each.reads.length + each.writes.length > 0 && !isKnown(each));
-    if (unexpected.length > 0) this.widen(unexpected);
+    const collided = this.#own.log === undefined ? [] : overlap.steps.filter(({ collision }) => collision === 'a duplicate key');
+    if (unexpected.length + collided.length > 0) this.widen([...unexpected, ...collided]);
   }
 
   /** Adds steps that the other call may take during a hold, and the columns that they change. Chooses the hold points again. */
   widen(steps: readonly ServiceStep[], columns?: readonly string[]): void {
+    if (steps.some((step) => !step.isPlainInsert && intersects(readsOf(step), [this.#own.log ?? ''])))
+      this.#own = { ...this.#own, log: undefined };
     const changedColumns = columns && this.#other.changedColumns?.concat(columns);
     this.#other = { ...this.#other, steps: [...this.#other.steps, ...steps], rows: null, changedColumns };
     this.#points = this.#choose();

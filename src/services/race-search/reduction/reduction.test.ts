@@ -144,6 +144,32 @@ describe('holds', () => {
     expect(await holdsOf({ locked }, 'locked', 'locked')).toEqual(['LOCK accounts']);
   });
 
+  it('also end there if the other call has first updated a table that the transaction does not use', async () => {
+    const locked = (table: string): Handler =>
+      function* () {
+        yield ['ADD', table, 2, 1];
+        yield ['BEGIN'];
+        yield ['ADD', 'accounts', 1, 1];
+        yield ['SET', 'totals', 1, 1];
+        yield ['COMMIT'];
+      };
+    expect(await holdsOf({ a: locked('visits') }, 'a', 'a')).not.toContain('SET totals');
+    expect(await holdsOf({ a: locked('totals') }, 'a', 'a')).toContain('SET totals');
+  });
+
+  it('are skipped between two calls of an operation that renews a time, unless it reads that time', async () => {
+    const renewing = (column: string): Handler =>
+      function* () {
+        yield ['SELECT', column, 1];
+        yield ['SET', 'sessions.seen', 1, MODEL_DATE_MS + 1000];
+        yield ['ADD', 'totals', 1, 1];
+      };
+    const handlers = { ...Object.fromEntries([...'abcde'].map((name) => [name, renewing('sessions.user')])), f: renewing('sessions.seen') };
+    const rows = { 'sessions.seen 1': MODEL_DATE_MS };
+    expect(await holdsOf(handlers, 'e', 'e', rows)).toEqual([]);
+    expect(await holdsOf(handlers, 'f', 'f', rows)).toContain('SELECT sessions.seen');
+  });
+
   it('are skipped between requests that renew a session as four others do, but not against a request that ends it', async () => {
     const withSession = (table: string): Handler =>
       function* () {

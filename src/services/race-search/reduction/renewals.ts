@@ -3,21 +3,20 @@
  * A renewal changes nothing but times, so between different operations it counts as a read: it still conflicts with each real write.
  */
 import { getOrCreate } from '../../../base/core/index.ts';
-import { intersects, nameOfChange, sharedColumns } from '../../dependencies/index.ts';
+import { intersects, isUnknownData, nameOfChange, sharedColumns } from '../../dependencies/index.ts';
 import type { Outcome, ServiceStep } from '../../experiments/index.ts';
 import type { Noise } from '../effects/noise.ts';
+import { readsOf } from './dependence.ts';
 
 /** A statement that fewer operations send, and no GET request, may move a time on purpose, as when a subscription is extended. */
 const LEAST_USERS = 4;
 
 /** Whether a call may decide by a time that it renews, and so race with itself. `path` has the renewals among its `steps` as reads. */
 export function readsRenewedTime(steps: readonly ServiceStep[], path: readonly ServiceStep[]): boolean {
-  const isReadBy = (renewal: ServiceStep, { reads, accesses }: ServiceStep): boolean =>
-    intersects(reads, renewal.writes) &&
-    renewal.accesses.some(
-      (write) => accesses.length !== 1 || accesses.some((each) => sharedColumns(write, { ...each, action: 'read' })?.length !== 0),
-    );
-  return steps.some((renewal) => !path.includes(renewal) && steps.some((step) => isReadBy(renewal, step)));
+  const renewals = steps.flatMap((step) => (path.includes(step) ? [] : step.accesses));
+  const reads = steps.flatMap(({ accesses }) => accesses.map((access) => ({ ...access, action: 'read' as const })));
+  const isRead = renewals.some((write) => reads.some((read) => read.name === write.name && sharedColumns(write, read)?.length !== 0));
+  return isRead || steps.flatMap(readsOf).some(isUnknownData);
 }
 
 export class Renewals {
