@@ -47,11 +47,7 @@ it('a trial that the limit cuts off leaves the finding, with a remedy that was n
 });
 
 it.each([CHECK, 'simulate program.mjs'])('%s ends by force if a step blocks its thread', async (command) => {
-  const { code, err } = await runOn(
-    '/safe',
-    'prepare() { Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0); }',
-    `${command} --time 15s`,
-  );
+  const { code, err } = await runOn('/safe', 'prepare() { for (;;); }', `${command} --time 15s`);
   expect([code, err]).toEqual([3, expect.stringContaining('ended by the time limit of 15 s')]);
 });
 

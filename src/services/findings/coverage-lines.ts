@@ -32,6 +32,7 @@ export function describeProgress(coverage: ComparisonCoverage): string {
 /** Why a search that was stopped is no pass. Empty if nothing is left. */
 export function describeStop({ left, comparison }: Pick<SearchOutcome, 'left' | 'comparison'>): readonly string[] {
   const coverage = comparison?.coverage;
-  const rounds = coverage?.rounds?.length ? ` (the quick rounds were ${coverage.hasEndedRounds ? 'complete' : 'not complete'})` : '';
+  const hasRounds = coverage !== undefined && (coverage.rounds?.length || coverage.operations.done < coverage.operations.total);
+  const rounds = hasRounds ? ` (the quick rounds were ${coverage.hasEndedRounds ? 'complete' : 'not complete'})` : '';
   return left.length === 0 ? [] : [`the search was stopped before it had covered ${left.join(', ')}${rounds}`];
 }

@@ -187,8 +187,8 @@ class Search {
       const compares = hasComparison(ownOperationsOf(this.#simulated)) && this.#asked.skipComparison !== true;
       const isRollout = this.#simulated.rollouts !== undefined;
       if (compares && !isRollout) await this.#compare();
-      if ((!this.#isStopped || this.#comparison?.leftOut !== undefined) && (findings.isEmpty || (needsFirstRun && this.#keepGoing)))
-        await this.#runFirst();
+      const mayPass = !this.#isStopped || (!needsSeeds && this.#comparison?.left.length === 0);
+      if (mayPass && (findings.isEmpty || (needsFirstRun && this.#keepGoing))) await this.#runFirst();
       if (this.#nothingWorks !== undefined) return this.#nothingWorks;
       await this.#passOnConfirmed();
       if (needsSeeds && isRollout) this.#goesOn('running each release alone');
