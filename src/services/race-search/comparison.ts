@@ -94,6 +94,10 @@ export class Comparison {
     const { isSurveyed, needless } = this.#order;
     const count = Object.keys(this.#program.operations).length - needless;
     const { profile, limits, states, unit, unitsPerOperation } = USUAL_COST;
+    if (this.#order.isQuick) {
+      const [first = 0, second = 0] = this.#order.rounds.progress.map(({ done, total }) => done / Math.max(1, total));
+      return ((this.#survey.profiles.size / Math.max(1, count)) * (1 + first + second)) / 3;
+    }
     const ofSurvey = count * (profile + limits + states);
     const surveyed = [...this.#survey.profiles.values()].reduce(
       (sum, { nearLimit, predecessors }) => sum + profile + (nearLimit === undefined ? 0 : limits) + (predecessors ? states : 0),
