@@ -48,9 +48,7 @@ export class QuickRounds {
     return [this.#first, this.#second].flatMap((round) => (round === undefined ? [] : { done: round.done, total: round.total }));
   }
 
-  suspects(pair: Pair): boolean {
-    return this.#suspected.has(labelOf(pair));
-  }
+  readonly suspects = (pair: Pair): boolean => this.#suspected.has(labelOf(pair));
 
   planFirst(pairs: readonly Pair[]): readonly Visit[] {
     this.#first ??= new Round(this.#survey, 'first');
@@ -67,9 +65,9 @@ export class QuickRounds {
     const label = labelOf(pair);
     const { postponed, deferred } = yield* this.#runner.compareEarly(
       { kind: 'pairs', label, parts: [], cases: (context) => candidateCases(context, pair, choice) },
-      { ...manner, mayWait: true },
+      { ...manner, mayWait: this.#survey.starts.recorded?.isForwardOnly !== true },
     );
-    yield* this.#runner.confirmWaiting(true);
+    yield* this.#runner.guarded(this.#runner.confirmWaiting(true));
     if (deferred.some(({ excuse }) => excuse === undefined)) this.#suspected.add(label);
     return postponed.length === 0;
   }
@@ -104,6 +102,5 @@ export class QuickRounds {
   *tryAtOnce(pairs: readonly Pair[]): Work<void> {
     for (const visit of this.planFirst(pairs)) for (let turn = 0; (yield* this.takeTurn(visit, turn)) === 'unfinished'; turn++);
     for (const visit of this.planSecond(pairs)) yield* this.revisit(visit);
-    yield* this.#runner.confirmWaiting();
   }
 }

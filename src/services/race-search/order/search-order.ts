@@ -96,12 +96,7 @@ export class SearchOrder {
     this.#open(STAGE.recorded, () => this.#addRecorded());
     this.#open(STAGE.afterRecording, () => this.#addAfterRecording());
     this.#open(STAGE.firstRound, () => this.#addFirstRound(STAGE.firstRound, pairsOf(survey)));
-    this.#open(STAGE.suspicions, () =>
-      this.#addSecondRound(
-        STAGE.suspicions,
-        pairsOf(survey).filter((pair) => this.rounds.suspects(pair)),
-      ),
-    );
+    this.#open(STAGE.suspicions, () => this.#addSecondRound(STAGE.suspicions, pairsOf(survey).filter(this.rounds.suspects)));
     this.#add(STAGE.pageViews, () => runner.confirmWaiting(), true);
     this.#open(STAGE.secondRound, () => this.#addSecondRound(STAGE.secondRound, pairsOf(survey)));
     this.#add(STAGE.afterRounds, () => this.#endRounds(), true);
@@ -239,11 +234,8 @@ export class SearchOrder {
     this.needless = operations.length - needed.length;
     for (const operation of needed.toSorted((a, b) => Number(a.isPageView === true) - Number(b.isPageView === true))) {
       const work = (task: Task): Work<void> => unlessStartIsLost(this.#survey, operation, this.#visitRecorded(task, operation));
-      this.#add(
-        operation.isPageView && !isForwardOnly ? STAGE.pageViews : STAGE.recorded,
-        work,
-        operation.winners !== undefined || operation.isPageView,
-      );
+      const stage = operation.isPageView && !isForwardOnly ? STAGE.pageViews : STAGE.recorded;
+      this.#add(stage, work, operation.winners !== undefined || operation.isPageView);
     }
   }
 
