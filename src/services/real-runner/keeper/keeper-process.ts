@@ -6,7 +6,7 @@
  * 3. The temporary folder is removed.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { chmodSync, mkdtempSync, readdirSync, realpathSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, mkdtempSync, promises, readdirSync, realpathSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { Command } from '../program.ts';
@@ -126,7 +126,7 @@ function makeWritable(folder: string): void {
 async function removeFolder(folder: string): Promise<boolean> {
   for (let attempt = 0; attempt < REMOVAL_ATTEMPTS; attempt++) {
     try {
-      rmSync(folder, { recursive: true, force: true });
+      await promises.rm(folder, { recursive: true, force: true });
       return true;
     } catch {
       if (attempt > 0) await new Promise((resolve) => setTimeout(resolve, REMOVAL_PAUSE_MS));
