@@ -10,6 +10,8 @@ export const needsBuild = true;
 
 /** The last release that surveyed all operations before it overlapped any. It refuses more than 60. */
 const REFERENCE = '04e750d8';
+/** The last release that reduced its experiments only by tables and rows. */
+const BEFORE_ROUNDS = '46d25837';
 const DRAWS = [1, 2, 3];
 const [SMALL, MEDIUM, LARGE] = [16, 50, 150];
 const PRINTS_PEAK = `data:text/javascript,process.on('exit', () => console.error('peak', process.resourceUsage().maxRSS))`;
@@ -54,14 +56,20 @@ function ratioOf(pairs: readonly Pair[], time: 'firstSeconds' | 'cpuSeconds' | '
 
 export async function run(): Promise<Figure[]> {
   const reference = prepareReference(resolveCommit(REFERENCE));
+  const beforeRounds = prepareReference(resolveCommit(BEFORE_ROUNDS));
   const figures: Figure[] = [];
   const all: Pair[] = [];
   // The first command of a checkout compiles its native code and creates its database files.
-  for (const checkout of [root, reference]) await search(checkout, SMALL, 1);
+  for (const checkout of [root, reference, beforeRounds]) await search(checkout, SMALL, 1);
   for (const operations of [SMALL, MEDIUM]) {
     const pairs: Pair[] = [];
-    for (const draw of DRAWS) pairs.push([await search(root, operations, draw), await search(reference, operations, draw)]);
-    all.push(...pairs);
+    const recent: Pair[] = [];
+    for (const draw of DRAWS) {
+      const ours = await search(root, operations, draw);
+      recent.push([ours, await search(beforeRounds, operations, draw)]);
+      pairs.push([ours, await search(reference, operations, draw)]);
+    }
+    all.push(...pairs, ...recent);
     figures.push(
       {
         metric: `${operations} operations: time to the first finding, beside ${REFERENCE}`,
@@ -69,6 +77,7 @@ export async function run(): Promise<Figure[]> {
         ...ratioOf(pairs, 'firstSeconds'),
       },
       { metric: `${operations} operations: CPU of the command, beside ${REFERENCE}`, bar: '<= 0.5', ...ratioOf(pairs, 'cpuSeconds') },
+      { metric: `${operations} operations: CPU of the command, beside ${BEFORE_ROUNDS}`, bar: '<= 0.6', ...ratioOf(recent, 'cpuSeconds') },
     );
   }
   const [large, parallel] = [await search(root, LARGE, 1), await search(root, LARGE, 1, 2)];
@@ -77,7 +86,7 @@ export async function run(): Promise<Figure[]> {
   return [
     ...figures,
     {
-      metric: `searches with other findings than ${REFERENCE}, or than on one worker`,
+      metric: `searches with other findings than ${REFERENCE} or ${BEFORE_ROUNDS}, or than on one worker`,
       value: differing.length,
       unit: 'runs',
       bar: '= 0',

@@ -8,6 +8,8 @@ type Losses = ReadonlyMap<number, Turn['loses']>;
 
 /** A request cannot wait at the gate for longer, because servers give a silent connection up. */
 const LONGEST_PAUSE_MS = 30_000;
+/** Overlaps whose holds last about equally long share their retimed runs. */
+const HOLD_GRAIN_MS = 25;
 
 export function serialRun(like: Experiment, turns: readonly Turn[], more: Partial<SerialSchedule> = {}): Experiment {
   const { prefix, settleMs, probes, hasShortIds, start } = like;
@@ -99,8 +101,8 @@ export function interleavings(trial: Trial): readonly Experiment[] {
 export function retimings({ experiment, outcome }: Trial, order: Experiment, hasBackgroundWork: boolean): readonly Experiment[] {
   const { calls, schedule } = experiment;
   const { turns } = order.schedule as SerialSchedule;
-  const hold =
-    schedule.kind === 'overlap' && calls.length > 1 ? { aim: schedule.hold.aim, forMs: outcome.heldMs, id: calls[0]?.id ?? 0 } : undefined;
+  const forMs = HOLD_GRAIN_MS * Math.ceil(outcome.heldMs / HOLD_GRAIN_MS);
+  const hold = schedule.kind === 'overlap' && calls.length > 1 ? { aim: schedule.hold.aim, forMs, id: calls[0]?.id ?? 0 } : undefined;
   const pauseMs = Math.min(LONGEST_PAUSE_MS, Math.max(hold?.forMs ?? 0, ...calls.map(({ settleMs }) => settleMs)));
   const isWhole = turns.every(({ requests }) => requests === undefined);
   const paused = turns.map((turn, i) => (i === 0 ? turn : { ...turn, pauseMs }));
