@@ -1,5 +1,5 @@
 /** The whole search beside that of the reference: its time, the findings that it has lost, and its new false alarms. */
-import { parseTime } from '../../src/cli/shell/duration.ts';
+import { parseTime } from '../../src/cli/index.ts';
 import { type Figure, median } from '../measure.ts';
 import { isCoveredBy, type Judgement, namesOf } from './judge.ts';
 import type { Score } from './score.ts';
