@@ -11,9 +11,9 @@ export interface ExperimentRequest {
   readonly experiment: Experiment;
   /**
    * `any` processes may have served earlier experiments, and `rested` ones have been idle since then. `fresh` processes have served
-   * none, and `own` processes serve no later one either.
+   * none, and `own` processes serve no later one either. In real time, `traced` is `any` with the source lines that `own` gives.
    */
-  readonly processes: 'any' | 'rested' | 'fresh' | 'own';
+  readonly processes: 'any' | 'rested' | 'fresh' | 'own' | 'traced';
 }
 
 /** A service has kept an experiment from ending. */
@@ -27,6 +27,8 @@ export type ExperimentReply = {
   readonly isFresh: boolean;
   /** Names what else the runner has kept of the run, such as a replay. */
   readonly runId?: number;
+  /** In real time: the starting states to which the worker can return, by `keyOfStart`. Equal numbers mean the same ids and times. */
+  readonly keptBuilds?: ReadonlyMap<string, number>;
 } & ({ readonly outcome: Outcome } | { readonly outcome: null; readonly breakdown: Breakdown });
 
 /** A generator, because the simulator needs the next experiment in the middle of a synchronous run. */

@@ -94,6 +94,10 @@ export class Comparison {
     const { isSurveyed, needless } = this.#order;
     const count = Object.keys(this.#program.operations).length - needless;
     const { profile, limits, states, unit, unitsPerOperation } = USUAL_COST;
+    if (this.#order.isQuick) {
+      const [first = 0, second = 0] = this.#order.rounds.progress.map(({ done, total }) => done / Math.max(1, total));
+      return ((this.#survey.profiles.size / Math.max(1, count)) * (1 + first + second)) / 3;
+    }
     const ofSurvey = count * (profile + limits + states);
     const surveyed = [...this.#survey.profiles.values()].reduce(
       (sum, { nearLimit, predecessors }) => sum + profile + (nearLimit === undefined ? 0 : limits) + (predecessors ? states : 0),
@@ -116,7 +120,7 @@ export class Comparison {
     const { idlePlaces, unstableTexts, unusedPatterns } = this.#knowledge.effects.exclusions;
     const parts = [
       [coverage.operations, 'operation', ''],
-      ...this.#order.rounds.progress.map((round, i) => [round, 'candidate', `in the ${i === 0 ? 'first' : 'second'} round `] as const),
+      ...this.#order.rounds.progress.map((round, i) => [round, `${i === 0 ? 'first' : 'second'}-round candidate`, ''] as const),
       [coverage.redeliveries ?? { done: 0, total: 0 }, 'operation', 'the redeliveries of '],
       [coverage.pairs, 'pair', ''],
       [coverage.triples, 'triple', ''],

@@ -114,7 +114,7 @@ export function* pairCases(context: CaseContext, first: Profile, second: Profile
   const hasMemory = pair.some((each) => usesMemory(context, each));
   const mayShareMemory = hasMemory || context.searchesBlindly;
   const shapes = new Set<string>();
-  for (const situation of !mayShareMemory && first !== second && meetOnlyOnce(first, second) ? [] : situationsOf(survey, first, second)) {
+  for (const situation of !mayShareMemory && first !== second && meetOnlyOnce(survey, ...pair) ? [] : situationsOf(survey, ...pair)) {
     if (context.isOver()) return;
     const apart = groupIn(survey, situation, pair, Math.min(1, instances - 1), probes);
     const solos = yield* solosOf(context, apart);

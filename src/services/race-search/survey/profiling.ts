@@ -8,6 +8,7 @@ import { whyHidden } from '../cases/recorded-cases.ts';
 import { isEmpty } from '../effects/difference.ts';
 import { isReader, type Trial } from '../effects/effects.ts';
 import { Excuses } from '../excuses/table.ts';
+import { changedColumnsIn } from '../reduction/dependence.ts';
 import { serialRun } from '../serial-orders.ts';
 import { measureBackground, neededWatchOf } from './background-work.ts';
 import { examineMemory } from './memory.ts';
@@ -80,6 +81,7 @@ function* setProfile(survey: Survey, found: Trial, long: Trial, watch: Profile['
     needs: found.experiment.prefix.map((call) => call.operation),
     data: joinUses([...uses, { reads: inMemory, writes: isOnlyReading ? [] : inMemory }]),
     paths,
+    changedColumns: changedColumnsIn(long.outcome.changes),
     identity: identityIn(found.outcome.answers[0]?.requests[0] ?? ''),
     found,
     trace: survey.traceOf(long),
