@@ -219,12 +219,15 @@ export class Judge {
     return order;
   }
 
-  /** Whether the run has only other timing than one whose twin is known, and the same effects. */
+  /** Whether the run has only other timing than one whose twin is known, and the same effects. In real time, its calls may have changed places. */
   #repeatsCandidate(order: Trial): boolean {
-    const { effects } = this.#knowledge;
-    const idsOf = ({ outcome }: Trial): string => outcome.answers.map(({ id }) => id).join();
+    const { effects, isRealTime } = this.#knowledge;
+    const shapeOf = ({ outcome: { answers, steps } }: Trial): string =>
+      String(
+        isRealTime === true ? steps.flatMap(({ signature, writes }) => (writes.length > 0 ? signature : [])) : answers.map(({ id }) => id),
+      );
     const isSame = (known: Trial): boolean =>
-      idsOf(known) === idsOf(order) && isEmpty(effects.differenceOf(order, known, { excuses: new Excuses(() => false) }));
+      shapeOf(known) === shapeOf(order) && isEmpty(effects.differenceOf(order, known, { excuses: new Excuses(() => false) }));
     return this.#candidates.some((candidate) => isSame(candidate.order));
   }
 
