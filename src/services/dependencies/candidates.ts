@@ -10,7 +10,7 @@ import { hash } from 'node:crypto';
 import { groupBy } from '../../base/core/index.ts';
 import type { ServiceStep } from '../experiments/index.ts';
 import { type Edge, edgesOf } from './graph.ts';
-import { isWriting, overlapInTable } from './same-rows.ts';
+import { isWriting, overlapInTable, overlapOf } from './same-rows.ts';
 import type { Trace } from './trace.ts';
 import type { Use } from './uses.ts';
 
@@ -43,12 +43,18 @@ const isSharedLock = ({ step }: Use): boolean => /for (key )?share|share mode|sk
 /** The rows that the held call locks in a transaction, and that the other call may lock too. */
 function sharedLocksOf(own: readonly Use[], others: readonly Use[]): readonly Meeting[] {
   const byData = groupBy(others.filter(locksRows), ({ data }) => data);
+  const keepsApart = (from: Use, to: Use): boolean =>
+    ![from, to].some(isSharedLock) &&
+    // Unlike a trace, the steps have the random ids and the schemas.
+    from.step.accesses.some((a) => to.step.accesses.some((b) => overlapOf(a, b) !== null)) &&
+    // PostgreSQL takes the snapshot of a statement before that waits for its lock.
+    !others.some(({ access, index, at }) => access.action === 'read' && index >= to.index && at <= to.index);
   return own
     .filter((from) => locksRows(from) && from.step.isInTransaction)
     .flatMap((from) =>
       (byData.get(from.data) ?? []).flatMap((to) => {
         const overlap = overlapInTable(from.access, to.access);
-        return overlap === null ? [] : { from, to, isCertain: overlap.isCertain && ![from, to].some(isSharedLock) };
+        return overlap === null ? [] : { from, to, isCertain: overlap.isCertain && keepsApart(from, to) };
       }),
     );
 }

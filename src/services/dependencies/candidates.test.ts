@@ -1,0 +1,24 @@
+/** Which locks protect a check, where the model of the quick rounds lacks the statements. */
+import { expect, it } from 'vitest';
+import { type Experiment, type Outcome, type ServiceStep, sqliteStep } from '../experiments/index.ts';
+import { candidatesOf, isLikely } from './candidates.ts';
+import { traceOf } from './trace.ts';
+
+function bookingBy(user: string, readsSnapshot: boolean) {
+  const lock = `SELECT name FROM users WHERE id = '${user.repeat(32)}' AND tenant = 1`;
+  const steps = ['BEGIN', lock, 'SELECT count(*) FROM seats', 'INSERT INTO seats (n) VALUES (1)', 'COMMIT'].map((sql) => {
+    const step = sqliteStep(sql, sql !== 'COMMIT');
+    const locking = sql === lock && { kind: 'lock', accesses: step.accesses.map((access) => ({ ...access, action: 'lock' })) };
+    return { ...step, ...locking, signature: `api request: ${sql}`, occurrence: 0, readsSnapshot } as unknown as ServiceStep;
+  });
+  return traceOf({} as Experiment, { changes: [], prefixChanges: [] } as unknown as Outcome, steps);
+}
+
+it.each([
+  ['of the same row protects', 'a', false, true],
+  ['of a row with another random id does not protect', 'b', false, false],
+  ['that takes the snapshot before it waits does not protect', 'a', true, false],
+])('a lock %s a check', (_, otherUser, readsSnapshot, isProtected) => {
+  const candidates = candidatesOf(bookingBy('a', readsSnapshot), bookingBy(otherUser, readsSnapshot));
+  expect(candidates.filter(isLikely)).toMatchObject([{ isProtected }]);
+});
