@@ -22,6 +22,8 @@ export interface ContentsOptions {
   readonly keepsRowOrder?: boolean;
   /** PostgreSQL's catalogs are read again only after DDL. It needs a real server and a superuser. */
   readonly watchesDdl?: boolean;
+  /** `viewNames` also has `TABLE.*` for each table with row security. Saved runs depend on the query without it. */
+  readonly listsRowPolicies?: boolean;
   /** Without it, the virtual generated columns of PostgreSQL are null, as in the runs that earlier releases saved. */
   readonly computesVirtualColumns?: boolean;
 }

@@ -236,10 +236,11 @@ export function sqliteStep(sql: string, isInTransaction: boolean): StepContent {
   };
 }
 
-/** A step that reads one of these views may read any table. */
+/** A step that reads one of these views may read any table. A row security policy, listed as `TABLE.*`, may read any column. */
 export function throughViews(step: ServiceStep, views: readonly string[]): ServiceStep {
-  const readsView = step.reads.some((name) => views.includes(name.split(/[ .]/).at(-1) as string));
-  return readsView ? { ...step, reads: [...step.reads, `${step.peer} *`] } : step;
+  const isListed = (suffix: string): boolean => step.reads.some((name) => views.includes(name.split(/[ .]/).at(-1) + suffix));
+  if (isListed('')) return { ...step, reads: [...step.reads, `${step.peer} *`] };
+  return isListed('.*') ? { ...step, accesses: step.accesses.map(({ readColumns, ...access }) => access) } : step;
 }
 
 /** Saved runs aim at steps by it. A poll that finds a job is another step than the polls before it. */

@@ -29,6 +29,7 @@ const DROPPED_DATABASE = '3D000';
 
 const VIEW_NAMES = `SELECT relname FROM pg_class JOIN pg_namespace n ON n.oid = relnamespace
   WHERE relkind IN ('v', 'm') AND nspname NOT IN ('pg_catalog', 'information_schema', 'lightcone')`;
+const ROW_POLICIES = " UNION SELECT relname || '.*' FROM pg_class WHERE relrowsecurity";
 
 interface LoggedRow {
   readonly schema_name: string;
@@ -88,6 +89,7 @@ async function openDatabase(query: Query, database: string | null, options: Cont
   const nameOf = ({ schema_name: schema, table_name: table }: LoggedRow): string =>
     database !== null ? `${database}.${schema}.${table}` : schema === 'public' ? table : `${schema}.${table}`;
   const tryWhenFree = async (sql: string): Promise<boolean> => (await retryWhileBusy(() => query(sql))) !== 'busy';
+  const viewsSql = VIEW_NAMES + (options.listsRowPolicies ? ROW_POLICIES : '');
   let hasSlowRows = false;
   return {
     async takeChanges(): Promise<readonly Change[]> {
@@ -100,7 +102,7 @@ async function openDatabase(query: Query, database: string | null, options: Cont
       });
       return [...dropped, ...changesOf(STORE, deltas)];
     },
-    viewNames: async () => (await queryWhenFree<{ readonly relname: string }>(query, VIEW_NAMES)).map(({ relname }) => relname),
+    viewNames: async () => (await queryWhenFree<{ readonly relname: string }>(query, viewsSql)).map(({ relname }) => relname),
     counters: {
       count: installed?.count ?? 0,
       advance: async (nextValues) => void (await queryWhenFree(query, `SELECT lightcone.advance_counters('{${nextValues.join()}}')`)),
@@ -143,7 +145,7 @@ const unlessDropped = <T>(work: Promise<T>, fallback: T): Promise<T> =>
 export async function openPostgresStore(connect: Connect, database: string, isDefault: boolean): Promise<MovableStore> {
   const query = createQuery(connect, database);
   await queryWhenFree(query, REMOVAL);
-  const options = { computesVirtualColumns: true, keepsRowOrder: true, watchesDdl: true };
+  const options = { computesVirtualColumns: true, keepsRowOrder: true, watchesDdl: true, listsRowPolicies: true };
   const store = await openDatabase(query, isDefault ? null : database, options);
   let latest = SAVED_OPENING;
   async function runIfSameSchema<Row>(sql: string): Promise<Row[] | null> {

@@ -118,6 +118,7 @@ export class SimulatedRunner implements Runner {
 
   /** Carries out the request, and as many further ones as can share its run. False: it broke down in a run that cannot be replayed. */
   #runOnce({ experiment, processes }: ExperimentRequest, resume: (reply: ExperimentReply) => ExperimentRequest | null): boolean {
+    const listsRowPolicies = this.#program.databases.includes('postgres') && processes !== 'own';
     const keepsRowOrder = this.#hasRealPostgres && processes !== 'own';
     let count = 0;
     let own: Outcome | null = null;
@@ -132,13 +133,13 @@ export class SimulatedRunner implements Runner {
       return { experiment: request.experiment, needsRest: request.processes === 'rested' };
     };
     const run = simulate(
-      this.#subjectOf({ first: experiment, next, contentsOptions: { keepsRowOrder, watchesDdl: keepsRowOrder } }),
+      this.#subjectOf({ first: experiment, next, contentsOptions: { keepsRowOrder, watchesDdl: keepsRowOrder, listsRowPolicies } }),
       withSettings(planOfExperiment(this.settings.base, experiment), keepsRowOrder ? { lazyServers: true } : {}),
     );
     const breakdown = breakdownOf(run);
     // An experiment that failed on used processes is tried again in the next run.
     if (count > 0) return true;
-    if (keepsRowOrder) return false;
+    if (listsRowPolicies) return false;
     const runId = this.runs.push(run) - 1;
     if (own !== null) {
       const subject = this.#subjectOf({ first: experiment, next: () => null });
