@@ -118,9 +118,10 @@ export class Comparison {
     const { failures, profiles, withUnreachedSteps } = this.#survey;
     const { abilities, timing } = this.#runner;
     const { idlePlaces, unstableTexts, unusedPatterns } = this.#knowledge.effects.exclusions;
+    const { isQuick, hasEndedRounds, rounds } = this.#order;
     const parts = [
       [coverage.operations, 'operation', ''],
-      ...this.#order.rounds.progress.map((round, i) => [round, `${i === 0 ? 'first' : 'second'}-round candidate`, ''] as const),
+      ...(hasEndedRounds ? [] : rounds.progress).map((round, i) => [round, `${i === 0 ? 'first' : 'second'}-round candidate`, ''] as const),
       [coverage.redeliveries ?? { done: 0, total: 0 }, 'operation', 'the redeliveries of '],
       [coverage.pairs, 'pair', ''],
       [coverage.triples, 'triple', ''],
@@ -133,7 +134,6 @@ export class Comparison {
     const neverRepeated = [...failures].filter(([operation]) => this.#program.atLeastOnce.includes(operation)).map(describeFailure);
     const hasRaces = comparesRaces(this.#program);
     const { refusedElsewhere } = this.#knowledge.outcomes.preparedRuns;
-    const { isQuick, hasEndedRounds } = this.#order;
     if (!hasEndedRounds && !isQuick && left.length > 0) left.push('all later experiments');
     const isComplete = !isQuick && this.#order.isSurveyed && left.length === 0 && this.#request.only === undefined;
     return {

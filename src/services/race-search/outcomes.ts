@@ -69,7 +69,7 @@ export class Outcomes {
   readonly statefulOperations = new Set<string>();
   /** Operations that leave something in memory which expires within minutes. The processes rest before and after their experiments. */
   readonly cachingOperations = new Set<string>();
-  /** Operations whose calls do not end while the pollers are held. */
+  /** Operations that cannot be compared while the pollers are held, mostly because their calls do not end then. */
   readonly pollerUsers = new Set<string>();
   /** Told of each new outcome. */
   onOutcome = (_outcome: Outcome, _experiment: Experiment): void => undefined;

@@ -198,9 +198,9 @@ export class UnitRunner {
     return state;
   }
 
-  /** As in `Findings`. */
+  /** As in `Findings`. It goes on with the next suspicion if a service breaks down. */
   *confirmWaiting(onlyIfDue = false): Work<void> {
-    for (const label of yield* this.findings.confirmWaiting(onlyIfDue)) this.#racing.add(label);
+    while (!(yield* this.guarded(this.findings.confirmWaiting(onlyIfDue, this.#racing))));
   }
 
   hasFinding(label: string): boolean {

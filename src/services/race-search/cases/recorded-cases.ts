@@ -98,9 +98,9 @@ interface Fit {
 function* findFit({ survey, outcomes, instances }: CaseContext, first: Profile, second: Profile, isRepeated: boolean): Work<Fit | null> {
   function* works(ids: readonly number[], instance: number, mustChangeData: boolean): Work<boolean> {
     const calls = [first, second].map(({ operation }, i) => survey.callOf({ operation, variant: 0 }, i + 1, i * instance));
-    const group = survey.withoutJobs(survey.experimentOf(mergeActions(survey, needsOf(first), needsOf(second)), calls));
+    const group = survey.experimentOf(mergeActions(survey, needsOf(first), needsOf(second)), calls);
     const experiment = serialRun(
-      group,
+      ids.length === 1 ? survey.withoutJobs(group) : group,
       ids.map((id) => ({ id })),
     );
     const outcome = yield* outcomes.of(experiment);

@@ -166,21 +166,22 @@ export class Findings {
 
   /**
    * A start may take as long as a whole round, so one start serves all suspicions that are waiting. With `onlyIfDue`, that happens when
-   * the first has waited as long as a start takes. Returns the labels of the pairs that have got a finding.
+   * the first has waited as long as a start takes. `racing` gets the labels of the pairs with a finding.
    */
-  *confirmWaiting(onlyIfDue: boolean): Work<readonly string[]> {
-    if (onlyIfDue && Date.now() < (this.#waiting[0]?.sinceMs ?? 0) + this.#sightings.startMs) return [];
-    const labels: string[] = [];
-    const waiting = this.#waiting.splice(0);
-    for (const [i, { sinceMs, followers, ...sighted }] of waiting.entries()) {
-      const names = yield* this.#add(yield* this.#sightings.afterStart(sighted, i > 0), []);
-      if (names.length > 0) labels.push(labelOfExperiment(sighted.objection.trial.experiment));
+  *confirmWaiting(onlyIfDue: boolean, racing: Set<string>): Work<void> {
+    if (onlyIfDue && Date.now() < (this.#waiting[0]?.sinceMs ?? 0) + this.#sightings.startMs) return;
+    const objected: Objection[] = [];
+    for (let next = this.#waiting.shift(), hasStarted = false; next !== undefined; next = this.#waiting.shift(), hasStarted = true) {
+      const { sinceMs, followers, ...sighted } = next;
+      objected.push(...followers);
+      const names = yield* this.#add(yield* this.#sightings.afterStart(sighted, hasStarted), []);
+      if (names.length > 0) racing.add(labelOfExperiment(sighted.objection.trial.experiment));
     }
     // The starting state may have been built again since, with other ids.
-    for (const { trial, excuse } of waiting.flatMap(({ followers }) => followers))
+    for (const { trial, excuse } of objected)
       for (const objection of (yield* this.#examiner.judge(trial.experiment, [], true)).verdict)
         if (objection.excuse === excuse) yield* this.examine(objection, true);
-    return this.#waiting.length === 0 || onlyIfDue ? labels : [...labels, ...(yield* this.confirmWaiting(false))];
+    if (this.#waiting.length > 0 && !onlyIfDue) yield* this.confirmWaiting(false, racing);
   }
 
   *#add(confirmation: Confirmation | null, notes: readonly string[]): Work<readonly string[]> {

@@ -38,8 +38,8 @@ function* outlastsJobs(survey: Survey, objection: Objection): Work<boolean> {
     const keepsSurplus = (name: string): boolean =>
       rowsAddedTo(name, later) === rowsAddedTo(name, trial) && rowsAddedTo(name, trial) > rowsAddedTo(name, objection.order);
     if (lasting.length === 0 && (steps.some(({ kind }) => kind === 'call') || !damaged.some(keepsSurplus))) return false;
-    // A poll that has found nothing may wait for the rows to age.
-    const haveJobsRun = !routine.uses(writes) || steps.some((step) => survey.isPoll(step));
+    // A poll that has found nothing may wait for the rows to age. And a service with timers may set one for a few seconds.
+    const haveJobsRun = !routine.exists || steps.some((step) => survey.isPoll(step));
     if (haveJobsRun && (lasting.length === 0 || lasting.some((name) => !routine.uses([name])))) break;
   }
   return true;

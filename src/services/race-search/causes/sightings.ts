@@ -22,7 +22,7 @@ const TRIES_AFTER_START = 2;
 const RUNS_AGAINST_CHANCE = 22;
 
 export class Sightings {
-  /** How long the latest start has taken. At first it includes `setup`. */
+  /** How long the latest start has taken. The first estimate includes `setup`, and is capped so that the first finding comes soon. */
   startMs: number;
   readonly #knowledge: Knowledge;
   /** As in `Examiner`. */
@@ -31,7 +31,7 @@ export class Sightings {
   constructor(knowledge: Knowledge, unconfirmed: Map<string, string>) {
     this.#knowledge = { ...knowledge, skipsRetimings: true };
     this.#unconfirmed = unconfirmed;
-    this.startMs = Date.now() - knowledge.timing.setupDateMs;
+    this.startMs = Math.min(15_000, Date.now() - knowledge.timing.setupDateMs);
   }
 
   *#tryAgain({ trial: { experiment }, excuse }: Objection, processes: ExperimentRequest['processes']): Work<Objection | undefined> {
@@ -41,11 +41,11 @@ export class Sightings {
   }
 
   /** Whether the objection holds against that many further runs of its serial order. */
-  *#outlasts({ order, trial }: Objection, runs: number): Work<boolean> {
+  *#outlasts({ order, trial, excuse }: Objection, runs: number): Work<boolean> {
     const { outcomes } = this.#knowledge;
     for (let run = 0; run < runs; run++) {
       if (!outcomes.needsFreshProcesses(trial.experiment)) yield* outcomes.run(order.experiment, 'any');
-      if ((yield* verdictOf(this.#knowledge, trial)).length > 0) continue;
+      if ((yield* verdictOf(this.#knowledge, trial)).some((objection) => objection.excuse === excuse)) continue;
       // That run may be the rare kind, which must not stand for its order.
       outcomes.forget(order.experiment);
       return false;
@@ -72,7 +72,7 @@ export class Sightings {
       if (again !== undefined) [seen, objection] = [seen + 1, again];
     }
     if (seen === 1) return this.#noteDoubt(suspicion, `once, but not in ${REPEATS - 1} further runs`);
-    const mayBeChance = seen < REPEATS && experiment.schedule.kind === 'overlap' && experiment.settleMs <= this.#knowledge.timing.quietMs;
+    const mayBeChance = seen < REPEATS && experiment.calls.length > 1 && experiment.settleMs <= this.#knowledge.timing.quietMs;
     if (!(yield* this.#outlasts(objection, mayBeChance ? RUNS_AGAINST_CHANCE : 1))) return null;
     return { objection, runId: undefined, repeats: { seen, tried: REPEATS } };
   }

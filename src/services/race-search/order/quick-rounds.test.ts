@@ -84,7 +84,7 @@ it('an operation with many candidates has its third after the first of all other
   expect(holds).toContain('wide+wide SELECT f');
 });
 
-it('the candidate of middleware is tried in a few pairs, however many operations have it', async () => {
+it('the candidate of middleware is tried with each operation, but not in each pair', async () => {
   const holdsAmong = async (count: number) => {
     const entries = Array.from({ length: count }, (_, i) => [
       `add${i}`,
@@ -92,8 +92,8 @@ it('the candidate of middleware is tried in a few pairs, however many operations
     ]);
     return (await searchQuickly(Object.fromEntries(entries))).holds.filter((hold) => hold.endsWith('SELECT sessions')).length;
   };
-  // Four operations meet themselves, and four pairs are held both ways.
-  expect([await holdsAmong(10), await holdsAmong(30)]).toEqual([12, 12]);
+  // Each operation meets itself, and its neighbour both ways.
+  expect([await holdsAmong(10), await holdsAmong(30)]).toEqual([28, 88]);
 });
 
 it('a quick comparison that is cut off has something left at every point', async () => {

@@ -67,7 +67,7 @@ export class QuickRounds {
       { kind: 'pairs', label, parts: [], cases: (context) => candidateCases(context, pair, choice) },
       { ...manner, mayWait: this.#survey.starts.recorded?.isForwardOnly !== true },
     );
-    yield* this.#runner.guarded(this.#runner.confirmWaiting(true));
+    yield* this.#runner.confirmWaiting(true);
     if (deferred.some(({ excuse }) => excuse === undefined)) this.#suspected.add(label);
     return postponed.length === 0;
   }

@@ -2,7 +2,7 @@
  * Says which pairs the two quick rounds try, from one run of each operation.
  *
  * 1. The first round has each likely candidate once. Shared code gives the same candidate in many pairs, and the first pair gets it.
- * 2. The second round has all unprotected candidates, each in a few pairs, and the logins.
+ * 2. The second round has all unprotected candidates, each in a few pairs and with each of its operations, and the logins.
  */
 import { getOrCreate } from '../../../base/core/index.ts';
 import { type Candidate, candidatesOf, conflicts, isLikely, likeliestFirst } from '../../dependencies/index.ts';
@@ -67,7 +67,10 @@ export class Round implements Progress {
     const [a, b] = pair.map((operation) => this.#survey.profileOf(operation));
     const keyOf = ({ name }: Candidate): string => `${this.#kinshipOf(pair)} ${a?.identity === b?.identity} ${name}`;
     const takersOf = (candidate: Candidate): Set<Pair> => getOrCreate(this.#takers, keyOf(candidate), () => new Set());
-    const taken = new Set(candidates.filter((each) => takersOf(each).size >= (this.#isFirst ? 1 : MOST_PAIRS_PER_CANDIDATE)).map(keyOf));
+    // One caller of shared code may lack the lock that the others have.
+    const isCovered = (takers: readonly Pair[]): boolean =>
+      this.#isFirst ? takers.length > 0 : takers.length >= MOST_PAIRS_PER_CANDIDATE && pair.every((each) => takers.flat().includes(each));
+    const taken = new Set(candidates.filter((each) => isCovered([...takersOf(each)])).map(keyOf));
     const own = candidates.filter((each) => !taken.has(keyOf(each)));
     for (const candidate of own) takersOf(candidate).add(pair);
     let left = own.length;

@@ -41,8 +41,10 @@ function* runAgain(survey: Survey, operation: string, found: Trial, experiment: 
 
 /** `found` is the first run in which the operation has worked. */
 export function* addProfile(survey: Survey, found: Trial): Work<Profile> {
-  const { outcomes, isRealTime } = survey.knowledge;
+  const { effects, outcomes, isRealTime } = survey.knowledge;
   const operation = found.experiment.calls[0]?.operation as string;
+  // A queue that periodic work fills too is not compared, so only the jobs themselves can show a duplicate.
+  if (found.outcome.changes.some(({ table }) => effects.exclusions.idlePlaces.includes(table))) outcomes.pollerUsers.add(operation);
   const watch = neededWatchOf(survey, found);
   const again = yield* runAgain(survey, operation, found, watchOf(survey, found, watch));
   // A first request may load settings, and in real time it is slow. It then cannot stand for the later ones.
