@@ -1,6 +1,6 @@
 /** The candidates of the quick rounds and their order, on a model of a database. */
-import { describe, expect, it } from 'vitest';
-import { type Handler, ModelRunner, type Statement } from '../testing.ts';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { type Handler, MODEL_DATE_MS, ModelRunner, type Statement } from '../testing.ts';
 
 const sends = (...statements: readonly Statement[]): Handler =>
   function* () {
@@ -103,4 +103,31 @@ it('a quick comparison that is cut off has something left at every point', async
   for (let step = work.next(); step.done !== true; step = work.next(runner.carryOut(step.value)))
     expect(comparison.result.left).not.toEqual([]);
   expect(comparison.result.left).toEqual([]);
+});
+
+describe('in real time', () => {
+  /** The clock stands still, a minute after `setup`. */
+  function realRunnerOf(handlers: Record<string, Handler>): ModelRunner {
+    vi.useFakeTimers({ toFake: ['Date'], now: MODEL_DATE_MS + 60_000 });
+    onTestFinished(() => void vi.useRealTimers());
+    return Object.assign(new ModelRunner(handlers), { isRealTime: true });
+  }
+  const startsOf = ({ requests }: ModelRunner) => requests.filter(({ processes }) => ['fresh', 'own'].includes(processes)).length;
+
+  it('the causes of a round share one start, and each is seen five times', async () => {
+    const runner = realRunnerOf({ deposit, ship: unless('parcels', 'refunds'), cancel: unless('refunds', 'parcels') });
+    const { findings, notTested } = await runner.compare({ quick: true });
+    expect([findings.map(({ evidence }) => evidence.repeats?.seen), startsOf(runner), notTested]).toEqual([[5, 5], 1, []]);
+  });
+
+  it('a step that does not come costs no start, and is listed as not tested', async () => {
+    const runner = realRunnerOf({ deposit });
+    const carryOut = runner.carryOut.bind(runner);
+    runner.carryOut = (request) => {
+      const reply = carryOut(request);
+      return reply.outcome === null ? reply : { ...reply, outcome: { ...reply.outcome, hit: null } };
+    };
+    const { notTested } = await runner.compare({ quick: true });
+    expect([startsOf(runner), notTested]).toEqual([0, [expect.stringContaining('did not come again')]]);
+  });
 });
