@@ -6,7 +6,7 @@ import { LOST_UPDATE, programIn, STOCK, search, service, shop, writeProject } fr
 const SCHEMA = `${STOCK} CREATE TABLE outbox (id serial PRIMARY KEY, is_done boolean DEFAULT false);`;
 const BUY = `${LOST_UPDATE} const [{ id }] = await sql('INSERT INTO outbox (is_done) VALUES (false) RETURNING id');`;
 const pollerWith = (job: string) => `const sleep = require('node:timers/promises').setTimeout;
-(async () => { for (;;) { await sleep(40);
+(async () => { await pool.query('BEGIN; SELECT 1; COMMIT'); for (;;) { await sleep(40);
   if ((await sql('UPDATE outbox SET is_done = true WHERE is_done = false RETURNING id')).length > 0) { ${job} }
 } })();`;
 

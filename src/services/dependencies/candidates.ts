@@ -112,8 +112,13 @@ export function candidatesOf({ steps, uses }: Trace, other: Trace): readonly Can
     if (!isStaleRead(edge)) add('partial-write', hold, edge, closings[0]);
     else if (writes.length === 0) add('two-reads', hold, edge, closings[0]);
     else {
-      add(write === undefined ? 'other-data' : 'same-data', lastReadFrom(hold), edge, write ?? writes[0]);
-      add('earlier-read', hold, edge, write ?? writes[0]);
+      const [kind, closing] = [write === undefined ? 'other-data' : 'same-data', write ?? (writes[0] as Use)] as const;
+      add(kind, lastReadFrom(hold), edge, closing);
+      add('earlier-read', hold, edge, closing);
+      // A lock may end between the read and the write.
+      const gap = steps.findLastIndex((step, i) => i < closing.index && !step.isInTransaction && step.kind !== 'lock');
+      const mayBeLocked = steps[hold]?.isInTransaction || steps.some((step, i) => i <= hold && step.kind === 'lock');
+      if (gap > hold && mayBeLocked) add(kind, gap, edge, closing);
     }
   }
   for (const lock of locks) {

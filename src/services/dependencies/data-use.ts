@@ -60,3 +60,8 @@ export const isInsert = ({ signature }: ServiceStep): boolean => /: insert\b/i.t
 /** The named data that the steps read, update or delete. No cycle can go through a table to which they only append. */
 export const dataBeyondAppends = (steps: readonly ServiceStep[]): readonly string[] =>
   joinUses(steps.filter(({ isPlainInsert }) => !isPlainInsert)).reads.filter((name) => !isUnknownData(name));
+
+/** The data in which a poll looks for work. A function beside a named table, such as a queue's clock, does not make that all data. */
+export function polledData({ reads, usesNoTable }: ServiceStep): readonly string[] {
+  return usesNoTable || !reads.every(isUnknownData) ? reads.filter((name) => !isUnknownData(name)) : reads;
+}

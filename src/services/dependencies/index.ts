@@ -16,6 +16,7 @@ export {
   nameOfAccess,
   nameOfChange,
   nameOfFact,
+  polledData,
 } from './data-use.ts';
 export { type Cycle, cyclesOf, type Edge, edgesOf } from './graph.ts';
 export { accessOfChange, columnKey, isWriting, type Overlap, overlapInTable, overlapOf, sharedColumns } from './same-rows.ts';

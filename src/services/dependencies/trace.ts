@@ -12,8 +12,10 @@ const SHORTEST_RANDOM = { anywhere: 16, inPrefix: 6 };
 /** A loop is represented by its first rounds. */
 const MOST_ROUNDS = 8;
 
-/** `steps` are those of the outcome that belong to the call. */
-export function traceOf(experiment: Experiment, { changes, prefixChanges }: Outcome, steps: readonly ServiceStep[]): Trace {
+/** `own` are the steps of the outcome that belong to the call. */
+export function traceOf(experiment: Experiment, { changes, prefixChanges }: Outcome, own: readonly ServiceStep[]): Trace {
+  // Alone, no statement waits between its request and its answer.
+  const steps = own.map(({ sentAt, ...step }) => step);
   const stored = new Set(prefixChanges.flatMap(({ after }) => Object.values(after ?? {}).map(String)));
   const isRandom = (value: string): boolean => value.length >= SHORTEST_RANDOM[stored.has(value) ? 'inPrefix' : 'anywhere'];
   const stable = <T extends string | readonly string[]>(values: Readonly<Record<string, T>>): Record<string, T> =>

@@ -82,7 +82,7 @@ export interface Exchange {
   streamId?: number;
   /** Redis and MongoDB: the database in which it ran. */
   database?: string;
-  /** MySQL: a transaction is open after it. Without autocommit, no statement begins it. */
+  /** What the server says. Without autocommit, no statement of MySQL begins a transaction, and one query of PostgreSQL may begin and end it. */
   isInTransaction?: boolean;
   /** MongoDB: the transaction that it belongs to, whose commands may use several connections. */
   transaction?: string;

@@ -1,6 +1,6 @@
 /** The experiments of the quick rounds: one hold for each candidate. The pair's whole unit uses their outcomes again. */
 import { type Candidate, candidatesOf, isLikely, likeliestFirst } from '../../dependencies/index.ts';
-import { type Experiment, type OperationCall, SQLITE, type Work } from '../../experiments/index.ts';
+import { type Aim, type Experiment, type OperationCall, SQLITE, type Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { type Profile, succeeded } from '../survey/survey.ts';
 import { type CaseContext, isEarlyOccurrence, overlapAt, probesFor, solosOf } from './context.ts';
@@ -37,7 +37,14 @@ function* holdCandidates(context: CaseContext, group: Experiment, choice: Candid
   );
   const chosen = choice.choose(all.sort(likeliestFirst));
   for (const { step, held, other } of chosen.filter((each) => each.step.peer !== SQLITE)) {
-    const outcome = yield* context.attempt(overlapAt(context, group, step, [held, other].map(callOf), [other]));
+    const holdAt = (aim: Aim) => context.attempt(overlapAt(context, group, aim, [held, other].map(callOf), [other]));
+    const outcome = yield* holdAt(step);
+    // A statement that the request does not wait for comes now before its answer, and now after it.
+    const moved =
+      outcome?.hit === null
+        ? outcome.steps.find(({ text, isBackground }) => text === step.text && isBackground !== step.isBackground)
+        : undefined;
+    if (moved !== undefined) yield* holdAt(moved);
     choice.onTried();
     if (outcome === null || outcome.loginLock === 'seen') return;
   }

@@ -36,12 +36,19 @@ describe('a quick comparison finds', () => {
     yield ['SET', 'accounts', 1, amount + 10];
     yield ['COMMIT'];
   };
+  const unlocksEarly: Handler = function* () {
+    yield ['BEGIN'];
+    const amount = yield ['LOCK', 'accounts', 1];
+    yield ['COMMIT'];
+    yield ['SET', 'accounts', 1, amount + 10];
+  };
   const transfer = (from: number, to: number) => sends(['BEGIN'], ['ADD', 'accounts', from, -1], ['ADD', 'accounts', to, 2], ['COMMIT']);
   const paint = (colour: number) => sends(['SET', 'walls', 1, colour], ['SET', 'doors', 1, colour]);
 
   it.each<[string, Record<string, Handler>, string]>([
     ['a lost update', { deposit }, 'deposit+deposit'],
     ['a read before its lock', { locksLate }, 'locksLate+locksLate'],
+    ['a write after its lock has ended', { unlocksEarly }, 'unlocksEarly+unlocksEarly'],
     ['write skew', { ship: unless('parcels', 'refunds'), cancel: unless('refunds', 'parcels') }, 'cancel+ship'],
     ['a race at a limit', { book }, 'book+book'],
     ['writes that take turns', { red: paint(1), blue: paint(2) }, 'blue+red'],

@@ -1,6 +1,6 @@
 /** The polls, heartbeats and timers of the services: the steps that they take without any operation. */
 import { groupBy } from '../../../base/core/index.ts';
-import { type DataUse, intersects, joinUses } from '../../dependencies/index.ts';
+import { type DataUse, intersects, joinUses, polledData } from '../../dependencies/index.ts';
 import type { ServiceStep } from '../../experiments/index.ts';
 
 const LONGEST_POLL_MS = 10_000;
@@ -44,7 +44,7 @@ export class PeriodicWork {
   learn(idleSteps: readonly ServiceStep[]): boolean {
     const known = this.#signatures.size;
     for (const { signature } of idleSteps) this.#signatures.add(signature);
-    for (const name of idleSteps.flatMap(({ reads, usesNoTable }) => (usesNoTable ? [] : reads))) this.#data.add(name);
+    for (const name of idleSteps.flatMap(polledData)) this.#data.add(name);
     for (const steps of groupBy(idleSteps, ({ node, signature }) => `${node} ${signature}`).values()) {
       const periodMs = Math.max(...steps.map(({ atUs }, i) => (atUs - (steps[i - 1]?.atUs ?? 0)) / 1000));
       if (steps.length > 1 && periodMs <= LONGEST_POLL_MS * 1.1) this.#polls.push({ ...joinUses(steps), periodMs: Math.ceil(periodMs) });

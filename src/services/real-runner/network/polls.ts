@@ -1,6 +1,6 @@
 /** Which polls may find work. A poll is due from a write to the rows that it asks for until it gets its usual answer again. */
 import { getOrCreate } from '../../../base/core/index.ts';
-import { intersects, overlapOf } from '../../dependencies/index.ts';
+import { intersects, overlapOf, polledData } from '../../dependencies/index.ts';
 import type { ServiceStep } from '../../experiments/index.ts';
 
 /** Sees two polls of a worker that asks every three seconds. A statement with longer pauses comes from a rare timer. */
@@ -9,6 +9,8 @@ export const LONGEST_POLL_PAUSE_MS = 7000;
 export interface Poll {
   readonly service: string;
   readonly step: ServiceStep;
+  /** The instances that send it. */
+  readonly nodes: Set<number>;
   /** The date of its latest answer. */
   seenMs: number;
   /** Some request has written its rows. */
@@ -26,24 +28,29 @@ function mayFind(poll: ServiceStep, write: ServiceStep): boolean {
 export class Polls {
   /** By service and statement. */
   readonly known = new Map<string, Poll>();
-  readonly #due = new Set<Poll>();
+  /** Each with the instances that have yet to send it. */
+  readonly #due = new Map<Poll, Set<number>>();
 
   learn(service: string, statement: string, step: ServiceStep): void {
-    if (!step.usesNoTable && step.kind !== 'call')
-      getOrCreate(this.known, `${service} ${statement}`, () => ({ service, step, seenMs: 0, hasWriters: false }));
+    if (step.kind !== 'call')
+      getOrCreate(this.known, `${service} ${statement}`, () => ({ service, step, nodes: new Set<number>(), seenMs: 0, hasWriters: false }));
   }
 
   /** With `isRoutine`, the step is as it was while the services were idle. */
   note(service: string, statement: string, step: ServiceStep, isRoutine: boolean): void {
     for (const poll of isRoutine || step.writes.length === 0 ? [] : this.known.values()) {
-      if (!intersects(poll.step.reads, step.writes) || !(mayFind(poll.step, step) || (step.kind === 'commit' && poll.hasWriters))) continue;
+      if (!intersects(polledData(poll.step), step.writes) || !(mayFind(poll.step, step) || (step.kind === 'commit' && poll.hasWriters)))
+        continue;
       poll.hasWriters = true;
-      this.#due.add(poll);
+      this.#due.set(poll, new Set(poll.nodes));
     }
     const own = step.isBackground ? this.known.get(`${service} ${statement}`) : undefined;
     if (own === undefined) return;
     own.seenMs = Date.now();
-    if (isRoutine) this.#due.delete(own);
+    own.nodes.add(step.node);
+    this.#due.get(own)?.delete(step.node);
+    // A poll that returns rows may fill a cache, of which each instance has its own.
+    if (isRoutine && (step.isEmpty || this.#due.get(own)?.size === 0)) this.#due.delete(own);
   }
 
   /** The clients of Redis mostly share one connection, and its queues wake their workers at once. */
@@ -55,7 +62,7 @@ export class Polls {
   /** A service in `blocked` waits at its server for a job. Polls begin anew at `startMs`, the date of the latest start. */
   isAnyDue(blocked: readonly string[], startMs: number): boolean {
     const isExpected = ({ seenMs }: Poll): boolean => Math.max(seenMs, startMs) > Date.now() - LONGEST_POLL_PAUSE_MS;
-    return [...this.#due].some((poll) => isExpected(poll) && !blocked.includes(poll.service));
+    return [...this.#due.keys()].some((poll) => isExpected(poll) && !blocked.includes(poll.service));
   }
 
   /** The databases have been put back. */

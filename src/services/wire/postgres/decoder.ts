@@ -138,7 +138,7 @@ export class PostgresDecoder implements Decoder {
     const [head] = this.#expected;
     if (head === undefined) return [];
     if (type === 'E') return this.#fail(head, body);
-    if (type === 'Z') return this.#ready();
+    if (type === 'Z') return this.#ready(String(body));
     if (head.type === 'P' && type === '1') this.#expected.shift();
     else if (head.type === 'D') {
       if (type === 't') head.prepared.types = numbersAt(body, 0, 4);
@@ -174,10 +174,12 @@ export class PostgresDecoder implements Decoder {
     return [failed];
   }
 
-  #ready(): readonly Execution[] {
+  #ready(status: string): readonly Execution[] {
     const [head] = this.#expected;
     if (head?.type !== 'Q' && head?.type !== 'S') return [];
     this.#expected.shift();
+    // One query may hold a whole transaction.
+    if (head.type === 'Q' && status === 'I') head.execution.exchange.isInTransaction = false;
     const ended = head.type === 'Q' ? [...this.#unsynced, head.execution] : this.#unsynced;
     this.#unsynced = [];
     return ended;
