@@ -25,7 +25,8 @@ function* outlastsJobs(survey: Survey, objection: Objection): Work<boolean> {
   const { writes } = survey.useOf(trial.outcome);
   const damaged = [...difference.extra, ...difference.missing].map(({ fact }) => nameOfFact(fact));
   const calls = trial.experiment.calls.map(({ holdsPollers, ...call }) => call);
-  for (const settleMs of [survey.shortWaitMs + routine.pollMs(writes), timing.longWaitMs + survey.shortWaitMs]) {
+  const waitsMs = [...(routine.uses(writes) ? [survey.shortWaitMs + routine.pollMs(writes)] : []), timing.longWaitMs + timing.quietMs];
+  for (const settleMs of waitsMs) {
     const later = yield* survey.runUnlessKnown({ ...trial.experiment, calls, settleMs });
     const steps = survey.stepsOf(later.outcome).filter(({ isBackground }) => isBackground);
     const { extra, missing } = knowledge.effects.differenceOf(later, trial, { excuses: new Excuses(() => false) });
@@ -38,8 +39,8 @@ function* outlastsJobs(survey: Survey, objection: Objection): Work<boolean> {
     const keepsSurplus = (name: string): boolean =>
       rowsAddedTo(name, later) === rowsAddedTo(name, trial) && rowsAddedTo(name, trial) > rowsAddedTo(name, objection.order);
     if (lasting.length === 0 && (steps.some(({ kind }) => kind === 'call') || !damaged.some(keepsSurplus))) return false;
-    // A poll that has found nothing may wait for the rows to age. And a service with timers may set one for a few seconds.
-    const haveJobsRun = !routine.exists || steps.some((step) => survey.isPoll(step));
+    // A poll that has found nothing may wait for the rows to age.
+    const haveJobsRun = steps.some((step) => survey.isPoll(step));
     if (haveJobsRun && (lasting.length === 0 || lasting.some((name) => !routine.uses([name])))) break;
   }
   return true;

@@ -35,6 +35,8 @@ function selects({ name, where }: Access, fact: Fact): boolean {
 export class Exclusions {
   /** In real time: the fields in which serial runs differ from each other, as `place.field`. */
   readonly unstableTexts = new Set<string>();
+  /** In real time: one step of each poll. An experiment that holds the pollers lacks them. */
+  readonly polls: ServiceStep[] = [];
   readonly #patterns: readonly string[];
   readonly #usedPatterns = new Set<string>();
   /** Places, and columns as `place.column`. */
@@ -90,7 +92,8 @@ export class Exclusions {
   }
 
   apply(facts: readonly Fact[], excuses = new Excuses(), steps: readonly ServiceStep[] = []): readonly Fact[] {
-    const withJobs = facts.flatMap((fact) => withoutQueueState(fact, excuses, steps));
+    const withPolls = [...steps, ...this.polls];
+    const withJobs = facts.flatMap((fact) => withoutQueueState(fact, excuses, withPolls));
     return withJobs.flatMap((fact) => {
       const { place, title, scope } = fact;
       if (this.#patterns.length + this.#idle.size + this.unstableTexts.size === 0) return fact;

@@ -322,6 +322,8 @@ export class Survey {
       for (let left = untilKnown ? MOST_IDLE_WATCHES : 1; left > 0; left--) {
         const idle = yield* this.run({ ...this.experimentOf([], []), settleMs: this.timing.longWaitMs });
         effects.exclusions.learnIdle(effects.factsOf(idle));
+        if (this.knowledge.isRealTime === true)
+          effects.exclusions.polls.push(...idle.outcome.steps.filter((step) => step.occurrence === 0));
         if (!this.routine.learn(idle.outcome.steps)) return;
       }
     } catch (error) {

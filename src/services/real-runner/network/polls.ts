@@ -48,9 +48,9 @@ export class Polls {
     if (own === undefined) return;
     own.seenMs = Date.now();
     own.nodes.add(step.node);
-    this.#due.get(own)?.delete(step.node);
-    // A poll that returns rows may fill a cache, of which each instance has its own.
-    if (isRoutine && (step.isEmpty || this.#due.get(own)?.size === 0)) this.#due.delete(own);
+    const hasAskedBefore = this.#due.get(own)?.delete(step.node) === false;
+    // A poll that returns rows may fill a cache, of which each instance has its own. But perhaps only a leader sends it.
+    if (isRoutine && (step.isEmpty || hasAskedBefore || this.#due.get(own)?.size === 0)) this.#due.delete(own);
   }
 
   /** The clients of Redis mostly share one connection, and its queues wake their workers at once. */
