@@ -15,7 +15,7 @@ import type { Trace } from './trace.ts';
 import type { Use } from './uses.ts';
 
 /** The likeliest first. The first two lead from a stale read to a write, with no other stale read in between. */
-const KINDS = ['same-data', 'other-data', 'lock-order', 'earlier-read', 'partial-write', 'two-reads'] as const;
+const KINDS = ['same-data', 'other-data', 'after-lock', 'lock-order', 'earlier-read', 'partial-write', 'two-reads'] as const;
 
 /** A hold that would give at least one cycle. */
 export interface Candidate {
@@ -112,13 +112,13 @@ export function candidatesOf({ steps, uses }: Trace, other: Trace): readonly Can
     if (!isStaleRead(edge)) add('partial-write', hold, edge, closings[0]);
     else if (writes.length === 0) add('two-reads', hold, edge, closings[0]);
     else {
-      const [kind, closing] = [write === undefined ? 'other-data' : 'same-data', write ?? (writes[0] as Use)] as const;
-      add(kind, lastReadFrom(hold), edge, closing);
+      const closing = write ?? (writes[0] as Use);
+      add(write === undefined ? 'other-data' : 'same-data', lastReadFrom(hold), edge, closing);
       add('earlier-read', hold, edge, closing);
       // A lock may end between the read and the write.
       const gap = steps.findLastIndex((step, i) => i < closing.index && !step.isInTransaction && step.kind !== 'lock');
-      const mayBeLocked = steps[hold]?.isInTransaction || steps.some((step, i) => i <= hold && step.kind === 'lock');
-      if (gap > hold && mayBeLocked) add(kind, gap, edge, closing);
+      const mayBeLocked = locks.some(({ from }) => lastsUntil(from, hold)) || steps.some((step, i) => i <= hold && step.kind === 'lock');
+      if (gap > hold && mayBeLocked) add('after-lock', gap, edge, closing);
     }
   }
   for (const lock of locks) {

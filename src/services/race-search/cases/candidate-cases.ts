@@ -33,7 +33,7 @@ function* holdCandidates(context: CaseContext, group: Experiment, choice: Candid
   const [a, b] = solos;
   const isSymmetric = callOf(a).operation === callOf(b).operation && survey.shapeOf(a) === survey.shapeOf(b);
   const all = [...against(a, b), ...(isSymmetric ? [] : against(b, a))].filter(
-    (each) => canBeAimedAt(each) && (isFirstState || isLikely(each)),
+    (each) => canBeAimedAt(each) && !each.isProtected && (isFirstState || isLikely(each)),
   );
   const chosen = choice.choose(all.sort(likeliestFirst));
   for (const { step, held, other } of chosen.filter((each) => each.step.peer !== SQLITE)) {

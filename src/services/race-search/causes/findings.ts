@@ -2,7 +2,7 @@
 
 import type { Experiment, Work } from '../../experiments/index.ts';
 import { solosOf } from '../cases/context.ts';
-import { type Confirmation, type Examiner, verdictOf } from '../examiner.ts';
+import { type Confirmation, type Examiner, type Verdict, verdictOf } from '../examiner.ts';
 import type { ExcuseId } from '../excuses/table.ts';
 import { type ComparisonFinding, labelOfExperiment, nameOf, type ReviewItem } from '../finding.ts';
 import type { Objection } from '../judge.ts';
@@ -107,26 +107,33 @@ export class Findings {
     leader?.followers.push(screened);
     const known = leader === undefined ? yield* this.#join(screened) : [];
     if (known !== null) return known;
-    const verdict = yield* verdictOf(this.#survey.knowledge, screened.trial, false, this.listedGuessesFor(screened.trial.experiment));
+    const [survey, { experiment }] = [this.#survey, screened.trial];
+    // Without waits, repetitions are the cheapest way to rule out chance.
+    const repeatsFirst =
+      survey.knowledge.isRealTime === true && experiment.calls.length > 1 && experiment.settleMs <= survey.timing.quietMs;
+    const sighted = repeatsFirst ? yield* this.#sightings.repeat(screened) : undefined;
+    if (sighted === null) return [];
+    const verdict = yield* verdictOf(survey.knowledge, screened.trial, false, this.listedGuessesFor(experiment));
     const suspicion = verdict.find(({ excuse }) => excuse === screened.excuse) ?? verdict[0];
     if (suspicion === undefined) return [];
-    if (!mayLackJobs(this.#survey, suspicion.trial.experiment)) return yield* this.#confirmUnlessMended(suspicion, mayWait);
-    const sighted = yield* this.#sightings.repeat(suspicion);
-    const left = sighted === null ? [] : yield* judgeWithJobs(this.#survey, this.#examiner, suspicion);
-    if (left === null) return yield* this.#finish(sighted, [], mayWait);
+    const left = yield* this.#awaitMending(suspicion);
     const names: string[] = [];
-    for (const objection of left) names.push(...((yield* this.#join(objection)) ?? (yield* this.#confirmUnlessMended(objection, mayWait))));
+    for (const objection of left ?? [suspicion]) {
+      const isAsScreened = objection === suspicion && objection.kind === screened.kind && objection.excuse === screened.excuse;
+      const joined = isAsScreened ? null : yield* this.#join(objection);
+      names.push(
+        ...(joined ?? (yield* this.#confirm(objection, left === null ? [NOT_WAITED] : [], mayWait, isAsScreened ? sighted : undefined))),
+      );
+    }
     return names;
   }
 
-  *#confirmUnlessMended(suspicion: Objection, mayWait: boolean): Work<readonly string[]> {
-    const left = yield* this.#examiner.awaitMending(suspicion, this.#survey.hasPeriodicWork);
-    const names: string[] = [];
-    for (const objection of left ?? [suspicion]) {
-      const joined = objection === suspicion ? null : yield* this.#join(objection);
-      names.push(...(joined ?? (yield* this.#confirm(objection, left === null ? [NOT_WAITED] : [], mayWait))));
-    }
-    return names;
+  /** As in `Examiner`, but also for an experiment without its jobs. */
+  *#awaitMending(suspicion: Objection): Work<Verdict | null> {
+    const [survey, examiner] = [this.#survey, this.#examiner];
+    const withJobs = mayLackJobs(survey, suspicion.trial.experiment) ? yield* judgeWithJobs(survey, examiner, suspicion) : [suspicion];
+    if (withJobs === null) return [suspicion];
+    return withJobs.length === 1 ? yield* examiner.awaitMending(withJobs[0] as Objection, survey.hasPeriodicWork) : withJobs;
   }
 
   *#conflictsOf(objection: Objection, mayProbe: boolean): Work<readonly Conflict[] | null> {
@@ -146,12 +153,9 @@ export class Findings {
     return conflicts.map((conflict) => nameOf(conflict.objection));
   }
 
-  *#confirm(suspicion: Objection, notes: readonly string[], mayWait: boolean): Work<readonly string[]> {
+  *#confirm(suspicion: Objection, notes: readonly string[], mayWait: boolean, repeated?: Sighted): Work<readonly string[]> {
     if (this.#survey.knowledge.isRealTime !== true) return yield* this.#add(yield* this.#examiner.confirm(suspicion), notes);
-    return yield* this.#finish(yield* this.#sightings.repeat(suspicion), notes, mayWait);
-  }
-
-  *#finish(sighted: Sighted | null, notes: readonly string[], mayWait: boolean): Work<readonly string[]> {
+    const sighted = repeated ?? (yield* this.#sightings.repeat(suspicion));
     // A line to review is not worth a start.
     if (sighted === null || sighted.objection.excuse !== undefined) return yield* this.#add(sighted, notes);
     const known = yield* this.#join(sighted.objection);

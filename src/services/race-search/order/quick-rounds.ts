@@ -1,11 +1,10 @@
 /** Carries out the visits of the two quick rounds. */
-import { isLikely, nameOfFact } from '../../dependencies/index.ts';
+import { nameOfFact } from '../../dependencies/index.ts';
 import type { Work } from '../../experiments/index.ts';
 import { type CandidateChoice, candidateCases, type Pair } from '../cases/candidate-cases.ts';
 import { isOfData } from '../examiner.ts';
 import { labelOf } from '../finding.ts';
 import type { Objection } from '../judge.ts';
-import { MOST_POINTS } from '../reduction/hold-points.ts';
 import type { Progress } from '../result.ts';
 import { findLimits } from '../survey/limits.ts';
 import { learnNoiseOf, watchOperation } from '../survey/profiling.ts';
@@ -77,7 +76,7 @@ export class QuickRounds {
     const end = (turn + 1) * CANDIDATES_PER_TURN;
     let hasMore = false;
     const choose: CandidateChoice['choose'] = (candidates) => {
-      const due = candidates.filter(visit.isDue);
+      const due = visit.choose(candidates);
       hasMore ||= due.length > end;
       return due.slice(end - CANDIDATES_PER_TURN, end);
     };
@@ -91,9 +90,7 @@ export class QuickRounds {
   *revisit(visit: Visit, mayExamine = () => true): Work<VisitResult> {
     const needsLimits = visit.isLikely && !this.#runner.hasFinding(labelOf(visit.pair));
     for (const operation of needsLimits ? visit.pair : []) yield* findLimits(this.#survey, operation);
-    const choose: CandidateChoice['choose'] = (candidates) =>
-      candidates.filter(visit.isDue).filter((each, i) => isLikely(each) || i < MOST_POINTS);
-    if (!(yield* this.#try(visit, { inAllStates: true, choose, onTried: visit.advance }, { mayExamine }))) return 'postponed';
+    if (!(yield* this.#try(visit, { inAllStates: true, choose: visit.choose, onTried: visit.advance }, { mayExamine }))) return 'postponed';
     visit.finish();
     return 'finished';
   }

@@ -4,9 +4,11 @@
  * 1. The first round has each likely candidate once. Shared code gives the same candidate in many pairs, and the first pair gets it.
  * 2. The second round has all unprotected candidates, each in a few pairs and with each of its operations, and the logins.
  */
+
 import { getOrCreate } from '../../../base/core/index.ts';
 import { type Candidate, candidatesOf, conflicts, isLikely, likeliestFirst } from '../../dependencies/index.ts';
-import { canBeAimedAt, type Pair } from '../cases/candidate-cases.ts';
+import { type CandidateChoice, canBeAimedAt, type Pair } from '../cases/candidate-cases.ts';
+import { MOST_POINTS } from '../reduction/hold-points.ts';
 import type { Progress } from '../result.ts';
 import type { Survey } from '../survey/survey.ts';
 
@@ -15,8 +17,8 @@ export interface Visit {
   readonly pair: Pair;
   /** It has a likely candidate. */
   readonly isLikely: boolean;
-  /** False if other pairs stand for the candidate. The pair's own state may give other candidates than the plan had. */
-  isDue(candidate: Candidate): boolean;
+  /** Leaves out the candidates for which other pairs stand. The pair's own state may give other candidates than the plan had. */
+  readonly choose: CandidateChoice['choose'];
   /** Counts one candidate as tried. */
   advance(): void;
   finish(): void;
@@ -71,7 +73,9 @@ export class Round implements Progress {
     const isCovered = (takers: readonly Pair[]): boolean =>
       this.#isFirst ? takers.length > 0 : takers.length >= MOST_PAIRS_PER_CANDIDATE && pair.every((each) => takers.flat().includes(each));
     const taken = new Set(candidates.filter((each) => isCovered([...takersOf(each)])).map(keyOf));
-    const own = candidates.filter((each) => !taken.has(keyOf(each)));
+    const choose: Visit['choose'] = (all) =>
+      all.filter((each) => !taken.has(keyOf(each))).filter((each, i) => isLikely(each) || (!this.#isFirst && i < MOST_POINTS));
+    const own = choose(candidates);
     for (const candidate of own) takersOf(candidate).add(pair);
     let left = own.length;
     this.total += left;
@@ -79,10 +83,9 @@ export class Round implements Progress {
       this.done += tried;
       left -= tried;
     };
-    const isDue = (each: Candidate): boolean => !each.isProtected && !taken.has(keyOf(each)) && (!this.#isFirst || isLikely(each));
     return left === 0
       ? []
-      : [{ pair, isLikely: own.some(isLikely), isDue, advance: () => count(Number(left > 1)), finish: () => count(left) }];
+      : [{ pair, isLikely: own.some(isLikely), choose, advance: () => count(Number(left > 1)), finish: () => count(left) }];
   }
 
   /** Leaves out the pairs that are planned already. An operation with itself comes first, because it names a cause best. */
