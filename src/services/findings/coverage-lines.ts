@@ -25,7 +25,7 @@ export function describeComparison({ coverage, leftOut }: Pick<ComparisonResult,
 }
 
 export function describeProgress(coverage: ComparisonCoverage): string {
-  if (isInRounds(coverage)) return `${describeRounds(coverage).at(-1)}, from ${describeOperations(coverage)}`;
+  if (isInRounds(coverage)) return `${describeRounds(coverage)[coverage.rounds?.[1]?.total ? 1 : 0]}, from ${describeOperations(coverage)}`;
   return `comparing: ${describeComparison({ coverage })}`;
 }
 

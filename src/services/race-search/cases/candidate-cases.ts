@@ -28,14 +28,15 @@ function* holdCandidates(context: CaseContext, group: Experiment, choice: Candid
   const against = (held: Trial, other: Trial) => {
     // A call that is refused alone may take its usual steps during the hold.
     const trace = succeeded(other) ? survey.traceOf(other) : survey.profileOf(callOf(other).operation).trace;
-    return candidatesOf(survey.traceOf(held), trace).map((candidate) => ({ ...candidate, held, other }));
+    return candidatesOf(survey.traceOf(held), trace).map((candidate, rank) => ({ ...candidate, rank, held, other }));
   };
   const [a, b] = solos;
-  const isSymmetric = callOf(a).operation === callOf(b).operation && survey.shapeOf(a) === survey.shapeOf(b);
+  const isSymmetric =
+    callOf(a).operation === callOf(b).operation && callOf(a).variant === callOf(b).variant && succeeded(a) === succeeded(b);
   const all = [...against(a, b), ...(isSymmetric ? [] : against(b, a))].filter(
     (each) => canBeAimedAt(each) && !each.isProtected && (isFirstState || isLikely(each)),
   );
-  const chosen = choice.choose(all.sort(likeliestFirst));
+  const chosen = choice.choose(all.sort((x, y) => likeliestFirst(x, y) || x.rank - y.rank));
   for (const { step, held, other } of chosen.filter((each) => each.step.peer !== SQLITE)) {
     const holdAt = (aim: Aim) => context.attempt(overlapAt(context, group, aim, [held, other].map(callOf), [other]));
     const outcome = yield* holdAt(step);

@@ -112,7 +112,12 @@ export class Findings {
     const repeatsFirst =
       survey.knowledge.isRealTime === true && experiment.calls.length > 1 && experiment.settleMs <= survey.timing.quietMs;
     const sighted = repeatsFirst ? yield* this.#sightings.repeat(screened) : undefined;
-    if (sighted === null) return [];
+    if (sighted === null) {
+      // Beside the new serial runs, a guess may excuse what nothing has excused before.
+      const left = screened.excuse === undefined ? (yield* this.#examiner.judge(experiment, [], true)).verdict : [];
+      for (const doubt of left) if (doubt.excuse !== undefined) yield* this.examine(doubt);
+      return [];
+    }
     const verdict = yield* verdictOf(survey.knowledge, screened.trial, false, this.listedGuessesFor(experiment));
     const suspicion = verdict.find(({ excuse }) => excuse === screened.excuse) ?? verdict[0];
     if (suspicion === undefined) return [];

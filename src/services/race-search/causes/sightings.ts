@@ -22,8 +22,8 @@ const TRIES_AFTER_START = 2;
 const RUNS_AGAINST_CHANCE = 22;
 
 export class Sightings {
-  /** How long the latest start has taken. The first estimate includes `setup`, and is capped so that the first finding comes soon. */
-  startMs: number;
+  /** How long the latest start has taken. The first finding thus waits for no other. */
+  startMs = 0;
   readonly #knowledge: Knowledge;
   /** As in `Examiner`. */
   readonly #unconfirmed: Map<string, string>;
@@ -31,7 +31,6 @@ export class Sightings {
   constructor(knowledge: Knowledge, unconfirmed: Map<string, string>) {
     this.#knowledge = { ...knowledge, skipsRetimings: true };
     this.#unconfirmed = unconfirmed;
-    this.startMs = Math.min(15_000, Date.now() - knowledge.timing.setupDateMs);
   }
 
   *#tryAgain({ trial: { experiment }, excuse }: Objection, processes: ExperimentRequest['processes']): Work<Objection | undefined> {

@@ -113,18 +113,30 @@ it('a quick comparison that is cut off has something left at every point', async
 });
 
 describe('in real time', () => {
-  /** The clock stands still, a minute after `setup`. */
+  /** Only starts take time. */
   function realRunnerOf(handlers: Record<string, Handler>): ModelRunner {
     vi.useFakeTimers({ toFake: ['Date'], now: MODEL_DATE_MS + 60_000 });
     onTestFinished(() => void vi.useRealTimers());
-    return Object.assign(new ModelRunner(handlers), { isRealTime: true });
+    const runner = new ModelRunner(handlers);
+    const carryOut = runner.carryOut.bind(runner);
+    runner.carryOut = (request) => {
+      if (request.processes === 'own') vi.advanceTimersByTime(10_000);
+      return carryOut(request);
+    };
+    return Object.assign(runner, { isRealTime: true });
   }
   const startsOf = ({ requests }: ModelRunner) => requests.filter(({ processes }) => ['fresh', 'own'].includes(processes)).length;
 
-  it('the causes of a round share one start, and each is seen five times', async () => {
-    const runner = realRunnerOf({ deposit, ship: unless('parcels', 'refunds'), cancel: unless('refunds', 'parcels') });
+  it('the causes after the first share one start, and each is seen five times', async () => {
+    const runner = realRunnerOf({
+      deposit,
+      open: unless('doors', 'bolts'),
+      lock: unless('bolts', 'doors'),
+      ship: unless('parcels', 'refunds'),
+      cancel: unless('refunds', 'parcels'),
+    });
     const { findings, notTested } = await runner.compare({ quick: true });
-    expect([findings.map(({ evidence }) => evidence.repeats?.seen), startsOf(runner), notTested]).toEqual([[5, 5], 1, []]);
+    expect([findings.map(({ evidence }) => evidence.repeats?.seen), startsOf(runner), notTested]).toEqual([[5, 5, 5], 2, []]);
   });
 
   it('a step that does not come costs no start, and is listed as not tested', async () => {

@@ -80,8 +80,10 @@ export class QuickRounds {
       hasMore ||= due.length > end;
       return due.slice(end - CANDIDATES_PER_TURN, end);
     };
+    // A pair's further causes wait until each pair has had its chance of a first.
+    const defers = (objection: Objection): boolean => this.#runner.hasFinding(labelOf(visit.pair)) || isUnclear(this.#survey, objection);
     const choice = { inAllStates: false, choose, onTried: visit.advance };
-    if (!(yield* this.#try(visit, choice, { mayExamine, defers: (objection) => isUnclear(this.#survey, objection) }))) return 'postponed';
+    if (!(yield* this.#try(visit, choice, { mayExamine, defers }))) return 'postponed';
     if (!hasMore) visit.finish();
     return hasMore ? 'unfinished' : 'finished';
   }
