@@ -19,7 +19,7 @@ async function openShop(server: string) {
   const folder = writeProject({
     'server.cjs': server,
     'seen.txt': '',
-    'schema.sql': 'CREATE TABLE log (id serial PRIMARY KEY, path text)',
+    'schema.sql': 'CREATE TABLE log (id serial PRIMARY KEY, path text); CREATE TABLE coupons (state text)',
   });
   const entries = ['add', 'buy', 'pay', 'ship'].map((name) => entryOf(requestOf(`POST /${name}`)));
   writeHar(join(folder, 'program.recording.har'), { entries, notTested: [] });
@@ -85,6 +85,16 @@ describe.skipIf(whyNoFence() !== null)('in the fence', { timeout: 120_000 }, () 
     expect(await run({ before: 'ship', without: ['buy', 'pay'] }, ['pay'])).toMatchObject({ answer: '/add/pay /add/pay', starts: 0 });
     await run(stateBefore('buy'));
     expect(runner.states?.pruneBuilds().size).toBe(0);
+  });
+
+  it('a loaded state is replayed if the memory of a process lets a request succeed with fewer writes', async () => {
+    const { run } = await openShop(
+      service(`if (request.url === '/add' || request.url === '/pay') globalThis.hasCoupon = request.url === '/add';
+        await sql("INSERT INTO log (path) VALUES ('')");
+        if (hasCoupon) response.write((await sql("INSERT INTO coupons VALUES ('used') RETURNING state"))[0].state);`),
+    );
+    for (const operation of ['buy', 'ship']) await run(stateBefore(operation));
+    expect(await run(stateBefore('buy'), ['buy', 'buy'])).toMatchObject({ answer: 'used', starts: 0 });
   });
 
   it('a slow start rarely lists the sockets, and a restart does not wait for the migrations of the first start', async () => {

@@ -32,6 +32,16 @@ export function* measureBackground(survey: Survey, long: Trial): Work<Pick<Profi
   return { settleMs: settleMsOf(survey, steps, pollMs) ?? survey.timing.quietMs, hasLateWrites: first !== undefined && !isHoldable(first) };
 }
 
+/** Whether held pollers would hide what the operation of this run does. */
+export function needsPollers({ routine, knowledge }: Survey, { outcome: { steps, changes } }: Trial): boolean {
+  const own = steps.filter(({ isBackground }) => !isBackground);
+  const lastReadUs = own.findLast(({ kind }) => kind === 'read')?.atUs ?? 0;
+  const mayReadResult = ({ writes, atUs }: ServiceStep): boolean =>
+    routine.uses(writes) && (lastReadUs - atUs) / 1000 >= (routine.pollMs(writes) || Number.POSITIVE_INFINITY) / 2;
+  // A queue that periodic work fills too is not compared, so only the jobs themselves can show a duplicate.
+  return own.some(mayReadResult) || changes.some(({ table }) => knowledge.effects.exclusions.idlePlaces.includes(table));
+}
+
 /** How long the operation of this run has to be watched before it is overlapped. */
 export function neededWatchOf(survey: Survey, trial: Trial): Profile['watch'] {
   const { starts, routine, knowledge, timing } = survey;

@@ -10,7 +10,7 @@ import { isReader, type Trial } from '../effects/effects.ts';
 import { Excuses } from '../excuses/table.ts';
 import { changedColumnsIn } from '../reduction/dependence.ts';
 import { serialRun } from '../serial-orders.ts';
-import { measureBackground, neededWatchOf } from './background-work.ts';
+import { measureBackground, neededWatchOf, needsPollers } from './background-work.ts';
 import { examineMemory } from './memory.ts';
 import { type Profile, type Survey, succeeded } from './survey.ts';
 
@@ -41,10 +41,9 @@ function* runAgain(survey: Survey, operation: string, found: Trial, experiment: 
 
 /** `found` is the first run in which the operation has worked. */
 export function* addProfile(survey: Survey, found: Trial): Work<Profile> {
-  const { effects, outcomes, isRealTime } = survey.knowledge;
+  const { outcomes, isRealTime } = survey.knowledge;
   const operation = found.experiment.calls[0]?.operation as string;
-  // A queue that periodic work fills too is not compared, so only the jobs themselves can show a duplicate.
-  if (found.outcome.changes.some(({ table }) => effects.exclusions.idlePlaces.includes(table))) outcomes.pollerUsers.add(operation);
+  if (needsPollers(survey, found)) outcomes.pollerUsers.add(operation);
   const watch = neededWatchOf(survey, found);
   const again = yield* runAgain(survey, operation, found, watchOf(survey, found, watch));
   // A first request may load settings, and in real time it is slow. It then cannot stand for the later ones.

@@ -38,8 +38,14 @@ export class Polls {
 
   /** With `isRoutine`, the step is as it was while the services were idle. */
   note(service: string, statement: string, step: ServiceStep, isRoutine: boolean): void {
-    for (const poll of isRoutine || step.writes.length === 0 ? [] : this.known.values()) {
-      if (!intersects(polledData(poll.step), step.writes) || !(mayFind(poll.step, step) || (step.kind === 'commit' && poll.hasWriters)))
+    // A function may queue a job.
+    const isFunction = step.accesses.length === 0 && step.sql !== undefined && !step.usesNoTable && step.kind !== 'commit';
+    const writes = isFunction ? step.reads : step.writes;
+    for (const poll of isRoutine || writes.length === 0 ? [] : this.known.values()) {
+      if (
+        !intersects(polledData(poll.step), writes) ||
+        !(isFunction || mayFind(poll.step, step) || (step.kind === 'commit' && poll.hasWriters))
+      )
         continue;
       poll.hasWriters = true;
       this.#due.set(poll, new Set(poll.nodes));

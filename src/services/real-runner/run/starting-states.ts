@@ -21,6 +21,9 @@ function mainChangesOf({ prefixChanges, changes }: Outcome): readonly string[] {
   return [...(all.some(({ before, store }) => before === null && store !== 'redis') ? ['insert'] : []), ...(all.length > 0 ? ['any'] : [])];
 }
 
+const writesOf = ({ id }: OperationCall, { steps }: Outcome): readonly string[] =>
+  steps.flatMap(({ call, writes }) => (call === String(id) ? writes : []));
+
 const greatestOf = (efforts: readonly (Effort | undefined)[]): Effort =>
   (['restart', 'rebuild'] as const).find((each) => efforts.includes(each)) ?? 'continue';
 
@@ -36,7 +39,9 @@ export class CurrentStart {
   #suspects: readonly string[] = [];
   /** For each state and call: its main changes, or null if it fails there. */
   readonly #usual = new Map<string, readonly string[] | null>();
-  /** The operations that have succeeded since the state was entered. */
+  /** What each call has always written alone on a replayed state. Under the name of an operation: where it was recorded. */
+  readonly #usualWrites = new Map<string, readonly string[]>();
+  /** Since the state was entered: the operations that have succeeded, and the calls that have had their usual writes. */
   readonly #working = new Set<string>();
   /** The result for which the current experiment is being repeated. */
   #doubtedResult: string | null = null;
@@ -76,12 +81,25 @@ export class CurrentStart {
     return JSON.stringify([this.#start, operation, instance, variant, isAlone]);
   }
 
-  /** The calls that may have been refused because the state was loaded. Running each alone tells that from a refusal due to another call. */
-  findDoubtedCalls({ prefix, calls }: Experiment, { prefixAnswers, answers }: Outcome): readonly OperationCall[] {
+  /** A later request of the recording may have changed a session or a cache in memory, so that the call succeeds by a shorter way. */
+  #missingWritesOf(call: OperationCall, outcome: Outcome): readonly string[] {
+    const written = writesOf(call, outcome);
+    const usual = this.#usualWrites.get(this.#keyOf(call, true)) ?? this.#usualWrites.get(call.operation) ?? [];
+    return usual.filter((name) => !written.includes(name));
+  }
+
+  /** The calls that may have done less because the state was loaded. Running each alone tells that from the effect of another call. */
+  findDoubtedCalls({ prefix, calls }: Experiment, outcome: Outcome): readonly OperationCall[] {
+    const { prefixAnswers, answers } = outcome;
     const all = [...prefix, ...calls].map((call, i) => ({ call, answer: prefixAnswers[i] ?? answers.find(({ id }) => id === call.id) }));
     for (const { call, answer } of all) if (answer?.ok === true) this.#working.add(call.operation);
-    const answered = this.#states.isLoaded ? all.flatMap(({ call, answer }) => (typeof answer?.status === 'number' ? call : [])) : [];
-    return answered.filter((call) => !this.#working.has(call.operation) && this.#usual.get(this.#keyOf(call, true)) !== null);
+    for (const call of calls) if (this.#missingWritesOf(call, outcome).length === 0) this.#working.add(this.#keyOf(call, true));
+    const isDoubted = ({ call, answer }: (typeof all)[number]): boolean =>
+      typeof answer?.status === 'number' &&
+      !this.#working.has(answer.ok ? this.#keyOf(call, true) : call.operation) &&
+      this.#usual.get(this.#keyOf(call, true)) !== null;
+    const doubted = this.#states.isLoaded ? all.filter(isDoubted) : [];
+    return [...new Map(doubted.map(({ call }) => [this.#keyOf(call, true), call])).values()];
   }
 
   /** Null if the outcome holds. Otherwise the experiment is to be repeated after the state has been built with this effort. */
@@ -99,11 +117,19 @@ export class CurrentStart {
     const [usual, changes] = [this.#usual.get(key), mainChangesOf(outcome)];
     // Another call may undo the changes, and those of background work may come after the wait.
     const showsChanges = operations.length === 1 && experiment.settleMs === call.settleMs;
-    const works = answer.ok && (!showsChanges || (usual ?? (isLoaded ? ['any'] : [])).every((kind) => changes.includes(kind)));
+    const isSolo = answer.ok && experiment.prefix.length === 0 && operations.length === 1;
+    const missing = isSolo ? this.#missingWritesOf(call, outcome) : [];
+    const works =
+      answer.ok &&
+      !(isLoaded && missing.length > 0) &&
+      (!showsChanges || (usual ?? (isLoaded ? ['any'] : [])).every((kind) => changes.includes(kind)));
     const isAsRecorded = call.instance + call.variant === 0 && this.#start?.before === call.operation && this.#start.without.length === 0;
     const shouldWork =
       usual === undefined ? isLoaded || !isAlone || (isAsRecorded && Object.keys(this.failures ?? {}).length === 0) : usual !== null;
-    const result = `${answer.ok} ${changes}`;
+    const result = `${answer.ok} ${changes} ${missing}`;
+    const written = writesOf(call, outcome);
+    for (const name of isSolo && !isLoaded ? [key, ...(isAsRecorded ? [call.operation] : [])] : [])
+      this.#usualWrites.set(name, this.#usualWrites.get(name)?.filter((each) => written.includes(each)) ?? written);
     if (works && doubted !== null && doubted !== result) this.#states.noteStaleState();
     for (const operation of works && isFirst ? this.#suspects : []) this.#effortsAfter.set(operation, effort);
     if (works || !shouldWork || (isFirst && effort === 'restart')) {
