@@ -140,7 +140,7 @@ export class Comparison {
       findings: this.#units.findings.all,
       review: this.#units.findings.review,
       coverage,
-      left: this.#hasAnswer ? [] : !this.#order.isSurveyed && left.length === 0 ? ['all pairs'] : left,
+      left: this.#hasAnswer ? [] : !this.#order.isSurveyed && left.length === 0 ? [isQuick ? 'the end of the rounds' : 'all pairs'] : left,
       ...(isQuick && { leftOut: this.#leftOut }),
       gaps: [
         ...this.#knowledge.outcomes.replayFailures.values(),

@@ -83,6 +83,8 @@ export class Outcomes {
   readonly #isRealTime: boolean;
   /** The worker that carries out the experiments of the current task. */
   #worker = 0;
+  /** For each worker: the operations of its latest experiment, if that has needed the pollers. */
+  readonly #starved: (readonly string[])[] = [];
   readonly #hasFilledCaches: boolean[] = [];
   /** In the simulator, for each worker: the next experiment must not see what the latest has left in memory. */
   readonly #needsRestart: boolean[] = [];
@@ -228,7 +230,10 @@ export class Outcomes {
     }
     for (const [name, reason] of Object.entries(outcome.replayFailures ?? {}))
       if (!this.replayFailures.has(name)) this.replayFailures.set(name, reason);
-    for (const { operation } of outcome.hasNeededPollers ? [...prefix, ...calls] : []) this.pollerUsers.add(operation);
+    // A rare timer may have taken the remaining connections once.
+    const starved = outcome.hasNeededPollers ? [...prefix, ...calls].map(({ operation }) => operation) : [];
+    for (const operation of starved) if (this.#starved[this.#worker]?.includes(operation)) this.pollerUsers.add(operation);
+    this.#starved[this.#worker] = starved;
     this.onOutcome(outcome, experiment);
     this.crashes.push(...outcome.crashes.map((crash) => ({ ...crash, experiment })));
     this.#remember(this.#keyOf(experiment), { outcome, isFresh, runId, visit: origin.visit, build: this.#buildOf(origin) });

@@ -206,8 +206,9 @@ export class Causes {
 
   /** Whether these operations have shown a cause already. */
   hasPairOf({ trial }: Objection): boolean {
+    const label = labelOfExperiment(trial.experiment);
     return this.#causes.some(
-      ({ conflict }) => labelOfExperiment(conflict.objection.trial.experiment) === labelOfExperiment(trial.experiment),
+      ({ conflict, advice }) => labelOfExperiment(conflict.objection.trial.experiment) === label || advice.related.has(label),
     );
   }
 

@@ -103,11 +103,14 @@ export class Findings {
    * last sighting may be left to `confirmWaiting`.
    */
   *examine(screened: Objection, mayWait = false): Work<readonly string[]> {
-    const leader = this.#leaderOf(labelOfExperiment(screened.trial.experiment));
-    leader?.followers.push(screened);
-    const known = leader === undefined ? yield* this.#join(screened) : [];
-    if (known !== null) return known;
     const [survey, { experiment }] = [this.#survey, screened.trial];
+    const leader = this.#leaderOf(labelOfExperiment(experiment));
+    leader?.followers.push(screened);
+    if (leader !== undefined) return [];
+    // The jobs of this pair may mend what those of another pair leave.
+    const needsJobs = screened.excuse === undefined && mayLackJobs(survey, experiment) && !this.#causes.hasPairOf(screened);
+    const known = needsJobs ? null : yield* this.#join(screened);
+    if (known !== null) return known;
     // Without waits, repetitions are the cheapest way to rule out chance.
     const repeatsFirst =
       survey.knowledge.isRealTime === true && experiment.calls.length > 1 && experiment.settleMs <= survey.timing.quietMs;

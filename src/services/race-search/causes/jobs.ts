@@ -1,6 +1,6 @@
 /** Lets the jobs run, once for each new cause that has shown without them. They may mend the damage, or they may be the damage. */
 
-import { intersects, isWriting, nameOfAccess, nameOfChange, nameOfFact } from '../../dependencies/index.ts';
+import { intersects, nameOfChange, nameOfFact } from '../../dependencies/index.ts';
 import { type Experiment, hasMissedAim, type Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import type { Examiner, Verdict } from '../examiner.ts';
@@ -18,7 +18,7 @@ export function mayLackJobs(survey: Survey, { calls }: Experiment): boolean {
 const rowsAddedTo = (name: string, { outcome }: Trial): number =>
   outcome.changes.filter((change) => change.before === null && intersects([name], [nameOfChange(change)])).length;
 
-/** Whether some of the damage lasts until the jobs have ended, and is in data that no background work tries to change. */
+/** Whether some of the damage lasts until the jobs have ended, and is in data that no background work writes. */
 function* outlastsJobs(survey: Survey, objection: Objection): Work<boolean> {
   if (objection.kind !== 'effects') return objection.kind !== 'results';
   const [{ trial, difference }, { routine, timing, knowledge }] = [objection, survey];
@@ -27,13 +27,10 @@ function* outlastsJobs(survey: Survey, objection: Objection): Work<boolean> {
   const calls = trial.experiment.calls.map(({ holdsPollers, ...call }) => call);
   const waitsMs = [...(routine.uses(writes) ? [survey.shortWaitMs + routine.pollMs(writes)] : []), timing.longWaitMs + timing.quietMs];
   for (const settleMs of waitsMs) {
-    const later = yield* survey.runUnlessKnown({ ...trial.experiment, calls, settleMs });
+    const later = yield* survey.run({ ...trial.experiment, calls, settleMs });
     const steps = survey.stepsOf(later.outcome).filter(({ isBackground }) => isBackground);
     const { extra, missing } = knowledge.effects.differenceOf(later, trial, { excuses: new Excuses(() => false) });
-    const changed = [
-      ...[...extra, ...missing].map(({ fact }) => nameOfFact(fact)),
-      ...steps.flatMap((step) => step.accesses.filter(isWriting).map((access) => nameOfAccess(step, access))),
-    ];
+    const changed = [...[...extra, ...missing].map(({ fact }) => nameOfFact(fact)), ...steps.flatMap((step) => step.writes)];
     const lasting = hasMissedAim(later.experiment, later.outcome) ? [] : damaged.filter((name) => !intersects([name], changed));
     // Jobs that only mark their rows leave a surplus row. If they call a host, that call says more.
     const keepsSurplus = (name: string): boolean =>
@@ -50,7 +47,8 @@ function* outlastsJobs(survey: Survey, objection: Objection): Work<boolean> {
 export function* judgeWithJobs(survey: Survey, examiner: Examiner, suspicion: Objection): Work<Verdict | null> {
   const { experiment } = suspicion.trial;
   const needsPollers = experiment.calls.some(({ operation }) => survey.knowledge.outcomes.pollerUsers.has(operation));
-  if (!needsPollers && (yield* outlastsJobs(survey, suspicion))) return null;
+  // A rare timer may have written in the first try, and all that follows is far slower than a second try.
+  for (let tries = needsPollers ? 0 : 2; tries > 0; tries--) if (yield* outlastsJobs(survey, suspicion)) return null;
   for (const { operation } of experiment.calls) yield* watchOperation(survey, operation, 'long');
   return (yield* examiner.judge(survey.withJobs(experiment))).verdict;
 }

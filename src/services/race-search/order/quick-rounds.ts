@@ -24,7 +24,7 @@ const CANDIDATES_PER_TURN = 2;
 function isUnclear({ routine, knowledge }: Survey, objection: Objection): boolean {
   if (objection.excuse !== undefined || objection.kind !== 'effects') return objection.excuse !== undefined || !isOfData(objection);
   const { extra, missing } = objection.difference;
-  const isInQueue = knowledge.isRealTime === true && [...extra, ...missing].every(({ fact }) => routine.uses([nameOfFact(fact)]));
+  const isInQueue = knowledge.isRealTime === true && [...extra, ...missing].every(({ fact }) => routine.isPolled([nameOfFact(fact)]));
   return isInQueue || missing.some(({ fact }) => fact.store === 'redis');
 }
 

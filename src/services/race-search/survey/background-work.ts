@@ -37,7 +37,7 @@ export function needsPollers({ routine, knowledge }: Survey, { outcome: { steps,
   const own = steps.filter(({ isBackground }) => !isBackground);
   const lastReadUs = own.findLast(({ kind }) => kind === 'read')?.atUs ?? 0;
   const mayReadResult = ({ writes, atUs }: ServiceStep): boolean =>
-    routine.uses(writes) && (lastReadUs - atUs) / 1000 >= (routine.pollMs(writes) || Number.POSITIVE_INFINITY) / 2;
+    routine.isPolled(writes) && (lastReadUs - atUs) / 1000 >= routine.pollMs(writes) / 2;
   // A queue that periodic work fills too is not compared, so only the jobs themselves can show a duplicate.
   return own.some(mayReadResult) || changes.some(({ table }) => knowledge.effects.exclusions.idlePlaces.includes(table));
 }

@@ -4,27 +4,36 @@ import { type DataUse, intersects, joinUses, polledData } from '../../dependenci
 import type { ServiceStep } from '../../experiments/index.ts';
 
 const LONGEST_POLL_MS = 10_000;
+const RECENT_EXPERIMENTS = 20;
 
 interface Poll extends DataUse {
   readonly periodMs: number;
+  /** Empty for a rare timer that sends its statement several times in a row. */
+  readonly polled: readonly string[];
 }
 
 export class PeriodicWork {
   readonly #signatures = new Set<string>();
   readonly #polls: Poll[] = [];
   readonly #data = new Set<string>();
-  /** In how many experiments each other background step has come. */
-  readonly #lateCounts = new Map<string, number>();
+  /** The other background steps of the latest experiments. */
+  #recentSteps: ReadonlySet<string>[] = [];
+  hasSeenLateWork = false;
 
-  /** A rare timer may come once on each of two instances. */
-  get hasSeenLateWork(): boolean {
-    return [...this.#lateCounts.values()].some((count) => count > (this.exists ? 2 : 0));
+  /** Takes the steps of an experiment with operations. Beside periodic work, a rare timer may come once on each of two instances. */
+  observe(steps: readonly ServiceStep[]): void {
+    const late = steps.filter(
+      ({ isBackground, signature, writes }) => isBackground && !this.has(signature) && (!this.exists || writes.length > 0),
+    );
+    this.hasSeenLateWork ||= late.some(
+      ({ signature }) => !this.exists || this.#recentSteps.filter((each) => each.has(signature)).length > 1,
+    );
+    this.#recentSteps = [...this.#recentSteps.slice(-RECENT_EXPERIMENTS), new Set(late.map(({ signature }) => signature))];
   }
 
-  /** Takes the steps of an experiment with operations. */
-  observe(steps: readonly ServiceStep[]): void {
-    for (const late of new Set(steps.flatMap(({ isBackground, signature }) => (isBackground && !this.has(signature) ? signature : []))))
-      this.#lateCounts.set(late, (this.#lateCounts.get(late) ?? 0) + 1);
+  /** Unlike `uses`, it leaves rare timers out. */
+  isPolled(data: readonly string[]): boolean {
+    return this.#polls.some(({ polled }) => intersects(polled, data));
   }
 
   /** Whether any periodic work reads or writes that data. */
@@ -47,7 +56,9 @@ export class PeriodicWork {
     for (const name of idleSteps.flatMap(polledData)) this.#data.add(name);
     for (const steps of groupBy(idleSteps, ({ node, signature }) => `${node} ${signature}`).values()) {
       const periodMs = Math.max(...steps.map(({ atUs }, i) => (atUs - (steps[i - 1]?.atUs ?? 0)) / 1000));
-      if (steps.length > 1 && periodMs <= LONGEST_POLL_MS * 1.1) this.#polls.push({ ...joinUses(steps), periodMs: Math.ceil(periodMs) });
+      const polled = (steps.at(-1)?.atUs ?? 0) - (steps[0]?.atUs ?? 0) > 1e6 ? polledData(steps[0] as ServiceStep) : [];
+      if (steps.length > 1 && periodMs <= LONGEST_POLL_MS * 1.1)
+        this.#polls.push({ ...joinUses(steps), polled, periodMs: Math.ceil(periodMs) });
     }
     return this.#signatures.size > known;
   }

@@ -35,8 +35,10 @@ it('a poll stays due while it finds jobs', () => {
   expect([false, true].map(isDueAfter)).toEqual([true, false]);
 });
 
-it('a rare timer is waited for only after a start', () => {
-  const polls = pollsAfter("INSERT INTO jobs (state) VALUES ('new')");
+it('after a slow start, a regular poll is waited for and a rare timer is not', () => {
+  const [rare, regular] = [1, 2].map(() => pollsAfter("INSERT INTO jobs (state) VALUES ('new')"));
+  vi.advanceTimersByTime(1000);
+  regular?.note('api', POLL, stepOf(POLL), false);
   vi.advanceTimersByTime(LONGEST_POLL_PAUSE_MS);
-  expect([polls.isAnyDue([], 0), polls.isAnyDue([], Date.now())]).toEqual([false, true]);
+  expect([rare?.isAnyDue([], Date.now()), regular?.isAnyDue([], Date.now())]).toEqual([false, true]);
 });

@@ -13,6 +13,8 @@ export interface Poll {
   readonly nodes: Set<number>;
   /** The date of its latest answer. */
   seenMs: number;
+  /** It has come again within the longest pause, and not at once. */
+  isRegular?: boolean;
   /** Some request has written its rows. */
   hasWriters: boolean;
 }
@@ -52,6 +54,7 @@ export class Polls {
     }
     const own = step.isBackground ? this.known.get(`${service} ${statement}`) : undefined;
     if (own === undefined) return;
+    own.isRegular ||= Date.now() - own.seenMs > 200 && Date.now() - own.seenMs < LONGEST_POLL_PAUSE_MS && own.nodes.has(step.node);
     own.seenMs = Date.now();
     own.nodes.add(step.node);
     const hasAskedBefore = this.#due.get(own)?.delete(step.node) === false;
@@ -67,7 +70,8 @@ export class Polls {
 
   /** A service in `blocked` waits at its server for a job. Polls begin anew at `startMs`, the date of the latest start. */
   isAnyDue(blocked: readonly string[], startMs: number): boolean {
-    const isExpected = ({ seenMs }: Poll): boolean => Math.max(seenMs, startMs) > Date.now() - LONGEST_POLL_PAUSE_MS;
+    const isExpected = ({ seenMs, isRegular }: Poll): boolean =>
+      Math.max(seenMs, isRegular ? startMs : 0) > Date.now() - LONGEST_POLL_PAUSE_MS;
     return [...this.#due.keys()].some((poll) => isExpected(poll) && !blocked.includes(poll.service));
   }
 
