@@ -16,7 +16,7 @@ import { Starts } from '../cases/recorded-cases.ts';
 import type { Trial } from '../effects/effects.ts';
 import type { Knowledge } from '../judge.ts';
 import { changedColumnsIn } from '../reduction/dependence.ts';
-import { Renewals } from '../reduction/renewals.ts';
+import { Renewals, readsRenewedTime } from '../reduction/renewals.ts';
 import type { ComparedProgram, ComparisonOptions } from '../result.ts';
 import type { ChoiceGroup } from './choices.ts';
 import { PeriodicWork } from './periodic-work.ts';
@@ -222,8 +222,12 @@ export class Survey {
     return joinUses([...steps, { reads: [], writes: hiddenWrites(this.stepsOf(outcome), outcome) }]);
   }
 
+  /** A renewal that nothing reads changes no row that matters, but another call may change its row. */
   traceOf({ experiment, outcome }: Trial): Trace {
-    return traceOf(experiment, outcome, this.stepsOf(outcome));
+    const [steps, path] = [this.stepsOf(outcome), this.pathOf(experiment.calls[0]?.operation as string, outcome)];
+    const asRead = (step: ServiceStep, i: number): ServiceStep =>
+      path[i] === step ? step : { ...step, accesses: step.accesses.map((access) => ({ ...access, action: 'read', writes: false })) };
+    return traceOf(experiment, outcome, readsRenewedTime(steps, path) ? steps : steps.map(asRead));
   }
 
   callOf({ operation, variant }: Action, id: number, instance = 0): OperationCall {

@@ -8,7 +8,7 @@ function attribute(periodMs: number, comes: readonly boolean[], routine = new Ro
   onTestFinished(() => void vi.useRealTimers());
   routine.isLearning = true;
   for (let i = 0; i < 5; i++) {
-    routine.note('web', 'SELECT stock', { signature: 'poll' } as ServiceStep, true);
+    routine.note('web', 'SELECT stock', { signature: 'poll', accesses: [] } as unknown as ServiceStep, true);
     vi.advanceTimersByTime(periodMs);
   }
   return comes.map((isSent) => {
