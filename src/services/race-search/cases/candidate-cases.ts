@@ -49,7 +49,9 @@ function* holdCandidates(context: CaseContext, group: Experiment, choice: Candid
     choice.onTried();
     if (outcome === null || outcome.loginLock === 'seen') return;
   }
-  if (chosen.some(({ step }) => step.peer === SQLITE)) yield* togetherCases(context, group, solos, false);
+  // The hold of a call, which the pair's unit tries, explains a race better than a joint start.
+  const hasCalls = solos.some(({ outcome }) => outcome.steps.some(({ kind }) => kind === 'call'));
+  if (!hasCalls && chosen.some(({ step }) => step.peer === SQLITE)) yield* togetherCases(context, group, solos, false);
 }
 
 export function* candidateCases(outer: CaseContext, operations: Pair, choice: CandidateChoice): Work<void> {
