@@ -14,7 +14,7 @@ function settleMsOf({ timing, leastSettleMs }: Survey, steps: readonly ServiceSt
   return lastUs === 0 ? null : Math.min(backgroundMs, Math.max(timing.longWaitMs, leastSettleMs));
 }
 
-/** In a recorded product, what a twin lacks was the work of a rare timer. */
+/** Drops the background steps that a second run of the operation lacks, because a rare timer has sent those. */
 function* withoutRareTimers(survey: Survey, long: Trial, settleMs: number | null): Work<readonly ServiceStep[]> {
   const steps = survey.stepsOf(long.outcome).filter(({ isBackground }) => isBackground);
   if (settleMs === null || !survey.tellsTimersApart || !survey.hasPeriodicWork) return steps;
