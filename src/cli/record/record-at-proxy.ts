@@ -29,12 +29,12 @@ const answerEmptily: HostStub = ({ url }) => Response.json(stubAnswerOf(new URL(
 
 export const digestOfCommand = (command: string): string => hash('sha256', command).slice(0, 8);
 
-function additionOf(job: RecordJob, { entries }: RecordedSession): Addition {
+function additionOf(job: RecordJob, { entries, queueConsumers = [] }: RecordedSession): Addition {
   const command = job.args.text('run');
   const client = command && digestOfCommand(command);
   return prepareAddition(
     job.earlier,
-    entries.map((entry) => ({ ...entry, client })),
+    entries.map((entry) => ({ ...entry, client, ...(queueConsumers.length > 0 && { queueConsumers }) })),
     job.readPrivateValues(),
   );
 }
@@ -86,6 +86,8 @@ function reviewSession(job: RecordJob, recorded: RecordedSession, written: NewDe
   io.out('');
   if (problem !== null) print(job, `The recording ends here: ${problem}.`);
   if (origins.length > 0) print(job, describeHosts(origins, written));
+  for (const name of recorded.queueConsumers?.filter((each) => job.program.scalableWorkers.includes(each)) ?? [])
+    print(job, `${name} takes jobs from a queue, so \`check\` runs two instances of it. If production has only one, give it \`nodes: 1\`.`);
   for (const line of notTested) print(job, `Not tested: ${line}.`);
   const addition = additionOf(job, recorded);
   const keepsEarlier = problem !== null && args.has('run') && !args.has('fresh') && existsSync(path);

@@ -1,4 +1,5 @@
 /** How the serial comparison reads what a run has changed in a database, and takes those changes back. */
+import type { StoredObject } from './stored-code.ts';
 
 export type Json = null | boolean | number | string | readonly Json[] | JsonObject;
 export type JsonObject = { readonly [field: string]: Json };
@@ -56,6 +57,8 @@ export interface Contents {
   spreadCounters(first: number, tables?: readonly string[]): Promise<void>;
   /** The current views, also materialized views, in lower case and without schema or database. Sorted, and each name once. */
   viewNames(): Promise<readonly string[]>;
+  /** The current tables, triggers and routines of PostgreSQL and MySQL. */
+  storedObjects(): Promise<readonly StoredObject[]>;
   /**
    * Until `restore`, a statement of PostgreSQL or MySQL pauses after each row that it writes in these tables, which are lower-case names
    * without schema or database. Services can notice that. False: a service has kept a lock on one of the tables.

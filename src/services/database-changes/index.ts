@@ -36,3 +36,4 @@ export {
   type Store,
   TooManyChanges,
 } from './store.ts';
+export type { StoredObject } from './stored-code.ts';

@@ -68,6 +68,7 @@ export async function openRealStore(open: () => Promise<readonly MovableStore[]>
   return {
     takeChanges: async (mostWrites) => (mostWrites === undefined ? joinStores(current()).takeChanges() : takeOrSkipChanges(mostWrites)),
     viewNames: async () => joinStores(current()).viewNames(),
+    storedObjects: async () => joinStores(current()).storedObjects(),
     slowDownRows: async (tables) => joinStores(current()).slowDownRows(tables),
     restore: async () => joinStores(current()).restore(),
     counters: {

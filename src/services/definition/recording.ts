@@ -24,6 +24,8 @@ export interface CheckedRecording {
   readonly saved?: Recording['entries'];
   /** Present for any other recording. */
   readonly program?: RecordedProgram;
+  /** As in its entries. */
+  readonly queueConsumers?: readonly string[];
 }
 
 /** The limit of a recording, and that of the definition's own `operations`. The number of pairs grows with the square of this. */
@@ -88,5 +90,5 @@ export function checkedRecording(
     );
   if (names.length + takenNames.length === 0)
     throw fileError(shown, 'has no request that changed data and is not skipped: record more with `npx lightcone record`');
-  return { ...file, program };
+  return { ...file, program, queueConsumers: [...new Set(recording.entries.flatMap((entry) => entry.queueConsumers ?? []))] };
 }

@@ -9,16 +9,19 @@
 import { hash } from 'node:crypto';
 import { groupBy } from '../../base/core/index.ts';
 import type { ServiceStep } from '../experiments/index.ts';
+import { isUnknownData } from './data-use.ts';
 import { type Edge, edgesOf } from './graph.ts';
 import { isWriting, overlapInTable, overlapOf } from './same-rows.ts';
 import type { Trace } from './trace.ts';
 import type { Use } from './uses.ts';
+import { missedWrites } from './within-statement.ts';
 
 /** The likeliest first. The first two lead from a stale read to a write, with no other stale read in between. */
 const KINDS = ['same-data', 'other-data', 'after-lock', 'lock-order', 'earlier-read', 'partial-write', 'two-reads'] as const;
 
 /** A hold that would give at least one cycle. */
 export interface Candidate {
+  /** With `isBeforeCommit`, it is a copy of the step in the trace. */
   readonly step: ServiceStep;
   readonly kind: (typeof KINDS)[number];
   /** The statements of its cycles. Shared code gives the same name in all pairs. */
@@ -69,6 +72,23 @@ const holdOf = (meeting: Meeting): number => (isStaleRead(meeting) ? Math.min(me
 /** A signature may be cut within a list of columns. */
 const nameOf = (...uses: readonly Use[]): string =>
   uses.map(({ step, access }) => [step.signature, ...(access.columnWrites ?? []).map(({ column }) => column)]).join('\n');
+
+const openAndLikeliestFirst = (a: Candidate, b: Candidate): number => Number(a.isProtected) - Number(b.isProtected) || likeliestFirst(a, b);
+
+const onePerStep = (candidates: readonly Candidate[]): readonly Candidate[] =>
+  Array.from(groupBy(candidates, ({ step }) => step).values(), (alike) => {
+    const name = hash('sha1', [...new Set(alike.map((each) => each.name))].sort().join());
+    return { ...(alike[0] as Candidate), name };
+  });
+
+/** A function may read any table, but that is likely only for those that it has changed. */
+function delayedCommits(missed: readonly Edge[]): readonly Candidate[] {
+  const candidates = missed.map(({ from, to, isCertain }): Candidate => {
+    const kind = from.data === to.data && (!isUnknownData(to.data) || nameOf(from) === nameOf(to)) ? 'same-data' : 'earlier-read';
+    return { step: from.step, kind, name: nameOf(from, to), isCertain, isProtected: false };
+  });
+  return onePerStep(candidates.sort(likeliestFirst)).map((each) => ({ ...each, step: { ...each.step, isBeforeCommit: true } }));
+}
 
 /** The likeliest come first. */
 export function candidatesOf({ steps, uses }: Trace, other: Trace): readonly Candidate[] {
@@ -126,11 +146,6 @@ export function candidatesOf({ steps, uses }: Trace, other: Trace): readonly Can
       from.index > lock.from.index && to.index < lock.to.index && to.step.isInTransaction && lastsUntil(lock.from, from.index);
     add('lock-order', lock.from.index, lock, locks.find(isReversed)?.from);
   }
-  found.sort(
-    (a, b) => Number(a.isProtected) - Number(b.isProtected) || likeliestFirst(a, b) || steps.indexOf(a.step) - steps.indexOf(b.step),
-  );
-  return Array.from(groupBy(found, ({ step }) => step).values(), (alike) => {
-    const name = hash('sha1', [...new Set(alike.map((each) => each.name))].sort().join());
-    return { ...(alike[0] as Candidate), name };
-  });
+  found.sort((a, b) => openAndLikeliestFirst(a, b) || steps.indexOf(a.step) - steps.indexOf(b.step));
+  return [...onePerStep(found), ...delayedCommits(missedWrites(edges, { steps, uses }, other))].sort(openAndLikeliestFirst);
 }

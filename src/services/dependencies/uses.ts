@@ -44,7 +44,7 @@ function transactionsOf(steps: readonly ServiceStep[]): readonly Transaction[] {
   const open = new Map<string, Transaction | undefined>();
   return steps.map((step, index) => {
     const transaction = open.get(connectionOf(step)) ?? { end: index, isRolledBack: false };
-    open.set(connectionOf(step), step.isInTransaction ? transaction : undefined);
+    open.set(connectionOf(step), step.isInTransaction || step.awaitsCommit ? transaction : undefined);
     if (step.readsSnapshot && takesSnapshot(step)) transaction.snapshot ??= index;
     transaction.end = index;
     transaction.isRolledBack = step.errorCode !== undefined || step.isRollback === true || /: rollback/i.test(step.signature);
@@ -69,6 +69,12 @@ function withChangedRow({ access, step }: Use, changes: readonly Change[], named
   };
 }
 
+export const isOnSqlServer = ({ peer }: ServiceStep): boolean => peer === 'postgres' || peer === 'mysql';
+
+/** Whether all that the statement reads and writes is hidden in a function or procedure. */
+export const callsRoutine = (step: ServiceStep): boolean =>
+  isOnSqlServer(step) && !step.usesNoTable && step.accesses.length === 0 && step.reads.some(isUnknownData);
+
 /** `hidden` is what the run has written although no statement names it. */
 function assumedAccesses(step: ServiceStep, hidden: readonly string[]): readonly Access[] {
   const { kind, peer, accesses, reads, writes, errorCode, collision } = step;
@@ -84,7 +90,9 @@ function assumedAccesses(step: ServiceStep, hidden: readonly string[]): readonly
           ...reads.filter((name) => mayWrite && isUnknownData(name)),
           ...hidden.filter((name) => writes.length > 0 && name.startsWith(`${peer} `)),
         ];
-  return [...read.map((name) => wholeAccess(name, false)), ...written.map((name) => wholeAccess(name, true))];
+  // The changed rows show the tables of a routine that is a whole transaction.
+  const own = callsRoutine(step) && !step.isInTransaction ? hidden.filter((name) => name.startsWith(`${peer} `)) : [];
+  return [...[...own, ...read].map((name) => wholeAccess(name, false)), ...[...own, ...written].map((name) => wholeAccess(name, true))];
 }
 
 /** A step that `calls` lacks is left out. */
@@ -95,7 +103,7 @@ export function usesOf(outcome: Pick<Outcome, 'steps' | 'changes'>, calls: Reado
     const [call, { snapshot = index, end, isRolledBack }] = [calls.get(step), transactions[index] as Transaction];
     if (call === undefined) return [];
     // A write may wait for a lock after it has read. In InnoDB its subqueries lock too, and so see the current rows.
-    const isPlainRead = step.accesses.every(({ action }) => action === 'read');
+    const isPlainRead = !callsRoutine(step) && step.accesses.every(({ action }) => action === 'read');
     const readAt = Math.min(isPlainRead || step.peer !== 'mysql' ? snapshot : index, isPlainRead ? index : (step.sentAt ?? index));
     const useOf = (access: Access, name: string, isAssumed: boolean): Use => {
       const at = isWriting(access) ? end : access.action === 'lock' ? index : readAt;

@@ -30,6 +30,8 @@ export interface Aim {
   readonly occurrence: number;
   /** The statement of a request is held, and not its answer. That leaves the connections of its earlier steps free. */
   readonly isBefore?: boolean;
+  /** On real processes: a statement in autocommit is held before its commit. Where that is not possible, only its answer is held. */
+  readonly isBeforeCommit?: true;
 }
 
 /** The answer to a step is delayed. */
@@ -194,6 +196,12 @@ export interface ServiceStep extends Aim {
   readonly usesNoTable?: true;
   /** Present if it has ended a transaction without its writes. */
   readonly isRollback?: true;
+  /** Present in autocommit if its commit was delayed. That commit is the next step of its connection. */
+  readonly awaitsCommit?: true;
+  /** Present if its writes may become visible before its end: a procedure commits, or a table has no transactions. */
+  readonly commitsEarly?: true;
+  /** Present if its `accesses` include the tables that a trigger reads. */
+  readonly hasReadingTrigger?: true;
   /** Of the bytes of its answer. */
   readonly checksum?: number;
   /** No client waited for it. */

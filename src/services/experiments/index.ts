@@ -28,6 +28,7 @@ export {
 export { type Mailbox, MailStore } from './mail/mail-store.ts';
 export { type Mail, parseMail } from './mail/parse-mail.ts';
 export { type Envelope, SmtpSession } from './mail/smtp-session.ts';
+export { MysqlWire, statusOffsetIn } from './patches/mysql-wire.ts';
 export { isSamePatch, type Migration, type Patch, type Section, type SqlServer, type Veto } from './patches/patch.ts';
 export type { OpenRequest } from './patches/patched-connection.ts';
 export { Patcher } from './patches/patcher.ts';
@@ -54,4 +55,5 @@ export { resetState, StubWrites } from './state/test-state.ts';
 export { type Sender, StepControl } from './step-control.ts';
 export { chooseFrames, type TracedStatement, type TracedStep, withLines } from './step-lines.ts';
 export { SQLITE, type StepContent, StepReader, sqliteStep } from './step-reader.ts';
+export { StoredCode } from './stored-code.ts';
 export { countWorthwhileWorkers } from './worker-count.ts';

@@ -33,6 +33,8 @@ export class StepControl {
   readonly #held: (() => void)[] = [];
   #armed: Armed | null = null;
   #startUs = 0;
+  /** The index of the latest delayed commit. */
+  #commitAt = -1;
 
   constructor(nowUs: () => number) {
     this.#nowUs = nowUs;
@@ -45,6 +47,7 @@ export class StepControl {
     this.#connections.clear();
     this.#armed = null;
     this.#startUs = this.#nowUs();
+    this.#commitAt = -1;
   }
 
   /** Holds or breaks the step when it comes. The occurrences of `aim` count from now. */
@@ -55,6 +58,20 @@ export class StepControl {
   holdsRequest(sender: Sender, peer: string, request: ServiceRequest): boolean {
     if (sender.isBackground && this.postponesBackground) return true;
     return this.#armed?.isBefore === true && this.effectOn(this.#nextStep(sender, unansweredStep(peer, request), 0)) !== null;
+  }
+
+  /** Whether the commit of this request has to wait, because it may become the step that is aimed at. */
+  delaysCommit(sender: Sender, peer: string, request: ServiceRequest): boolean {
+    if (this.#armed?.isBeforeCommit !== true) return false;
+    const { signature, idleSignature } = signaturesOf(sender.service, unansweredStep(peer, request), sender.isBackground);
+    const aim = this.#armed;
+    return [signature, idleSignature].includes(aim.signature) && aim.occurrence === (this.#occurrences.get(aim.signature) ?? 0);
+  }
+
+  /** Records the commit that a step has awaited. It has to come before the answers that have waited for the step's locks. */
+  recordCommit(sender: Sender, { peer, session = '' }: StepContent): ServiceStep {
+    this.#commitAt = this.steps.length;
+    return this.record(sender, { ...unansweredStep(peer, { kind: 'commit', statement: 'COMMIT (autocommit)' }), session });
   }
 
   record(sender: Sender, content: StepContent): ServiceStep {
@@ -97,6 +114,7 @@ export class StepControl {
     const signatures = signaturesOf(service, { statement, isEmpty: content.isEmpty }, sender.isBackground);
     const occurrence = this.#occurrences.get(signatures.signature) ?? 0;
     const connection = getOrCreate(this.#connections, session, () => this.#connections.size);
-    return { ...content, ...sender, ...signatures, occurrence, connection, atUs, ...(this.#held.length > 0 && { isDuringHold: true }) };
+    const isDuringHold = this.#held.length > 0 || (content.sentAt ?? Number.POSITIVE_INFINITY) <= this.#commitAt;
+    return { ...content, ...sender, ...signatures, occurrence, connection, atUs, ...(isDuringHold && { isDuringHold }) };
   }
 }

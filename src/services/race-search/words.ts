@@ -52,7 +52,7 @@ function scheduleInWords({ experiment: { calls, schedule }, outcome }: Trial, { 
     if (others.length === 0)
       return `${who} ${waits} ${schedule.hold.aim.isBefore === true ? 'before' : 'for the answer to'} ${step}, while the workers go on.`;
     const rivals = others.map((operation) => (operation === first ? `another ${operation}` : operation));
-    return `${who} ${waits} for the answer to ${step}, while ${rivals.join(' and then ')} ${others.length > 1 ? 'run' : 'runs'} ${where}.`;
+    return `${who} ${waits} for ${outcome.hit?.step.awaitsCommit ? 'the commit of' : 'the answer to'} ${step}, while ${rivals.join(' and then ')} ${others.length > 1 ? 'run' : 'runs'} ${where}.`;
   }
   if (schedule.kind === 'together' && schedule.slowRows) return `${first} runs ${step} while ${others[0]} writes the same rows.`;
   if (schedule.kind !== 'retry') return `${[first, ...others].join(' and ')} begin together.`;

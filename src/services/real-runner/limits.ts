@@ -5,6 +5,7 @@ import { plural } from '../../verdicts/report/index.ts';
 import type { Experiment, Outcome, Runner } from '../experiments/index.ts';
 import { oneLine } from '../wire/index.ts';
 import { shownPath } from './files/change-tracker.ts';
+import { describeSerialJobs, observeHeldJob } from './job-overlaps.ts';
 import { errorIn, explainLayerError } from './run/output.ts';
 import type { Session } from './run/session.ts';
 
@@ -35,6 +36,9 @@ const NAME_SETS = [
   // The operations that have ever succeeded, and those that got a server error or no answer in a serial run.
   'succeeded',
   'failed',
+  // The services of which a job was held, and those that began another job meanwhile.
+  'heldWorkers',
+  'overlappingWorkers',
   'sqliteFiles',
   'cacheFolders',
   'unreadablePeers',
@@ -86,6 +90,8 @@ export class Limits {
     lockedPairs: new Set<string>(),
     stalledPairs: new Set<string>(),
     movedPairs: new Set<string>(),
+    heldWorkers: new Set<string>(),
+    overlappingWorkers: new Set<string>(),
     succeeded: new Set<string>(),
     failed: new Set<string>(),
   };
@@ -124,6 +130,8 @@ export class Limits {
     this.#seen.overlappedPairs.add(label);
     if (hit === null) return;
     this.#seen.heldPairs.add(label);
+    const job = observeHeldJob(experiment, outcome, (step) => this.#session.deployment.tap.routine.hasStep(step));
+    if (job !== null) this.#seen[job.hasOverlapped ? 'overlappingWorkers' : 'heldWorkers'].add(job.service);
     if (loginLock === 'seen') this.#seen.lockedPairs.add(label);
     else if (loginLock === 'possible') this.#seen.stalledPairs.add(label);
     else if (calls[0]?.instance !== calls[1]?.instance) this.#seen.movedPairs.add(label);
@@ -186,7 +194,10 @@ export class Limits {
     const hasSucceeded = (operation: string): boolean => sessions.some(({ errors }) => errors.get(operation) === null);
     const keptApart = findKeptApart(joinNames(sessions)).pairs;
     const { readOnlyPlaces } = this.#session.deployment.files;
+    const { heldWorkers, overlappingWorkers } = joinNames(sessions);
+    const serialWorkers = this.#session.program.services.filter(({ name }) => heldWorkers.has(name) && !overlappingWorkers.has(name));
     const lines = [
+      ...serialWorkers.map(({ name, instances }) => describeSerialJobs(name, instances.length)),
       keptApart.length > 0 && `races of two users in ${listed(keptApart)}, ${ONE_LOGIN}`,
       ...[...new Map(sessions.flatMap(({ errors }) => [...errors]))].map(
         ([operation, error]) => !hasSucceeded(operation) && `what follows the error that the service printed for ${operation}: ${error}`,

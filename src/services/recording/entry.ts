@@ -51,6 +51,8 @@ export interface Entry {
   readonly name?: string | undefined;
   /** The digest of the command of `--run` that has sent it. */
   readonly client?: string | undefined;
+  /** The services that took jobs from a shared queue in the session that recorded it. */
+  readonly queueConsumers?: readonly string[];
 }
 
 export interface TestCommand {

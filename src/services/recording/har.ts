@@ -82,6 +82,7 @@ function readEntry(value: unknown): Entry | null {
     response: { status: Number(response.status) || 0, ...readMessage(response, asObject(response.content)) },
     effects: Array.isArray(own.effects) ? own.effects.map(readEffect) : undefined,
     client: asText(own.client) || undefined,
+    ...(Array.isArray(own.queueConsumers) && { queueConsumers: own.queueConsumers.map(asText) }),
     mail: asList(own.mail).map(readMail),
     name: asText(own.name) || undefined,
   };
@@ -135,7 +136,7 @@ export function readHar(path: string): Recording {
   };
 }
 
-function harEntryOf({ startedMs, request, response, effects, mail, name, client }: Entry): Fields {
+function harEntryOf({ startedMs, request, response, effects, mail, name, client, queueConsumers }: Entry): Fields {
   const commonOf = (message: Message): Fields => ({
     httpVersion: 'HTTP/1.1',
     cookies: [],
@@ -148,7 +149,7 @@ function harEntryOf({ startedMs, request, response, effects, mail, name, client 
     ...(message.isBinary ? { text: bytesOf(message).toString('base64'), [encodingField]: 'base64' } : { text: message.body }),
   });
   return {
-    _lightcone: { name, client, effects, mail: mail.length === 0 ? undefined : mail },
+    _lightcone: { name, client, queueConsumers, effects, mail: mail.length === 0 ? undefined : mail },
     startedDateTime: new Date(startedMs).toISOString(),
     time: 0,
     request: {

@@ -1,4 +1,5 @@
 /** Statements and calls as typed data, and the decoders of each protocol. */
+export { statementsOfSql, verbOfSql, whyCommitCannotWait } from './autocommit.ts';
 export { createDecoder } from './decoders.ts';
 export { type Effect, effectsOf, isReadingCall, isSafeMethod } from './effects.ts';
 export {
@@ -92,6 +93,7 @@ export {
   fatal,
   lengthOfPostgresMessage,
   type Message,
+  message as postgresMessage,
   messagesIn,
   PostgresMessages,
   query,

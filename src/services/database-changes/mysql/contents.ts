@@ -15,6 +15,7 @@ import {
   retryWhileBusy,
   wholeTableChange,
 } from '../store.ts';
+import { mysqlObjectQueries, type StoredObject } from '../stored-code.ts';
 import type { LogSource } from './binlog-dump.ts';
 import { ChangeLog, COUNT_DDL, guardTriggers, keyIn, mayCascade, unguardTriggers, watchTransactions } from './change-log.ts';
 import { awaitPurge, findOpenTransaction, readInnodbStatus } from './innodb-status.ts';
@@ -190,6 +191,11 @@ class MysqlStore implements MovableStore {
     const { create, drop } = slowRowTriggers([...this.#schema.tables.values()].filter(({ name }) => tables.includes(name.toLowerCase())));
     this.#dropSlowRowTriggers = drop;
     return tryWhenFree(this.#session, create);
+  }
+
+  async storedObjects(): Promise<readonly StoredObject[]> {
+    const rows = (await this.#session(mysqlObjectQueries(this.#server.filter))).flat();
+    return rows.map(([kind = '', name = '', body = '']) => ({ store: STORE, kind, name, body }));
   }
 
   async viewNames(): Promise<readonly string[]> {

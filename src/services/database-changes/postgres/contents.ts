@@ -13,6 +13,7 @@ import {
   type Store,
   wholeTableChange,
 } from '../store.ts';
+import { POSTGRES_OBJECTS, type StoredObject } from '../stored-code.ts';
 import { installation, SESSION_SETTINGS } from './change-log.ts';
 import { CHECKPOINT, HAS_SAME_SCHEMA, REMOVAL, SAVED_OPENING, selectCheckpoint } from './checkpoint.ts';
 import { DDL_WATCH } from './ddl-watch.ts';
@@ -103,6 +104,7 @@ async function openDatabase(query: Query, database: string | null, options: Cont
       return [...dropped, ...changesOf(STORE, deltas)];
     },
     viewNames: async () => (await queryWhenFree<{ readonly relname: string }>(query, viewsSql)).map(({ relname }) => relname),
+    storedObjects: async () => (await queryWhenFree<StoredObject>(query, POSTGRES_OBJECTS)).map((row) => ({ ...row, store: STORE })),
     counters: {
       count: installed?.count ?? 0,
       advance: async (nextValues) => void (await queryWhenFree(query, `SELECT lightcone.advance_counters('{${nextValues.join()}}')`)),

@@ -22,11 +22,14 @@ const DEADLOCK = '1213';
 const INTEGER_BYTES: { readonly [first: number]: number } = { 252: 3, 253: 4, 254: 9 };
 
 /** In an EOF packet the status follows the warnings, and in an OK packet two length-encoded integers. */
+export function statusOffsetIn(packet: Buffer): number {
+  const skipInteger = (at: number): number => at + (INTEGER_BYTES[packet.readUInt8(at)] ?? 1);
+  return packet.length === HEAD_BYTES + EOF_BYTES ? HEAD_BYTES + 3 : skipInteger(skipInteger(HEAD_BYTES + 1));
+}
+
 function withoutTransactionFlag(packet: Buffer): Buffer {
   if (packet[HEAD_BYTES] === marks.error) return packet;
-  const skipInteger = (at: number): number => at + (INTEGER_BYTES[packet.readUInt8(at)] ?? 1);
-  const at = packet.length === HEAD_BYTES + EOF_BYTES ? HEAD_BYTES + 3 : skipInteger(skipInteger(HEAD_BYTES + 1));
-  const copy = Buffer.from(packet);
+  const [copy, at] = [Buffer.from(packet), statusOffsetIn(packet)];
   copy.writeUInt8(packet.readUInt8(at) & ~IN_TRANSACTION, at);
   return copy;
 }

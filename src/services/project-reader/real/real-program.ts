@@ -1,6 +1,6 @@
 /** Turns a user's definition into the program that the runner of real processes takes. */
 
-import { resolve } from 'node:path';
+import { basename, resolve } from 'node:path';
 import { isFile } from '../../../base/node/optional-files.ts';
 import {
   type CheckedOperations,
@@ -25,10 +25,12 @@ import {
 } from '../../definition/index.ts';
 import type { Command, Launch, RealDatabase, RealProgram, RealService, RealSetupStep } from '../../real-runner/index.ts';
 import { type Address, findAddresses } from '../../server-addresses/index.ts';
+import { mayBeScheduler } from '../schedulers.ts';
 import { findLoadedFiles } from '../settings/env-loaders.ts';
 import { environmentAt, inheritedVariables } from './environment.ts';
 import { nodeCommand } from './node-command.ts';
 import { describeUnguarded, describeUnreplaced, mongodbLogin, readOwnSettings, routesTo } from './own-settings.ts';
+import { describeReplicas } from './replica-addresses.ts';
 import { serverUrlsOf } from './server-urls.ts';
 import { findSqliteFiles } from './sqlite-files.ts';
 import { usualPortOfService } from './usual-port.ts';
@@ -48,6 +50,8 @@ export interface TranslatedProgram extends RealProgram {
   readonly faults: readonly ProgramFault[] | undefined;
   /** What the definition asks for and real processes cannot do. */
   readonly notTested: readonly string[];
+  /** The workers that get a second instance once a recording has seen them take jobs from a queue. */
+  readonly scalableWorkers: readonly string[];
   /** The settings that may lead to a real server. Empty within the fence. */
   readonly unreplaced: readonly string[];
   /** The files whose secrets no output may show. */
@@ -174,15 +178,27 @@ function databasesOf(
   }));
 }
 
-/** How many instances each service gets. Throws LC_USAGE. */
-function planInstances(services: readonly Service[], { nodes, isFenced = true }: RealProgramOptions, source: string) {
+/** How many instances each service gets. The recordings of earlier releases name no `consumers`. Throws LC_USAGE. */
+function planInstances(
+  services: readonly Service[],
+  { nodes, isFenced = true }: RealProgramOptions,
+  source: string,
+  consumers: readonly string[] = [],
+) {
   const front = services.find(({ port }) => port !== null);
   if (front === undefined)
     refuseDefinition(source, 'every service has `port: null`, so no operation can reach any: leave that out for the first');
   if (!isFenced) checkFixedPorts(services, source);
-  const wanted = (service: Service): number => (service === front ? (nodes ?? service.nodes ?? DEFAULT_INSTANCES) : (service.nodes ?? 1));
+  // Without the fence, two workers may need the same port, as for their metrics.
+  const scalable = services.flatMap(({ name, port, nodes: given, start, entry }) =>
+    isFenced && port === null && given === undefined && !mayBeScheduler(`${name} ${start.line ?? basename(entry.pathname)}`) ? name : [],
+  );
+  const defaultOf = ({ name }: Service): number => (scalable.includes(name) && consumers.includes(name) ? DEFAULT_INSTANCES : 1);
+  const wanted = (service: Service): number =>
+    service === front ? (nodes ?? service.nodes ?? DEFAULT_INSTANCES) : (service.nodes ?? defaultOf(service));
   const reduced = services.filter((service) => !isFenced && typeof service.port === 'number' && wanted(service) > 1);
   return {
+    scalable,
     namesOf: (service: Service): readonly string[] =>
       Array.from({ length: reduced.includes(service) ? 1 : wanted(service) }, (_, i) => `${service.prefix}${i + 1}`),
     notTested: reduced.map(
@@ -229,7 +245,7 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
   const { databaseUrls = [], isFenced = true } = options;
   const { databases, setupSteps, checkedHosts = [] } = program;
   const services = servicesOf(program, given);
-  const instances = planInstances(services, options, source);
+  const instances = planInstances(services, options, source, program.recording?.queueConsumers);
 
   const setupFolders = (setupSteps?.steps ?? []).flatMap((step) => (step.kind === 'command' ? (step.cwd ?? []) : []));
   const folders = [...services.map(({ start }) => start.cwd), ...setupFolders];
@@ -248,6 +264,7 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
   const variables: Variables = Object.assign({}, inherited, ...defined);
   const addresses = [...defined.flatMap(findAddresses), ...settings.addresses];
   const sqliteFiles = isFenced ? [] : findSqliteFiles(folders, { ...loaded, ...variables });
+  const replicas = program.replicas === undefined ? describeReplicas({ ...loaded, ...variables }, settings.literals, databases) : [];
   const reserved = [...RESERVED_PORTS, ...[...checkedHosts, ...services].flatMap(({ port }) => port ?? [])];
 
   const sources = { databases, inherited, loaded };
@@ -269,7 +286,8 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
     databases: databasesOf(program, addresses, { ...loaded, ...variables }, reserved, serverUrlsOf(databaseUrls, databases, source)),
     setup: setupOf(program, services[0] as Service, launchOf, source),
     faults: given.faults,
-    notTested: [...simulatedOnly(program), ...instances.notTested],
+    notTested: [...simulatedOnly(program), ...instances.notTested, ...replicas],
+    scalableWorkers: instances.scalable,
     unreplaced: isFenced
       ? []
       : [...describeUnreplaced(settings, variables, databases), ...describeUnguarded(settings, ofCode, sqliteFiles)],

@@ -3,6 +3,7 @@
 import type { Variables } from '../../definition/index.ts';
 import type { Backend, BackendStart } from '../backends/backend.ts';
 import { kindNamedIn, usualPortOf } from '../database-kinds.ts';
+import { mayBeScheduler } from '../schedulers.ts';
 import type { EnvChoice } from '../settings/env-choices.ts';
 import { mainDatabaseOf, type Settings } from '../settings/settings.ts';
 import {
@@ -21,6 +22,8 @@ export interface BackendDraft extends BaseDraft {
   readonly folder: string;
   readonly start: BackendStart;
   readonly workers: readonly string[];
+  /** Those of them whose second instance does not start. */
+  readonly singleWorkers?: readonly string[];
 }
 
 /** Drivers choose by the scheme, as in `postgresql+asyncpg:`, so Lightcone's own URL would not do. No part of the login is kept. */
@@ -63,6 +66,10 @@ export function firstBackendDraft(backend: Backend, given?: EnvChoice): BackendD
 
 export const workerNameOf = (index: number): string => (index === 0 ? 'worker' : `worker${index + 1}`);
 
+/** Jobs overlap only on two instances. */
+export const nodesOfWorker = ({ singleWorkers = [] }: BackendDraft, command: string): number =>
+  mayBeScheduler(command) || singleWorkers.includes(command) ? 1 : 2;
+
 /** The definition, without `hosts` and the operations. The trial runs these fields, and the same fields are written. */
 export function backendFieldsOf(draft: BackendDraft): Fields {
   const { folder, start, workers, envChoice, port, nodes } = draft;
@@ -74,7 +81,9 @@ export function backendFieldsOf(draft: BackendDraft): Fields {
   return {
     services: {
       web: { ...serviceOf(start.command), ...(port !== undefined && { port }), nodes },
-      ...Object.fromEntries(workers.map((command, index) => [workerNameOf(index), { ...serviceOf(command), port: null }])),
+      ...Object.fromEntries(
+        workers.map((command, index) => [workerNameOf(index), { ...serviceOf(command), port: null, nodes: nodesOfWorker(draft, command) }]),
+      ),
     },
     ...commonFieldsOf(draft, folder),
   };

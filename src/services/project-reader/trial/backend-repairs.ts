@@ -2,7 +2,7 @@
 
 import type { Backend } from '../backends/backend.ts';
 import { readEnvChoice } from '../settings/env-choices.ts';
-import { type BackendDraft, backendFieldsOf, firstBackendDraft, withStart, workerNameOf } from './backend-draft.ts';
+import { type BackendDraft, backendFieldsOf, firstBackendDraft, nodesOfWorker, withStart, workerNameOf } from './backend-draft.ts';
 import type { Exploration, Failure } from './exploration.ts';
 import { type Attempt, searchStart } from './find-start.ts';
 import {
@@ -58,11 +58,15 @@ function leaveOutWorker({ draft, failure }: BackendCase): readonly Repair<Backen
   ];
 }
 
-/** The first instance has started, and may keep a file locked. */
+/** The first instance has started, and may keep a file locked. The instances of a worker start together, so either may fail. */
 function useOneInstance({ draft, failure }: BackendCase): readonly Repair<BackendDraft>[] {
-  if (failure.node !== 'web-2') return [];
+  const worker = draft.workers.find(
+    (command, index) => failure.node?.startsWith(`${workerNameOf(index)}-`) && nodesOfWorker(draft, command) > 1,
+  );
+  if (failure.node !== 'web-2' && worker === undefined) return [];
+  const single = worker === undefined ? { nodes: 1 } : { singleWorkers: [...(draft.singleWorkers ?? []), worker] };
   const note = `One instance runs, because a second does not start: ${firstLine(failure)}`;
-  return [{ draft: withNote({ ...draft, nodes: 1 }, note), keptAfter: 'another-error' }];
+  return [{ draft: withNote({ ...draft, ...single }, note), keptAfter: worker === undefined ? 'another-error' : 'success' }];
 }
 
 const useOwnSettings = ({ draft, project }: BackendCase): readonly Repair<BackendDraft>[] => removeGuesses(draft, project.env);

@@ -70,12 +70,13 @@ export function* solosOf({ outcomes }: Pick<CaseContext, 'outcomes'>, group: Exp
 export function overlapAt(
   { survey }: Pick<CaseContext, 'survey'>,
   group: Experiment,
-  { signature, occurrence, isBefore }: Aim,
+  { signature, occurrence, isBefore, isBeforeCommit }: Aim,
   calls: readonly OperationCall[],
   others: readonly Trial[],
   { leadMs = 0, holdsAgain = false } = {},
 ): Experiment {
   const eachMs = survey.timing.slackMs + Math.ceil(2 * Math.max(0, ...others.map(({ outcome }) => outcome.answers[0]?.durationMs ?? 0)));
-  const hold = { aim: { signature, occurrence, ...(isBefore === true && { isBefore }) }, forMs: leadMs + (calls.length - 1) * eachMs };
+  const aim = { signature, occurrence, ...(isBefore === true && { isBefore }), ...(isBeforeCommit && { isBeforeCommit }) };
+  const hold = { aim, forMs: leadMs + (calls.length - 1) * eachMs };
   return { ...group, calls, schedule: { kind: 'overlap', hold, leadMs, holdsAgain } };
 }

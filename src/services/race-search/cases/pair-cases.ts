@@ -6,6 +6,7 @@ import type { Trial } from '../effects/effects.ts';
 import { meetOnlyOnce } from '../reduction/commuting-pairs.ts';
 import { HoldPoints } from '../reduction/hold-points.ts';
 import type { Profile } from '../survey/survey.ts';
+import { commitCases, commitsToDelay } from './commit-cases.ts';
 import { type CaseContext, isEarlyOccurrence, overlapAt, probesFor, solosOf } from './context.ts';
 import { inRecordedStates } from './recorded-cases.ts';
 import { rowOrderCases } from './row-order-cases.ts';
@@ -85,7 +86,11 @@ export function* overlapCases(context: CaseContext, group: Experiment, mayShareM
   const isSymmetric = a.operation === b.operation && a.variant === b.variant && isOk(ofA) === isOk(ofB);
   const inB = isSymmetric ? inA : yield* holdCases(context, group, ofB, ofA, mayShareMemory);
   // The locks of a database are the same for calls on one instance and on two.
-  if (a.instance !== b.instance || context.instances === 1) yield* rowOrderCases(context, group, solos);
+  if (a.instance !== b.instance || context.instances === 1) {
+    yield* commitCases(context, group, ofA, ofB);
+    if (!isSymmetric) yield* commitCases(context, group, ofB, ofA);
+    yield* rowOrderCases(context, group, solos);
+  }
   // A hold switches between the calls only twice. More switches matter if each call can overtake the other, in several places.
   const hasFurtherOrders = inA * inB > 1 || mayShareMemory || context.survey.isExhaustive;
   if (hasFurtherOrders || !solos.every(canBeHeld)) yield* togetherCases(context, group, solos, true);
@@ -114,7 +119,10 @@ export function* pairCases(context: CaseContext, first: Profile, second: Profile
   const hasMemory = pair.some((each) => usesMemory(context, each));
   const mayShareMemory = hasMemory || context.searchesBlindly;
   const shapes = new Set<string>();
-  for (const situation of !mayShareMemory && first !== second && meetOnlyOnce(survey, ...pair) ? [] : situationsOf(survey, ...pair)) {
+  const meetWithinStatement = (): boolean =>
+    commitsToDelay(first.trace, second.trace).length + commitsToDelay(second.trace, first.trace).length > 0;
+  const isSerial = !mayShareMemory && first !== second && meetOnlyOnce(survey, ...pair) && !meetWithinStatement();
+  for (const situation of isSerial ? [] : situationsOf(survey, ...pair)) {
     if (context.isOver()) return;
     const apart = groupIn(survey, situation, pair, Math.min(1, instances - 1), probes);
     const solos = yield* solosOf(context, apart);

@@ -84,6 +84,9 @@ export function* blameByHolds(
 ): Work<Blame | null> {
   const { trial } = objection;
   const { calls, schedule } = trial.experiment;
+  // No other hold repeats a race within one statement.
+  const inner = suspects.find(({ opening, closing, hasDamage }) => hasDamage && opening.from.step === closing.to.step);
+  if (trial.outcome.hit?.step.awaitsCommit) return { suspect: inner ?? (suspects[0] as Suspect), damage };
   const likeliest = { suspect: suspects[0] as Suspect, damage };
   const { call } = likeliest.suspect.opening.from;
   const holds = holdsOf(trial, suspects);

@@ -1,9 +1,9 @@
 /** Explains a diagnosis in one sentence, and lists the statements that it blames. */
 import { type Diagnosis, damagingStepOf, type RaceKind } from './diagnosis.ts';
 import type { BlamedSteps, Cause } from './remedy.ts';
-import { subjectOf } from './statements.ts';
+import { storedCodeOf, subjectOf } from './statements.ts';
 
-function explain({ kind, party: { operation }, other, first, harmful, subjects }: Diagnosis): string {
+function explain({ kind, party: { operation }, other, first, harmful, subjects, objection }: Diagnosis): string {
   const rival = other.operation === operation ? `another ${operation}` : other.operation;
   const [earlier, later] = [first, harmful].map((step) => (step === undefined ? 'its data' : (subjects?.get(step) ?? subjectOf(step))));
   const sentences: { readonly [each in RaceKind]: string } = {
@@ -28,7 +28,9 @@ function explain({ kind, party: { operation }, other, first, harmful, subjects }
     'unfinished work': `${operation} is interrupted after its step on ${earlier}, and nothing completes the rest of its work.`,
     'repeated delivery': `${operation} does not recognise a request that is delivered again.`,
   };
-  return sentences[kind];
+  if (first === undefined || first !== harmful || !objection.trial.outcome.hit?.step.awaitsCommit) return sentences[kind];
+  const code = storedCodeOf(first);
+  return `${sentences[kind]} The read and the write are in one statement${code ? ` and its ${code}` : ''}, which does not see uncommitted writes.`;
 }
 
 export function blamedStepsOf(diagnosis: Diagnosis): BlamedSteps {

@@ -1,17 +1,16 @@
 /** What the remedies need to know of a single step. */
 
-import { intersects } from '../../dependencies/index.ts';
+import { callsRoutine, intersects } from '../../dependencies/index.ts';
 import { type ServiceStep, SQLITE, type SqlServer } from '../../experiments/index.ts';
-import { type ColumnWrite, outlineOf, type SqlName, type SqlOutline, shapeOfSql, splitStatements, tokensOf } from '../../wire/index.ts';
+import { type ColumnWrite, outlineOf, type SqlName, type SqlOutline, shapeOfSql, statementsOfSql, verbOfSql } from '../../wire/index.ts';
 
 const sqlOf = ({ sql = '["", []]' }: ServiceStep): readonly [text: string, parameters: readonly (string | null)[]] => JSON.parse(sql);
 
 const CONTROL_VERBS = ['begin', 'start', 'commit', 'end', 'rollback', 'savepoint', 'release', 'set'];
-const verbOf = (statement: string): string => tokensOf(statement).find(({ kind }) => kind === 'word')?.value ?? '';
-export const isControl = (statement: string): boolean => CONTROL_VERBS.includes(verbOf(statement));
+export const isControl = (statement: string): boolean => CONTROL_VERBS.includes(verbOfSql(statement));
 
 /** One query may hold several statements. */
-export const statementsOf = (step: ServiceStep): readonly string[] => splitStatements(sqlOf(step)[0]).filter((each) => verbOf(each) !== '');
+export const statementsOf = (step: ServiceStep): readonly string[] => statementsOfSql(sqlOf(step)[0]);
 
 /** The only statement of the query apart from BEGIN and the like. Empty if there are several. */
 export function mainStatementOf(step: ServiceStep): string {
@@ -67,6 +66,11 @@ export function subjectOf(step: ServiceStep): string {
   return access?.name.split('.').at(-1) ?? (name === '' || name === '*' ? step.peer : name);
 }
 
+/** The stored code that reads on behalf of the statement. */
+export function storedCodeOf(step: ServiceStep): 'trigger' | 'routine' | null {
+  return step.hasReadingTrigger ? 'trigger' : callsRoutine(step) ? 'routine' : null;
+}
+
 /** The values by which it selects rows. */
 export const filterValuesOf = ({ accesses }: ServiceStep): readonly string[] =>
   accesses.flatMap(({ where }) => Object.values(where).flat());
@@ -85,7 +89,7 @@ export const objectName = (...parts: readonly string[]): string =>
 export function commandOf(step: ServiceStep): string {
   if (step.kind === 'call') return 'call';
   if (!isSql(step)) return (step.peer === 'mongodb' ? /\w+(?=\()/ : /^\w+/).exec(step.text)?.[0] ?? 'statement';
-  const verb = verbOf(step.sql === undefined ? step.text : mainStatementOf(step));
+  const verb = verbOfSql(step.sql === undefined ? step.text : mainStatementOf(step));
   return verb === '' || verb === 'with' ? 'query' : verb.toUpperCase();
 }
 

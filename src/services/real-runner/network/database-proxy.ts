@@ -1,17 +1,20 @@
 /** Stands in one connection between an instance and a database. Each request and each whole answer passes the tap, in their order. */
 import { pipeline } from 'node:stream';
 import { StepReader } from '../../experiments/index.ts';
-import type { Exchange } from '../../wire/index.ts';
+import { type Exchange, whyCommitCannotWait } from '../../wire/index.ts';
 import type { DatabaseKind } from '../program.ts';
 import type { Admission } from '../servers/server.ts';
 import type { StepOrigin } from '../sources/sources.ts';
 import { withoutColumnOrder } from './column-order.ts';
+import type { Channel, CommitDelay } from './commit-delay/commit-delay.ts';
 import { type Framing, PROTOCOLS, type Sent } from './protocols.ts';
 import type { Asked, Link, Tap } from './tap.ts';
 
 /** A request whose answer is not complete. */
 interface Pending extends Sent {
   readonly exchange: Exchange | undefined;
+  /** All that it runs. A batch of PostgreSQL may have several. */
+  readonly statements: readonly Exchange[];
   asked?: Asked;
   origin?: StepOrigin;
 }
@@ -28,9 +31,16 @@ export class DatabaseProxy {
   readonly #framing: Framing;
   readonly #reader: StepReader;
   readonly #pending: Pending[] = [];
+  /** Those of the request that is not complete yet. */
+  readonly #statements: Exchange[] = [];
   #answer: Buffer[] = [];
   /** The server has yet to answer a message that ends no request, such as one that prepares a statement. */
   #awaitsInterim = false;
+  readonly #delayCommit: CommitDelay | undefined;
+  /** While a commit is delayed, it gets the server's messages. */
+  #intercept: ((message: Buffer) => void) | null = null;
+  /** Called when the server has sent something, or has closed the connection. */
+  #onServerEvent = (): void => undefined;
   #upstream = Promise.resolve();
   #downstream = Promise.resolve();
 
@@ -40,6 +50,7 @@ export class DatabaseProxy {
     this.#link = link;
     this.#streams = admission;
     this.#framing = PROTOCOLS[kind].createFraming();
+    this.#delayCommit = PROTOCOLS[kind].delayCommit;
     this.#reader = new StepReader(kind, PROTOCOLS[kind].port);
     this.#reader.add('sent', login);
     link.isAwaiting = false;
@@ -47,6 +58,7 @@ export class DatabaseProxy {
     server.on('data', (data: Buffer) => this.#read(() => this.#fromServer(data)));
     client.on('error', () => undefined).once('close', () => void this.#upstream.then(() => this.#close()));
     server.on('error', () => undefined).once('close', () => void this.#downstream.then(() => client.end()));
+    for (const event of ['data', 'close']) server.on(event, () => this.#onServerEvent());
     client.once('end', () => void this.#upstream.then(() => this.#close()));
     for (const stream of [client, server]) stream.resume();
     if (client.destroyed || server.destroyed) this.#close();
@@ -79,35 +91,92 @@ export class DatabaseProxy {
     }
     let batch: Buffer[] = [];
     const send = (pending?: Pending): void => {
-      const bytes = Buffer.concat(batch);
+      const [messages, bytes] = [batch, Buffer.concat(batch)];
       batch = [];
       if (pending?.request) pending.origin = this.#link.instance.sources.of(bytes, pending.exchange);
       this.#upstream = this.#upstream.then(async () => {
         if (pending?.request) pending.asked = await this.#tap.ask(this.#link, pending.request);
-        this.#streams.server.write(bytes);
+        if (pending?.asked?.delaysCommit) await this.#sendWithDelayedCommit(pending, messages).catch(() => this.#close());
+        else this.#streams.server.write(bytes);
       });
     };
     for (const message of this.#framing.fromClient(data)) {
       const exchange = this.#reader.add('sent', message).at(-1);
       const sent = this.#framing.sent(message, exchange !== undefined);
       batch.push(message);
+      if (exchange !== undefined && this.#delayCommit !== undefined) this.#statements.push(exchange);
       if (!sent.endsRequest) {
         this.#awaitsInterim ||= sent.isAnsweredAtOnce;
         continue;
       }
-      const pending = { ...sent, request: sent.request && withoutColumnOrder(sent.request), exchange };
+      const pending = {
+        ...sent,
+        request: sent.request && withoutColumnOrder(sent.request),
+        exchange,
+        statements: this.#statements.splice(0),
+      };
       this.#pending.push(pending);
       send(pending);
     }
     if (batch.length > 0) send();
   }
 
+  async #until(condition: () => boolean): Promise<void> {
+    while (!condition()) {
+      if (this.#streams.server.destroyed) throw new Error('the server has closed the connection');
+      await new Promise<void>((resolve) => {
+        this.#onServerEvent = resolve;
+      });
+    }
+  }
+
+  readonly #exchange: Channel['exchange'] = async (messages, isLast) => {
+    const received: Buffer[] = [];
+    this.#intercept = (message) => {
+      received.push(message);
+      if (isLast(message)) this.#intercept = null;
+    };
+    this.#streams.server.write(Buffer.concat(messages));
+    await this.#until(() => this.#intercept === null);
+    return received;
+  };
+
+  /** Follows the protocol in `commit-delay.ts`. */
+  async #sendWithDelayedCommit(pending: Pending, messages: readonly Buffer[]): Promise<void> {
+    const [link, { client, server, login }] = [this.#link, this.#streams];
+    const { request, asked, origin, statements } = pending;
+    await this.#until(() => this.#pending[0] === pending);
+    await this.#downstream;
+    const canWait = ({ whole = '[""]' }: Exchange): boolean => whyCommitCannotWait(link.peer, JSON.parse(whole)[0]) === null;
+    const decode = (message: Buffer): boolean => this.#decode(message) === 'end';
+    const channel = { login, answered: this.#answer, exchange: this.#exchange, decode };
+    const finish = link.transaction === undefined && statements.every(canWait) && (await this.#delayCommit?.(messages, channel));
+    if (!finish || !request || !asked) return void server.write(Buffer.concat(messages));
+    for (const statement of statements) statement.isInTransaction = false;
+    const content = { ...this.#reader.take(request), ...origin };
+    await this.#tap.answerBeforeCommit(link, asked, content, async () => {
+      const earlier = this.#answer.splice(0);
+      const { answer, errorCode } = await finish();
+      this.#read(() => this.#pending.shift());
+      client.write(Buffer.concat([...earlier, ...answer, ...this.#answer.splice(0)]));
+      return errorCode;
+    });
+  }
+
+  #decode(message: Buffer): ReturnType<Framing['received']> {
+    const [pending] = this.#pending;
+    const ended = this.#reader.add('received', message);
+    return this.#framing.received(message, pending?.exchange !== undefined && ended.includes(pending.exchange));
+  }
+
   #fromServer(data: Buffer): void {
     this.#awaitsInterim = false;
     for (const message of this.#framing.fromServer(data)) {
-      const [pending] = this.#pending;
-      const ended = this.#reader.add('received', message);
-      const role = this.#framing.received(message, pending?.exchange !== undefined && ended.includes(pending.exchange));
+      if (this.#intercept !== null) {
+        this.#intercept(message);
+        continue;
+      }
+      const role = this.#decode(message);
       this.#answer.push(message);
       if (role === 'interim') this.#deliver();
       else if (role === 'end') this.#deliver(this.#pending.shift());

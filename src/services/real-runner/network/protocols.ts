@@ -14,6 +14,9 @@ import {
   type ServiceRequest,
 } from '../../wire/index.ts';
 import type { DatabaseKind } from '../program.ts';
+import type { CommitDelay } from './commit-delay/commit-delay.ts';
+import { delayMysqlCommit } from './commit-delay/mysql.ts';
+import { delayPostgresCommit } from './commit-delay/postgres.ts';
 
 /** Returns the whole messages that the bytes complete. May throw if they break the protocol. */
 type Splitter = (data: Buffer) => readonly Buffer[];
@@ -45,6 +48,7 @@ export interface Protocol {
   readonly socketPaths: readonly string[];
   readonly socketName: RegExp;
   createFraming(): Framing;
+  readonly delayCommit?: CommitDelay;
 }
 
 function splitter(headBytes: number, lengthOf: (head: Buffer) => number): Splitter {
@@ -179,6 +183,7 @@ export const PROTOCOLS: { readonly [kind in DatabaseKind]: Protocol } = {
     socketPaths: ['/run/postgresql/.s.PGSQL.5432'],
     socketName: /\/\.s\.PGSQL\.\d+$/,
     createFraming: postgresFraming,
+    delayCommit: delayPostgresCommit,
   },
   mysql: {
     port: MYSQL_PORT,
@@ -186,6 +191,7 @@ export const PROTOCOLS: { readonly [kind in DatabaseKind]: Protocol } = {
     socketPaths: ['/run/mysqld/mysqld.sock'],
     socketName: /\/(mysql|mariadb)d?\.sock$/,
     createFraming: mysqlFraming,
+    delayCommit: delayMysqlCommit,
   },
   redis: {
     port: REDIS_PORT,

@@ -66,6 +66,7 @@ export interface Asked {
   readonly isLate: boolean;
   /** As in a step. */
   readonly sentAt: number;
+  readonly delaysCommit: boolean;
 }
 
 export class Tap {
@@ -83,6 +84,8 @@ export class Tap {
   readonly lateSteps = new Map<string, string>();
   /** The peers whose traffic could not be read. */
   readonly unreadable = new Set<string>();
+  /** The services that have taken a job with a command that gives it to only one of several consumers. */
+  readonly queueConsumers = new Set<string>();
   readonly links = new Set<Link>();
   /** Those that have sent a statement since `beginPhase`. */
   readonly #operations = new Set<string>();
@@ -196,7 +199,8 @@ export class Tap {
     const queue = paused ?? (isPoll ? this.#heldPolls : null);
     if (queue !== null) await this.#hold(link, owner, queue);
     if (this.control.holdsRequest({ service, node, isBackground }, link.peer, request)) await this.#hold(link, owner);
-    return { owner, isLate, sentAt: this.control.steps.length };
+    const delaysCommit = this.control.delaysCommit({ service, node, isBackground }, link.peer, request);
+    return { owner, isLate, sentAt: this.control.steps.length, delaysCommit };
   }
 
   /** Resolves when the answer may go to the service, with false if it is lost. */
@@ -222,6 +226,23 @@ export class Tap {
     return effect !== 'kill' && effect !== 'reset';
   }
 
+  /** Takes the place of `answer` for a statement that has yet to commit. `commit` resolves with the code of its error, if any. */
+  async answerBeforeCommit(
+    link: Link,
+    { owner, sentAt }: Asked,
+    content: StepContent & StepOrigin,
+    commit: () => Promise<string | undefined>,
+  ): Promise<void> {
+    const step = this.#add(link, owner, { ...content, sentAt }, true);
+    if (this.control.effectOn(step) === null) return void (await commit());
+    Object.assign(step, { awaitsCommit: true });
+    await this.#hold(link, owner);
+    const { service, id: node } = link.instance;
+    const commitStep = this.control.recordCommit({ service, node, isBackground: owner === null, ...owner }, content);
+    const errorCode = await commit();
+    if (errorCode !== undefined) Object.assign(commitStep, { errorCode });
+  }
+
   #add({ instance }: Link, owner: Owner | null, { stack, ...content }: StepContent & StepOrigin, opensWork: boolean): ServiceStep {
     const isBackground = owner === null;
     const step = this.control.record({ service: instance.service, node: instance.id, isBackground, ...owner }, content);
@@ -229,6 +250,9 @@ export class Tap {
     if (this.isStarting) this.#startMs = Date.now();
     instance.isUsed ||= !this.isStarting && !this.routine.hasStep(step);
     if (isBackground && step.writes.length > 0) instance.backgroundWrites.add(step.idleSignature ?? step.signature);
+    // XREAD gives each entry to all readers.
+    if (isBackground && step.kind === 'job' && !step.isEmpty && !/^XREAD\b/.test(content.statement))
+      this.queueConsumers.add(instance.service);
     if (stack !== undefined) this.traced.push({ step, stack });
     return step;
   }

@@ -14,6 +14,8 @@ import { Recorder, type RecorderListener } from './recorder.ts';
 export interface RecordedSession extends Pick<Recording, 'entries' | 'notTested'> {
   /** The outside hosts without a stub that the services have called. */
   readonly origins: readonly string[];
+  /** The services that have taken jobs from a queue which several instances can share. */
+  readonly queueConsumers?: readonly string[];
   /** Why it has ended other than by Ctrl-C, or by a client that has succeeded. */
   readonly problem: string | null;
 }
@@ -64,7 +66,13 @@ async function record(session: Session, options: RecordOptions, failures: readon
     for (const { error } of deployment.crashes.splice(0)) options.onCrash(error);
     for (const line of client?.output.take() ?? []) options.onClientOutput(line);
     const origins = [...outside.unknownOrigins].filter((origin) => reader.isCalledByServices(origin));
-    return { entries, notTested: [...recorder.notTested, ...(reader.hasClientWritten ? [CLIENT_WRITES] : [])], origins, problem };
+    return {
+      entries,
+      notTested: [...recorder.notTested, ...(reader.hasClientWritten ? [CLIENT_WRITES] : [])],
+      origins,
+      queueConsumers: [...deployment.tap.queueConsumers],
+      problem,
+    };
   };
   await reader.take();
   const timer = setInterval(() => {

@@ -2,7 +2,7 @@
 
 import { LightconeError } from '../../../base/core/index.ts';
 import { type Contents, joinStores } from '../../database-changes/index.ts';
-import { isSamePatch, type Migration, type OperationCall, type Patch, Patcher } from '../../experiments/index.ts';
+import { isSamePatch, type Migration, type OperationCall, type Patch, Patcher, StoredCode } from '../../experiments/index.ts';
 import { isSafeMethod, oneLine } from '../../wire/index.ts';
 import type { SnapshotName } from '../files/snapshots.ts';
 import { type HttpRequest, type HttpResponse, sendTo } from '../network/http-messages.ts';
@@ -60,6 +60,7 @@ export class Session {
   /** Null until `watchContents`. */
   contents: Contents | null = null;
   views: readonly string[] = [];
+  storedCode = new StoredCode();
   /** Called after each answer to the test. */
   onAnswer = (): void => undefined;
   readonly #options: RunOptions;
@@ -212,6 +213,7 @@ export class Session {
     const stores = await Promise.all([...this.deployment.servers.values()].map((server) => server.openStores()));
     this.contents = joinStores(stores.flat());
     this.views = await this.contents.viewNames();
+    this.storedCode = new StoredCode(await this.contents.storedObjects());
     await this.deployment.fileStates.save('first');
     this.deployment.tap.resume();
   }

@@ -202,6 +202,6 @@ export class RealStage implements Stage {
       ...(this.#hasNeededPollers && { hasNeededPollers: true }),
       heldMs: nominalHoldOf(observed.heldMs),
     };
-    return withLines(outcome, this.#tap.traced);
+    return this.#session.storedCode.annotate(withLines(outcome, this.#tap.traced));
   }
 }

@@ -49,7 +49,7 @@ export function messagesIn(data: Uint8Array): readonly Message[] {
   return found;
 }
 
-function message(type: string, body: Buffer): Buffer {
+export function message(type: string, body: Buffer): Buffer {
   const head = Buffer.alloc(5, type);
   head.writeInt32BE(body.length + 4, 1);
   return Buffer.concat([head, body]);

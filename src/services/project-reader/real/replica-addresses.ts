@@ -1,0 +1,35 @@
+/** Finds the settings that mean a replica. Real processes have one server of each kind, so those addresses lead to the primary. */
+import { relative } from 'node:path';
+import type { Variables } from '../../definition/index.ts';
+import type { DatabaseKind } from '../../real-runner/index.ts';
+import { type AddressInFile, findAddresses, resolveKind } from '../../server-addresses/index.ts';
+
+const REPLICA = /replica(?!_?set)|slave|standby|secondary|follower|(?<![a-z])(ro|read(er|only)?)(?![a-z])/i;
+const OTHER_STAGE = /test|shadow|direct|pool|prod|staging/i;
+const LOOPBACK = ['localhost', '127.0.0.1', '::1'];
+
+/** One line for each database with such a setting. Whatever its name, a second host of a SQL server may be a replica too. */
+export function describeReplicas(
+  variables: Variables,
+  literals: readonly AddressInFile[],
+  databases: readonly DatabaseKind[],
+): readonly string[] {
+  return databases.flatMap((kind) => {
+    const inVariables = findAddresses(variables).filter((address) => resolveKind(address, databases) === kind);
+    const inFiles = literals.filter((address) => resolveKind(address, databases) === kind && REPLICA.test(address.host ?? ''));
+    const named = inVariables.filter(
+      ({ variable, host }) => REPLICA.test(`${variable} ${host}`) || /readPreference=(secondary|nearest)/i.test(variables[variable] ?? ''),
+    );
+    const used = inVariables.filter(({ variable }) => !OTHER_STAGE.test(variable));
+    const hosts = new Set(used.map(({ host = 'localhost' }) => (LOOPBACK.includes(host) ? '' : host)));
+    const hasSecondHost = named.length === 0 && hosts.size > 1 && (kind === 'postgres' || kind === 'mysql');
+    const places = [
+      ...(hasSecondHost ? used : named).map(({ variable }) => variable),
+      ...inFiles.map(({ path, line }) => `${relative('.', path)}:${line}`),
+    ];
+    const advice = 'for a service of Node.js, set `replicas` and use `lightcone simulate`';
+    return places.length === 0
+      ? []
+      : `reads from a replica that lags, because ${places.join(' and ')} led to the primary of ${kind}; ${advice}`;
+  });
+}

@@ -1,0 +1,6 @@
+/** Recognises the workers that start work by the clock. A second instance of such a worker would start that work twice. */
+
+/** It only ever keeps a worker at one instance, and a report then names the jobs that never overlapped. `-B` embeds Celery's scheduler. */
+export const mayBeScheduler = (nameOrCommand: string): boolean =>
+  /(?<![a-z])(celery)?beat\b|schedul|(?<![a-z])(super)?cron|(?<![a-z])clock|periodic|huey/i.test(nameOrCommand) ||
+  /\s-B\b/.test(nameOrCommand);
