@@ -1,6 +1,8 @@
 /** Races within one statement are found on real servers, and their fixes pass. */
-import { describe, expect, it } from 'vitest';
+import mysql from 'mysql2/promise';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { whyNoFence } from '../../src/services/real-runner/index.ts';
+import { openProxied } from '../support/database-servers.ts';
 import { threadedServers } from '../support/threaded-servers.ts';
 import { programIn, requireOf, STOCK, search, writeProject } from './projects.ts';
 
@@ -89,7 +91,23 @@ CREATE PROCEDURE take_now() BEGIN ${take} END;`;
     const { bill, book } = STATEMENTS;
     const statements = { take: 'SELECT take()', call: 'CALL take_now()', book, bill, old: bill.replaceAll('bills', 'old') };
     const { causes, limits } = await searchStatements('mysql', schema, statements);
-    expect(causes).toEqual([]);
+    expect(causes).toEqual([
+      'race:book+book:seats check-then-insert',
+      'race:call+take:stock lost update',
+      'race:take+take:stock lost update',
+    ]);
     expect(limits.sort()).toEqual([expect.stringMatching(/`CALL take_now.*by itself/), expect.stringMatching(/INTO old.*MyISAM/)]);
   });
+});
+
+it.skipIf(threadedServers[0].lacks !== null)('a slow function or trigger of MariaDB races without any hold (needs MariaDB)', async () => {
+  const { host, port, close } = await openProxied('mysql');
+  const pool = mysql.createPool({ host, port, user: 'app', database: 'shop', multipleStatements: true });
+  onTestFinished(() => pool.end().then(close));
+  await pool.query(`${STOCK} CREATE TABLE seats (seen int);
+CREATE TRIGGER one BEFORE INSERT ON seats FOR EACH ROW BEGIN DECLARE n int; SELECT count(*) INTO n FROM seats; DO SLEEP(1); SET NEW.seen = n; END;
+CREATE FUNCTION take() RETURNS int DETERMINISTIC BEGIN
+  DECLARE had int; SELECT amount INTO had FROM stock; DO SLEEP(1); UPDATE stock SET amount = had - 1; RETURN 1; END`);
+  await Promise.all(['SELECT take()', 'INSERT INTO seats VALUES (9)'].flatMap((sql) => [pool.query(sql), pool.query(sql)]));
+  expect((await pool.query('SELECT amount, seen FROM stock, seats'))[0]).toEqual(Array(2).fill({ amount: 99, seen: 0 }));
 });

@@ -60,12 +60,11 @@ export class StepControl {
     return this.#armed?.isBefore === true && this.effectOn(this.#nextStep(sender, unansweredStep(peer, request), 0)) !== null;
   }
 
-  /** Whether the commit of this request has to wait, because it may become the step that is aimed at. */
+  /** Whether the commit of this request has to wait, because only its answer shows whether it is the step that is aimed at. */
   delaysCommit(sender: Sender, peer: string, request: ServiceRequest): boolean {
     if (this.#armed?.isBeforeCommit !== true) return false;
     const { signature, idleSignature } = signaturesOf(sender.service, unansweredStep(peer, request), sender.isBackground);
-    const aim = this.#armed;
-    return [signature, idleSignature].includes(aim.signature) && aim.occurrence === (this.#occurrences.get(aim.signature) ?? 0);
+    return [signature, idleSignature].includes(this.#armed.signature);
   }
 
   /** Records the commit that a step has awaited. It has to come before the answers that have waited for the step's locks. */

@@ -12,6 +12,7 @@ const IN_TRANSACTION = 1;
 const AUTOCOMMIT = 2;
 
 const isError = (packet: Buffer): boolean => packet[HEAD_BYTES] === marks.error;
+const isEof = (packet: Buffer): boolean => packet[HEAD_BYTES] === marks.end && packet.length === HEAD_BYTES + 5;
 const modeOf = (packet: Buffer): number => packet.readUInt8(statusOffsetIn(packet)) & (IN_TRANSACTION | AUTOCOMMIT);
 
 function asCommitted(packet: Buffer): Buffer {
@@ -34,7 +35,7 @@ export const delayMysqlCommit: CommitDelay = async (request, { login, exchange, 
   const packets = await exchange(request, decode);
   return async () => {
     const [last, committed] = [packets.at(-1) as Buffer, await ask(wire.encodeQuery('SET autocommit = 1'))];
-    if (!isError(committed)) return { answer: packets.with(-1, asCommitted(last)) };
+    if (!isError(committed)) return { answer: packets.map((packet) => (packet === last || isEof(packet) ? asCommitted(packet) : packet)) };
     await ask(wire.encodeQuery('SET autocommit = 1'));
     const error = committed.subarray(HEAD_BYTES);
     return { answer: packets.with(-1, encodePacket(last.readUInt8(3), error)), errorCode: String(errorIn(error).code) };
