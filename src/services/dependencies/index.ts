@@ -22,5 +22,5 @@ export { type Cycle, cyclesOf, type Edge, edgesOf } from './graph.ts';
 export { accessOfChange, columnKey, isWriting, type Overlap, overlapInTable, overlapOf, sharedColumns } from './same-rows.ts';
 export { canonicalValue } from './same-values.ts';
 export { type Trace, traceOf } from './trace.ts';
-export { callsRoutine, type Use, usesOf } from './uses.ts';
+export { type Use, usesOf } from './uses.ts';
 export { mayRaceWithin } from './within-statement.ts';

@@ -72,7 +72,7 @@ function withChangedRow({ access, step }: Use, changes: readonly Change[], named
 export const isOnSqlServer = ({ peer }: ServiceStep): boolean => peer === 'postgres' || peer === 'mysql';
 
 /** Whether all that the statement reads and writes is hidden in a function or procedure. */
-export const callsRoutine = (step: ServiceStep): boolean =>
+const callsRoutine = (step: ServiceStep): boolean =>
   isOnSqlServer(step) && !step.usesNoTable && step.accesses.length === 0 && step.reads.some(isUnknownData);
 
 /** `hidden` is what the run has written although no statement names it. */

@@ -13,7 +13,7 @@ import { isOnSqlServer, type Use } from './uses.ts';
 
 /** An update or an upsert locks the rows by which it decides. A lock or a MERGE cannot do that for a row that is missing. */
 function readsWithoutLock({ access, step }: Use): boolean {
-  if (access.action === 'lock') return step.accesses.some(({ action, name }) => action === 'insert' && name === access.name);
+  if (access.action === 'lock') return step.accesses.some(({ action }) => action === 'insert');
   return access.action === 'read' || (access.action === 'insert' && /: merge\b/i.test(step.signature));
 }
 

@@ -200,8 +200,6 @@ export interface ServiceStep extends Aim {
   readonly awaitsCommit?: true;
   /** Present if its writes may become visible before its end: a procedure commits, or a table has no transactions. */
   readonly commitsEarly?: true;
-  /** Present if its `accesses` include the tables that a trigger reads. */
-  readonly hasReadingTrigger?: true;
   /** Of the bytes of its answer. */
   readonly checksum?: number;
   /** No client waited for it. */

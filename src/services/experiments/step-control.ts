@@ -61,10 +61,8 @@ export class StepControl {
   }
 
   /** Whether the commit of this request has to wait, because only its answer shows whether it is the step that is aimed at. */
-  delaysCommit(sender: Sender, peer: string, request: ServiceRequest): boolean {
-    if (this.#armed?.isBeforeCommit !== true) return false;
-    const { signature, idleSignature } = signaturesOf(sender.service, unansweredStep(peer, request), sender.isBackground);
-    return [signature, idleSignature].includes(this.#armed.signature);
+  delaysCommit({ statement }: ServiceRequest): boolean {
+    return this.#armed?.isBeforeCommit === true && this.#armed.signature.endsWith(`: ${statement}`);
   }
 
   /** Records the commit that a step has awaited. It has to come before the answers that have waited for the step's locks. */

@@ -1,15 +1,14 @@
 import { expect, it } from 'vitest';
-import type { Experiment, Outcome } from '../experiments/index.ts';
-import { observeHeldJob } from './job-overlaps.ts';
+import type { ServiceStep } from '../experiments/index.ts';
+import { hasOverlappingJob } from './job-overlaps.ts';
 
 /** Each word is a step with its node. `!`: it came during the hold of the second step. `?`: it was sent then, and has waited. */
 function observe(run: string) {
   const steps = run.split(' ').map((word, i) => {
     const [, kind, node, mark] = /([a-z]+)(\d)(.?)/.exec(word) ?? [];
     return { signature: `mail background: ${kind}`, kind, node, isBackground: true, isDuringHold: mark === '!', sentAt: mark ? 2 : i };
-  });
-  const outcome = { steps, hit: { step: steps[1] }, answers: [] } as unknown as Outcome;
-  return observeHeldJob({ calls: [{}, {}] } as unknown as Experiment, outcome, () => false);
+  }) as unknown as ServiceStep[];
+  return hasOverlappingJob(steps[1] as ServiceStep, steps);
 }
 
 it.each([
@@ -19,7 +18,7 @@ it.each([
   ['waits for a lock of the held job', 'job1 lock1 job1! commit1 lock1? commit1', true],
   ['is taken by another instance', 'job1 read1 job2! write1', true],
 ])('a second job that %s (%s) overlaps: %s', (_, run, hasOverlapped) => {
-  expect(observe(run)).toEqual({ service: 'mail', hasOverlapped });
+  expect(observe(run)).toBe(hasOverlapped);
 });
 
 it('a run with only one job shows nothing', () => {

@@ -18,7 +18,7 @@ function limitsAfter(kind: 'serial' | 'overlap', status: number, hit: object | n
 it('a pair has overlapped if any worker has held one of its calls', () => {
   const limits = limitsAfter('overlap', 200);
   expect(limits.gaps).toEqual([expect.stringContaining('buy+buy never overlapped')]);
-  limits.ofOtherSessions = [limitsAfter('overlap', 200, { step: {} }).ofSession];
+  limits.ofOtherSessions = [limitsAfter('overlap', 200, { step: { signature: '' } }).ofSession];
   expect(limits.gaps).toEqual([]);
 });
 
@@ -32,7 +32,7 @@ function overlap(limits: Limits, label: string, loginLock?: Outcome['loginLock']
   const calls = label.split('+').map((operation, instance) => ({ id: instance + 1, operation, instance }));
   limits.observe(
     { calls, schedule: { kind: 'overlap' } } as unknown as Experiment,
-    { answers: [], hit: { step: {} }, loginLock } as unknown as Outcome,
+    { answers: [], hit: { step: { signature: '' } }, loginLock } as unknown as Outcome,
   );
 }
 

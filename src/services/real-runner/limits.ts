@@ -5,7 +5,7 @@ import { plural } from '../../verdicts/report/index.ts';
 import type { Experiment, Outcome, Runner } from '../experiments/index.ts';
 import { oneLine } from '../wire/index.ts';
 import { shownPath } from './files/change-tracker.ts';
-import { describeSerialJobs, observeHeldJob } from './job-overlaps.ts';
+import { describeSerialJobs, hasOverlappingJob } from './job-overlaps.ts';
 import { errorIn, explainLayerError } from './run/output.ts';
 import type { Session } from './run/session.ts';
 
@@ -130,8 +130,9 @@ export class Limits {
     this.#seen.overlappedPairs.add(label);
     if (hit === null) return;
     this.#seen.heldPairs.add(label);
-    const job = observeHeldJob(experiment, outcome, (step) => this.#session.deployment.tap.routine.hasStep(step));
-    if (job !== null) this.#seen[job.hasOverlapped ? 'overlappingWorkers' : 'heldWorkers'].add(job.service);
+    const work = hit.step.isBackground ? outcome.steps.filter((step) => !this.#session.deployment.tap.routine.hasStep(step)) : [];
+    const [overlaps, [service = '']] = [hasOverlappingJob(hit.step, work), hit.step.signature.split(' ')];
+    if (overlaps !== null) this.#seen[overlaps ? 'overlappingWorkers' : 'heldWorkers'].add(service);
     if (loginLock === 'seen') this.#seen.lockedPairs.add(label);
     else if (loginLock === 'possible') this.#seen.stalledPairs.add(label);
     else if (calls[0]?.instance !== calls[1]?.instance) this.#seen.movedPairs.add(label);
@@ -195,9 +196,8 @@ export class Limits {
     const keptApart = findKeptApart(joinNames(sessions)).pairs;
     const { readOnlyPlaces } = this.#session.deployment.files;
     const { heldWorkers, overlappingWorkers } = joinNames(sessions);
-    const serialWorkers = this.#session.program.services.filter(({ name }) => heldWorkers.has(name) && !overlappingWorkers.has(name));
     const lines = [
-      ...serialWorkers.map(({ name, instances }) => describeSerialJobs(name, instances.length)),
+      ...[...heldWorkers].filter((service) => !overlappingWorkers.has(service)).map(describeSerialJobs),
       keptApart.length > 0 && `races of two users in ${listed(keptApart)}, ${ONE_LOGIN}`,
       ...[...new Map(sessions.flatMap(({ errors }) => [...errors]))].map(
         ([operation, error]) => !hasSucceeded(operation) && `what follows the error that the service printed for ${operation}: ${error}`,

@@ -80,7 +80,7 @@ interface Service {
   readonly env: ServiceDefinition['env'];
   readonly port: RealService['port'];
   /** Undefined if the definition names no number. */
-  readonly nodes: number | undefined;
+  nodes: number | undefined;
 }
 
 function servicesOf(program: CheckedOperations, given: OperationsDefinition): readonly Service[] {
@@ -178,27 +178,18 @@ function databasesOf(
   }));
 }
 
-/** How many instances each service gets. The recordings of earlier releases name no `consumers`. Throws LC_USAGE. */
-function planInstances(
-  services: readonly Service[],
-  { nodes, isFenced = true }: RealProgramOptions,
-  source: string,
-  consumers: readonly string[] = [],
-) {
+const isScalable = ({ name, port, nodes, start, entry }: Service): boolean =>
+  port === null && nodes === undefined && !mayBeScheduler(`${name} ${start.line ?? basename(entry.pathname)}`);
+
+/** How many instances each service gets. Throws LC_USAGE. */
+function planInstances(services: readonly Service[], { nodes, isFenced = true }: RealProgramOptions, source: string) {
   const front = services.find(({ port }) => port !== null);
   if (front === undefined)
     refuseDefinition(source, 'every service has `port: null`, so no operation can reach any: leave that out for the first');
   if (!isFenced) checkFixedPorts(services, source);
-  // Without the fence, two workers may need the same port, as for their metrics.
-  const scalable = services.flatMap(({ name, port, nodes: given, start, entry }) =>
-    isFenced && port === null && given === undefined && !mayBeScheduler(`${name} ${start.line ?? basename(entry.pathname)}`) ? name : [],
-  );
-  const defaultOf = ({ name }: Service): number => (scalable.includes(name) && consumers.includes(name) ? DEFAULT_INSTANCES : 1);
-  const wanted = (service: Service): number =>
-    service === front ? (nodes ?? service.nodes ?? DEFAULT_INSTANCES) : (service.nodes ?? defaultOf(service));
+  const wanted = (service: Service): number => (service === front ? (nodes ?? service.nodes ?? DEFAULT_INSTANCES) : (service.nodes ?? 1));
   const reduced = services.filter((service) => !isFenced && typeof service.port === 'number' && wanted(service) > 1);
   return {
-    scalable,
     namesOf: (service: Service): readonly string[] =>
       Array.from({ length: reduced.includes(service) ? 1 : wanted(service) }, (_, i) => `${service.prefix}${i + 1}`),
     notTested: reduced.map(
@@ -245,7 +236,9 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
   const { databaseUrls = [], isFenced = true } = options;
   const { databases, setupSteps, checkedHosts = [] } = program;
   const services = servicesOf(program, given);
-  const instances = planInstances(services, options, source, program.recording?.queueConsumers);
+  const scalable = isFenced ? services.filter(isScalable) : [];
+  for (const worker of scalable) if (program.recording?.queueConsumers?.includes(worker.name)) worker.nodes = DEFAULT_INSTANCES;
+  const instances = planInstances(services, options, source);
 
   const setupFolders = (setupSteps?.steps ?? []).flatMap((step) => (step.kind === 'command' ? (step.cwd ?? []) : []));
   const folders = [...services.map(({ start }) => start.cwd), ...setupFolders];
@@ -264,7 +257,7 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
   const variables: Variables = Object.assign({}, inherited, ...defined);
   const addresses = [...defined.flatMap(findAddresses), ...settings.addresses];
   const sqliteFiles = isFenced ? [] : findSqliteFiles(folders, { ...loaded, ...variables });
-  const replicas = program.replicas === undefined ? describeReplicas({ ...loaded, ...variables }, settings.literals, databases) : [];
+  const replicas = program.replicas === undefined ? describeReplicas({ ...loaded, ...variables }, settings, databases) : [];
   const reserved = [...RESERVED_PORTS, ...[...checkedHosts, ...services].flatMap(({ port }) => port ?? [])];
 
   const sources = { databases, inherited, loaded };
@@ -287,7 +280,7 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
     setup: setupOf(program, services[0] as Service, launchOf, source),
     faults: given.faults,
     notTested: [...simulatedOnly(program), ...instances.notTested, ...replicas],
-    scalableWorkers: instances.scalable,
+    scalableWorkers: scalable.map(({ name }) => name),
     unreplaced: isFenced
       ? []
       : [...describeUnreplaced(settings, variables, databases), ...describeUnguarded(settings, ofCode, sqliteFiles)],

@@ -2,7 +2,10 @@ import { expect, it } from 'vitest';
 import { describeReplicas } from './replica-addresses.ts';
 
 const linesFor = (name: string, value: string) =>
-  describeReplicas({ DATABASE_URL: 'postgres://localhost/app', [name]: value }, [], ['postgres', 'mongodb']);
+  describeReplicas({ DATABASE_URL: 'postgres://localhost/app', [name]: value }, { addresses: [], loaded: {}, literals: [] }, [
+    'postgres',
+    'mongodb',
+  ]);
 
 it.each([
   ['DATABASE_REPLICA_URL', 'postgres://app:secret@localhost/app'],

@@ -2,34 +2,24 @@
 import { relative } from 'node:path';
 import type { Variables } from '../../definition/index.ts';
 import type { DatabaseKind } from '../../real-runner/index.ts';
-import { type AddressInFile, findAddresses, resolveKind } from '../../server-addresses/index.ts';
+import { findAddresses, resolveKind } from '../../server-addresses/index.ts';
+import type { OwnSettings } from './own-settings.ts';
 
 const REPLICA = /replica(?!_?set)|slave|standby|secondary|follower|(?<![a-z])(ro|read(er|only)?)(?![a-z])/i;
 const OTHER_STAGE = /test|shadow|direct|pool|prod|staging/i;
-const LOOPBACK = ['localhost', '127.0.0.1', '::1'];
+const LAGS = /readPreference=(secondary|nearest)/i;
 
 /** One line for each database with such a setting. Whatever its name, a second host of a SQL server may be a replica too. */
-export function describeReplicas(
-  variables: Variables,
-  literals: readonly AddressInFile[],
-  databases: readonly DatabaseKind[],
-): readonly string[] {
+export function describeReplicas(variables: Variables, { literals }: OwnSettings, databases: readonly DatabaseKind[]): readonly string[] {
   return databases.flatMap((kind) => {
     const inVariables = findAddresses(variables).filter((address) => resolveKind(address, databases) === kind);
     const inFiles = literals.filter((address) => resolveKind(address, databases) === kind && REPLICA.test(address.host ?? ''));
-    const named = inVariables.filter(
-      ({ variable, host }) => REPLICA.test(`${variable} ${host}`) || /readPreference=(secondary|nearest)/i.test(variables[variable] ?? ''),
-    );
+    const named = inVariables.filter(({ variable, host }) => REPLICA.test(`${variable} ${host}`) || LAGS.test(variables[variable] ?? ''));
     const used = inVariables.filter(({ variable }) => !OTHER_STAGE.test(variable));
-    const hosts = new Set(used.map(({ host = 'localhost' }) => (LOOPBACK.includes(host) ? '' : host)));
+    const hosts = new Set(used.map(({ host = 'localhost' }) => (['localhost', '127.0.0.1', '::1'].includes(host) ? '' : host)));
     const hasSecondHost = named.length === 0 && hosts.size > 1 && (kind === 'postgres' || kind === 'mysql');
-    const places = [
-      ...(hasSecondHost ? used : named).map(({ variable }) => variable),
-      ...inFiles.map(({ path, line }) => `${relative('.', path)}:${line}`),
-    ];
-    const advice = 'for a service of Node.js, set `replicas` and use `lightcone simulate`';
-    return places.length === 0
-      ? []
-      : `reads from a replica that lags, because ${places.join(' and ')} led to the primary of ${kind}; ${advice}`;
+    const places = [...(hasSecondHost ? used : named).map(({ variable }) => variable), ...inFiles.map(({ path }) => relative('.', path))];
+    if (places.length === 0) return [];
+    return `reads from a replica that lags, because the addresses in ${places.join(' and ')} led to the primary of ${kind}; for a service of Node.js, set \`replicas\` and use \`lightcone simulate\``;
   });
 }

@@ -22,8 +22,8 @@ export interface BackendDraft extends BaseDraft {
   readonly folder: string;
   readonly start: BackendStart;
   readonly workers: readonly string[];
-  /** Those of them whose second instance does not start. */
-  readonly singleWorkers?: readonly string[];
+  /** Those that get one instance: schedulers, and workers that do not start twice. */
+  readonly singleWorkers: readonly string[];
 }
 
 /** Drivers choose by the scheme, as in `postgresql+asyncpg:`, so Lightcone's own URL would not do. No part of the login is kept. */
@@ -54,6 +54,7 @@ export function firstBackendDraft(backend: Backend, given?: EnvChoice): BackendD
     env: { ...settings.env, ...urlVariablesOf(backend, settings), ...backend.env },
     folder,
     workers,
+    singleWorkers: workers.filter(mayBeScheduler),
     nodes: 2,
     initScripts,
     schema: schema === null || isInitScript(schema, initScripts) ? null : schema,
@@ -66,24 +67,19 @@ export function firstBackendDraft(backend: Backend, given?: EnvChoice): BackendD
 
 export const workerNameOf = (index: number): string => (index === 0 ? 'worker' : `worker${index + 1}`);
 
-/** Jobs overlap only on two instances. */
-export const nodesOfWorker = ({ singleWorkers = [] }: BackendDraft, command: string): number =>
-  mayBeScheduler(command) || singleWorkers.includes(command) ? 1 : 2;
-
 /** The definition, without `hosts` and the operations. The trial runs these fields, and the same fields are written. */
 export function backendFieldsOf(draft: BackendDraft): Fields {
-  const { folder, start, workers, envChoice, port, nodes } = draft;
+  const { folder, start, workers, singleWorkers, envChoice, port, nodes } = draft;
   const serviceOf = (command: string): Fields => ({
     command,
     cwd: folderUrl(folder),
     ...envFileFieldsOf(envChoice),
   });
+  const workerOf = (command: string): Fields => ({ ...serviceOf(command), port: null, nodes: singleWorkers.includes(command) ? 1 : 2 });
   return {
     services: {
       web: { ...serviceOf(start.command), ...(port !== undefined && { port }), nodes },
-      ...Object.fromEntries(
-        workers.map((command, index) => [workerNameOf(index), { ...serviceOf(command), port: null, nodes: nodesOfWorker(draft, command) }]),
-      ),
+      ...Object.fromEntries(workers.map((command, index) => [workerNameOf(index), workerOf(command)])),
     },
     ...commonFieldsOf(draft, folder),
   };

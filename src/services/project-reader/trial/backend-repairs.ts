@@ -2,7 +2,7 @@
 
 import type { Backend } from '../backends/backend.ts';
 import { readEnvChoice } from '../settings/env-choices.ts';
-import { type BackendDraft, backendFieldsOf, firstBackendDraft, nodesOfWorker, withStart, workerNameOf } from './backend-draft.ts';
+import { type BackendDraft, backendFieldsOf, firstBackendDraft, withStart, workerNameOf } from './backend-draft.ts';
 import type { Exploration, Failure } from './exploration.ts';
 import { type Attempt, searchStart } from './find-start.ts';
 import {
@@ -50,7 +50,9 @@ function leaveOutWorker({ draft, failure }: BackendCase): readonly Repair<Backen
   const failed = draft.workers.find((_, index) => failure.node?.startsWith(`${workerNameOf(index)}-`));
   if (failed === undefined) return [];
   const workers = draft.workers.filter((worker) => worker !== failed);
+  const single = withNote({ ...draft, singleWorkers: [...draft.singleWorkers, failed] }, `The worker \`${failed}\` does not start twice.`);
   return [
+    ...(lacksDependencies(failure) ? [] : [{ draft: single, keptAfter: 'success' } as const]),
     {
       draft: withNote({ ...draft, workers }, `Left out: the worker \`${failed}\`, because ${firstLine(failure)}`),
       keptAfter: 'another-error',
@@ -58,15 +60,11 @@ function leaveOutWorker({ draft, failure }: BackendCase): readonly Repair<Backen
   ];
 }
 
-/** The first instance has started, and may keep a file locked. The instances of a worker start together, so either may fail. */
+/** The first instance has started, and may keep a file locked. */
 function useOneInstance({ draft, failure }: BackendCase): readonly Repair<BackendDraft>[] {
-  const worker = draft.workers.find(
-    (command, index) => failure.node?.startsWith(`${workerNameOf(index)}-`) && nodesOfWorker(draft, command) > 1,
-  );
-  if (failure.node !== 'web-2' && worker === undefined) return [];
-  const single = worker === undefined ? { nodes: 1 } : { singleWorkers: [...(draft.singleWorkers ?? []), worker] };
+  if (failure.node !== 'web-2') return [];
   const note = `One instance runs, because a second does not start: ${firstLine(failure)}`;
-  return [{ draft: withNote({ ...draft, ...single }, note), keptAfter: worker === undefined ? 'another-error' : 'success' }];
+  return [{ draft: withNote({ ...draft, nodes: 1 }, note), keptAfter: 'another-error' }];
 }
 
 const useOwnSettings = ({ draft, project }: BackendCase): readonly Repair<BackendDraft>[] => removeGuesses(draft, project.env);

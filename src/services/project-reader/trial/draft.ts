@@ -6,7 +6,6 @@ import type { Variables } from '../../definition/index.ts';
 import { isReadableFile } from '../files.ts';
 import type { SetupStep } from '../migrations.ts';
 import type { Project } from '../project.ts';
-import { mayBeScheduler } from '../schedulers.ts';
 import { findCompose } from '../settings/compose/compose.ts';
 import { type EnvChoice, filesOfStart, hasOwnFile, NO_ENV_FILES, withoutEnvOptions } from '../settings/env-choices.ts';
 import { isExample } from '../settings/env-files.ts';
@@ -163,9 +162,7 @@ export function fieldsOf(draft: Draft): Fields {
   return {
     services: {
       api: { ...startFieldsOf(service, envChoice), ...(port !== undefined && { port }), nodes },
-      ...(worker !== null && {
-        worker: { ...workerFieldsOf(worker, envChoice), ...envField(worker.env), nodes: mayBeScheduler(worker.entry) ? 1 : nodes },
-      }),
+      ...(worker !== null && { worker: { ...workerFieldsOf(worker, envChoice), ...envField(worker.env), nodes } }),
     },
     ...commonFieldsOf(draft, service.folder),
   };

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import type { Backend } from '../backends/backend.ts';
 import type { Project } from '../project.ts';
-import { type BackendDraft, backendFieldsOf, firstBackendDraft, nodesOfWorker } from './backend-draft.ts';
+import { type BackendDraft, backendFieldsOf, firstBackendDraft } from './backend-draft.ts';
 import { findBackendStart } from './backend-repairs.ts';
 import { type Fields, startFieldsOf, workerFieldsOf } from './draft.ts';
 import { type Exploration, failureOf, hasTablesIn, NO_LISTENER } from './exploration.ts';
@@ -42,10 +42,8 @@ function withEntries(draft: BackendDraft, { service, worker }: Project): Fields 
   if (service === null || !existsSync(service.entry) || service.entry.includes('.next/') || (workers.length > 0 && worker === null))
     return null;
   const web = { ...startFieldsOf(service, envChoice), ...(port !== undefined && { port }), nodes };
-  const others =
-    worker === null || workers.length === 0
-      ? {}
-      : { worker: { ...workerFieldsOf(worker, envChoice), port: null, nodes: nodesOfWorker(draft, workers[0] as string) } };
+  const ofWorker = { port: null, nodes: draft.singleWorkers.length > 0 ? 1 : 2 };
+  const others = worker === null || workers.length === 0 ? {} : { worker: { ...workerFieldsOf(worker, envChoice), ...ofWorker } };
   return { ...backendFieldsOf(draft), services: { web, ...others } };
 }
 

@@ -3,7 +3,6 @@ import { type Candidate, candidatesOf, isLikely, likeliestFirst } from '../../de
 import { type Aim, type Experiment, type OperationCall, SQLITE, type Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { type Profile, succeeded } from '../survey/survey.ts';
-import { holdBeforeCommit } from './commit-cases.ts';
 import { type CaseContext, isEarlyOccurrence, overlapAt, probesFor, solosOf } from './context.ts';
 import { inRecordedStates } from './recorded-cases.ts';
 import { groupIn, situationsOf } from './situations.ts';
@@ -39,11 +38,6 @@ function* holdCandidates(context: CaseContext, group: Experiment, choice: Candid
   );
   const chosen = choice.choose(all.sort((x, y) => likeliestFirst(x, y) || x.rank - y.rank));
   for (const { step, held, other } of chosen.filter((each) => each.step.peer !== SQLITE)) {
-    if (step.isBeforeCommit) {
-      yield* holdBeforeCommit(context, group, step, held, other);
-      choice.onTried();
-      continue;
-    }
     const holdAt = (aim: Aim) => context.attempt(overlapAt(context, group, aim, [held, other].map(callOf), [other]));
     const outcome = yield* holdAt(step);
     // A statement that the request does not wait for comes now before its answer, and now after it.

@@ -1,5 +1,5 @@
 /** The experiments for races within one statement: a write in autocommit waits before its commit while the other call runs. */
-import { candidatesOf, mayRaceWithin, type Trace } from '../../dependencies/index.ts';
+import { candidatesOf, mayRaceWithin } from '../../dependencies/index.ts';
 import type { Experiment, OperationCall, ServiceStep, Work } from '../../experiments/index.ts';
 import { whyCommitCannotWait } from '../../wire/index.ts';
 import type { Trial } from '../effects/effects.ts';
@@ -7,36 +7,32 @@ import { statementsOf } from '../remedies/statements.ts';
 import { succeeded } from '../survey/survey.ts';
 import { type CaseContext, isEarlyOccurrence, overlapAt } from './context.ts';
 
-const USE_TRANSACTION = 'if the service sends it in a transaction, it is tested';
-
-/** The steps of `held` whose delayed commit would give a cycle. */
-export const commitsToDelay = (held: Trace, other: Trace): readonly ServiceStep[] =>
-  mayRaceWithin(other) ? candidatesOf(held, other).flatMap(({ step }) => (step.isBeforeCommit && isEarlyOccurrence(step) ? step : [])) : [];
-
 function findObstacle({ survey }: CaseContext, step: ServiceStep, { outcome }: Trial): string | null {
-  if (survey.knowledge.isRealTime !== true) return 'the simulator cannot delay its commit; `lightcone check` can';
+  if (survey.knowledge.isRealTime !== true) return 'the simulator cannot delay its commit, unlike `lightcone check`';
   const reason = whyCommitCannotWait(step.peer, statementsOf(step).join(''));
   if (reason !== null) return reason;
   if (step.commitsEarly) return step.peer === 'mysql' ? 'it uses a table without transactions, such as MyISAM' : 'it commits by itself';
   const asksForCount = step.peer === 'mysql' && outcome.steps.some(({ text }) => /\brow_count\(/i.test(text));
-  return asksForCount ? `a delayed commit would reset ROW_COUNT(); ${USE_TRANSACTION}` : null;
+  return asksForCount ? 'a delayed commit would reset ROW_COUNT()' : null;
 }
 
 /** `held` and `other` are the runs that the two calls of `group` have alone. */
 export function* holdBeforeCommit(context: CaseContext, group: Experiment, step: ServiceStep, held: Trial, other: Trial): Work<void> {
   // Without its values, a statement gets one line for all pairs.
   const addLimit = (reason: string): void =>
-    context.addLimit(`races within one statement at \`${step.signature.replace(/^.*?: /, '')}\`, because ${reason}`);
+    context.addLimit(
+      `races within one statement at \`${step.signature.replace(/^.*?: /, '')}\`, because ${reason}; statements that are sent one by one in a transaction are tested`,
+    );
   const obstacle = findObstacle(context, step, held);
   if (obstacle !== null) return addLimit(obstacle);
   const calls = [held, other].map(({ experiment }) => experiment.calls[0] as OperationCall);
   const hit = (yield* context.attempt(overlapAt(context, group, step, calls, [other])))?.hit?.step;
-  if (hit && !hit.awaitsCommit && !hit.isInTransaction)
-    addLimit(`its driver sends it in a way in which the commit cannot be delayed; ${USE_TRANSACTION}`);
+  if (hit && !hit.awaitsCommit && !hit.isInTransaction) addLimit('its driver sends it in a way that leaves no commit to delay');
 }
 
 export function* commitCases(context: CaseContext, group: Experiment, held: Trial, other: Trial): Work<void> {
   const { survey } = context;
   const trace = succeeded(other) ? survey.traceOf(other) : survey.profileOf((other.experiment.calls[0] as OperationCall).operation).trace;
-  for (const step of commitsToDelay(survey.traceOf(held), trace)) yield* holdBeforeCommit(context, group, step, held, other);
+  for (const { step } of mayRaceWithin(trace) ? candidatesOf(survey.traceOf(held), trace) : [])
+    if (step.isBeforeCommit && isEarlyOccurrence(step)) yield* holdBeforeCommit(context, group, step, held, other);
 }

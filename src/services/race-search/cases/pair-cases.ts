@@ -6,7 +6,7 @@ import type { Trial } from '../effects/effects.ts';
 import { meetOnlyOnce } from '../reduction/commuting-pairs.ts';
 import { HoldPoints } from '../reduction/hold-points.ts';
 import type { Profile } from '../survey/survey.ts';
-import { commitCases, commitsToDelay } from './commit-cases.ts';
+import { commitCases } from './commit-cases.ts';
 import { type CaseContext, isEarlyOccurrence, overlapAt, probesFor, solosOf } from './context.ts';
 import { inRecordedStates } from './recorded-cases.ts';
 import { rowOrderCases } from './row-order-cases.ts';
@@ -50,6 +50,7 @@ function* holdCases(context: CaseContext, group: Experiment, held: Trial, other:
     if (isRepeated || (outcome.wasBlocked && !step.isInTransaction))
       yield* context.attempt(overlapAt(context, group, step, three, [other], { holdsAgain: true }));
   }
+  if (a.instance !== b.instance || context.instances === 1) yield* commitCases(context, group, held, other);
   if (points.isCutOff) context.addPairLimit('many-steps');
   return overtaken;
 }
@@ -86,11 +87,7 @@ export function* overlapCases(context: CaseContext, group: Experiment, mayShareM
   const isSymmetric = a.operation === b.operation && a.variant === b.variant && isOk(ofA) === isOk(ofB);
   const inB = isSymmetric ? inA : yield* holdCases(context, group, ofB, ofA, mayShareMemory);
   // The locks of a database are the same for calls on one instance and on two.
-  if (a.instance !== b.instance || context.instances === 1) {
-    yield* commitCases(context, group, ofA, ofB);
-    if (!isSymmetric) yield* commitCases(context, group, ofB, ofA);
-    yield* rowOrderCases(context, group, solos);
-  }
+  if (a.instance !== b.instance || context.instances === 1) yield* rowOrderCases(context, group, solos);
   // A hold switches between the calls only twice. More switches matter if each call can overtake the other, in several places.
   const hasFurtherOrders = inA * inB > 1 || mayShareMemory || context.survey.isExhaustive;
   if (hasFurtherOrders || !solos.every(canBeHeld)) yield* togetherCases(context, group, solos, true);
@@ -119,10 +116,7 @@ export function* pairCases(context: CaseContext, first: Profile, second: Profile
   const hasMemory = pair.some((each) => usesMemory(context, each));
   const mayShareMemory = hasMemory || context.searchesBlindly;
   const shapes = new Set<string>();
-  const meetWithinStatement = (): boolean =>
-    commitsToDelay(first.trace, second.trace).length + commitsToDelay(second.trace, first.trace).length > 0;
-  const isSerial = !mayShareMemory && first !== second && meetOnlyOnce(survey, ...pair) && !meetWithinStatement();
-  for (const situation of isSerial ? [] : situationsOf(survey, ...pair)) {
+  for (const situation of !mayShareMemory && first !== second && meetOnlyOnce(survey, ...pair) ? [] : situationsOf(survey, ...pair)) {
     if (context.isOver()) return;
     const apart = groupIn(survey, situation, pair, Math.min(1, instances - 1), probes);
     const solos = yield* solosOf(context, apart);

@@ -67,7 +67,9 @@ function holdsOf({ experiment: { schedule, calls }, outcome: { steps, hit } }: T
     ({ signature, occurrence }) => isHeld && signature === hit?.step.signature && occurrence === hit.step.occurrence,
   );
   const last = heldAt >= 0 ? heldAt : Math.max(opening.from.index, closing.to.index - 1);
-  const own = suspects.filter((each) => each.opening.from.call === opening.from.call);
+  // A hold in a request does not stop its job, which may then repeat the damage by chance.
+  const holdable = suspects.filter((each) => each.opening.from.step.isBackground || !opening.from.step.isBackground);
+  const own = holdable.filter((each) => each.opening.from.call === opening.from.call);
   // The reads of one snapshot all become stale by a hold after the first.
   const byPlace = groupBy(own, ({ opening: { from } }) => Math.min(last, from.at, from.index));
   return [...byPlace]

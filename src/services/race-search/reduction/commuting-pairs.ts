@@ -1,6 +1,6 @@
 /** Which pairs of operations need no experiment, by all the runs that each has had alone. */
 
-import { conflicts, type DataUse, intersects, joinUses } from '../../dependencies/index.ts';
+import { conflicts, type DataUse, intersects, joinUses, mayRaceWithin } from '../../dependencies/index.ts';
 import { SQLITE } from '../../experiments/index.ts';
 import type { Profile, Survey } from '../survey/survey.ts';
 import { type Footprint, racingSteps, readsOf } from './dependence.ts';
@@ -48,7 +48,7 @@ export function footprintOfProfile({ paths, data, changedColumns }: Profile): Fo
 /** Whether each of two operations meets the other in at most one step, as a login check meets a change of the user. Every order is then serial. */
 export function meetOnlyOnce(survey: Survey, a: Profile, b: Profile): boolean {
   const changed = a.data.writes.filter((table) => !onlyAppendsTo(a, table));
-  if (![a, b].every(showsAllSteps) || intersects(changed, b.data.writes)) return false;
+  if (![a, b].every(showsAllSteps) || intersects(changed, b.data.writes) || [a.trace, b.trace].some(mayRaceWithin)) return false;
   const canRace = (held: Profile, other: Profile): boolean => {
     const own = { ...footprintOfProfile(held), log: logOf(survey, held, other) };
     return held.paths.some((steps) => racingSteps({ ...own, steps }, footprintOfProfile(other)).length > 0);

@@ -1,7 +1,7 @@
 /** Explains a diagnosis in one sentence, and lists the statements that it blames. */
 import { type Diagnosis, damagingStepOf, type RaceKind } from './diagnosis.ts';
 import type { BlamedSteps, Cause } from './remedy.ts';
-import { storedCodeOf, subjectOf } from './statements.ts';
+import { subjectOf } from './statements.ts';
 
 function explain({ kind, party: { operation }, other, first, harmful, subjects, objection }: Diagnosis): string {
   const rival = other.operation === operation ? `another ${operation}` : other.operation;
@@ -29,8 +29,7 @@ function explain({ kind, party: { operation }, other, first, harmful, subjects, 
     'repeated delivery': `${operation} does not recognise a request that is delivered again.`,
   };
   if (first === undefined || first !== harmful || !objection.trial.outcome.hit?.step.awaitsCommit) return sentences[kind];
-  const code = storedCodeOf(first);
-  return `${sentences[kind]} The read and the write are in one statement${code ? ` and its ${code}` : ''}, which does not see uncommitted writes.`;
+  return `${sentences[kind]} Both happen in one statement, whose subqueries, functions and triggers do not see uncommitted writes.`;
 }
 
 export function blamedStepsOf(diagnosis: Diagnosis): BlamedSteps {

@@ -1,16 +1,6 @@
 /** Finds the kind of a race, and the statements that conflict, from the cycle of the run that has failed. */
 
-import {
-  callsRoutine,
-  columnKey,
-  dataBeyondAppends,
-  intersects,
-  isUnknownData,
-  isWriting,
-  nameOfFact,
-  overlapInTable,
-  overlapOf,
-} from '../../dependencies/index.ts';
+import { columnKey, dataBeyondAppends, intersects, isWriting, nameOfFact, overlapInTable, overlapOf } from '../../dependencies/index.ts';
 import { hasMissedAim, type ServiceStep, type Work } from '../../experiments/index.ts';
 import type { Conflict } from '../causes/conflicts.ts';
 import { damageOf } from '../causes/damage.ts';
@@ -129,9 +119,9 @@ function kindOfCycle({ objection, damage }: Conflict, { opening, closing }: Susp
     if (writesOtherRows && read.step.isEmpty && greatestOf === null) return 'check-then-insert';
     return writesOtherRows || isAggregate ? 'stale total' : 'lost update';
   }
-  const { extra } = differingFacts(objection);
   // Only the rows show that a routine has inserted.
-  if (callsRoutine(write.step) && read.step === write.step && extra.length > 0 && extra.every(({ kind }) => kind === 'inserted'))
+  const extra = differingFacts(objection).extra.find((fact) => nameOfFact(fact) === opening.data);
+  if (write.isAssumed && read.step === write.step && extra?.kind === 'inserted')
     return !isPrevented && hasDuplicateNumber(objection) ? 'duplicate number' : 'check-then-insert';
   const losesParent = rival.access.action === 'delete' && write.access.action === 'insert';
   if (isPrevented)
@@ -201,12 +191,8 @@ function diagnoseCycle(survey: Survey, conflict: Conflict, cycle: Suspect): Role
   const [first, harmful] = [opening.from, closing.to].sort((a, b) => a.index - b.index).map(({ step }) => step);
   const named = [closing.to, opening.to, opening.from].filter(({ isAssumed, step }) => !isAssumed && step.peer !== 'redis');
   const subjects = new Map(named.map(({ step, access }) => [step, access.name]));
-  for (const [{ step }, { data }] of [
-    [closing.to, closing],
-    [opening.to, opening],
-    [opening.from, opening],
-  ] as const)
-    if (callsRoutine(step) && !isUnknownData(data)) subjects.set(step, data.slice(step.peer.length + 1));
+  // A routine names no table.
+  if (first === harmful && !subjects.has(write) && !opening.data.endsWith('*')) subjects.set(write, opening.data.replace(/^\S+ /, ''));
   const roles = { party, other, first, rival: opening.to.step, harmful, subjects };
   const isPoll = first?.kind === 'read' && first.isBackground && survey.isPoll(first);
   if (calls.length === 1 || isPoll) return { ...roles, kind: 'job claimed twice' };

@@ -1,6 +1,6 @@
 /** The remedies that add to the service's statements: row locks, transactions, isolation levels and advisory locks. */
 
-import { callsRoutine, intersects, isInsert } from '../../dependencies/index.ts';
+import { intersects, isInsert } from '../../dependencies/index.ts';
 import type { Section, ServiceStep, SqlServer } from '../../experiments/index.ts';
 import { shapeOfSql } from '../../wire/index.ts';
 import type { Diagnosis, Party } from './diagnosis.ts';
@@ -45,13 +45,12 @@ function beginningAt(span: Span, step: ServiceStep): Span {
 }
 
 /** That of the blamed call, and that of the other call if it is of another operation. */
-function spansOf({ party, other, rival }: Diagnosis, first: ServiceStep, harmful: ServiceStep): readonly Span[] {
+function spansOf({ party, other }: Diagnosis, first: ServiceStep, harmful: ServiceStep): readonly Span[] {
   const onServer = ({ path }: Party): readonly ServiceStep[] => path.filter(({ peer, kind }) => peer === first.peer && kind !== 'begin');
   const own = beginningAt({ ...party, path: onServer(party), from: first, to: harmful }, first);
   const path = onServer(other);
   const conflicting = path.filter((step) => [first, harmful].some((each) => overwrites(step, each) || overwrites(each, step)));
-  const routine = callsRoutine(first) && first === harmful ? path.find((step) => step === rival) : undefined;
-  const [from, to] = [conflicting[0] ?? routine, conflicting.findLast(isWrite) ?? routine];
+  const [from, to] = [conflicting[0], conflicting.findLast(isWrite)];
   const isSame = other.operation === party.operation && [first, harmful].every((step) => path.some((each) => isSameStatement(step, each)));
   return from === undefined || to === undefined || isSame ? [own] : [own, beginningAt({ ...other, path, from, to }, from)];
 }
@@ -132,11 +131,7 @@ const candidateOf = (
 
 /** The patch adds FOR UPDATE at the end of the query. */
 const canLockRows = (step: ServiceStep): boolean =>
-  isRead(step) &&
-  !callsRoutine(step) &&
-  Boolean(step.rowCount) &&
-  !outlineOfStep(step).isAggregate &&
-  mainStatementOf(step) === statementsOf(step).at(-1);
+  isRead(step) && Boolean(step.rowCount) && !outlineOfStep(step).isAggregate && mainStatementOf(step) === statementsOf(step).at(-1);
 
 const hasLock = ({ kind, accesses }: ServiceStep): boolean => kind === 'lock' || accesses.some(({ action }) => action === 'lock');
 
@@ -159,7 +154,7 @@ function lockFirstReads(server: SqlServer, kind: string, spans: readonly Span[],
 /** A call that only writes the row waits for the lock anyway. */
 function rowLock(server: SqlServer, spans: readonly Span[], { rival }: Diagnosis): Candidate | null {
   const [own] = spans as readonly [Span];
-  if (!canLockRows(own.from) || (rival !== undefined && isInsert(rival) && rival.isPlainInsert)) return null;
+  if (own.from === own.to || !canLockRows(own.from) || (rival !== undefined && isInsert(rival) && rival.isPlainInsert)) return null;
   const readers = spans
     .map((span) => (canLockRows(span.from) ? span : beginningAt(span, own.from)))
     .filter(({ from }) => canLockRows(from));
@@ -209,9 +204,8 @@ function serializable(server: SqlServer, spans: readonly Span[]): Candidate | nu
   );
 }
 
-function advisoryLock(server: SqlServer, spans: readonly Span[], { subjects }: Diagnosis): Candidate {
-  const [{ from: first }] = spans as readonly [Span];
-  const [kind, name] = ['advisory-lock', objectName((callsRoutine(first) && subjects?.get(first)) || subjectOf(first))];
+function advisoryLock(server: SqlServer, spans: readonly Span[]): Candidate {
+  const [kind, name] = ['advisory-lock', objectName(subjectOf((spans[0] as Span).from))];
   if (server === 'mysql') {
     const [take, release] = [`SELECT GET_LOCK('${name}', ${LOCK_WAIT_SECONDS})`, `SELECT RELEASE_LOCK('${name}')`];
     const starts = spans.map(fromStartOfTransaction);
@@ -273,7 +267,7 @@ export function lockRemedies(diagnosis: Diagnosis): readonly Candidate[] {
     readCommitted(server, spans),
     parentLock(server, spans),
     serializable(server, spans),
-    advisoryLock(server, spans, diagnosis),
+    advisoryLock(server, spans),
   ];
   const byKind: { readonly [each in Diagnosis['kind']]?: () => readonly (Candidate | null)[] } = {
     'lost update': () => [rowLock(server, spans, diagnosis), ...wider()],

@@ -1,6 +1,6 @@
 /** What the remedies need to know of a single step. */
 
-import { callsRoutine, intersects } from '../../dependencies/index.ts';
+import { intersects } from '../../dependencies/index.ts';
 import { type ServiceStep, SQLITE, type SqlServer } from '../../experiments/index.ts';
 import { type ColumnWrite, outlineOf, type SqlName, type SqlOutline, shapeOfSql, statementsOfSql, verbOfSql } from '../../wire/index.ts';
 
@@ -64,11 +64,6 @@ export function subjectOf(step: ServiceStep): string {
   const name = (step.writes[0] ?? step.reads[0] ?? '').slice(step.peer.length + 1);
   const [access] = isSql(step) ? step.accesses : [];
   return access?.name.split('.').at(-1) ?? (name === '' || name === '*' ? step.peer : name);
-}
-
-/** The stored code that reads on behalf of the statement. */
-export function storedCodeOf(step: ServiceStep): 'trigger' | 'routine' | null {
-  return step.hasReadingTrigger ? 'trigger' : callsRoutine(step) ? 'routine' : null;
 }
 
 /** The values by which it selects rows. */

@@ -12,7 +12,6 @@ import {
   mentionIn,
   outlineOfStep,
   overwrites,
-  storedCodeOf,
   subjectOf,
 } from './statements.ts';
 
@@ -231,12 +230,6 @@ function atomicClaim({ earlier, later, first }: Terms): Suggestion {
 /** `damage` is that of the conflict. */
 export function suggestionFor(diagnosis: Diagnosis, damage: readonly string[]): Suggestion {
   const { first, harmful, party } = diagnosis;
-  const code = first !== undefined && first === harmful && diagnosis.subjects !== undefined && storedCodeOf(first);
-  if (code)
-    return [
-      'lock',
-      `In the ${code} of ${mention(first)}, read with FOR UPDATE. If it looks for rows that may not exist, lock their parent row first, or use a unique index.`,
-    ];
   const subject = harmful === undefined ? 'the value' : subjectOf(harmful);
   const greatest = first && outlineOfStep(first).greatestOf?.name;
   const writes = harmful === undefined ? [] : columnWritesOf(harmful);

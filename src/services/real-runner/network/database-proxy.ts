@@ -1,5 +1,6 @@
 /** Stands in one connection between an instance and a database. Each request and each whole answer passes the tap, in their order. */
 import { pipeline } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { StepReader } from '../../experiments/index.ts';
 import { type Exchange, whyCommitCannotWait } from '../../wire/index.ts';
 import type { DatabaseKind } from '../program.ts';
@@ -39,8 +40,6 @@ export class DatabaseProxy {
   readonly #delayCommit: CommitDelay | undefined;
   /** While a commit is delayed, it gets the server's messages. */
   #intercept: ((message: Buffer) => void) | null = null;
-  /** Called when the server has sent something, or has closed the connection. */
-  #onServerEvent = (): void => undefined;
   #upstream = Promise.resolve();
   #downstream = Promise.resolve();
 
@@ -58,7 +57,6 @@ export class DatabaseProxy {
     server.on('data', (data: Buffer) => this.#read(() => this.#fromServer(data)));
     client.on('error', () => undefined).once('close', () => void this.#upstream.then(() => this.#close()));
     server.on('error', () => undefined).once('close', () => void this.#downstream.then(() => client.end()));
-    for (const event of ['data', 'close']) server.on(event, () => this.#onServerEvent());
     client.once('end', () => void this.#upstream.then(() => this.#close()));
     for (const stream of [client, server]) stream.resume();
     if (client.destroyed || server.destroyed) this.#close();
@@ -96,8 +94,8 @@ export class DatabaseProxy {
       if (pending?.request) pending.origin = this.#link.instance.sources.of(bytes, pending.exchange);
       this.#upstream = this.#upstream.then(async () => {
         if (pending?.request) pending.asked = await this.#tap.ask(this.#link, pending.request);
-        if (pending?.asked?.delaysCommit) await this.#sendWithDelayedCommit(pending, messages).catch(() => this.#close());
-        else this.#streams.server.write(bytes);
+        if (!pending?.request || !this.#tap.control.delaysCommit(pending.request)) this.#streams.server.write(bytes);
+        else await this.#sendWithDelayedCommit(pending, messages).catch(() => this.#close());
       });
     };
     for (const message of this.#framing.fromClient(data)) {
@@ -124,9 +122,7 @@ export class DatabaseProxy {
   async #until(condition: () => boolean): Promise<void> {
     while (!condition()) {
       if (this.#streams.server.destroyed) throw new Error('the server has closed the connection');
-      await new Promise<void>((resolve) => {
-        this.#onServerEvent = resolve;
-      });
+      await sleep(1);
     }
   }
 
@@ -153,14 +149,12 @@ export class DatabaseProxy {
     const finish = link.transaction === undefined && statements.every(canWait) && (await this.#delayCommit?.(messages, channel));
     if (!finish || !request || !asked) return void server.write(Buffer.concat(messages));
     for (const statement of statements) statement.isInTransaction = false;
-    const content = { ...this.#reader.take(request), ...origin };
-    await this.#tap.answerBeforeCommit(link, asked, content, async () => {
-      const earlier = this.#answer.splice(0);
-      const { answer, errorCode } = await finish();
-      this.#read(() => this.#pending.shift());
-      client.write(Buffer.concat([...earlier, ...answer, ...this.#answer.splice(0)]));
-      return errorCode;
-    });
+    const commit = await this.#tap.askToCommit(link, asked, { ...this.#reader.take(request), ...origin });
+    const earlier = this.#answer.splice(0);
+    const { answer, errorCode } = await finish();
+    if (commit !== null && errorCode !== undefined) Object.assign(commit, { errorCode });
+    this.#read(() => this.#pending.shift());
+    client.write(Buffer.concat([...earlier, ...answer, ...this.#answer.splice(0)]));
   }
 
   #decode(message: Buffer): ReturnType<Framing['received']> {

@@ -66,7 +66,6 @@ export interface Asked {
   readonly isLate: boolean;
   /** As in a step. */
   readonly sentAt: number;
-  readonly delaysCommit: boolean;
 }
 
 export class Tap {
@@ -199,8 +198,7 @@ export class Tap {
     const queue = paused ?? (isPoll ? this.#heldPolls : null);
     if (queue !== null) await this.#hold(link, owner, queue);
     if (this.control.holdsRequest({ service, node, isBackground }, link.peer, request)) await this.#hold(link, owner);
-    const delaysCommit = this.control.delaysCommit({ service, node, isBackground }, link.peer, request);
-    return { owner, isLate, sentAt: this.control.steps.length, delaysCommit };
+    return { owner, isLate, sentAt: this.control.steps.length };
   }
 
   /** Resolves when the answer may go to the service, with false if it is lost. */
@@ -226,21 +224,13 @@ export class Tap {
     return effect !== 'kill' && effect !== 'reset';
   }
 
-  /** Takes the place of `answer` for a statement that has yet to commit. `commit` resolves with the code of its error, if any. */
-  async answerBeforeCommit(
-    link: Link,
-    { owner, sentAt }: Asked,
-    content: StepContent & StepOrigin,
-    commit: () => Promise<string | undefined>,
-  ): Promise<void> {
+  /** Takes the place of `answer` for a statement that has yet to commit. Resolves when it may, after a hold with the step of that commit. */
+  async askToCommit(link: Link, { owner, sentAt }: Asked, content: StepContent & StepOrigin): Promise<ServiceStep | null> {
     const step = this.#add(link, owner, { ...content, sentAt }, true);
-    if (this.control.effectOn(step) === null) return void (await commit());
+    if (this.control.effectOn(step) === null) return null;
     Object.assign(step, { awaitsCommit: true });
     await this.#hold(link, owner);
-    const { service, id: node } = link.instance;
-    const commitStep = this.control.recordCommit({ service, node, isBackground: owner === null, ...owner }, content);
-    const errorCode = await commit();
-    if (errorCode !== undefined) Object.assign(commitStep, { errorCode });
+    return this.control.recordCommit({ service: link.instance.service, node: step.node, isBackground: owner === null, ...owner }, content);
   }
 
   #add({ instance }: Link, owner: Owner | null, { stack, ...content }: StepContent & StepOrigin, opensWork: boolean): ServiceStep {
@@ -251,8 +241,7 @@ export class Tap {
     instance.isUsed ||= !this.isStarting && !this.routine.hasStep(step);
     if (isBackground && step.writes.length > 0) instance.backgroundWrites.add(step.idleSignature ?? step.signature);
     // XREAD gives each entry to all readers.
-    if (isBackground && step.kind === 'job' && !step.isEmpty && !/^XREAD\b/.test(content.statement))
-      this.queueConsumers.add(instance.service);
+    if (step.kind === 'job' && !step.isEmpty && !/^XREAD\b/.test(content.statement)) this.queueConsumers.add(instance.service);
     if (stack !== undefined) this.traced.push({ step, stack });
     return step;
   }

@@ -11,11 +11,9 @@ import { Session } from '../run/session.ts';
 import { Entrances, type Ports } from './entrances.ts';
 import { Recorder, type RecorderListener } from './recorder.ts';
 
-export interface RecordedSession extends Pick<Recording, 'entries' | 'notTested'> {
+export interface RecordedSession extends Pick<Recording, 'entries' | 'notTested'>, Pick<Entry, 'queueConsumers'> {
   /** The outside hosts without a stub that the services have called. */
   readonly origins: readonly string[];
-  /** The services that have taken jobs from a queue which several instances can share. */
-  readonly queueConsumers?: readonly string[];
   /** Why it has ended other than by Ctrl-C, or by a client that has succeeded. */
   readonly problem: string | null;
 }
@@ -66,13 +64,8 @@ async function record(session: Session, options: RecordOptions, failures: readon
     for (const { error } of deployment.crashes.splice(0)) options.onCrash(error);
     for (const line of client?.output.take() ?? []) options.onClientOutput(line);
     const origins = [...outside.unknownOrigins].filter((origin) => reader.isCalledByServices(origin));
-    return {
-      entries,
-      notTested: [...recorder.notTested, ...(reader.hasClientWritten ? [CLIENT_WRITES] : [])],
-      origins,
-      queueConsumers: [...deployment.tap.queueConsumers],
-      problem,
-    };
+    const notTested = [...recorder.notTested, ...(reader.hasClientWritten ? [CLIENT_WRITES] : [])];
+    return { entries, notTested, origins, queueConsumers: [...deployment.tap.queueConsumers], problem };
   };
   await reader.take();
   const timer = setInterval(() => {

@@ -17,6 +17,7 @@ import {
   runPhases,
   type Stage,
   type StepControl,
+  StoredCode,
   snapshotState,
   type Timing,
 } from '../../../experiments/index.ts';
@@ -293,8 +294,10 @@ export class Session implements Stage {
     const contents = await openContents(this.#program, instances, { ...this.#source.contentsOptions, computesVirtualColumns });
     this.#contents = contents;
     const views = await contents.viewNames();
+    // Saved runs lack this query.
+    const code = new StoredCode(this.#source.contentsOptions?.listsRowPolicies ? await contents.storedObjects() : []);
     for (let { first: experiment } = this.#source; ; ) {
-      const outcome = await this.#carryOut(experiment, views);
+      const outcome = code.annotate(await this.#carryOut(experiment, views));
       const next = outside(() => this.#source.next(outcome));
       if (next !== null && !(this.#canKeepLogins(next) && isSamePatch(next.experiment.patch, experiment.patch))) return;
       if (next?.needsRest === true) await this.sleep(REST_MS);
