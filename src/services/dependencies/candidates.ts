@@ -17,6 +17,13 @@ import type { Use } from './uses.ts';
 /** The likeliest first. The first two lead from a stale read to a write, with no other stale read in between. */
 const KINDS = ['same-data', 'other-data', 'after-lock', 'lock-order', 'earlier-read', 'partial-write', 'two-reads'] as const;
 
+/** A read that comes before a write of its call, and the write of the other call that would make it stale. */
+export interface Decision {
+  readonly read: Use;
+  readonly write: Use;
+  readonly isProtected: boolean;
+}
+
 /** A hold that would give at least one cycle. */
 export interface Candidate {
   readonly step: ServiceStep;
@@ -25,13 +32,15 @@ export interface Candidate {
   readonly name: string;
   /** The values show that the two calls use the same rows. */
   readonly isCertain: boolean;
+  /** Those of its likely cycles. */
+  readonly decisions: readonly Decision[];
   readonly isProtected: boolean;
 }
 
 /** A use of the held call, and a use of the other call. */
 type Meeting = Pick<Edge, 'from' | 'to' | 'isCertain'>;
 
-export const isLikely = ({ kind }: Candidate): boolean => kind === 'same-data' || kind === 'other-data';
+export const isLikely = ({ kind }: Pick<Candidate, 'kind'>): boolean => kind === 'same-data' || kind === 'other-data';
 
 export const likeliestFirst = (a: Candidate, b: Candidate): number =>
   KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind) || Number(b.isCertain) - Number(a.isCertain);
@@ -98,6 +107,7 @@ export function candidatesOf({ steps, uses }: Trace, other: Trace): readonly Can
       kind,
       name: nameOf(opening.from, opening.to, closing),
       isCertain: opening.isCertain,
+      decisions: isLikely({ kind }) ? [{ read: opening.from, write: opening.to, isProtected }] : [],
       isProtected,
     });
   };
@@ -131,6 +141,6 @@ export function candidatesOf({ steps, uses }: Trace, other: Trace): readonly Can
   );
   return Array.from(groupBy(found, ({ step }) => step).values(), (alike) => {
     const name = hash('sha1', [...new Set(alike.map((each) => each.name))].sort().join());
-    return { ...(alike[0] as Candidate), name };
+    return { ...(alike[0] as Candidate), name, decisions: alike.flatMap(({ decisions }) => decisions) };
   });
 }

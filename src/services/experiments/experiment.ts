@@ -1,8 +1,10 @@
 /** An experiment is plain data: some calls of operations, and how they are ordered or disturbed. Running it gives an outcome. */
+
 import type { Change, Json } from '../database-changes/index.ts';
 import { type Access, type HostRequest, MAIL, type RequestKind, type SqlOutline } from '../wire/index.ts';
 import type { Patch, PatchReport } from './patches/patch.ts';
 import type { StartingState } from './recorded.ts';
+import type { Variation } from './variation.ts';
 
 /** One execution of an operation. */
 export interface OperationCall {
@@ -11,6 +13,8 @@ export interface OperationCall {
   readonly id: number;
   /** Decides what the operation's `random` picks. Calls with the same variant pick the same. */
   readonly variant: number;
+  /** Of a recorded request that is not sent as it was recorded. */
+  readonly variation?: Variation;
   /** Counts the instances that clients ask, from 0, and beyond these the further workers of their clusters. */
   readonly instance: number;
   /** The time that its background work needs. */

@@ -54,4 +54,5 @@ export { resetState, StubWrites } from './state/test-state.ts';
 export { type Sender, StepControl } from './step-control.ts';
 export { chooseFrames, type TracedStatement, type TracedStep, withLines } from './step-lines.ts';
 export { SQLITE, type StepContent, StepReader, sqliteStep } from './step-reader.ts';
+export type { Edit, RequestOptions, Rival, RivalSender, SentField, Variation } from './variation.ts';
 export { countWorthwhileWorkers } from './worker-count.ts';

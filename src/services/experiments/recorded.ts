@@ -1,10 +1,13 @@
 /** What the comparison and the runners know of operations that come from a recording. Each starts from the state just before its request. */
+import type { RequestOptions, Rival } from './variation.ts';
 
 export interface StartingState {
   /** The recording has run up to the request of this operation. Null: to its end. */
   readonly before: string | null;
   /** The names of earlier requests that were left out, so that they can overlap a later one. */
   readonly without: readonly string[];
+  /** A second client has then gone its way. */
+  readonly rival?: Rival;
 }
 
 export interface RecordedOperation {
@@ -39,6 +42,8 @@ export interface RecordedOperations {
   readonly end?: StartingState;
   /** The states in which both operations may succeed, the likeliest first. Empty if they are not to overlap. */
   startsOf(earlier: string, later: string): readonly StartingState[];
+  /** Absent if the requests cannot be varied. */
+  optionsOf?(operation: string): RequestOptions | undefined;
 }
 
 /** A runner throws it into the work if it cannot reach a starting state, or cannot keep it. The message is a clause that says why. */

@@ -27,6 +27,7 @@ import { labelOf, labelOfExperiment } from './finding.ts';
 import type { Outcomes } from './outcomes.ts';
 import { judgeRedelivery } from './redelivery/redelivery-judge.ts';
 import { interleavings, retimings, retryOrders, serialRun, soloRun, wholeOrders } from './serial-orders.ts';
+import { hasFlowDamage, hasFlows } from './variations/flow-damage.ts';
 
 /** A serial run, and how the effects of the experiment differ from it. */
 interface Candidate {
@@ -303,6 +304,19 @@ export class Judge {
       : orders.flatMap((order) => retimings(this.#trial, order, hasBackgroundWork));
   }
 
+  *#judgeFlows(solos: readonly Trial[]): Work<Objection | null> {
+    const trial = this.#trial;
+    if ((yield* this.#try(wholeOrders(trial).filter((order) => isComplete(order, trial)))) !== undefined) return null;
+    const [objection, orders] = [this.#objection(), this.#candidates.map(({ order }) => order)];
+    if (
+      objection.kind === 'effects' &&
+      hasFlowDamage(this.#knowledge.effects, trial, objection.difference, { solos, orders }, this.#excuses)
+    )
+      return objection;
+    this.#explainBy(objection.order);
+    return null;
+  }
+
   *#judgeOverlap(): Work<Objection | null> {
     const trial = this.#trial;
     const { experiment } = trial;
@@ -311,6 +325,7 @@ export class Judge {
     for (const call of experiment.calls) solos.push(yield* this.#run(soloRun(experiment, call)));
     this.#terms = { ...this.#terms, owners: effects.ownersOf(solos) };
     this.#learnSuccesses(solos);
+    if (hasFlows(experiment)) return yield* this.#judgeFlows(solos);
     // A call that gets the same refusal when it runs alone, such as a wrong password, has to have its usual effect.
     const usual = solos
       .flatMap(({ outcome }) => outcome.answers)

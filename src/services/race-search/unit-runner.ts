@@ -151,6 +151,7 @@ export class UnitRunner {
     const reported = new Set(this.findings.all.flatMap(({ name, aliases = [] }) => [name, ...aliases]));
     const missed = this.#missedAims.size + this.#missedElsewhere;
     return [
+      ...this.#survey.cycles.describe((cycle) => this.findings.blames(cycle)),
       ...this.#limitsOfUnits,
       ...[...this.#unarranged].map(
         ([needed, labels]) => `${listLabels(labels)} ${ABILITY_WORDS[needed]}, which this runner cannot arrange`,
@@ -281,6 +282,7 @@ export class UnitRunner {
         state.hasLeftOutCases ||= hasFinding;
         return hasFinding;
       },
+      isBlamed: (cycle) => this.findings.blames(cycle),
       isOver: () => this.hasToStop || state.hasGivenWay === true,
       attempt: (experiment) => this.#attempt(state, experiment),
     };

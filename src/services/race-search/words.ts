@@ -10,6 +10,7 @@ import { placeOf } from './finding.ts';
 import { discrepancyLines } from './harm/discrepancy-lines.ts';
 import type { Objection } from './judge.ts';
 import { describeRedelivery } from './redelivery/redelivery-words.ts';
+import { describeVariations } from './variations/variation-words.ts';
 
 export interface Description {
   readonly summary: string;
@@ -46,6 +47,9 @@ function scheduleInWords({ experiment: { calls, schedule }, outcome }: Trial, { 
   const [first, ...others] = calls.map(({ operation }) => operation);
   const where = new Set(calls.map(({ instance }) => instance)).size > 1 ? 'on another instance' : 'on the same instance';
   const step = outcome.hit?.step.text;
+  const flow = calls[0]?.variation?.flow?.join(', ');
+  if (flow !== undefined)
+    return `One client sends ${flow}. A second client sends ${flow} and ${first}. Then the first client sends ${first}.`;
   if (schedule.kind === 'overlap') {
     const waits = schedule.leadMs > 0 ? `waits ${(outcome.heldMs / 1000).toFixed(1)} s` : 'waits';
     const who = outcome.hit?.step.isBackground === true ? `The background work of ${first}` : first;
@@ -130,6 +134,7 @@ export function describe(objection: Objection, timing: Timing): Description {
     ...(difference === null ? [] : discrepancyLines(`Compared with ${reference}:`, difference)),
     ...prefixInWords(trial.experiment),
     scheduleInWords(trial, timing),
+    ...describeVariations(trial.experiment),
     ...(victim === undefined ? [] : [`The database reports a deadlock, and ends ${victim.text}.`]),
     ...(own === serial ? [`Answers, in both runs: ${own}`] : [`Answers, ${usually}: ${serial}`, `Answers, ${actually}: ${own}`]),
   ];

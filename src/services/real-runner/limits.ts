@@ -32,6 +32,8 @@ const NAME_SETS = [
   'lockedPairs',
   'stalledPairs',
   'movedPairs',
+  // The pairs that have overlapped in two sessions.
+  'separatedPairs',
   // The operations that have ever succeeded, and those that got a server error or no answer in a serial run.
   'succeeded',
   'failed',
@@ -65,8 +67,9 @@ function joinNames(sessions: readonly SessionLimits[]): NameSets {
 
 /** The pairs that the lock of their login has kept apart, and the operations that are in no other pair. */
 function findKeptApart(names: NameSets): { readonly pairs: readonly string[]; readonly operations: readonly string[] } {
-  const { heldPairs, lockedPairs, stalledPairs, movedPairs } = names;
-  const isKeptApart = (label: string): boolean => lockedPairs.has(label) || (stalledPairs.has(label) && !movedPairs.has(label));
+  const { heldPairs, lockedPairs, stalledPairs, movedPairs, separatedPairs } = names;
+  const isKeptApart = (label: string): boolean =>
+    !separatedPairs.has(label) && (lockedPairs.has(label) || (stalledPairs.has(label) && !movedPairs.has(label)));
   const operationsOf = (labels: readonly string[]): Set<string> => new Set(labels.flatMap((label) => label.split('+')));
   const pairs = [...heldPairs].filter(isKeptApart);
   const overlapped = operationsOf([...heldPairs].filter((label) => !isKeptApart(label)));
@@ -86,6 +89,7 @@ export class Limits {
     lockedPairs: new Set<string>(),
     stalledPairs: new Set<string>(),
     movedPairs: new Set<string>(),
+    separatedPairs: new Set<string>(),
     succeeded: new Set<string>(),
     failed: new Set<string>(),
   };
@@ -124,6 +128,7 @@ export class Limits {
     this.#seen.overlappedPairs.add(label);
     if (hit === null) return;
     this.#seen.heldPairs.add(label);
+    if (loginLock === undefined && (experiment.start?.rival?.sender ?? 'same') !== 'same') this.#seen.separatedPairs.add(label);
     if (loginLock === 'seen') this.#seen.lockedPairs.add(label);
     else if (loginLock === 'possible') this.#seen.stalledPairs.add(label);
     else if (calls[0]?.instance !== calls[1]?.instance) this.#seen.movedPairs.add(label);

@@ -1,6 +1,15 @@
 /** A recording as operations of a program. The progress of its replay is a hidden part of `state`, so it is put back with that. */
-import { LightconeError, type Random } from '../../base/core/index.ts';
-import { type RecordedOperation, type RecordedOperations, type StartingState, stateBefore } from '../experiments/index.ts';
+
+import { getOrCreate, LightconeError, type Random } from '../../base/core/index.ts';
+import {
+  type Choices,
+  keyOfStart,
+  type RecordedOperation,
+  type RecordedOperations,
+  type RequestOptions,
+  type StartingState,
+  stateBefore,
+} from '../experiments/index.ts';
 import { describeRequest, type Recording } from './entry.ts';
 import { describeHiddenValues } from './placeholders.ts';
 import { operationResultOf } from './refusals.ts';
@@ -8,11 +17,19 @@ import { VARIANT_COUNT } from './replay/own-keys.ts';
 import { type Plan, type PlannedRequest, planReplay } from './replay/plan.ts';
 import { Replay, type ReplayContext } from './replay/replay.ts';
 import { isOfSessionOrCache } from './roles.ts';
+import { Branch } from './variations/branch.ts';
+import { Rivals } from './variations/rivals.ts';
 
 const FIELD = 'lightcone.replay';
 const MOST_NAMED = 5;
 
 type Operation = (context: { readonly url: string; readonly state: unknown; readonly random: Random }) => Promise<Response>;
+
+interface Progress {
+  readonly replay: Replay;
+  /** With the key of its starting state, from which no other state can be reached. */
+  readonly rival?: { readonly branch: Branch; readonly start: string } | undefined;
+}
 
 export interface RecordingOptions {
   /** Those of the operations that were written by hand. */
@@ -45,6 +62,8 @@ export class RecordedProgram implements RecordedOperations {
   readonly end: StartingState;
   readonly #plan: Plan;
   readonly #isSkipped: RecordingOptions['isSkipped'];
+  readonly #options = new Map<string, RequestOptions>();
+  #knownRivals: Rivals | undefined;
 
   constructor({ entries, notTested }: Recording, { takenNames, isSkipped }: RecordingOptions) {
     this.#plan = planReplay(entries, takenNames);
@@ -90,16 +109,36 @@ export class RecordedProgram implements RecordedOperations {
     ];
   }
 
-  #replayIn(state: unknown): Replay {
-    return (Object(state) as { readonly [FIELD]?: { readonly replay: Replay } })[FIELD]?.replay ?? new Replay(this.#plan);
+  get #rivals(): Rivals {
+    this.#knownRivals ??= new Rivals(this.#plan);
+    return this.#knownRivals;
+  }
+
+  #storedIn(state: unknown): Progress {
+    return (Object(state) as { readonly [FIELD]?: Progress })[FIELD] ?? { replay: new Replay(this.#plan) };
   }
 
   #operationOf(request: PlannedRequest): Operation {
     return async ({ url, state, random }) => {
-      const variant = request.ownKeys.size === 0 ? 0 : random.below(VARIANT_COUNT);
-      const { response, refusal } = await this.#replayIn(state).send(request, url, variant);
+      const drawn = request.ownKeys.size === 0 ? 0 : random.below(VARIANT_COUNT);
+      const { variant = drawn, variation } = random as Partial<Choices>;
+      const { replay, rival } = this.#storedIn(state);
+      const branch = (variation?.rival && rival?.branch.copy()) || new Branch(replay);
+      for (const planned of variation?.flow === undefined ? [] : this.#rivals.flowOf(variation.flow, request)) {
+        const answer = await branch.send(planned, url, variant, []);
+        if (answer.refusal !== null) return operationResultOf(answer.response, answer.refusal);
+        branch.take(planned, answer);
+      }
+      const { response, refusal } = await (variation
+        ? branch.send(request, url, variant, variation.edits ?? [])
+        : replay.send(request, url, variant));
       return operationResultOf(response, refusal);
     };
+  }
+
+  optionsOf(operation: string): RequestOptions | undefined {
+    const request = this.#plan.requests[this.names.indexOf(operation)];
+    return request && getOrCreate(this.#options, operation, () => this.#rivals.optionsOf(request));
   }
 
   /** First the state in which neither has happened. If the later request needs the earlier one, that is sent a second time. */
@@ -111,16 +150,21 @@ export class RecordedProgram implements RecordedOperations {
 
   /** How far the replay in `state` has come. Later replays do not change the result. */
   progressIn(state: unknown): Pick<Replay, 'canReach' | 'statuses'> {
-    return this.#replayIn(state);
+    const { replay, rival } = this.#storedIn(state);
+    return rival === undefined ? replay : { statuses: replay.statuses, canReach: (start) => keyOfStart(start) === rival.start };
   }
 
   /** Goes on with the replay in `state`. Resolves with the `replayFailures` of an outcome. */
   async replayTo(start: StartingState, state: unknown, context: ReplayContext): Promise<{ readonly [name: string]: string }> {
     if (!Object.isExtensible(state))
       throw new LightconeError('LC_USAGE', 'with a recording, `state` must return an object that is not frozen');
-    const replay = this.#replayIn(state).copy();
+    const replay = this.#storedIn(state).replay.copy();
     await replay.advance(start, context);
-    Object.defineProperty(state, FIELD, { value: { replay, texts: replay.texts }, configurable: true });
+    const plan = start.rival && this.#rivals.plan(start.rival, start.without);
+    const branch = this.#storedIn(state).rival?.branch ?? new Branch(replay, plan?.adapt);
+    if (plan !== undefined && this.#storedIn(state).rival === undefined) await branch.follow(plan, context);
+    const rival = plan && { branch, start: keyOfStart(start) };
+    Object.defineProperty(state, FIELD, { value: { replay, rival, texts: [...replay.texts, ...branch.texts] }, configurable: true });
     return Object.fromEntries([...replay.failures].filter(([name]) => !this.#isSkipped(name)));
   }
 }

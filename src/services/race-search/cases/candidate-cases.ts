@@ -1,6 +1,6 @@
 /** The experiments of the quick rounds: one hold for each candidate. The pair's whole unit uses their outcomes again. */
 import { type Candidate, candidatesOf, isLikely, likeliestFirst } from '../../dependencies/index.ts';
-import { type Aim, type Experiment, type OperationCall, SQLITE, type Work } from '../../experiments/index.ts';
+import { type Aim, type Experiment, type OperationCall, type Outcome, SQLITE, type Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { type Profile, succeeded } from '../survey/survey.ts';
 import { type CaseContext, isEarlyOccurrence, overlapAt, probesFor, solosOf } from './context.ts';
@@ -17,11 +17,14 @@ export interface CandidateChoice {
   /** Gets the likeliest first. */
   choose<T extends Candidate>(candidates: readonly T[]): readonly T[];
   onTried(): void;
+  /** It is enough to hold the first call, although the second is varied. */
+  readonly isSymmetric?: boolean;
 }
 
 export const canBeAimedAt = ({ step }: Candidate): boolean => isEarlyOccurrence(step);
 
-function* holdCandidates(context: CaseContext, group: Experiment, choice: CandidateChoice, isFirstState: boolean): Work<void> {
+/** Beyond the first state, only the likely candidates are held. */
+export function* holdCandidates(context: CaseContext, group: Experiment, choice: CandidateChoice, isFirstState: boolean): Work<void> {
   const { survey } = context;
   const solos = (yield* solosOf(context, group)) as readonly [Trial, Trial];
   const callOf = ({ experiment }: Trial): OperationCall => experiment.calls[0] as OperationCall;
@@ -32,13 +35,19 @@ function* holdCandidates(context: CaseContext, group: Experiment, choice: Candid
   };
   const [a, b] = solos;
   const isSymmetric =
-    callOf(a).operation === callOf(b).operation && callOf(a).variant === callOf(b).variant && succeeded(a) === succeeded(b);
+    choice.isSymmetric ??
+    (callOf(a).operation === callOf(b).operation && callOf(a).variant === callOf(b).variant && succeeded(a) === succeeded(b));
   const all = [...against(a, b), ...(isSymmetric ? [] : against(b, a))].filter(
     (each) => canBeAimedAt(each) && !each.isProtected && (isFirstState || isLikely(each)),
   );
   const chosen = choice.choose(all.sort((x, y) => likeliestFirst(x, y) || x.rank - y.rank));
-  for (const { step, held, other } of chosen.filter((each) => each.step.peer !== SQLITE)) {
-    const holdAt = (aim: Aim) => context.attempt(overlapAt(context, group, aim, [held, other].map(callOf), [other]));
+  for (const { step, held, other, decisions } of chosen.filter((each) => each.step.peer !== SQLITE)) {
+    function* holdAt(aim: Aim): Work<Outcome | null> {
+      const experiment = overlapAt(context, group, aim, [held, other].map(callOf), [other]);
+      const outcome = yield* context.attempt(experiment);
+      if (outcome !== null) survey.cycles.observe({ experiment, outcome }, decisions, succeeded(other));
+      return outcome;
+    }
     const outcome = yield* holdAt(step);
     // A statement that the request does not wait for comes now before its answer, and now after it.
     const moved =

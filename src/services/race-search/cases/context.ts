@@ -6,6 +6,7 @@ import type { Trial } from '../effects/effects.ts';
 import type { Outcomes } from '../outcomes.ts';
 import { soloRun } from '../serial-orders.ts';
 import type { Action, Profile, Survey } from '../survey/survey.ts';
+import type { OpenCycle } from '../variations/unprovoked.ts';
 
 export interface CaseContext {
   readonly survey: Survey;
@@ -22,6 +23,8 @@ export interface CaseContext {
   readonly searchesBlindly: boolean;
   /** Whether the pair of these operations has a finding. */
   hasFinding(first: string, second: string): boolean;
+  /** Whether a finding of that pair blames a read of the same data. */
+  isBlamed(cycle: OpenCycle): boolean;
   /** No more experiments are needed, because the comparison ends at a finding. */
   isOver(): boolean;
   /** Says why the comparison is no pass. */

@@ -52,7 +52,8 @@ export function groupIn(
   instance: number,
   probes: readonly OperationCall[] = [],
 ): Experiment {
-  const calls = pair.map(({ operation }, i) => survey.callOf({ operation, variant: variants[i] ?? 0 }, i + 1, i * instance));
+  const [first, second] = pair.map(({ operation }, i) => ({ operation, variant: variants[i] ?? 0 })) as [Action, Action];
+  const calls = [survey.callOf(first, 1), survey.callOf(survey.inOwnSession(first.operation, second), 2, instance)];
   const group = survey.experimentOf(before, calls, probes);
   return survey.hasPeriodicWork && !survey.areJobsInvolved(...pair) ? survey.withoutJobs(group) : group;
 }

@@ -1,5 +1,6 @@
 /** Takes the objections of the judge to their end: a known cause, a new finding, an item to review, or nothing. */
 
+import { intersects } from '../../dependencies/index.ts';
 import type { Experiment, Work } from '../../experiments/index.ts';
 import { solosOf } from '../cases/context.ts';
 import { type Confirmation, type Examiner, type Verdict, verdictOf } from '../examiner.ts';
@@ -11,6 +12,7 @@ import { diagnose } from '../remedies/diagnosis.ts';
 import { tryRemedies } from '../remedies/trials.ts';
 import type { ComparisonOptions } from '../result.ts';
 import type { Survey } from '../survey/survey.ts';
+import type { OpenCycle } from '../variations/unprovoked.ts';
 import { Causes } from './causes.ts';
 import { type Conflict, conflictsOf } from './conflicts.ts';
 import { judgeWithJobs, mayLackJobs } from './jobs.ts';
@@ -78,6 +80,16 @@ export class Findings {
     const { only = name } = this.#options;
     const isNamed = ({ name: own, aliases = [] }: ComparisonFinding): boolean => [own, ...aliases].includes(name);
     return only === name && this.#causes.findings.some((finding) => isNamed(finding) && !this.#isAccepted(finding));
+  }
+
+  /** As in `CaseContext`. A race that only gives an error or a wrong answer may still damage data with other values. */
+  blames({ label, read }: OpenCycle): boolean {
+    return this.#causes.findings.some(({ kind, name, aliases = [], evidence: { blamed } }) => {
+      const first = blamed?.first ?? blamed?.harmful;
+      if (kind !== 'race' || first === undefined || this.#options.only !== undefined) return false;
+      const isOfPair = [name, ...aliases].some((each) => each.split(':')[1] === label);
+      return isOfPair && intersects(first.reads, [read.data]);
+    });
   }
 
   #isAccepted({ name, aliases = [] }: ComparisonFinding): boolean {

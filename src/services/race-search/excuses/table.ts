@@ -44,6 +44,15 @@ export const EXCUSES = {
       tracing: /request|trace|correlation|etag/i,
     },
   },
+  'stale-form': {
+    basis: 'guess',
+    reason: 'two forms seem to have sent back the same version or position, and the last save usually wins',
+    words: { field: /version|revision|(^|_)rev($|_)|parent|previous|position|sort|rank|weight/i },
+  },
+  'checked-again': {
+    basis: 'guess',
+    reason: 'the later flow has stored other values than alone, so its last request may have checked again',
+  },
   removal: {
     basis: 'guess',
     reason: 'both calls seem to remove something',

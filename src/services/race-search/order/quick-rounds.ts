@@ -1,7 +1,9 @@
 /** Carries out the visits of the two quick rounds. */
-import { nameOfFact } from '../../dependencies/index.ts';
+
+import { conflicts, nameOfFact } from '../../dependencies/index.ts';
 import type { Work } from '../../experiments/index.ts';
 import { type CandidateChoice, candidateCases, type Pair } from '../cases/candidate-cases.ts';
+import type { CaseContext } from '../cases/context.ts';
 import { isOfData } from '../examiner.ts';
 import { labelOf } from '../finding.ts';
 import type { Objection } from '../judge.ts';
@@ -10,6 +12,8 @@ import { findLimits } from '../survey/limits.ts';
 import { learnNoiseOf, watchOperation } from '../survey/profiling.ts';
 import type { Survey } from '../survey/survey.ts';
 import type { Manner, UnitRunner } from '../unit-runner.ts';
+import { flowCases } from '../variations/flow-cases.ts';
+import { variedCases } from '../variations/varied-cases.ts';
 import { Round, type Visit } from './round.ts';
 
 /** `postponed`: the same is to be done again when objections may be examined. */
@@ -95,6 +99,30 @@ export class QuickRounds {
     if (!(yield* this.#try(visit, { inAllStates: true, choose: visit.choose, onTried: visit.advance }, { mayExamine }))) return 'postponed';
     visit.finish();
     return 'finished';
+  }
+
+  /** The pairs whose requests can be varied. The first pair of two kinds of request stands for the others that use the same data. */
+  planVariations(pairs: readonly Pair[]): readonly Pair[] {
+    const survey = this.#survey;
+    const kinds = new Set<string>();
+    return pairs.filter(this.#isWanted).filter((pair) => {
+      const [first, second] = pair.map((operation) => (survey.starts.isMinor(operation) ? undefined : survey.starts.optionsOf(operation)));
+      if (first === undefined || second === undefined || (first !== second && first.kind === second.kind)) return false;
+      if (survey.starts.candidatesOf(...pair).length === 0) return false;
+      const [a, b] = [survey.profileOf(pair[0]).data, survey.profileOf(pair[1]).data];
+      const key = [first.kind + JSON.stringify(a), second.kind + JSON.stringify(b)].sort().join();
+      return first === second || (conflicts(a, b) && kinds.size < kinds.add(key).size);
+    });
+  }
+
+  /** Tries other users, values and amounts, and the flows that end with the operation. */
+  *vary(pair: Pair, mayExamine: () => boolean): Work<VisitResult> {
+    function* cases(context: CaseContext): Work<void> {
+      yield* variedCases(context, pair);
+      if (pair[0] === pair[1]) yield* flowCases(context, pair[0]);
+    }
+    const { postponed } = yield* this.#runner.compareEarly({ kind: 'pairs', label: labelOf(pair), parts: [], cases }, { mayExamine });
+    return postponed.length === 0 ? 'finished' : 'postponed';
   }
 
   /** Both rounds, for pairs whose starting state will not come again. */

@@ -2,7 +2,7 @@
  * The order of a comparison's work, as the tasks of an agenda.
  *
  * 1. Each operation is traced. The first round tries the likely candidates of all pairs, a few of each pair at a time.
- * 2. The second round tries the other candidates, limits and logins. A quick comparison ends here.
+ * 2. Recorded requests get other users and values. The second round tries the other candidates, limits and logins, and ends a quick comparison.
  * 3. The survey learns the rest: background work, the other limits, and further starting states.
  * 4. Each unit gets all its experiments. Those that have run before are not run again.
  */
@@ -34,12 +34,13 @@ const STAGE = {
   firstRound: 4,
   suspicions: 5,
   pageViews: 6,
-  secondRound: 7,
-  afterRounds: 8,
-  limits: 9,
-  states: 10,
-  units: 11,
-  longUnits: 12,
+  variations: 7,
+  secondRound: 8,
+  afterRounds: 9,
+  limits: 10,
+  states: 11,
+  units: 12,
+  longUnits: 13,
 };
 
 /** `survey` overlaps nothing, and `likely` leaves the units to the caller. */
@@ -98,6 +99,7 @@ export class SearchOrder {
     this.#open(STAGE.firstRound, () => this.#addFirstRound(STAGE.firstRound, pairsOf(survey)));
     this.#open(STAGE.suspicions, () => this.#addSecondRound(STAGE.suspicions, pairsOf(survey).filter(this.rounds.suspects)));
     this.#add(STAGE.pageViews, () => runner.confirmWaiting(), true);
+    this.#open(STAGE.variations, () => this.#addVariations());
     this.#open(STAGE.secondRound, () => this.#addSecondRound(STAGE.secondRound, pairsOf(survey)));
     this.#add(STAGE.afterRounds, () => this.#endRounds(), true);
   }
@@ -200,6 +202,15 @@ export class SearchOrder {
     const nextStage = STAGE.suspicions - 1 / (turn + 2);
     if (result === 'postponed') this.#add(task.stage, (again) => this.#takeTurn(again, visit, turn), true, task.place);
     else if (result === 'unfinished') this.#add(nextStage, (next) => this.#takeTurn(next, visit, turn + 1), false, task.place);
+  }
+
+  #addVariations(): void {
+    for (const pair of this.rounds.planVariations(pairsOf(this.#survey))) this.#add(STAGE.variations, (task) => this.#vary(task, pair));
+  }
+
+  *#vary(task: Task, pair: Pair): Work<void> {
+    const result = yield* this.rounds.vary(pair, () => this.#mayExamine(task));
+    if (result === 'postponed') this.#add(task.stage, (again) => this.#vary(again, pair), true, task.place);
   }
 
   #addSecondRound(stage: number, pairs: readonly Pair[]): void {

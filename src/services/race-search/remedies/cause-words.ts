@@ -12,6 +12,7 @@ function explain({ kind, party: { operation }, other, first, harmful, subjects }
     'write skew': `${operation} and ${rival} change ${earlier === later ? `different rows of ${earlier}` : `${later} and ${earlier}`}, and the check of each misses the change of the other.`,
     'check-then-insert': `${operation} checks ${earlier}, and inserts although ${rival} has written there since.`,
     'duplicate number': `${operation} and ${rival} read the same rows of ${earlier}, and both take the same next number.`,
+    'read in earlier request': `A request before ${operation} reads ${earlier}, and ${operation} relies on the result although ${rival} has written there since.`,
     'stale total': `${operation} computes ${earlier === later ? "a row's value" : `what it writes to ${later}`} from ${earlier}, while ${rival} changes ${earlier}.`,
     'read skew': `${operation} reads ${earlier} before the writes of ${rival}, and ${later} after them.`,
     'stale cache': `${operation} reads ${earlier}, and stores the result in ${later} after ${rival} has changed ${earlier}.`,

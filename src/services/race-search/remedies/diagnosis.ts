@@ -13,6 +13,7 @@ import { Examiner } from '../examiner.ts';
 import { discrepanciesOf } from '../harm/discrepancies.ts';
 import type { Objection } from '../judge.ts';
 import type { Survey } from '../survey/survey.ts';
+import { hasFlows } from '../variations/flow-damage.ts';
 import { isAtomicUpdate, isSameStatement, isWrite, outlineOfStep, overwrites } from './statements.ts';
 
 export type RaceKind =
@@ -21,6 +22,7 @@ export type RaceKind =
   | 'write skew'
   | 'check-then-insert'
   | 'duplicate number'
+  | 'read in earlier request'
   | 'stale total'
   | 'read skew'
   | 'stale cache'
@@ -189,6 +191,7 @@ function diagnoseCycle(survey: Survey, conflict: Conflict, cycle: Suspect): Role
   const subjects = new Map(named.map(({ step, access }) => [step, access.name]));
   const roles = { party, other, first, rival: opening.to.step, harmful, subjects };
   const isPoll = first?.kind === 'read' && first.isBackground && survey.isPoll(first);
+  if (hasFlows(trial.experiment)) return { ...roles, kind: 'read in earlier request' };
   if (calls.length === 1 || isPoll) return { ...roles, kind: 'job claimed twice' };
   if (schedule.kind === 'overlap' && schedule.leadMs > 0) return { ...roles, kind: 'expired lock' };
   return { ...roles, kind: kindOfCycle(conflict, cycle, isLeftOut || isRefused) };

@@ -209,6 +209,10 @@ const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion }
     'request-state',
     `Look for a variable outside the request that is set before ${earlier} and used for ${later}. Keep it within the request, or guard it with a mutex.`,
   ],
+  'read in earlier request': ({ earlier, later }) => [
+    'check-again',
+    `Repeat ${earlier} in the request that sends ${later}, under one lock, or let a constraint refuse the second write.`,
+  ],
   'not found': sharedLock,
   'job claimed twice': (terms) => checkResult(terms) ?? atomicClaim(terms),
   'job before commit': ({ earlier, later }) => ['reorder', `Move ${earlier} behind ${later} and its commit.`],

@@ -353,6 +353,7 @@ export class RemedyTrial {
       mayStall: false,
       searchesBlindly: false,
       hasFinding: () => false,
+      isBlamed: () => false,
       isOver,
       addGap: ignore,
       addLimit: ignore,

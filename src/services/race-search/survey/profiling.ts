@@ -4,14 +4,15 @@ import { MOST_CHANGES } from '../../database-changes/index.ts';
 import { joinUses, MEMORY } from '../../dependencies/index.ts';
 import type { Experiment, Work } from '../../experiments/index.ts';
 import { needsOf } from '../cases/context.ts';
-import { whyHidden } from '../cases/recorded-cases.ts';
 import { isEmpty } from '../effects/difference.ts';
 import { isReader, type Trial } from '../effects/effects.ts';
 import { Excuses } from '../excuses/table.ts';
 import { changedColumnsIn } from '../reduction/dependence.ts';
 import { serialRun } from '../serial-orders.ts';
+import { findRepeatableFields } from '../variations/other-values.ts';
 import { measureBackground, neededWatchOf, needsPollers } from './background-work.ts';
 import { examineMemory } from './memory.ts';
+import { whyHidden } from './starts.ts';
 import { type Profile, type Survey, succeeded } from './survey.ts';
 
 const NEUTRAL_HEADER = /^(accept|accept-encoding|connection|content-\w+|host|sec-fetch-\w+|transfer-encoding|user-agent):/i;
@@ -95,7 +96,8 @@ function* setProfile(survey: Survey, found: Trial, long: Trial, watch: Profile['
     isBulky: long.outcome.changes.length * survey.handWritten.length > MOST_CHANGES / 2,
     choices: [],
   };
-  survey.profiles.set(operation, profile);
+  const { rival } = survey.profiles.get(operation) ?? {};
+  survey.profiles.set(operation, { ...profile, ...(rival && { rival }) });
 }
 
 /** Runs two calls one after the other, as the judge will. Returns whether they leave more behind than one call. */
@@ -133,4 +135,5 @@ export function* prepareForOverlaps(survey: Survey, operation: string): Work<voi
   const solo = yield* survey.runUnlessKnown(survey.soloAfter(profile.needs, operation));
   const isPure = profile.isReader && profile.data.writes.length === 0;
   survey.update(operation, { accumulates: !isPure && (yield* runTwice(survey, profile, solo)) });
+  if (!isPure) yield* findRepeatableFields(survey, operation);
 }

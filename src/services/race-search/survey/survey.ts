@@ -2,29 +2,37 @@
 
 import { conflicts, type DataUse, hiddenWrites, joinUses, type Trace, traceOf } from '../../dependencies/index.ts';
 import {
+  type Edit,
   type Experiment,
   LostStart,
   MOST_CALLS,
   type OperationCall,
   type Outcome,
+  type Rival,
   type Runner,
   type ServiceStep,
+  type StartingState,
   type Timing,
+  type Variation,
   type Work,
 } from '../../experiments/index.ts';
-import { Starts } from '../cases/recorded-cases.ts';
 import type { Trial } from '../effects/effects.ts';
 import type { Knowledge } from '../judge.ts';
 import { changedColumnsIn } from '../reduction/dependence.ts';
 import { Renewals, readsRenewedTime } from '../reduction/renewals.ts';
 import type { ComparedProgram, ComparisonOptions } from '../result.ts';
+import type { Amounts } from '../variations/amounts.ts';
+import { UnprovokedCycles } from '../variations/unprovoked.ts';
 import type { ChoiceGroup } from './choices.ts';
 import { PeriodicWork } from './periodic-work.ts';
+import { Starts } from './starts.ts';
 
 /** An operation with the choices of its `random`. */
 export interface Action {
   readonly operation: string;
   readonly variant: number;
+  /** Absent: that of the variant. */
+  readonly variation?: Variation | undefined;
 }
 
 export interface Profile {
@@ -44,6 +52,11 @@ export interface Profile {
   /** It writes after its answer, even if the pollers are held. */
   readonly hasLateWrites: boolean;
   readonly hasChoices: boolean;
+  /** The fields of a recorded request that differ in each variant, so that it can be repeated. Absent: not known yet. */
+  readonly steppedFields?: readonly string[];
+  /** A second client whose call works, and meets the recorded call at a deciding read. */
+  readonly rival?: Rival;
+  readonly amounts?: Amounts;
   /** The headers of its first request that may say who is asking. */
   readonly identity: string;
   /** Present for a reader whose calls all send the same request. */
@@ -85,6 +98,8 @@ export interface NearLimit {
   readonly isThreshold?: boolean;
 }
 
+/** From this variant on, the `rival` of the profile sends the request. */
+const FIRST_RIVAL_VARIANT = 10_000;
 const MOST_IDLE_WATCHES = 4;
 const SHORT_WAIT_MS = 1500;
 const MOST_BLIND_PAIRS = 28;
@@ -107,6 +122,7 @@ export class Survey {
   readonly timing: Timing;
   readonly starts: Starts;
   readonly renewals: Renewals;
+  readonly cycles = new UnprovokedCycles();
   readonly routine = new PeriodicWork();
   /** The operations that do not come from a recording, in the order of the definition. */
   handWritten: readonly string[];
@@ -126,7 +142,8 @@ export class Survey {
     this.starts = new Starts(program.recorded);
     this.knowledge = knowledge;
     this.runner = runner;
-    knowledge.outcomes.onOutcome = ({ steps }, { calls }) => {
+    knowledge.outcomes.onOutcome = ({ steps, loginLock }, { calls }) => {
+      this.starts.hasSessionLock ||= loginLock !== undefined;
       if (calls.length > 0 && calls.every((call) => call.holdsPollers || !this.hasPeriodicWork)) this.routine.observe(steps);
     };
     this.renewals = new Renewals(knowledge.effects.noise);
@@ -230,13 +247,39 @@ export class Survey {
     return traceOf(experiment, outcome, readsRenewedTime(steps, path) ? steps : steps.map(asRead));
   }
 
-  callOf({ operation, variant }: Action, id: number, instance = 0): OperationCall {
+  /** The variant by which the best second client sends the recorded values. A smaller variant may be added to it. */
+  rivalOf(operation: string): number {
+    return this.profileOf(operation).rival === undefined ? 0 : FIRST_RIVAL_VARIANT;
+  }
+
+  #variationOf({ operation, variant, variation }: Action): Variation | undefined {
+    const [{ rival, steppedFields = [] } = {} as Partial<Profile>, step] = [this.profiles.get(operation), variant % FIRST_RIVAL_VARIANT];
+    const edits = step === 0 ? [] : steppedFields.map((field): Edit => ({ kind: 'step', field, step }));
+    return variation ?? (variant >= FIRST_RIVAL_VARIANT && rival ? { rival, edits } : edits.length > 0 ? { edits } : undefined);
+  }
+
+  /** The second call of a pair, from a second session if the pair needs that to overlap. */
+  inOwnSession(first: string, second: Action): Action {
+    const [rival, variation] = [this.starts.rivalOf([first, second.operation]), this.#variationOf(second)];
+    return rival === undefined || variation?.rival !== undefined ? second : { ...second, variation: { ...variation, rival } };
+  }
+
+  callOf(action: Action, id: number, instance = 0): OperationCall {
+    const [{ operation, variant }, variation] = [action, this.#variationOf(action)];
     const profile = this.profiles.get(operation);
     const isUnwatched = profile === undefined ? this.starts.isRecorded(operation) : profile.watch !== 'long';
-    const call = { operation, id, variant, instance, settleMs: this.timing.quietMs, ...(isUnwatched && this.#holding) };
+    const call = {
+      operation,
+      id,
+      variant,
+      ...(variation && { variation }),
+      instance,
+      settleMs: this.timing.quietMs,
+      ...(isUnwatched && this.#holding),
+    };
     if (profile === undefined) return call;
     const tables = profile.data.writes.flatMap((name) => /^mysql (.+)/.exec(name)?.[1] ?? []);
-    return { ...call, variant: profile.hasChoices ? variant : 0, settleMs: profile.settleMs, tables };
+    return { ...call, variant: profile.hasChoices || variation ? variant : 0, settleMs: profile.settleMs, tables };
   }
 
   get #holding(): Pick<OperationCall, 'holdsPollers'> {
@@ -270,9 +313,20 @@ export class Survey {
     return first === second || meets(a, b) || meets(b, a);
   }
 
+  /** The state has the rival of the calls, and lacks the actions that their flows send. */
+  #startOf(before: readonly Action[], calls: readonly OperationCall[]): StartingState | undefined {
+    const start = this.starts.of(namesOf(before), namesOf(calls));
+    const variations = [...calls, ...before].flatMap((action) => this.#variationOf(action) ?? []);
+    if (start === undefined || variations.length === 0) return start;
+    const { earlier = [] } = this.starts.optionsOf(start.before ?? '') ?? {};
+    const inFlows = earlier.filter((name) => variations.some(({ flow }) => flow?.includes(name)));
+    const rival = variations.find((each) => each.rival)?.rival;
+    return { ...start, without: [...new Set([...start.without, ...inFlows])], ...(rival && { rival }) };
+  }
+
   /** A serial run of `calls`. */
   experimentOf(before: readonly Action[], calls: readonly OperationCall[], probes: readonly OperationCall[] = []): Experiment {
-    const start = this.starts.of(namesOf(before), namesOf(calls));
+    const start = this.#startOf(before, calls);
     return {
       prefix: before.map((action, i) => this.callOf(action, MOST_CALLS + 1 + i)),
       calls,

@@ -77,7 +77,7 @@ export class Caller implements GatedClient {
   constructor(call: OperationCall, parts: CallerParts) {
     this.#call = call;
     this.#parts = parts;
-    this.#random = new Choices(call.variant);
+    this.#random = new Choices(call.variant, call.variation);
     this.#timer = setInterval(() => this.#watchTimeout(), TIMEOUT_TICK_MS).unref();
     void this.#perform();
   }

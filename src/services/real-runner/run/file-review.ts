@@ -93,7 +93,7 @@ export class FileReview {
     const answer = prefixAnswers[0] ?? (schedule.kind === 'serial' ? answers[0] : undefined);
     const call = prefix[0] ?? calls.find(({ id }) => id === answer?.id);
     if (call === undefined || answer === undefined) return null;
-    const key = JSON.stringify([keyOfStart(start), call.operation, call.variant]);
+    const key = JSON.stringify([keyOfStart(start), call.operation, call.variant, call.variation]);
     if (answer.ok) this.#workingCalls.add(key);
     return !answer.ok && this.#workingCalls.has(key) ? key : null;
   }

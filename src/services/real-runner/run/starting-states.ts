@@ -77,14 +77,20 @@ export class CurrentStart {
     this.#working.clear();
   }
 
-  #keyOf({ operation, instance, variant }: OperationCall, isAlone: boolean): string {
-    return JSON.stringify([this.#start, operation, instance, variant, isAlone]);
+  #keyOf({ operation, instance, variant, variation }: OperationCall, isAlone: boolean): string {
+    return JSON.stringify([this.#start, operation, instance, variant, variation, isAlone]);
+  }
+
+  /** Such a call may well be refused, or do less. That is no sign of a stale state until the call has worked once. */
+  #isVaried({ variation }: OperationCall): boolean {
+    return variation !== undefined || this.#start?.rival !== undefined;
   }
 
   /** A later request of the recording may have changed a session or a cache in memory, so that the call succeeds by a shorter way. */
   #missingWritesOf(call: OperationCall, outcome: Outcome): readonly string[] {
     const written = writesOf(call, outcome);
-    const usual = this.#usualWrites.get(this.#keyOf(call, true)) ?? this.#usualWrites.get(call.operation) ?? [];
+    const usual =
+      this.#usualWrites.get(this.#keyOf(call, true)) ?? (this.#isVaried(call) ? [] : (this.#usualWrites.get(call.operation) ?? []));
     return usual.filter((name) => !written.includes(name));
   }
 
@@ -96,6 +102,7 @@ export class CurrentStart {
     for (const call of calls) if (this.#missingWritesOf(call, outcome).length === 0) this.#working.add(this.#keyOf(call, true));
     const isDoubted = ({ call, answer }: (typeof all)[number]): boolean =>
       typeof answer?.status === 'number' &&
+      (!this.#isVaried(call) || this.#usual.has(this.#keyOf(call, true))) &&
       !this.#working.has(answer.ok ? this.#keyOf(call, true) : call.operation) &&
       this.#usual.get(this.#keyOf(call, true)) !== null;
     const doubted = this.#states.isLoaded ? all.filter(isDoubted) : [];
@@ -123,9 +130,13 @@ export class CurrentStart {
       answer.ok &&
       !(isLoaded && missing.length > 0) &&
       (!showsChanges || (usual ?? (isLoaded ? ['any'] : [])).every((kind) => changes.includes(kind)));
-    const isAsRecorded = call.instance + call.variant === 0 && this.#start?.before === call.operation && this.#start.without.length === 0;
+    const isVaried = this.#isVaried(call);
+    const isAsRecorded =
+      !isVaried && call.instance + call.variant === 0 && this.#start?.before === call.operation && this.#start.without.length === 0;
     const shouldWork =
-      usual === undefined ? isLoaded || !isAlone || (isAsRecorded && Object.keys(this.failures ?? {}).length === 0) : usual !== null;
+      usual === undefined
+        ? (isLoaded && !isVaried) || !isAlone || (isAsRecorded && Object.keys(this.failures ?? {}).length === 0)
+        : usual !== null;
     const result = `${answer.ok} ${changes} ${missing}`;
     const written = writesOf(call, outcome);
     for (const name of isSolo && !isLoaded ? [key, ...(isAsRecorded ? [call.operation] : [])] : [])

@@ -42,6 +42,9 @@ const SHORTEST_CODE = 4;
 /** A client sends such a field back as it has read it last. */
 const VERSION_FIELD = /(version|revision|^rev|etag|updated(at|on)|modified(at)?)$/;
 
+/** A form may propose the next number. */
+const NUMBER_FIELD = /(^|[^a-z])(number|num|no|nr|seq|sequence)\]?$|[a-z](Number|Num|No|Nr)$|^next$/;
+
 const PLAIN_DATE = /^\d{4}-\d\d-\d\d$/;
 /** Amounts and dates, which a person may well type again. */
 const COMMON_VALUE = /^-?\d{1,9}[.,]\d{1,4}$|^\d{1,6}000$|^\d{4}-\d\d-\d\d$/;
@@ -70,11 +73,12 @@ function isDistinctive({ value, place }: FoundValue, { mail, mayBeOmitted }: Sou
   return looksGenerated(value) || isDocument || (isNewId && isIdPlace(place) && value.length >= SHORTEST_CODE && !/^\d+$/.test(value));
 }
 
-function keysOfAnswer(found: FoundValue, source: Source, route: Route): readonly string[] {
+function keysOfAnswer(found: FoundValue, source: Source, route: Route, isSingle: boolean): readonly string[] {
   const { value, place } = found;
   const isId = isIdPlace(place);
   const isHidden = place.kind === 'hidden' && (/\d/.test(value) || looksGenerated(value));
   const isChoice = place.path.startsWith('form') && place.item?.name === 'option' && /^\d+$/.test(value);
+  const isProposed = !source.mayBeOmitted && place.kind === 'field' && NUMBER_FIELD.test(place.name) && isSingle;
   const isSentBack = isHidden || isChoice || VERSION_FIELD.test(flatten(place.name)) || (place.kind === 'field' && PLAIN_DATE.test(value));
   const bareNouns = isInBody(place) || place.path.endsWith(' data-id') ? route.nouns : [];
   const isCreated = source.mayBeOmitted && isId && isInBody(place) && lastNounOf(place.name) === '';
@@ -82,6 +86,7 @@ function keysOfAnswer(found: FoundValue, source: Source, route: Route): readonly
   return [
     ...(isDistinctive(found, source) ? [`text ${value}`] : []),
     ...(isCreated ? [`created ${value}`] : []),
+    ...(isProposed ? [`proposed ${value}`] : []),
     ...(isSentBack ? nameKeysOf(found, route) : []),
     ...(hasNoun ? nounKeysOf(found, bareNouns, [isId ? 'id' : 'number']) : []),
   ];
@@ -106,7 +111,7 @@ export class OriginIndex {
       for (const found of distinct) {
         if (!this.#sentValues.has(found.value)) continue;
         const origin = { ...source, ...found, siblings };
-        for (const key of keysOfAnswer(found, source, route)) {
+        for (const key of keysOfAnswer(found, source, route, siblings.length === 1)) {
           if (this.#appearances.get(key) === null) continue;
           const known = getOrCreate(this.#appearances, key, () => ({ first: [], latest: [] })) as Appearances;
           if (!isOfSource(known.latest)) known.latest = known.first.length === 0 ? known.first : [];
@@ -132,7 +137,7 @@ export class OriginIndex {
     const known = [`text ${value}`, ...byNoun, ...byCreation].map((key) => this.#appearances.get(key)).find((each) => each);
     if (!known) this.#appearances.set(`text ${value}`, null);
     const byName =
-      nameKeysOf(sent, route)
+      [...nameKeysOf(sent, route), ...(NUMBER_FIELD.test(place.name) ? [`proposed ${value}`] : [])]
         .map((key) => this.#appearances.get(key))
         .find((each) => each)?.latest ?? [];
     const [first = [], latest = []] = [known?.first, known?.first[0]?.mayBeOmitted ? known.latest : []].map((origins) =>

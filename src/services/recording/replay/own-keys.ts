@@ -17,9 +17,12 @@ export const VARIANT_COUNT = 10;
 export const isOwnKey = ({ value, place }: FoundValue): boolean =>
   !NO_KEY.test(place.path) && (UUID.test(value) || (place.kind === 'field' && KEY_FIELD.test(place.name) && looksGenerated(value)));
 
-/** Variant 0 has the recorded keys. The others differ in the last digit, which keeps the form of any key. */
+/** Variant 0 has the recorded keys. The others differ in the last digits, which keeps the form of any key. */
 export function withOtherKeys(request: RequestMessage, keys: ReadonlySet<string>, variant: number): RequestMessage {
-  const vary = (key: string): string =>
-    key.replace(/\d(?=\D*$)|(?<=^\D*)\D$/, (last) => String(((Number(last) || 0) + variant) % VARIANT_COUNT));
+  const vary = (key: string, by = variant): string => {
+    const at = key.search(/\d(?=\D*$)|(?<=^\D*)\D$/);
+    if (by === 0 || at < 0) return key;
+    return vary(key.slice(0, at), Math.floor(by / VARIANT_COUNT)) + (((Number(key[at]) || 0) + by) % VARIANT_COUNT) + key.slice(at + 1);
+  };
   return variant === 0 ? request : rewriteRequest(request, (value) => (keys.has(value) ? vary(value) : undefined));
 }

@@ -46,7 +46,19 @@ interface PreparedRequest {
   readonly fields: ReadonlyMap<string, string>;
 }
 
-interface ReplayedAnswer {
+/** What a client that has left the replay has got by itself. */
+interface OwnValues {
+  readonly values: ReadonlyMap<Origin, string>;
+  readonly jar: Jar | undefined;
+}
+
+/** A request of such a client. */
+interface OwnRequest {
+  readonly prepared: PreparedRequest;
+  adapt(request: RequestMessage): RequestMessage;
+}
+
+export interface ReplayedAnswer {
   readonly response: ResponseMessage;
   readonly refusal: Refusal | null;
 }
@@ -107,7 +119,7 @@ export class Replay {
   async advance({ before, without }: StartingState, context: ReplayContext): Promise<void> {
     for (const planned of this.#plan.requests.slice(this.#next)) {
       await this.#readMail(planned, context);
-      const prepared = this.#prepare(planned);
+      const prepared = this.prepare(planned);
       this.#prepared.set(planned, prepared);
       if (planned.name === before) return;
       if (without.includes(planned.name)) this.#omit(planned, cookiesOf(prepared.request));
@@ -116,15 +128,21 @@ export class Replay {
     }
   }
 
+  /** The request of that name, as it was or would be sent. */
+  requestOf(name: string): RequestMessage {
+    const planned = this.#plan.requests.find((each) => each.name === name) as PlannedRequest;
+    return (this.#prepared.get(planned) ?? this.prepare(planned)).request;
+  }
+
   /** Sends a prepared request. Until it has succeeded once, a refusal is followed by its fallbacks. Rejects if no answer comes. */
-  async send(planned: PlannedRequest, url: string, variant: number, timeoutMs?: number): Promise<ReplayedAnswer> {
-    const { request, shifted, alternatives, doubts } = this.#prepared.get(planned) ?? this.#prepare(planned);
+  async send(planned: PlannedRequest, url: string, variant: number, timeoutMs?: number, own?: OwnRequest): Promise<ReplayedAnswer> {
+    const { request, shifted, alternatives, doubts } = own?.prepared ?? this.#prepared.get(planned) ?? this.prepare(planned);
     const success = planned.winners.find(({ kind }) => kind === planned.kind) ?? (planned.isRefused ? undefined : planned);
     const forms = [request, shifted, ...alternatives];
     const attempt = async (message: RequestMessage): Promise<ReplayedAnswer> => {
-      const response = await sendRequest(url, withOtherKeys(message, planned.ownKeys, variant), timeoutMs);
+      const response = await sendRequest(url, withOtherKeys(own?.adapt(message) ?? message, planned.ownKeys, variant), timeoutMs);
       const refusal = refusalOf(message, response, success?.entry.response);
-      if (refusal === null) this.#workingForms.set(planned, forms.indexOf(message));
+      if (refusal === null && own === undefined) this.#workingForms.set(planned, forms.indexOf(message));
       return { response, refusal: refusal && { ...refusal, reason: [refusal.reason, ...doubts.slice(0, 1)].join(', and ') } };
     };
     const isUntried = !this.#workingForms.has(planned);
@@ -217,14 +235,15 @@ export class Replay {
       }
   }
 
-  #cookiesFor(planned: PlannedRequest, visit: Visit): Jar {
+  #cookiesFor(planned: PlannedRequest, visit: Visit, ownJar?: Jar): Jar {
     const { cookieNames, requests } = this.#plan;
     const [recorded, jar] = [[...cookiesOf(planned.entry.request)], new Map<string, string>()];
     for (const [name, value] of recorded) {
       const source = planned.cookieSources.get(name);
-      const current = source === undefined ? rewriteCookie(name, value, visit) : this.#jars.get(source)?.get(name);
+      const current = source === undefined ? rewriteCookie(name, value, visit) : (ownJar ?? this.#jars.get(source))?.get(name);
       if (current !== undefined) jar.set(name, current);
     }
+    if (ownJar !== undefined) return new Map([...jar, ...ownJar]);
     // A cookie that the service has added or renamed since follows the session, whose cookie is the longest.
     const [session] = recorded.sort(([, a], [, b]) => b.length - a.length).flatMap(([name]) => planned.cookieSources.get(name) ?? []);
     const wereCookiesRemoved = cookieNames.size === 0 && planned.entry.effects === undefined;
@@ -239,7 +258,7 @@ export class Replay {
     return this.#omitted.has(source.name) ? this.#prepared.get(source)?.fields.get(field) : undefined;
   }
 
-  #prepare(planned: PlannedRequest): PreparedRequest {
+  prepare(planned: PlannedRequest, own?: OwnValues): PreparedRequest {
     const { entry } = planned;
     const doubts = unsetVariablesOf(entry).map((name) => `the variable ${name} is not set`);
     const fields = new Map<string, string>();
@@ -247,6 +266,7 @@ export class Replay {
       const origins = planned.origins.get(slotOf(value, place)) ?? [];
       const [[first], field] = [origins, `${place.name} ${nounOf(place)}`];
       const current =
+        origins.map((origin) => own?.values.get(origin)).find((each) => each !== undefined) ??
         origins.map((origin) => this.#values.get(origin)).find((each) => each !== undefined) ??
         (first && this.#unusedValueOf(first, field));
       if (!isIdPlace(place) || isSecretName(place.name)) fields.set(field, current ?? value);
@@ -256,7 +276,7 @@ export class Replay {
       }
       return current;
     };
-    const jar = this.#cookiesFor(planned, takeAnew);
+    const jar = this.#cookiesFor(planned, takeAnew, own?.jar);
     const recorded = [...cookiesOf(entry.request)];
     // A script copies its CSRF token from a cookie.
     const copyCookie: Visit = (value, place) => {
@@ -268,7 +288,7 @@ export class Replay {
     const renew: Visit = (value, place) => copyCookie(value, place) ?? takeAnew(value, place);
     const recordedRequest = omitWithheld(withCookies(entry.request, jar));
     const alternatives = (entry.alternatives ?? []).map((request) =>
-      this.#prepare({ ...planned, entry: { ...entry, request, alternatives: [] } }),
+      this.prepare({ ...planned, entry: { ...entry, request, alternatives: [] } }, own),
     );
     return {
       request: rewriteRequest(recordedRequest, renew),

@@ -247,11 +247,14 @@ export class Caller implements ClientView, GatedClient {
     });
   }
 
-  async #perform({ operation: name, id, variant, instance }: OperationCall, { streamName, state, delayMs }: CallOptions): Promise<void> {
+  async #perform(
+    { operation: name, id, variant, variation, instance }: OperationCall,
+    { streamName, state, delayMs }: CallOptions,
+  ): Promise<void> {
     const { program, run } = this.#parts;
     const life = this.#life;
     const { frontUrls, urls } = run;
-    const random = new Choices(variant);
+    const random = new Choices(variant, variation);
     // A retry draws the same idempotency key.
     const stream = new Random(0, 'client', streamName('client'));
     life.requestRandom = () => stream;

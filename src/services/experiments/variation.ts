@@ -1,0 +1,58 @@
+/** How a call differs from its recorded request. It is plain data, and holds no recorded text, which may be a secret. */
+
+/** `same` is the recorded session, and `session` another login of its account. A `new-user` registers as the recorded user did. */
+export type RivalSender = 'same' | 'session' | 'other-user' | 'new-user';
+
+/** A second client, which the starting state has brought up to a recorded request. */
+export interface Rival {
+  readonly operation: string;
+  readonly sender: RivalSender;
+  /** The earlier operations that it sends too, for example to fill its own cart. */
+  readonly repeats: readonly string[];
+  /** It uses the item that the first of these has created, in place of the recorded item. */
+  readonly hasOwnItem?: true;
+}
+
+export type Edit =
+  /** Each step gives another value of the same form. */
+  | { readonly kind: 'step'; readonly field: string; readonly step: number }
+  | { readonly kind: 'amount'; readonly field: string; readonly amount: string }
+  | { readonly kind: 'copy'; readonly field: string; readonly operation: string; readonly sourceField: string }
+  /** The request names another key of a stored document. */
+  | { readonly kind: 'key'; readonly field: string; readonly key: string };
+
+export interface Variation {
+  readonly rival?: Rival | undefined;
+  readonly edits?: readonly Edit[];
+  /** The recorded requests that the call sends before its own. It ends at the first refusal. */
+  readonly flow?: readonly string[];
+}
+
+/** A value in the address or body of a recorded request. */
+export interface SentField {
+  /** What an edit calls it. */
+  readonly path: string;
+  /** The same in all requests, such as `post` for `/posts/3` and `postId`. */
+  readonly subject: string;
+  readonly value: string;
+  /** A `text` was probably typed. A `word` may also be one of a few options. */
+  readonly kind: 'text' | 'word' | 'number' | 'date' | 'id';
+  /** The request that has handed the value out without changing data. */
+  readonly source?: string | undefined;
+}
+
+/** What a recording offers for the variations of one request. */
+export interface RequestOptions {
+  /** The same for requests to one route or procedure. */
+  readonly kind: string;
+  readonly fields: readonly SentField[];
+  /** Equal for the requests of one session. */
+  readonly session: string;
+  readonly hasLogin: boolean;
+  /** Those other than `same` for which the recording has the means. */
+  readonly senders: readonly RivalSender[];
+  /** The latest actions of its session, in their order. */
+  readonly earlier: readonly string[];
+  /** For each item that it names: the operation that has created the item, and the later operations that name it. */
+  readonly items: readonly (readonly string[])[];
+}

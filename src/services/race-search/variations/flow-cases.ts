@@ -1,0 +1,170 @@
+/**
+ * Lets two flows take turns. A flow is some requests of one session, of which an earlier request reads what the last request changes.
+ *
+ *     first client:   check the voucher ...................................... pay
+ *     second client:                     check the voucher, pay
+ *
+ * No requests overlap, so no lock within a request prevents this order. `flow-damage.ts` says which results are findings.
+ */
+
+import { type Decision, edgesOf, intersects, isWriting, nameOfChange, type Trace } from '../../dependencies/index.ts';
+import type { Experiment, Rival, Work } from '../../experiments/index.ts';
+import { type CaseContext, overlapAt, solosOf } from '../cases/context.ts';
+import { inRecordedStates } from '../cases/recorded-cases.ts';
+import { statementOf } from '../causes/suspects.ts';
+import type { Trial } from '../effects/effects.ts';
+import { labelOf } from '../finding.ts';
+import { outlineOfStep } from '../remedies/statements.ts';
+import { serialRun } from '../serial-orders.ts';
+import { learnNoiseOf } from '../survey/profiling.ts';
+import type { Action, Profile, Survey } from '../survey/survey.ts';
+import { storedFieldsOf } from './other-values.ts';
+import { ownSenderOf, rivalsFrom, rivalsWithOwnItems, strangersOf } from './rivals.ts';
+import { asRecorded, groupOf, placesOf, varied, works } from './trials.ts';
+
+type Check = Pick<Decision, 'read' | 'write'>;
+
+const MOST_RIVALS = 3;
+/** A larger limit is named as not tested. */
+const MOST_REPETITIONS = 12;
+
+/** The reads of `earlier` that the last request makes stale, and does not repeat. */
+function checksOf(survey: Survey, earlier: Trace, { trace, found }: Profile): readonly Check[] {
+  const [repeated, places] = [new Set(trace.steps.map(statementOf)), [...placesOf(survey, found)]];
+  const reads = earlier.uses.filter(({ access, step, isAssumed }) => !isWriting(access) && !isAssumed && !repeated.has(statementOf(step)));
+  const writes = trace.uses.filter(({ hasEffect, data }) => hasEffect && intersects([data], places));
+  const later = writes.map((use) => ({ ...use, call: 'other', index: Number.MAX_SAFE_INTEGER, at: Number.MAX_SAFE_INTEGER }));
+  return edgesOf([...reads, ...later]).map(({ from, to }) => ({ read: from, write: to }));
+}
+
+/** The pages whose numbers the request stores in a new row, and the actions from each possible check on. */
+function flowsOf(survey: Survey, profile: Profile): readonly (readonly string[])[] {
+  const { earlier = [] } = survey.starts.optionsOf(profile.operation) ?? {};
+  const forms = storedFieldsOf(survey, profile, true).flatMap(
+    ({ source, value, kind }) => (kind !== 'date' && /\d/.test(value) && source) || [],
+  );
+  const mayCheck = (name: string): boolean => {
+    const known = survey.profiles.get(name);
+    return known === undefined || checksOf(survey, known.trace, profile).length > 0;
+  };
+  const ofActions = earlier.flatMap((name, i) => (mayCheck(name) ? [earlier.slice(i)] : [])).toReversed();
+  return [...(forms.length > 0 ? [[...new Set(forms)]] : []), ...ofActions];
+}
+
+/** The run of a call up to its last request. */
+function runLeading(survey: Survey, { experiment, outcome }: Trial): Work<Trial> {
+  const { id = 1, requests = [] } = outcome.answers[0] ?? {};
+  return survey.runUnlessKnown(serialRun(experiment, [{ id, requests: requests.length, loses: 'request' }]));
+}
+
+const changedRowsOf = ({ outcome }: Trial): readonly string[] =>
+  outcome.changes.flatMap((change) =>
+    change.before === null ? [] : `${nameOfChange(change)} ${change.keyColumns.map((key) => change.before?.[key])}`,
+  );
+
+class Flow {
+  readonly #context: CaseContext;
+  readonly #survey: Survey;
+  readonly #profile: Profile;
+  readonly #names: readonly string[];
+  readonly #first: Action;
+
+  constructor(context: CaseContext, profile: Profile, names: readonly string[]) {
+    this.#context = context;
+    this.#survey = context.survey;
+    this.#profile = profile;
+    this.#names = names;
+    this.#first = { ...asRecorded(profile), variation: { flow: names } };
+  }
+
+  /** Undefined is the recorded client once more. */
+  get #rivals(): readonly (Rival | undefined)[] {
+    const [survey, profile] = [this.#survey, this.#profile];
+    const senders = [...strangersOf(survey, profile), ownSenderOf(survey, profile)];
+    const all = senders.flatMap((sender) => [...rivalsWithOwnItems(survey, profile, sender), ...rivalsFrom(survey, profile, [sender])]);
+    const beforeFlow = all.map(({ operation, sender, hasOwnItem, repeats: whole }): Rival | undefined => {
+      const repeats = whole.filter((name) => !this.#names.includes(name));
+      if (repeats.length > 0) return { operation, sender, repeats, ...(hasOwnItem && { hasOwnItem }) };
+      return sender === 'same' ? undefined : { operation, sender, repeats };
+    });
+    return [...new Map(beforeFlow.map((rival) => [JSON.stringify(rival), rival])).values()];
+  }
+
+  /** Whether the last request does the same without the others. It may then be an action of its own, as closing is after commenting. */
+  *#standsAlone(whole: Trial): Work<boolean> {
+    const [survey, { operation }] = [this.#survey, this.#profile];
+    const { calls } = groupOf(survey, [{ operation, variant: 0, variation: {} }]);
+    const alone = yield* survey.runUnlessKnown({ ...whole.experiment, calls });
+    const own = placesOf(survey, alone);
+    return works(survey, alone) && [...placesOf(survey, this.#profile.found)].every((place) => own.has(place));
+  }
+
+  *#takeTurns(group: Experiment): Work<void> {
+    yield* learnNoiseOf(this.#survey, this.#profile.operation);
+    const [first, second] = (yield* solosOf(this.#context, group)) as readonly [Trial, Trial];
+    const last = this.#survey.stepsOf((yield* runLeading(this.#survey, first)).outcome).findLast(({ isBackground }) => !isBackground);
+    if (last !== undefined) yield* this.#context.attempt(overlapAt(this.#context, group, last, group.calls, [second]));
+  }
+
+  /** How many flows pass the check before it stops a flow. Null if all have passed. */
+  *#countPassing(second: Action, most: number): Work<number | null> {
+    const survey = this.#survey;
+    const group = groupOf(survey, [this.#first, second]);
+    const [, alone] = (yield* solosOf(this.#context, group)) as readonly [Trial, Trial];
+    const usual = [...placesOf(survey, alone)];
+    for (let count = 1; count <= most; count++) {
+      const after = yield* survey.runUnlessKnown(groupOf(survey, [second], 0, this.#repetitions(count)));
+      if (!after.outcome.prefixAnswers.every(({ ok }) => ok)) return null;
+      if (!works(survey, after) || !usual.every((place) => place.startsWith('redis ') || placesOf(survey, after).has(place))) return count;
+    }
+    return null;
+  }
+
+  #repetitions(count: number): readonly Action[] {
+    return Array.from({ length: count }, (_, i) => ({ ...this.#first, variant: 2 + i }));
+  }
+
+  *run(): Work<void> {
+    const [context, survey, profile] = [this.#context, this.#survey, this.#profile];
+    const label = labelOf([profile.operation, profile.operation]);
+    const whole = yield* survey.runUnlessKnown(groupOf(survey, [this.#first]));
+    const leading = works(survey, whole) ? yield* runLeading(survey, whole) : undefined;
+    const checks =
+      leading === undefined
+        ? []
+        : checksOf(survey, survey.traceOf(leading), profile).filter(({ read }) => !context.isBlamed({ label, read }));
+    if (checks[0] === undefined) return;
+    const isForm = !survey.starts.optionsOf(profile.operation)?.earlier.includes(this.#names[0] as string);
+    const needsOwnRows = !isForm && placesOf(survey, leading as Trial).size > 0 && (yield* this.#standsAlone(whole));
+    if (needsOwnRows && !changedRowsOf(leading as Trial).some((row) => changedRowsOf(profile.found).includes(row))) return;
+    const counted = checks.find(
+      ({ read, write }) => outlineOfStep(read.step).isAggregate || write.access.columnWrites?.some(({ isRelative }) => isRelative),
+    );
+    let [tried, isStopped] = [0, false];
+    for (const rival of this.#rivals) {
+      if (context.isOver() || tried === (isForm ? 1 : MOST_RIVALS) || checks.some(({ read }) => context.isBlamed({ label, read }))) break;
+      const second = varied(profile, { flow: this.#names, rival });
+      const solos = yield* solosOf(context, groupOf(survey, [this.#first, second]));
+      const [own, other] = solos.map((solo) => String(changedRowsOf(solo).toSorted()));
+      if (!solos.every((solo) => works(survey, solo)) || (needsOwnRows && own === other)) continue;
+      const passing = isForm ? 1 : yield* this.#countPassing(second, counted && tried === 0 ? MOST_REPETITIONS : 1);
+      tried++;
+      isStopped ||= passing !== null;
+      if (passing !== null)
+        yield* this.#takeTurns(groupOf(survey, [this.#first, second], Math.min(1, context.instances - 1), this.#repetitions(passing - 1)));
+    }
+    if (tried === 0 && !needsOwnRows) survey.cycles.name({ label, read: (counted ?? checks[0]).read }, 'one-flow');
+    else if (!isStopped && counted !== undefined)
+      survey.cycles.name({ label, read: counted.read }, tried === 0 ? 'one-flow' : 'flow-limit');
+  }
+}
+
+/** The flows that end with this operation. */
+export function* flowCases(outer: CaseContext, operation: string): Work<void> {
+  const profile = outer.survey.profileOf(operation);
+  const flows = flowsOf(outer.survey, profile);
+  if (flows.length === 0) return;
+  yield* inRecordedStates(outer, profile, profile, function* (context) {
+    for (const names of flows) if (!context.isOver()) yield* new Flow(context, profile, names).run();
+  });
+}

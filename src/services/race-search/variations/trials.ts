@@ -1,0 +1,44 @@
+/** Tries varied calls alone. A page may refuse with status 200, so only the changed rows show whether a call has worked. */
+import { candidatesOf, type Decision, intersects, nameOfFact } from '../../dependencies/index.ts';
+import type { Experiment, Variation, Work } from '../../experiments/index.ts';
+import type { Trial } from '../effects/effects.ts';
+import { isSession } from '../excuses/leftovers.ts';
+import { type Action, type Profile, type Survey, succeeded } from '../survey/survey.ts';
+
+export const asRecorded = ({ operation }: Profile): Action => ({ operation, variant: 0 });
+
+/** A varied call is another click, so it has other idempotency keys. */
+export const varied = ({ operation }: Profile, variation: Variation): Action => ({ operation, variant: 1, variation });
+
+/** The serial run of the actions. The second goes to `instance`. */
+export function groupOf(survey: Survey, actions: readonly Action[], instance = 0, before: readonly Action[] = []): Experiment {
+  const calls = actions.map((action, i) => survey.callOf(action, i + 1, i * instance));
+  return survey.withoutJobs(survey.experimentOf(before, calls));
+}
+
+/** The tables, keys and hosts that a run has changed, apart from sessions. */
+export const placesOf = ({ knowledge }: Survey, trial: Trial): ReadonlySet<string> =>
+  new Set(knowledge.effects.factsOf(trial).flatMap((fact) => (isSession(fact) ? [] : nameOfFact(fact))));
+
+/** Whether the only call has succeeded, and has changed most of the places that its recorded request changes. */
+export function works(survey: Survey, solo: Trial): boolean {
+  const usual = placesOf(survey, survey.profileOf(solo.experiment.calls[0]?.operation as string).found);
+  const own = placesOf(survey, solo);
+  // A key of Redis may have the name of a user or an item in it.
+  const isChanged = (place: string): boolean =>
+    own.has(place) || (place.startsWith('redis ') && [...own].some((each) => each.startsWith('redis ')));
+  return succeeded(solo) && (usual.size === 0 || 2 * [...usual].filter(isChanged).length > usual.size);
+}
+
+export function* worksAfter(survey: Survey, before: readonly Action[], action: Action): Work<boolean> {
+  return works(survey, yield* survey.runUnlessKnown(groupOf(survey, [action], 0, before)));
+}
+
+/** The reads of `held` that decide on its writes, and that `other` makes stale. A read that locks its own rows is safe for any caller. */
+export function decisionsOf(survey: Survey, held: Profile, other: Profile): readonly Decision[] {
+  const sessions = survey.knowledge.effects.factsOf(held.found).filter(isSession).map(nameOfFact);
+  const all = candidatesOf(held.trace, other.trace).flatMap(({ decisions }) => decisions);
+  const isOpen = ({ read, isProtected }: Decision): boolean =>
+    !read.step.isBackground && !(isProtected && read.access.action !== 'read') && !intersects([read.data], sessions);
+  return [...new Map(all.filter(isOpen).map((each) => [each.read.step.signature, each])).values()];
+}

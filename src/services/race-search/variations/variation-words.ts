@@ -1,0 +1,30 @@
+/** Says how the calls of an experiment differ from the recorded requests. */
+import type { Edit, Experiment, OperationCall, Rival, RivalSender } from '../../experiments/index.ts';
+
+const SENDERS: { readonly [sender in RivalSender]: string } = {
+  same: 'the same session',
+  session: 'a second session',
+  'other-user': 'another recorded user',
+  'new-user': 'a new user',
+};
+
+const nameOf = (path: string): string => (/ \d+$/.test(path) ? 'item in its path' : path.slice(path.lastIndexOf('.') + 1));
+
+function describeEdit(edit: Edit): string {
+  if (edit.kind === 'key') return `${edit.key} in place of ${edit.field}`;
+  if (edit.kind === 'amount') return `${nameOf(edit.field)} ${edit.amount}`;
+  return edit.kind === 'step' ? `another ${nameOf(edit.field)}` : `the ${nameOf(edit.field)} of ${edit.operation}`;
+}
+
+const describeRival = ({ sender, repeats }: Rival): string =>
+  `comes from ${SENDERS[sender]}${repeats.length === 0 ? '' : `, after its own ${repeats.join(', ')}`}`;
+
+export function describeVariations({ calls }: Experiment): readonly string[] {
+  const describe = ({ operation, variation: { rival, edits = [] } = {} }: OperationCall, i: number): readonly string[] => {
+    const parts = [...(rival ? [describeRival(rival)] : []), ...(edits.length > 0 ? [`sends ${edits.map(describeEdit).join(', ')}`] : [])];
+    const isRepeated = calls.filter((call) => call.operation === operation).length > 1;
+    const subject = isRepeated ? `The ${['first', 'second', 'third'][i]} ${operation}` : `The call of ${operation}`;
+    return parts.length === 0 ? [] : [`${subject} ${parts.join(', and ')}.`];
+  };
+  return calls.flatMap(describe);
+}

@@ -1,0 +1,97 @@
+/** Finds a second account for a request: another that the recording has, or a new account that is registered as the recorded one was. */
+import type { RequestMessage } from '../entry.ts';
+import { type PlannedRequest, slotOf } from '../replay/plan.ts';
+import { isPasswordName, isSecretName } from '../route-words/words.ts';
+import type { FoundValue } from '../values/answer-values.ts';
+import { rewriteRequest } from '../values/request-values.ts';
+import { kindOfValue, listValues, stepValue } from './fields.ts';
+import { identityHeadersOf, type Sessions, sendsPassword } from './sessions.ts';
+
+export interface Account {
+  /** The requests that create and confirm it. */
+  readonly registration: readonly PlannedRequest[];
+  /** Turns a request of the recorded user into that of this user. */
+  adapt(request: RequestMessage): RequestMessage;
+}
+
+type Replacements = ReadonlyMap<string, string>;
+
+const ACCOUNT_FIELD = /user|mail|name|account|phone|^log(in)?$/i;
+const OWNER = /user|account|member|customer|profile/i;
+/** Beyond the steps of the repetitions of a registration. */
+const NEW_ACCOUNT_STEP = 12_345;
+
+const typedValuesOf = ({ entry, origins }: PlannedRequest): readonly FoundValue[] =>
+  listValues(entry.request).filter(
+    ({ value, place }) =>
+      place.path.startsWith('body') && !isSecretName(place.name) && origins.get(slotOf(value, place))?.[0]?.place.kind !== 'hidden',
+  );
+
+/** Of a login or a registration. `like` is the name in a login. */
+function accountNameIn(request: PlannedRequest, like?: FoundValue): FoundValue | undefined {
+  const values = typedValuesOf(request).filter(({ value }) => like === undefined || value.includes('@') === like.value.includes('@'));
+  return (
+    values.find(({ place }) => place.name === like?.place.name) ?? values.find(({ place }) => ACCOUNT_FIELD.test(place.name)) ?? values[0]
+  );
+}
+
+const passwordIn = ({ entry }: PlannedRequest): string =>
+  listValues(entry.request).find(({ place }) => isPasswordName(place.name))?.value ?? '';
+
+function accountWith(names: Replacements, registration: readonly PlannedRequest[] = [], passwords: Replacements = new Map()): Account {
+  const adapt: Account['adapt'] = (request) =>
+    rewriteRequest(request, (value, { name, owner, kind }) => {
+      if (isPasswordName(name)) return passwords.get(value) ?? value;
+      // A number or a segment, such as `admin`, may mean anything.
+      const isAmbiguous = kind !== 'field' || /^\d{1,6}$/.test(value);
+      return isAmbiguous && !OWNER.test(`${name} ${owner}`) ? undefined : names.get(value);
+    });
+  return { registration, adapt };
+}
+
+function accountWithHeaders(headers: Replacements): Account {
+  return {
+    registration: [],
+    adapt: (request) => ({ ...request, headers: request.headers.map(([name, value]) => [name, headers.get(name) ?? value]) }),
+  };
+}
+
+export function findNewAccount(request: PlannedRequest, all: readonly PlannedRequest[], sessions: Sessions): Account | undefined {
+  const login = sessions.loginOf(request);
+  if (login === undefined) {
+    const names = identityHeadersOf(request).filter(([name]) => !isSecretName(name));
+    const chosen = names.find(([name]) => OWNER.test(name)) ?? names[0];
+    return chosen && accountWithHeaders(new Map([[chosen[0], stepValue(chosen[1], 1)]]));
+  }
+  const name = accountNameIn(login)?.value;
+  const registers = (each: PlannedRequest): boolean =>
+    each.isOperation && !each.isLogin && each.index <= login.index && typedValuesOf(each).some(({ value }) => value === name);
+  const registrations = all.filter(registers);
+  const registration = registrations.find(sendsPassword) ?? registrations[0] ?? (sendsPassword(login) ? undefined : login);
+  if (registration === undefined) return undefined;
+  const names = typedValuesOf(registration).filter((found) => found.value === name || kindOfValue(found) === 'text');
+  const confirms = ({ origins, index }: PlannedRequest): boolean =>
+    index < request.index &&
+    [...origins.values()].flat().some((origin) => origin.index === registration.index && origin.mail !== undefined);
+  const replacements = new Map(names.map(({ value }) => [value, stepValue(value, /^\d{1,6}$/.test(value) ? 1 : NEW_ACCOUNT_STEP)]));
+  return accountWith(replacements, [registration, ...all.filter(confirms)]);
+}
+
+/** A user who sends the same kind of request has the right to do so, and comes first. */
+export function findOtherAccount(request: PlannedRequest, all: readonly PlannedRequest[], sessions: Sessions): Account | undefined {
+  const login = sessions.loginOf(request);
+  const others = [...all.filter(({ kind }) => kind === request.kind), ...all].filter((each) => sessions.of(each) !== sessions.of(request));
+  if (login === undefined) {
+    const own = new Map(identityHeadersOf(request));
+    const headers = others.map(identityHeadersOf).find((each) => each.some(([name, value]) => (own.get(name) ?? value) !== value));
+    return headers && accountWithHeaders(new Map(headers));
+  }
+  const name = accountNameIn(login);
+  const registered = all.filter((each) => each.index < request.index && each.isOperation && sendsPassword(each));
+  for (const other of new Set([...others.flatMap((each) => sessions.of(each).login ?? []), ...registered])) {
+    const otherName = accountNameIn(other, name)?.value;
+    if (name !== undefined && otherName !== undefined && otherName !== name.value)
+      return accountWith(new Map([[name.value, otherName]]), [], new Map([[passwordIn(login), passwordIn(other)]]));
+  }
+  return undefined;
+}

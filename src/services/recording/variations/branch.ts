@@ -1,0 +1,108 @@
+/** A client that leaves the replay, with cookies and values of its own. Where it has no value of its own, it sends that of the replay. */
+import type { Edit } from '../../experiments/index.ts';
+import type { RecordedMail, RequestMessage } from '../entry.ts';
+import { cookiesOf, type Jar, jarAfter } from '../replay/cookies.ts';
+import { locateValues } from '../replay/locate.ts';
+import type { Origin } from '../replay/origins.ts';
+import { withOtherKeys } from '../replay/own-keys.ts';
+import type { PlannedRequest } from '../replay/plan.ts';
+import type { Replay, ReplayContext, ReplayedAnswer } from '../replay/replay.ts';
+import { isCsrfName, isSecretName } from '../route-words/words.ts';
+import { valuesOfMail, valuesOfResponse } from '../values/answer-values.ts';
+import { isIdPlace } from '../values/place.ts';
+import { kindOfValue, listValues, withEdits } from './fields.ts';
+import type { RivalPlan } from './rivals.ts';
+
+const TIMEOUT_MS = 30_000;
+const MAIL_POLLS = 100;
+const MAIL_POLL_MS = 100;
+/** The variant of the keys that a rival makes up on its way, and in its call. */
+const RIVAL_VARIANT = 1;
+
+const originsOf = (requests: readonly PlannedRequest[]): readonly Origin[] =>
+  requests.flatMap(({ origins }) => [...origins.values()].flat());
+
+export class Branch {
+  readonly #replay: Replay;
+  readonly #adapt: RivalPlan['adapt'];
+  #values = new Map<Origin, string>();
+  /** Undefined: it has the cookies of the recorded client. */
+  #jar: Jar | undefined;
+  /** Those that its earlier requests have made up. Later requests may name them. */
+  #keys = new Set<string>();
+
+  constructor(replay: Replay, adapt?: RivalPlan['adapt']) {
+    this.#replay = replay;
+    this.#adapt = adapt;
+  }
+
+  copy(): Branch {
+    const copy = new Branch(this.#replay, this.#adapt);
+    copy.#values = new Map(this.#values);
+    copy.#jar = this.#jar;
+    copy.#keys = new Set(this.#keys);
+    return copy;
+  }
+
+  /** As in `Replay`. */
+  get texts(): readonly string[] {
+    return [...this.#values.values(), ...(this.#jar?.values() ?? [])];
+  }
+
+  async send(planned: PlannedRequest, url: string, variant: number, edits: readonly Edit[], timeoutMs?: number): Promise<ReplayedAnswer> {
+    const prepared = this.#replay.prepare(planned, { values: this.#values, jar: this.#jar });
+    const adapt = (request: RequestMessage): RequestMessage =>
+      withEdits(withOtherKeys(this.#adapt?.(request) ?? request, this.#keys, variant), edits, (name) => this.#replay.requestOf(name));
+    const answer = await this.#replay.send(planned, url, variant, timeoutMs, { prepared, adapt });
+    this.#jar = jarAfter(cookiesOf(prepared.request), answer.response, Date.now());
+    return answer;
+  }
+
+  /** Takes what later requests use of an answer. */
+  take(planned: PlannedRequest, { response }: ReplayedAnswer, origins: readonly Origin[] = [...planned.provides]): void {
+    const wanted = origins.filter(({ mail }) => mail === undefined);
+    const places = wanted.map(({ place }) => place);
+    const found = wanted.length === 0 ? [] : locateValues(wanted, valuesOfResponse(response, places), planned.entry.response);
+    for (const [origin, value] of found) this.#values.set(origin, value);
+    for (const key of planned.ownKeys) this.#keys.add(key);
+  }
+
+  async #readMail(origins: readonly Origin[], newMail: () => readonly RecordedMail[], { sleep }: ReplayContext): Promise<void> {
+    for (let polls = 0; origins.length > 0 && polls < MAIL_POLLS; polls++) {
+      const found = newMail().flatMap((mail) => locateValues(origins, valuesOfMail(mail)));
+      for (const [origin, value] of found) this.#values.set(origin, value);
+      if (found.length > 0) return;
+      await sleep(MAIL_POLL_MS);
+    }
+  }
+
+  /** An item whose name is taken gets another name. */
+  async #sendOnWay(planned: PlannedRequest, url: string, mayRename: boolean): Promise<ReplayedAnswer> {
+    const answer = await this.send(planned, url, RIVAL_VARIANT, [], TIMEOUT_MS);
+    const texts = listValues(planned.entry.request).filter((found) => kindOfValue(found) === 'text');
+    if (answer.refusal === null || !mayRename || texts.length === 0) return answer;
+    const edits = texts.map(({ place }): Edit => ({ kind: 'step', field: place.path, step: RIVAL_VARIANT }));
+    return this.send(planned, url, RIVAL_VARIANT, edits, TIMEOUT_MS);
+  }
+
+  /** Goes the way of a rival. A refusal does not end the way: the search sees whether the rival's call works. */
+  async follow({ target, visits, sharesSession, sharedItems }: RivalPlan, context: ReplayContext): Promise<void> {
+    const used = originsOf([...visits.flat(), target]);
+    // The recorded client may have had its token from the answer to an operation, which the rival does not send.
+    const tokens = used.filter(({ place: { name, kind } }) => isCsrfName(name) || (kind === 'hidden' && isSecretName(name)));
+    const elsewhere = tokens.filter(({ index }) => !visits.flat().some((each) => each.index === index));
+    for (const visit of visits) {
+      this.#jar = sharesSession && visit === visits.at(-1) ? cookiesOf(this.#replay.requestOf(target.name)) : new Map();
+      for (const planned of visit) {
+        const [mailCount, isShared] = [context.mail.length, sharedItems.includes(planned.name)];
+        const answer = await this.#sendOnWay(planned, context.url, planned.isOperation && !isShared && !planned.isLogin).catch(() => null);
+        if (planned.isAction) await context.settle(planned.name);
+        if (answer?.refusal !== null) continue;
+        const own = [...planned.provides].filter(({ place }) => !isShared || !isIdPlace(place) || isSecretName(place.name));
+        this.take(planned, answer, [...own, ...elsewhere]);
+        const inMail = used.filter(({ index, mail }) => index === planned.index && mail !== undefined);
+        await this.#readMail(inMail, () => context.mail.slice(mailCount), context);
+      }
+    }
+  }
+}

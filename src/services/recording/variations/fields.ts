@@ -1,0 +1,75 @@
+/** The values that a client has chosen for a request, and other values of the same form. */
+import type { Edit, SentField } from '../../experiments/index.ts';
+import type { RequestMessage } from '../entry.ts';
+import { flatten, isSecretName } from '../route-words/words.ts';
+import type { FoundValue } from '../values/answer-values.ts';
+import { isIdPlace, isVariable, nounOf } from '../values/place.ts';
+import { rewriteRequest } from '../values/request-values.ts';
+
+const DATE = /^\d{4}-\d\d-\d\d(?!\d)/;
+const NUMBER = /^-?\d{1,12}(\.\d+)?$/;
+const TYPED_FIELD = /(name|title|label|subject|mail|login|slug|text|body|content|message|comment|description|note|phone)s?$/;
+const DOCUMENT = /^\s*[[{]/;
+/** A date keeps its weekday. */
+const WEEK_MS = 7 * 86_400_000;
+const LETTERS = 26;
+
+/** The whole values in the address and the body. */
+export function listValues(request: RequestMessage): readonly FoundValue[] {
+  const found: FoundValue[] = [];
+  rewriteRequest(request, (value, place) => {
+    if (DOCUMENT.test(value)) return undefined;
+    if (place.kind !== 'word' && !place.path.startsWith('header')) found.push({ value, place });
+    return value;
+  });
+  return found;
+}
+
+export function kindOfValue({ value, place }: FoundValue): SentField['kind'] {
+  if (DATE.test(value)) return 'date';
+  if (place.kind === 'segment') return isVariable(value) ? 'id' : 'word';
+  if (/[\s@]/.test(value) || TYPED_FIELD.test(flatten(place.name))) return 'text';
+  if (!NUMBER.test(value)) return 'word';
+  return isIdPlace(place) ? 'id' : 'number';
+}
+
+export function fieldOf(found: FoundValue): SentField | null {
+  const { value, place } = found;
+  const subject = (isIdPlace(place) && nounOf(place)) || flatten(place.name);
+  return isSecretName(place.name) && !isIdPlace(place) ? null : { path: place.path, subject, value, kind: kindOfValue(found) };
+}
+
+const lettersOf = (step: number): string =>
+  (step < LETTERS ? '' : lettersOf(Math.floor(step / LETTERS))) + String.fromCharCode(97 + (step % LETTERS));
+
+/** Differs for each positive step. An address keeps its domain, a number its width, and a word its case. */
+export function stepValue(value: string, step: number): string {
+  const dateMs = Date.parse(DATE.exec(value)?.[0] ?? '');
+  if (!Number.isNaN(dateMs)) return value.replace(DATE, new Date(dateMs + step * WEEK_MS).toISOString().slice(0, 10));
+  const [, head = value, tail = ''] = /^([^\s@]+)(@\S+)$/.exec(value) ?? /^(-?\d+)(\.\d+|:\d\d.*|[A-Z])$/.exec(value) ?? [];
+  const digits = /\d{1,9}$/.exec(head)?.[0];
+  // The next number after a word may be that of the next recorded name.
+  if (digits !== undefined && !/[a-z]/.test(head))
+    return head.slice(0, -digits.length) + String(Number(digits) + step).padStart(digits.length, '0') + tail;
+  return head + (/[a-z]/.test(head) ? lettersOf(step) : lettersOf(step).toUpperCase()) + tail;
+}
+
+/** Only the last segment of the path can be a key. */
+function renameKey(request: RequestMessage, from: string, to: string): RequestMessage {
+  const rename = (text: string): string => text.replace(/%[\dA-F]{2}|[\w-]+/g, (word) => (word === from ? to : word));
+  return { ...request, path: request.path.replace(/[^/]*$/, rename), body: rename(request.body) };
+}
+
+/** `requestOf` gives the request of another operation, as it would be sent now. */
+export function withEdits(request: RequestMessage, edits: readonly Edit[], requestOf: (name: string) => RequestMessage): RequestMessage {
+  if (edits.length === 0) return request;
+  const byField = new Map(edits.map((edit) => [edit.field, edit]));
+  const edited = rewriteRequest(request, (value, { path }) => {
+    const edit = byField.get(path);
+    if (edit?.kind === 'step') return stepValue(value, edit.step);
+    if (edit?.kind === 'amount') return edit.amount;
+    if (edit?.kind !== 'copy') return undefined;
+    return listValues(requestOf(edit.operation)).find(({ place }) => place.path === edit.sourceField)?.value;
+  });
+  return edits.reduce((each, edit) => (edit.kind === 'key' ? renameKey(each, edit.field, edit.key) : each), edited);
+}

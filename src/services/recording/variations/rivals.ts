@@ -1,0 +1,157 @@
+/**
+ * Plans the way of a second client up to a recorded request. It does what the recorded client did:
+ *
+ * 1. A new user registers, and follows the link in its mail.
+ * 2. It logs in, and repeats the requests that have changed only the session.
+ * 3. It repeats the operations that the search asks for.
+ *
+ * Before each of these requests, it opens the pages from which the request takes its tokens.
+ */
+import { groupBy } from '../../../base/core/index.ts';
+import type { RequestOptions, Rival, RivalSender, SentField } from '../../experiments/index.ts';
+import { type Plan, type PlannedRequest, slotOf } from '../replay/plan.ts';
+import { isOfSessionOrCache } from '../roles.ts';
+import { isSecretName } from '../route-words/words.ts';
+import { isIdPlace } from '../values/place.ts';
+import { type Account, findNewAccount, findOtherAccount } from './accounts.ts';
+import { fieldOf, listValues } from './fields.ts';
+import { identityHeadersOf, Sessions } from './sessions.ts';
+
+export interface RivalPlan {
+  readonly target: PlannedRequest;
+  /** Each begins without cookies, unless the rival shares the recorded session. */
+  readonly visits: readonly (readonly PlannedRequest[])[];
+  readonly sharesSession: boolean;
+  readonly adapt: Account['adapt'] | undefined;
+  /** The repeated operations whose items it does not use. */
+  readonly sharedItems: readonly string[];
+}
+
+const MOST_EARLIER_ACTIONS = 5;
+const MOST_SESSION_CHANGES = 10;
+const MOST_FIELDS = 200;
+
+const namesOf = (requests: readonly PlannedRequest[]): readonly string[] => requests.map(({ name }) => name);
+const changesOnlySession = ({ isOperation, hasOwnEffects, entry }: PlannedRequest): boolean =>
+  !isOperation || (entry.effects !== undefined && (!hasOwnEffects || entry.effects.every(isOfSessionOrCache)));
+
+export class Rivals {
+  readonly #requests: readonly PlannedRequest[];
+  readonly #sessions: Sessions;
+
+  constructor(plan: Plan) {
+    this.#requests = plan.requests;
+    this.#sessions = new Sessions(plan);
+  }
+
+  #accountOf(request: PlannedRequest, sender: RivalSender): Account | undefined {
+    const find = sender === 'new-user' ? findNewAccount : sender === 'other-user' ? findOtherAccount : undefined;
+    return find?.(request, this.#requests, this.#sessions);
+  }
+
+  /** The successful actions of its session before the request, apart from the login. */
+  #actionsBefore(request: PlannedRequest): readonly PlannedRequest[] {
+    const { requests, login } = this.#sessions.of(request);
+    return requests.filter((each) => each.index < request.index && each.isAction && !each.isRefused && !each.isLogout && each !== login);
+  }
+
+  #fieldsOf({ entry, origins, ownKeys }: PlannedRequest): readonly SentField[] {
+    const fields = listValues(entry.request).flatMap((found) => {
+      const [field, [origin] = []] = [fieldOf(found), origins.get(slotOf(found.value, found.place))];
+      if (field === null || ownKeys.has(found.value) || /token/i.test(found.place.name)) return [];
+      if (origin === undefined) return field;
+      const source = this.#sessions.at(origin.index);
+      const isReference = field.kind === 'word' || origin.siblings.length > 1;
+      return {
+        ...field,
+        ...(isReference && field.kind !== 'date' && { kind: 'id' as const }),
+        source: source.isOperation ? undefined : source.name,
+      };
+    });
+    return Array.from(groupBy(fields, ({ path }) => path).values(), ([first]) => first as SentField).slice(0, MOST_FIELDS);
+  }
+
+  #creatorsOf(request: PlannedRequest): readonly PlannedRequest[] {
+    const origins = [...request.origins].flatMap(([slot, all]) => (slot.startsWith('header') ? [] : all));
+    const ids = origins.filter(({ place }) => isIdPlace(place) || (place.kind === 'field' && !isSecretName(place.name)));
+    const creates = (source: PlannedRequest): boolean =>
+      source.isOperation &&
+      source !== this.#sessions.of(source).login &&
+      (source.entry.effects?.some(({ kind }) => kind === 'insert') ?? true);
+    return [...new Set(ids.map(({ index }) => this.#sessions.at(index)))].filter(creates);
+  }
+
+  optionsOf(request: PlannedRequest): RequestOptions {
+    const [actions, login] = [this.#actionsBefore(request), this.#sessions.loginOf(request)];
+    const users = (['new-user', 'other-user'] as const).filter((sender) => this.#accountOf(request, sender) !== undefined);
+    const recent = actions.slice(actions.findLastIndex(({ kind }) => kind === request.kind) + 1).slice(-MOST_EARLIER_ACTIONS);
+    const isBetween = (creator: PlannedRequest, each: PlannedRequest): boolean =>
+      each.isOperation && each.index < request.index && this.#sessions.sourcesOf(each).includes(creator);
+    return {
+      kind: request.kind,
+      fields: this.#fieldsOf(request),
+      session: this.#sessions.of(request).first.name,
+      hasLogin: login !== undefined || identityHeadersOf(request).length > 0,
+      senders: [...users, ...(login !== undefined || request.cookieSources.size > 0 ? ['session' as const] : [])],
+      earlier: namesOf(recent),
+      items: this.#creatorsOf(request)
+        .toSorted((a, b) => b.index - a.index)
+        .map((creator) => namesOf([creator, ...this.#requests.filter((each) => isBetween(creator, each)).slice(0, MOST_EARLIER_ACTIONS)])),
+    };
+  }
+
+  /** Adds the pages after the request `afterIndex` from which the requests take values. All are in the order of the recording. */
+  #withPages(requests: readonly PlannedRequest[], afterIndex = -1): readonly PlannedRequest[] {
+    const all = new Set(requests);
+    for (const request of all)
+      for (const source of this.#sessions.sourcesOf(request)) {
+        const isOwn = this.#sessions.of(source) === this.#sessions.of(request) || request === this.#sessions.of(request).first;
+        if (!source.isAction && isOwn && source.index > afterIndex) all.add(source);
+      }
+    return [...all].sort((a, b) => a.index - b.index);
+  }
+
+  #named(names: readonly string[]): readonly PlannedRequest[] {
+    return this.#requests.filter(({ name }) => names.includes(name));
+  }
+
+  /** The requests of a flow before its last. */
+  flowOf(names: readonly string[], target: PlannedRequest): readonly PlannedRequest[] {
+    const requests = this.#named(names);
+    return this.#withPages([...requests, target], requests[0]?.index).slice(0, -1);
+  }
+
+  /** What a client without cookies sends to get the session of the request. */
+  #entryOf(request: PlannedRequest): readonly PlannedRequest[] {
+    const { first, requests } = this.#sessions.of(request);
+    const setsCookie = ({ entry, cookieSources, isAction, index }: PlannedRequest): boolean =>
+      !isAction &&
+      index < request.index &&
+      entry.response.headers.some(([name, value]) => name === 'set-cookie' && !cookieSources.has(value.split('=', 1)[0] as string));
+    const changes = request.cookieSources.size === 0 ? [] : this.#actionsBefore(request).filter(changesOnlySession);
+    return [
+      ...(first.isAction ? [] : [first]),
+      ...requests.filter(setsCookie).slice(0, MOST_SESSION_CHANGES),
+      ...[this.#sessions.loginOf(request) ?? []].flat(),
+      ...changes.slice(-MOST_SESSION_CHANGES),
+    ];
+  }
+
+  /** `without` are the requests that the starting state leaves out. The rival only opens their pages. */
+  plan({ operation, sender, repeats, hasOwnItem }: Rival, without: readonly string[]): RivalPlan | undefined {
+    const [target] = this.#named([operation]);
+    if (target === undefined) return undefined;
+    const [account, own] = [this.#accountOf(target, sender), this.#sessions.of(target)];
+    const omitted = this.#named(without).filter((each) => this.#sessions.of(each) === own);
+    const bySession = groupBy([...(account?.registration ?? []), ...this.#named(repeats), ...omitted, target], (each) =>
+      this.#sessions.of(each),
+    );
+    const visits = [...bySession]
+      .sort(([a], [b]) => Number(a === own) - Number(b === own))
+      .map(([session, requests]) => {
+        const entry = sender === 'same' && session === own ? [] : this.#entryOf(requests.at(-1) as PlannedRequest);
+        return this.#withPages([...entry, ...requests]).filter((each) => each !== target && !omitted.includes(each));
+      });
+    return { target, visits, sharesSession: sender === 'same', adapt: account?.adapt, sharedItems: hasOwnItem ? [] : repeats };
+  }
+}

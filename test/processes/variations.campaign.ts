@@ -1,0 +1,137 @@
+/** An ordinary recording gives the races that need another user, other values or a whole flow. Their fixes pass. */
+import { describe, expect, it } from 'vitest';
+import { whyNoFence } from '../../src/services/real-runner/index.ts';
+import { expectFinding, type OrdinaryUse, PROPOSED_NUMBER, recordUse, SEAT } from './ordinary-uses.ts';
+
+const coupon = (limit: number): OrdinaryUse => ({
+  schema: `CREATE TABLE coupons (code text PRIMARY KEY, uses int); INSERT INTO coupons VALUES ('spring', 0);
+    CREATE TABLE carts (id serial PRIMARY KEY, code text, discount int)`,
+  routes: `async carts({ body, sql }) {
+    if ((await sql('SELECT uses FROM coupons WHERE code = $1', [body.code]))[0].uses >= ${limit}) return 409;
+    return (await sql('INSERT INTO carts (code) VALUES ($1) RETURNING id', [body.code]))[0];
+  },
+  async pay({ id, sql }) {
+    const [{ code }] = await sql('SELECT code FROM carts WHERE id = $1 AND discount IS NULL FOR UPDATE', [id]);
+    const used = await sql('UPDATE coupons SET uses = uses + 1 WHERE code = $1' + (FIXED ? ' AND uses < ${limit}' : '') + ' RETURNING 1', [code]);
+    await sql('UPDATE carts SET discount = $1 WHERE id = $2', [10 * used.length, id]);
+  }`,
+  client: "await send('/carts/' + (await send('/carts', { code: 'spring' })).id + '/pay', {});",
+  finding: 'race:payCart+payCart:coupons',
+  details: /One client sends createCart/,
+});
+
+const preferences = (guard = ''): OrdinaryUse => ({
+  schema: `CREATE TABLE profiles (id int PRIMARY KEY, options jsonb); INSERT INTO profiles VALUES (1, '{"mail": false, "sms": false}')`,
+  routes: `async configure({ body, sql, lock }) {
+    if (Object.keys(body).some((key) => !['mail', 'sms'].includes(key)) ${guard}) return 400;
+    await lock();
+    const [{ options }] = await sql('SELECT options FROM profiles WHERE id = 1');
+    await sql('UPDATE profiles SET options = $1 WHERE id = 1', [{ ...options, ...body }]);
+  }`,
+  client: "await send('/configure', { mail: true });",
+  finding: 'race:configure+configure:profiles',
+  details: /sends sms in place of mail/,
+});
+
+const USES: { readonly [title: string]: OrdinaryUse } = {
+  'a seat behind a lock of its user': SEAT,
+  'a seat, with an account that only logs in': {
+    ...SEAT,
+    client: "await logIn('ruth'); await send('/reserve', { seat: 14 }); await logIn('sam');",
+    details: /comes from another recorded user/,
+  },
+  'a seat whose user is in the body': {
+    ...SEAT,
+    routes: SEAT.routes.replaceAll('user]', 'body.userId]'),
+    client: "await send('/reserve', { seat: 1, userId: 1 });",
+    details: /sends another userId\./,
+  },
+  'a number that a form proposes': PROPOSED_NUMBER,
+  'a coupon that an earlier request checks': coupon(1),
+  'a coupon for five carts': coupon(5),
+  'two keys of a document': preferences(),
+  'a part of a total': {
+    schema: 'CREATE TABLE payments (id serial PRIMARY KEY, amount numeric)',
+    routes: `async pay({ body, sql, lock }) {
+      await lock();
+      if (Number((await sql('SELECT sum(amount) FROM payments'))[0].sum) + Number(body.amount) > 900) return 422;
+      await sql('INSERT INTO payments (amount) VALUES ($1)', [body.amount]);
+    }`,
+    client: "await send('/pay', { amount: '12.50' });",
+    finding: 'race:pay+pay:payments',
+    details: /sends amount 800\.00/,
+  },
+  'a whole balance': {
+    schema: "CREATE TABLE cards (id int PRIMARY KEY, balance int, status text); INSERT INTO cards VALUES (1, 50, 'open')",
+    routes: `async clear({ body, sql, lock }) {
+      await lock();
+      const left = (await sql('SELECT balance FROM cards WHERE id = 1'))[0].balance - body.amount;
+      if (left < 0) return 422;
+      await sql('UPDATE cards SET balance = $1, status = $2 WHERE id = 1', [left, left > 0 ? 'open' : 'empty']);
+    }`,
+    client: "await send('/clear', { amount: 50 });",
+    finding: 'race:clear+clear:cards',
+    details: /clear 200, clear 200/,
+  },
+  'a higher bid': {
+    schema: 'CREATE TABLE lots (id int PRIMARY KEY, price int); INSERT INTO lots VALUES (1, 10)',
+    routes: `async bid({ body, sql, lock }) {
+      await lock();
+      if ((await sql('SELECT price FROM lots WHERE id = 1'))[0].price <= body.offer) await sql('UPDATE lots SET price = $1 WHERE id = 1', [body.offer]);
+    }`,
+    client: "await send('/bid', { offer: 25 });",
+    finding: 'race:bid+bid:lots',
+    details: /sends offer 50/,
+  },
+  'the numbers of two drafts': {
+    schema: 'CREATE TABLE drafts (id serial PRIMARY KEY, title text UNIQUE, number int)',
+    routes: `drafts: async ({ body, sql }) => (await sql('INSERT INTO drafts (title) VALUES ($1) RETURNING id', [body.title]))[0],
+    async publish({ id, sql, lock }) {
+      await lock();
+      if ((await sql('SELECT number FROM drafts WHERE id = $1 FOR UPDATE', [id]))[0].number) return 409;
+      const [{ max }] = await sql('SELECT max(number) FROM drafts');
+      await sql('UPDATE drafts SET number = $1 WHERE id = $2', [max + 1, id]);
+    }`,
+    client: "await send('/drafts/' + (await send('/drafts', { title: 'Plans' })).id + '/publish', {});",
+    finding: 'race:publishDraft+publishDraft:drafts',
+    details: /after its own createDraft/,
+  },
+  'two requests that were recorded for different rooms': {
+    schema:
+      'CREATE TABLE rooms (id int PRIMARY KEY, closed bool); INSERT INTO rooms VALUES (1, false), (2, false); CREATE TABLE stays (room int PRIMARY KEY)',
+    routes: `async book({ id, sql, lock }) {
+      await lock();
+      if ((await sql('SELECT closed FROM rooms WHERE id = $1', [id]))[0].closed) return 409;
+      await sql('INSERT INTO stays (room) VALUES ($1)', [id]);
+    },
+    async close({ id, sql, lock }) {
+      await lock();
+      if ((await sql('SELECT room FROM stays WHERE room = $1', [id]))[0]) return 409;
+      await sql('UPDATE rooms SET closed = true WHERE id = $1', [id]);
+    }`,
+    client: "await send('/rooms/1/book', {}); await send('/rooms/2/close', {});",
+    finding: 'race:bookRoom+closeRoom:stays',
+    details: /closeRoom sends the item in its path of bookRoom/,
+  },
+};
+
+describe.skipIf(whyNoFence() !== null)('an ordinary recording', { timeout: 300_000 }, () => {
+  it.each(Object.entries(USES))('gives the race of %s, and its fix passes', async (_, use) => {
+    const searchUse = await expectFinding(use);
+    const { findings, gaps, notTested } = await searchUse(true);
+    expect([...findings.map(({ name }) => name), ...gaps, ...notTested.filter((line) => line.includes('possible race'))]).toEqual([]);
+  });
+
+  it.each([
+    [
+      'a second user',
+      { ...SEAT, client: "await logIn('ruth'); await send('/reserve', { seat: 14 });" },
+      /reserve\+reserve after `SELECT id FROM seats.*second account/,
+    ],
+    ['another key', preferences('|| body.sms'), /configure\+configure after `SELECT options FROM profiles.*record two changes/],
+  ])('names the race that lacks %s', async (_, use, line) => {
+    const { findings, notTested } = await (await recordUse(use))(false);
+    expect(findings).toEqual([]);
+    expect(notTested).toContainEqual(expect.stringMatching(line));
+  });
+});
