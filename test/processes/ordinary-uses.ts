@@ -53,8 +53,7 @@ export async function recordUse({ schema, routes, client }: OrdinaryUse) {
   const folder = writeProject(files);
   writeFileSync(join(folder, 'client.mjs'), `#!${process.execPath}\n${CLIENT}\n${client}`, { mode: 0o755 });
   expect((await commandIn(folder).lightcone('record ./program.mjs --run ./client.mjs')).out).toContain('Saved');
-  return (isFixed: boolean) =>
-    search(programIn(folder, { ...definition, env: { FIXED: isFixed ? '1' : '' } }), { quick: true, remedies: false });
+  return (isFixed: boolean) => search(programIn(folder, { ...definition, env: { FIXED: isFixed ? '1' : '' } }), { quick: true });
 }
 
 export async function expectFinding(use: OrdinaryUse) {

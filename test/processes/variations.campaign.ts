@@ -110,8 +110,8 @@ const USES: { readonly [title: string]: OrdinaryUse } = {
       await sql('UPDATE rooms SET closed = true WHERE id = $1', [id]);
     }`,
     client: "await send('/rooms/1/book', {}); await send('/rooms/2/close', {});",
-    finding: 'race:bookRoom+closeRoom:stays',
-    details: /closeRoom sends the item in its path of bookRoom/,
+    finding: 'race:closeRoom+roomBook:stays',
+    details: /closeRoom sends the item in its path of roomBook/,
   },
 };
 

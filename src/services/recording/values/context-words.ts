@@ -10,7 +10,7 @@ import { isStructuralWord, type Place } from './place.ts';
 /** A digest, or a word. A name in camel case has several words. */
 const WORD = /~x[\da-f]{8}~|\p{Lu}*[\p{Ll}\p{Lo}\p{Lm}\p{M}\p{N}]+|\p{L}+/gu;
 /** A plan reads these words of a place. */
-const PLAN_WORD = /^(location|etag|expected|\d{1,2})$/;
+const PLAN_WORD = /^(location|etag|expected|next|num|no|nr|seq|sequence|\d{1,2})$/;
 
 /** The letter keeps a digest from being read as a number. */
 const digestOfWord = (word: string): string => (word.startsWith('~') ? word : `~x${digestOf(word).slice(1)}~`);

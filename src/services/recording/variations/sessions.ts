@@ -37,7 +37,7 @@ export class Sessions {
     for (const request of requests) {
       const [cookieSource] = [...request.cookieSources.values()].sort((a, b) => b.index - a.index);
       const source = tokenSources.get(request) ?? cookieSource;
-      const begins = source === undefined && (givers.has(request) || cookieGivers.has(request));
+      const begins = source === undefined && (isNamedLogin(request) || givers.has(request) || cookieGivers.has(request));
       const key = JSON.stringify([identityHeadersOf(request), [...cookiesOf(request.entry.request)]]);
       const previous = source ?? (begins ? undefined : byHeaders.get(key));
       const known = previous?.isLogout ? undefined : this.#sessions.get(previous);
