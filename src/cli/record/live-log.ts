@@ -8,6 +8,7 @@ import {
   Roles,
   refusalOf,
   selectorsOf,
+  Winners,
 } from '../../services/recording/index.ts';
 import { oneLine } from '../../verdicts/report/index.ts';
 import type { RecordJob } from './job.ts';
@@ -24,13 +25,14 @@ export class LiveLog {
   readonly #job: RecordJob;
   readonly #roles: Roles;
   readonly #formerNames: FormerNames;
+  readonly #winners = new Winners();
   readonly #known = new Map<Entry, Role>();
 
   constructor(job: RecordJob) {
     this.#job = job;
     this.#roles = new Roles(job.takenNames);
     this.#formerNames = new FormerNames(job.fill({ entries: job.target.replaced, notTested: [] }).entries);
-    for (const entry of job.earlier) this.#roles.add(entry);
+    for (const entry of job.earlier) this.#winners.add({ ...this.#roles.add(entry), entry, isOperation: this.#roles.isOperation(entry) });
   }
 
   #print(line: string): void {
@@ -42,14 +44,17 @@ export class LiveLog {
     const role = this.#known.get(entry) ?? this.#roles.add(entry, this.#formerNames.assign([entry]).get(entry));
     this.#known.set(entry, role);
     const isOperation = this.#roles.isOperation(entry);
-    this.operationCount += Number(isOperation);
-    if (role.isReading && !isOperation && response.status < 500) return;
+    const [winner] = this.#winners.add({ ...role, entry, isOperation });
+    const isRaced = isOperation || winner !== undefined;
+    this.operationCount += Number(isRaced);
+    if (role.isReading && !isRaced && response.status < 500) return;
     const places = [...new Set(effects.map(({ place }) => place))];
     const changed = places.slice(0, MOST_PLACES).join(', ') + (places.length > MOST_PLACES ? ', ...' : '');
     const result = role.isRefused ? `refused with ${refusalOf(request, response)?.reason}` : String(response.status);
-    const change = places.length > 0 ? `, changed ${changed}` : role.isRefused || isOperation ? '' : ', changed no data';
+    const change = places.length > 0 ? `, changed ${changed}` : role.isRefused || isRaced ? '' : ', changed no data';
     const described = [describeRequest(request), ...selectorsOf(request)].join(' ');
-    this.#print(`  ${isOperation ? role.name : '-'}  ${described}  ${result}${change}`);
+    const rivalry = winner === undefined ? '' : `, may have come too late: it will be tried against ${winner.name}`;
+    this.#print(`  ${isRaced ? role.name : '-'}  ${described}  ${result}${change}${rivalry}`);
     if (error !== undefined) this.#print(`      the service printed: ${error}`);
   }
 

@@ -98,7 +98,7 @@ function reviewSession(job: RecordJob, recorded: RecordedSession, written: NewDe
 /** Returns the exit code. */
 function reportSaved(job: RecordJob, saved: Recording, addition: Addition, trial: TrialResult): number {
   const { operations } = programOf(job, job.fill(saved).entries);
-  const names = operations.flatMap(({ name, winners }) => (winners === undefined ? name : []));
+  const names = operations.map(({ name }) => name);
   printPrivateContent(job, addition, trial);
   printSecretTraces(job, omitCredentials(addition.entries, trial.unneeded), saved.entries);
   print(job, `Saved ${counted(names.length, 'operation')} in ${job.target.path}: ${names.join(', ')}.`);

@@ -220,14 +220,16 @@ describe('the comparison on another runner', () => {
   });
 
   it('asks for no experiment that the runner cannot carry out, and lists those cases as not tested', async () => {
-    const { notTested, experiments } = await compare({ losesUpdates: false }, ['reset'], { interruptions: ['kill', 'reset'] });
+    const { notTested, generalLimits, experiments } = await compare({ losesUpdates: false }, ['reset'], {
+      interruptions: ['kill', 'reset'],
+    });
     expect(kindsOf(experiments)).toEqual(['overlap', 'retry', 'serial']);
     expect(experiments.flatMap(({ schedule }) => (schedule.kind === 'retry' ? schedule.fault : []))).toEqual(['reset']);
     expect(notTested).toEqual([
       'topUp+topUp with requests that begin together, which this runner cannot arrange',
       'topUp with a process that is killed, which this runner cannot arrange',
-      'work that begins more than 1.5 s after an answer',
     ]);
+    expect(generalLimits).toEqual(['work over 1.5 s after an answer']);
   });
 
   it('gives no pass for `atLeastOnce` if the runner cannot repeat requests', async () => {

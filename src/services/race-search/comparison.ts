@@ -13,6 +13,7 @@ import { runTasksInParallel } from './order/parallel.ts';
 import { type Extent, SearchOrder } from './order/search-order.ts';
 import { Outcomes } from './outcomes.ts';
 import type { ComparedProgram, ComparisonCoverage, ComparisonOptions, ComparisonResult, Progress } from './result.ts';
+import { describeOnlyRefusals } from './survey/lapses.ts';
 import { Survey } from './survey/survey.ts';
 import type { UnitReport } from './unit-report.ts';
 import { listLabels, UnitRunner } from './unit-runner.ts';
@@ -116,7 +117,6 @@ export class Comparison {
   get #resultOfUnits(): ComparisonResult {
     const { coverage } = this;
     const { failures, profiles, withUnreachedSteps } = this.#survey;
-    const { abilities, timing } = this.#runner;
     const { idlePlaces, unstableTexts, unusedPatterns } = this.#knowledge.effects.exclusions;
     const { isQuick, hasEndedRounds, rounds } = this.#order;
     const parts = [
@@ -149,6 +149,7 @@ export class Comparison {
         ...(this.#order.isSurveyed && profiles.size === 0
           ? [`nothing was compared: ${never.join('; ') || 'no recorded request replays'}`]
           : neverRepeated.map((operation) => `\`atLeastOnce\` was not compared for ${operation}`)),
+        ...(this.#order.isSurveyed && !this.#fixCheck?.namesFinding ? describeOnlyRefusals(this.#survey) : []),
         ...(this.#lacksEffects ? [NO_EFFECT + (never.length === 0 ? ADD_WRITES : `: mend ${never.join('; ')}`)] : []),
       ],
       notTested: [
@@ -158,9 +159,8 @@ export class Comparison {
           ? [`the statements of ${listLabels(withUnreachedSteps)} that come only after several other operations`]
           : []),
         ...(unstableTexts.size > 0 ? [`races in ${[...unstableTexts].join(', ')}, where serial runs also differ from each other`] : []),
-        ...(hasRaces && !isQuick && !this.#survey.searchesBlindly && this.#request.only === undefined ? [NO_BLIND_SEARCH] : []),
+        ...(this.#lacksBlindSearch && !this.#knowledge.isRealTime ? [NO_BLIND_SEARCH] : []),
         ...[...profiles.values()].flatMap(({ untriedChoices }) => untriedChoices ?? []),
-        ...(abilities.includes('skip-time') || isQuick ? [] : [`work that begins more than ${timing.longWaitMs / 1000} s after an answer`]),
         ...never.map((operation) => `${hasRaces ? 'the races of' : 'repetitions after'} ${operation}`),
         ...(idlePlaces.length > 0
           ? [
@@ -171,8 +171,21 @@ export class Comparison {
           ? [`races of ${refusedElsewhere.join(', ')} between instances, because only the first accepts the login of \`prepare\``]
           : []),
       ],
+      generalLimits: this.#generalLimits,
       notes: isComplete ? unusedPatterns.map((pattern) => `\`ignore\` has ${JSON.stringify(pattern)}, which matched nothing`) : [],
     };
+  }
+
+  get #lacksBlindSearch(): boolean {
+    return comparesRaces(this.#program) && !this.#order.isQuick && !this.#survey.searchesBlindly && this.#request.only === undefined;
+  }
+
+  get #generalLimits(): readonly string[] {
+    const { abilities, timing, isRealTime } = this.#runner;
+    return [
+      ...(abilities.includes('skip-time') || this.#order.isQuick ? [] : [`work over ${timing.longWaitMs / 1000} s after an answer`]),
+      ...(this.#lacksBlindSearch && isRealTime ? ['most races in memory (`--only race:A+B` tries them)'] : []),
+    ];
   }
 
   get #leftOut(): string {

@@ -71,6 +71,8 @@ export class Outcomes {
   readonly cachingOperations = new Set<string>();
   /** Operations that cannot be compared while the pollers are held, mostly because their calls do not end then. */
   readonly pollerUsers = new Set<string>();
+  /** Operations whose latest experiment has refused all their calls, or has had no effect. */
+  readonly failingOperations = new Set<string>();
   /** Told of each new outcome. */
   onOutcome = (_outcome: Outcome, _experiment: Experiment): void => undefined;
   /** The crashes that have not been reported yet, each with the experiment that had it. */
@@ -207,6 +209,12 @@ export class Outcomes {
     return isLoggedIn;
   }
 
+  #noteFailures({ calls, start }: Experiment, { answers, changes, outsideCalls }: Outcome): void {
+    for (const { operation } of calls) this.failingOperations.add(operation);
+    if (start !== undefined && changes.length + outsideCalls.length === 0) return;
+    for (const call of calls) if (answers.some(({ id, ok }) => ok && id === call.id)) this.failingOperations.delete(call.operation);
+  }
+
   /** Throws a BrokenRun. */
   *run(experiment: Experiment, processes: ExperimentRequest['processes']): Work<FinishedRun> {
     this.count++;
@@ -234,6 +242,7 @@ export class Outcomes {
     const starved = outcome.hasNeededPollers ? [...prefix, ...calls].map(({ operation }) => operation) : [];
     for (const operation of starved) if (this.#starved[this.#worker]?.includes(operation)) this.pollerUsers.add(operation);
     this.#starved[this.#worker] = starved;
+    this.#noteFailures(experiment, outcome);
     this.onOutcome(outcome, experiment);
     this.crashes.push(...outcome.crashes.map((crash) => ({ ...crash, experiment })));
     this.#remember(this.#keyOf(experiment), { outcome, isFresh, runId, visit: origin.visit, build: this.#buildOf(origin) });

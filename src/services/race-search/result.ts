@@ -78,6 +78,8 @@ export interface ComparisonResult<Finding = ComparisonFinding> {
   readonly gaps: readonly string[];
   /** Limits of a pass, such as an operation that never succeeded. */
   readonly notTested: readonly string[];
+  /** On real processes: the limits that say nothing about this service, as short nouns. A report gives them one line. */
+  readonly generalLimits?: readonly string[];
   /** Remarks, such as that an entry of `ignore` matched nothing. */
   readonly notes: readonly string[];
 }

@@ -60,6 +60,7 @@ export async function compare(
       findings: result.findings.map(withRun),
       gaps: [...result.gaps, ...limits.gaps],
       notTested: [...result.notTested, ...limits.notTested],
+      generalLimits: [...limits.general, ...(result.generalLimits ?? [])],
       servers: [...deployment.servers.values()].map(({ label }) => label),
     };
   };

@@ -30,6 +30,7 @@ export function joinResults(first: RealResult, second: RealResult): RealResult {
     leftOut: [...new Set([first, second].flatMap(({ leftOut }) => leftOut ?? []))].join('; ') || undefined,
     gaps: union('gaps'),
     notTested: [...union('notTested'), "pairs of a test's request and an operation of the definition"],
+    generalLimits: [...new Set([first, second].flatMap(({ generalLimits = [] }) => generalLimits))],
     notes: union('notes'),
     servers: first.servers,
     remedyExperiments: second.remedyExperiments,

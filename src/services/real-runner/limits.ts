@@ -177,6 +177,11 @@ export class Limits {
     ];
   }
 
+  get general(): readonly string[] {
+    const hasGotPage = [this.#runner.observations, ...this.ofOtherSessions].some((each) => each.hasGotPage);
+    return ['files', ...(hasGotPage ? ['the text of HTML pages'] : [])];
+  }
+
   get notTested(): readonly string[] {
     const sessions = [this.ofSession, ...this.ofOtherSessions];
     const { doubtfulPolls, lateSteps, unknownOrigins, distrustedOrigins, usedDatabases, cacheFolders } = joinNames(sessions);
@@ -203,8 +208,6 @@ export class Limits {
       unused.length > 0 && `${listed(unused.map(({ kind }) => kind))}, to which no service has connected`,
       restless > 0 && `the end of some work, because the services did not come to rest in ${restless} waits`,
       this.#runner.servesInTurn && this.#runner.frontCount > 1 && 'overlaps within one instance, which serves one request at a time',
-      sessions.some(({ hasGotPage }) => hasGotPage) && 'the text of HTML pages; their statuses, redirects and effects were compared',
-      'files that the services write, which are not compared, and holds or crashes at a file access',
       cacheFolders.size > 0 &&
         `requests that find the caches in ${listed(cacheFolders)} empty, because those files stayed between experiments`,
       readOnlyPlaces.length > 0 && `what follows a write to ${listed(readOnlyPlaces)}, which the fence could only make read-only`,

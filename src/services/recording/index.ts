@@ -42,3 +42,4 @@ export { RecordingFile } from './saving/recording-file.ts';
 export { outlineOfTestEntry } from './saving/test-entries.ts';
 export { serverActionsIn } from './values/answer-values.ts';
 export { looksGenerated } from './values/place.ts';
+export { Winners } from './winners.ts';

@@ -82,10 +82,10 @@ function checkSearchable(program: TranslatedProgram, only: string | undefined, i
 /** Returns the function that judges the result of a search that begins now. */
 function beginCheck(file: string, program: TranslatedProgram, args: Arguments, io: Io, redact: Redactor) {
   const { name, unreplaced } = program;
-  const { keepGoing, notTested } = searchAsked(args, program.faults);
+  const { keepGoing, notTested, generalLimits } = searchAsked(args, program.faults);
   const [startMs, printed] = [io.nowMs(), new PrintedFindings()];
   const isNarrowed = ['only', 'faults', 'nodes'].some((option) => args.has(option));
-  const circumstances = { keepGoing, only: args.text('only'), notTested: [...program.notTested, ...notTested], isNarrowed };
+  const circumstances = { keepGoing, only: args.text('only'), notTested: [...program.notTested, ...notTested], generalLimits, isNarrowed };
   return (result: RealResult | undefined, error?: string): FinishedCheck => {
     const labels = (result?.servers ?? []).map((label, i) => [program.databases[i]?.kind, label]);
     const engines = labels.length === 0 ? undefined : Object.fromEntries(labels);

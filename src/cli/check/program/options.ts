@@ -85,6 +85,7 @@ export interface SearchAsked {
   readonly interruptions: readonly Interruption[];
   /** The faults that real processes cannot have, as lines of the report. */
   readonly notTested: readonly string[];
+  readonly generalLimits: readonly string[];
   readonly keepGoing: boolean;
   readonly limitMs: number;
 }
@@ -101,10 +102,11 @@ export function searchAsked(args: Arguments, defined: readonly ProgramFault[] | 
   const faults = args.has('faults') ? faultsAsked(args.text('faults'), allProgramFaults) : defined;
   const possibleIn = (kinds: readonly ProgramFault[]): readonly Interruption[] =>
     interruptionsOf(kinds).filter((each) => POSSIBLE.includes(each));
-  const simulated = faults?.filter((kind) => possibleIn([kind]).length === 0).join(', ') ?? 'all but a killed process and a lost answer';
+  const simulated = faults?.filter((kind) => possibleIn([kind]).length === 0).join(', ') ?? '';
   return {
     interruptions: faults === undefined ? POSSIBLE : possibleIn(faults),
     notTested: simulated === '' ? [] : [`faults that only \`simulate\` has: ${simulated}`],
+    generalLimits: faults === undefined ? ['faults other than a killed process or a lost answer'] : [],
     keepGoing: args.has('keep-going') || (args.text('until') !== 'violation' && !args.has('no-keep-going')),
     limitMs: limitAsked(args),
   };

@@ -13,3 +13,10 @@ it.each([
   const { result, comparison } = judgeResult({ name: 'shop', accept: {} }, compared, circumstances);
   expect([result.verdict, comparison?.gone]).toEqual([verdict, expected]);
 });
+
+it('the general limits share the last line', () => {
+  const compared = { findings: [], left: [], notTested: ['a limit'], generalLimits: ['files', 'late work'] } as unknown as RealResult;
+  const circumstances = { keepGoing: true, notTested: [], generalLimits: ['other faults'], isNarrowed: false, isInterrupted: false };
+  const { result } = judgeResult({ name: 'shop', accept: {} }, compared, circumstances);
+  expect(result.notTested).toEqual(['a limit', 'in general, files, late work, other faults']);
+});

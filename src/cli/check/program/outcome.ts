@@ -9,6 +9,8 @@ export interface Circumstances {
   readonly only?: string | undefined;
   /** What the definition or the options ask for, and real processes cannot do. */
   readonly notTested: readonly string[];
+  /** As in the result of a comparison. */
+  readonly generalLimits?: readonly string[];
   /** The options leave out a part of the definition, so an entry of `accept` may still be needed although it matched nothing. */
   readonly isNarrowed: boolean;
   readonly isInterrupted: boolean;
@@ -20,7 +22,7 @@ export interface Circumstances {
 export function judgeResult(
   program: Pick<RealProgram, 'name' | 'accept'>,
   comparison: RealResult | undefined,
-  { keepGoing, only, notTested, isNarrowed, isInterrupted, error }: Circumstances,
+  { keepGoing, only, notTested, generalLimits = [], isNarrowed, isInterrupted, error }: Circumstances,
 ): JudgedSearch<RealFinding> {
   const list = new FindingList<RealFinding>({ program });
   for (const finding of comparison?.findings ?? []) list.add(finding);
@@ -33,6 +35,8 @@ export function judgeResult(
     ...(comparison?.gaps ?? []),
     ...describeStop({ left, comparison }),
   ];
+  const general = [...(comparison?.generalLimits ?? []), ...generalLimits].join(', ');
+  const limits = [...(comparison?.notTested ?? []), ...notTested, ...(general === '' ? [] : [`in general, ${general}`])];
   const isWhole = notReached.length === 0 && !isNarrowed && comparison?.leftOut === undefined;
   return {
     findings: list.sorted,
@@ -44,6 +48,6 @@ export function judgeResult(
     comparison: comparison !== undefined && gaps.length > 0 ? { ...comparison, gone: undefined } : comparison,
     left,
     error,
-    result: conclude(list.isEmpty ? 'pass' : 'violation', { gaps, limits: [...(comparison?.notTested ?? []), ...notTested] }),
+    result: conclude(list.isEmpty ? 'pass' : 'violation', { gaps, limits }),
   };
 }

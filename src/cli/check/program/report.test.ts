@@ -175,13 +175,16 @@ describe('the report of a search on real processes', () => {
 
 describe('the options for a program with operations', () => {
   it.each([
-    ['', undefined, ['kill', 'reset'], /all but a killed process/],
+    ['', undefined, ['kill', 'reset'], /other than a killed process/],
     ['', ['restart', 'partition'], ['kill'], /has: partition$/],
     ['--faults reset', ['kill'], ['reset'], /^$/],
     ['--faults none', undefined, [], /^$/],
   ] as const)('turns "%s" and the faults %j into interruptions', (options, faults, interruptions, notTested) => {
     const asked = searchAsked(argumentsOf(options), faults);
-    expect([asked.interruptions, asked.notTested.join()]).toEqual([interruptions, expect.stringMatching(notTested)]);
+    expect([asked.interruptions, [...asked.notTested, ...asked.generalLimits].join()]).toEqual([
+      interruptions,
+      expect.stringMatching(notTested),
+    ]);
   });
 
   it.each([

@@ -57,8 +57,9 @@ it.each([
   expect([names, gone]).toEqual([[name], undefined]);
 });
 
-it('a name without a table passes after the data has moved', async () => {
-  expect(await compare(addTo('ledger'), 'race:pay+pay')).toMatchObject({ gaps: [], gone: { name: 'race:pay+pay' } });
+it('a name without a table passes after the data has moved, but is not said to be gone', async () => {
+  const { gaps, gone, notes } = await compare(addTo('ledger'), 'race:pay+pay');
+  expect([gaps, gone, notes]).toEqual([[], undefined, [expect.stringMatching(/^pay\+pay gave no finding in \d+ orders/)]]);
 });
 
 it('a fix that misses the state which a distant operation leaves does not pass', async () => {

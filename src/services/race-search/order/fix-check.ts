@@ -3,6 +3,7 @@
  * races either. So its operations have to work, to have run in some order, and to still write the data that the finding is named after.
  */
 
+import { plural } from '../../../verdicts/report/index.ts';
 import { hasMissedAim } from '../../experiments/index.ts';
 import { matchesPattern } from '../acceptance.ts';
 import type { Trial } from '../effects/effects.ts';
@@ -32,6 +33,11 @@ export class FixCheck {
   constructor(survey: Survey, named: NamedFinding) {
     this.#survey = survey;
     this.#named = named;
+  }
+
+  /** False for a name such as `race:A+B`, which only selects operations. They may never have had a finding. */
+  get namesFinding(): boolean {
+    return this.#named.suffix !== '' || ['answer', 'error'].includes(this.#named.kind);
   }
 
   record({ experiment, outcome }: Trial): void {
@@ -68,6 +74,8 @@ export class FixCheck {
     const remnant = asksForFinding && findings.length === 0 ? review.find(isRemnant) : undefined;
     if ((hasCome && remnant === undefined) || hasOther || left.length > 0 || gaps.length > 0) return result;
     const doubt = remnant === undefined ? this.#findDoubt() : `${remnant.name} is left to review: mend that, or accept it`;
+    const note = `${labelOf(this.#named.operations)} gave no finding in ${plural(this.#orders.size, 'order')}`;
+    if (doubt === null && !this.namesFinding) return { ...result, notes: [...result.notes, note] };
     if (doubt === null) return { ...result, gone: { name, orders: this.#orders.size } };
     return { ...result, gaps: [`it is not known whether ${name} is fixed, because ${doubt}`] };
   }

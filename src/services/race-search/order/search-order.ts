@@ -13,6 +13,7 @@ import type { Pair } from '../cases/candidate-cases.ts';
 import { labelOf } from '../finding.ts';
 import type { ComparedProgram, ComparisonOptions } from '../result.ts';
 import { findFurtherStates, findUnrelatedStates } from '../survey/further-states.ts';
+import { findLapses } from '../survey/lapses.ts';
 import { findLimits } from '../survey/limits.ts';
 import { findUsesOfMemory } from '../survey/memory.ts';
 import { searchNeeds } from '../survey/needs.ts';
@@ -40,6 +41,7 @@ const STAGE = {
   states: 10,
   units: 11,
   longUnits: 12,
+  lapses: 13,
 };
 
 /** `survey` overlaps nothing, and `likely` leaves the units to the caller. */
@@ -216,6 +218,7 @@ export class SearchOrder {
     yield* this.#runner.confirmWaiting();
     this.hasEndedRounds = true;
     this.isSurveyed = this.isQuick;
+    if (survey.knowledge.isRealTime && !survey.starts.recorded?.isForwardOnly) this.#add(STAGE.lapses, () => findLapses(survey), true);
     if (this.isQuick) return;
     this.#list();
     const isForwardOnly = survey.starts.recorded?.isForwardOnly === true;

@@ -8,6 +8,7 @@ import { valuesOfMail, valuesOfResponse } from '../values/answer-values.ts';
 import { isAddress, isVariable, lastNounOf, type Place, topPlace, type Visit } from '../values/place.ts';
 import { rewriteRequest } from '../values/request-values.ts';
 import { rewriteValue } from '../values/rewrite.ts';
+import { Winners } from '../winners.ts';
 import { cookiesOf, jarAfter } from './cookies.ts';
 import { type Origin, OriginIndex } from './origins.ts';
 import { isOwnKey } from './own-keys.ts';
@@ -38,9 +39,6 @@ export interface Plan {
   readonly cookieNames: ReadonlySet<string>;
 }
 
-/** Each costs a replay. */
-const MOST_WINNERS = 3;
-
 export const slotOf = (value: string, { path }: Place): string => `${path}=${value}`;
 
 /** For a cookie that a script has set. */
@@ -60,27 +58,6 @@ function routeNounsOf({ entry: { request, effects = [] }, kind }: PlannedRequest
   const inserted = effects.flatMap((effect) => (effect.kind === 'insert' ? lastNounOf(effect.place) : []));
   const both = named.filter((noun) => inserted.includes(noun));
   return { sent, answered: both.length > 0 ? both : [...named, ...inserted] };
-}
-
-/** The second user who asks for the last seat is refused, or gets a page that says so. The same request is considered once for each winner. */
-function findWinners(all: readonly PlannedRequest[]): void {
-  const [byPath, byKind] = [new Map<string, PlannedRequest>(), new Map<string, PlannedRequest>()];
-  const [operations, seen] = [[] as PlannedRequest[], new Set<string>()];
-  for (const request of all.filter(({ isAction }) => isAction)) {
-    const { entry, kind, isOperation, isRefused } = request;
-    const path = `${kind} ${entry.request.path}`;
-    if (isOperation) {
-      operations.push(request);
-      byPath.set(path, request);
-      byKind.set(kind, request);
-      continue;
-    }
-    const others = isRefused && !request.isReading ? operations.slice(-MOST_WINNERS).toReversed() : [];
-    const winners = [...new Set([byPath.get(path) ?? [], byKind.get(kind) ?? [], others].flat())].slice(0, MOST_WINNERS);
-    const key = JSON.stringify([winners[0]?.index, entry.request]);
-    if (!seen.has(key) && entry.effects !== undefined) request.winners.push(...winners);
-    seen.add(key);
-  }
 }
 
 function findOrigins(all: readonly PlannedRequest[]): void {
@@ -169,7 +146,8 @@ export function planReplay(entries: readonly Entry[], takenNames: readonly strin
         provides: new Set(),
       }),
     );
-  findWinners(all);
+  const winners = new Winners<PlannedRequest>();
+  for (const request of all) request.winners.push(...winners.add(request));
   findOrigins(all);
   const needed = findChanging(all, roles);
   for (const request of all.toReversed())
