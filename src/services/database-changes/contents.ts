@@ -36,7 +36,15 @@ export interface Checkpoint {
   select(): Promise<boolean>;
 }
 
-/** The databases of one run, as a client of the test sees them. The services do not notice these methods, except `slowDownRows`. */
+/** Writes in the place of one changed row. `takeChanges` and `restore` treat that as a write of a service. */
+export interface RowEditor {
+  /** The columns of each unique index of its table. */
+  uniqueKeys(): Promise<readonly (readonly string[])[]>;
+  /** Removes the row, if it exists, and inserts these. False: the database has refused them. */
+  replace(rows: readonly JsonObject[]): Promise<boolean>;
+}
+
+/** The databases of one run, as a client of the test sees them. The services do not notice these methods, except `slowDownRows` and an editor's writes. */
 export interface Contents {
   /**
    * The net changes since the previous call, or since `restore` or the opening if that was later. Only committed changes count. Rejects
@@ -54,6 +62,8 @@ export interface Contents {
    * auto-increment counters of these tables move, each to the same range as without the list. Other counters move regardless.
    */
   spreadCounters(first: number, tables?: readonly string[]): Promise<void>;
+  /** For a result of the latest `takeChanges`. Undefined if its database cannot be edited. */
+  editorOf?(change: Change): RowEditor | undefined;
   /** The current views, also materialized views, in lower case and without schema or database. Sorted, and each name once. */
   viewNames(): Promise<readonly string[]>;
   /**

@@ -9,6 +9,7 @@ export {
   SLOW_ROW_MS,
   SLOW_STATEMENT_MS,
 } from './contents.ts';
+export { type ExtrapolatedTable, type Extrapolation, extrapolate, moveOn } from './extrapolation.ts';
 export { queryMongodb } from './mongodb/ask.ts';
 export { openMongodbStore } from './mongodb/contents.ts';
 export { BINLOG_SETTINGS } from './mysql/change-log.ts';

@@ -67,6 +67,7 @@ export async function openRealStore(open: () => Promise<readonly MovableStore[]>
   }
   return {
     takeChanges: async (mostWrites) => (mostWrites === undefined ? joinStores(current()).takeChanges() : takeOrSkipChanges(mostWrites)),
+    editorOf: (change) => joinStores(current()).editorOf?.(change),
     viewNames: async () => joinStores(current()).viewNames(),
     slowDownRows: async (tables) => joinStores(current()).slowDownRows(tables),
     restore: async () => joinStores(current()).restore(),

@@ -19,7 +19,9 @@ export type ServerAddress = { readonly host: string; readonly port: number } | {
 export type SqlSession = (text: string, values: readonly unknown[]) => Promise<unknown[]>;
 
 /** One database, or one server whose databases share a connection. Only real servers need the optional methods of `Contents`. */
-export interface Store extends Pick<Contents, 'takeChanges' | 'restore'>, Partial<Pick<Contents, 'checkpoint' | 'rewind' | 'close'>> {
+export interface Store
+  extends Pick<Contents, 'takeChanges' | 'restore' | 'editorOf'>,
+    Partial<Pick<Contents, 'checkpoint' | 'rewind' | 'close'>> {
   /** Absent if it has no sequences or auto-increment columns. */
   readonly counters?: Counters;
   /** Unqualified. Absent if it cannot have views. */
@@ -67,6 +69,7 @@ export function joinStores(stores: readonly Store[]): Contents {
       const names = await Promise.all(stores.map((store) => store.viewNames?.() ?? []));
       return [...new Set(names.flat().map((name) => name.toLowerCase()))].sort();
     },
+    editorOf: (change) => stores.flatMap((store) => store.editorOf?.(change) ?? [])[0],
     slowDownRows: async (tables) => (await Promise.all(stores.map((store) => store.slowDownRows?.(tables) ?? true))).every(Boolean),
     restore: async () => (await Promise.all(stores.map((store) => store.restore()))).every(Boolean),
     checkpoint: async () => joinCheckpoints(await Promise.all(stores.map((store) => store.checkpoint?.() ?? unsupported('checkpoint')))),

@@ -1,5 +1,5 @@
 /** An experiment is plain data: some calls of operations, and how they are ordered or disturbed. Running it gives an outcome. */
-import type { Change, Json } from '../database-changes/index.ts';
+import type { Change, Extrapolation, Json } from '../database-changes/index.ts';
 import { type Access, type HostRequest, MAIL, type RequestKind, type SqlOutline } from '../wire/index.ts';
 import type { Patch, PatchReport } from './patches/patch.ts';
 import type { StartingState } from './recorded.ts';
@@ -19,6 +19,8 @@ export interface OperationCall {
   readonly tables?: readonly string[];
   /** In real time: pollers wait at the proxy, so that a queued job is compared as data. A group needs it on all calls. */
   readonly holdsPollers?: true;
+  /** In a prefix: after the call, Lightcone writes the rows of further such calls itself. */
+  readonly extrapolation?: Extrapolation;
 }
 
 export const MOST_CALLS = 3;
@@ -127,6 +129,8 @@ export interface Experiment {
   readonly start?: StartingState;
   /** These run first, one after the other. */
   readonly prefix: readonly OperationCall[];
+  /** The prefix ends early when a call is refused right after two successes of its operation. */
+  readonly endsAtLimit?: true;
   /** The group, whose effects are compared. */
   readonly calls: readonly OperationCall[];
   readonly schedule: Schedule;
@@ -288,6 +292,8 @@ export interface Outcome {
   readonly prefixAnswers: readonly (Answer & { readonly signatures: readonly string[] })[];
   readonly probeAnswers: readonly Answer[];
   readonly prefixChanges: readonly Change[];
+  /** Present if the rows of an `extrapolation` could not be written. */
+  readonly lacksMadeRows?: true;
   readonly changes: readonly Change[];
   /** In the order of their arrival, for each host. */
   readonly outsideCalls: readonly OutsideCall[];

@@ -1,11 +1,12 @@
 /**
  * The phases of an experiment, on any runner:
  *
- * 1. The calls of the prefix run one after the other.
+ * 1. The calls of the prefix run one after the other. Rows may be made in place of further calls.
  * 2. The calls of the group run as the schedule demands, and the services get time to settle.
  * 3. The probes ask the services for the result.
  * 4. The changes of the databases are read.
  */
+import { type Change, extrapolate } from '../database-changes/index.ts';
 import { type Answer, type Experiment, firstIdOf, type OperationCall, type Outcome } from './experiment.ts';
 import { runSchedule } from './schedules.ts';
 import type { Stage } from './stage.ts';
@@ -22,9 +23,15 @@ async function callAlone(stage: Stage, call: OperationCall, state: unknown): Pro
   return caller.answer as Answer;
 }
 
-async function runPrefix(stage: Stage, prefix: readonly OperationCall[]): Promise<Outcome['prefixAnswers']> {
+type PrefixOutcome = Pick<Outcome, 'prefixAnswers' | 'prefixChanges' | 'lacksMadeRows'>;
+
+async function runPrefix(stage: Stage, { prefix, endsAtLimit }: Experiment): Promise<PrefixOutcome> {
+  const { contents } = stage;
+  const prefixChanges: Change[] = [];
+  let lacksMadeRows = false;
   const answers: Outcome['prefixAnswers'][number][] = [];
-  for (const call of prefix) {
+  for (const [i, call] of prefix.entries()) {
+    if (call.extrapolation) prefixChanges.push(...(await contents.takeChanges()));
     stage.beginPhase();
     const answer = await callAlone(stage, call, stage.state);
     // In real time, a job's statements may be taken for the request's. The survey would read that as a limit, so it gets none of them.
@@ -34,8 +41,15 @@ async function runPrefix(stage: Stage, prefix: readonly OperationCall[]): Promis
     await stage.sleep(call.settleMs);
     // The simulator's supervisor restarts processes by itself, and saved runs do not wait for that here.
     if (stage.isRealTime) await stage.recover();
+    if (call.extrapolation) {
+      const changes = await contents.takeChanges();
+      prefixChanges.push(...changes);
+      lacksMadeRows ||= !(await extrapolate(contents, changes, call.extrapolation));
+    }
+    if (endsAtLimit && !answer.ok && [i - 2, i - 1].every((at) => answers[at]?.ok && prefix[at]?.operation === call.operation)) break;
   }
-  return answers;
+  if (prefix.length > 0) prefixChanges.push(...(await contents.takeChanges()));
+  return { prefixAnswers: answers, prefixChanges, ...(lacksMadeRows && { lacksMadeRows }) };
 }
 
 /** Each probe is sent twice, because an answer may say whether it came from a cache. */
@@ -50,11 +64,10 @@ async function runProbes(stage: Stage, probes: readonly OperationCall[], state: 
 
 /** `views` are the names of the databases' views. */
 export async function runPhases(stage: Stage, experiment: Experiment, views: readonly string[]): Promise<Outcome> {
-  const { prefix, calls, schedule, settleMs, probes, isTwin } = experiment;
+  const { calls, schedule, settleMs, probes, isTwin } = experiment;
   const { contents, control } = stage;
   const prefixStartMs = stage.dateMs;
-  const prefixAnswers = await runPrefix(stage, prefix);
-  const prefixChanges = prefix.length === 0 ? [] : await contents.takeChanges();
+  const ofPrefix = await runPrefix(stage, experiment);
   const tables = calls.every((call) => call.tables !== undefined) ? calls.flatMap((call) => call.tables ?? []) : undefined;
   await contents.spreadCounters(firstIdOf(experiment), tables);
   const stateOfProbes = copyState(stage.state);
@@ -75,5 +88,5 @@ export async function runPhases(stage: Stage, experiment: Experiment, views: rea
   await stage.endCalls(experiment, groupEndMs);
   const changes = await contents.takeChanges();
   const durationMs = stage.dateMs - prefixStartMs;
-  return { ...observed, prefixAnswers, probeAnswers, prefixChanges, changes, crashes: stage.takeCrashes(), startMs, durationMs };
+  return { ...observed, ...ofPrefix, probeAnswers, changes, crashes: stage.takeCrashes(), startMs, durationMs };
 }

@@ -5,7 +5,7 @@ import { plural } from '../../verdicts/report/index.ts';
 import type { Experiment, ExperimentWorker, Runner, Work } from '../experiments/index.ts';
 import { acceptedReason } from './acceptance.ts';
 import { Effects } from './effects/effects.ts';
-import { labelOfExperiment } from './finding.ts';
+import { labelOf, labelOfExperiment } from './finding.ts';
 import type { Knowledge } from './judge.ts';
 import { FixCheck } from './order/fix-check.ts';
 import { parseFindingName } from './order/named-finding.ts';
@@ -154,6 +154,9 @@ export class Comparison {
       ],
       notTested: [
         ...this.#units.notTested,
+        ...[...profiles.values()].flatMap(({ operation, unreachedLimit = [] }) =>
+          this.#units.hasFinding(labelOf([operation, operation])) ? [] : unreachedLimit,
+        ),
         ...this.#limitsOfRecording,
         ...(withUnreachedSteps.size > 0
           ? [`the statements of ${listLabels(withUnreachedSteps)} that come only after several other operations`]

@@ -244,7 +244,8 @@ export class Outcomes {
     this.#starved[this.#worker] = starved;
     this.#noteFailures(experiment, outcome);
     this.onOutcome(outcome, experiment);
-    this.crashes.push(...outcome.crashes.map((crash) => ({ ...crash, experiment })));
+    // A service need not survive rows that it has not written.
+    if (!prefix.some((call) => call.extrapolation)) this.crashes.push(...outcome.crashes.map((crash) => ({ ...crash, experiment })));
     this.#remember(this.#keyOf(experiment), { outcome, isFresh, runId, visit: origin.visit, build: this.#buildOf(origin) });
     return { outcome, isFresh, runId };
   }

@@ -1,6 +1,6 @@
 /** For tests: a runner whose service is a list of generators, on a model of a database with read committed and row locks. */
 
-import type { Change } from '../database-changes/index.ts';
+import type { Change, Extrapolation } from '../database-changes/index.ts';
 import type {
   Answer,
   Experiment,
@@ -62,6 +62,13 @@ class Database {
   readonly state = new Set<string>();
   readonly steps: ServiceStep[] = [];
   readonly answers: Answer[] = [];
+
+  extrapolate(earlier: ReadonlyMap<string, number>, { times, tables, undoesCall }: Extrapolation): void {
+    for (const [key, amount] of this.rows) {
+      const steps = (tables.some(({ table }) => key.startsWith(table)) ? times : 0) - Number(undoesCall);
+      this.rows.set(key, amount + steps * (amount - (earlier.get(key) ?? 0)));
+    }
+  }
 
   changesSince(earlier: ReadonlyMap<string, number>): readonly Change[] {
     return [...this.rows].sort().flatMap(([key, amount]): Change | Change[] => {
@@ -209,7 +216,9 @@ export class ModelRunner implements Runner {
     for (const [key, amount] of this.#rows) database.rows.set(key, amount);
     const begin = (call: OperationCall): Request => new Request(database, call, this.#handlers[call.operation] as Handler);
     const prefixAnswers = request.experiment.prefix.map((call) => {
+      const earlier = new Map(database.rows);
       finish([begin(call)]);
+      if (call.extrapolation) database.extrapolate(earlier, call.extrapolation);
       return { ...(database.answers.pop() as Answer), signatures: database.steps.splice(0).map(({ signature }) => `${signature} false`) };
     });
     const [prefixChanges, prepared] = [database.changesSince(new Map(this.#rows)), new Map(database.rows)];

@@ -39,7 +39,13 @@ function prefixInWords({ prefix, start }: Experiment): readonly string[] {
     ...(start === undefined ? [] : [`the recorded requests${start.before === null ? '' : ` before ${start.before}`}${without}`]),
     ...counts,
   ];
-  return parts.length === 0 ? [] : [`First: ${parts.join(', ')}.`];
+  const made = prefix.flatMap(({ operation, extrapolation }) => {
+    if (extrapolation === undefined) return [];
+    const { tables, times, undoesCall } = extrapolation;
+    const how = `${undoesCall ? `took that ${operation} back, and ` : ''}wrote to ${tables.map(({ table }) => table).join(', ')}`;
+    return `This rests on made rows: to reach the limit, Lightcone ${how} what ${times} more of ${operation} would leave.`;
+  });
+  return parts.length === 0 ? [] : [`First: ${parts.join(', ')}.`, ...made];
 }
 
 function scheduleInWords({ experiment: { calls, schedule }, outcome }: Trial, { lagMs, stallMs }: Timing): string {

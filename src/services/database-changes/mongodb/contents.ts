@@ -4,7 +4,7 @@
  */
 import { bson } from '../../../base/node/lazy-packages.ts';
 import { type Document, documentsIn, timestampValue } from '../../wire/index.ts';
-import type { Change, Checkpoint, JsonObject } from '../contents.ts';
+import type { Change, Checkpoint, JsonObject, RowEditor } from '../contents.ts';
 import type { MovableStore } from '../real-store.ts';
 import {
   changesOf,
@@ -19,6 +19,7 @@ import {
 } from '../store.ts';
 import { plainJsonOf } from './plain-json.ts';
 import { decode, encodeWith, MongodbError, RawConnection, splitNamespace } from './raw-connection.ts';
+import { editDocument } from './row-editor.ts';
 
 const STORE = 'mongodb';
 const OPLOG = 'local.oplog.rs';
@@ -58,6 +59,8 @@ class MongodbStore implements MovableStore {
   readonly #touched = new Map<string, Map<string, Touched>>();
   /** Collections that were created or dropped since the opening, so that the snapshot says nothing about them. */
   readonly #replaced = new Set<string>();
+  /** Where the rows of the reported changes come from. */
+  readonly #sources = new WeakMap<JsonObject, { readonly namespace: string; readonly raw: Buffer }>();
   #isRestorable = true;
 
   constructor(connection: RawConnection, defaultDatabase: string, openedAt: unknown) {
@@ -106,6 +109,12 @@ class MongodbStore implements MovableStore {
 
   async close(): Promise<void> {
     this.#connection.close();
+  }
+
+  editorOf({ before, after }: Change): RowEditor | undefined {
+    const sources = [after, before].flatMap((row) => (row && this.#sources.get(row)) ?? []);
+    const versions = sources.map(({ raw }) => raw);
+    return sources[0] && editDocument(this.#connection, sources[0].namespace, versions);
   }
 
   async viewNames(): Promise<readonly string[]> {
@@ -187,8 +196,12 @@ class MongodbStore implements MovableStore {
       this.#find(namespace, [...ids.values()]),
     ]);
     const table = { name: this.#tableOf(namespace), keyColumns: ['_id'] };
-    const deltaOf = (raw: Buffer | null, count: number): RowDelta[] =>
-      raw === null ? [] : [{ table, row: plainJsonOf(decode(raw)) as JsonObject, count }];
+    const deltaOf = (raw: Buffer | null, count: number): RowDelta[] => {
+      if (raw === null) return [];
+      const row = plainJsonOf(decode(raw)) as JsonObject;
+      this.#sources.set(row, { namespace, raw });
+      return [{ table, row, count }];
+    };
     const changed = [...ids].flatMap(([key, id]) => {
       const original = originals.get(key) ?? null;
       const document = documents.get(key) ?? { id, original, baseline: original, current: original };

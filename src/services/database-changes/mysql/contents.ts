@@ -3,7 +3,7 @@
  * the opening, reads their originals. Cascades are not logged, so the foreign keys are followed here. Each restore replaces the snapshot,
  * so that InnoDB can purge the index records of the rows that are gone.
  */
-import { type Change, type Checkpoint, COUNTER_RANGE } from '../contents.ts';
+import { type Change, type Checkpoint, COUNTER_RANGE, type RowEditor } from '../contents.ts';
 import type { MovableStore } from '../real-store.ts';
 import {
   type Counters,
@@ -28,6 +28,7 @@ import {
   tryWhenFree,
 } from './own-session.ts';
 import { checkServer, READ_POSITION, type RealMysql, readPosition } from './real-server.ts';
+import { editMysqlRow } from './row-editor.ts';
 import {
   autoIncrementsQuery,
   type Counter,
@@ -184,6 +185,11 @@ class MysqlStore implements MovableStore {
     await runWhenFree(this.#session, this.#dropSlowRowTriggers);
     if (this.#schema.triggers.length === 0) return;
     await unguardTriggers(this.#session, (await readSchema(this.#session, filter, isMariadb)).triggers, isMariadb);
+  }
+
+  editorOf(change: Change): RowEditor | undefined {
+    const table = [...this.#schema.tables.values()].find((each) => change.store === STORE && this.#nameOf(each) === change.table);
+    return table && editMysqlRow(this.#session, table, change);
   }
 
   slowDownRows(tables: readonly string[]): Promise<boolean> {

@@ -16,6 +16,7 @@ import {
 import { installation, SESSION_SETTINGS } from './change-log.ts';
 import { CHECKPOINT, HAS_SAME_SCHEMA, REMOVAL, SAVED_OPENING, selectCheckpoint } from './checkpoint.ts';
 import { DDL_WATCH } from './ddl-watch.ts';
+import { editPostgresRow, quoteName } from './row-editor.ts';
 import { RESET_STATISTICS, ROW_ORDER } from './row-order.ts';
 import { addSlowRowTriggers, DROP_SLOW_ROW_TRIGGERS } from './slow-rows.ts';
 import { VIRTUAL_COLUMNS } from './virtual-columns.ts';
@@ -91,9 +92,14 @@ async function openDatabase(query: Query, database: string | null, options: Cont
   const tryWhenFree = async (sql: string): Promise<boolean> => (await retryWhileBusy(() => query(sql))) !== 'busy';
   const viewsSql = VIEW_NAMES + (options.listsRowPolicies ? ROW_POLICIES : '');
   let hasSlowRows = false;
+  let logged: readonly LoggedRow[] = [];
   return {
+    editorOf(change) {
+      const row = logged.find((each) => change.store === STORE && nameOf(each) === change.table && each.row_json !== null);
+      return row && editPostgresRow(query, `${quoteName(row.schema_name)}.${quoteName(row.table_name)}`, change);
+    },
     async takeChanges(): Promise<readonly Change[]> {
-      const logged = await queryWhenFree<LoggedRow>(query, 'SELECT * FROM lightcone.take()');
+      logged = await queryWhenFree<LoggedRow>(query, 'SELECT * FROM lightcone.take()');
       checkChangeCount(Math.ceil(logged.reduce((sum, { delta }) => sum + Math.abs(delta), 0) / 2));
       const dropped = logged.filter((row) => row.row_json === null).map((row) => wholeTableChange(STORE, nameOf(row), 'dropped'));
       const deltas = logged.flatMap((row) => {

@@ -1,11 +1,12 @@
 /** Reads and undoes the changes in Redis. It keeps a copy of all keys, and reads again only those that may have changed. */
 import { groupBy } from '../../../base/core/index.ts';
-import type { Change, Checkpoint } from '../contents.ts';
+import type { Change, Checkpoint, RowEditor } from '../contents.ts';
 import type { MovableStore } from '../real-store.ts';
 import { compareText, type ServerAddress, type Store } from '../store.ts';
 import type { Command, Reply } from './connection.ts';
 import { rowOf, tableOf, writeCommandsOf } from './entries.ts';
 import { type Entry, KeyReader, type Reading } from './key-reader.ts';
+import { editKey } from './row-editor.ts';
 
 /** `restore` renews the TTL of an unchanged key when this share of it has run down. Renewing each time would cost what Redis holds. */
 const TTL_RENEWAL_SHARE = 0.1;
@@ -135,6 +136,10 @@ class RedisStore implements Store {
     return names.every((name) => hashesIn(this.#current.get(name)) === hashesIn(this.#baseline.get(name)));
   }
 
+  editorOf(change: Change): RowEditor | undefined {
+    return change.store === 'redis' ? editKey(this.#reader, change) : undefined;
+  }
+
   async close(): Promise<void> {
     this.#reader.close();
   }
@@ -202,6 +207,7 @@ export async function openRedisStore(address: ServerAddress): Promise<MovableSto
   }
   return {
     takeChanges: (mostWrites) => latest.takeChanges(mostWrites),
+    editorOf: (change) => latest.editorOf(change),
     restore: () => latest.restore(),
     async tryCheckpoint(): Promise<boolean> {
       await switchTo(await RedisStore.open(address));

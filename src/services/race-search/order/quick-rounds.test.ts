@@ -147,6 +147,9 @@ describe('in real time', () => {
       return reply.outcome === null ? reply : { ...reply, outcome: { ...reply.outcome, hit: null } };
     };
     const { notTested } = await runner.compare({ quick: true });
-    expect([startsOf(runner), notTested]).toEqual([0, [expect.stringContaining('did not come again')]]);
+    expect([startsOf(runner), notTested]).toEqual([
+      0,
+      [expect.stringContaining('did not come again'), expect.stringContaining('deposit at a limit')],
+    ]);
   });
 });

@@ -1,10 +1,13 @@
-/** Repeats an operation until it is refused or takes other steps. That shows its limit, or its cache. */
+/** Repeats an operation until it is refused or takes other steps. That shows its limit, or its cache. Made rows reach a distant limit. */
 
+import { plural } from '../../../verdicts/report/index.ts';
 import { intersects, MEMORY } from '../../dependencies/index.ts';
 import type { Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { groupChoices, limitIn, shapeOfCall } from './choices.ts';
+import { behaviourOf, type Drive, driveWithMadeRows, widestOf } from './made-rows.ts';
 import { answersDiffer } from './memory.ts';
+import { type ChangedRead, changedReadsOf, hasMoved, isAggregate, readsCounter } from './moving-reads.ts';
 import { prepareForOverlaps } from './profiling.ts';
 import { actionsOf, type Profile, type Survey } from './survey.ts';
 
@@ -12,24 +15,26 @@ import { actionsOf, type Profile, type Survey } from './survey.ts';
 const SLOW_SETTLE_MS = 500;
 const SLOW_STEP_COUNT = 16;
 const MOST_REPEATED_BYTES = 4_000_000;
-const REPETITIONS = { usual: 26, fewer: 12, least: 2 };
+const REPETITIONS = { usual: 26, fewer: 12, few: 6, least: 2 };
 
-/** An operation whose second call leaves nothing new can only meet a limit in memory. A slow operation is not repeated for that. */
-function countRepetitions(survey: Survey, profile: Profile, solo: Trial, mayAccumulate: boolean): number {
-  const { settleMs, paths, isReader, data } = profile;
+/** `moving` are the reads whose answers move with each call. Without any, only a limit in memory can be met. */
+function countRepetitions(survey: Survey, profile: Profile, solo: Trial, moving: readonly Pick<ChangedRead, 'isUnprotected'>[]): number {
+  const { settleMs, paths, data } = profile;
   // If each call appends to one row, the work grows with the square of the count.
   const affordable = Math.max(2, Math.floor(Math.sqrt(MOST_REPEATED_BYTES / JSON.stringify(solo.outcome.changes).length)));
   const isSlow = survey.knowledge.isRealTime === true && (settleMs > SLOW_SETTLE_MS || (paths[0]?.length ?? 0) > SLOW_STEP_COUNT);
-  if (mayAccumulate || survey.searchesBlindly || data.reads.includes(MEMORY))
-    return Math.min(affordable, isSlow ? REPETITIONS.fewer : REPETITIONS.usual);
-  return isReader || isSlow ? REPETITIONS.least : Math.min(affordable, REPETITIONS.fewer);
+  const { usual, fewer, few, least } = REPETITIONS;
+  if (survey.searchesBlindly || data.reads.includes(MEMORY)) return Math.min(affordable, isSlow ? fewer : usual);
+  if (moving.some(({ isUnprotected }) => isUnprotected)) return Math.min(affordable, isSlow ? few : usual);
+  // A protected limit may still lead to other steps, or race with another operation.
+  return isSlow || (profile.isReader && moving.length === 0) ? least : Math.min(affordable, moving.length > 0 ? fewer : few);
 }
 
 /** With `hasOwnVariants`, each call makes other choices. */
 function* repeat(survey: Survey, profile: Profile, count: number, hasOwnVariants: boolean): Work<Partial<Profile>> {
   const { operation, needs, isReader, data, paths } = profile;
   const actions = Array.from({ length: count }, (_, i) => ({ operation, variant: hasOwnVariants ? i : 0 }));
-  const { outcome } = yield* survey.run(survey.experimentOf([...actionsOf(needs), ...actions], []));
+  const { outcome } = yield* survey.run({ ...survey.experimentOf([...actionsOf(needs), ...actions], []), endsAtLimit: true });
   const answers = outcome.prefixAnswers.slice(needs.length);
   const limit = limitIn(answers.map(shapeOfCall));
   const nextVariants = hasOwnVariants ? ([limit - 1, limit] as const) : ([0, 0] as const);
@@ -63,16 +68,68 @@ function* repeat(survey: Survey, profile: Profile, count: number, hasOwnVariants
   };
 }
 
+const runSecond = (survey: Survey, { operation, needs }: Profile, variant: number): Work<Trial> =>
+  survey.runUnlessKnown(survey.experimentOf(actionsOf([...needs, operation]), [survey.callOf({ operation, variant }, 1)]));
+
+function nameLimit({ operation }: Profile, reads: readonly ChangedRead[], reason: string): Partial<Profile> {
+  return {
+    unreachedLimit: `${operation} at a limit on ${widestOf(reads).step.text}, ${reason}`,
+    namedReads: [...new Set(reads.map(({ step }) => step.signature))],
+  };
+}
+
+function describeDistance(calls: number, times: number): string {
+  const distance = `${plural(calls, 'call')}${times > 0 ? ` and made rows for ${times}` : ' (made rows did not work)'}`;
+  return `which ${distance} did not reach: if there is one, lower it in \`setup\` or \`env\`, or record a call just below it`;
+}
+
+/** For an operation that each caller can use only once, as a booking of one of 50 seats. */
+function* driveOnce(survey: Survey, profile: Profile, solo: Trial, reads: readonly ChangedRead[]): Work<Partial<Profile>> {
+  const readsNumber = reads.some((read) => isAggregate(read) || readsCounter(read));
+  if (!readsNumber && !reads.some(({ changes }) => changes.some(({ before }) => before === null))) return {};
+  const rival = 0;
+  const hasRival = behaviourOf(survey, yield* runSecond(survey, profile, rival)) === behaviourOf(survey, solo);
+  const drive = { reads, before: [0], after: hasRival ? [0, rival] : [0], usual: solo, undoesCall: true };
+  const { times, nearLimit, isRefused } = yield* driveWithMadeRows(survey, profile, drive);
+  // If one made row gets the call refused, the read only looks for a duplicate, or the first call has taken the last place.
+  if (nearLimit === null) return readsNumber && !isRefused ? nameLimit(profile, reads, describeDistance(1, times)) : {};
+  const reason = `which is reached after ${times + 1} calls, but needs two callers: record the same action by a second user`;
+  return { nearLimit, ...(!hasRival && nameLimit(profile, reads, reason)) };
+}
+
+/** Repeats the same request, then requests with other choices, and then makes rows. */
+function* approachLimit(survey: Survey, profile: Profile, solo: Trial): Work<{ learnt: Partial<Profile>; count: number }> {
+  const { isReader, hasChoices } = profile;
+  const ofSolo = changedReadsOf(survey, solo);
+  const unprotected = (reads: readonly ChangedRead[]) => reads.filter(({ isUnprotected }) => isUnprotected);
+  let [learnt, count, worksTwice]: [Partial<Profile>, number, boolean] = [{ nearLimit: null }, 0, false];
+  let drive: Drive | undefined;
+  for (const variant of hasChoices && !isReader ? [0, 1] : [0]) {
+    const second = ofSolo.length === 0 ? solo : yield* runSecond(survey, profile, variant);
+    const moving = changedReadsOf(survey, second).filter((read) => hasMoved(read, solo));
+    const own = countRepetitions(survey, profile, solo, moving);
+    count = Math.max(count, own);
+    if (own > REPETITIONS.least || isReader || profile.data.reads.includes(MEMORY))
+      learnt = { ...learnt, ...(yield* repeat(survey, profile, own, variant > 0)) };
+    if (learnt.nearLimit) return { learnt, count };
+    worksTwice ||= behaviourOf(survey, second) === behaviourOf(survey, solo);
+    if (unprotected(moving).length > 0 && second.outcome.answers[0]?.ok === solo.outcome.answers[0]?.ok)
+      drive ??= { reads: unprotected(moving), before: [0, variant], after: [2 * variant, 3 * variant], usual: second, undoesCall: false };
+    if (drive !== undefined && survey.starts.isRecorded(profile.operation)) break;
+  }
+  if (drive === undefined)
+    return { learnt: { ...learnt, ...(!worksTwice && (yield* driveOnce(survey, profile, solo, unprotected(ofSolo)))) }, count };
+  const { times, nearLimit } = yield* driveWithMadeRows(survey, profile, drive);
+  return { learnt: { ...learnt, ...(nearLimit ? { nearLimit } : nameLimit(profile, drive.reads, describeDistance(count, times))) }, count };
+}
+
 export function* findLimits(survey: Survey, operation: string): Work<void> {
   yield* prepareForOverlaps(survey, operation);
   const profile = survey.profileOf(operation);
   if (profile.nearLimit !== undefined) return;
-  const { isReader, hasChoices, accumulates = true } = profile;
   const solo = yield* survey.runUnlessKnown(survey.soloAfter(profile.needs, operation));
-  const same = yield* repeat(survey, profile, countRepetitions(survey, profile, solo, accumulates), false);
-  const countWithChoices = countRepetitions(survey, profile, solo, accumulates || !isReader);
-  const varied = hasChoices && !isReader && !same.nearLimit ? yield* repeat(survey, profile, countWithChoices, true) : {};
-  const learnt = { ...same, ...varied };
-  const choices = yield* groupChoices(survey, { ...profile, ...learnt }, solo, countWithChoices);
-  survey.update(operation, { ...learnt, ...choices });
+  const { learnt, count } = yield* approachLimit(survey, profile, solo);
+  // Another choice may have a limit that the first lacks.
+  const ofChoices = profile.isReader ? count : Math.max(count, countRepetitions(survey, profile, solo, [{ isUnprotected: true }]));
+  survey.update(operation, { ...learnt, ...(yield* groupChoices(survey, { ...profile, ...learnt }, solo, ofChoices)) });
 }

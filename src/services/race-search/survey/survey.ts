@@ -22,7 +22,7 @@ import type { ChoiceGroup } from './choices.ts';
 import { PeriodicWork } from './periodic-work.ts';
 
 /** An operation with the choices of its `random`. */
-export interface Action {
+export interface Action extends Pick<OperationCall, 'extrapolation'> {
   readonly operation: string;
   readonly variant: number;
 }
@@ -63,6 +63,10 @@ export interface Profile {
   readonly accumulates?: boolean;
   /** Null: no limit was met. Absent: not known yet. */
   readonly nearLimit?: NearLimit | null;
+  /** Names a limit that was looked for and not reached. */
+  readonly unreachedLimit?: string;
+  /** The signatures of the reads that `unreachedLimit` stands for. */
+  readonly namedReads?: readonly string[];
   /** The choices of its `random.pick`, grouped by how they behave. The first group has the first choice. */
   readonly choices: readonly ChoiceGroup[];
   /** Names the choices that do not meet their like. */
@@ -230,13 +234,19 @@ export class Survey {
     return traceOf(experiment, outcome, readsRenewedTime(steps, path) ? steps : steps.map(asRead));
   }
 
-  callOf({ operation, variant }: Action, id: number, instance = 0): OperationCall {
+  callOf({ operation, variant, extrapolation }: Action, id: number, instance = 0): OperationCall {
     const profile = this.profiles.get(operation);
     const isUnwatched = profile === undefined ? this.starts.isRecorded(operation) : profile.watch !== 'long';
     const call = { operation, id, variant, instance, settleMs: this.timing.quietMs, ...(isUnwatched && this.#holding) };
     if (profile === undefined) return call;
     const tables = profile.data.writes.flatMap((name) => /^mysql (.+)/.exec(name)?.[1] ?? []);
-    return { ...call, variant: profile.hasChoices ? variant : 0, settleMs: profile.settleMs, tables };
+    return {
+      ...call,
+      variant: profile.hasChoices ? variant : 0,
+      settleMs: profile.settleMs,
+      tables,
+      ...(extrapolation && { extrapolation }),
+    };
   }
 
   get #holding(): Pick<OperationCall, 'holdsPollers'> {

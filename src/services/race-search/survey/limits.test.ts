@@ -1,0 +1,48 @@
+/** The search for limits, on a model of a database. */
+import { expect, it } from 'vitest';
+import { type Handler, ModelRunner } from '../testing.ts';
+
+const bookUpTo = (limit: number): Handler =>
+  function* () {
+    return (yield ['SELECT', 'seats', 1]) >= limit ? 'refused' : yield ['ADD', 'seats', 1, 1];
+  };
+const longestPrefixOf = ({ requests }: ModelRunner): number => Math.max(...requests.map(({ experiment }) => experiment.prefix.length));
+
+it.each([5, 25, 26, 50, 1000])('a quick search finds the race at a limit of %i, and says whether it has made rows', async (limit) => {
+  const { names, findings, notTested } = await new ModelRunner({ book: bookUpTo(limit) }).compare({ quick: true });
+  expect([names, notTested]).toEqual([['race:book+book:seats'], []]);
+  expect(findings[0]?.details.join().includes(`wrote to seats what ${limit - 3} more of book would leave`)).toBe(limit > 25);
+});
+
+it('a stock that is compared with exactly zero is not overshot', async () => {
+  const buy: Handler = function* () {
+    return (yield ['SELECT', 'stock', 1]) === 0 ? 'refused' : yield ['ADD', 'stock', 1, -2];
+  };
+  expect((await new ModelRunner({ buy }, { 'stock 1': 700 }).compare({ quick: true })).names).toEqual(['race:buy+buy:stock']);
+});
+
+it('a limit that is not reached is named with its statement and the distance', async () => {
+  const { notTested } = await new ModelRunner({ book: bookUpTo(1e6) }).compare({ quick: true });
+  expect(notTested).toEqual([expect.stringMatching(/^book at a limit on .*SELECT seats, which 26 calls and made rows for 16384 did not/)]);
+});
+
+it('a limit that admits each caller once asks for a second user', async () => {
+  const book: Handler = function* (state) {
+    return (yield ['ADD', 'tickets', 1, 1]) > 1 ? 'refused' : yield* bookUpTo(50)(state);
+  };
+  const { notTested } = await new ModelRunner({ book }).compare({ quick: true });
+  expect(notTested).toEqual([expect.stringMatching(/SELECT seats, which is reached after 50 calls, but needs two callers/)]);
+});
+
+it('a protected read gets few repetitions and no made rows', async () => {
+  const runner = new ModelRunner({
+    *book(state) {
+      yield ['BEGIN'];
+      yield ['LOCK', 'events', 1];
+      yield* bookUpTo(50)(state);
+      yield ['COMMIT'];
+    },
+  });
+  const { names } = await runner.compare({ reduction: 'strongest' });
+  expect([names, longestPrefixOf(runner), JSON.stringify(runner.requests).includes('extrapolation')]).toEqual([[], 12, false]);
+});

@@ -1,0 +1,57 @@
+/** Finds the reads that may guard a limit: those whose answer each call moves by its own write, as a count or a stored counter. */
+import { type Change, moveOn } from '../../database-changes/index.ts';
+import {
+  accessOfChange,
+  candidatesOf,
+  canonicalName,
+  columnKey,
+  nameOfChange,
+  overlapInTable,
+  type Use,
+} from '../../dependencies/index.ts';
+import type { Trial } from '../effects/effects.ts';
+import type { Survey } from './survey.ts';
+
+export interface ChangedRead extends Use {
+  /** The call's changes of the rows that it reads. */
+  readonly changes: readonly Change[];
+  /** Another call can write between it and this call's write. */
+  readonly isUnprotected: boolean;
+}
+
+export const isAggregate = ({ step }: Use): boolean =>
+  /\b(count|sum)\s*\(|\$(sum|count)\b/i.test(step.sql ?? step.text) || (step.peer === 'mongodb' && /\b(count|aggregate)/.test(step.text));
+
+/** The uses of stored rows that the call of the trial also changes. */
+export function changedReadsOf(survey: Survey, trial: Trial): readonly ChangedRead[] {
+  const trace = survey.traceOf(trial);
+  const open = candidatesOf(trace, trace).filter(({ isProtected, kind }) => !isProtected && kind !== 'two-reads');
+  return trace.uses.flatMap((use) => {
+    const { access, step, data, at, index } = use;
+    const changes = trial.outcome.changes.filter(
+      (change) => canonicalName(nameOfChange(change)) === data && overlapInTable(access, accessOfChange(change)) !== null,
+    );
+    const isOpen = step.writes.length > 0 ? !step.isInTransaction : open.some((each) => each.step === trace.steps[Math.min(at, index)]);
+    const isUnprotected = isOpen && (access.action === 'read' || access.action === 'lock');
+    return changes.length === 0 || access.insert === 'plain' ? [] : { ...use, changes, isUnprotected };
+  });
+}
+
+export function readsCounter({ access: { readColumns }, changes }: ChangedRead): boolean {
+  const isRead = (column: string): boolean => readColumns?.map(columnKey).includes(columnKey(column)) ?? true;
+  return changes.some(({ before, after }) => {
+    const read = Object.fromEntries(Object.entries(after ?? {}).filter(([column]) => isRead(column)));
+    return JSON.stringify(moveOn(before, read, 1)) !== JSON.stringify(read);
+  });
+}
+
+/** `read` is of the second call, and `first` is the run of the first. Times and tokens change too, but lead to no limit. */
+export function hasMoved(read: ChangedRead, first: Trial): boolean {
+  const { signature, occurrence, checksum, rowCount } = read.step;
+  const earlier = first.outcome.steps.find((step) => step.signature === signature && step.occurrence === occurrence);
+  if (readsCounter(read) || read.isAssumed) return true;
+  if (isAggregate(read)) return checksum === undefined || checksum !== earlier?.checksum;
+  const isOfOneRow =
+    /\blimit 1\b/i.test(read.step.sql ?? '') || (rowCount === 1 && read.changes.every(({ before, after }) => before && after));
+  return !isOfOneRow && (rowCount === undefined ? read.access.action === 'read' : rowCount !== earlier?.rowCount);
+}
