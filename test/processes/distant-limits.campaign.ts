@@ -7,7 +7,7 @@ const REFUSE = 'return response.writeHead(409).end();';
 const CLIENTS = {
   postgres: 'const query = sql;',
   mysql: `globalThis.db ??= ${requireOf('mysql2/promise')}.createPool(process.env.DATABASE_URL); const query = async (text) => (await db.query(text))[0];`,
-  mongodb: `const { MongoClient, ObjectId } = ${requireOf('mongodb')}; globalThis.db ??= new MongoClient(process.env.MONGODB_URI).db();`,
+  mongodb: `const { MongoClient, ObjectId } = ${requireOf('mongodb')}; globalThis.db ??= new MongoClient(process.env.MONGODB_URL).db();`,
   redis: `globalThis.db ??= new (${requireOf('ioredis')})(process.env.REDIS_URL);`,
 };
 const SCHEMA = `CREATE TABLE events (id int PRIMARY KEY, capacity int, stock int CHECK (stock >= -1));

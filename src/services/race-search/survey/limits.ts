@@ -1,7 +1,7 @@
 /** Repeats an operation until it is refused or takes other steps. That shows its limit, or its cache. Made rows reach a distant limit. */
 
 import { plural } from '../../../verdicts/report/index.ts';
-import { intersects, MEMORY } from '../../dependencies/index.ts';
+import { intersects, joinUses, MEMORY } from '../../dependencies/index.ts';
 import type { Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { groupChoices, limitIn, shapeOfCall } from './choices.ts';
@@ -94,7 +94,11 @@ function* driveOnce(survey: Survey, profile: Profile, solo: Trial, reads: readon
   // If one made row gets the call refused, the read only looks for a duplicate, or the first call has taken the last place.
   if (nearLimit === null) return readsNumber && !isRefused ? nameLimit(profile, reads, describeDistance(1, times)) : {};
   const reason = `which is reached after ${times + 1} calls, but needs two callers: record the same action by a second user`;
-  return { nearLimit, ...(!hasRival && nameLimit(profile, reads, reason)) };
+  const isOfOtherUser = ({ identity, trace }: Profile): boolean =>
+    identity !== profile.identity &&
+    trace.steps.some(({ signature }) => signature === widestOf(reads).step.signature) &&
+    intersects(joinUses(trace.steps).writes, [widestOf(reads).data]);
+  return { nearLimit, ...(!hasRival && ![...survey.profiles.values()].some(isOfOtherUser) && nameLimit(profile, reads, reason)) };
 }
 
 /** Repeats the same request, then requests with other choices, and then makes rows. */

@@ -1,4 +1,5 @@
 import { afterAll, describe, expect, it } from 'vitest';
+import { extrapolate } from '../../database-changes/index.ts';
 import { postgresDriver, redisDriver, runRandomWrites, sqliteDriver, withClient } from '../testing/contents.ts';
 import { checkPostgresSchema, checkRedisTypes, checkSqliteSchema } from '../testing/contents-cases.ts';
 import { connectPostgres } from '../testing/real-servers.ts';
@@ -18,6 +19,20 @@ it.each([postgres, redis, sqliteDriver()])(
 
 describe('the contents of PostgreSQL', () => {
   it('restore unusual tables and values exactly', () => withClient(postgres.options, checkPostgresSchema));
+
+  it('take a call back, copy its row within the unique keys, and restore all that', () =>
+    withClient(postgres.options, async ({ sql, open }) => {
+      await sql(`CREATE TABLE carts (item text); INSERT INTO carts VALUES ('it''s'); CREATE TABLE log (what json);
+        CREATE TABLE "Seats" (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, mail text, event int);
+        CREATE UNIQUE INDEX ON "Seats" (lower(mail), event)`);
+      const contents = await open();
+      await sql(`DELETE FROM carts; INSERT INTO log VALUES ('{}'); INSERT INTO "Seats" (mail, event) VALUES ('a@b.example', 7)`);
+      const tables = [{ store: 'postgres', table: 'Seats', kept: ['event'], varied: [] }];
+      expect(await extrapolate(contents, await contents.takeChanges(), { times: 49, tables, undoesCall: true })).toBe(true);
+      const read = () => sql('SELECT count(*)::int AS seats, (TABLE carts), (TABLE log) FROM "Seats" WHERE event = 7');
+      expect(await read()).toEqual([{ seats: 49, item: "it's", what: null }]);
+      expect([await contents.restore(), await read()]).toEqual([true, [{ seats: 0, item: "it's", what: null }]]);
+    }));
 
   it('leave lastval() and serializable transactions alone, and give up on an open transaction', () =>
     withClient(postgres.options, async ({ sql, open }) => {
