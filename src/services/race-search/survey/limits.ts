@@ -5,7 +5,7 @@ import { intersects, joinUses, MEMORY } from '../../dependencies/index.ts';
 import type { Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { groupChoices, limitIn, shapeOfCall } from './choices.ts';
-import { behaviourOf, type Drive, driveWithMadeRows, widestOf } from './made-rows.ts';
+import { behaviourOf, canBeDriven, type Drive, driveWithMadeRows, widestOf } from './made-rows.ts';
 import { answersDiffer } from './memory.ts';
 import { type ChangedRead, changedReadsOf, hasMoved, isAggregate, readsCounter } from './moving-reads.ts';
 import { prepareForOverlaps } from './profiling.ts';
@@ -86,7 +86,7 @@ function describeDistance(calls: number, times: number): string {
 /** For an operation that each caller can use only once, as a booking of one of 50 seats. */
 function* driveOnce(survey: Survey, profile: Profile, solo: Trial, reads: readonly ChangedRead[]): Work<Partial<Profile>> {
   const readsNumber = reads.some((read) => isAggregate(read) || readsCounter(read));
-  if (!readsNumber && !reads.some(({ changes }) => changes.some(({ before }) => before === null))) return {};
+  if (reads.length === 0) return {};
   const rival = 0;
   const hasRival = behaviourOf(survey, yield* runSecond(survey, profile, rival)) === behaviourOf(survey, solo);
   const drive = { reads, before: [0], after: hasRival ? [0, rival] : [0], usual: solo, undoesCall: true };
@@ -122,7 +122,10 @@ function* approachLimit(survey: Survey, profile: Profile, solo: Trial): Work<{ l
     if (drive !== undefined && survey.starts.isRecorded(profile.operation)) break;
   }
   if (drive === undefined)
-    return { learnt: { ...learnt, ...(!worksTwice && (yield* driveOnce(survey, profile, solo, unprotected(ofSolo)))) }, count };
+    return {
+      learnt: { ...learnt, ...(!worksTwice && (yield* driveOnce(survey, profile, solo, unprotected(ofSolo).filter(canBeDriven)))) },
+      count,
+    };
   const { times, nearLimit } = yield* driveWithMadeRows(survey, profile, drive);
   return { learnt: { ...learnt, ...(nearLimit ? { nearLimit } : nameLimit(profile, drive.reads, describeDistance(count, times))) }, count };
 }

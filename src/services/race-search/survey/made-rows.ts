@@ -37,6 +37,9 @@ export interface DriveResult {
   readonly isRefused?: boolean;
 }
 
+/** Nothing says which rows further calls would delete or mark. */
+export const canBeDriven = (read: ChangedRead): boolean => readsCounter(read) || read.changes.some(({ before }) => before === null);
+
 /** Leaves the reads out, because those of a list grow with its rows. */
 export function behaviourOf(survey: Survey, { outcome }: Trial): string {
   const writes = survey.stepsOf(outcome).filter((step) => !step.isBackground && !step.hasChangedNothing && step.kind !== 'commit');
@@ -83,6 +86,7 @@ function stagesOf({ reads, undoesCall, after: callers }: Drive): readonly number
 
 export function* driveWithMadeRows(survey: Survey, { operation, needs }: Profile, drive: Drive): Work<DriveResult> {
   const { before, after, usual, undoesCall } = drive;
+  if (!drive.reads.some(canBeDriven)) return { times: 0, nearLimit: null };
   const tables = tablesOf(drive);
   const actionsFor = (times: number): readonly Action[] =>
     before.map((variant, i) => ({ operation, variant, ...(i === before.length - 1 && { extrapolation: { times, tables, undoesCall } }) }));
