@@ -87,7 +87,7 @@ function describeDistance(calls: number, times: number): string {
 function* driveOnce(survey: Survey, profile: Profile, solo: Trial, reads: readonly ChangedRead[]): Work<Partial<Profile>> {
   const readsNumber = reads.some((read) => isAggregate(read) || readsCounter(read));
   if (reads.length === 0) return {};
-  const rival = 0;
+  const rival = survey.rivalOf(profile.operation);
   const hasRival = behaviourOf(survey, yield* runSecond(survey, profile, rival)) === behaviourOf(survey, solo);
   const drive = { reads, before: [0], after: hasRival ? [0, rival] : [0], usual: solo, undoesCall: true };
   const { times, nearLimit, isRefused } = yield* driveWithMadeRows(survey, profile, drive);
