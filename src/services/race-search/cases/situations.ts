@@ -1,7 +1,7 @@
 /** The states from which a pair of operations is tried. */
 
 import type { Experiment, OperationCall } from '../../experiments/index.ts';
-import type { Action, Profile, Survey } from '../survey/survey.ts';
+import type { Action, NearLimit, Profile, Survey } from '../survey/survey.ts';
 import { mergeActions, needsOf } from './context.ts';
 
 /** What comes before the pair, and the variants of its two calls. */
@@ -65,11 +65,14 @@ export function situationsOf(survey: Survey, first: Profile, second: Profile): r
   const isRecorded = ({ operation }: Profile): boolean => survey.starts.isRecorded(operation);
   // Two recorded requests have different keys anyway.
   const hasChoices = (each: Profile): boolean => each.hasChoices && (first === second || !isRecorded(each));
+  // Another operation has its own caller, whose rival may be the first caller.
+  const variantsAt = ({ nextVariants, repetitions }: NearLimit): Situation['variants'] =>
+    first !== second && repetitions[0]?.extrapolation?.undoesCall ? [0, 0] : nextVariants;
   return [
     essential(base, [0, 0]),
     ...([first, second].some(hasChoices) ? [essential(ofBothVariants, second.hasChoices ? [0, 1] : [1, 0])] : []),
     ...[...new Set([first, second])].flatMap(({ nearLimit }) =>
-      nearLimit ? essential([...base, ...nearLimit.repetitions], nearLimit.nextVariants) : [],
+      nearLimit ? essential([...base, ...nearLimit.repetitions], variantsAt(nearLimit)) : [],
     ),
     ...[first, second].map((each) => further(needsOf(each))),
     ...predecessorsOf(survey, first, second).map((each) =>

@@ -28,7 +28,7 @@ import { PeriodicWork } from './periodic-work.ts';
 import { Starts } from './starts.ts';
 
 /** An operation with the choices of its `random`. */
-export interface Action {
+export interface Action extends Pick<OperationCall, 'extrapolation'> {
   readonly operation: string;
   readonly variant: number;
   /** Absent: that of the variant. */
@@ -76,6 +76,10 @@ export interface Profile {
   readonly accumulates?: boolean;
   /** Null: no limit was met. Absent: not known yet. */
   readonly nearLimit?: NearLimit | null;
+  /** Names a limit that was looked for and not reached. */
+  readonly unreachedLimit?: string;
+  /** The signatures of the reads that `unreachedLimit` stands for. */
+  readonly namedReads?: readonly string[];
   /** The choices of its `random.pick`, grouped by how they behave. The first group has the first choice. */
   readonly choices: readonly ChoiceGroup[];
   /** Names the choices that do not meet their like. */
@@ -273,6 +277,7 @@ export class Survey {
       id,
       variant,
       ...(variation && { variation }),
+      ...(action.extrapolation && { extrapolation: action.extrapolation }),
       instance,
       settleMs: this.timing.quietMs,
       ...(isUnwatched && this.#holding),
