@@ -20,7 +20,7 @@ export type SqlSession = (text: string, values: readonly unknown[]) => Promise<u
 
 /** One database, or one server whose databases share a connection. Only real servers need the optional methods of `Contents`. */
 export interface Store
-  extends Pick<Contents, 'takeChanges' | 'restore'>,
+  extends Pick<Contents, 'takeChanges' | 'restore' | 'editorOf'>,
     Partial<Pick<Contents, 'checkpoint' | 'rewind' | 'close' | 'storedObjects'>> {
   /** Absent if it has no sequences or auto-increment columns. */
   readonly counters?: Counters;
@@ -69,6 +69,7 @@ export function joinStores(stores: readonly Store[]): Contents {
       const names = await Promise.all(stores.map((store) => store.viewNames?.() ?? []));
       return [...new Set(names.flat().map((name) => name.toLowerCase()))].sort();
     },
+    editorOf: (change) => stores.flatMap((store) => store.editorOf?.(change) ?? [])[0],
     storedObjects: async () => (await Promise.all(stores.map((store) => store.storedObjects?.() ?? []))).flat(),
     slowDownRows: async (tables) => (await Promise.all(stores.map((store) => store.slowDownRows?.(tables) ?? true))).every(Boolean),
     restore: async () => (await Promise.all(stores.map((store) => store.restore()))).every(Boolean),

@@ -19,6 +19,13 @@ import { missedWrites } from './within-statement.ts';
 /** The likeliest first. The first two lead from a stale read to a write, with no other stale read in between. */
 const KINDS = ['same-data', 'other-data', 'after-lock', 'lock-order', 'earlier-read', 'partial-write', 'two-reads'] as const;
 
+/** A read that comes before a write of its call, and the write of the other call that would make it stale. */
+export interface Decision {
+  readonly read: Use;
+  readonly write: Use;
+  readonly isProtected: boolean;
+}
+
 /** A hold that would give at least one cycle. */
 export interface Candidate {
   /** With `isBeforeCommit`, it is a copy of the step in the trace. */
@@ -28,13 +35,15 @@ export interface Candidate {
   readonly name: string;
   /** The values show that the two calls use the same rows. */
   readonly isCertain: boolean;
+  /** Those of its likely cycles. */
+  readonly decisions: readonly Decision[];
   readonly isProtected: boolean;
 }
 
 /** A use of the held call, and a use of the other call. */
 type Meeting = Pick<Edge, 'from' | 'to' | 'isCertain'>;
 
-export const isLikely = ({ kind }: Candidate): boolean => kind === 'same-data' || kind === 'other-data';
+export const isLikely = ({ kind }: Pick<Candidate, 'kind'>): boolean => kind === 'same-data' || kind === 'other-data';
 
 export const likeliestFirst = (a: Candidate, b: Candidate): number =>
   KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind) || Number(b.isCertain) - Number(a.isCertain);
@@ -78,14 +87,16 @@ const openAndLikeliestFirst = (a: Candidate, b: Candidate): number => Number(a.i
 const onePerStep = (candidates: readonly Candidate[]): readonly Candidate[] =>
   Array.from(groupBy(candidates, ({ step }) => step).values(), (alike) => {
     const name = hash('sha1', [...new Set(alike.map((each) => each.name))].sort().join());
-    return { ...(alike[0] as Candidate), name };
+    return { ...(alike[0] as Candidate), name, decisions: alike.flatMap(({ decisions }) => decisions) };
   });
 
 /** A function may read any table, but that is likely only for those that it has changed. */
-function delayedCommits(missed: readonly Edge[]): readonly Candidate[] {
+function delayedCommits(missed: readonly Edge[], edges: readonly Edge[]): readonly Candidate[] {
   const candidates = missed.map(({ from, to, isCertain }): Candidate => {
     const kind = from.data === to.data && (!isUnknownData(to.data) || nameOf(from) === nameOf(to)) ? 'same-data' : 'earlier-read';
-    return { step: from.step, kind, name: nameOf(from, to), isCertain, isProtected: false };
+    const stale = edges.filter((edge) => edge.from.step === from.step && edge.kind === 'rw' && edge.from.data === edge.to.data);
+    const decisions = stale.flatMap(({ from: read, to: write, data }) => (isUnknownData(data) ? [] : { read, write, isProtected: false }));
+    return { step: from.step, kind, decisions, name: nameOf(from, to), isCertain, isProtected: false };
   });
   return onePerStep(candidates.sort(likeliestFirst)).map((each) => ({ ...each, step: { ...each.step, isBeforeCommit: true } }));
 }
@@ -118,6 +129,7 @@ export function candidatesOf({ steps, uses }: Trace, other: Trace): readonly Can
       kind,
       name: nameOf(opening.from, opening.to, closing),
       isCertain: opening.isCertain,
+      decisions: isLikely({ kind }) ? [{ read: opening.from, write: opening.to, isProtected }] : [],
       isProtected,
     });
   };
@@ -147,5 +159,5 @@ export function candidatesOf({ steps, uses }: Trace, other: Trace): readonly Can
     add('lock-order', lock.from.index, lock, locks.find(isReversed)?.from);
   }
   found.sort((a, b) => openAndLikeliestFirst(a, b) || steps.indexOf(a.step) - steps.indexOf(b.step));
-  return [...onePerStep(found), ...delayedCommits(missedWrites(edges, { steps, uses }, other))].sort(openAndLikeliestFirst);
+  return [...onePerStep(found), ...delayedCommits(missedWrites(edges, { steps, uses }, other), edges)].sort(openAndLikeliestFirst);
 }

@@ -10,6 +10,7 @@ import { placeOf } from './finding.ts';
 import { discrepancyLines } from './harm/discrepancy-lines.ts';
 import type { Objection } from './judge.ts';
 import { describeRedelivery } from './redelivery/redelivery-words.ts';
+import { describeVariations } from './variations/variation-words.ts';
 
 export interface Description {
   readonly summary: string;
@@ -39,13 +40,22 @@ function prefixInWords({ prefix, start }: Experiment): readonly string[] {
     ...(start === undefined ? [] : [`the recorded requests${start.before === null ? '' : ` before ${start.before}`}${without}`]),
     ...counts,
   ];
-  return parts.length === 0 ? [] : [`First: ${parts.join(', ')}.`];
+  const made = prefix.flatMap(({ operation, extrapolation }) => {
+    if (extrapolation === undefined) return [];
+    const { tables, times, undoesCall } = extrapolation;
+    const how = `${undoesCall ? `took that ${operation} back, and ` : ''}wrote to ${tables.map(({ table }) => table).join(', ')}`;
+    return `This rests on made rows: to reach the limit, Lightcone ${how} what ${times} more of ${operation} would leave.`;
+  });
+  return parts.length === 0 ? [] : [`First: ${parts.join(', ')}.`, ...made];
 }
 
 function scheduleInWords({ experiment: { calls, schedule }, outcome }: Trial, { lagMs, stallMs }: Timing): string {
   const [first, ...others] = calls.map(({ operation }) => operation);
   const where = new Set(calls.map(({ instance }) => instance)).size > 1 ? 'on another instance' : 'on the same instance';
   const step = outcome.hit?.step.text;
+  const flow = calls[0]?.variation?.flow?.join(', ');
+  if (flow !== undefined)
+    return `One client sends ${flow}. A second client sends ${flow} and ${first}. Then the first client sends ${first}.`;
   if (schedule.kind === 'overlap') {
     const waits = schedule.leadMs > 0 ? `waits ${(outcome.heldMs / 1000).toFixed(1)} s` : 'waits';
     const who = outcome.hit?.step.isBackground === true ? `The background work of ${first}` : first;
@@ -130,6 +140,7 @@ export function describe(objection: Objection, timing: Timing): Description {
     ...(difference === null ? [] : discrepancyLines(`Compared with ${reference}:`, difference)),
     ...prefixInWords(trial.experiment),
     scheduleInWords(trial, timing),
+    ...describeVariations(trial.experiment),
     ...(victim === undefined ? [] : [`The database reports a deadlock, and ends ${victim.text}.`]),
     ...(own === serial ? [`Answers, in both runs: ${own}`] : [`Answers, ${usually}: ${serial}`, `Answers, ${actually}: ${own}`]),
   ];

@@ -33,6 +33,8 @@ const NAME_SETS = [
   'lockedPairs',
   'stalledPairs',
   'movedPairs',
+  // The pairs that have overlapped in two sessions.
+  'separatedPairs',
   // The operations that have ever succeeded, and those that got a server error or no answer in a serial run.
   'succeeded',
   'failed',
@@ -69,8 +71,9 @@ function joinNames(sessions: readonly SessionLimits[]): NameSets {
 
 /** The pairs that the lock of their login has kept apart, and the operations that are in no other pair. */
 function findKeptApart(names: NameSets): { readonly pairs: readonly string[]; readonly operations: readonly string[] } {
-  const { heldPairs, lockedPairs, stalledPairs, movedPairs } = names;
-  const isKeptApart = (label: string): boolean => lockedPairs.has(label) || (stalledPairs.has(label) && !movedPairs.has(label));
+  const { heldPairs, lockedPairs, stalledPairs, movedPairs, separatedPairs } = names;
+  const isKeptApart = (label: string): boolean =>
+    !separatedPairs.has(label) && (lockedPairs.has(label) || (stalledPairs.has(label) && !movedPairs.has(label)));
   const operationsOf = (labels: readonly string[]): Set<string> => new Set(labels.flatMap((label) => label.split('+')));
   const pairs = [...heldPairs].filter(isKeptApart);
   const overlapped = operationsOf([...heldPairs].filter((label) => !isKeptApart(label)));
@@ -90,6 +93,7 @@ export class Limits {
     lockedPairs: new Set<string>(),
     stalledPairs: new Set<string>(),
     movedPairs: new Set<string>(),
+    separatedPairs: new Set<string>(),
     heldWorkers: new Set<string>(),
     overlappingWorkers: new Set<string>(),
     succeeded: new Set<string>(),
@@ -130,6 +134,7 @@ export class Limits {
     this.#seen.overlappedPairs.add(label);
     if (hit === null) return;
     this.#seen.heldPairs.add(label);
+    if (loginLock === undefined && (experiment.start?.rival?.sender ?? 'same') !== 'same') this.#seen.separatedPairs.add(label);
     const work = hit.step.isBackground ? outcome.steps.filter((step) => !this.#session.deployment.tap.routine.hasStep(step)) : [];
     const [overlaps, [service = '']] = [hasOverlappingJob(hit.step, work), hit.step.signature.split(' ')];
     if (overlaps !== null) this.#seen[overlaps ? 'overlappingWorkers' : 'heldWorkers'].add(service);
@@ -186,6 +191,11 @@ export class Limits {
     ];
   }
 
+  get general(): readonly string[] {
+    const hasGotPage = [this.#runner.observations, ...this.ofOtherSessions].some((each) => each.hasGotPage);
+    return ['files', ...(hasGotPage ? ['the text of HTML pages'] : [])];
+  }
+
   get notTested(): readonly string[] {
     const sessions = [this.ofSession, ...this.ofOtherSessions];
     const { doubtfulPolls, lateSteps, unknownOrigins, distrustedOrigins, usedDatabases, cacheFolders } = joinNames(sessions);
@@ -214,8 +224,6 @@ export class Limits {
       unused.length > 0 && `${listed(unused.map(({ kind }) => kind))}, to which no service has connected`,
       restless > 0 && `the end of some work, because the services did not come to rest in ${restless} waits`,
       this.#runner.servesInTurn && this.#runner.frontCount > 1 && 'overlaps within one instance, which serves one request at a time',
-      sessions.some(({ hasGotPage }) => hasGotPage) && 'the text of HTML pages; their statuses, redirects and effects were compared',
-      'files that the services write, which are not compared, and holds or crashes at a file access',
       cacheFolders.size > 0 &&
         `requests that find the caches in ${listed(cacheFolders)} empty, because those files stayed between experiments`,
       readOnlyPlaces.length > 0 && `what follows a write to ${listed(readOnlyPlaces)}, which the fence could only make read-only`,

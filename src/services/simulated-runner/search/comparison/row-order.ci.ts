@@ -96,3 +96,14 @@ describe('on PostgreSQL', () => {
 it.skipIf(threadedServers[0].lacks !== null)('two upserts deadlock on MySQL', async () => {
   expect((await compare('mysql', ['INSERT INTO stock VALUES ROWS ON DUPLICATE KEY UPDATE n = n + 1'])).names).toEqual([NAME]);
 });
+
+it('the simulator names a statement whose trigger checks, because it cannot delay the commit', async () => {
+  const setup = new URL('trigger.sql', folder);
+  writeFileSync(
+    setup,
+    `${STOCK} CREATE FUNCTION look() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM sum(n) FROM stock; RETURN NEW; END $$;
+    CREATE TRIGGER look BEFORE UPDATE ON stock FOR EACH ROW EXECUTE FUNCTION look();`,
+  );
+  const result = await compare('postgres', ['UPDATE stock SET n = n + 1 WHERE id = IDS'], { setup, operations: { up: post('1') } });
+  expect(result.notTested).toContainEqual(expect.stringMatching(/within one statement at `UPDATE stock.*the simulator cannot/));
+});
