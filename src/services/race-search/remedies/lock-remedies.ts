@@ -204,8 +204,9 @@ function serializable(server: SqlServer, spans: readonly Span[]): Candidate | nu
   );
 }
 
-function advisoryLock(server: SqlServer, spans: readonly Span[]): Candidate {
-  const [kind, name] = ['advisory-lock', objectName(subjectOf((spans[0] as Span).from))];
+function advisoryLock(server: SqlServer, spans: readonly Span[], { subjects }: Diagnosis): Candidate {
+  const [{ from: first }] = spans as readonly [Span];
+  const [kind, name] = ['advisory-lock', objectName((first.accesses.length === 0 && subjects?.get(first)) || subjectOf(first))];
   if (server === 'mysql') {
     const [take, release] = [`SELECT GET_LOCK('${name}', ${LOCK_WAIT_SECONDS})`, `SELECT RELEASE_LOCK('${name}')`];
     const starts = spans.map(fromStartOfTransaction);
@@ -267,7 +268,7 @@ export function lockRemedies(diagnosis: Diagnosis): readonly Candidate[] {
     readCommitted(server, spans),
     parentLock(server, spans),
     serializable(server, spans),
-    advisoryLock(server, spans),
+    advisoryLock(server, spans, diagnosis),
   ];
   const byKind: { readonly [each in Diagnosis['kind']]?: () => readonly (Candidate | null)[] } = {
     'lost update': () => [rowLock(server, spans, diagnosis), ...wider()],

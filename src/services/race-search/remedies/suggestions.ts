@@ -104,6 +104,8 @@ function conditionalUpdate(terms: Terms): Suggestion {
 
 function atomicUpdate(terms: Terms): Suggestion {
   const { earlier, later, fields, first, harmful, setsDamagedField } = terms;
+  if (first === harmful && terms.objection.trial.outcome.hit?.step.awaitsCommit)
+    return ['conditional-update', `Add FOR UPDATE to the subquery, function or trigger that reads the old value for ${later}.`];
   if (harmful === undefined || harmful.peer === 'redis' || (isAtomicUpdate(harmful) && !setsDamagedField)) return conditionalUpdate(terms);
   const how = isSql(harmful) || isAtomicUpdate(harmful) ? 'from the stored value' : 'with an operator such as $inc or $push';
   const retry = `conditional on what ${earlier} has returned, and start again whenever nothing was changed.`;
