@@ -48,6 +48,7 @@ export interface RequestOptions {
   readonly fields: readonly SentField[];
   /** Equal for the requests of one session. */
   readonly session: string;
+  readonly changesData: boolean;
   readonly hasLogin: boolean;
   /** Those other than `same` for which the recording has the means. */
   readonly senders: readonly RivalSender[];

@@ -149,9 +149,10 @@ export class UnitRunner {
 
   get notTested(): readonly string[] {
     const reported = new Set(this.findings.all.flatMap(({ name, aliases = [] }) => [name, ...aliases]));
+    const namedReads = [...this.#survey.profiles.values()].flatMap((profile) => profile.namedReads ?? []);
     const missed = this.#missedAims.size + this.#missedElsewhere;
     return [
-      ...this.#survey.cycles.describe((cycle) => this.findings.blames(cycle)),
+      ...this.#survey.cycles.describe((cycle) => this.findings.blames(cycle) || namedReads.includes(cycle.read.step.signature)),
       ...this.#limitsOfUnits,
       ...[...this.#unarranged].map(
         ([needed, labels]) => `${listLabels(labels)} ${ABILITY_WORDS[needed]}, which this runner cannot arrange`,

@@ -40,7 +40,8 @@ export function blamedStepsOf(diagnosis: Diagnosis): BlamedSteps {
 export function causeOf(diagnosis: Diagnosis): Cause {
   const steps = blamedStepsOf(diagnosis);
   const statements = (['first', 'rival', 'harmful'] as const).flatMap((role) => {
-    const [step, { operation }] = [steps[role], role === 'rival' ? diagnosis.other : diagnosis.party];
+    const earlier = role === 'first' ? diagnosis.objection.trial.experiment.calls[0]?.variation?.flow?.[0] : undefined;
+    const [step, operation] = [steps[role], earlier ?? (role === 'rival' ? diagnosis.other : diagnosis.party).operation];
     return step === undefined
       ? []
       : { operation, role, text: step.text, table: diagnosis.subjects?.get(step) ?? subjectOf(step), source: step.line ?? null };

@@ -37,7 +37,7 @@ function amountFieldOf(survey: Survey, profile: Profile): SentField | undefined 
   return (
     unnamed.find(({ value }) => Number(value) !== 1 && moves.includes(Math.abs(Number(value)))) ??
     numbers.find(({ subject }) => AMOUNT_FIELD.test(subject)) ??
-    unnamed.find((field) => stored.includes(field) && (readsSum || numbers.length === 1))
+    unnamed.find((field) => stored.includes(field) && (readsSum || (numbers.length === 1 && Number(field.value) > 1)))
   );
 }
 

@@ -7,7 +7,7 @@
  * No requests overlap, so no lock within a request prevents this order. `flow-damage.ts` says which results are findings.
  */
 
-import { type Decision, edgesOf, intersects, isWriting, nameOfChange, type Trace } from '../../dependencies/index.ts';
+import { type Decision, edgesOf, intersects, isWriting, nameOfChange, type Trace, type Use } from '../../dependencies/index.ts';
 import type { Experiment, Rival, Work } from '../../experiments/index.ts';
 import { type CaseContext, overlapAt, solosOf } from '../cases/context.ts';
 import { inRecordedStates } from '../cases/recorded-cases.ts';
@@ -20,7 +20,7 @@ import { learnNoiseOf } from '../survey/profiling.ts';
 import type { Action, Profile, Survey } from '../survey/survey.ts';
 import { storedFieldsOf } from './other-values.ts';
 import { ownSenderOf, rivalsFrom, rivalsWithOwnItems, strangersOf } from './rivals.ts';
-import { asRecorded, groupOf, placesOf, varied, works } from './trials.ts';
+import { asRecorded, groupOf, isOfSession, placesOf, varied, works } from './trials.ts';
 
 type Check = Pick<Decision, 'read' | 'write'>;
 
@@ -28,11 +28,16 @@ const MOST_RIVALS = 3;
 /** A larger limit is named as not tested. */
 const MOST_REPETITIONS = 12;
 
-/** The reads of `earlier` that the last request makes stale, and does not repeat. */
-function checksOf(survey: Survey, earlier: Trace, { trace, found }: Profile): readonly Check[] {
+/** The reads of `earlier` that the last request makes stale, and does not repeat. If `earlier` has the same write, it uses the data up itself. */
+function checksOf(survey: Survey, earlier: Trace, profile: Profile): readonly Check[] {
+  const { trace, found } = profile;
+  const keyOf = ({ data, access }: Use): string => `${data} ${access.action} ${access.columnWrites?.map(({ column }) => column).sort()}`;
+  const own = new Set(earlier.uses.filter(({ access }) => access.action === 'insert' || access.columnWrites?.length === 1).map(keyOf));
   const [repeated, places] = [new Set(trace.steps.map(statementOf)), [...placesOf(survey, found)]];
   const reads = earlier.uses.filter(({ access, step, isAssumed }) => !isWriting(access) && !isAssumed && !repeated.has(statementOf(step)));
-  const writes = trace.uses.filter(({ hasEffect, data }) => hasEffect && intersects([data], places));
+  const writes = trace.uses.filter(
+    (use) => use.hasEffect && intersects([use.data], places) && !own.has(keyOf(use)) && !isOfSession(survey, profile, use),
+  );
   const later = writes.map((use) => ({ ...use, call: 'other', index: Number.MAX_SAFE_INTEGER, at: Number.MAX_SAFE_INTEGER }));
   return edgesOf([...reads, ...later]).map(({ from, to }) => ({ read: from, write: to }));
 }
@@ -45,7 +50,8 @@ function flowsOf(survey: Survey, profile: Profile): readonly (readonly string[])
   );
   const mayCheck = (name: string): boolean => {
     const known = survey.profiles.get(name);
-    return known === undefined || checksOf(survey, known.trace, profile).length > 0;
+    if (known === undefined) return survey.starts.optionsOf(name)?.changesData === false;
+    return checksOf(survey, known.trace, profile).length > 0;
   };
   const ofActions = earlier.flatMap((name, i) => (mayCheck(name) ? [earlier.slice(i)] : [])).toReversed();
   return [...(forms.length > 0 ? [[...new Set(forms)]] : []), ...ofActions];
@@ -90,11 +96,12 @@ class Flow {
     return [...new Map(beforeFlow.map((rival) => [JSON.stringify(rival), rival])).values()];
   }
 
-  /** Whether the last request does the same without the others. It may then be an action of its own, as closing is after commenting. */
-  *#standsAlone(whole: Trial): Work<boolean> {
-    const [survey, { operation }] = [this.#survey, this.#profile];
-    const { calls } = groupOf(survey, [{ operation, variant: 0, variation: {} }]);
-    const alone = yield* survey.runUnlessKnown({ ...whole.experiment, calls });
+  /** Whether the last request does the same without the first. It may then be an action of its own, as closing is after commenting. */
+  *#standsAlone(): Work<boolean> {
+    const survey = this.#survey;
+    const group = groupOf(survey, [asRecorded(this.#profile), asRecorded(this.#profile)], Math.min(1, this.#context.instances - 1));
+    const start = { before: this.#profile.operation, without: this.#names.slice(0, 1) };
+    const alone = yield* survey.runUnlessKnown(serialRun({ ...group, start }, [{ id: 2 }]));
     const own = placesOf(survey, alone);
     return works(survey, alone) && [...placesOf(survey, this.#profile.found)].every((place) => own.has(place));
   }
@@ -127,6 +134,9 @@ class Flow {
   *run(): Work<void> {
     const [context, survey, profile] = [this.#context, this.#survey, this.#profile];
     const label = labelOf([profile.operation, profile.operation]);
+    const first = survey.profiles.get(this.#names[0] as string)?.found;
+    const needsOwnRows = first !== undefined && placesOf(survey, first).size > 0 && (yield* this.#standsAlone());
+    if (needsOwnRows && !changedRowsOf(first).some((row) => changedRowsOf(profile.found).includes(row))) return;
     const whole = yield* survey.runUnlessKnown(groupOf(survey, [this.#first]));
     const leading = works(survey, whole) ? yield* runLeading(survey, whole) : undefined;
     const checks =
@@ -135,8 +145,6 @@ class Flow {
         : checksOf(survey, survey.traceOf(leading), profile).filter(({ read }) => !context.isBlamed({ label, read }));
     if (checks[0] === undefined) return;
     const isForm = !survey.starts.optionsOf(profile.operation)?.earlier.includes(this.#names[0] as string);
-    const needsOwnRows = !isForm && placesOf(survey, leading as Trial).size > 0 && (yield* this.#standsAlone(whole));
-    if (needsOwnRows && !changedRowsOf(leading as Trial).some((row) => changedRowsOf(profile.found).includes(row))) return;
     const counted = checks.find(
       ({ read, write }) => outlineOfStep(read.step).isAggregate || write.access.columnWrites?.some(({ isRelative }) => isRelative),
     );

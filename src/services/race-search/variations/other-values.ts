@@ -29,8 +29,13 @@ export function isInCondition(field: SentField, fields: readonly SentField[], { 
   const isEquality = accesses.some(({ where, name }) =>
     Object.entries(where).some(([column, values]) => isOwn(column === 'id' ? name : column) && values.some((each) => holds(each, field))),
   );
+  const [statement, parameters]: [string, readonly unknown[]] = sql === undefined ? ['', [text]] : JSON.parse(sql);
+  const literals = [...(statement.match(/'[^']*'/g) ?? []), ...parameters.map(String)];
   if (peer === 'redis') return accesses.some(({ name }) => name.split(':').some((part) => holds(part, field)));
-  return isEquality || (accesses.every(({ writes }) => !writes) && field.value.length >= SHORTEST_PART && holds(sql ?? text, field));
+  return (
+    isEquality ||
+    (accesses.every(({ writes }) => !writes) && field.value.length >= SHORTEST_PART && literals.some((each) => holds(each, field)))
+  );
 }
 
 /** The fields whose values the request has stored. With `onlyInNewRows`, updates do not count. */
@@ -108,8 +113,11 @@ export function* findRepeatableFields(survey: Survey, operation: string): Work<v
   if (profile.steppedFields !== undefined || fieldsOf(survey, profile).length === 0) return;
   survey.update(operation, { steppedFields: [] });
   const first = [asRecorded(profile)];
-  if (decisionsOf(survey, profile, profile).length === 0 || (yield* worksAfter(survey, first, varied(profile, {})))) return;
   const { texts, words, keys } = classify(survey, profile);
+  // A read that only looks for a name has no limit.
+  const mayHaveLimit = ({ read: { step }, write }: Decision): boolean =>
+    write.access.action !== 'delete' && !(step.isEmpty && [...texts, ...words].some((field) => isInCondition(field, [], step)));
+  if (!decisionsOf(survey, profile, profile).some(mayHaveLimit) || (yield* worksAfter(survey, first, varied(profile, {})))) return;
   const numbers = storedFieldsOf(survey, profile, true).filter(({ kind }) => kind === 'number');
   const dates = keys.filter(({ kind }) => kind === 'date');
   const singles = [...new Set([...keys.toReversed(), ...numbers])].filter(({ kind }) => kind !== 'date').slice(0, MOST_SINGLE_FIELDS);

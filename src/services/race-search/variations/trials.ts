@@ -1,8 +1,10 @@
 /** Tries varied calls alone. A page may refuse with status 200, so only the changed rows show whether a call has worked. */
-import { candidatesOf, type Decision, intersects, nameOfFact } from '../../dependencies/index.ts';
+
+import { candidatesOf, type Decision, intersects, nameOfFact, type Use } from '../../dependencies/index.ts';
 import type { Experiment, Variation, Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { isSession } from '../excuses/leftovers.ts';
+import { EXCUSES } from '../excuses/table.ts';
 import { type Action, type Profile, type Survey, succeeded } from '../survey/survey.ts';
 
 export const asRecorded = ({ operation }: Profile): Action => ({ operation, variant: 0 });
@@ -34,11 +36,17 @@ export function* worksAfter(survey: Survey, before: readonly Action[], action: A
   return works(survey, yield* survey.runUnlessKnown(groupOf(survey, [action], 0, before)));
 }
 
+/** Whether the write saves or extends a session. */
+export function isOfSession({ knowledge: { effects } }: Survey, { found }: Profile, { data, access }: Use): boolean {
+  const setsOnlyTimes = access.columnWrites?.every(({ value }) => effects.noise.withoutTimes(String(value)) === 'time') === true;
+  const sessions = effects.factsOf(found).filter(isSession).map(nameOfFact);
+  return intersects([data], sessions) || (setsOnlyTimes && EXCUSES['session-store'].words.place.test(data.slice(data.indexOf(' ') + 1)));
+}
+
 /** The reads of `held` that decide on its writes, and that `other` makes stale. A read that locks its own rows is safe for any caller. */
 export function decisionsOf(survey: Survey, held: Profile, other: Profile): readonly Decision[] {
-  const sessions = survey.knowledge.effects.factsOf(held.found).filter(isSession).map(nameOfFact);
   const all = candidatesOf(held.trace, other.trace).flatMap(({ decisions }) => decisions);
-  const isOpen = ({ read, isProtected }: Decision): boolean =>
-    !read.step.isBackground && !(isProtected && read.access.action !== 'read') && !intersects([read.data], sessions);
+  const isOpen = ({ read, write, isProtected }: Decision): boolean =>
+    !read.step.isBackground && !(isProtected && read.access.action !== 'read') && !isOfSession(survey, other, write);
   return [...new Map(all.filter(isOpen).map((each) => [each.read.step.signature, each])).values()];
 }

@@ -12,6 +12,7 @@ import { holdCandidates, type Pair } from '../cases/candidate-cases.ts';
 import type { CaseContext } from '../cases/context.ts';
 import { inRecordedStates } from '../cases/recorded-cases.ts';
 import { labelOf } from '../finding.ts';
+import { outlineOfStep } from '../remedies/statements.ts';
 import { soloRun } from '../serial-orders.ts';
 import { learnNoiseOf } from '../survey/profiling.ts';
 import type { Action, Profile, Survey } from '../survey/survey.ts';
@@ -72,6 +73,12 @@ class OwnPair {
     return this.#unexplained.filter(({ read }) => this.#survey.cycles.resultAt({ label: this.#label, read }) !== 'appended');
   }
 
+  /** Where two calls have both changed the single row that they read, a second item would only keep them apart. */
+  get #mayNeedTwoItems(): boolean {
+    const isOfOneRow = ({ step }: Decision['read']): boolean => (step.rowCount ?? 1) <= 1 && !outlineOfStep(step).isAggregate;
+    return this.#open.some(({ read }) => !isOfOneRow(read) || this.#survey.cycles.resultAt({ label: this.#label, read }) !== 'written');
+  }
+
   #against(variation: Variation, decisions: readonly Decision[], holdsBoth = false): Work<Meeting> {
     return overlap(this.#context, [asRecorded(this.#profile), varied(this.#profile, variation)], decisions, holdsBoth);
   }
@@ -91,7 +98,7 @@ class OwnPair {
     for (const rival of rivalsFrom(survey, profile, strangers)) if (this.#open.length > 0) hasStranger ||= yield* this.#tryRival(rival);
     for (const sender of new Set([...strangers.slice(0, 1), ownSenderOf(survey, profile)]))
       for (const rival of rivalsWithOwnItems(survey, profile, sender))
-        if (this.#open.length > 0 && (yield* this.#tryRival(rival))) hasStranger ||= strangers.includes(sender);
+        if (this.#mayNeedTwoItems && (yield* this.#tryRival(rival))) hasStranger ||= strangers.includes(sender);
     if (hasStranger || survey.starts.optionsOf(profile.operation)?.hasLogin !== true) return;
     for (const { read, isProtected } of this.#open)
       if (isProtected || survey.cycles.resultAt({ label, read }) === 'stopped') survey.cycles.name({ label, read }, 'one-user');

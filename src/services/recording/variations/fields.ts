@@ -1,7 +1,7 @@
 /** The values that a client has chosen for a request, and other values of the same form. */
 import type { Edit, SentField } from '../../experiments/index.ts';
 import type { RequestMessage } from '../entry.ts';
-import { flatten, isSecretName } from '../route-words/words.ts';
+import { flatten, isSecretName, singular } from '../route-words/words.ts';
 import type { FoundValue } from '../values/answer-values.ts';
 import { isIdPlace, isVariable, nounOf } from '../values/place.ts';
 import { rewriteRequest } from '../values/request-values.ts';
@@ -22,7 +22,8 @@ export function listValues(request: RequestMessage): readonly FoundValue[] {
     if (place.kind !== 'word' && !place.path.startsWith('header')) found.push({ value, place });
     return value;
   });
-  return found;
+  // JSON-RPC numbers its requests.
+  return found.some(({ place }) => place.name === 'jsonrpc') ? found.filter(({ place }) => place.path.includes('.params')) : found;
 }
 
 export function kindOfValue({ value, place }: FoundValue): SentField['kind'] {
@@ -36,7 +37,11 @@ export function kindOfValue({ value, place }: FoundValue): SentField['kind'] {
 export function fieldOf(found: FoundValue): SentField | null {
   const { value, place } = found;
   const subject = (isIdPlace(place) && nounOf(place)) || flatten(place.name);
-  return isSecretName(place.name) && !isIdPlace(place) ? null : { path: place.path, subject, value, kind: kindOfValue(found) };
+  // A name in a path follows that of its collection.
+  const isOfRoute = place.kind === 'segment' && !isVariable(value) && singular(place.owner) === place.owner;
+  return isOfRoute || (isSecretName(place.name) && (!isIdPlace(place) || /token/i.test(place.name)))
+    ? null
+    : { path: place.path, subject, value, kind: kindOfValue(found) };
 }
 
 const lettersOf = (step: number): string =>

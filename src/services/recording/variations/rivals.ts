@@ -58,7 +58,7 @@ export class Rivals {
   #fieldsOf({ entry, origins, ownKeys }: PlannedRequest): readonly SentField[] {
     const fields = listValues(entry.request).flatMap((found) => {
       const [field, [origin] = []] = [fieldOf(found), origins.get(slotOf(found.value, found.place))];
-      if (field === null || ownKeys.has(found.value) || /token/i.test(found.place.name)) return [];
+      if (field === null || ownKeys.has(found.value)) return [];
       if (origin === undefined) return field;
       const source = this.#sessions.at(origin.index);
       const isReference = field.kind === 'word' || origin.siblings.length > 1;
@@ -72,7 +72,7 @@ export class Rivals {
   }
 
   #creatorsOf(request: PlannedRequest): readonly PlannedRequest[] {
-    const origins = [...request.origins].flatMap(([slot, all]) => (slot.startsWith('header') ? [] : all));
+    const origins = listValues(request.entry.request).flatMap(({ value, place }) => request.origins.get(slotOf(value, place))?.[0] ?? []);
     const ids = origins.filter(({ place }) => isIdPlace(place) || (place.kind === 'field' && !isSecretName(place.name)));
     const creates = (source: PlannedRequest): boolean =>
       source.isOperation &&
@@ -86,11 +86,12 @@ export class Rivals {
     const users = (['new-user', 'other-user'] as const).filter((sender) => this.#accountOf(request, sender) !== undefined);
     const recent = actions.slice(actions.findLastIndex(({ kind }) => kind === request.kind) + 1).slice(-MOST_EARLIER_ACTIONS);
     const isBetween = (creator: PlannedRequest, each: PlannedRequest): boolean =>
-      each.isOperation && each.index < request.index && this.#sessions.sourcesOf(each).includes(creator);
+      each.isOperation && each.index < request.index && this.#creatorsOf(each).includes(creator);
     return {
       kind: request.kind,
       fields: this.#fieldsOf(request),
       session: this.#sessions.of(request).first.name,
+      changesData: !changesOnlySession(request),
       hasLogin: login !== undefined || identityHeadersOf(request).length > 0,
       senders: [...users, ...(login !== undefined || request.cookieSources.size > 0 ? ['session' as const] : [])],
       earlier: namesOf(recent),
