@@ -65,6 +65,13 @@ describe.skipIf(whyNoFence() !== null)('statements in autocommit (needs namespac
     expect(names).toContain('race:refill+take:stock');
   });
 
+  it('race at a limit that only a trigger counts', async () => {
+    const { causes } = await searchStatements('postgres', postgresSchema('', '').replace('> 1 THEN', '> 50 THEN'), {
+      book: STATEMENTS.book,
+    });
+    expect(causes).toEqual(['race:book+book:seats check-then-insert']);
+  });
+
   it('pass with locks and unique indexes', async () => {
     const statements = { ...STATEMENTS, bill: `SELECT pg_advisory_xact_lock(1); ${STATEMENTS.bill}` };
     const result = await searchStatements('postgres', postgresSchema('FOR UPDATE', 'UNIQUE'), statements, false);

@@ -51,6 +51,8 @@ export function hasMoved(read: ChangedRead, first: Trial): boolean {
   const { signature, occurrence, checksum, rowCount } = read.step;
   const earlier = first.outcome.steps.find((step) => step.signature === signature && step.occurrence === occurrence);
   if (readsCounter(read) || read.isAssumed) return true;
+  // The answer to a write does not show what its subquery or trigger has counted.
+  if (read.isUnprotected && read.step.writes.length > 0) return true;
   if (isAggregate(read)) return checksum === undefined || checksum !== earlier?.checksum;
   const isOfOneRow =
     /\blimit 1\b/i.test(read.step.sql ?? '') || (rowCount === 1 && read.changes.every(({ before, after }) => before && after));
