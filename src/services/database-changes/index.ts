@@ -37,3 +37,4 @@ export {
   type Store,
   TooManyChanges,
 } from './store.ts';
+export type { StoredObject } from './stored-code.ts';

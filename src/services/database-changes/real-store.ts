@@ -69,6 +69,7 @@ export async function openRealStore(open: () => Promise<readonly MovableStore[]>
     takeChanges: async (mostWrites) => (mostWrites === undefined ? joinStores(current()).takeChanges() : takeOrSkipChanges(mostWrites)),
     editorOf: (change) => joinStores(current()).editorOf?.(change),
     viewNames: async () => joinStores(current()).viewNames(),
+    storedObjects: async () => joinStores(current()).storedObjects(),
     slowDownRows: async (tables) => joinStores(current()).slowDownRows(tables),
     restore: async () => joinStores(current()).restore(),
     counters: {

@@ -23,3 +23,4 @@ export { accessOfChange, columnKey, isWriting, type Overlap, overlapInTable, ove
 export { canonicalValue } from './same-values.ts';
 export { type Trace, traceOf } from './trace.ts';
 export { type Use, usesOf } from './uses.ts';
+export { mayRaceWithin } from './within-statement.ts';

@@ -5,6 +5,7 @@ import { plural } from '../../verdicts/report/index.ts';
 import type { Experiment, Outcome, Runner } from '../experiments/index.ts';
 import { oneLine } from '../wire/index.ts';
 import { shownPath } from './files/change-tracker.ts';
+import { describeSerialJobs, hasOverlappingJob } from './job-overlaps.ts';
 import { errorIn, explainLayerError } from './run/output.ts';
 import type { Session } from './run/session.ts';
 
@@ -37,6 +38,9 @@ const NAME_SETS = [
   // The operations that have ever succeeded, and those that got a server error or no answer in a serial run.
   'succeeded',
   'failed',
+  // The services of which a job was held, and those that began another job meanwhile.
+  'heldWorkers',
+  'overlappingWorkers',
   'sqliteFiles',
   'cacheFolders',
   'unreadablePeers',
@@ -90,6 +94,8 @@ export class Limits {
     stalledPairs: new Set<string>(),
     movedPairs: new Set<string>(),
     separatedPairs: new Set<string>(),
+    heldWorkers: new Set<string>(),
+    overlappingWorkers: new Set<string>(),
     succeeded: new Set<string>(),
     failed: new Set<string>(),
   };
@@ -129,6 +135,9 @@ export class Limits {
     if (hit === null) return;
     this.#seen.heldPairs.add(label);
     if (loginLock === undefined && (experiment.start?.rival?.sender ?? 'same') !== 'same') this.#seen.separatedPairs.add(label);
+    const work = hit.step.isBackground ? outcome.steps.filter((step) => !this.#session.deployment.tap.routine.hasStep(step)) : [];
+    const [overlaps, [service = '']] = [hasOverlappingJob(hit.step, work), hit.step.signature.split(' ')];
+    if (overlaps !== null) this.#seen[overlaps ? 'overlappingWorkers' : 'heldWorkers'].add(service);
     if (loginLock === 'seen') this.#seen.lockedPairs.add(label);
     else if (loginLock === 'possible') this.#seen.stalledPairs.add(label);
     else if (calls[0]?.instance !== calls[1]?.instance) this.#seen.movedPairs.add(label);
@@ -196,7 +205,9 @@ export class Limits {
     const hasSucceeded = (operation: string): boolean => sessions.some(({ errors }) => errors.get(operation) === null);
     const keptApart = findKeptApart(joinNames(sessions)).pairs;
     const { readOnlyPlaces } = this.#session.deployment.files;
+    const { heldWorkers, overlappingWorkers } = joinNames(sessions);
     const lines = [
+      ...[...heldWorkers].filter((service) => !overlappingWorkers.has(service)).map(describeSerialJobs),
       keptApart.length > 0 && `races of two users in ${listed(keptApart)}, ${ONE_LOGIN}`,
       ...[...new Map(sessions.flatMap(({ errors }) => [...errors]))].map(
         ([operation, error]) => !hasSucceeded(operation) && `what follows the error that the service printed for ${operation}: ${error}`,

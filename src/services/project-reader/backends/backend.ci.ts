@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { afterEach, expect, it } from 'vitest';
 import { readProject } from '../project.ts';
 import { enterProject, leaveProject } from '../testing.ts';
-import { firstBackendDraft } from '../trial/backend-draft.ts';
+import { backendFieldsOf, firstBackendDraft } from '../trial/backend-draft.ts';
 import { type GivenCommands, readBackend, readNodeBackend } from './backend.ts';
 
 afterEach(leaveProject);
@@ -182,4 +182,14 @@ it('a variable that switches Django from SQLite to a server is set', () => {
 it('a folder without a backend has none', () => {
   enterProject(null, ['README.md', 'tools/script.py']);
   expect(readBackend()).toBeNull();
+});
+
+it('a new definition gives a worker two instances, and a worker with a scheduler one', () => {
+  const Procfile = 'worker: node jobs.js\nqueue: node jobs.js --with-scheduler';
+  enterProject(
+    null,
+    Object.entries({ 'package.json': '{ "scripts": { "start": "node server.js" } }', 'server.js': '', 'jobs.js': '', Procfile }),
+  );
+  const backend = readNodeBackend(readProject());
+  expect(backend && backendFieldsOf(firstBackendDraft(backend)).services).toMatchObject({ worker: { nodes: 2 }, worker2: { nodes: 1 } });
 });

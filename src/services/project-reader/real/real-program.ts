@@ -1,6 +1,6 @@
 /** Turns a user's definition into the program that the runner of real processes takes. */
 
-import { resolve } from 'node:path';
+import { basename, resolve } from 'node:path';
 import { isFile } from '../../../base/node/optional-files.ts';
 import {
   type CheckedOperations,
@@ -25,10 +25,12 @@ import {
 } from '../../definition/index.ts';
 import type { Command, Launch, RealDatabase, RealProgram, RealService, RealSetupStep } from '../../real-runner/index.ts';
 import { type Address, findAddresses } from '../../server-addresses/index.ts';
+import { mayBeScheduler } from '../schedulers.ts';
 import { findLoadedFiles } from '../settings/env-loaders.ts';
 import { environmentAt, inheritedVariables } from './environment.ts';
 import { nodeCommand } from './node-command.ts';
 import { describeUnguarded, describeUnreplaced, mongodbLogin, readOwnSettings, routesTo } from './own-settings.ts';
+import { describeReplicas } from './replica-addresses.ts';
 import { serverUrlsOf } from './server-urls.ts';
 import { findSqliteFiles } from './sqlite-files.ts';
 import { usualPortOfService } from './usual-port.ts';
@@ -48,6 +50,8 @@ export interface TranslatedProgram extends RealProgram {
   readonly faults: readonly ProgramFault[] | undefined;
   /** What the definition asks for and real processes cannot do. */
   readonly notTested: readonly string[];
+  /** The workers that get a second instance once a recording has seen them take jobs from a queue. */
+  readonly scalableWorkers: readonly string[];
   /** The settings that may lead to a real server. Empty within the fence. */
   readonly unreplaced: readonly string[];
   /** The files whose secrets no output may show. */
@@ -76,7 +80,7 @@ interface Service {
   readonly env: ServiceDefinition['env'];
   readonly port: RealService['port'];
   /** Undefined if the definition names no number. */
-  readonly nodes: number | undefined;
+  nodes: number | undefined;
 }
 
 function servicesOf(program: CheckedOperations, given: OperationsDefinition): readonly Service[] {
@@ -174,6 +178,9 @@ function databasesOf(
   }));
 }
 
+const isScalable = ({ name, port, nodes, start, entry }: Service): boolean =>
+  port === null && nodes === undefined && !mayBeScheduler(`${name} ${start.line ?? basename(entry.pathname)}`);
+
 /** How many instances each service gets. Throws LC_USAGE. */
 function planInstances(services: readonly Service[], { nodes, isFenced = true }: RealProgramOptions, source: string) {
   const front = services.find(({ port }) => port !== null);
@@ -229,6 +236,8 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
   const { databaseUrls = [], isFenced = true } = options;
   const { databases, setupSteps, checkedHosts = [] } = program;
   const services = servicesOf(program, given);
+  const scalable = isFenced ? services.filter(isScalable) : [];
+  for (const worker of scalable) if (program.recording?.queueConsumers?.includes(worker.name)) worker.nodes = DEFAULT_INSTANCES;
   const instances = planInstances(services, options, source);
 
   const setupFolders = (setupSteps?.steps ?? []).flatMap((step) => (step.kind === 'command' ? (step.cwd ?? []) : []));
@@ -248,6 +257,7 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
   const variables: Variables = Object.assign({}, inherited, ...defined);
   const addresses = [...defined.flatMap(findAddresses), ...settings.addresses];
   const sqliteFiles = isFenced ? [] : findSqliteFiles(folders, { ...loaded, ...variables });
+  const replicas = program.replicas === undefined ? describeReplicas({ ...loaded, ...variables }, settings, databases) : [];
   const reserved = [...RESERVED_PORTS, ...[...checkedHosts, ...services].flatMap(({ port }) => port ?? [])];
 
   const sources = { databases, inherited, loaded };
@@ -269,7 +279,8 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
     databases: databasesOf(program, addresses, { ...loaded, ...variables }, reserved, serverUrlsOf(databaseUrls, databases, source)),
     setup: setupOf(program, services[0] as Service, launchOf, source),
     faults: given.faults,
-    notTested: [...simulatedOnly(program), ...instances.notTested],
+    notTested: [...simulatedOnly(program), ...instances.notTested, ...replicas],
+    scalableWorkers: scalable.map(({ name }) => name),
     unreplaced: isFenced
       ? []
       : [...describeUnreplaced(settings, variables, databases), ...describeUnguarded(settings, ofCode, sqliteFiles)],

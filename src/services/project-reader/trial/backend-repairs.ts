@@ -50,7 +50,9 @@ function leaveOutWorker({ draft, failure }: BackendCase): readonly Repair<Backen
   const failed = draft.workers.find((_, index) => failure.node?.startsWith(`${workerNameOf(index)}-`));
   if (failed === undefined) return [];
   const workers = draft.workers.filter((worker) => worker !== failed);
+  const single = withNote({ ...draft, singleWorkers: [...draft.singleWorkers, failed] }, `The worker \`${failed}\` does not start twice.`);
   return [
+    ...(lacksDependencies(failure) ? [] : [{ draft: single, keptAfter: 'success' } as const]),
     {
       draft: withNote({ ...draft, workers }, `Left out: the worker \`${failed}\`, because ${firstLine(failure)}`),
       keptAfter: 'another-error',

@@ -42,7 +42,8 @@ function withEntries(draft: BackendDraft, { service, worker }: Project): Fields 
   if (service === null || !existsSync(service.entry) || service.entry.includes('.next/') || (workers.length > 0 && worker === null))
     return null;
   const web = { ...startFieldsOf(service, envChoice), ...(port !== undefined && { port }), nodes };
-  const others = worker === null || workers.length === 0 ? {} : { worker: { ...workerFieldsOf(worker, envChoice), port: null } };
+  const ofWorker = { port: null, nodes: draft.singleWorkers.length > 0 ? 1 : 2 };
+  const others = worker === null || workers.length === 0 ? {} : { worker: { ...workerFieldsOf(worker, envChoice), ...ofWorker } };
   return { ...backendFieldsOf(draft), services: { web, ...others } };
 }
 

@@ -3,6 +3,7 @@ import { type Candidate, candidatesOf, isLikely, likeliestFirst } from '../../de
 import { type Aim, type Experiment, type OperationCall, type Outcome, SQLITE, type Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { type Profile, succeeded } from '../survey/survey.ts';
+import { attemptCommitHold } from './commit-cases.ts';
 import { type CaseContext, isEarlyOccurrence, overlapAt, probesFor, solosOf } from './context.ts';
 import { inRecordedStates } from './recorded-cases.ts';
 import { groupIn, situationsOf } from './situations.ts';
@@ -44,7 +45,7 @@ export function* holdCandidates(context: CaseContext, group: Experiment, choice:
   for (const { step, held, other, decisions } of chosen.filter((each) => each.step.peer !== SQLITE)) {
     function* holdAt(aim: Aim): Work<Outcome | null> {
       const experiment = overlapAt(context, group, aim, [held, other].map(callOf), [other]);
-      const outcome = yield* context.attempt(experiment);
+      const outcome = yield* aim.isBeforeCommit ? attemptCommitHold(context, experiment, step, held) : context.attempt(experiment);
       if (outcome !== null) survey.cycles.observe({ experiment, outcome }, decisions, succeeded(other));
       return outcome;
     }
@@ -56,7 +57,7 @@ export function* holdCandidates(context: CaseContext, group: Experiment, choice:
         : undefined;
     if (moved !== undefined) yield* holdAt(moved);
     choice.onTried();
-    if (outcome === null || outcome.loginLock === 'seen') return;
+    if ((outcome === null && !step.isBeforeCommit) || outcome?.loginLock === 'seen') return;
   }
   // The hold of a call, which the pair's unit tries, explains a race better than a joint start.
   const hasCalls = solos.some(({ outcome }) => outcome.steps.some(({ kind }) => kind === 'call'));

@@ -6,6 +6,7 @@ import type { Trial } from '../effects/effects.ts';
 import { meetOnlyOnce } from '../reduction/commuting-pairs.ts';
 import { HoldPoints } from '../reduction/hold-points.ts';
 import type { Profile } from '../survey/survey.ts';
+import { commitCases } from './commit-cases.ts';
 import { type CaseContext, isEarlyOccurrence, overlapAt, probesFor, solosOf } from './context.ts';
 import { inRecordedStates } from './recorded-cases.ts';
 import { rowOrderCases } from './row-order-cases.ts';
@@ -49,6 +50,7 @@ function* holdCases(context: CaseContext, group: Experiment, held: Trial, other:
     if (isRepeated || (outcome.wasBlocked && !step.isInTransaction))
       yield* context.attempt(overlapAt(context, group, step, three, [other], { holdsAgain: true }));
   }
+  if (a.instance !== b.instance || context.instances === 1) yield* commitCases(context, group, held, other);
   if (points.isCutOff) context.addPairLimit('many-steps');
   return overtaken;
 }

@@ -67,7 +67,9 @@ function holdsOf({ experiment: { schedule, calls }, outcome: { steps, hit } }: T
     ({ signature, occurrence }) => isHeld && signature === hit?.step.signature && occurrence === hit.step.occurrence,
   );
   const last = heldAt >= 0 ? heldAt : Math.max(opening.from.index, closing.to.index - 1);
-  const own = suspects.filter((each) => each.opening.from.call === opening.from.call);
+  // A hold in a request does not stop its job, which may then repeat the damage by chance.
+  const holdable = suspects.filter((each) => each.opening.from.step.isBackground || !opening.from.step.isBackground);
+  const own = holdable.filter((each) => each.opening.from.call === opening.from.call);
   // The reads of one snapshot all become stale by a hold after the first.
   const byPlace = groupBy(own, ({ opening: { from } }) => Math.min(last, from.at, from.index));
   return [...byPlace]
@@ -84,6 +86,9 @@ export function* blameByHolds(
 ): Work<Blame | null> {
   const { trial } = objection;
   const { calls, schedule } = trial.experiment;
+  // No other hold repeats a race within one statement.
+  const inner = suspects.find(({ opening, closing, hasDamage }) => hasDamage && opening.from.step === closing.to.step);
+  if (trial.outcome.hit?.step.awaitsCommit) return { suspect: inner ?? (suspects[0] as Suspect), damage };
   const likeliest = { suspect: suspects[0] as Suspect, damage };
   const { call } = likeliest.suspect.opening.from;
   const holds = holdsOf(trial, suspects);

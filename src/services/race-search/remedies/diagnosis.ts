@@ -121,6 +121,10 @@ function kindOfCycle({ objection, damage }: Conflict, { opening, closing }: Susp
     if (writesOtherRows && read.step.isEmpty && greatestOf === null) return 'check-then-insert';
     return writesOtherRows || isAggregate ? 'stale total' : 'lost update';
   }
+  // Only the rows show that a routine has inserted.
+  const extra = differingFacts(objection).extra.find((fact) => nameOfFact(fact) === opening.data);
+  if (write.isAssumed && read.step === write.step && extra?.kind === 'inserted')
+    return !isPrevented && hasDuplicateNumber(objection) ? 'duplicate number' : 'check-then-insert';
   const losesParent = rival.access.action === 'delete' && write.access.action === 'insert';
   if (isPrevented)
     return writesOtherRows && closing.kind === 'rw' && !closing.from.isAssumed && !losesParent ? 'write skew' : 'check-then-act';
@@ -189,6 +193,8 @@ function diagnoseCycle(survey: Survey, conflict: Conflict, cycle: Suspect): Role
   const [first, harmful] = [opening.from, closing.to].sort((a, b) => a.index - b.index).map(({ step }) => step);
   const named = [closing.to, opening.to, opening.from].filter(({ isAssumed, step }) => !isAssumed && step.peer !== 'redis');
   const subjects = new Map(named.map(({ step, access }) => [step, access.name]));
+  // A routine names no table.
+  if (first === harmful && !subjects.has(write) && !opening.data.endsWith('*')) subjects.set(write, opening.data.replace(/^\S+ /, ''));
   const roles = { party, other, first, rival: opening.to.step, harmful, subjects };
   const isPoll = first?.kind === 'read' && first.isBackground && survey.isPoll(first);
   if (hasFlows(trial.experiment)) return { ...roles, kind: 'read in earlier request' };

@@ -154,7 +154,7 @@ function lockFirstReads(server: SqlServer, kind: string, spans: readonly Span[],
 /** A call that only writes the row waits for the lock anyway. */
 function rowLock(server: SqlServer, spans: readonly Span[], { rival }: Diagnosis): Candidate | null {
   const [own] = spans as readonly [Span];
-  if (!canLockRows(own.from) || (rival !== undefined && isInsert(rival) && rival.isPlainInsert)) return null;
+  if (own.from === own.to || !canLockRows(own.from) || (rival !== undefined && isInsert(rival) && rival.isPlainInsert)) return null;
   const readers = spans
     .map((span) => (canLockRows(span.from) ? span : beginningAt(span, own.from)))
     .filter(({ from }) => canLockRows(from));
@@ -204,8 +204,9 @@ function serializable(server: SqlServer, spans: readonly Span[]): Candidate | nu
   );
 }
 
-function advisoryLock(server: SqlServer, spans: readonly Span[]): Candidate {
-  const [kind, name] = ['advisory-lock', objectName(subjectOf((spans[0] as Span).from))];
+function advisoryLock(server: SqlServer, spans: readonly Span[], { subjects }: Diagnosis): Candidate {
+  const [{ from: first }] = spans as readonly [Span];
+  const [kind, name] = ['advisory-lock', objectName((first.accesses.length === 0 && subjects?.get(first)) || subjectOf(first))];
   if (server === 'mysql') {
     const [take, release] = [`SELECT GET_LOCK('${name}', ${LOCK_WAIT_SECONDS})`, `SELECT RELEASE_LOCK('${name}')`];
     const starts = spans.map(fromStartOfTransaction);
@@ -267,7 +268,7 @@ export function lockRemedies(diagnosis: Diagnosis): readonly Candidate[] {
     readCommitted(server, spans),
     parentLock(server, spans),
     serializable(server, spans),
-    advisoryLock(server, spans),
+    advisoryLock(server, spans, diagnosis),
   ];
   const byKind: { readonly [each in Diagnosis['kind']]?: () => readonly (Candidate | null)[] } = {
     'lost update': () => [rowLock(server, spans, diagnosis), ...wider()],

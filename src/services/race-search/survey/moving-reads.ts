@@ -31,7 +31,8 @@ export function changedReadsOf(survey: Survey, trial: Trial): readonly ChangedRe
     const changes = trial.outcome.changes.filter(
       (change) => canonicalName(nameOfChange(change)) === data && overlapInTable(access, accessOfChange(change)) !== null,
     );
-    const isOpen = step.writes.length > 0 ? !step.isInTransaction : open.some((each) => each.step === trace.steps[Math.min(at, index)]);
+    const isOwnWrite = step.writes.length > 0 || open.some((each) => each.step.isBeforeCommit && each.step.signature === step.signature);
+    const isOpen = isOwnWrite ? !step.isInTransaction : open.some((each) => each.step === trace.steps[Math.min(at, index)]);
     const isUnprotected = isOpen && (access.action === 'read' || access.action === 'lock');
     return changes.length === 0 || access.insert === 'plain' ? [] : { ...use, changes, isUnprotected };
   });

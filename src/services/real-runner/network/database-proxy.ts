@@ -1,17 +1,21 @@
 /** Stands in one connection between an instance and a database. Each request and each whole answer passes the tap, in their order. */
 import { pipeline } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { StepReader } from '../../experiments/index.ts';
-import type { Exchange } from '../../wire/index.ts';
+import { type Exchange, whyCommitCannotWait } from '../../wire/index.ts';
 import type { DatabaseKind } from '../program.ts';
 import type { Admission } from '../servers/server.ts';
 import type { StepOrigin } from '../sources/sources.ts';
 import { withoutColumnOrder } from './column-order.ts';
+import type { Channel, CommitDelay } from './commit-delay/commit-delay.ts';
 import { type Framing, PROTOCOLS, type Sent } from './protocols.ts';
 import type { Asked, Link, Tap } from './tap.ts';
 
 /** A request whose answer is not complete. */
 interface Pending extends Sent {
   readonly exchange: Exchange | undefined;
+  /** All that it runs. A batch of PostgreSQL may have several. */
+  readonly statements: readonly Exchange[];
   asked?: Asked;
   origin?: StepOrigin;
 }
@@ -28,9 +32,14 @@ export class DatabaseProxy {
   readonly #framing: Framing;
   readonly #reader: StepReader;
   readonly #pending: Pending[] = [];
+  /** Those of the request that is not complete yet. */
+  readonly #statements: Exchange[] = [];
   #answer: Buffer[] = [];
   /** The server has yet to answer a message that ends no request, such as one that prepares a statement. */
   #awaitsInterim = false;
+  readonly #delayCommit: CommitDelay | undefined;
+  /** While a commit is delayed, it gets the server's messages. */
+  #intercept: ((message: Buffer) => void) | null = null;
   #upstream = Promise.resolve();
   #downstream = Promise.resolve();
 
@@ -40,6 +49,7 @@ export class DatabaseProxy {
     this.#link = link;
     this.#streams = admission;
     this.#framing = PROTOCOLS[kind].createFraming();
+    this.#delayCommit = PROTOCOLS[kind].delayCommit;
     this.#reader = new StepReader(kind, PROTOCOLS[kind].port);
     this.#reader.add('sent', login);
     link.isAwaiting = false;
@@ -79,35 +89,88 @@ export class DatabaseProxy {
     }
     let batch: Buffer[] = [];
     const send = (pending?: Pending): void => {
-      const bytes = Buffer.concat(batch);
+      const [messages, bytes] = [batch, Buffer.concat(batch)];
       batch = [];
       if (pending?.request) pending.origin = this.#link.instance.sources.of(bytes, pending.exchange);
       this.#upstream = this.#upstream.then(async () => {
         if (pending?.request) pending.asked = await this.#tap.ask(this.#link, pending.request);
-        this.#streams.server.write(bytes);
+        if (!pending?.request || !this.#tap.control.delaysCommit(pending.request)) this.#streams.server.write(bytes);
+        else await this.#sendWithDelayedCommit(pending, messages).catch(() => this.#close());
       });
     };
     for (const message of this.#framing.fromClient(data)) {
       const exchange = this.#reader.add('sent', message).at(-1);
       const sent = this.#framing.sent(message, exchange !== undefined);
       batch.push(message);
+      if (exchange !== undefined && this.#delayCommit !== undefined) this.#statements.push(exchange);
       if (!sent.endsRequest) {
         this.#awaitsInterim ||= sent.isAnsweredAtOnce;
         continue;
       }
-      const pending = { ...sent, request: sent.request && withoutColumnOrder(sent.request), exchange };
+      const pending = {
+        ...sent,
+        request: sent.request && withoutColumnOrder(sent.request),
+        exchange,
+        statements: this.#statements.splice(0),
+      };
       this.#pending.push(pending);
       send(pending);
     }
     if (batch.length > 0) send();
   }
 
+  async #until(condition: () => boolean): Promise<void> {
+    while (!condition()) {
+      if (this.#streams.server.destroyed) throw new Error('the server has closed the connection');
+      await sleep(1);
+    }
+  }
+
+  readonly #exchange: Channel['exchange'] = async (messages, isLast) => {
+    const received: Buffer[] = [];
+    this.#intercept = (message) => {
+      received.push(message);
+      if (isLast(message)) this.#intercept = null;
+    };
+    this.#streams.server.write(Buffer.concat(messages));
+    await this.#until(() => this.#intercept === null);
+    return received;
+  };
+
+  /** Follows the protocol in `commit-delay.ts`. */
+  async #sendWithDelayedCommit(pending: Pending, messages: readonly Buffer[]): Promise<void> {
+    const [link, { client, server, login }] = [this.#link, this.#streams];
+    const { request, asked, origin, statements } = pending;
+    await this.#until(() => this.#pending[0] === pending);
+    await this.#downstream;
+    const canWait = ({ whole = '[""]' }: Exchange): boolean => whyCommitCannotWait(link.peer, JSON.parse(whole)[0]) === null;
+    const decode = (message: Buffer): boolean => this.#decode(message) === 'end';
+    const channel = { login, answered: this.#answer, exchange: this.#exchange, decode };
+    const finish = link.transaction === undefined && statements.every(canWait) && (await this.#delayCommit?.(messages, channel));
+    if (!finish || !request || !asked) return void server.write(Buffer.concat(messages));
+    for (const statement of statements) statement.isInTransaction = false;
+    const commit = await this.#tap.askToCommit(link, asked, { ...this.#reader.take(request), ...origin });
+    const earlier = this.#answer.splice(0);
+    const { answer, errorCode } = await finish();
+    if (commit !== null && errorCode !== undefined) Object.assign(commit, { errorCode });
+    this.#read(() => this.#pending.shift());
+    client.write(Buffer.concat([...earlier, ...answer, ...this.#answer.splice(0)]));
+  }
+
+  #decode(message: Buffer): ReturnType<Framing['received']> {
+    const [pending] = this.#pending;
+    const ended = this.#reader.add('received', message);
+    return this.#framing.received(message, pending?.exchange !== undefined && ended.includes(pending.exchange));
+  }
+
   #fromServer(data: Buffer): void {
     this.#awaitsInterim = false;
     for (const message of this.#framing.fromServer(data)) {
-      const [pending] = this.#pending;
-      const ended = this.#reader.add('received', message);
-      const role = this.#framing.received(message, pending?.exchange !== undefined && ended.includes(pending.exchange));
+      if (this.#intercept !== null) {
+        this.#intercept(message);
+        continue;
+      }
+      const role = this.#decode(message);
       this.#answer.push(message);
       if (role === 'interim') this.#deliver();
       else if (role === 'end') this.#deliver(this.#pending.shift());

@@ -83,6 +83,8 @@ export class Tap {
   readonly lateSteps = new Map<string, string>();
   /** The peers whose traffic could not be read. */
   readonly unreadable = new Set<string>();
+  /** The services that have taken a job with a command that gives it to only one of several consumers. */
+  readonly queueConsumers = new Set<string>();
   readonly links = new Set<Link>();
   /** Those that have sent a statement since `beginPhase`. */
   readonly #operations = new Set<string>();
@@ -222,6 +224,15 @@ export class Tap {
     return effect !== 'kill' && effect !== 'reset';
   }
 
+  /** Takes the place of `answer` for a statement that has yet to commit. Resolves when it may, after a hold with the step of that commit. */
+  async askToCommit(link: Link, { owner, sentAt }: Asked, content: StepContent & StepOrigin): Promise<ServiceStep | null> {
+    const step = this.#add(link, owner, { ...content, sentAt }, true);
+    if (this.control.effectOn(step) === null) return null;
+    Object.assign(step, { awaitsCommit: true });
+    await this.#hold(link, owner);
+    return this.control.recordCommit({ service: link.instance.service, node: step.node, isBackground: owner === null, ...owner }, content);
+  }
+
   #add({ instance }: Link, owner: Owner | null, { stack, ...content }: StepContent & StepOrigin, opensWork: boolean): ServiceStep {
     const isBackground = owner === null;
     const step = this.control.record({ service: instance.service, node: instance.id, isBackground, ...owner }, content);
@@ -229,6 +240,8 @@ export class Tap {
     if (this.isStarting) this.#startMs = Date.now();
     instance.isUsed ||= !this.isStarting && !this.routine.hasStep(step);
     if (isBackground && step.writes.length > 0) instance.backgroundWrites.add(step.idleSignature ?? step.signature);
+    // XREAD gives each entry to all readers.
+    if (step.kind === 'job' && !step.isEmpty && !/^XREAD\b/.test(content.statement)) this.queueConsumers.add(instance.service);
     if (stack !== undefined) this.traced.push({ step, stack });
     return step;
   }

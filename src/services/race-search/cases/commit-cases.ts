@@ -1,0 +1,38 @@
+/** The experiments for races within one statement: a write in autocommit waits before its commit while the other call runs. */
+import { candidatesOf, mayRaceWithin } from '../../dependencies/index.ts';
+import type { Experiment, OperationCall, Outcome, ServiceStep, Work } from '../../experiments/index.ts';
+import { whyCommitCannotWait } from '../../wire/index.ts';
+import type { Trial } from '../effects/effects.ts';
+import { statementsOf } from '../remedies/statements.ts';
+import { succeeded } from '../survey/survey.ts';
+import { type CaseContext, isEarlyOccurrence, overlapAt } from './context.ts';
+
+function findObstacle({ survey }: CaseContext, step: ServiceStep, { outcome }: Trial): string | null {
+  if (survey.knowledge.isRealTime !== true) return 'the simulator cannot delay its commit';
+  const reason = whyCommitCannotWait(step.peer, statementsOf(step).join(''));
+  if (reason !== null) return reason;
+  if (step.commitsEarly) return step.peer === 'mysql' ? 'it uses a table without transactions, such as MyISAM' : 'it commits by itself';
+  const asksForCount = step.peer === 'mysql' && outcome.steps.some(({ text }) => /\brow_count\(/i.test(text));
+  return asksForCount ? 'a delayed commit would reset ROW_COUNT()' : null;
+}
+
+/** Names the step if its commit cannot be delayed. `held` is the run that its call has alone. */
+export function* attemptCommitHold(context: CaseContext, experiment: Experiment, step: ServiceStep, held: Trial): Work<Outcome | null> {
+  const obstacle = findObstacle(context, step, held);
+  const outcome = obstacle === null ? yield* context.attempt(experiment) : null;
+  const hit = outcome?.hit?.step;
+  const reason = hit && !hit.awaitsCommit && !hit.isInTransaction ? 'its driver leaves no commit to delay' : obstacle;
+  const advice = context.survey.knowledge.isRealTime ? 'send its parts as separate statements to test them' : 'use `lightcone check`';
+  // Without its values, a statement gets one line for all pairs.
+  if (reason) context.addLimit(`races within one statement at \`${step.signature.replace(/^.*?: /, '')}\`, because ${reason}: ${advice}`);
+  return outcome;
+}
+
+export function* commitCases(context: CaseContext, group: Experiment, held: Trial, other: Trial): Work<void> {
+  const { survey } = context;
+  const calls = [held, other].map(({ experiment }) => experiment.calls[0]) as [OperationCall, OperationCall];
+  const trace = succeeded(other) ? survey.traceOf(other) : survey.profileOf(calls[1].operation).trace;
+  for (const { step } of mayRaceWithin(trace) ? candidatesOf(survey.traceOf(held), trace) : [])
+    if (step.isBeforeCommit && isEarlyOccurrence(step))
+      yield* attemptCommitHold(context, overlapAt(context, group, step, calls, [other]), step, held);
+}
