@@ -49,6 +49,22 @@ const USES: { readonly [title: string]: OrdinaryUse } = {
   'a number that a form proposes': PROPOSED_NUMBER,
   'a coupon that an earlier request checks': coupon(1),
   'a coupon for five carts': coupon(5),
+  'a coupon for 300 carts': coupon(300),
+  'the last of 40 items, behind a lock of the cart': {
+    schema:
+      'CREATE TABLE stock (id int PRIMARY KEY, amount int); INSERT INTO stock VALUES (1, 40); CREATE TABLE carts (id serial PRIMARY KEY, paid bool)',
+    routes: `carts: async ({ sql }) => (await sql('INSERT INTO carts (paid) VALUES (false) RETURNING id'))[0],
+    async pay({ id, sql, lock }) {
+      if ((await sql('SELECT paid FROM carts WHERE id = $1 FOR UPDATE', [id]))[0].paid) return 409;
+      await lock();
+      if ((await sql('SELECT amount FROM stock WHERE id = 1'))[0].amount < 1) return 409;
+      await sql('UPDATE stock SET amount = amount - 1 WHERE id = 1');
+      await sql('UPDATE carts SET paid = true WHERE id = $1', [id]);
+    }`,
+    client: "await send('/carts/' + (await send('/carts', {})).id + '/pay', {});",
+    finding: 'race:payCart+payCart:stock',
+    details: /after its own createCart/,
+  },
   'two keys of a document': preferences(),
   'a part of a total': {
     schema: 'CREATE TABLE payments (id serial PRIMARY KEY, amount numeric)',

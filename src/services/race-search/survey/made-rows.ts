@@ -27,6 +27,8 @@ export interface Drive {
   /** A run in which the last of these calls is far from the limit. */
   readonly usual: Trial;
   readonly undoesCall: boolean;
+  /** The action of each variant, if that is more than the operation. */
+  actionOf?(variant: number): Action;
 }
 
 /** Without a limit, `times` is the largest number of made calls after which the operation has still worked. */
@@ -85,15 +87,18 @@ function stagesOf({ reads, undoesCall, after: callers }: Drive): readonly number
 }
 
 export function* driveWithMadeRows(survey: Survey, { operation, needs }: Profile, drive: Drive): Work<DriveResult> {
-  const { before, after, usual, undoesCall } = drive;
+  const { before, after, usual, undoesCall, actionOf = (variant: number): Action => ({ operation, variant }) } = drive;
   if (!drive.reads.some(canBeDriven)) return { times: 0, nearLimit: null };
   const tables = tablesOf(drive);
   const actionsFor = (times: number): readonly Action[] =>
-    before.map((variant, i) => ({ operation, variant, ...(i === before.length - 1 && { extrapolation: { times, tables, undoesCall } }) }));
+    before.map((variant, i) => ({
+      ...actionOf(variant),
+      ...(i === before.length - 1 && { extrapolation: { times, tables, undoesCall } }),
+    }));
   let low = 0;
   let high = null as { readonly times: number; readonly trial: Trial } | null;
   function* probe(times: number): Work<void> {
-    const actions = [...actionsOf(needs), ...actionsFor(times), ...after.map((variant) => ({ operation, variant }))];
+    const actions = [...actionsOf(needs), ...actionsFor(times), ...after.map(actionOf)];
     const trial = yield* survey.run(survey.experimentOf(actions.slice(0, -1), [survey.callOf(actions.at(-1) as Action, 1)]));
     if (!trial.outcome.lacksMadeRows && behaviourOf(survey, trial) === behaviourOf(survey, usual)) low = times;
     else high = { times, trial };

@@ -25,7 +25,9 @@ export const isAggregate = ({ step }: Use): boolean =>
 /** The uses of stored rows that the call of the trial also changes. */
 export function changedReadsOf(survey: Survey, trial: Trial): readonly ChangedRead[] {
   const trace = survey.traceOf(trial);
-  const open = candidatesOf(trace, trace).filter(({ isProtected, kind }) => !isProtected && kind !== 'two-reads');
+  // A lock on the caller's own row does not stop a rival.
+  const hasRival = survey.profiles.get(trial.experiment.calls[0]?.operation ?? '')?.rival !== undefined;
+  const open = candidatesOf(trace, trace).filter(({ isProtected, kind }) => (!isProtected || hasRival) && kind !== 'two-reads');
   return trace.uses.flatMap((use) => {
     const { access, step, data, at, index } = use;
     const changes = trial.outcome.changes.filter(

@@ -75,9 +75,9 @@ export interface Profile {
   /** False: two calls leave the same data as one. Absent until the operation is prepared for overlaps. */
   readonly accumulates?: boolean;
   /** Null: no limit was met. Absent: not known yet. */
-  readonly nearLimit?: NearLimit | null;
+  readonly nearLimit?: NearLimit | null | undefined;
   /** Names a limit that was looked for and not reached. */
-  readonly unreachedLimit?: string;
+  readonly unreachedLimit?: string | undefined;
   /** The signatures of the reads that `unreachedLimit` stands for. */
   readonly namedReads?: readonly string[];
   /** The choices of its `random.pick`, grouped by how they behave. The first group has the first choice. */

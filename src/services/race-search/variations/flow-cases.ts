@@ -14,19 +14,20 @@ import { inRecordedStates } from '../cases/recorded-cases.ts';
 import { statementOf } from '../causes/suspects.ts';
 import type { Trial } from '../effects/effects.ts';
 import { labelOf } from '../finding.ts';
-import { outlineOfStep } from '../remedies/statements.ts';
 import { serialRun } from '../serial-orders.ts';
+import { driveWithMadeRows } from '../survey/made-rows.ts';
+import { changedReadsOf } from '../survey/moving-reads.ts';
 import { learnNoiseOf } from '../survey/profiling.ts';
 import type { Action, Profile, Survey } from '../survey/survey.ts';
 import { storedFieldsOf } from './other-values.ts';
 import { ownSenderOf, rivalsFrom, rivalsWithOwnItems, strangersOf } from './rivals.ts';
-import { asRecorded, groupOf, isOfSession, placesOf, varied, works } from './trials.ts';
+import { asRecorded, groupOf, isCounted, isOfSession, placesOf, varied, works } from './trials.ts';
 
 type Check = Pick<Decision, 'read' | 'write'>;
 
 const MOST_RIVALS = 3;
-/** A larger limit is named as not tested. */
-const MOST_REPETITIONS = 12;
+/** Made rows reach a larger limit. */
+const MOST_REPETITIONS = 5;
 
 /** The reads of `earlier` that the last request makes stale, and does not repeat. If `earlier` has the same write, it uses the data up itself. */
 function checksOf(survey: Survey, earlier: Trace, profile: Profile): readonly Check[] {
@@ -113,22 +114,19 @@ class Flow {
     if (last !== undefined) yield* this.#context.attempt(overlapAt(this.#context, group, last, group.calls, [second]));
   }
 
-  /** How many flows pass the check before it stops a flow. Null if all have passed. */
-  *#countPassing(second: Action, most: number): Work<number | null> {
+  /** What has to come first, so that only one of the two flows passes the check. Null if both always pass. */
+  *#approachLimit(second: Action, [whole, alone]: readonly [Trial, Trial], counted: Check | undefined): Work<readonly Action[] | null> {
     const survey = this.#survey;
-    const group = groupOf(survey, [this.#first, second]);
-    const [, alone] = (yield* solosOf(this.#context, group)) as readonly [Trial, Trial];
-    const usual = [...placesOf(survey, alone)];
-    for (let count = 1; count <= most; count++) {
-      const after = yield* survey.runUnlessKnown(groupOf(survey, [second], 0, this.#repetitions(count)));
-      if (!after.outcome.prefixAnswers.every(({ ok }) => ok)) return null;
-      if (!works(survey, after) || !usual.every((place) => place.startsWith('redis ') || placesOf(survey, after).has(place))) return count;
+    const usual = [...placesOf(survey, alone)].filter((place) => !place.startsWith('redis '));
+    const actionOf = (variant: number): Action => (variant === 1 ? second : { ...this.#first, variant });
+    for (const before: Action[] = []; before.length < (counted ? MOST_REPETITIONS : 1); before.push(actionOf(2 + before.length))) {
+      const after = yield* survey.runUnlessKnown(groupOf(survey, [second], 0, [...before, this.#first]));
+      if (!after.outcome.prefixAnswers.every(({ ok }) => ok)) break;
+      if (!works(survey, after) || !usual.every((place) => placesOf(survey, after).has(place))) return before;
     }
-    return null;
-  }
-
-  #repetitions(count: number): readonly Action[] {
-    return Array.from({ length: count }, (_, i) => ({ ...this.#first, variant: 2 + i }));
+    const reads = changedReadsOf(survey, whole).filter(({ step }) => step.signature === counted?.read.step.signature);
+    const drive = { reads, before: [2], after: [0, 1], usual: alone, undoesCall: true, actionOf };
+    return (yield* driveWithMadeRows(survey, this.#profile, drive)).nearLimit?.repetitions ?? null;
   }
 
   *run(): Work<void> {
@@ -145,9 +143,7 @@ class Flow {
         : checksOf(survey, survey.traceOf(leading), profile).filter(({ read }) => !context.isBlamed({ label, read }));
     if (checks[0] === undefined) return;
     const isForm = !survey.starts.optionsOf(profile.operation)?.earlier.includes(this.#names[0] as string);
-    const counted = checks.find(
-      ({ read, write }) => outlineOfStep(read.step).isAggregate || write.access.columnWrites?.some(({ isRelative }) => isRelative),
-    );
+    const counted = checks.find((check) => isCounted(survey, profile, check));
     let [tried, isStopped] = [0, false];
     for (const rival of this.#rivals) {
       if (context.isOver() || tried === (isForm ? 1 : MOST_RIVALS) || checks.some(({ read }) => context.isBlamed({ label, read }))) break;
@@ -155,11 +151,10 @@ class Flow {
       const solos = yield* solosOf(context, groupOf(survey, [this.#first, second]));
       const [own, other] = solos.map((solo) => String(changedRowsOf(solo).toSorted()));
       if (!solos.every((solo) => works(survey, solo)) || (needsOwnRows && own === other)) continue;
-      const passing = isForm ? 1 : yield* this.#countPassing(second, counted && tried === 0 ? MOST_REPETITIONS : 1);
+      const before = isForm ? [] : yield* this.#approachLimit(second, solos as [Trial, Trial], isStopped ? undefined : counted);
       tried++;
-      isStopped ||= passing !== null;
-      if (passing !== null)
-        yield* this.#takeTurns(groupOf(survey, [this.#first, second], Math.min(1, context.instances - 1), this.#repetitions(passing - 1)));
+      isStopped ||= before !== null;
+      if (before !== null) yield* this.#takeTurns(groupOf(survey, [this.#first, second], Math.min(1, context.instances - 1), before));
     }
     if (tried === 0 && !needsOwnRows) survey.cycles.name({ label, read: (counted ?? checks[0]).read }, 'one-flow');
     else if (!isStopped && counted !== undefined)

@@ -14,6 +14,7 @@ import { asRecorded, decisionsOf, varied, worksAfter } from './trials.ts';
 const SHORTEST_PART = 4;
 const MOST_SINGLE_FIELDS = 3;
 const MOST_OTHER_KEYS = 2;
+const USER_FIELD = /user|member|customer|mail/;
 
 export const fieldsOf = ({ starts }: Survey, { operation }: Profile): readonly SentField[] => starts.optionsOf(operation)?.fields ?? [];
 
@@ -81,7 +82,13 @@ function classify(survey: Survey, profile: Profile, kept?: ServiceStep): Record<
 /** The edits for a second call that meets the recorded call at this read. The first that the service accepts is enough. */
 export function editsAround(survey: Survey, profile: Profile, { read }: Decision): readonly (readonly Edit[])[] {
   const { texts, words, keys } = classify(survey, profile, read.step);
-  const choices = [[...texts, ...words, ...keys], [...texts, ...keys], [...texts, ...words], texts];
+  const choices = [
+    [...texts, ...words, ...keys],
+    [...texts, ...keys],
+    [...texts, ...keys.filter(({ subject }) => USER_FIELD.test(subject))],
+    [...texts, ...words],
+    texts,
+  ];
   return distinct(choices.map((fields) => fields.map((field) => editOf(survey, profile, field))));
 }
 

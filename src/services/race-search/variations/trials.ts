@@ -3,8 +3,10 @@
 import { candidatesOf, type Decision, intersects, nameOfFact, type Use } from '../../dependencies/index.ts';
 import type { Experiment, Variation, Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
+import { amountsIn } from '../excuses/amounts.ts';
 import { isSession } from '../excuses/leftovers.ts';
 import { EXCUSES } from '../excuses/table.ts';
+import { isAggregate } from '../survey/moving-reads.ts';
 import { type Action, type Profile, type Survey, succeeded } from '../survey/survey.ts';
 
 export const asRecorded = ({ operation }: Profile): Action => ({ operation, variant: 0 });
@@ -41,6 +43,12 @@ export function isOfSession({ knowledge: { effects } }: Survey, { found }: Profi
   const setsOnlyTimes = access.columnWrites?.every(({ value }) => effects.noise.withoutTimes(String(value)) === 'time') === true;
   const sessions = effects.factsOf(found).filter(isSession).map(nameOfFact);
   return intersects([data], sessions) || (setsOnlyTimes && EXCUSES['session-store'].words.place.test(data.slice(data.indexOf(' ') + 1)));
+}
+
+/** Whether the read gets a count, a sum, or a row with an amount that the operation changes. */
+export function isCounted({ knowledge: { effects } }: Survey, { found }: Profile, { read }: Pick<Decision, 'read'>): boolean {
+  const updates = effects.factsOf(found).filter((fact) => fact.kind === 'updated' && intersects([nameOfFact(fact)], [read.data]));
+  return isAggregate(read) || amountsIn(effects.noise, updates).length > 0;
 }
 
 /** The reads of `held` that decide on its writes, and that `other` makes stale. A read that locks its own rows is safe for any caller. */

@@ -14,12 +14,13 @@ import { inRecordedStates } from '../cases/recorded-cases.ts';
 import { labelOf } from '../finding.ts';
 import { outlineOfStep } from '../remedies/statements.ts';
 import { soloRun } from '../serial-orders.ts';
+import { findLimits } from '../survey/limits.ts';
 import { learnNoiseOf } from '../survey/profiling.ts';
 import type { Action, Profile, Survey } from '../survey/survey.ts';
 import { findAmounts } from './amounts.ts';
 import { editsAround, editsOfDocument, fieldsOf, isInCondition } from './other-values.ts';
 import { ownSenderOf, rivalsFrom, rivalsWithOwnItems, strangersOf } from './rivals.ts';
-import { asRecorded, decisionsOf, groupOf, varied, works } from './trials.ts';
+import { asRecorded, decisionsOf, groupOf, isCounted, varied, works } from './trials.ts';
 
 /** `apart`: both calls work, but they do not meet at the read. */
 type Meeting = 'refused' | 'apart' | 'met';
@@ -31,12 +32,12 @@ function* overlap(
   context: CaseContext,
   [first, second]: readonly [Action, Action],
   decisions?: readonly Decision[],
-  holdsBoth = false,
+  { holdsBoth = false, before = [] as readonly Action[] } = {},
 ): Work<Meeting> {
   const { survey, instances } = context;
   if (context.isOver()) return 'apart';
   for (const { operation } of [first, second]) yield* learnNoiseOf(survey, operation);
-  const group = groupOf(survey, [first, survey.inOwnSession(first.operation, second)], Math.min(1, instances - 1));
+  const group = groupOf(survey, [first, survey.inOwnSession(first.operation, second)], Math.min(1, instances - 1), before);
   // A second login may have ended the first.
   for (const call of group.calls.toReversed()) if (!works(survey, yield* survey.runUnlessKnown(soloRun(group, call)))) return 'refused';
   const isWanted = ({ read }: Decision): boolean => decisions?.some((each) => each.read.data === read.data) ?? true;
@@ -80,14 +81,17 @@ class OwnPair {
   }
 
   #against(variation: Variation, decisions: readonly Decision[], holdsBoth = false): Work<Meeting> {
-    return overlap(this.#context, [asRecorded(this.#profile), varied(this.#profile, variation)], decisions, holdsBoth);
+    return overlap(this.#context, [asRecorded(this.#profile), varied(this.#profile, variation)], decisions, { holdsBoth });
   }
 
-  /** The first rival that meets the recorded call is kept for the limits. */
+  /** The rival that gets the furthest is kept for the amounts and the limits. */
   *#tryRival(rival: Rival): Work<boolean> {
-    const { operation } = this.#profile;
+    const [survey, label, { operation }] = [this.#survey, this.#label, this.#profile];
+    const resultsOf = (): string => String(this.#decisions.map(({ read }) => survey.cycles.resultAt({ label, read })));
+    const before = resultsOf();
     const meeting = yield* this.#against({ rival }, this.#open);
-    if (meeting === 'met' && this.#survey.profileOf(operation).rival === undefined) this.#survey.update(operation, { rival });
+    if (meeting === 'met' && (survey.profileOf(operation).rival === undefined || resultsOf() !== before))
+      survey.update(operation, { rival, nearLimit: undefined, unreachedLimit: undefined });
     return meeting !== 'refused';
   }
 
@@ -100,7 +104,7 @@ class OwnPair {
       for (const rival of rivalsWithOwnItems(survey, profile, sender))
         if (this.#mayNeedTwoItems && (yield* this.#tryRival(rival))) hasStranger ||= strangers.includes(sender);
     if (hasStranger || survey.starts.optionsOf(profile.operation)?.hasLogin !== true) return;
-    for (const { read, isProtected } of this.#open)
+    for (const { read, isProtected } of this.#open.filter(({ write }) => write.access.action !== 'delete'))
       if (isProtected || survey.cycles.resultAt({ label, read }) === 'stopped') survey.cycles.name({ label, read }, 'one-user');
   }
 
@@ -135,10 +139,34 @@ class OwnPair {
     if (other !== undefined && this.#open.length > 0) yield* this.#against({ ...other, rival }, this.#open, true);
   }
 
+  /** The second round would leave this out after another finding of the pair, or behind a lock of the caller's own row. */
+  *#tryLimit(): Work<void> {
+    const [survey, { operation }] = [this.#survey, this.#profile];
+    const { rival } = survey.profileOf(operation);
+    const mayHaveLimit = (each: Decision): boolean =>
+      (rival !== undefined || !each.isProtected) && (each.isProtected || isCounted(survey, this.#profile, each));
+    if (!this.#unexplained.some(mayHaveLimit) || this.#context.isOver()) return;
+    yield* findLimits(survey, operation);
+    const { repetitions: before, nextVariants: [first, second] = [0, 0] } = survey.profileOf(operation).nearLimit ?? {};
+    const ofRival = survey.rivalOf(operation);
+    for (const variant of before === undefined ? [] : new Set([second, second < ofRival ? second + ofRival : second]))
+      if (this.#unexplained.length > 0)
+        yield* overlap(
+          this.#context,
+          [
+            { operation, variant: first },
+            { operation, variant },
+          ],
+          this.#unexplained,
+          { before },
+        );
+  }
+
   *run(): Work<void> {
     yield* this.#tryRivals();
     yield* this.#tryValues();
     yield* this.#tryAmounts();
+    yield* this.#tryLimit();
   }
 }
 
@@ -181,7 +209,7 @@ function* alignedCases(context: CaseContext, first: Profile, second: Profile): W
     [asRecorded(first), varied(second, { edits: ofSecond })],
     [varied(first, { edits: toSecond?.edits ?? reversed(ofSecond, second) }), asRecorded(second)],
   ] as const)
-    if ((yield* overlap(context, calls, undefined, true)) !== 'refused') return;
+    if ((yield* overlap(context, calls, undefined, { holdsBoth: true })) !== 'refused') return;
   survey.cycles.name({ label, read }, 'other-items');
 }
 
@@ -198,7 +226,7 @@ function* otherPairCases(outer: CaseContext, first: Profile, second: Profile): W
   if (!largest.some(Boolean) && (alignmentOf(survey, first, second) ?? alignmentOf(survey, second, first)) === null) return;
   yield* inRecordedStates({ ...outer, addPairLimit: () => undefined }, first, second, function* (context) {
     const calls = [first, second].map((each, i) => ({ ...asRecorded(each), variation: largest[i] })) as [Action, Action];
-    if (largest.some(Boolean)) yield* overlap(context, calls, open, true);
+    if (largest.some(Boolean)) yield* overlap(context, calls, open, { holdsBoth: true });
     yield* alignedCases(context, first, second);
   });
 }
