@@ -41,7 +41,10 @@ export function blamedStepsOf(diagnosis: Diagnosis): BlamedSteps {
 export function causeOf(diagnosis: Diagnosis): Cause {
   const steps = blamedStepsOf(diagnosis);
   const statements = (['first', 'rival', 'harmful'] as const).flatMap((role) => {
-    const earlier = role === 'first' ? diagnosis.objection.trial.experiment.calls[0]?.variation?.flow?.[0] : undefined;
+    const earlier =
+      role === 'first' && diagnosis.kind === 'read in earlier request'
+        ? diagnosis.objection.trial.experiment.calls[0]?.variation?.flow?.[0]
+        : undefined;
     const [step, operation] = [steps[role], earlier ?? (role === 'rival' ? diagnosis.other : diagnosis.party).operation];
     return step === undefined
       ? []

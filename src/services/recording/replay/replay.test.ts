@@ -62,6 +62,10 @@ const setting = (cookie: string) => answerOf({}, 200, { 'set-cookie': `${cookie}
 const jwtOf = (claims: object) => `eyJhbGciOiJIUzI1NiJ9.${Buffer.from(JSON.stringify(claims)).toString('base64url')}.c2ln`;
 
 const CASES: { readonly [title: string]: (values: typeof OLD) => readonly Entry[] } = {
+  'a token in a query whose parts are separated by semicolons': ({ uuid }) => [
+    entryOf(requestOf('GET /topic'), answerOf({ check: uuid })),
+    entryOf(requestOf(`POST /index.php?action=like;check=${uuid};js=1`)),
+  ],
   'a hidden token of a form that has been redesigned': ({ token, isNew }) => [
     entryOf(
       requestOf('GET /new'),

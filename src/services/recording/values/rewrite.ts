@@ -25,6 +25,12 @@ const PART = /[^:=|&#/?]+/g;
 
 const encode = (value: string): string => encodeURIComponent(Buffer.from(value).toString());
 
+/** What the client has left unescaped stays so, because a server may split the value there, as at `;`. */
+const encodeLike = (value: string, raw: string): string =>
+  encode(value).replace(/%(3B|3D|2C|3A|2F)/g, (code) =>
+    raw.includes(percentDecode(code)) && !raw.includes(code) ? percentDecode(code) : code,
+  );
+
 const rewriteEmbeddedIds = (text: string, place: Place, visit: Visit): string =>
   text.replace(EMBEDDED_ID, (id) => (id === text ? id : (visit(id, { ...place, path: `${place.path} part`, kind: 'word' }) ?? id)));
 
@@ -40,7 +46,7 @@ export function rewriteForm(text: string, parent: Place, visit: Visit): string {
     const [newName, newValue] = [rewriteName(name, parent, visit), rewriteValue(value, fieldAt(parent, name), visit)];
     return (
       (newName === name ? rawName : encode(newName)) +
-      (rawValue === undefined ? '' : `=${newValue === value ? rawValue : encode(newValue)}`)
+      (rawValue === undefined ? '' : `=${newValue === value ? rawValue : encodeLike(newValue, rawValue)}`)
     );
   });
 }
