@@ -1,5 +1,5 @@
 /** Makes the data that many more calls would leave, from the changes of one call: its new rows are copied, and its counters go on. */
-import { isObject } from '../../base/core/index.ts';
+import { groupBy, isObject } from '../../base/core/index.ts';
 import { withoutValues } from '../wire/index.ts';
 import type { Change, Contents, Json, JsonObject } from './contents.ts';
 
@@ -81,12 +81,21 @@ function columnsToVary(row: JsonObject, keys: readonly (readonly string[])[], { 
   return columns;
 }
 
+/** Without a primary key, an update shows as a removed row and an added row. */
+function joinUpdate(ofTable: readonly Change[]): readonly Change[] {
+  const [added, removed] = [ofTable.find(({ before }) => before === null), ofTable.find(({ after }) => after === null)];
+  return ofTable.length === 2 && removed && added?.keyColumns.length === 0 ? [{ ...added, before: removed.before }] : ofTable;
+}
+
 /** False: a database has refused a row, or cannot be written. */
 export async function extrapolate(
   contents: Pick<Contents, 'editorOf'>,
-  changes: readonly Change[],
+  ofCall: readonly Change[],
   { times, tables, undoesCall }: Extrapolation,
 ): Promise<boolean> {
+  const changes = [...groupBy(ofCall, ({ store, table }) => `${store} ${table}`).values()].flatMap(joinUpdate);
+  // A deleted row comes back last, because a new row may have its unique key.
+  changes.sort((a, b) => Number(a.after === null) - Number(b.after === null));
   const tableOf = (change: Change) => tables.find((table) => placeOf(table) === placeOf(change));
   const inserts = changes.filter((change) => change.before === null && change.store !== 'redis' && tableOf(change) !== undefined);
   for (const change of changes.filter((each) => undoesCall || tableOf(each) !== undefined)) {

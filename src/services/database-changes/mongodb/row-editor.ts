@@ -35,7 +35,7 @@ export function editDocument(connection: RawConnection, namespace: string, versi
           await connection.run({ insert: collection, documents: chunk.map((row) => withTypes(row, models)), $db });
         return true;
       } catch (error) {
-        if (error instanceof MongodbError) return false;
+        if (error instanceof MongodbError || error instanceof bson().BSONError) return false;
         throw error;
       }
     },

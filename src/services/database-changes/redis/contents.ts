@@ -137,7 +137,7 @@ class RedisStore implements Store {
   }
 
   editorOf(change: Change): RowEditor | undefined {
-    return change.store === 'redis' ? editKey(this.#reader, change) : undefined;
+    return change.store === 'redis' ? editKey(this.#reader, change, this.#written) : undefined;
   }
 
   async close(): Promise<void> {

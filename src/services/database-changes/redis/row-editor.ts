@@ -9,8 +9,9 @@ const bytesOf = (text: string): string =>
 const wordsOf = (value: Json): string[] =>
   typeof value === 'object' ? Object.values(value ?? {}).flatMap(wordsOf) : [bytesOf(String(value))];
 
-export function editKey(reader: KeyReader, { table }: Change): RowEditor {
-  const [, database = 0, key = ''] = /^(?:(\d+)\/)?(.*)/s.exec(table) ?? [];
+/** The names of the `written` keys tell the key `1/a` from the key `a` of database 1. */
+export function editKey(reader: KeyReader, { table }: Change, written: ReadonlySet<string>): RowEditor {
+  const [, database = 0, key = table] = (!written.has(bytesOf(table)) && /^(\d+)\/(.*)/s.exec(table)) || [];
   const name = bytesOf(key);
   return {
     uniqueKeys: async () => [],

@@ -35,6 +35,7 @@ export class DatabaseProxy {
   /** Those of the request that is not complete yet. */
   readonly #statements: Exchange[] = [];
   #answer: Buffer[] = [];
+  #latest: Buffer = Buffer.of();
   /** The server has yet to answer a message that ends no request, such as one that prepares a statement. */
   #awaitsInterim = false;
   readonly #delayCommit: CommitDelay | undefined;
@@ -107,12 +108,8 @@ export class DatabaseProxy {
         this.#awaitsInterim ||= sent.isAnsweredAtOnce;
         continue;
       }
-      const pending = {
-        ...sent,
-        request: sent.request && withoutColumnOrder(sent.request),
-        exchange,
-        statements: this.#statements.splice(0),
-      };
+      const request = sent.request && withoutColumnOrder(sent.request);
+      const pending = { ...sent, request, exchange, statements: this.#statements.splice(0) };
       this.#pending.push(pending);
       send(pending);
     }
@@ -145,7 +142,7 @@ export class DatabaseProxy {
     await this.#downstream;
     const canWait = ({ whole = '[""]' }: Exchange): boolean => whyCommitCannotWait(link.peer, JSON.parse(whole)[0]) === null;
     const decode = (message: Buffer): boolean => this.#decode(message) === 'end';
-    const channel = { login, answered: this.#answer, exchange: this.#exchange, decode };
+    const channel = { login, latest: this.#latest, exchange: this.#exchange, decode };
     const finish = link.transaction === undefined && statements.every(canWait) && (await this.#delayCommit?.(messages, channel));
     if (!finish || !request || !asked) return void server.write(Buffer.concat(messages));
     for (const statement of statements) statement.isInTransaction = false;
@@ -166,6 +163,7 @@ export class DatabaseProxy {
   #fromServer(data: Buffer): void {
     this.#awaitsInterim = false;
     for (const message of this.#framing.fromServer(data)) {
+      this.#latest = message;
       if (this.#intercept !== null) {
         this.#intercept(message);
         continue;

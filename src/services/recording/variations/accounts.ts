@@ -1,11 +1,10 @@
 /** Finds a second account for a request: another that the recording has, or a new account that is registered as the recorded one was. */
 import type { RequestMessage } from '../entry.ts';
-import { type PlannedRequest, slotOf } from '../replay/plan.ts';
+import type { PlannedRequest } from '../replay/plan.ts';
 import { isPasswordName, isSecretName } from '../route-words/words.ts';
-import type { FoundValue } from '../values/answer-values.ts';
 import { rewriteRequest } from '../values/request-values.ts';
-import { kindOfValue, listValues, stepValue } from './fields.ts';
-import { identityHeadersOf, type Sessions, sendsPassword } from './sessions.ts';
+import { kindOfValue, stepValue } from './fields.ts';
+import { accountNameIn, identityHeadersOf, passwordIn, type Sessions, sendsPassword, typedValuesOf } from './sessions.ts';
 
 export interface Account {
   /** The requests that create and confirm it. */
@@ -16,27 +15,9 @@ export interface Account {
 
 type Replacements = ReadonlyMap<string, string>;
 
-const ACCOUNT_FIELD = /user|mail|name|account|phone|^log(in)?$/i;
 const OWNER = /user|account|member|customer|profile/i;
 /** Beyond the steps of the repetitions of a registration. */
 const NEW_ACCOUNT_STEP = 12_345;
-
-const typedValuesOf = ({ entry, origins }: PlannedRequest): readonly FoundValue[] =>
-  listValues(entry.request).filter(
-    ({ value, place }) =>
-      place.path.startsWith('body') && !isSecretName(place.name) && origins.get(slotOf(value, place))?.[0]?.place.kind !== 'hidden',
-  );
-
-/** Of a login or a registration. `like` is the name in a login. */
-function accountNameIn(request: PlannedRequest, like?: FoundValue): FoundValue | undefined {
-  const values = typedValuesOf(request).filter(({ value }) => like === undefined || value.includes('@') === like.value.includes('@'));
-  return (
-    values.find(({ place }) => place.name === like?.place.name) ?? values.find(({ place }) => ACCOUNT_FIELD.test(place.name)) ?? values[0]
-  );
-}
-
-const passwordIn = ({ entry }: PlannedRequest): string =>
-  listValues(entry.request).find(({ place }) => isPasswordName(place.name))?.value ?? '';
 
 function accountWith(names: Replacements, registration: readonly PlannedRequest[] = [], passwords: Replacements = new Map()): Account {
   const adapt: Account['adapt'] = (request) =>
@@ -87,7 +68,7 @@ export function findOtherAccount(request: PlannedRequest, all: readonly PlannedR
     return headers && accountWithHeaders(new Map(headers));
   }
   const name = accountNameIn(login);
-  const registered = all.filter((each) => each.index < request.index && each.isOperation && sendsPassword(each));
+  const registered = [...sessions.withPassword].filter((each) => each.index < request.index && each.isOperation);
   for (const other of new Set([...others.flatMap((each) => sessions.of(each).login ?? []), ...registered])) {
     const otherName = accountNameIn(other, name)?.value;
     if (name !== undefined && otherName !== undefined && otherName !== name.value)

@@ -16,7 +16,7 @@ import type { RivalPlan } from './rivals.ts';
 const TIMEOUT_MS = 30_000;
 const MAIL_POLLS = 100;
 const MAIL_POLL_MS = 100;
-/** The variant of the keys that a rival makes up on its way, and in its call. */
+/** The variant of the keys that a rival makes up on its way. */
 const RIVAL_VARIANT = 1;
 
 const originsOf = (requests: readonly PlannedRequest[]): readonly Origin[] =>
@@ -28,8 +28,8 @@ export class Branch {
   #values = new Map<Origin, string>();
   /** Undefined: it has the cookies of the recorded client. */
   #jar: Jar | undefined;
-  /** Those that its earlier requests have made up. Later requests may name them. */
-  #keys = new Set<string>();
+  /** Those that its earlier requests have made up, each with its variant. Later requests may name them. */
+  #keys = new Map<string, number>();
 
   constructor(replay: Replay, adapt?: RivalPlan['adapt']) {
     this.#replay = replay;
@@ -40,7 +40,7 @@ export class Branch {
     const copy = new Branch(this.#replay, this.#adapt);
     copy.#values = new Map(this.#values);
     copy.#jar = this.#jar;
-    copy.#keys = new Set(this.#keys);
+    copy.#keys = new Map(this.#keys);
     return copy;
   }
 
@@ -51,10 +51,13 @@ export class Branch {
 
   async send(planned: PlannedRequest, url: string, variant: number, edits: readonly Edit[], timeoutMs?: number): Promise<ReplayedAnswer> {
     const prepared = this.#replay.prepare(planned, { values: this.#values, jar: this.#jar });
+    const withKey = (request: RequestMessage, [key, ofKey]: [string, number]): RequestMessage =>
+      planned.ownKeys.has(key) ? request : withOtherKeys(request, new Set([key]), ofKey);
     const adapt = (request: RequestMessage): RequestMessage =>
-      withEdits(withOtherKeys(this.#adapt?.(request) ?? request, this.#keys, variant), edits, (name) => this.#replay.requestOf(name));
+      withEdits([...this.#keys].reduce(withKey, this.#adapt?.(request) ?? request), edits, (name) => this.#replay.requestOf(name));
     const answer = await this.#replay.send(planned, url, variant, timeoutMs, { prepared, adapt });
     this.#jar = jarAfter(cookiesOf(prepared.request), answer.response, Date.now());
+    if (answer.refusal === null) for (const key of planned.ownKeys) this.#keys.set(key, variant);
     return answer;
   }
 
@@ -64,7 +67,6 @@ export class Branch {
     const places = wanted.map(({ place }) => place);
     const found = wanted.length === 0 ? [] : locateValues(wanted, valuesOfResponse(response, places), planned.entry.response);
     for (const [origin, value] of found) this.#values.set(origin, value);
-    for (const key of planned.ownKeys) this.#keys.add(key);
   }
 
   async #readMail(origins: readonly Origin[], newMail: () => readonly RecordedMail[], { sleep }: ReplayContext): Promise<void> {
@@ -86,7 +88,7 @@ export class Branch {
   }
 
   /** Goes the way of a rival. A refusal does not end the way: the search sees whether the rival's call works. */
-  async follow({ target, visits, sharesSession, sharedItems }: RivalPlan, context: ReplayContext): Promise<void> {
+  async follow({ target, visits, sharesSession, sharedItems, credentials }: RivalPlan, context: ReplayContext): Promise<void> {
     const used = originsOf([...visits.flat(), target]);
     // The recorded client may have had its token from the answer to an operation, which the rival does not send.
     const tokens = used.filter(({ place: { name, kind } }) => isCsrfName(name) || (kind === 'hidden' && isSecretName(name)));
@@ -104,5 +106,7 @@ export class Branch {
         await this.#readMail(inMail, () => context.mail.slice(mailCount), context);
       }
     }
+    // With the token of the replay, a rival that could not log in would pass for a second user.
+    for (const origins of credentials) if (!origins.some((each) => this.#values.has(each))) this.#values.set(origins[0] as Origin, 'none');
   }
 }

@@ -7,8 +7,9 @@
  *
  * Before each of these requests, it opens the pages from which the request takes its tokens.
  */
-import { groupBy } from '../../../base/core/index.ts';
+import { getOrCreate, groupBy } from '../../../base/core/index.ts';
 import type { RequestOptions, Rival, RivalSender, SentField } from '../../experiments/index.ts';
+import { jarAfter } from '../replay/cookies.ts';
 import { type Plan, type PlannedRequest, slotOf } from '../replay/plan.ts';
 import { isOfSessionOrCache } from '../roles.ts';
 import { isSecretName } from '../route-words/words.ts';
@@ -22,6 +23,7 @@ export interface RivalPlan {
   /** Each begins without cookies, unless the rival shares the recorded session. */
   readonly visits: readonly (readonly PlannedRequest[])[];
   readonly sharesSession: boolean;
+  readonly credentials: ReturnType<Sessions['credentialsOf']>;
   readonly adapt: Account['adapt'] | undefined;
   /** The repeated operations whose items it does not use. */
   readonly sharedItems: readonly string[];
@@ -34,14 +36,20 @@ const MOST_FIELDS = 200;
 const namesOf = (requests: readonly PlannedRequest[]): readonly string[] => requests.map(({ name }) => name);
 const changesOnlySession = ({ isOperation, hasOwnEffects, entry }: PlannedRequest): boolean =>
   !isOperation || (entry.effects !== undefined && (!hasOwnEffects || entry.effects.every(isOfSessionOrCache)));
+const newCookiesOf = ({ entry, cookieSources, isAction }: PlannedRequest): readonly string[] =>
+  isAction ? [] : [...jarAfter(new Map(), entry.response, entry.startedMs).keys()].filter((name) => !cookieSources.has(name));
 
 export class Rivals {
   readonly #requests: readonly PlannedRequest[];
   readonly #sessions: Sessions;
+  /** The operations that name an item, by the operation that has created it. */
+  readonly #users = new Map<PlannedRequest, PlannedRequest[]>();
 
   constructor(plan: Plan) {
     this.#requests = plan.requests;
     this.#sessions = new Sessions(plan);
+    for (const each of plan.requests.filter(({ isOperation }) => isOperation))
+      for (const creator of this.#creatorsOf(each)) getOrCreate(this.#users, creator, () => []).push(each);
   }
 
   #accountOf(request: PlannedRequest, sender: RivalSender): Account | undefined {
@@ -61,12 +69,8 @@ export class Rivals {
       if (field === null || ownKeys.has(found.value)) return [];
       if (origin === undefined) return field;
       const source = this.#sessions.at(origin.index);
-      const isReference = field.kind === 'word' || origin.siblings.length > 1;
-      return {
-        ...field,
-        ...(isReference && field.kind !== 'date' && { kind: 'id' as const }),
-        source: source.isOperation ? undefined : source.name,
-      };
+      const isReference = field.kind === 'word' || (origin.siblings.length > 1 && field.kind !== 'date');
+      return { ...field, kind: isReference ? 'id' : field.kind, source: source.isOperation ? undefined : source.name };
     });
     return Array.from(groupBy(fields, ({ path }) => path).values(), ([first]) => first as SentField).slice(0, MOST_FIELDS);
   }
@@ -85,8 +89,7 @@ export class Rivals {
     const [actions, login] = [this.#actionsBefore(request), this.#sessions.loginOf(request)];
     const users = (['new-user', 'other-user'] as const).filter((sender) => this.#accountOf(request, sender) !== undefined);
     const recent = actions.slice(actions.findLastIndex(({ kind }) => kind === request.kind) + 1).slice(-MOST_EARLIER_ACTIONS);
-    const isBetween = (creator: PlannedRequest, each: PlannedRequest): boolean =>
-      each.isOperation && each.index < request.index && this.#creatorsOf(each).includes(creator);
+    const usersOf = (creator: PlannedRequest) => this.#users.get(creator)?.filter(({ index }) => index < request.index) ?? [];
     return {
       kind: request.kind,
       fields: this.#fieldsOf(request),
@@ -97,7 +100,7 @@ export class Rivals {
       earlier: namesOf(recent),
       items: this.#creatorsOf(request)
         .toSorted((a, b) => b.index - a.index)
-        .map((creator) => namesOf([creator, ...this.#requests.filter((each) => isBetween(creator, each)).slice(0, MOST_EARLIER_ACTIONS)])),
+        .map((creator) => namesOf([creator, ...usersOf(creator).slice(0, MOST_EARLIER_ACTIONS)])),
     };
   }
 
@@ -125,17 +128,15 @@ export class Rivals {
   /** What a client without cookies sends to get the session of the request. */
   #entryOf(request: PlannedRequest): readonly PlannedRequest[] {
     const { first, requests } = this.#sessions.of(request);
-    const setsCookie = ({ entry, cookieSources, isAction, index }: PlannedRequest): boolean =>
-      !isAction &&
-      index < request.index &&
-      entry.response.headers.some(([name, value]) => name === 'set-cookie' && !cookieSources.has(value.split('=', 1)[0] as string));
     const changes = request.cookieSources.size === 0 ? [] : this.#actionsBefore(request).filter(changesOnlySession);
     return [
+      ...[...first.cookieSources.keys()].flatMap((name) => this.#requests.find((page) => newCookiesOf(page).includes(name)) ?? []),
       ...(first.isAction ? [] : [first]),
-      ...requests.filter(setsCookie).slice(0, MOST_SESSION_CHANGES),
+      ...requests.filter((page) => newCookiesOf(page).length > 0).slice(0, MOST_SESSION_CHANGES),
       ...[this.#sessions.loginOf(request) ?? []].flat(),
+      ...this.#sessions.credentialsOf(request).flatMap(([origin]) => (origin ? this.#sessions.at(origin.index) : [])),
       ...changes.slice(-MOST_SESSION_CHANGES),
-    ];
+    ].filter(({ index }) => index < request.index);
   }
 
   /** `without` are the requests that the starting state leaves out. The rival only opens their pages. */
@@ -144,15 +145,14 @@ export class Rivals {
     if (target === undefined) return undefined;
     const [account, own] = [this.#accountOf(target, sender), this.#sessions.of(target)];
     const omitted = this.#named(without).filter((each) => this.#sessions.of(each) === own);
-    const bySession = groupBy([...(account?.registration ?? []), ...this.#named(repeats), ...omitted, target], (each) =>
-      this.#sessions.of(each),
-    );
-    const visits = [...bySession]
+    const wanted = [...(account?.registration ?? []), ...this.#named(repeats), ...omitted, target];
+    const visits = [...groupBy(wanted, (each) => this.#sessions.of(each))]
       .sort(([a], [b]) => Number(a === own) - Number(b === own))
       .map(([session, requests]) => {
         const entry = sender === 'same' && session === own ? [] : this.#entryOf(requests.at(-1) as PlannedRequest);
         return this.#withPages([...entry, ...requests]).filter((each) => each !== target && !omitted.includes(each));
       });
-    return { target, visits, sharesSession: sender === 'same', adapt: account?.adapt, sharedItems: hasOwnItem ? [] : repeats };
+    const credentials = sender === 'same' ? [] : this.#sessions.credentialsOf(target);
+    return { target, visits, credentials, sharesSession: sender === 'same', adapt: account?.adapt, sharedItems: hasOwnItem ? [] : repeats };
   }
 }

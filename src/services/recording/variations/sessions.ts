@@ -1,10 +1,14 @@
 /** Tells the clients of a recording apart, by their cookies, their tokens, and the headers that name a user. */
+import { getOrCreate } from '../../../base/core/index.ts';
 import type { Header } from '../entry.ts';
 import { cookiesOf } from '../replay/cookies.ts';
-import type { Plan, PlannedRequest } from '../replay/plan.ts';
+import type { Origin } from '../replay/origins.ts';
+import { type Plan, type PlannedRequest, slotOf } from '../replay/plan.ts';
 import { isCsrfName, isPasswordName, isSecretName } from '../route-words/words.ts';
+import type { FoundValue } from '../values/answer-values.ts';
 import { listValues } from './fields.ts';
 
+const ACCOUNT_FIELD = /user|mail|name|account|phone|^log(in)?$/i;
 const OWN_HEADER = /^(authorization|x-)|user|token|api-?key/;
 const TECHNICAL_HEADER = /idempot|request|trace|correlation|forwarded|inertia|agent|^sec-|signature|timestamp|version|method|nonce/;
 
@@ -19,17 +23,46 @@ export interface Session {
 export const identityHeadersOf = ({ entry }: PlannedRequest): readonly Header[] =>
   entry.request.headers.filter(([name]) => OWN_HEADER.test(name) && !TECHNICAL_HEADER.test(name) && !isCsrfName(name));
 
-export const sendsPassword = ({ entry, isReading, isRefused }: PlannedRequest): boolean =>
-  !isReading && !isRefused && listValues(entry.request).some(({ place }) => isPasswordName(place.name));
+export const typedValuesOf = ({ entry, origins }: PlannedRequest): readonly FoundValue[] =>
+  listValues(entry.request).filter(
+    ({ value, place }) =>
+      place.path.startsWith('body') && !isSecretName(place.name) && origins.get(slotOf(value, place))?.[0]?.place.kind !== 'hidden',
+  );
+
+/** Of a login or a registration. `like` is the name in a login. */
+export function accountNameIn(request: PlannedRequest, like?: FoundValue): FoundValue | undefined {
+  const values = typedValuesOf(request).filter(({ value }) => like === undefined || value.includes('@') === like.value.includes('@'));
+  const alike = values.find(({ place }) => place.name === like?.place.name);
+  return alike ?? values.find(({ place }) => ACCOUNT_FIELD.test(place.name)) ?? values[0];
+}
+
+export const passwordIn = ({ entry }: PlannedRequest): string =>
+  listValues(entry.request).find(({ place }) => isPasswordName(place.name))?.value ?? '';
+
+export const sendsPassword = (request: PlannedRequest): boolean => !request.isReading && !request.isRefused && passwordIn(request) !== '';
 
 const isNamedLogin = ({ isLogin, isReading, isRefused }: PlannedRequest): boolean => isLogin && !isReading && !isRefused;
 
+/** Whatever its route is called, a login sends a name and a password that another form has registered. */
+function findUnnamedLogins(withPassword: Iterable<PlannedRequest>): readonly PlannedRequest[] {
+  const forms = new Map<string, string>();
+  return [...withPassword].filter((request) => {
+    const [values, password] = [typedValuesOf(request), passwordIn(request)];
+    const form = `${request.kind} ${values.length}`;
+    for (const { value } of values) getOrCreate(forms, `${value} ${password}`, () => form);
+    return (forms.get(`${accountNameIn(request)?.value} ${password}`) ?? form) !== form;
+  });
+}
+
 export class Sessions {
+  readonly withPassword: ReadonlySet<PlannedRequest>;
   readonly #byIndex: ReadonlyMap<number, PlannedRequest>;
   readonly #sessions = new Map<PlannedRequest | undefined, Session>();
 
   constructor({ requests }: Plan) {
     this.#byIndex = new Map(requests.map((request) => [request.index, request]));
+    this.withPassword = new Set(requests.filter(sendsPassword));
+    const logins = new Set<PlannedRequest | undefined>([...requests.filter(isNamedLogin), ...findUnnamedLogins(this.withPassword)]);
     const tokenSources = new Map(requests.map((request) => [request, this.#tokenSourceOf(request)]));
     const givers = new Set(tokenSources.values());
     const cookieGivers = new Set(requests.flatMap(({ cookieSources }) => [...cookieSources.values()]));
@@ -41,11 +74,12 @@ export class Sessions {
       const key = JSON.stringify([identityHeadersOf(request), [...cookiesOf(request.entry.request)]]);
       const previous = source ?? (begins ? undefined : byHeaders.get(key));
       const known = previous?.isLogout ? undefined : this.#sessions.get(previous);
-      const session = known === undefined || (isNamedLogin(request) && known.login) ? { first: request, requests: [] } : known;
+      const logsIn = isNamedLogin(request) || (logins.has(request) && !logins.has(known?.login));
+      const session: Session = known === undefined || (logsIn && known.login) ? { first: request, requests: [] } : known;
       const isLinked = begins || source !== undefined;
       if (!isLinked) byHeaders.set(key, request);
-      else if (isNamedLogin(request) || givers.has(request) || sendsPassword(request)) (session as Session).login ??= request;
-      (session as Session).requests.push(request);
+      else if (logsIn || givers.has(request) || this.withPassword.has(request)) session.login ??= request;
+      session.requests.push(request);
       this.#sessions.set(request, session);
     }
   }
@@ -69,13 +103,24 @@ export class Sessions {
     return [...new Set([...origins.values()].flat().map(({ index }) => this.at(index)))];
   }
 
+  /** The origins of each token by which the request shows its login. */
+  credentialsOf(request: PlannedRequest): readonly (readonly Origin[])[] {
+    const login = this.loginOf(request);
+    return [...request.origins].flatMap(([slot, origins]) => {
+      const { index, place } = origins[0] as Origin;
+      const name = /^(?:header|cookie) ([\w.-]+)/.exec(slot)?.[1] ?? (index === login?.index ? place.name : '');
+      const isOfLogin = login !== undefined && index >= login.index && this.of(this.at(index)).login === login;
+      return isOfLogin && isSecretName(name) && !isCsrfName(name) ? [origins] : [];
+    });
+  }
+
   #tokenSourceOf(request: PlannedRequest): PlannedRequest | undefined {
     const headers = identityHeadersOf(request).map(([name]) => `header ${name}`);
     for (const [slot, origins] of request.origins)
       for (const { index, mail, place } of origins) {
         const source = this.at(index);
         const isToken = isSecretName(place.name) && !isCsrfName(place.name) && request.cookieSources.size === 0;
-        const isCredential = headers.some((header) => slot.startsWith(header)) || (isToken && sendsPassword(source));
+        const isCredential = headers.some((header) => slot.startsWith(header)) || (isToken && this.withPassword.has(source));
         if (isCredential && mail === undefined && source.isAction) return source;
       }
     return undefined;

@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { connectPg, openProxied } from '../../../../../test/support/database-servers.ts';
 import { threadedServers } from '../../../../../test/support/threaded-servers.ts';
 import type { ServiceStep } from '../../../experiments/index.ts';
-import { query } from '../../../wire/index.ts';
+import { postgresMessage, query } from '../../../wire/index.ts';
 import { Authority } from '../certificates.ts';
 import { DatabaseProxy } from '../database-proxy.ts';
 import { Tap, type TappedInstance } from '../tap.ts';
@@ -90,6 +90,26 @@ describe('a delayed commit hides the write, and changes no answer', () => {
       for (let answers = ''; answers.split('INSERT').length < 4; ) answers += await once(stream, 'data');
     };
     expect(await compare(pipeline, 1)).toEqual([1, 3]);
+  });
+
+  it('in PostgreSQL, if the server sends its log, or an error before Sync', async () => {
+    const { address, tap } = await openTapped('postgres');
+    const client = await connectPg(address, 'shop');
+    const insert = 'INSERT INTO t VALUES (1)';
+    await client.query('CREATE TABLE t (n int UNIQUE)');
+    await client.query(insert);
+    const aim = { ...(tap.control.steps.at(-1) as ServiceStep), occurrence: 0, isBeforeCommit: true } as const;
+    tap.control.arm(aim, 'hold', () => setImmediate(() => tap.control.release()));
+    await client.query('DELETE FROM t; SET client_min_messages = debug2');
+    expect(await client.query(insert)).toMatchObject({ rowCount: 1 });
+    await client.query('RESET ALL');
+    tap.control.arm(aim, 'hold', () => undefined);
+    const stream = client.connection.stream.removeAllListeners('data');
+    for (const [type, body] of Object.entries({ P: `\0${insert}\0\0\0`, B: '\0'.repeat(8), E: '\0'.repeat(5) }))
+      stream.write(postgresMessage(type, Buffer.from(body)));
+    expect(String(await once(stream, 'data'))).toContain('23505');
+    stream.write(postgresMessage('S', Buffer.of()));
+    expect(await once(stream, 'data')).toEqual([postgresMessage('Z', Buffer.from('I'))]);
   });
 
   it.skipIf(threadedServers[0].lacks !== null)('in MariaDB (needs MariaDB)', async () => {

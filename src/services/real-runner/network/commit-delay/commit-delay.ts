@@ -11,8 +11,8 @@
 export interface Channel {
   /** As in an `Admission`. */
   readonly login: Buffer;
-  /** What the server has answered to the parts of the request that were sent earlier. */
-  readonly answered: readonly Buffer[];
+  /** The server's latest message, which may answer a part of the request that was sent earlier. */
+  readonly latest: Buffer;
   /** Resolves with the server's messages up to the last. Rejects if the connection closes. */
   exchange(messages: readonly Buffer[], isLast: (message: Buffer) => boolean): Promise<readonly Buffer[]>;
   /** Takes a message of the statement's answer, and returns whether it ends that answer. */

@@ -24,16 +24,16 @@ const encodeStatement = (sql: string, name = ''): readonly Buffer[] => [
 const CLOSE = encode('C', `S${OWN_NAME}\0`);
 /** A commit begins with the deferred triggers, which may check too. The answers to three Close messages mark where the client's answer ends. */
 const RUN_DEFERRED = [CLOSE, CLOSE, CLOSE, ...encodeStatement('SET CONSTRAINTS ALL IMMEDIATE', OWN_NAME), encode('H')];
-const ANSWER_TO_DEFERRED = /33312n[NS]*[CE]$/;
+const ANSWER_TO_DEFERRED = /333N*1N*2N*n[NS]*[CE]$/;
 const DEFERRED_DONE = encode('C', 'SET CONSTRAINTS\0');
 /** ParseComplete, BindComplete and NoData. */
 const ONLY_EXTENDED = '12n';
 
-export const delayPostgresCommit: CommitDelay = async (request, { answered, exchange, decode }) => {
+export const delayPostgresCommit: CommitDelay = async (request, { latest, exchange, decode }) => {
   const [types, last] = [request.map(typeOf).join(''), request.at(-1) as Buffer];
   const isSimple = types === 'Q';
   // After an error, the server answers nothing before Sync.
-  if (!(isSimple || types.endsWith('S')) || answered.some(isError)) return null;
+  if (!(isSimple || types.endsWith('S')) || isError(latest)) return null;
   const statements = isSimple
     ? statementsOfSql(last.toString('latin1', HEAD_BYTES, last.length - 1)).flatMap((sql) => encodeStatement(sql))
     : request.slice(0, -1);
