@@ -89,6 +89,28 @@ const USES: { readonly [title: string]: OrdinaryUse } = {
     finding: 'race:clear+clear:cards',
     details: /clear 200, clear 200/,
   },
+  'a code that resets a password': {
+    schema: "CREATE TABLE logins (id int PRIMARY KEY, code text, digest text); INSERT INTO logins VALUES (1, 'plum', 'none')",
+    routes: `async reset({ body, sql, lock }) {
+      await lock();
+      const [{ id }] = await sql('SELECT id FROM logins WHERE code = $1', [body.code]);
+      await sql('UPDATE logins SET code = NULL, digest = md5($1) WHERE id = $2', [body.password, id]);
+    }`,
+    client: "await send('/reset', { code: 'plum', password: 'made-up' });",
+    finding: 'race:reset+reset:logins',
+    details: /sends another password/,
+  },
+  'two periods with different starts': {
+    schema: 'CREATE TABLE stays (starts date PRIMARY KEY, ends date)',
+    routes: `async reserve({ body: { starts, ends }, sql, lock }) {
+      await lock();
+      if ((await sql('SELECT 1 FROM stays WHERE starts < $2 AND ends > $1', [starts, ends]))[0]) return 409;
+      await sql('INSERT INTO stays (starts, ends) VALUES ($1, $2)', [starts, ends]);
+    }`,
+    client: "await send('/reserve', { starts: '2090-03-01', ends: '2090-03-05' });",
+    finding: 'race:reserve+reserve:stays',
+    details: /sends an earlier starts/,
+  },
   'a higher bid': {
     schema: 'CREATE TABLE lots (id int PRIMARY KEY, price int); INSERT INTO lots VALUES (1, 10)',
     routes: `async bid({ body, sql, lock }) {

@@ -16,6 +16,7 @@ export interface Rival {
 export type Edit =
   /** Each step gives another value of the same form. */
   | { readonly kind: 'step'; readonly field: string; readonly step: number }
+  | { readonly kind: 'earlier'; readonly field: string }
   | { readonly kind: 'amount'; readonly field: string; readonly amount: string }
   | { readonly kind: 'copy'; readonly field: string; readonly operation: string; readonly sourceField: string }
   /** The request names another key of a stored document. */
@@ -36,7 +37,7 @@ export interface SentField {
   readonly subject: string;
   readonly value: string;
   /** A `text` was probably typed. A `word` may also be one of a few options. */
-  readonly kind: 'text' | 'word' | 'number' | 'date' | 'id';
+  readonly kind: 'text' | 'word' | 'number' | 'date' | 'id' | 'password';
   /** The request that has handed the value out without changing data. */
   readonly source?: string | undefined;
 }

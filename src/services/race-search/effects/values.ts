@@ -34,20 +34,25 @@ function parseText(text: string): Json {
 }
 
 /** Parses JSON and forms within strings. Keys that are values become values, so that the path of each leaf is the same in all runs. */
-export function expand(given: Json): Json {
+export const expand = (given: Json): Json => expandWith([], given);
+
+/** A key that is one of the `ids` is a value too. */
+function expandWith(ids: readonly Json[], given: Json): Json {
   const value = typeof given === 'string' ? parseText(decodeBinary(given)) : given;
-  if (isList(value)) return value.map(expand);
+  if (isList(value)) return value.map((item) => expandWith(ids, item));
   if (typeof value === 'string' && value.length > LONGEST_TEXT) return `${value.length}-characters-${hash('sha1', value)}`;
   if (!isObject(value)) return value;
-  const entries = Object.entries(value).map(([key, each]) => ({ key, value: expand(each) }));
-  const keyed = entries.filter(({ key }) => isValueKey(key));
-  const named = entries.filter(({ key }) => !isValueKey(key)).map(({ key, value: each }) => [key, each]);
+  const entries = Object.entries(value).map(([key, each]) => ({ key, value: expandWith(ids, each) }));
+  const keyed = entries.filter(({ key }) => isValueKey(key) || ids.includes(key));
+  const named = entries.filter(({ key }) => !isValueKey(key) && !ids.includes(key)).map(({ key, value: each }) => [key, each]);
   return Object.fromEntries(keyed.length === 0 ? named : [...named, [ENTRIES, keyed]]);
 }
 
 /** Like `expand`, but all names of the outermost object stay. */
-export const expandFields = (row: JsonObject): JsonObject =>
-  Object.fromEntries(Object.entries(row).map(([name, value]) => [name, expand(value)]));
+export function expandFields(row: JsonObject): JsonObject {
+  const ids = Object.entries(row).flatMap(([name, value]) => (/(^|_)id$|Id$/.test(name) ? [value] : []));
+  return Object.fromEntries(Object.entries(row).map(([name, value]) => [name, expandWith(ids, value)]));
+}
 
 export type LeafPrinter = (text: string, path: string) => string;
 

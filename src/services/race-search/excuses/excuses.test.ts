@@ -33,6 +33,7 @@ interface Case {
   readonly schedule?: keyof typeof SCHEDULES;
   readonly start?: Experiment['start'];
   readonly ignore?: readonly string[];
+  readonly flow?: readonly string[];
   readonly knowsNoNoise?: boolean;
   readonly accepted?: string;
   readonly requests?: readonly string[];
@@ -132,7 +133,14 @@ function serialOutcome(given: Case, { schedule, calls, isTwin }: Experiment): Ou
 function judge(given: Case, without?: ExcuseId): readonly string[] {
   const { schedule = 'overlap' } = given;
   const ids = { overlap: [1, 2], retry: [1, 1], redelivery: [1] }[schedule];
-  const calls = [...new Set(ids)].map((id) => ({ operation: 'spend', id, variant: 0, instance: 0, settleMs: 0 }));
+  const calls = [...new Set(ids)].map((id) => ({
+    operation: 'spend',
+    id,
+    variant: 0,
+    instance: 0,
+    settleMs: 0,
+    ...(given.flow && { variation: { flow: given.flow } }),
+  }));
   const experiment: Experiment = {
     prefix: [],
     calls,
@@ -231,6 +239,20 @@ const refusedWith = (...effects: Effect[]): Case =>
   differing(does(sale, note('seat A1')), refusing(sale, note('seat A1'), ...effects), {
     twice: does(sale, sale, note('seat A1'), note('seat B1')),
   });
+
+const sendingBack = (field: string, firstId = 1): Case => ({
+  flow: ['getForm'],
+  requests: ['POST /bills HTTP/1.1\r\n\r\nvalue=7'],
+  once: does(insert('bills', { id: firstId, [field]: 7 })),
+  twice: does(insert('bills', { id: firstId, [field]: 7 }), insert('bills', { id: firstId + 1, [field]: 8 })),
+  actual: does(insert('bills', { id: firstId, [field]: 7 }), insert('bills', { id: firstId + 1, [field]: 7 })),
+});
+const payingWith = (discount: number): Case => ({
+  flow: ['applyCoupon'],
+  once: does(insert('orders', { discount: 10 })),
+  twice: refusing(insert('orders', { discount: 10 })),
+  actual: does(insert('orders', { discount: 10 }), insert('orders', { discount })),
+});
 
 const CASES: Record<ExcuseId, readonly [example: Case, counterexample: Case]> = {
   'short-lived-key': [
@@ -367,6 +389,8 @@ const CASES: Record<ExcuseId, readonly [example: Case, counterexample: Case]> = 
     leaving(key('rate', '2', 60_000), key('rate', '1', 60_000)),
     leaving(key('cart', '2', 60_000), key('cart', '1', 60_000)),
   ],
+  'stale-form': [sendingBack('position'), sendingBack('number')],
+  'checked-again': [payingWith(0), payingWith(10)],
   'skip-record': [leaving(insert('payments', { status: 'duplicate' })), leaving(insert('payments', { status: 'paid' }))],
 };
 
@@ -557,4 +581,11 @@ it('jobs that overlap are no excuse for a further outside call', () => {
   const { actual, ...serial } = withJobs(call('POST', '/mails'), call('POST', '/mails'), call('POST', '/mails'));
   const sendingTwice = { ...actual, effects: [call('POST', '/mails'), ...(actual.effects ?? [])] };
   expect(judge({ ...serial, late: sendingTwice, actual: sendingTwice })).toEqual(['wrong effects']);
+});
+
+it('two forms may refer to the same newest row', () => expect(judge(sendingBack('parent_id', 8))).toEqual([]));
+
+it('the random id of a row may also be a key in its documents', () => {
+  const user = (id: string) => does(insert('users', { id, rights: { [id]: 'all' } }));
+  expect(judge({ once: user('generatedXk3pQz'), actual: user('Pr0DMCzab') })).toEqual([]);
 });

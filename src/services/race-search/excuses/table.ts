@@ -46,8 +46,10 @@ export const EXCUSES = {
   },
   'stale-form': {
     basis: 'guess',
-    reason: 'two forms seem to have sent back the same version or position, and the last save usually wins',
-    words: { field: /version|revision|(^|_)rev($|_)|parent|previous|position|sort|rank|weight/i },
+    reason: 'two forms have sent back the same number, which seems to identify nothing, as a version or a position',
+    words: {
+      identifier: /(?<!(version|revision)_?)(number|num|no|nr|seq|sequence|serial|code|ref|reference|seat|slot|ticket|id)=|=\D|=\d+[-/]/i,
+    },
   },
   'checked-again': {
     basis: 'guess',

@@ -41,6 +41,9 @@ export class QuickRounds {
   /** The labels of the pairs with an objection that the first round has left, and that no guess excuses. */
   readonly #suspected = new Set<string>();
 
+  /** The keys of the pairs whose variations are planned. */
+  readonly #varied = new Set<string>();
+
   constructor(survey: Survey, runner: UnitRunner, isWanted: (pair: Pair) => boolean) {
     this.#survey = survey;
     this.#runner = runner;
@@ -104,14 +107,13 @@ export class QuickRounds {
   /** The pairs whose requests can be varied. The first pair of two kinds of request stands for the others that use the same data. */
   planVariations(pairs: readonly Pair[]): readonly Pair[] {
     const survey = this.#survey;
-    const kinds = new Set<string>();
     return pairs.filter(this.#isWanted).filter((pair) => {
       const [first, second] = pair.map((operation) => (survey.starts.isMinor(operation) ? undefined : survey.starts.optionsOf(operation)));
       if (first === undefined || second === undefined || (first !== second && first.kind === second.kind)) return false;
       if (survey.starts.candidatesOf(...pair).length === 0) return false;
       const [a, b] = [survey.profileOf(pair[0]).data, survey.profileOf(pair[1]).data];
-      const key = [first.kind + JSON.stringify(a), second.kind + JSON.stringify(b)].sort().join();
-      return first === second || (conflicts(a, b) && kinds.size < kinds.add(key).size);
+      const key = first === second ? pair[0] : [first.kind + JSON.stringify(a), second.kind + JSON.stringify(b)].sort().join();
+      return (first === second || conflicts(a, b)) && this.#varied.size < this.#varied.add(key).size;
     });
   }
 

@@ -37,12 +37,12 @@ const STAGE = {
   pageViews: 6,
   variations: 7,
   secondRound: 8,
-  afterRounds: 9,
-  limits: 10,
-  states: 11,
-  units: 12,
-  longUnits: 13,
-  lapses: 14,
+  slowVariations: 9,
+  afterRounds: 10,
+  limits: 11,
+  states: 12,
+  units: 13,
+  longUnits: 14,
 };
 
 /** `survey` overlaps nothing, and `likely` leaves the units to the caller. */
@@ -101,7 +101,7 @@ export class SearchOrder {
     this.#open(STAGE.firstRound, () => this.#addFirstRound(STAGE.firstRound, pairsOf(survey)));
     this.#open(STAGE.suspicions, () => this.#addSecondRound(STAGE.suspicions, pairsOf(survey).filter(this.rounds.suspects)));
     this.#add(STAGE.pageViews, () => runner.confirmWaiting(), true);
-    this.#open(STAGE.variations, () => this.#addVariations());
+    for (const stage of [STAGE.variations, STAGE.slowVariations]) this.#open(stage, () => this.#addVariations(stage));
     this.#open(STAGE.secondRound, () => this.#addSecondRound(STAGE.secondRound, pairsOf(survey)));
     this.#add(STAGE.afterRounds, () => this.#endRounds(), true);
   }
@@ -206,8 +206,11 @@ export class SearchOrder {
     else if (result === 'unfinished') this.#add(nextStage, (next) => this.#takeTurn(next, visit, turn + 1), false, task.place);
   }
 
-  #addVariations(): void {
-    for (const pair of this.rounds.planVariations(pairsOf(this.#survey))) this.#add(STAGE.variations, (task) => this.#vary(task, pair));
+  #addVariations(stage: number): void {
+    const { starts, knowledge } = this.#survey;
+    const isSlow = (operation: string): boolean => starts.comesLast(operation) || knowledge.outcomes.statefulOperations.has(operation);
+    const due = pairsOf(this.#survey).filter((pair) => stage === STAGE.slowVariations || !pair.some(isSlow));
+    for (const pair of this.rounds.planVariations(due)) this.#add(stage, (task) => this.#vary(task, pair));
   }
 
   *#vary(task: Task, pair: Pair): Work<void> {

@@ -7,12 +7,13 @@
  * No requests overlap, so no lock within a request prevents this order. `flow-damage.ts` says which results are findings.
  */
 
-import { type Decision, edgesOf, intersects, isWriting, nameOfChange, type Trace, type Use } from '../../dependencies/index.ts';
+import { columnKey, type Decision, edgesOf, intersects, isWriting, nameOfChange, type Trace, type Use } from '../../dependencies/index.ts';
 import type { Experiment, Rival, Work } from '../../experiments/index.ts';
 import { type CaseContext, overlapAt, solosOf } from '../cases/context.ts';
 import { inRecordedStates } from '../cases/recorded-cases.ts';
 import { statementOf } from '../causes/suspects.ts';
 import type { Trial } from '../effects/effects.ts';
+import { changedFields } from '../effects/facts.ts';
 import { labelOf } from '../finding.ts';
 import { serialRun } from '../serial-orders.ts';
 import { driveWithMadeRows } from '../survey/made-rows.ts';
@@ -40,7 +41,12 @@ function checksOf(survey: Survey, earlier: Trace, profile: Profile): readonly Ch
     (use) => use.hasEffect && intersects([use.data], places) && !own.has(keyOf(use)) && !isOfSession(survey, profile, use),
   );
   const later = writes.map((use) => ({ ...use, call: 'other', index: Number.MAX_SAFE_INTEGER, at: Number.MAX_SAFE_INTEGER }));
-  return edgesOf([...reads, ...later]).map(({ from, to }) => ({ read: from, write: to }));
+  // An ORM also saves the columns that have not changed.
+  const changed = survey.knowledge.effects.factsOf(found).flatMap(changedFields).map(columnKey);
+  const edges = edgesOf([...reads, ...later]).filter(
+    ({ columns, to }) => to.step.peer === 'redis' || (columns?.some((column) => changed.includes(column)) ?? true),
+  );
+  return edges.map(({ from, to }) => ({ read: from, write: to }));
 }
 
 /** The pages whose numbers the request stores in a new row, and the actions from each possible check on. */

@@ -21,37 +21,34 @@ const isComplete = (run: Trial, solo: Trial): boolean =>
     return run.outcome.answers.some((answer) => answer.id === id && answer.ok) && writesOf(solo, id).every((each) => writes.includes(each));
   });
 
-/** The fields in which two new rows have the same value that the clients have sent, while in sequence they have two values. */
-function duplicatedFields({ outcome }: Trial, { extra, missing, actual }: Difference): readonly string[] {
+/**
+ * Each `FIELD=VALUE` that the clients have sent and two new rows have, while in sequence the rows have two values.
+ * The id of the newest row is only a reference.
+ */
+function duplicatesIn({ outcome }: Trial, { extra, missing, actual, expected }: Difference): readonly string[] {
   const sent = outcome.answers.map(({ requests }) => requests.at(-1) ?? '');
   const isSent = (text: string): boolean => sent.every((request) => request.includes(/\d+(?=\D*$)/.exec(text)?.[0] ?? text));
+  const ids = expected.flatMap(({ fact }) => (fact.kind === 'inserted' ? String(fact.keyColumns.map((key) => fact.value[key])) : []));
   return extra.flatMap((line) => {
     const isAlike = ({ fact }: Line): boolean => fact.kind === 'inserted' && fact.scope === line.fact.scope;
     const serial = isAlike(line) ? nearestOf(line, missing.filter(isAlike)) : undefined;
-    const isDuplicate = (path: string, text = line.leaves.get(path) ?? '<'): boolean =>
-      !text.includes('<') && isSent(text) && actual.filter((other) => isAlike(other) && other.leaves.get(path) === text).length > 1;
-    return serial === undefined
-      ? []
-      : differingPaths(line, serial)
-          .filter((path) => isDuplicate(path))
-          .map(fieldOf);
+    return (serial === undefined ? [] : differingPaths(line, serial)).flatMap((path) => {
+      const [field, text] = [fieldOf(path), line.leaves.get(path) ?? '<'];
+      const count = actual.filter((other) => isAlike(other) && other.leaves.get(path) === text).length;
+      const isDuplicate = count > 1 && !text.includes('<') && isSent(text) && !ids.includes(String(serial?.fact.value[field]));
+      return isDuplicate ? `${field}=${text}` : [];
+    });
   });
 }
 
-/** The last request may check again, and then store other values, such as no discount. */
-function storesOtherValues(effects: Effects, trial: Trial, solo: Trial): boolean {
-  const { missing, extra } = effects.differenceOf(trial, solo);
-  const isNothing = (text = ''): boolean => /^(0(\.0+)?|false|)$/.test(text);
-  return missing.some((line) => {
-    const own = nearestOf(
-      line,
-      extra.filter(({ fact }) => fact.scope === line.fact.scope),
-    );
-    return (
-      line.fact.kind === 'inserted' &&
-      own !== undefined &&
-      differingPaths(line, own).some((path) => isNothing(own.leaves.get(path)) || !/\d/.test(own.leaves.get(path) ?? ''))
-    );
+/** The last request may check again, and then store other values in its own rows, such as no discount. Serial numbers differ anyway. */
+function storesOtherValues(effects: Effects, trial: Trial, solos: readonly Trial[]): boolean {
+  const differences = solos.map((solo) => effects.differenceOf(trial, solo));
+  const rowOf = ({ fact }: Line): string => JSON.stringify([fact.kind, fact.scope, fact.before]);
+  return (differences[0]?.actual ?? []).some((line) => {
+    const alone = differences.flatMap(({ expected }) => expected.filter((each) => rowOf(each) === rowOf(line)));
+    const usual = line.fact.kind === 'inserted' || alone.length === 1 ? nearestOf(line, alone) : undefined;
+    return usual !== undefined && differingPaths(line, usual).some((path) => !/[1-9<]/.test(line.leaves.get(path) ?? ''));
   });
 }
 
@@ -68,9 +65,9 @@ export function hasFlowDamage(
 ): boolean {
   const areComplete = (run: Trial): boolean => runs.solos.every((solo) => isComplete(run, solo));
   if (trial.outcome.answers.some(({ ok }) => !ok)) return false;
-  const duplicates = duplicatedFields(trial, difference);
+  const duplicates = duplicatesIn(trial, difference);
   if (duplicates.length > 0)
-    return !(duplicates.every((name) => EXCUSES['stale-form'].words.field.test(name)) && excuses.allows('stale-form'));
+    return !(duplicates.every((each) => !EXCUSES['stale-form'].words.identifier.test(each)) && excuses.allows('stale-form'));
   if (!areComplete(trial) || runs.orders.some(areComplete) || difference.extra.length === 0) return false;
-  return !(runs.solos.some((solo) => storesOtherValues(effects, trial, solo)) && excuses.allows('checked-again'));
+  return !(storesOtherValues(effects, trial, runs.solos) && excuses.allows('checked-again'));
 }

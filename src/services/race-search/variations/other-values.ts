@@ -16,7 +16,14 @@ const MOST_SINGLE_FIELDS = 3;
 const MOST_OTHER_KEYS = 2;
 const USER_FIELD = /user|member|customer|mail/;
 
-export const fieldsOf = ({ starts }: Survey, { operation }: Profile): readonly SentField[] => starts.optionsOf(operation)?.fields ?? [];
+export const fieldsOf = ({ starts }: Survey, { operation }: Profile): readonly SentField[] =>
+  starts.optionsOf(operation)?.fields.filter(({ kind }) => kind !== 'password') ?? [];
+
+/** Only its hash is stored. A form asks for the new password last, and may ask twice. */
+function newPasswordOf({ starts }: Survey, { operation }: Profile): readonly SentField[] {
+  const all = starts.optionsOf(operation)?.fields.filter(({ kind }) => kind === 'password') ?? [];
+  return all.filter(({ value }) => value === all.at(-1)?.value);
+}
 
 const holds = (text: string, { value, kind }: SentField): boolean =>
   canonicalValue(text) === canonicalValue(value) ||
@@ -80,9 +87,10 @@ function classify(survey: Survey, profile: Profile, kept?: ServiceStep): Record<
 }
 
 /** The edits for a second call that meets the recorded call at this read. The first that the service accepts is enough. */
-export function editsAround(survey: Survey, profile: Profile, { read }: Decision): readonly (readonly Edit[])[] {
+export function editsAround(survey: Survey, profile: Profile, { read, write }: Decision): readonly (readonly Edit[])[] {
   const { texts, words, keys } = classify(survey, profile, read.step);
   const choices = [
+    write.access.action === 'insert' ? [] : newPasswordOf(survey, profile),
     [...texts, ...words, ...keys],
     [...texts, ...keys],
     [...texts, ...keys.filter(({ subject }) => USER_FIELD.test(subject))],
@@ -90,6 +98,14 @@ export function editsAround(survey: Survey, profile: Profile, { read }: Decision
     texts,
   ];
   return distinct(choices.map((fields) => fields.map((field) => editOf(survey, profile, field))));
+}
+
+/** If the read asks for a period, a unique index may stop an equal period, but not a period that begins earlier. */
+export function editsOfPeriod(survey: Survey, profile: Profile, { read: { step } }: Decision): readonly (readonly Edit[])[] {
+  const equal = step.accesses.flatMap(({ where }) => Object.values(where).flat());
+  const dates = fieldsOf(survey, profile).filter((field) => field.kind === 'date' && !equal.some((text) => holds(text, field)));
+  const [start] = dates.filter((field) => holds(step.sql ?? step.text, field)).sort((a, b) => (a.value < b.value ? -1 : 1));
+  return start === undefined ? [] : [[{ kind: 'earlier', field: start.path }]];
 }
 
 function keyEditsOf(before: Json | undefined, after: Json | undefined, request: string): readonly Edit[] {

@@ -41,8 +41,11 @@ export function* worksAfter(survey: Survey, before: readonly Action[], action: A
 /** Whether the write saves or extends a session. */
 export function isOfSession({ knowledge: { effects } }: Survey, { found }: Profile, { data, access }: Use): boolean {
   const setsOnlyTimes = access.columnWrites?.every(({ value }) => effects.noise.withoutTimes(String(value)) === 'time') === true;
-  const sessions = effects.factsOf(found).filter(isSession).map(nameOfFact);
-  return intersects([data], sessions) || (setsOnlyTimes && EXCUSES['session-store'].words.place.test(data.slice(data.indexOf(' ') + 1)));
+  const facts = effects.factsOf(found).filter((fact) => intersects([data], [nameOfFact(fact)]));
+  return (
+    facts.some(isSession) ||
+    ((setsOnlyTimes || facts.length === 0) && EXCUSES['session-store'].words.place.test(data.slice(data.indexOf(' ') + 1)))
+  );
 }
 
 /** Whether the read gets a count, a sum, or a row with an amount that the operation changes. */
@@ -54,7 +57,9 @@ export function isCounted({ knowledge: { effects } }: Survey, { found }: Profile
 /** The reads of `held` that decide on its writes, and that `other` makes stale. A read that locks its own rows is safe for any caller. */
 export function decisionsOf(survey: Survey, held: Profile, other: Profile): readonly Decision[] {
   const all = candidatesOf(held.trace, other.trace).flatMap(({ decisions }) => decisions);
+  const isOfOldRow = ({ read, write }: Decision): boolean =>
+    write.access.action === 'insert' && !write.access.columnWrites?.length && 'id' in read.access.where && !read.step.isEmpty;
   const isOpen = ({ read, write, isProtected }: Decision): boolean =>
     !read.step.isBackground && !(isProtected && read.access.action !== 'read') && !isOfSession(survey, other, write);
-  return [...new Map(all.filter(isOpen).map((each) => [each.read.step.signature, each])).values()];
+  return [...new Map(all.filter((each) => isOpen(each) && !isOfOldRow(each)).map((each) => [each.read.step.signature, each])).values()];
 }

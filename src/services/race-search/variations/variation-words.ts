@@ -8,10 +8,11 @@ const SENDERS: { readonly [sender in RivalSender]: string } = {
   'new-user': 'a new user',
 };
 
-const nameOf = (path: string): string => (/ \d+$/.test(path) ? 'item in its path' : path.slice(path.lastIndexOf('.') + 1));
+const nameOf = (path: string): string => (/ \d+$/.test(path) ? 'item in its path' : path.replace(/.*[. ]/, ''));
 
 function describeEdit(edit: Edit): string {
   if (edit.kind === 'key') return `${edit.key} in place of ${edit.field}`;
+  if (edit.kind === 'earlier') return `an earlier ${nameOf(edit.field)}`;
   if (edit.kind === 'amount') return `${nameOf(edit.field)} ${edit.amount}`;
   return edit.kind === 'step' ? `another ${nameOf(edit.field)}` : `the ${nameOf(edit.field)} of ${edit.operation}`;
 }

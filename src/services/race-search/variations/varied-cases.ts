@@ -18,7 +18,7 @@ import { findLimits } from '../survey/limits.ts';
 import { learnNoiseOf } from '../survey/profiling.ts';
 import type { Action, Profile, Survey } from '../survey/survey.ts';
 import { findAmounts } from './amounts.ts';
-import { editsAround, editsOfDocument, fieldsOf, isInCondition } from './other-values.ts';
+import { editsAround, editsOfDocument, editsOfPeriod, fieldsOf, isInCondition } from './other-values.ts';
 import { ownSenderOf, rivalsFrom, rivalsWithOwnItems, strangersOf } from './rivals.ts';
 import { asRecorded, decisionsOf, groupOf, isCounted, varied, works } from './trials.ts';
 
@@ -26,6 +26,8 @@ import { asRecorded, decisionsOf, groupOf, isCounted, varied, works } from './tr
 type Meeting = 'refused' | 'apart' | 'met';
 
 const MOST_VALUE_SETS = 3;
+
+const isOfOneRow = ({ step }: Decision['read']): boolean => (step.rowCount ?? 1) <= 1 && !outlineOfStep(step).isAggregate;
 
 /** Overlaps two calls at the reads of these decisions, or without them at all likely candidates. */
 function* overlap(
@@ -76,7 +78,6 @@ class OwnPair {
 
   /** Where two calls have both changed the single row that they read, a second item would only keep them apart. */
   get #mayNeedTwoItems(): boolean {
-    const isOfOneRow = ({ step }: Decision['read']): boolean => (step.rowCount ?? 1) <= 1 && !outlineOfStep(step).isAggregate;
     return this.#open.some(({ read }) => !isOfOneRow(read) || this.#survey.cycles.resultAt({ label: this.#label, read }) !== 'written');
   }
 
@@ -99,7 +100,15 @@ class OwnPair {
     const [survey, profile, label] = [this.#survey, this.#profile, this.#label];
     const strangers = strangersOf(survey, profile);
     let hasStranger = false;
-    for (const rival of rivalsFrom(survey, profile, strangers)) if (this.#open.length > 0) hasStranger ||= yield* this.#tryRival(rival);
+    for (const sender of strangers) {
+      // A new user changes a count, as that of the owners, by joining.
+      if (hasStranger && !this.#open.some(({ read }) => !isOfOneRow(read))) break;
+      for (const rival of rivalsFrom(survey, profile, [sender])) {
+        if (this.#open.length === 0 || !(yield* this.#tryRival(rival))) continue;
+        hasStranger = true;
+        break;
+      }
+    }
     for (const sender of new Set([...strangers.slice(0, 1), ownSenderOf(survey, profile)]))
       for (const rival of rivalsWithOwnItems(survey, profile, sender))
         if (this.#mayNeedTwoItems && (yield* this.#tryRival(rival))) hasStranger ||= strangers.includes(sender);
@@ -120,6 +129,8 @@ class OwnPair {
       if (decisions.some((each) => this.#open.includes(each)))
         yield* this.#tryEdits(editsAround(survey, profile, decisions[0] as Decision), decisions);
     for (const decision of this.#decisions) {
+      if (this.#open.includes(decision) && !decision.isProtected)
+        yield* this.#tryEdits(editsOfPeriod(survey, profile, decision), [decision]);
       const choices = this.#open.includes(decision) && !decision.isProtected ? editsOfDocument(survey, profile, decision) : null;
       if (choices !== null && !(yield* this.#tryEdits(choices, [decision])))
         survey.cycles.name({ label: this.#label, read: decision.read }, 'one-change');

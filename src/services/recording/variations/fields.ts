@@ -1,7 +1,7 @@
 /** The values that a client has chosen for a request, and other values of the same form. */
 import type { Edit, SentField } from '../../experiments/index.ts';
 import type { RequestMessage } from '../entry.ts';
-import { flatten, isSecretName, singular } from '../route-words/words.ts';
+import { flatten, isPasswordName, isSecretName, singular } from '../route-words/words.ts';
 import type { FoundValue } from '../values/answer-values.ts';
 import { isIdPlace, isVariable, nounOf } from '../values/place.ts';
 import { rewriteRequest } from '../values/request-values.ts';
@@ -9,25 +9,33 @@ import { rewriteRequest } from '../values/request-values.ts';
 const DATE = /^\d{4}-\d\d-\d\d(?!\d)/;
 const NUMBER = /^-?\d{1,12}(\.\d+)?$/;
 const TYPED_FIELD = /(name|title|label|subject|mail|login|slug|text|body|content|message|comment|description|note|phone)s?$/;
-const DOCUMENT = /^\s*[[{]/;
+const DOCUMENT = /^\s*([[{]|(mutation|query)\b[^{]*\{)/;
+/** A literal argument in GraphQL. */
+const ARGUMENT = /(?<![$\w])(\w+): ?(?:"([^\s"]+)|(-?[\d.]+))/g;
+const TIME = /(?<=^|^[\d-]{10}[T ])\d\d:\d\d/;
 /** A date keeps its weekday. */
 const WEEK_MS = 7 * 86_400_000;
+const HALF_HOUR_MS = 1_800_000;
 const LETTERS = 26;
 
 /** The whole values in the address and the body. */
 export function listValues(request: RequestMessage): readonly FoundValue[] {
-  const found: FoundValue[] = [];
+  const [found, literals] = [[] as FoundValue[], new Set<string>()];
   rewriteRequest(request, (value, place) => {
-    if (DOCUMENT.test(value)) return undefined;
+    if (DOCUMENT.test(value)) {
+      for (const [, name, text, number] of value.matchAll(ARGUMENT)) literals.add(`${name} ${text ?? number}`);
+      return undefined;
+    }
+    if (place.kind === 'word' && literals.has(`${place.name} ${value}`)) found.push({ value, place: { ...place, kind: 'field' } });
     if (place.kind !== 'word' && !place.path.startsWith('header')) found.push({ value, place });
-    return value;
+    return place.kind === 'word' && /^\w+:/.test(value) ? undefined : value;
   });
   // JSON-RPC numbers its requests.
   return found.some(({ place }) => place.name === 'jsonrpc') ? found.filter(({ place }) => place.path.includes('.params')) : found;
 }
 
 export function kindOfValue({ value, place }: FoundValue): SentField['kind'] {
-  if (DATE.test(value)) return 'date';
+  if (DATE.test(value) || TIME.test(value)) return 'date';
   if (place.kind === 'segment') return isVariable(value) ? 'id' : 'word';
   if (/[\s@]/.test(value) || TYPED_FIELD.test(flatten(place.name))) return 'text';
   if (!NUMBER.test(value)) return 'word';
@@ -37,6 +45,7 @@ export function kindOfValue({ value, place }: FoundValue): SentField['kind'] {
 export function fieldOf(found: FoundValue): SentField | null {
   const { value, place } = found;
   const subject = (isIdPlace(place) && nounOf(place)) || flatten(place.name);
+  if (isPasswordName(place.name)) return { path: place.path, subject, value, kind: 'password' };
   // A name in a path follows that of its collection.
   const isOfRoute = place.kind === 'segment' && !isVariable(value) && singular(place.owner) === place.owner;
   return isOfRoute || (isSecretName(place.name) && (!isIdPlace(place) || /token/i.test(place.name)))
@@ -59,6 +68,13 @@ export function stepValue(value: string, step: number): string {
   return head + (/[a-z]/.test(head) ? lettersOf(step) : lettersOf(step).toUpperCase()) + tail;
 }
 
+/** Half an hour earlier, or a day earlier if the value has no time of day. */
+function earlierValue(value: string): string {
+  const [date, time = '00:00'] = [DATE.exec(value)?.[0], TIME.exec(value)?.[0]];
+  const moved = new Date(Date.parse(`${date ?? '2000-01-01'}T${time}Z`) - (time === '00:00' ? WEEK_MS / 7 : HALF_HOUR_MS)).toJSON();
+  return moved === null ? value : value.replace(DATE, moved.slice(0, 10)).replace(TIME, moved.slice(11, 16));
+}
+
 /** Only the last segment of the path can be a key. */
 function renameKey(request: RequestMessage, from: string, to: string): RequestMessage {
   const rename = (text: string): string => text.replace(/%[\dA-F]{2}|[\w-]+/g, (word) => (word === from ? to : word));
@@ -72,6 +88,7 @@ export function withEdits(request: RequestMessage, edits: readonly Edit[], reque
   const edited = rewriteRequest(request, (value, { path }) => {
     const edit = byField.get(path);
     if (edit?.kind === 'step') return stepValue(value, edit.step);
+    if (edit?.kind === 'earlier') return earlierValue(value);
     if (edit?.kind === 'amount') return edit.amount;
     if (edit?.kind !== 'copy') return undefined;
     return listValues(requestOf(edit.operation)).find(({ place }) => place.path === edit.sourceField)?.value;
