@@ -109,7 +109,30 @@ const USES: { readonly [title: string]: OrdinaryUse } = {
     }`,
     client: "await send('/reserve', { starts: '2090-03-01', ends: '2090-03-05' });",
     finding: 'race:reserve+reserve:stays',
-    details: /sends an earlier starts/,
+    details: /sends a slightly different starts/,
+  },
+  'two folders that move into each other': {
+    schema: 'CREATE TABLE folders (id int PRIMARY KEY, parent int); INSERT INTO folders VALUES (1), (2)',
+    routes: `async move({ body: { child, parent }, sql, lock }) {
+      await lock();
+      if ((await sql('SELECT parent FROM folders WHERE id = $1', [parent]))[0].parent === child) return 409;
+      await sql('UPDATE folders SET parent = $2 WHERE id = $1', [child, parent]);
+    }`,
+    client: "await send('/move', { child: 1, parent: 2 });",
+    finding: 'race:move+move:folders',
+    details: /The second move sends the (child|parent) of move/,
+  },
+  'a count that a counter guards in the fix': {
+    schema:
+      'CREATE TABLE tickets (id serial PRIMARY KEY); CREATE TABLE shows (id int PRIMARY KEY, sold int); INSERT INTO shows VALUES (1, 0)',
+    routes: `async buy({ sql }) {
+      if ((await sql('SELECT count(*) FROM tickets'))[0].count >= 100) return 409;
+      if (FIXED && !(await sql('UPDATE shows SET sold = sold + 1 WHERE sold < 100 RETURNING 1'))[0]) return 409;
+      await sql('INSERT INTO tickets DEFAULT VALUES');
+    }`,
+    client: "await send('/buy', {});",
+    finding: 'race:buy+buy:tickets',
+    details: /made/,
   },
   'a higher bid': {
     schema: 'CREATE TABLE lots (id int PRIMARY KEY, price int); INSERT INTO lots VALUES (1, 10)',

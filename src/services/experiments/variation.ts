@@ -16,7 +16,8 @@ export interface Rival {
 export type Edit =
   /** Each step gives another value of the same form. */
   | { readonly kind: 'step'; readonly field: string; readonly step: number }
-  | { readonly kind: 'earlier'; readonly field: string }
+  /** An earlier date, or a text in another case. */
+  | { readonly kind: 'nearby'; readonly field: string }
   | { readonly kind: 'amount'; readonly field: string; readonly amount: string }
   | { readonly kind: 'copy'; readonly field: string; readonly operation: string; readonly sourceField: string }
   /** The request names another key of a stored document. */

@@ -123,8 +123,6 @@ export class RecordedProgram implements RecordedOperations {
       const drawn = request.ownKeys.size === 0 ? 0 : random.below(VARIANT_COUNT);
       const { variant = drawn, variation } = random as Partial<Choices>;
       const { replay, rival } = this.#storedIn(state);
-      const refused = variation?.rival && rival?.branch.refusedLogin;
-      if (refused !== undefined) return operationResultOf(refused.response, refused.refusal);
       const branch = (variation?.rival && rival?.branch.copy()) || new Branch(replay);
       for (const planned of variation?.flow === undefined ? [] : this.#rivals.flowOf(variation.flow, request)) {
         const answer = await branch.send(planned, url, variant, []);

@@ -66,7 +66,7 @@ export function* inRecordedStates(
   context: CaseContext,
   first: Profile,
   second: Profile,
-  cases: (context: CaseContext) => Work<void>,
+  cases: (context: CaseContext) => Work<unknown>,
 ): Work<void> {
   const { starts } = context.survey;
   const candidates = starts.candidatesOf(first.operation, second.operation);

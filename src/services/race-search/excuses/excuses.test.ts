@@ -589,3 +589,8 @@ it('the random id of a row may also be a key in its documents', () => {
   const user = (id: string) => does(insert('users', { id, rights: { [id]: 'all' } }));
   expect(judge({ once: user('generatedXk3pQz'), actual: user('Pr0DMCzab') })).toEqual([]);
 });
+
+it('a credential that its first use replaces must not work twice', () => {
+  const rotated = does(update('grants', { token: 'first' }, { token: 'generatedXk3pQz' }));
+  expect(judge({ once: rotated, twice: { ...rotated, statuses: [200, 401] }, actual: rotated })).toEqual(['wrong results']);
+});

@@ -15,6 +15,7 @@ import { EXCUSES, type Excuses } from './table.ts';
 
 const WORDS = EXCUSES['same-end-state'].words;
 const SHORTEST_SECRET = 4;
+const UNAUTHORIZED = 401;
 
 const requestLineOf = ({ requests }: Answer): string => requests.at(-1)?.split(' HTTP/', 1)[0] ?? '';
 const requestBodyOf = ({ requests }: Answer): string => requests.at(-1)?.split('\r\n\r\n')[1] ?? '';
@@ -99,6 +100,13 @@ export function isExcusedRepetition(effects: Effects, trial: Trial, order: Trial
   const isIgnored = effects.hasOnlyExcludedEffects(trial) && trial.outcome.changes.length === order.outcome.changes.length;
   if (isIgnored && (isRemoval || (areEqual && !answers.some(getsSomething)))) return true;
   if (isRemoval) return excuses.allows('removal');
+  // The first call has replaced its credential, and each call has asked for a new token of its own.
+  const storesToken = ({ kind, value, scope }: Fact): boolean =>
+    kind !== 'deleted' &&
+    [...leavesOf(value, scope)].some(
+      ([path, [text = '']]) => WORDS.secret.test(fieldOf(path)) && effects.noise.tokensOf(text, path).length > 0,
+    );
+  if (order.outcome.answers.some(({ status }) => status === UNAUTHORIZED) && facts.some(storesToken)) return false;
   // Without any stored effect, nothing shows an end state for which both calls could have asked.
   return areEqual && facts.length > 0 && !answers.some(getsSomething) && excuses.allows('same-end-state');
 }

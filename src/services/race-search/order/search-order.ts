@@ -43,6 +43,7 @@ const STAGE = {
   states: 12,
   units: 13,
   longUnits: 14,
+  lapses: 15,
 };
 
 /** `survey` overlaps nothing, and `likely` leaves the units to the caller. */

@@ -5,12 +5,14 @@
  * 2. Two further calls follow. The number grows until the second of them behaves in another way.
  * 3. Bisection finds the least such number. The first of the two calls then takes the last place.
  */
+
 import { groupBy } from '../../../base/core/index.ts';
 import { type ExtrapolatedTable, moveOn } from '../../database-changes/index.ts';
-import { columnKey } from '../../dependencies/index.ts';
+import { columnKey, intersects, nameOfAccess, nameOfChange } from '../../dependencies/index.ts';
 import type { Work } from '../../experiments/index.ts';
+import type { Access } from '../../wire/index.ts';
 import type { Trial } from '../effects/effects.ts';
-import { type ChangedRead, isAggregate, readsCounter } from './moving-reads.ts';
+import { type ChangedRead, changedReadsOf, isAggregate, readsCounter } from './moving-reads.ts';
 import { type Action, actionsOf, type NearLimit, type Profile, type Survey, succeeded } from './survey.ts';
 
 const FIRST_TIMES = 128;
@@ -62,6 +64,20 @@ function tablesOf({ reads, undoesCall }: Drive): readonly ExtrapolatedTable[] {
   });
 }
 
+/** The counters that a second guard may use have to move too, or the made data could never arise. The counters of the caller stay. */
+function countersBeside({ usual: { outcome }, undoesCall }: Drive): readonly ExtrapolatedTable[] {
+  return outcome.changes.flatMap((change) => {
+    const { store, table, before, keyColumns } = change;
+    const accesses = outcome.steps.flatMap((step) =>
+      step.accesses.filter((access) => intersects([nameOfAccess(step, access)], [nameOfChange(change)])),
+    );
+    const counts = ({ action, columnWrites }: Access): boolean =>
+      action === 'lock' || (columnWrites?.some(({ isRelative }) => isRelative) ?? store === 'redis');
+    const isShared = !OWNER.test(`${table} ${keyColumns}`) && (accesses.some(counts) || accesses.every(({ writes }) => !writes));
+    return before !== null && (isShared || !undoesCall) ? { store, table, kept: [], varied: [] } : [];
+  });
+}
+
 /** The read that most likely guards the limit. */
 export function widestOf(reads: readonly ChangedRead[]): ChangedRead {
   const isNumber = (read: ChangedRead): number => Number(isAggregate(read) || readsCounter(read));
@@ -89,7 +105,11 @@ function stagesOf({ reads, undoesCall, after: callers }: Drive): readonly number
 export function* driveWithMadeRows(survey: Survey, { operation, needs }: Profile, drive: Drive): Work<DriveResult> {
   const { before, after, usual, undoesCall, actionOf = (variant: number): Action => ({ operation, variant }) } = drive;
   if (!drive.reads.some(canBeDriven)) return { times: 0, nearLimit: null };
-  const tables = tablesOf(drive);
+  const reads = [
+    ...drive.reads,
+    ...changedReadsOf(survey, usual).filter((read) => isAggregate(read) && !drive.reads.some(({ data }) => data === read.data)),
+  ];
+  const tables = [...tablesOf({ ...drive, reads }), ...countersBeside(drive)];
   const actionsFor = (times: number): readonly Action[] =>
     before.map((variant, i) => ({
       ...actionOf(variant),

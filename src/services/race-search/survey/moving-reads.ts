@@ -1,4 +1,5 @@
 /** Finds the reads that may guard a limit: those whose answer each call moves by its own write, as a count or a stored counter. */
+
 import { type Change, moveOn } from '../../database-changes/index.ts';
 import {
   accessOfChange,
@@ -10,6 +11,7 @@ import {
   type Use,
 } from '../../dependencies/index.ts';
 import type { Trial } from '../effects/effects.ts';
+import { labelOfExperiment } from '../finding.ts';
 import type { Survey } from './survey.ts';
 
 export interface ChangedRead extends Use {
@@ -25,9 +27,8 @@ export const isAggregate = ({ step }: Use): boolean =>
 /** The uses of stored rows that the call of the trial also changes. */
 export function changedReadsOf(survey: Survey, trial: Trial): readonly ChangedRead[] {
   const trace = survey.traceOf(trial);
-  // A lock on the caller's own row does not stop a rival.
-  const hasRival = survey.profiles.get(trial.experiment.calls[0]?.operation ?? '')?.rival !== undefined;
-  const open = candidatesOf(trace, trace).filter(({ isProtected, kind }) => (!isProtected || hasRival) && kind !== 'two-reads');
+  const label = labelOfExperiment(trial.experiment);
+  const open = candidatesOf(trace, trace).filter(({ isProtected, kind }) => !isProtected && kind !== 'two-reads');
   return trace.uses.flatMap((use) => {
     const { access, step, data, at, index } = use;
     const changes = trial.outcome.changes.filter(
@@ -35,7 +36,9 @@ export function changedReadsOf(survey: Survey, trial: Trial): readonly ChangedRe
     );
     const isOwnWrite = step.writes.length > 0 || open.some((each) => each.step.isBeforeCommit && each.step.signature === step.signature);
     const isOpen = isOwnWrite ? !step.isInTransaction : open.some((each) => each.step === trace.steps[Math.min(at, index)]);
-    const isUnprotected = isOpen && (access.action === 'read' || access.action === 'lock');
+    // A lock on the caller's own row may not have stopped a varied call.
+    const wasHeld = survey.cycles.resultAt({ label, read: use }) !== undefined;
+    const isUnprotected = (isOpen || wasHeld) && (access.action === 'read' || access.action === 'lock');
     return changes.length === 0 || access.insert === 'plain' ? [] : { ...use, changes, isUnprotected };
   });
 }

@@ -100,12 +100,31 @@ export function editsAround(survey: Survey, profile: Profile, { read, write }: D
   return distinct(choices.map((fields) => fields.map((field) => editOf(survey, profile, field))));
 }
 
-/** If the read asks for a period, a unique index may stop an equal period, but not a period that begins earlier. */
-export function editsOfPeriod(survey: Survey, profile: Profile, { read: { step } }: Decision): readonly (readonly Edit[])[] {
+/** A unique index stops only equal values. The read may also look for a period that begins earlier, or for a text in another case. */
+export function nearbyEdits(survey: Survey, profile: Profile, { read: { step } }: Decision): readonly (readonly Edit[])[] {
   const equal = step.accesses.flatMap(({ where }) => Object.values(where).flat());
   const dates = fieldsOf(survey, profile).filter((field) => field.kind === 'date' && !equal.some((text) => holds(text, field)));
   const [start] = dates.filter((field) => holds(step.sql ?? step.text, field)).sort((a, b) => (a.value < b.value ? -1 : 1));
-  return start === undefined ? [] : [[{ kind: 'earlier', field: start.path }]];
+  const ignoresCase = /\b(lower|upper)\s*\(|\bilike\b/i.test(step.sql ?? '');
+  const field =
+    start ?? storedFieldsOf(survey, profile).find((each) => ignoresCase && /[a-z]/i.test(each.value) && isInCondition(each, [], step));
+  return field === undefined ? [] : [[{ kind: 'nearby', field: field.path }]];
+}
+
+/** Two fields may name two rows of a table that the request changes, as in a transfer. The edits give the opposite direction. */
+export function swappingEdits(survey: Survey, profile: Profile): readonly Edit[] {
+  const { operation, trace, data } = profile;
+  const columnsOf = ({ value }: SentField): readonly string[] =>
+    trace.uses.flatMap(({ access: { where }, data: table }) =>
+      Object.keys(where).flatMap((column) =>
+        where[column]?.includes(value) && intersects([table], data.writes) ? `${table} ${column}` : [],
+      ),
+    );
+  const keys = fieldsOf(survey, profile).flatMap((field) => columnsOf(field).map((column) => ({ ...field, column })));
+  const partnerOf = (key: (typeof keys)[number]) => keys.find(({ column, value }) => column === key.column && value !== key.value);
+  const first = keys.find(partnerOf);
+  const paths = first === undefined ? [] : [first.path, partnerOf(first)?.path as string];
+  return paths.map((field, i) => ({ kind: 'copy', field, operation, sourceField: paths[1 - i] as string }));
 }
 
 function keyEditsOf(before: Json | undefined, after: Json | undefined, request: string): readonly Edit[] {

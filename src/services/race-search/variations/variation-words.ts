@@ -12,9 +12,11 @@ const nameOf = (path: string): string => (/ \d+$/.test(path) ? 'item in its path
 
 function describeEdit(edit: Edit): string {
   if (edit.kind === 'key') return `${edit.key} in place of ${edit.field}`;
-  if (edit.kind === 'earlier') return `an earlier ${nameOf(edit.field)}`;
+  if (edit.kind === 'nearby') return `a slightly different ${nameOf(edit.field)}`;
   if (edit.kind === 'amount') return `${nameOf(edit.field)} ${edit.amount}`;
-  return edit.kind === 'step' ? `another ${nameOf(edit.field)}` : `the ${nameOf(edit.field)} of ${edit.operation}`;
+  return edit.kind === 'step'
+    ? `another ${nameOf(edit.field)}`
+    : `the ${nameOf(edit.sourceField)} of ${edit.operation}${nameOf(edit.sourceField) === nameOf(edit.field) ? '' : ` as its ${nameOf(edit.field)}`}`;
 }
 
 const describeRival = ({ sender, repeats }: Rival): string =>

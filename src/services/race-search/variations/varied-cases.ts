@@ -6,7 +6,7 @@
  */
 
 import { groupBy } from '../../../base/core/index.ts';
-import { type Candidate, type Decision, intersects } from '../../dependencies/index.ts';
+import { type Candidate, type Decision, intersects, isLikely } from '../../dependencies/index.ts';
 import type { Edit, Rival, Variation, Work } from '../../experiments/index.ts';
 import { holdCandidates, type Pair } from '../cases/candidate-cases.ts';
 import type { CaseContext } from '../cases/context.ts';
@@ -18,7 +18,7 @@ import { findLimits } from '../survey/limits.ts';
 import { learnNoiseOf } from '../survey/profiling.ts';
 import type { Action, Profile, Survey } from '../survey/survey.ts';
 import { findAmounts } from './amounts.ts';
-import { editsAround, editsOfDocument, editsOfPeriod, fieldsOf, isInCondition } from './other-values.ts';
+import { editsAround, editsOfDocument, fieldsOf, isInCondition, nearbyEdits, swappingEdits } from './other-values.ts';
 import { ownSenderOf, rivalsFrom, rivalsWithOwnItems, strangersOf } from './rivals.ts';
 import { asRecorded, decisionsOf, groupOf, isCounted, varied, works } from './trials.ts';
 
@@ -29,7 +29,7 @@ const MOST_VALUE_SETS = 3;
 
 const isOfOneRow = ({ step }: Decision['read']): boolean => (step.rowCount ?? 1) <= 1 && !outlineOfStep(step).isAggregate;
 
-/** Overlaps two calls at the reads of these decisions, or without them at all likely candidates. */
+/** Overlaps two calls at the reads of these decisions, or without them at all likely candidates and opposite locks. */
 function* overlap(
   context: CaseContext,
   [first, second]: readonly [Action, Action],
@@ -44,11 +44,12 @@ function* overlap(
   for (const call of group.calls.toReversed()) if (!works(survey, yield* survey.runUnlessKnown(soloRun(group, call)))) return 'refused';
   const isWanted = ({ read }: Decision): boolean => decisions?.some((each) => each.read.data === read.data) ?? true;
   let meeting: Meeting = 'apart';
-  const choose = <T extends Candidate>(all: readonly T[]): readonly T[] => all.filter((each) => each.decisions.some(isWanted));
+  const choose = <T extends Candidate>(all: readonly T[]): readonly T[] =>
+    all.filter((each) => (isLikely(each) && each.decisions.some(isWanted)) || (decisions === undefined && each.kind === 'lock-order'));
   const onTried = (): void => {
     meeting = 'met';
   };
-  yield* holdCandidates(context, group, { inAllStates: false, choose, onTried, isSymmetric: !holdsBoth }, false);
+  yield* holdCandidates(context, group, { inAllStates: false, choose, onTried, isSymmetric: !holdsBoth }, true);
   return meeting;
 }
 
@@ -129,8 +130,7 @@ class OwnPair {
       if (decisions.some((each) => this.#open.includes(each)))
         yield* this.#tryEdits(editsAround(survey, profile, decisions[0] as Decision), decisions);
     for (const decision of this.#decisions) {
-      if (this.#open.includes(decision) && !decision.isProtected)
-        yield* this.#tryEdits(editsOfPeriod(survey, profile, decision), [decision]);
+      if (this.#open.includes(decision) && !decision.isProtected) yield* this.#tryEdits(nearbyEdits(survey, profile, decision), [decision]);
       const choices = this.#open.includes(decision) && !decision.isProtected ? editsOfDocument(survey, profile, decision) : null;
       if (choices !== null && !(yield* this.#tryEdits(choices, [decision])))
         survey.cycles.name({ label: this.#label, read: decision.read }, 'one-change');
@@ -153,9 +153,9 @@ class OwnPair {
   /** The second round would leave this out after another finding of the pair, or behind a lock of the caller's own row. */
   *#tryLimit(): Work<void> {
     const [survey, { operation }] = [this.#survey, this.#profile];
-    const { rival } = survey.profileOf(operation);
     const mayHaveLimit = (each: Decision): boolean =>
-      (rival !== undefined || !each.isProtected) && (each.isProtected || isCounted(survey, this.#profile, each));
+      (!each.isProtected || survey.cycles.resultAt({ label: this.#label, read: each.read }) !== undefined) &&
+      (each.isProtected || isCounted(survey, this.#profile, each));
     if (!this.#unexplained.some(mayHaveLimit) || this.#context.isOver()) return;
     yield* findLimits(survey, operation);
     const { repetitions: before, nextVariants: [first, second] = [0, 0] } = survey.profileOf(operation).nearLimit ?? {};
@@ -248,4 +248,7 @@ export function* variedCases(context: CaseContext, pair: Pair): Work<void> {
   if (first !== second) return yield* otherPairCases(context, first, second);
   if (decisionsOf(survey, first, first).some(({ read }) => !context.isBlamed({ label: labelOf(pair), read })))
     yield* inRecordedStates(context, first, first, (inState) => new OwnPair(inState, first).run());
+  const edits = swappingEdits(survey, first);
+  if (edits.length > 0)
+    yield* inRecordedStates(context, first, first, (inState) => overlap(inState, [asRecorded(first), varied(first, { edits })]));
 }

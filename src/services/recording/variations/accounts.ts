@@ -15,7 +15,7 @@ export interface Account {
 
 type Replacements = ReadonlyMap<string, string>;
 
-const OWNER = /user|account|member|customer|profile/i;
+const OWNER = /user|account|member|customer|profile|mail|login/i;
 /** Beyond the steps of the repetitions of a registration. */
 const NEW_ACCOUNT_STEP = 12_345;
 
@@ -24,7 +24,7 @@ function accountWith(names: Replacements, registration: readonly PlannedRequest[
     rewriteRequest(request, (value, { name, owner, kind }) => {
       if (isPasswordName(name)) return passwords.get(value) ?? value;
       // A number or a segment, such as `admin`, may mean anything.
-      const isAmbiguous = (kind !== 'field' && !ACCOUNT_FIELD.test(name)) || /^\d{1,6}$/.test(value);
+      const isAmbiguous = kind !== 'field' || /^\d{1,6}$/.test(value);
       return isAmbiguous && !OWNER.test(`${name} ${owner}`) ? undefined : names.get(value);
     });
   return { registration, adapt };

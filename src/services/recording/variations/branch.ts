@@ -23,8 +23,6 @@ const originsOf = (requests: readonly PlannedRequest[]): readonly Origin[] =>
   requests.flatMap(({ origins }) => [...origins.values()].flat());
 
 export class Branch {
-  /** The answer that has refused its login. With the values of the replay, it would then act as the recorded user. */
-  refusedLogin: ReplayedAnswer | undefined;
   readonly #replay: Replay;
   readonly #adapt: RivalPlan['adapt'];
   #values = new Map<Origin, string>();
@@ -90,7 +88,7 @@ export class Branch {
   }
 
   /** Goes the way of a rival. A refusal does not end the way: the search sees whether the rival's call works. */
-  async follow({ target, visits, login, sharesSession, sharedItems, credentials }: RivalPlan, context: ReplayContext): Promise<void> {
+  async follow({ target, visits, sharesSession, sharedItems, credentials }: RivalPlan, context: ReplayContext): Promise<void> {
     const used = originsOf([...visits.flat(), target]);
     // The recorded client may have had its token from the answer to an operation, which the rival does not send.
     const tokens = used.filter(({ place: { name, kind } }) => isCsrfName(name) || (kind === 'hidden' && isSecretName(name)));
@@ -101,7 +99,6 @@ export class Branch {
         const [mailCount, isShared] = [context.mail.length, sharedItems.includes(planned.name)];
         const answer = await this.#sendOnWay(planned, context.url, planned.isOperation && !isShared && !planned.isLogin).catch(() => null);
         if (planned.isAction) await context.settle(planned.name);
-        if (planned === login && answer?.refusal) this.refusedLogin = answer;
         if (answer?.refusal !== null) continue;
         const own = [...planned.provides].filter(({ place }) => !isShared || !isIdPlace(place) || isSecretName(place.name));
         this.take(planned, answer, [...own, ...elsewhere]);

@@ -68,8 +68,9 @@ export function stepValue(value: string, step: number): string {
   return head + (/[a-z]/.test(head) ? lettersOf(step) : lettersOf(step).toUpperCase()) + tail;
 }
 
-/** Half an hour earlier, or a day earlier if the value has no time of day. */
-function earlierValue(value: string): string {
+/** Half an hour earlier, or a day earlier if the value has no time of day. A text changes its case. */
+function nearbyValue(value: string): string {
+  if (!DATE.test(value) && !TIME.test(value)) return value === value.toLowerCase() ? value.toUpperCase() : value.toLowerCase();
   const [date, time = '00:00'] = [DATE.exec(value)?.[0], TIME.exec(value)?.[0]];
   const moved = new Date(Date.parse(`${date ?? '2000-01-01'}T${time}Z`) - (time === '00:00' ? WEEK_MS / 7 : HALF_HOUR_MS)).toJSON();
   return moved === null ? value : value.replace(DATE, moved.slice(0, 10)).replace(TIME, moved.slice(11, 16));
@@ -88,7 +89,7 @@ export function withEdits(request: RequestMessage, edits: readonly Edit[], reque
   const edited = rewriteRequest(request, (value, { path }) => {
     const edit = byField.get(path);
     if (edit?.kind === 'step') return stepValue(value, edit.step);
-    if (edit?.kind === 'earlier') return earlierValue(value);
+    if (edit?.kind === 'nearby') return nearbyValue(value);
     if (edit?.kind === 'amount') return edit.amount;
     if (edit?.kind !== 'copy') return undefined;
     return listValues(requestOf(edit.operation)).find(({ place }) => place.path === edit.sourceField)?.value;

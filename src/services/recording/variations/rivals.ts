@@ -23,7 +23,6 @@ export interface RivalPlan {
   /** Each begins without cookies, unless the rival shares the recorded session. */
   readonly visits: readonly (readonly PlannedRequest[])[];
   readonly sharesSession: boolean;
-  readonly login: PlannedRequest | undefined;
   readonly credentials: ReturnType<Sessions['credentialsOf']>;
   readonly adapt: Account['adapt'] | undefined;
   /** The repeated operations whose items it does not use. */
