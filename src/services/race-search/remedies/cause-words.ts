@@ -1,11 +1,16 @@
 /** Explains a diagnosis in one sentence, and lists the statements that it blames. */
-import { type Diagnosis, damagingStepOf, type RaceKind } from './diagnosis.ts';
+import { type Diagnosis, damagingStepOf, differingFacts, type RaceKind } from './diagnosis.ts';
 import type { BlamedSteps, Cause } from './remedy.ts';
 import { subjectOf } from './statements.ts';
 
 function explain({ kind, party: { operation }, other, first, harmful, subjects, objection }: Diagnosis): string {
   const rival = other.operation === operation ? `another ${operation}` : other.operation;
-  const [earlier, later] = [first, harmful].map((step) => (step === undefined ? 'its data' : (subjects?.get(step) ?? subjectOf(step))));
+  // Nothing shows which of the tables that it changes a routine has read.
+  const ofRoutine = first === harmful && first?.sql !== undefined && first.accesses.length === 0 ? differingFacts(objection).extra : [];
+  const tables = [...new Set(ofRoutine.map(({ place }) => place))].join(' or ');
+  const [earlier, later] = [first, harmful].map((step) =>
+    step === undefined ? 'its data' : tables || (subjects?.get(step) ?? subjectOf(step)),
+  );
   const sentences: { readonly [each in RaceKind]: string } = {
     'lost update': `${operation} reads ${earlier}, and writes back a value that is stale because ${rival} has written in between.`,
     'check-then-act': `${operation} checks ${earlier}, and acts on the result although ${rival} has changed ${earlier} since.`,

@@ -138,7 +138,7 @@ function kindOfCycle({ objection, damage }: Conflict, { opening, closing }: Susp
 
 /** Two new rows have a number in common, where the serial run has two numbers in a row. */
 function hasDuplicateNumber(objection: Objection): boolean {
-  if (objection.kind !== 'effects') return false;
+  if (objection.kind !== 'effects' || differingFacts(objection).extra.every(({ kind }) => kind !== 'inserted')) return false;
   const numberIn = ([text]: readonly string[]): number => Number(/\d+$/.exec(text ?? '')?.[0]);
   const [{ fields = [] } = {}] = discrepanciesOf(objection.difference);
   return fields.some(({ actual, expected }) => numberIn(expected) === numberIn(actual) + 1);

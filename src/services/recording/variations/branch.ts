@@ -1,6 +1,6 @@
 /** A client that leaves the replay, with cookies and values of its own. Where it has no value of its own, it sends that of the replay. */
 import type { Edit } from '../../experiments/index.ts';
-import type { RecordedMail, RequestMessage } from '../entry.ts';
+import { pathnameOf, type RecordedMail, type RequestMessage } from '../entry.ts';
 import { cookiesOf, type Jar, jarAfter } from '../replay/cookies.ts';
 import { locateValues } from '../replay/locate.ts';
 import type { Origin } from '../replay/origins.ts';
@@ -22,6 +22,9 @@ const RIVAL_VARIANT = 1;
 const originsOf = (requests: readonly PlannedRequest[]): readonly Origin[] =>
   requests.flatMap(({ origins }) => [...origins.values()].flat());
 
+const linksOf = (mail: readonly RecordedMail[]): readonly string[] => mail.flatMap(({ links }) => links.map(pathnameOf));
+const routeOfLink = (path: string): string => String(path.split('/').map((segment) => (/^[a-z_-]{3,15}$/.test(segment) ? segment : '*')));
+
 export class Branch {
   readonly #replay: Replay;
   readonly #adapt: RivalPlan['adapt'];
@@ -30,6 +33,8 @@ export class Branch {
   #jar: Jar | undefined;
   /** Those that its earlier requests have made up, each with its variant. Later requests may name them. */
   #keys = new Map<string, number>();
+  /** Its own link for each link of a recorded mail, as paths. Such a path may name the user in any encoding. */
+  readonly #links = new Map<string, string>();
 
   constructor(replay: Replay, adapt?: RivalPlan['adapt']) {
     this.#replay = replay;
@@ -53,8 +58,15 @@ export class Branch {
     const prepared = this.#replay.prepare(planned, { values: this.#values, jar: this.#jar });
     const withKey = (request: RequestMessage, [key, ofKey]: [string, number]): RequestMessage =>
       planned.ownKeys.has(key) ? request : withOtherKeys(request, new Set([key]), ofKey);
+    const link = this.#links.get(pathnameOf(planned.entry.request.path));
+    const withLink = (request: RequestMessage): RequestMessage => ({
+      ...request,
+      path: request.path.replace(/^[^?]*/, (path) => link ?? path),
+    });
     const adapt = (request: RequestMessage): RequestMessage =>
-      withEdits([...this.#keys].reduce(withKey, this.#adapt?.(request) ?? request), edits, (name) => this.#replay.requestOf(name));
+      withEdits([...this.#keys].reduce(withKey, withLink(this.#adapt?.(request) ?? request)), edits, (name) =>
+        this.#replay.requestOf(name),
+      );
     const answer = await this.#replay.send(planned, url, variant, timeoutMs, { prepared, adapt });
     this.#jar = jarAfter(cookiesOf(prepared.request), answer.response, Date.now());
     if (answer.refusal === null) for (const key of planned.ownKeys) this.#keys.set(key, variant);
@@ -69,11 +81,20 @@ export class Branch {
     for (const [origin, value] of found) this.#values.set(origin, value);
   }
 
-  async #readMail(origins: readonly Origin[], newMail: () => readonly RecordedMail[], { sleep }: ReplayContext): Promise<void> {
+  async #readMail(
+    { entry }: PlannedRequest,
+    origins: readonly Origin[],
+    newMail: () => readonly RecordedMail[],
+    { sleep }: ReplayContext,
+  ): Promise<void> {
     for (let polls = 0; origins.length > 0 && polls < MAIL_POLLS; polls++) {
       const found = newMail().flatMap((mail) => locateValues(origins, valuesOfMail(mail)));
       for (const [origin, value] of found) this.#values.set(origin, value);
-      if (found.length > 0) return;
+      for (const recorded of linksOf(entry.mail)) {
+        const own = linksOf(newMail()).find((path) => routeOfLink(path) === routeOfLink(recorded));
+        if (own !== undefined) this.#links.set(recorded, own);
+      }
+      if (found.length > 0 || linksOf(entry.mail).some((path) => this.#links.has(path))) return;
       await sleep(MAIL_POLL_MS);
     }
   }
@@ -103,7 +124,7 @@ export class Branch {
         const own = [...planned.provides].filter(({ place }) => !isShared || !isIdPlace(place) || isSecretName(place.name));
         this.take(planned, answer, [...own, ...elsewhere]);
         const inMail = used.filter(({ index, mail }) => index === planned.index && mail !== undefined);
-        await this.#readMail(inMail, () => context.mail.slice(mailCount), context);
+        await this.#readMail(planned, inMail, () => context.mail.slice(mailCount), context);
       }
     }
     // With the token of the replay, a rival that could not log in would pass for a second user.
