@@ -2,6 +2,7 @@
  * Divides the damage of a failed run among its causes. A cause is a cycle of dependencies in that run. Damage that is on no cycle
  * of its own, such as a row in a log, is a consequence, and belongs to the cycle whose hold repeats it.
  */
+
 import { type Cycle, columnKey, type Edge, overlapInTable } from '../../dependencies/index.ts';
 import type { ServiceStep, Work } from '../../experiments/index.ts';
 import { deadlockIn } from '../deadlocks.ts';
@@ -9,6 +10,7 @@ import { type Difference, type Focus, keeping, type Line } from '../effects/diff
 import type { Objection } from '../judge.ts';
 import { isWrite } from '../remedies/statements.ts';
 import type { Survey } from '../survey/survey.ts';
+import { hasFlows } from '../variations/flow-damage.ts';
 import { damageOf, isOnEdge } from './damage.ts';
 import { type Blame, blameByHolds } from './earliest-hold.ts';
 import { type Suspect, suspectsOf } from './suspects.ts';
@@ -104,7 +106,7 @@ export function* conflictsOf(
   const lines = 'difference' in objection ? [...objection.difference.extra, ...objection.difference.missing] : [];
   const isOfField = (name: string): boolean => lines.some(({ fact }) => fact.kind === 'inserted' && name.startsWith(`${fact.place}.`));
   const isCause = ({ suspect, damage }: Blame): boolean => suspect.hasDamage || !damage.every(isOfField);
-  const [first, ...others] = blames.some(isCause) ? blames.filter(isCause) : blames.slice(0, 1);
+  const [first, ...others] = blames.some(isCause) && !hasFlows(experiment) ? blames.filter(isCause) : blames.slice(0, 1);
   if (first === undefined) return [{ objection, damage: rest }];
   const damage = damageOf(objection).filter((name) => !others.some((other) => other.damage.includes(name)));
   return [{ ...first, damage }, ...others].map((blame) => conflictOf(objection, blame));

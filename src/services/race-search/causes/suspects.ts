@@ -2,6 +2,7 @@
  * The cycles of a failed run that may have caused its damage, at most one for each step that opens a cycle. A real request has many
  * harmless cycles too, as on its session. The order here decides only where a hold cannot tell (`earliest-hold.ts`).
  */
+
 import { groupBy } from '../../../base/core/index.ts';
 import {
   type Cycle,
@@ -16,10 +17,12 @@ import {
 } from '../../dependencies/index.ts';
 import type { ServiceStep, Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
+import { EXCUSES } from '../excuses/table.ts';
 import type { Objection } from '../judge.ts';
 import { outlineOfStep, shapeOfStep } from '../remedies/statements.ts';
 import { retimings, serialRun } from '../serial-orders.ts';
 import type { Survey } from '../survey/survey.ts';
+import { hasFlows } from '../variations/flow-damage.ts';
 import { changesState, isDamaged } from './damage.ts';
 
 type EdgeTest = (edge: Edge) => boolean;
@@ -156,5 +159,8 @@ export function* suspectsOf(survey: Survey, objection: Objection): Work<readonly
     }
   }
   const ordered = orderBy([...criteria.keys()], (suspect) => criteria.get(suspect) ?? []);
-  return Array.from(groupBy(ordered, ({ opening }) => opening.from.step).values(), ([first]) => first as Suspect);
+  // Each flow carries its result in its own session.
+  const isOfData = ({ opening }: Suspect): boolean => !EXCUSES['session-store'].words.place.test(opening.data.replace(/^\S+ /, ''));
+  const possible = hasFlows(trial.experiment) && ordered.some(isOfData) ? ordered.filter(isOfData) : ordered;
+  return Array.from(groupBy(possible, ({ opening }) => opening.from.step).values(), ([first]) => first as Suspect);
 }

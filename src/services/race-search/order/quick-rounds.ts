@@ -1,5 +1,6 @@
 /** Carries out the visits of the two quick rounds. */
 
+import { groupBy } from '../../../base/core/index.ts';
 import { conflicts, nameOfFact } from '../../dependencies/index.ts';
 import type { Work } from '../../experiments/index.ts';
 import { type CandidateChoice, candidateCases, type Pair } from '../cases/candidate-cases.ts';
@@ -104,16 +105,23 @@ export class QuickRounds {
     return 'finished';
   }
 
-  /** The pairs whose requests can be varied. The first pair of two kinds of request stands for the others that use the same data. */
+  /** Equal for pairs with the same kinds of request and the same data. Null if the pair is not varied. */
+  #keyOfVariations(pair: Pair): string | null {
+    const { starts } = this.#survey;
+    const [first, second] = pair.map((operation) => (starts.isMinor(operation) ? undefined : starts.optionsOf(operation)));
+    if (first === undefined || second === undefined || !this.#isWanted(pair)) return null;
+    const [a, b] = [this.#survey.profileOf(pair[0]).data, this.#survey.profileOf(pair[1]).data];
+    const [own, other] = [first.kind + JSON.stringify(a), second.kind + JSON.stringify(b)];
+    const mayRace = first === second || (own !== other && conflicts(a, b));
+    return mayRace && starts.candidatesOf(...pair).length > 0 ? [own, other].sort().join() : null;
+  }
+
+  /** The first of equal pairs stands for the others. An operation with itself is also varied where it comes last, with more users and items. */
   planVariations(pairs: readonly Pair[]): readonly Pair[] {
-    const survey = this.#survey;
-    return pairs.filter(this.#isWanted).filter((pair) => {
-      const [first, second] = pair.map((operation) => (survey.starts.isMinor(operation) ? undefined : survey.starts.optionsOf(operation)));
-      if (first === undefined || second === undefined || (first !== second && first.kind === second.kind)) return false;
-      if (survey.starts.candidatesOf(...pair).length === 0) return false;
-      const [a, b] = [survey.profileOf(pair[0]).data, survey.profileOf(pair[1]).data];
-      const key = first === second ? pair[0] : [first.kind + JSON.stringify(a), second.kind + JSON.stringify(b)].sort().join();
-      return (first === second || conflicts(a, b)) && this.#varied.size < this.#varied.add(key).size;
+    return [...groupBy(pairs, (pair) => this.#keyOfVariations(pair))].flatMap(([key, alike]) => {
+      if (key === null || this.#varied.has(key)) return [];
+      this.#varied.add(key);
+      return alike.filter(([a, b], i) => i === 0 || (a === b && i === alike.length - 1));
     });
   }
 

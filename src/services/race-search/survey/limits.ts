@@ -126,6 +126,10 @@ function* approachLimit(survey: Survey, profile: Profile, solo: Trial): Work<{ l
       learnt: { ...learnt, ...(!worksTwice && (yield* driveOnce(survey, profile, solo, unprotected(ofSolo).filter(canBeDriven)))) },
       count,
     };
+  // Another request to the same route has looked for this limit in vain.
+  const kindOf = ({ operation }: Profile): string => survey.starts.optionsOf(operation)?.kind ?? operation;
+  const others = [...survey.profiles.values()].filter((each) => each.operation !== profile.operation && kindOf(each) === kindOf(profile));
+  if (drive.reads.every(({ step }) => others.some(({ namedReads }) => namedReads?.includes(step.signature)))) return { learnt, count };
   const { times, nearLimit } = yield* driveWithMadeRows(survey, profile, drive);
   return { learnt: { ...learnt, ...(nearLimit ? { nearLimit } : nameLimit(profile, drive.reads, describeDistance(count, times))) }, count };
 }

@@ -114,7 +114,10 @@ class OwnPair {
       for (const rival of rivalsWithOwnItems(survey, profile, sender))
         if (this.#mayNeedTwoItems && (yield* this.#tryRival(rival))) hasStranger ||= strangers.includes(sender);
     if (hasStranger || survey.starts.optionsOf(profile.operation)?.hasLogin !== true) return;
-    for (const { read, isProtected } of this.#open.filter(({ write }) => write.access.action !== 'delete'))
+    // A second user would read other rows.
+    const isPersonal = ({ data, access: { where } }: Decision['read']): boolean =>
+      Object.keys(where).some((column) => /user/i.test(column === 'id' ? data : column));
+    for (const { read, isProtected } of this.#open.filter(({ read, write }) => write.access.action !== 'delete' && !isPersonal(read)))
       if (isProtected || survey.cycles.resultAt({ label, read }) === 'stopped') survey.cycles.name({ label, read }, 'one-user');
   }
 
