@@ -1,8 +1,16 @@
 /** A shop in memory that checks logins and CSRF tokens as one of several frameworks does, and a client that records its use. */
 import { createHash } from 'node:crypto';
-import { type Entry, headerOf, type RecordedMail, type RequestMessage, type ResponseMessage } from '../../src/services/recording/entry.ts';
-import { cookiesOf, type Jar, jarAfter, withCookies } from '../../src/services/recording/replay/cookies.ts';
-import { answerOf, entryOf, requestOf } from '../../src/services/recording/testing.ts';
+import type { Entry, RecordedMail, RequestMessage, ResponseMessage } from '../../src/services/recording/index.ts';
+import {
+  answerOf,
+  cookiesOf,
+  entryOf,
+  headerOf,
+  type Jar,
+  jarAfter,
+  requestOf,
+  withCookies,
+} from '../../src/services/recording/testing.ts';
 
 export interface Style {
   /** Of the session. Without one, the login answers with a bearer token. */

@@ -1,6 +1,9 @@
 /** For tests: messages and entries from short descriptions. */
 import { type Effect, type Entry, listHeaders, type RequestMessage, type ResponseMessage } from './entry.ts';
 
+export { headerOf } from './entry.ts';
+export { cookiesOf, type Jar, jarAfter, withCookies } from './replay/cookies.ts';
+
 type Headers = { readonly [name: string]: string | readonly string[] };
 
 function messageOf(body: unknown, headers: Headers, textType: string): Pick<RequestMessage, 'headers' | 'body' | 'isBinary'> {
