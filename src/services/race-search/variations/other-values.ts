@@ -16,7 +16,14 @@ const MOST_SINGLE_FIELDS = 3;
 const MOST_OTHER_KEYS = 2;
 const USER_FIELD = /user|member|customer|mail/;
 
-export const fieldsOf = ({ starts }: Survey, { operation }: Profile): readonly SentField[] => starts.optionsOf(operation)?.fields ?? [];
+export const fieldsOf = ({ starts }: Survey, { operation }: Profile): readonly SentField[] =>
+  starts.optionsOf(operation)?.fields.filter(({ kind }) => kind !== 'password') ?? [];
+
+/** Only its hash is stored. A form asks for the new password last, and may ask twice. */
+function newPasswordOf({ starts }: Survey, { operation }: Profile): readonly SentField[] {
+  const all = starts.optionsOf(operation)?.fields.filter(({ kind }) => kind === 'password') ?? [];
+  return all.filter(({ value }) => value === all.at(-1)?.value);
+}
 
 const holds = (text: string, { value, kind }: SentField): boolean =>
   canonicalValue(text) === canonicalValue(value) ||
@@ -80,9 +87,10 @@ function classify(survey: Survey, profile: Profile, kept?: ServiceStep): Record<
 }
 
 /** The edits for a second call that meets the recorded call at this read. The first that the service accepts is enough. */
-export function editsAround(survey: Survey, profile: Profile, { read }: Decision): readonly (readonly Edit[])[] {
+export function editsAround(survey: Survey, profile: Profile, { read, write }: Decision): readonly (readonly Edit[])[] {
   const { texts, words, keys } = classify(survey, profile, read.step);
   const choices = [
+    write.access.action === 'insert' ? [] : newPasswordOf(survey, profile),
     [...texts, ...words, ...keys],
     [...texts, ...keys],
     [...texts, ...keys.filter(({ subject }) => USER_FIELD.test(subject))],
@@ -90,6 +98,33 @@ export function editsAround(survey: Survey, profile: Profile, { read }: Decision
     texts,
   ];
   return distinct(choices.map((fields) => fields.map((field) => editOf(survey, profile, field))));
+}
+
+/** A unique index stops only equal values. The read may also look for a period that begins earlier, or for a text in another case. */
+export function nearbyEdits(survey: Survey, profile: Profile, { read: { step } }: Decision): readonly (readonly Edit[])[] {
+  const equal = step.accesses.flatMap(({ where }) => Object.values(where).flat());
+  const dates = fieldsOf(survey, profile).filter((field) => field.kind === 'date' && !equal.some((text) => holds(text, field)));
+  const [start] = dates.filter((field) => holds(step.sql ?? step.text, field)).sort((a, b) => (a.value < b.value ? -1 : 1));
+  const ignoresCase = /\b(lower|upper)\s*\(|\bilike\b/i.test(step.sql ?? '');
+  const field =
+    start ?? storedFieldsOf(survey, profile).find((each) => ignoresCase && /[a-z]/i.test(each.value) && isInCondition(each, [], step));
+  return field === undefined ? [] : [[{ kind: 'nearby', field: field.path }]];
+}
+
+/** Two fields may name two rows of a table that the request changes, as in a transfer. The edits give the opposite direction. */
+export function swappingEdits(survey: Survey, profile: Profile): readonly Edit[] {
+  const { operation, trace, data } = profile;
+  const columnsOf = ({ value }: SentField): readonly string[] =>
+    trace.uses.flatMap(({ access: { where }, data: table }) =>
+      Object.keys(where).flatMap((column) =>
+        where[column]?.includes(value) && intersects([table], data.writes) ? `${table} ${column}` : [],
+      ),
+    );
+  const keys = fieldsOf(survey, profile).flatMap((field) => columnsOf(field).map((column) => ({ ...field, column })));
+  const partnerOf = (key: (typeof keys)[number]) => keys.find(({ column, value }) => column === key.column && value !== key.value);
+  const first = keys.find(partnerOf);
+  const paths = first === undefined ? [] : [first.path, partnerOf(first)?.path as string];
+  return paths.map((field, i) => ({ kind: 'copy', field, operation, sourceField: paths[1 - i] as string }));
 }
 
 function keyEditsOf(before: Json | undefined, after: Json | undefined, request: string): readonly Edit[] {

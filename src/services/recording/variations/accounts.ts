@@ -15,7 +15,7 @@ export interface Account {
 
 type Replacements = ReadonlyMap<string, string>;
 
-const OWNER = /user|account|member|customer|profile/i;
+const OWNER = /user|account|member|customer|profile|mail|login/i;
 /** Beyond the steps of the repetitions of a registration. */
 const NEW_ACCOUNT_STEP = 12_345;
 
