@@ -103,7 +103,7 @@ describe('a delayed commit hides the write, and changes no answer', () => {
     await client.query('DELETE FROM t; SET client_min_messages = debug2');
     expect(await client.query(insert)).toMatchObject({ rowCount: 1 });
     await client.query('RESET ALL');
-    tap.control.arm(aim, 'hold', () => undefined);
+    tap.control.arm(aim, 'hold', () => setImmediate(() => tap.control.release()));
     const stream = client.connection.stream.removeAllListeners('data');
     for (const [type, body] of Object.entries({ P: `\0${insert}\0\0\0`, B: '\0'.repeat(8), E: '\0'.repeat(5) }))
       stream.write(postgresMessage(type, Buffer.from(body)));
