@@ -271,9 +271,10 @@ export class UnitRunner {
       hasSeveralInstances: this.#runner.hasSeveralInstances,
       addGap: (reason) => this.gaps.add(reason),
       addLimit: (limit) => this.#limits.add(limit),
-      addPairLimit: (limit) => {
+      addPairLimit: (limit, read) => {
         const isAskedFor = limit === 'no-state' && this.#request.only?.split(':')[1] === state.label;
         if (isAskedFor) this.gaps.add(`nothing was compared for ${state.label}${PAIR_LIMITS[limit]}`);
+        else if (read !== undefined) this.#survey.cycles.name({ label: state.label, read }, 'no-state');
         else getOrCreate(this.#pairLimits, PAIR_LIMITS[limit], () => new Set()).add(state.label);
       },
       searchesBlindly: this.#survey.searchesBlindly || state.isNamed === true,

@@ -31,8 +31,8 @@ export interface CaseContext {
   addGap(reason: string): void;
   /** Names something that was not tested. */
   addLimit(limit: string): void;
-  /** Lists the current pair among those of which this was not tested. */
-  addPairLimit(limit: 'no-state' | 'one-instance' | 'many-steps'): void;
+  /** Lists the current pair among those of which this was not tested. With `read`, it is named as a possible race. */
+  addPairLimit(limit: 'no-state' | 'one-instance' | 'many-steps', read?: OpenCycle['read']): void;
   /** Runs and judges an experiment. Null if `isOver`, if it would only show a finding again, or if the runner cannot carry it out. */
   attempt(experiment: Experiment): Work<Outcome | null>;
 }

@@ -4,7 +4,7 @@ import type { Work } from '../../experiments/index.ts';
 import { serialRun } from '../serial-orders.ts';
 import type { Profile } from '../survey/survey.ts';
 import { rivalsFrom } from '../variations/rivals.ts';
-import { asRecorded } from '../variations/trials.ts';
+import { asRecorded, decisionsOf } from '../variations/trials.ts';
 import { type CaseContext, mergeActions, needsOf } from './context.ts';
 
 const NEVER_OVERLAPPED =
@@ -88,5 +88,8 @@ export function* inRecordedStates(
     context.addGap(
       `${first.operation} replayed once, but not a second time from the same data: look for a value that expires or works only once, or skip it`,
     );
-  else if (!isCompared) context.addPairLimit('no-state');
+  else if (!isCompared) {
+    const decisions = [...decisionsOf(context.survey, first, second), ...decisionsOf(context.survey, second, first)];
+    context.addPairLimit('no-state', decisions.find(({ isProtected }) => !isProtected)?.read);
+  }
 }

@@ -14,6 +14,7 @@ const REASONS = {
     'the other request did not change that data meanwhile: record both requests for the same item, in an order in which both succeed',
   'one-user':
     'a lock or a constraint keeps the calls of one user apart, and no second user could send the request: record a registration, or the same action with a second account',
+  'no-state': 'the requests succeed together in no state of the recording: record the earlier action once more, for another item',
   'one-change': 'the service accepted no other change of that document: record two changes of different fields',
   'other-items': 'the requests name different items, and neither works for the item of the other: record both for the same item',
   'one-flow':

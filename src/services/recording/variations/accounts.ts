@@ -1,7 +1,9 @@
 /** Finds a second account for a request: another that the recording has, or a new account that is registered as the recorded one was. */
+
 import type { RequestMessage } from '../entry.ts';
 import type { PlannedRequest } from '../replay/plan.ts';
 import { isPasswordName, isSecretName } from '../route-words/words.ts';
+import type { FoundValue } from '../values/answer-values.ts';
 import { rewriteRequest } from '../values/request-values.ts';
 import { kindOfValue, stepValue } from './fields.ts';
 import { accountNameIn, identityHeadersOf, passwordIn, type Sessions, sendsPassword, typedValuesOf } from './sessions.ts';
@@ -18,6 +20,9 @@ type Replacements = ReadonlyMap<string, string>;
 const OWNER = /user|account|member|customer|profile|mail|login/i;
 /** Beyond the steps of the repetitions of a registration. */
 const NEW_ACCOUNT_STEP = 12_345;
+
+/** The label of a button, or a time zone, has spaces too. */
+const isPersonal = (found: FoundValue): boolean => kindOfValue({ ...found, value: found.value.replace(/\s/g, '') }) === 'text';
 
 function accountWith(names: Replacements, registration: readonly PlannedRequest[] = [], passwords: Replacements = new Map()): Account {
   const adapt: Account['adapt'] = (request) =>
@@ -50,7 +55,7 @@ export function findNewAccount(request: PlannedRequest, all: readonly PlannedReq
   const registrations = all.filter(registers);
   const registration = registrations.find(sendsPassword) ?? registrations[0] ?? (sendsPassword(login) ? undefined : login);
   if (registration === undefined) return undefined;
-  const names = typedValuesOf(registration).filter((found) => found.value === name || kindOfValue(found) === 'text');
+  const names = typedValuesOf(registration).filter((found) => found.value === name || isPersonal(found));
   const confirms = ({ origins, index }: PlannedRequest): boolean =>
     index < request.index &&
     [...origins.values()].flat().some((origin) => origin.index === registration.index && origin.mail !== undefined);
