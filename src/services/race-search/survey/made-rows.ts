@@ -109,7 +109,8 @@ export function* driveWithMadeRows(survey: Survey, { operation, needs }: Profile
     ...drive.reads,
     ...changedReadsOf(survey, usual).filter((read) => isAggregate(read) && !drive.reads.some(({ data }) => data === read.data)),
   ];
-  const tables = [...tablesOf({ ...drive, reads }), ...countersBeside(drive)];
+  const all = groupBy([...tablesOf({ ...drive, reads }), ...countersBeside(drive)], ({ store, table }) => `${store} ${table}`);
+  const tables = [...all.values()].flatMap((alike) => alike.slice(0, 1));
   const actionsFor = (times: number): readonly Action[] =>
     before.map((variant, i) => ({
       ...actionOf(variant),
