@@ -102,15 +102,13 @@ function stagesOf({ reads, undoesCall, after: callers }: Drive): readonly number
   return [...new Set(stages)].filter((times) => times > 0 && times <= most).sort((a, b) => a - b);
 }
 
-export function* driveWithMadeRows(survey: Survey, { operation, needs }: Profile, drive: Drive): Work<DriveResult> {
+function* driveTables(
+  survey: Survey,
+  { operation, needs }: Profile,
+  drive: Drive,
+  tables: readonly ExtrapolatedTable[],
+): Work<DriveResult> {
   const { before, after, usual, undoesCall, actionOf = (variant: number): Action => ({ operation, variant }) } = drive;
-  if (!drive.reads.some(canBeDriven)) return { times: 0, nearLimit: null };
-  const reads = [
-    ...drive.reads,
-    ...changedReadsOf(survey, usual).filter((read) => isAggregate(read) && !drive.reads.some(({ data }) => data === read.data)),
-  ];
-  const all = groupBy([...tablesOf({ ...drive, reads }), ...countersBeside(drive)], ({ store, table }) => `${store} ${table}`);
-  const tables = [...all.values()].flatMap((alike) => alike.slice(0, 1));
   const actionsFor = (times: number): readonly Action[] =>
     before.map((variant, i) => ({
       ...actionOf(variant),
@@ -135,4 +133,25 @@ export function* driveWithMadeRows(survey: Survey, { operation, needs }: Profile
   if (isThreshold) survey.addPath(operation, high.trial.outcome);
   const [times, [first = 0, second = first]] = [after.length > 1 ? high.times : low, after];
   return { times, nearLimit: { repetitions: actionsFor(times), nextVariants: [first, second], isThreshold } };
+}
+
+export function* driveWithMadeRows(survey: Survey, profile: Profile, drive: Drive): Work<DriveResult> {
+  if (!drive.reads.some(canBeDriven)) return { times: 0, nearLimit: null };
+  const reads = [
+    ...drive.reads,
+    ...changedReadsOf(survey, drive.usual).filter((read) => isAggregate(read) && !drive.reads.some(({ data }) => data === read.data)),
+  ];
+  const all = groupBy([...tablesOf({ ...drive, reads }), ...countersBeside(drive)], ({ store, table }) => `${store} ${table}`);
+  const tables = [...all.values()].flatMap((alike) => alike.slice(0, 1));
+  let result = yield* driveTables(survey, profile, drive, tables);
+  // A further table that gets the call refused at once counts the caller's own calls.
+  for (const own of drive.undoesCall ? tables.slice(tablesOf(drive).length) : [])
+    if (result.times === 0 && result.isRefused)
+      result = yield* driveTables(
+        survey,
+        profile,
+        drive,
+        tables.filter((each) => each !== own),
+      );
+  return result;
 }

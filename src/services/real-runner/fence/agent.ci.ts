@@ -1,7 +1,8 @@
-import { fork } from 'node:child_process';
+import { fork, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
+import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
 
 it('the agent reads nothing from the connections that it hands over', async () => {
@@ -20,4 +21,25 @@ it('the agent reads nothing from the connections that it hands over', async () =
     received.add(await text(socket as Socket));
   }
   expect([...received]).toEqual(['hello']);
+});
+
+it('the agent ends if Lightcone dies before it has acknowledged a connection', { timeout: 30_000 }, async () => {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  // A plain pipe never acknowledges.
+  const agent = spawn(process.execPath, [fileURLToPath(new URL('./agent.ts', import.meta.url))], {
+    env: { NODE_CHANNEL_FD: '3' },
+    stdio: ['ignore', 'ignore', 'ignore', 'pipe'],
+  });
+  onTestFinished(() => {
+    agent.kill();
+    server.close();
+  });
+  const channel = agent.stdio[3] as Socket;
+  const run = { do: 'run', command: { file: process.execPath, args: ['-e', 'setInterval(() => {}, 1000)'] }, logFile: '/dev/null' };
+  const connect = { do: 'connect', endpoint: { host: '127.0.0.1', port: (server.address() as AddressInfo).port } };
+  channel.write([run, connect].map((order, id) => `${JSON.stringify({ id, order })}\n`).join(''));
+  await once(channel, 'data');
+  channel.destroy();
+  expect(await once(agent, 'exit')).toEqual([0, null]);
 });

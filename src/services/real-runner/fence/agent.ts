@@ -13,6 +13,7 @@ import type { Order, Reply } from './orders.ts';
 type Result = Omit<Reply, 'id'> & { readonly handle?: Server | Socket };
 
 const KILL_ROUNDS = 5000;
+const CHANNEL_CHECK_MS = 2000;
 
 let fence: Fence | null = null;
 /** Without the fence: the process groups that may have members. */
@@ -86,3 +87,5 @@ process.on('message', async ({ id, order }: { readonly id: number; readonly orde
 });
 for (const event of ['disconnect', 'SIGTERM', 'SIGHUP']) process.on(event, () => process.exit());
 process.on('exit', killGroups);
+// Node.js emits no `disconnect` while the hand-over of a socket is unacknowledged.
+setInterval(() => process.connected || process.exit(), CHANNEL_CHECK_MS).unref();
