@@ -134,6 +134,19 @@ const USES: { readonly [title: string]: OrdinaryUse } = {
     finding: 'race:buy+buy:tickets',
     details: /made/,
   },
+  'a count in a view, which a pool guards in the fix': {
+    schema: `CREATE TABLE claims (id serial PRIMARY KEY); CREATE VIEW totals AS SELECT count(*) AS n FROM claims;
+      CREATE TABLE pool (id int PRIMARY KEY, used bool); INSERT INTO pool SELECT generate_series(1, 40), false`,
+    routes: `async claim({ sql }) {
+      if ((await sql('SELECT n FROM totals'))[0].n >= 40) return 409;
+      const free = 'SELECT id FROM pool WHERE NOT used ORDER BY id LIMIT 1 FOR UPDATE';
+      if (FIXED && !(await sql('UPDATE pool SET used = true WHERE id = (' + free + ') RETURNING 1'))[0]) return 409;
+      await sql('INSERT INTO claims DEFAULT VALUES');
+    }`,
+    client: "await send('/claim', {});",
+    finding: 'race:claim+claim:claims',
+    details: /made rows/,
+  },
   'a higher bid': {
     schema: 'CREATE TABLE lots (id int PRIMARY KEY, price int); INSERT INTO lots VALUES (1, 10)',
     routes: `async bid({ body, sql, lock }) {

@@ -42,6 +42,8 @@ export interface Entry {
   readonly alternatives?: readonly RequestMessage[];
   /** The variables whose values were filled into the request. They are never saved. */
   readonly variables?: readonly string[];
+  /** Their values, which are not varied, because a report could no longer hide them. They are never saved. */
+  readonly filledValues?: readonly string[];
   readonly response: ResponseMessage;
   /** Absent if they were not observed, as in the HAR file of a browser. */
   readonly effects?: readonly Effect[] | undefined;

@@ -107,7 +107,12 @@ it('a value of an env file is saved in no encoding, and is replayed with its cur
   };
   const hidden = hideEnvValues(recordingWith('Zq7 "k/W9&x'), new Map([['KEY', 'Zq7 "k/W9&x']]));
   expect(formatHar(hidden)).not.toMatch(new RegExp(`Zq7|${btoa('admin:Zq7')}`));
-  const entries = recordingWith('a+b "c').entries.map((entry) => ({ ...entry, alternatives: [], variables: ['KEY'] }));
+  const entries = recordingWith('a+b "c').entries.map((entry) => ({
+    ...entry,
+    alternatives: [],
+    filledValues: ['a+b "c'],
+    variables: ['KEY'],
+  }));
   expect(fillEnvValues(hidden, () => ['a+b "c'])).toEqual({ entries, notTested: [] });
   expect(fillEnvValues(hidden, () => []).entries.flatMap(unsetVariablesOf)).toEqual(['KEY']);
 });

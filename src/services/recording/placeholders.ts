@@ -204,7 +204,13 @@ export function fillEnvValues(recording: Recording, lookUp: (name: string) => re
     const [request, fallback] = fillRequest(entry.request, resolve);
     const forms = [request, fallback, ...Array.from({ length }, (_, i) => fillRequest(entry.request, resolverOf(i + 1))).flat()];
     const alternatives = [...new Map(forms.map((form) => [JSON.stringify(form), form])).values()].slice(1);
-    return { ...filled, request, alternatives, variables: [...new Set(names.map(variableOf))] };
+    return {
+      ...filled,
+      request,
+      alternatives,
+      filledValues: names.flatMap((name) => lookUp(name)),
+      variables: [...new Set(names.map(variableOf))],
+    };
   });
   return { ...changeTexts({ ...recording, entries: [] }, fill), entries };
 }

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { fillEnvValues } from './placeholders.ts';
 import { RecordedProgram } from './recorded-program.ts';
 import { answerOf, entryOf, requestOf } from './testing.ts';
 
@@ -13,4 +14,11 @@ it('an action in a table that page views change too is minor only if the table h
     { name: 'vote', isMinor: false, isPageView: false },
     { name: 'ping', isMinor: true, isPageView: false },
   ]);
+});
+
+it('offers no value of an env file for variation', () => {
+  const entries = [entryOf(requestOf('POST /configure', { sender: '{{env:SMTP_LOGIN}}', title: 'News' }))];
+  const recording = fillEnvValues({ entries, notTested: [] }, () => ['relay@mail.example']);
+  const program = new RecordedProgram(recording, { takenNames: [], isSkipped: () => false });
+  expect(program.optionsOf('configure')?.fields.map(({ value }) => value)).toEqual(['News']);
 });

@@ -594,3 +594,8 @@ it('a credential that its first use replaces must not work twice', () => {
   const rotated = does(update('grants', { token: 'first' }, { token: 'generatedXk3pQz' }));
   expect(judge({ once: rotated, twice: { ...rotated, statuses: [200, 401] }, actual: rotated })).toEqual(['wrong results']);
 });
+
+it('a flow that takes the next free name has checked again', () => {
+  const [home, other] = [insert('sites', { slug: 'home' }), insert('sites', { slug: 'home1' })];
+  expect(judge({ flow: ['checkSlug'], once: does(home), twice: refusing(home), actual: does(home, other) })).toEqual(['checked-again']);
+});

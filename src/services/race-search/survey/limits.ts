@@ -5,7 +5,7 @@ import { intersects, joinUses, MEMORY } from '../../dependencies/index.ts';
 import type { Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { groupChoices, limitIn, shapeOfCall } from './choices.ts';
-import { behaviourOf, canBeDriven, type Drive, driveWithMadeRows, widestOf } from './made-rows.ts';
+import { behaviourOf, canBeDriven, type Drive, driveWithMadeRows, usesUpOtherData, widestOf } from './made-rows.ts';
 import { answersDiffer } from './memory.ts';
 import { type ChangedRead, changedReadsOf, hasMoved, isAggregate, readsCounter } from './moving-reads.ts';
 import { prepareForOverlaps } from './profiling.ts';
@@ -15,7 +15,7 @@ import { actionsOf, type Profile, type Survey } from './survey.ts';
 const SLOW_SETTLE_MS = 500;
 const SLOW_STEP_COUNT = 16;
 const MOST_REPEATED_BYTES = 4_000_000;
-const REPETITIONS = { usual: 26, fewer: 12, few: 6, least: 2 };
+const REPETITIONS = { most: 102, usual: 26, fewer: 12, few: 6, least: 2 };
 
 /** `moving` are the reads whose answers move with each call. Without any, only a limit in memory can be met. */
 function countRepetitions(survey: Survey, profile: Profile, solo: Trial, moving: readonly Pick<ChangedRead, 'isUnprotected'>[]): number {
@@ -130,7 +130,11 @@ function* approachLimit(survey: Survey, profile: Profile, solo: Trial): Work<{ l
   const kindOf = ({ operation }: Profile): string => survey.starts.optionsOf(operation)?.kind ?? operation;
   const others = [...survey.profiles.values()].filter((each) => each.operation !== profile.operation && kindOf(each) === kindOf(profile));
   if (drive.reads.every(({ step }) => others.some(({ namedReads }) => namedReads?.includes(step.signature)))) return { learnt, count };
-  const { times, nearLimit } = yield* driveWithMadeRows(survey, profile, drive);
+  const needsRealCalls = usesUpOtherData(solo, drive.usual);
+  if (needsRealCalls) count = count < REPETITIONS.usual ? REPETITIONS.usual : REPETITIONS.most;
+  const { times, nearLimit } = needsRealCalls
+    ? { times: 0, ...(yield* repeat(survey, profile, count, drive.before[1] === 1)) }
+    : yield* driveWithMadeRows(survey, profile, drive);
   return { learnt: { ...learnt, ...(nearLimit ? { nearLimit } : nameLimit(profile, drive.reads, describeDistance(count, times))) }, count };
 }
 

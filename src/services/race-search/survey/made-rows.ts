@@ -7,7 +7,7 @@
  */
 
 import { groupBy } from '../../../base/core/index.ts';
-import { type ExtrapolatedTable, moveOn } from '../../database-changes/index.ts';
+import { type Change, type ExtrapolatedTable, moveOn } from '../../database-changes/index.ts';
 import { columnKey, intersects, nameOfAccess, nameOfChange } from '../../dependencies/index.ts';
 import type { Work } from '../../experiments/index.ts';
 import type { Access } from '../../wire/index.ts';
@@ -43,6 +43,15 @@ export interface DriveResult {
 
 /** Nothing says which rows further calls would delete or mark. */
 export const canBeDriven = (read: ChangedRead): boolean => readsCounter(read) || read.changes.some(({ before }) => before === null);
+
+/** Each call takes another row of a pool, or a number of a sequence. Made rows would leave that guard untouched. */
+export function usesUpOtherData(first: Trial, { outcome: { changes, steps } }: Trial): boolean {
+  const rowOf = ({ table, keyColumns, before, after }: Change): string => `${table} ${keyColumns.map((key) => (before ?? after)?.[key])}`;
+  const used = first.outcome.changes.filter(({ before }) => before !== null);
+  const isOther = (change: Change): boolean =>
+    change.before !== null && used.some(({ table }) => table === change.table) && !used.map(rowOf).includes(rowOf(change));
+  return changes.some(isOther) || steps.some(({ sql = '' }) => /\bnextval\b/i.test(sql));
+}
 
 /** Leaves the reads out, because those of a list grow with its rows. */
 export function behaviourOf(survey: Survey, { outcome }: Trial): string {

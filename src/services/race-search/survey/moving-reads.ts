@@ -7,10 +7,12 @@ import {
   canonicalName,
   columnKey,
   nameOfChange,
+  nameOfFact,
   overlapInTable,
   type Use,
 } from '../../dependencies/index.ts';
 import type { Trial } from '../effects/effects.ts';
+import { isSession } from '../excuses/leftovers.ts';
 import { labelOfExperiment } from '../finding.ts';
 import type { Survey } from './survey.ts';
 
@@ -22,24 +24,32 @@ export interface ChangedRead extends Use {
 }
 
 export const isAggregate = ({ step }: Use): boolean =>
-  /\b(count|sum)\s*\(|\$(sum|count)\b/i.test(step.sql ?? step.text) || (step.peer === 'mongodb' && /\b(count|aggregate)/.test(step.text));
+  /\b(count|sum)\s*\(|\$(sum|count)\b|\b([sz]card|[lhx]len|zcount) /i.test(step.sql ?? step.text) ||
+  (step.peer === 'mongodb' && /\b(count|aggregate)/.test(step.text));
+
+/** A view may count the rows of any table. */
+const isOfView = ({ isAssumed, access, step }: Use): boolean =>
+  isAssumed && access.action === 'read' && step.kind === 'read' && step.accesses.length > 0;
 
 /** The uses of stored rows that the call of the trial also changes. */
 export function changedReadsOf(survey: Survey, trial: Trial): readonly ChangedRead[] {
   const trace = survey.traceOf(trial);
   const label = labelOfExperiment(trial.experiment);
+  const sessions = survey.knowledge.effects.factsOf(trial).filter(isSession).map(nameOfFact);
   const open = candidatesOf(trace, trace).filter(({ isProtected, kind }) => !isProtected && kind !== 'two-reads');
   return trace.uses.flatMap((use) => {
     const { access, step, data, at, index } = use;
     const changes = trial.outcome.changes.filter(
-      (change) => canonicalName(nameOfChange(change)) === data && overlapInTable(access, accessOfChange(change)) !== null,
+      (change) =>
+        (canonicalName(nameOfChange(change)) === data || (isOfView(use) && change.store === step.peer)) &&
+        overlapInTable(access, accessOfChange(change)) !== null,
     );
     const isOwnWrite = step.writes.length > 0 || open.some((each) => each.step.isBeforeCommit && each.step.signature === step.signature);
     const isOpen = isOwnWrite ? !step.isInTransaction : open.some((each) => each.step === trace.steps[Math.min(at, index)]);
     // A lock on the caller's own row may not have stopped a varied call.
     const wasHeld = survey.cycles.resultAt({ label, read: use }) !== undefined;
     const isUnprotected = (isOpen || wasHeld) && (access.action === 'read' || access.action === 'lock');
-    return changes.length === 0 || access.insert === 'plain' ? [] : { ...use, changes, isUnprotected };
+    return changes.length === 0 || sessions.includes(data) || access.insert === 'plain' ? [] : { ...use, changes, isUnprotected };
   });
 }
 
@@ -55,10 +65,10 @@ export function readsCounter({ access: { readColumns }, changes }: ChangedRead):
 export function hasMoved(read: ChangedRead, first: Trial): boolean {
   const { signature, occurrence, checksum, rowCount } = read.step;
   const earlier = first.outcome.steps.find((step) => step.signature === signature && step.occurrence === occurrence);
-  if (readsCounter(read) || read.isAssumed) return true;
+  if (readsCounter(read) || (read.isAssumed && !isOfView(read))) return true;
   // The answer to a write does not show what its subquery or trigger has counted.
   if (read.isUnprotected && read.step.writes.length > 0) return true;
-  if (isAggregate(read)) return checksum === undefined || checksum !== earlier?.checksum;
+  if (isAggregate(read) || isOfView(read)) return checksum === undefined || checksum !== earlier?.checksum;
   const isOfOneRow =
     /\blimit 1\b/i.test(read.step.sql ?? '') || (rowCount === 1 && read.changes.every(({ before, after }) => before && after));
   return !isOfOneRow && (rowCount === undefined ? read.access.action === 'read' : rowCount !== earlier?.rowCount);

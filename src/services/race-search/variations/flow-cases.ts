@@ -157,11 +157,15 @@ class Flow {
       const solos = yield* solosOf(context, groupOf(survey, [this.#first, second]));
       const [own, other] = solos.map((solo) => String(changedRowsOf(solo).toSorted()));
       if (!solos.every((solo) => works(survey, solo)) || (needsOwnRows && own === other)) continue;
-      const before = isForm ? [] : yield* this.#approachLimit(second, solos as [Trial, Trial], isStopped ? undefined : counted);
+      const before = isForm
+        ? []
+        : yield* this.#approachLimit(second, solos as [Trial, Trial], isStopped || tried > 1 ? undefined : counted);
       tried++;
       isStopped ||= before !== null;
       if (before !== null) yield* this.#takeTurns(groupOf(survey, [this.#first, second], Math.min(1, context.instances - 1), before));
     }
+    // Otherwise another limit, such as a stock, has stopped the flow.
+    isStopped &&= isForm || profile.trace.uses.some(({ data, access }) => data === counted?.read.data && access.insert !== 'plain');
     if (tried === 0 && !needsOwnRows) survey.cycles.name({ label, read: (counted ?? checks[0]).read }, 'one-flow');
     else if (!isStopped && counted !== undefined)
       survey.cycles.name({ label, read: counted.read }, tried === 0 ? 'one-flow' : 'flow-limit');

@@ -44,11 +44,13 @@ function duplicatesIn({ outcome }: Trial, { extra, missing, actual, expected }: 
 /** The last request may check again, and then store other values in its own rows, such as no discount. Serial numbers differ anyway. */
 function storesOtherValues(effects: Effects, trial: Trial, solos: readonly Trial[]): boolean {
   const differences = solos.map((solo) => effects.differenceOf(trial, solo));
+  const formOf = ({ leaves }: Line, path: string): string | undefined =>
+    leaves.get(path)?.replace(/<[^>]*>[\da-f]*|[\d.]*[1-9][\d.]*/g, '#');
   const rowOf = ({ fact }: Line): string => JSON.stringify([fact.kind, fact.scope, fact.before]);
   return (differences[0]?.actual ?? []).some((line) => {
     const alone = differences.flatMap(({ expected }) => expected.filter((each) => rowOf(each) === rowOf(line)));
     const usual = line.fact.kind === 'inserted' || alone.length === 1 ? nearestOf(line, alone) : undefined;
-    return usual !== undefined && differingPaths(line, usual).some((path) => !/[1-9<]/.test(line.leaves.get(path) ?? ''));
+    return usual !== undefined && differingPaths(line, usual).some((path) => formOf(line, path) !== formOf(usual, path));
   });
 }
 

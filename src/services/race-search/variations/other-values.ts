@@ -144,7 +144,11 @@ function keyEditsOf(before: Json | undefined, after: Json | undefined, request: 
 export function editsOfDocument(survey: Survey, { found }: Profile, { read }: Decision): readonly (readonly Edit[])[] | null {
   const request = found.outcome.answers[0]?.requests[0]?.replace(/\r\n.*?\r\n\r\n/s, ' ') ?? '';
   const facts = survey.knowledge.effects.factsOf(found).filter((fact) => intersects([nameOfFact(fact)], [read.data]));
-  const documents = facts.flatMap((fact) => changedFields(fact).flatMap((name) => (isObject(fact.value[name]) ? { fact, name } : [])));
+  const documents = facts.flatMap((fact) =>
+    (fact.kind === 'inserted' && fact.scope.endsWith(' string') ? Object.keys(fact.value) : changedFields(fact)).flatMap((name) =>
+      isObject(fact.value[name]) ? { fact, name } : [],
+    ),
+  );
   const edits = documents.flatMap(({ fact, name }) => keyEditsOf(fact.before?.[name], fact.value[name], request));
   return documents.length === 0 ? null : distinct(edits.map((edit) => [edit]));
 }

@@ -49,9 +49,17 @@ export function isOfSession({ knowledge: { effects } }: Survey, { found }: Profi
 }
 
 /** Whether the read gets a count, a sum, or a row with an amount that the operation changes. */
-export function isCounted({ knowledge: { effects } }: Survey, { found }: Profile, { read }: Pick<Decision, 'read'>): boolean {
+export function isCounted(
+  { knowledge: { effects } }: Survey,
+  { found }: Profile,
+  { read, write }: Pick<Decision, 'read' | 'write'>,
+): boolean {
   const updates = effects.factsOf(found).filter((fact) => fact.kind === 'updated' && intersects([nameOfFact(fact)], [read.data]));
-  return isAggregate(read) || amountsIn(effects.noise, updates).length > 0;
+  return (
+    isAggregate(read) ||
+    write.access.columnWrites?.some(({ isRelative }) => isRelative) === true ||
+    amountsIn(effects.noise, updates).length > 0
+  );
 }
 
 /** The reads of `held` that decide on its writes, and that `other` makes stale. A read that locks its own rows is safe for any caller. */

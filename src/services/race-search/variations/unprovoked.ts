@@ -13,13 +13,14 @@ const REASONS = {
   'idle-rival':
     'the other request did not change that data meanwhile: record both requests for the same item, in an order in which both succeed',
   'one-user':
-    'a lock or a constraint keeps the calls of one user apart, and no second user could send the request: record a registration, or the same action with a second account',
+    'only one of two calls of the same user got through, and no second user could send the request: record the same action with a second account',
   'no-state': 'the requests succeed together in no state of the recording: record the earlier action once more, for another item',
   'one-change': 'the service accepted no other change of that document: record two changes of different fields',
   'other-items': 'the requests name different items, and neither works for the item of the other: record both for the same item',
   'one-flow':
     'the check is in an earlier request, and no second client could go through the same requests: record them with a second account',
-  'flow-limit': 'the check is in an earlier request, and let every flow pass: if it guards a limit, set that limit to 1 in `setup`',
+  'flow-limit':
+    'the check is in an earlier request, and was not seen to refuse a flow: if it guards a limit, set that limit to 1 in `setup`, or repeat the check in the last request',
 } as const;
 
 export type Reason = keyof typeof REASONS;

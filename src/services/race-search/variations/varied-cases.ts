@@ -27,7 +27,8 @@ type Meeting = 'refused' | 'apart' | 'met';
 
 const MOST_VALUE_SETS = 3;
 
-const isOfOneRow = ({ step }: Decision['read']): boolean => (step.rowCount ?? 1) <= 1 && !outlineOfStep(step).isAggregate;
+const isOfOneRow = ({ step }: Decision['read']): boolean =>
+  (step.rowCount ?? 1) <= 1 && !outlineOfStep(step).isAggregate && !/<>|!=|\bexists\b/i.test(step.sql ?? '');
 
 /** Overlaps two calls at the reads of these decisions, or without them at all likely candidates and opposite locks. */
 function* overlap(
@@ -117,7 +118,9 @@ class OwnPair {
     // A second user would read other rows.
     const isPersonal = ({ data, access: { where } }: Decision['read']): boolean =>
       Object.keys(where).some((column) => /user/i.test(column === 'id' ? data : column));
-    for (const { read, isProtected } of this.#open.filter(({ read, write }) => write.access.action !== 'delete' && !isPersonal(read)))
+    for (const { read, isProtected } of this.#open.filter(
+      ({ read, write }) => !read.access.writes && write.access.action !== 'delete' && !isPersonal(read),
+    ))
       if (isProtected || survey.cycles.resultAt({ label, read }) === 'stopped') survey.cycles.name({ label, read }, 'one-user');
   }
 

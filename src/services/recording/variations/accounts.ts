@@ -5,7 +5,7 @@ import type { PlannedRequest } from '../replay/plan.ts';
 import { isPasswordName, isSecretName } from '../route-words/words.ts';
 import type { FoundValue } from '../values/answer-values.ts';
 import { rewriteRequest } from '../values/request-values.ts';
-import { kindOfValue, stepValue } from './fields.ts';
+import { isFromEnv, kindOfValue, stepValue } from './fields.ts';
 import { accountNameIn, identityHeadersOf, passwordIn, type Sessions, sendsPassword, typedValuesOf } from './sessions.ts';
 
 export interface Account {
@@ -45,7 +45,7 @@ function accountWithHeaders(headers: Replacements): Account {
 export function findNewAccount(request: PlannedRequest, all: readonly PlannedRequest[], sessions: Sessions): Account | undefined {
   const login = sessions.loginOf(request);
   if (login === undefined) {
-    const names = identityHeadersOf(request).filter(([name]) => !isSecretName(name));
+    const names = identityHeadersOf(request).filter(([name, value]) => !isSecretName(name) && !isFromEnv(request.entry, value));
     const chosen = names.find(([name]) => OWNER.test(name)) ?? names[0];
     return chosen && accountWithHeaders(new Map([[chosen[0], stepValue(chosen[1], 1)]]));
   }
@@ -59,7 +59,9 @@ export function findNewAccount(request: PlannedRequest, all: readonly PlannedReq
   const confirms = ({ origins, index }: PlannedRequest): boolean =>
     index < request.index &&
     [...origins.values()].flat().some((origin) => origin.index === registration.index && origin.mail !== undefined);
-  const replacements = new Map(names.map(({ value }) => [value, stepValue(value, /^\d{1,6}$/.test(value) ? 1 : NEW_ACCOUNT_STEP)]));
+  const stemOf = (value: string): string =>
+    isFromEnv(registration.entry, value) ? `user${value.includes('@') ? '@example.com' : ''}` : value;
+  const replacements = new Map(names.map(({ value }) => [value, stepValue(stemOf(value), /^\d{1,6}$/.test(value) ? 1 : NEW_ACCOUNT_STEP)]));
   return accountWith(replacements, [registration, ...all.filter(confirms)]);
 }
 

@@ -10,7 +10,7 @@ import type { Replay, ReplayContext, ReplayedAnswer } from '../replay/replay.ts'
 import { isCsrfName, isSecretName } from '../route-words/words.ts';
 import { valuesOfMail, valuesOfResponse } from '../values/answer-values.ts';
 import { isIdPlace } from '../values/place.ts';
-import { kindOfValue, listValues, withEdits } from './fields.ts';
+import { isFromEnv, kindOfValue, listValues, withEdits } from './fields.ts';
 import type { RivalPlan } from './rivals.ts';
 
 const TIMEOUT_MS = 30_000;
@@ -102,7 +102,9 @@ export class Branch {
   /** An item whose name is taken gets another name. */
   async #sendOnWay(planned: PlannedRequest, url: string, mayRename: boolean): Promise<ReplayedAnswer> {
     const answer = await this.send(planned, url, RIVAL_VARIANT, [], TIMEOUT_MS);
-    const texts = listValues(planned.entry.request).filter((found) => kindOfValue(found) === 'text');
+    const texts = listValues(planned.entry.request).filter(
+      (found) => kindOfValue(found) === 'text' && !isFromEnv(planned.entry, found.value),
+    );
     if (answer.refusal === null || !mayRename || texts.length === 0) return answer;
     const edits = texts.map(({ place }): Edit => ({ kind: 'step', field: place.path, step: RIVAL_VARIANT }));
     return this.send(planned, url, RIVAL_VARIANT, edits, TIMEOUT_MS);

@@ -1,6 +1,6 @@
 /** The values that a client has chosen for a request, and other values of the same form. */
 import type { Edit, SentField } from '../../experiments/index.ts';
-import type { RequestMessage } from '../entry.ts';
+import type { Entry, RequestMessage } from '../entry.ts';
 import { flatten, isPasswordName, isSecretName, singular } from '../route-words/words.ts';
 import type { FoundValue } from '../values/answer-values.ts';
 import { isIdPlace, isVariable, nounOf } from '../values/place.ts';
@@ -33,6 +33,8 @@ export function listValues(request: RequestMessage): readonly FoundValue[] {
   // JSON-RPC numbers its requests.
   return found.some(({ place }) => place.name === 'jsonrpc') ? found.filter(({ place }) => place.path.includes('.params')) : found;
 }
+
+export const isFromEnv = ({ filledValues = [] }: Entry, value: string): boolean => filledValues.some((each) => value.includes(each));
 
 export function kindOfValue({ value, place }: FoundValue): SentField['kind'] {
   if (DATE.test(value) || TIME.test(value)) return 'date';

@@ -15,7 +15,7 @@ import { isOfSessionOrCache } from '../roles.ts';
 import { isSecretName } from '../route-words/words.ts';
 import { isIdPlace } from '../values/place.ts';
 import { type Account, findNewAccount, findOtherAccount } from './accounts.ts';
-import { fieldOf, listValues } from './fields.ts';
+import { fieldOf, isFromEnv, listValues } from './fields.ts';
 import { identityHeadersOf, Sessions } from './sessions.ts';
 
 export interface RivalPlan {
@@ -66,7 +66,7 @@ export class Rivals {
   #fieldsOf({ entry, origins, ownKeys }: PlannedRequest): readonly SentField[] {
     const fields = listValues(entry.request).flatMap((found) => {
       const [field, [origin] = []] = [fieldOf(found), origins.get(slotOf(found.value, found.place))];
-      if (field === null || ownKeys.has(found.value)) return [];
+      if (field === null || ownKeys.has(found.value) || isFromEnv(entry, found.value)) return [];
       if (origin === undefined) return field;
       const source = this.#sessions.at(origin.index);
       const isReference = field.kind === 'word' || (origin.siblings.length > 1 && field.kind !== 'date');
