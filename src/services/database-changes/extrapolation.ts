@@ -102,7 +102,9 @@ export async function extrapolate(
     const [{ before, after }, table, editor] = [change, tableOf(change), contents.editorOf?.(change)];
     if (editor === undefined) return false;
     let rows = [undoesCall ? before : after].filter((row) => row !== null);
-    if (table && after && before) rows = [moveOn(before, after, times, undoesCall) as JsonObject];
+    // A set or list of Redis begins to exist with its first member.
+    const start = before ?? (change.store === 'redis' && Array.isArray(after?.value) ? { ...after, value: [] } : null);
+    if (table && after && start) rows = [moveOn(start, after, times, undoesCall) as JsonObject];
     if (table && after && inserts.includes(change)) {
       const columns = columnsToVary(after, await editor.uniqueKeys(), table);
       // The rows of one call have neighbouring ids, so each row gets its own range.

@@ -116,7 +116,7 @@ function* approachLimit(survey: Survey, profile: Profile, solo: Trial): Work<{ l
     if (own > REPETITIONS.least || isReader || profile.data.reads.includes(MEMORY))
       learnt = { ...learnt, ...(yield* repeat(survey, profile, own, variant > 0)) };
     if (learnt.nearLimit) return { learnt, count };
-    worksTwice ||= behaviourOf(survey, second) === behaviourOf(survey, solo);
+    worksTwice ||= second.outcome.changes.length > 0 && behaviourOf(survey, second) === behaviourOf(survey, solo);
     if (unprotected(moving).length > 0 && second.outcome.answers[0]?.ok === solo.outcome.answers[0]?.ok)
       drive ??= { reads: unprotected(moving), before: [0, variant], after: [2 * variant, 3 * variant], usual: second, undoesCall: false };
     if (drive !== undefined && survey.starts.isRecorded(profile.operation)) break;
