@@ -126,13 +126,12 @@ export class QuickRounds {
   }
 
   /** Tries other users, values and amounts, and the flows that end with the operation. */
-  *vary(pair: Pair, mayExamine: () => boolean): Work<VisitResult> {
+  *vary(pair: Pair): Work<void> {
     function* cases(context: CaseContext): Work<void> {
       yield* variedCases(context, pair);
       if (pair[0] === pair[1]) yield* flowCases(context, pair[0]);
     }
-    const { postponed } = yield* this.#runner.compareEarly({ kind: 'pairs', label: labelOf(pair), parts: [], cases }, { mayExamine });
-    return postponed.length === 0 ? 'finished' : 'postponed';
+    yield* this.#runner.compareEarly({ kind: 'pairs', label: labelOf(pair), parts: [], cases });
   }
 
   /** Both rounds, for pairs whose starting state will not come again. */

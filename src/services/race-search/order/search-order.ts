@@ -211,12 +211,8 @@ export class SearchOrder {
     const { starts, knowledge } = this.#survey;
     const isSlow = (operation: string): boolean => starts.comesLast(operation) || knowledge.outcomes.statefulOperations.has(operation);
     const due = pairsOf(this.#survey).filter((pair) => stage === STAGE.slowVariations || !pair.some(isSlow));
-    for (const pair of this.rounds.planVariations(due)) this.#add(stage, (task) => this.#vary(task, pair));
-  }
-
-  *#vary(task: Task, pair: Pair): Work<void> {
-    const result = yield* this.rounds.vary(pair, () => this.#mayExamine(task));
-    if (result === 'postponed') this.#add(task.stage, (again) => this.#vary(again, pair), true, task.place);
+    // Each variation depends on the findings before it, so a simulated task cannot leave its objections for later.
+    for (const pair of this.rounds.planVariations(due)) this.#add(stage, () => this.rounds.vary(pair), knowledge.isRealTime !== true);
   }
 
   #addSecondRound(stage: number, pairs: readonly Pair[]): void {

@@ -1,0 +1,148 @@
+/** The variations of an operation with itself: second clients, other values, amounts and its limit, until a finding blames each deciding read. */
+
+import { groupBy } from '../../../base/core/index.ts';
+import type { Decision } from '../../dependencies/index.ts';
+import type { Edit, Rival, Variation, Work } from '../../experiments/index.ts';
+import type { CaseContext } from '../cases/context.ts';
+import { labelOf } from '../finding.ts';
+import { outlineOfStep } from '../remedies/statements.ts';
+import { findLimits } from '../survey/limits.ts';
+import type { Profile, Survey } from '../survey/survey.ts';
+import { findAmounts } from './amounts.ts';
+import { editsAround, editsOfDocument, nearbyEdits } from './other-values.ts';
+import { type Meeting, overlap } from './overlap.ts';
+import { ownSenderOf, rivalsFrom, rivalsWithOwnItems, strangersOf } from './rivals.ts';
+import { asRecorded, decisionsOf, isCounted, varied } from './trials.ts';
+
+const MOST_VALUE_SETS = 3;
+
+const isOfOneRow = ({ step }: Decision['read']): boolean =>
+  (step.rowCount ?? 1) <= 1 && !outlineOfStep(step).isAggregate && !/<>|!=|\bexists\b/i.test(step.sql ?? '');
+
+export class OwnPair {
+  readonly #context: CaseContext;
+  readonly #survey: Survey;
+  readonly #profile: Profile;
+  readonly #label: string;
+  readonly #decisions: readonly Decision[];
+
+  constructor(context: CaseContext, profile: Profile) {
+    this.#context = context;
+    this.#survey = context.survey;
+    this.#profile = profile;
+    this.#label = labelOf([profile.operation, profile.operation]);
+    this.#decisions = decisionsOf(context.survey, profile, profile);
+  }
+
+  get #unexplained(): readonly Decision[] {
+    return this.#decisions.filter(({ read }) => !this.#context.isBlamed({ label: this.#label, read }));
+  }
+
+  /** Where two equal calls have both added their rows, nothing keeps callers apart. Only an amount or a limit can then be missing. */
+  get #open(): readonly Decision[] {
+    return this.#unexplained.filter(({ read }) => this.#survey.cycles.resultAt({ label: this.#label, read }) !== 'appended');
+  }
+
+  /** Where two calls have both changed the single row that they read, a second item would only keep them apart. */
+  get #mayNeedTwoItems(): boolean {
+    return this.#open.some(({ read }) => !isOfOneRow(read) || this.#survey.cycles.resultAt({ label: this.#label, read }) !== 'written');
+  }
+
+  #against(variation: Variation, decisions: readonly Decision[], holdsBoth = false): Work<Meeting> {
+    return overlap(this.#context, [asRecorded(this.#profile), varied(this.#profile, variation)], decisions, { holdsBoth });
+  }
+
+  /** The rival that gets the furthest is kept for the amounts and the limits. */
+  *#tryRival(rival: Rival): Work<boolean> {
+    const [survey, label, { operation }] = [this.#survey, this.#label, this.#profile];
+    const resultsOf = (): string => String(this.#decisions.map(({ read }) => survey.cycles.resultAt({ label, read })));
+    const before = resultsOf();
+    const meeting = yield* this.#against({ rival }, this.#open);
+    if (meeting === 'met' && (survey.profileOf(operation).rival === undefined || resultsOf() !== before))
+      survey.update(operation, { rival, nearLimit: undefined, unreachedLimit: undefined });
+    return meeting !== 'refused';
+  }
+
+  *#tryRivals(): Work<void> {
+    const [survey, profile, label] = [this.#survey, this.#profile, this.#label];
+    const strangers = strangersOf(survey, profile);
+    let hasStranger = false;
+    for (const sender of strangers) {
+      // A new user changes a count, as that of the owners, by joining.
+      if (hasStranger && !this.#open.some(({ read }) => !isOfOneRow(read))) break;
+      for (const rival of rivalsFrom(survey, profile, [sender])) {
+        if (this.#open.length === 0 || !(yield* this.#tryRival(rival))) continue;
+        hasStranger = true;
+        break;
+      }
+    }
+    for (const sender of new Set([...strangers.slice(0, 1), ownSenderOf(survey, profile)]))
+      for (const rival of rivalsWithOwnItems(survey, profile, sender))
+        if (this.#mayNeedTwoItems && (yield* this.#tryRival(rival))) hasStranger ||= strangers.includes(sender);
+    if (hasStranger || survey.starts.optionsOf(profile.operation)?.hasLogin !== true) return;
+    for (const { read, isProtected } of this.#open.filter(({ read, write }) => !read.access.writes && write.access.action !== 'delete'))
+      if (isProtected || survey.cycles.resultAt({ label, read }) === 'stopped') survey.cycles.name({ label, read }, 'one-user');
+  }
+
+  *#tryEdits(choices: readonly (readonly Edit[])[], decisions: readonly Decision[]): Work<boolean> {
+    for (const edits of choices) if ((yield* this.#against({ edits }, decisions)) === 'met') return true;
+    return false;
+  }
+
+  *#tryValues(): Work<void> {
+    const [survey, profile] = [this.#survey, this.#profile];
+    const alike = groupBy(this.#open, (decision) => JSON.stringify(editsAround(survey, profile, decision)));
+    for (const decisions of [...alike.values()].slice(0, MOST_VALUE_SETS))
+      if (decisions.some((each) => this.#open.includes(each)))
+        yield* this.#tryEdits(editsAround(survey, profile, decisions[0] as Decision), decisions);
+    for (const decision of this.#decisions) {
+      if (this.#open.includes(decision) && !decision.isProtected) yield* this.#tryEdits(nearbyEdits(survey, profile, decision), [decision]);
+      const choices = this.#open.includes(decision) && !decision.isProtected ? editsOfDocument(survey, profile, decision) : null;
+      if (choices !== null && !(yield* this.#tryEdits(choices, [decision])))
+        survey.cycles.name({ label: this.#label, read: decision.read }, 'one-change');
+    }
+  }
+
+  *#tryAmounts(): Work<void> {
+    const profile = this.#profile;
+    const { rival } = this.#survey.profileOf(profile.operation);
+    if (!this.#unexplained.some(({ isProtected }) => !isProtected || rival !== undefined)) return;
+    const { largest, other, isWhole } = yield* findAmounts(this.#survey, profile.operation);
+    const both = isWhole ? other : largest;
+    for (const sender of both === undefined ? [] : new Set([undefined, rival])) {
+      const calls = [{ ...asRecorded(profile), variation: both }, varied(profile, { ...both, rival: sender })] as const;
+      if (this.#unexplained.length > 0) yield* overlap(this.#context, calls, this.#unexplained);
+    }
+    if (other !== undefined && this.#open.length > 0) yield* this.#against({ ...other, rival }, this.#open, true);
+  }
+
+  /** The second round would leave this out after another finding of the pair, or behind a lock of the caller's own row. */
+  *#tryLimit(): Work<void> {
+    const [survey, { operation }] = [this.#survey, this.#profile];
+    const mayHaveLimit = (each: Decision): boolean =>
+      (!each.isProtected || survey.cycles.resultAt({ label: this.#label, read: each.read }) !== undefined) &&
+      (each.isProtected || isCounted(survey, this.#profile, each));
+    if (!this.#unexplained.some(mayHaveLimit) || this.#context.isOver()) return;
+    yield* findLimits(survey, operation);
+    const { repetitions: before, nextVariants: [first, second] = [0, 0] } = survey.profileOf(operation).nearLimit ?? {};
+    const ofRival = survey.rivalOf(operation);
+    for (const variant of before === undefined ? [] : new Set([second, second < ofRival ? second + ofRival : second]))
+      if (this.#unexplained.length > 0)
+        yield* overlap(
+          this.#context,
+          [
+            { operation, variant: first },
+            { operation, variant },
+          ],
+          this.#unexplained,
+          { before },
+        );
+  }
+
+  *run(): Work<void> {
+    yield* this.#tryRivals();
+    yield* this.#tryValues();
+    yield* this.#tryAmounts();
+    yield* this.#tryLimit();
+  }
+}
