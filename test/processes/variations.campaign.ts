@@ -33,6 +33,18 @@ const preferences = (guard = ''): OrdinaryUse => ({
   details: /sends sms in place of mail/,
 });
 
+/** `count` is the SQL for the number of new rows, in which $1 is the counter. */
+const tree = (count: string | number): OrdinaryUse => ({
+  ...SEAT,
+  schema: 'CREATE TABLE nodes (id serial PRIMARY KEY, size int); INSERT INTO nodes (size) VALUES (0)',
+  routes: `async grow({ sql }) {
+    const [{ size }] = await sql('SELECT size FROM nodes WHERE id = 1');
+    await sql('UPDATE nodes SET size = size + 1 WHERE id = 1');
+    await sql('INSERT INTO nodes (size) SELECT 0 * $1 FROM generate_series(1, ${count})', [size]);
+  }`,
+  client: "await send('/grow', {});",
+});
+
 const USES: { readonly [title: string]: OrdinaryUse } = {
   'a seat behind a lock of its user': SEAT,
   'a seat, with an account that only logs in': {
@@ -197,6 +209,8 @@ describe.skipIf(whyNoFence() !== null)('an ordinary recording', { timeout: 300_0
   });
 
   it.each([
+    ['a limit, beside a counter in the table of the new rows', tree(1), /grow at a limit on SELECT size FROM nodes.*made rows for 1024/],
+    ['a limit, where a call on made rows changes too much', tree('CASE WHEN $1 > 100 THEN 10001 ELSE 1 END'), /grow at a limit on/],
     [
       'a second user',
       { ...SEAT, client: "await logIn('ruth'); await send('/reserve', { seat: 14 });" },

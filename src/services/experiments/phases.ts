@@ -6,7 +6,7 @@
  * 3. The probes ask the services for the result.
  * 4. The changes of the databases are read.
  */
-import { type Change, extrapolate } from '../database-changes/index.ts';
+import { type Change, extrapolate, TooManyChanges } from '../database-changes/index.ts';
 import { type Answer, type Experiment, firstIdOf, type OperationCall, type Outcome } from './experiment.ts';
 import { runSchedule } from './schedules.ts';
 import type { Stage } from './stage.ts';
@@ -25,7 +25,15 @@ async function callAlone(stage: Stage, call: OperationCall, state: unknown): Pro
 
 type PrefixOutcome = Pick<Outcome, 'prefixAnswers' | 'prefixChanges' | 'lacksMadeRows'>;
 
-async function runPrefix(stage: Stage, { prefix, endsAtLimit }: Experiment): Promise<PrefixOutcome> {
+/** Null if a probe with made rows or a made amount has changed too much. That must not end the search. */
+function takeChanges({ contents }: Stage, { prefix, calls }: Experiment): Promise<readonly Change[] | null> {
+  const isProbe = calls.length === 1 && [...prefix, ...calls].some(({ extrapolation, variation }) => extrapolation ?? variation);
+  const changes = contents.takeChanges();
+  return isProbe ? changes.catch((error) => (error instanceof TooManyChanges ? null : Promise.reject(error))) : changes;
+}
+
+async function runPrefix(stage: Stage, experiment: Experiment): Promise<PrefixOutcome> {
+  const { prefix, endsAtLimit } = experiment;
   const { contents } = stage;
   const prefixChanges: Change[] = [];
   let lacksMadeRows = false;
@@ -48,7 +56,9 @@ async function runPrefix(stage: Stage, { prefix, endsAtLimit }: Experiment): Pro
     }
     if (endsAtLimit && !answer.ok && [i - 2, i - 1].every((at) => answers[at]?.ok && prefix[at]?.operation === call.operation)) break;
   }
-  if (prefix.length > 0) prefixChanges.push(...(await contents.takeChanges()));
+  const rest = prefix.length > 0 ? await takeChanges(stage, experiment) : [];
+  prefixChanges.push(...(rest ?? []));
+  lacksMadeRows ||= rest === null;
   return { prefixAnswers: answers, prefixChanges, ...(lacksMadeRows && { lacksMadeRows }) };
 }
 
@@ -86,7 +96,8 @@ export async function runPhases(stage: Stage, experiment: Experiment, views: rea
 
   const probeAnswers = await runProbes(stage, probes, stateOfProbes);
   await stage.endCalls(experiment, groupEndMs);
-  const changes = await contents.takeChanges();
+  const taken = await takeChanges(stage, experiment);
+  const changed = taken === null ? ({ changes: [], lacksMadeRows: true } as const) : { changes: taken };
   const durationMs = stage.dateMs - prefixStartMs;
-  return { ...observed, ...ofPrefix, probeAnswers, changes, crashes: stage.takeCrashes(), startMs, durationMs };
+  return { ...observed, ...ofPrefix, probeAnswers, ...changed, crashes: stage.takeCrashes(), startMs, durationMs };
 }

@@ -63,8 +63,9 @@ export function situationsOf(survey: Survey, first: Profile, second: Profile): r
   const base = mergeActions(survey, needsOf(first), needsOf(second));
   const ofBothVariants = mergeActions(survey, base, needsOf(second, 1), needsOf(first, 1));
   const isRecorded = ({ operation }: Profile): boolean => survey.starts.isRecorded(operation);
-  // Two recorded requests have different keys anyway.
-  const hasChoices = (each: Profile): boolean => each.hasChoices && (first === second || !isRecorded(each));
+  // Two recorded requests have different keys anyway. Their other values are left to the variations.
+  const hasChoices = (each: Profile): boolean =>
+    each.hasChoices && (!isRecorded(each) || (first === second && each.found.outcome.answers[0]?.hasChoices === true));
   // Another operation has its own caller, whose rival may be the first caller.
   const variantsAt = ({ nextVariants, repetitions }: NearLimit): Situation['variants'] =>
     first !== second && repetitions[0]?.extrapolation?.undoesCall ? [0, 0] : nextVariants;

@@ -1,6 +1,8 @@
 /** The search for limits, on a model of a database. */
+
 import { expect, it } from 'vitest';
 import { type Handler, ModelRunner } from '../testing.ts';
+import { limitIn, shapeOfCall } from './choices.ts';
 
 const bookUpTo = (limit: number): Handler =>
   function* () {
@@ -45,4 +47,9 @@ it('a protected read gets few repetitions and no made rows', async () => {
   });
   const { names } = await runner.compare({ reduction: 'strongest' });
   expect([names, longestPrefixOf(runner), JSON.stringify(runner.requests).includes('extrapolation')]).toEqual([[], 12, false]);
+});
+
+it('the renewal of a session is no limit', () => {
+  const steps = [[], [], ['app postgres request: UPDATE sessions SET seen=# WHERE id=# false'], [], []];
+  expect(limitIn(steps.map((signatures, i) => shapeOfCall({ ok: i < 4, signatures } as never)))).toBe(4);
 });

@@ -12,6 +12,7 @@ import { columnKey, intersects, nameOfAccess, nameOfChange } from '../../depende
 import type { Work } from '../../experiments/index.ts';
 import type { Access } from '../../wire/index.ts';
 import type { Trial } from '../effects/effects.ts';
+import { SESSION_RENEWAL } from './choices.ts';
 import { type ChangedRead, changedReadsOf, isAggregate, readsCounter } from './moving-reads.ts';
 import { type Action, actionsOf, type NearLimit, type Profile, type Survey, succeeded } from './survey.ts';
 
@@ -55,7 +56,9 @@ export function usesUpOtherData(first: Trial, { outcome: { changes, steps } }: T
 
 /** Leaves the reads out, because those of a list grow with its rows. */
 export function behaviourOf(survey: Survey, { outcome }: Trial): string {
-  const writes = survey.stepsOf(outcome).filter((step) => !step.isBackground && !step.hasChangedNothing && step.kind !== 'commit');
+  const writes = survey
+    .stepsOf(outcome)
+    .filter((step) => !step.isBackground && !step.hasChangedNothing && step.kind !== 'commit' && !SESSION_RENEWAL.test(step.signature));
   return `${outcome.answers[0]?.status} ${[...new Set(writes.flatMap((step) => step.writes))].sort()}`;
 }
 
@@ -95,8 +98,8 @@ export function widestOf(reads: readonly ChangedRead[]): ChangedRead {
 }
 
 /** The numbers to try, rising. A check for equality misses a stock below zero, so they include the point at which a counter runs out. */
-function stagesOf({ reads, undoesCall, after: callers }: Drive): readonly number[] {
-  const changes = [...new Set(reads.flatMap((read) => read.changes))];
+function stagesOf({ usual, undoesCall, after: callers }: Drive, tables: readonly ExtrapolatedTable[]): readonly number[] {
+  const changes = usual.outcome.changes.filter((change) => tables.some((table) => nameOfChange(table) === nameOfChange(change)));
   const growing = changes.filter(
     ({ before, after }) =>
       before === null || JSON.stringify(moveOn(before, after, FIRST_TIMES)).length > JSON.stringify(after).length + FIRST_TIMES,
@@ -131,7 +134,7 @@ function* driveTables(
     if (!trial.outcome.lacksMadeRows && behaviourOf(survey, trial) === behaviourOf(survey, usual)) low = times;
     else high = { times, trial };
   }
-  for (const times of stagesOf(drive)) if (high === null) yield* probe(times);
+  for (const times of stagesOf(drive, tables)) if (high === null) yield* probe(times);
   // If one made row already disturbs the service, a bisection is not worth its runs.
   while (high !== null && high.times - low > 1) yield* probe(low === 0 ? 1 : Math.floor((low + high.times) / 2));
   const outcome = high?.trial.outcome;
