@@ -11,6 +11,7 @@ import {
   overlapInTable,
   type Use,
 } from '../../dependencies/index.ts';
+import { SQLITE } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { isSession } from '../excuses/leftovers.ts';
 import { labelOfExperiment } from '../finding.ts';
@@ -71,5 +72,8 @@ export function hasMoved(read: ChangedRead, first: Trial): boolean {
   if (isAggregate(read) || isOfView(read)) return checksum === undefined || checksum !== earlier?.checksum;
   const isOfOneRow =
     /\blimit 1\b/i.test(read.step.sql ?? '') || (rowCount === 1 && read.changes.every(({ before, after }) => before && after));
-  return !isOfOneRow && (rowCount === undefined ? read.access.action === 'read' : rowCount !== earlier?.rowCount);
+  // SQLite does not count the rows of an answer.
+  const growth = read.changes.reduce((sum, { before, after }) => sum + Number(before === null) - Number(after === null), 0);
+  const mayGrow = read.access.action === 'read' && (read.step.peer !== SQLITE || growth !== 0);
+  return !isOfOneRow && (rowCount === undefined ? mayGrow : rowCount !== earlier?.rowCount);
 }
