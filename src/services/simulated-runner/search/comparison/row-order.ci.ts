@@ -104,6 +104,9 @@ it('the simulator names a statement whose trigger checks, because it cannot dela
     `${STOCK} CREATE FUNCTION look() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM sum(n) FROM stock; RETURN NEW; END $$;
     CREATE TRIGGER look BEFORE UPDATE ON stock FOR EACH ROW EXECUTE FUNCTION look();`,
   );
-  const result = await compare('postgres', ['UPDATE stock SET n = n + 1 WHERE id = IDS'], { setup, operations: { up: post('1'), down: post('2') } });
+  const result = await compare('postgres', ['UPDATE stock SET n = n + 1 WHERE id = IDS'], {
+    setup,
+    operations: { up: post('1'), down: post('2') },
+  });
   expect(result.notTested).toContainEqual(expect.stringMatching(/within one statement at `UPDATE stock.*the simulator cannot/));
 });
