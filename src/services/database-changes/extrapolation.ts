@@ -1,4 +1,4 @@
-/** Makes the data that many more calls would leave, from the changes of one call: its new rows are copied, and its counters go on. */
+/** Makes the data that many more calls would leave, from the changes of one call: copies the inserted rows, and advances the counters. */
 import { groupBy, isObject } from '../../base/core/index.ts';
 import { withoutValues } from '../wire/index.ts';
 import type { Change, Contents, Json, JsonObject } from './contents.ts';

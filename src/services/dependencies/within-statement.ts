@@ -24,7 +24,7 @@ function writingSteps(uses: readonly Use[]): ReadonlySet<Use['step']> {
   return new Set(writes.flatMap(({ step }) => (peers.has(step.peer) ? step : [])));
 }
 
-/** Whether one of its statements reads without a lock and writes. */
+/** Whether the trace has a statement that both reads without a lock and writes. */
 export function mayRaceWithin({ uses }: Trace): boolean {
   const writing = writingSteps(uses);
   return uses.some((use) => writing.has(use.step) && readsWithoutLock(use));

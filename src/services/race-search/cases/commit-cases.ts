@@ -16,7 +16,7 @@ function findObstacle({ survey }: CaseContext, step: ServiceStep, { outcome }: T
   return asksForCount ? 'a delayed commit would reset ROW_COUNT()' : null;
 }
 
-/** Names the step if its commit cannot be delayed. `held` is the run that its call has alone. */
+/** Reports the step as not tested if its commit cannot be delayed. `held` is the solo run of the held call. */
 export function* attemptCommitHold(context: CaseContext, experiment: Experiment, step: ServiceStep, held: Trial): Work<Outcome | null> {
   const obstacle = findObstacle(context, step, held);
   const outcome = obstacle === null ? yield* context.attempt(experiment) : null;

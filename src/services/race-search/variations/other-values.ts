@@ -19,7 +19,7 @@ const USER_FIELD = /user|member|customer|mail/;
 export const fieldsOf = ({ starts }: Survey, { operation }: Profile): readonly SentField[] =>
   starts.optionsOf(operation)?.fields.filter(({ kind }) => kind !== 'password') ?? [];
 
-/** Only its hash is stored. A form asks for the new password last, and may ask twice. */
+/** The fields with the new password: the last password of the form, and its confirmation. The rows show only a hash. */
 function newPasswordOf({ starts }: Survey, { operation }: Profile): readonly SentField[] {
   const all = starts.optionsOf(operation)?.fields.filter(({ kind }) => kind === 'password') ?? [];
   return all.filter(({ value }) => value === all.at(-1)?.value);

@@ -7,7 +7,7 @@ import { learnNoiseOf } from '../survey/profiling.ts';
 import type { Action } from '../survey/survey.ts';
 import { groupOf, works } from './trials.ts';
 
-/** `apart`: both calls work, but they do not meet at the read. */
+/** `apart`: both calls work, but neither can make the deciding read of the other stale. */
 export type Meeting = 'refused' | 'apart' | 'met';
 
 /** Overlaps two calls at the reads of these decisions, or without them at all likely candidates and opposite locks. */

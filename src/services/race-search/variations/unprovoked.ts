@@ -49,7 +49,7 @@ export class UnprovokedCycles {
   readonly #results = new Map<string, OpenCycle & { result: Result }>();
   readonly #named = new Map<string, OpenCycle & { readonly reason: Reason }>();
 
-  /** Takes an overlap whose hold was meant to make these reads stale. `isRivalWorking`: the other call succeeds alone. */
+  /** Records the result of an overlap whose hold was meant to make these reads stale. `isRivalWorking`: the other call succeeds alone. */
   observe(trial: Trial, decisions: readonly Decision[], isRivalWorking: boolean): void {
     const label = labelOfExperiment(trial.experiment);
     for (const decision of decisions) {

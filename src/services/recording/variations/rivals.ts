@@ -57,7 +57,7 @@ export class Rivals {
     return find?.(request, this.#requests, this.#sessions);
   }
 
-  /** The successful actions of its session before the request, apart from the login. */
+  /** The successful actions that precede the request in the same session, apart from the login. */
   #actionsBefore(request: PlannedRequest): readonly PlannedRequest[] {
     const { requests, login } = this.#sessions.of(request);
     return requests.filter((each) => each.index < request.index && each.isAction && !each.isRefused && !each.isLogout && each !== login);
