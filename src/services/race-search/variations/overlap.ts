@@ -1,3 +1,4 @@
+/** Overlaps two varied calls, if each works alone. */
 import { type Candidate, type Decision, isLikely } from '../../dependencies/index.ts';
 import type { Work } from '../../experiments/index.ts';
 import { holdCandidates } from '../cases/candidate-cases.ts';
