@@ -45,6 +45,33 @@ const tree = (count: string | number): OrdinaryUse => ({
   client: "await send('/grow', {});",
 });
 
+/** Each user claims once. In the fix, the count is only an early exit, and the statement `guard` enforces the limit. */
+const claimOnce = (schema: string, guard: string): OrdinaryUse => ({
+  schema: `CREATE TABLE claims (id serial PRIMARY KEY, user_id int UNIQUE); ${schema}`,
+  routes: `async claim({ user, sql }) {
+    if ((await sql('SELECT count(*) FROM claims'))[0].count >= 40) return 409;
+    if (FIXED && !(await sql("${guard}"))[0]) return 409;
+    await sql('INSERT INTO claims (user_id) VALUES ($1)', [user]);
+  }`,
+  client: "await join('tina'); await send('/claim', {});",
+  finding: 'race:claim+claim:claims',
+  details: /took that claim back/,
+});
+
+const droppedVoucher = (limit: number): OrdinaryUse => ({
+  schema: 'CREATE TABLE carts (id serial PRIMARY KEY, code text); CREATE TABLE orders (cart int PRIMARY KEY, code text)',
+  routes: `valid: async (sql, code) => (await sql('SELECT count(*) FROM orders WHERE code = $1', [code]))[0].count < ${limit} ? code : null,
+  carts: async ({ body, sql }) => (await sql('INSERT INTO carts (code) VALUES ($1) RETURNING id', [await routes.valid(sql, body.code)]))[0],
+  async pay({ id, sql, lock }) {
+    await lock();
+    const [{ code }] = await sql('DELETE FROM carts WHERE id = $1 RETURNING code', [id]);
+    await sql('INSERT INTO orders (cart, code) VALUES ($1, $2)', [id, FIXED ? await routes.valid(sql, code) : code]);
+  }`,
+  client: coupon(limit).client,
+  finding: 'race:payCart+payCart:orders',
+  details: /One client sends createCart/,
+});
+
 const USES: { readonly [title: string]: OrdinaryUse } = {
   'a seat behind a lock of its user': SEAT,
   'a seat, with an account that only logs in': {
@@ -159,6 +186,29 @@ const USES: { readonly [title: string]: OrdinaryUse } = {
     finding: 'race:claim+claim:claims',
     details: /made rows/,
   },
+  'one claim for each user, which a pool guards in the fix': claimOnce(
+    'CREATE TABLE pool (id int PRIMARY KEY, used bool); INSERT INTO pool SELECT generate_series(1, 40), false',
+    'UPDATE pool SET used = true WHERE id = (SELECT id FROM pool WHERE NOT used ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED) RETURNING 1',
+  ),
+  'one claim for each user, which the sequence of a default guards in the fix': claimOnce(
+    "CREATE SEQUENCE numbers MAXVALUE 40; CREATE TABLE badges (number int DEFAULT nextval('numbers'))",
+    'INSERT INTO badges DEFAULT VALUES RETURNING 1',
+  ),
+  'one seat for each user and event, which a trigger counts': {
+    schema: `CREATE TABLE seats (id serial PRIMARY KEY, event int, guest int, UNIQUE (event, guest));
+      CREATE FUNCTION cap() RETURNS trigger LANGUAGE plpgsql AS
+        'BEGIN IF (SELECT count(*) FROM seats WHERE event = NEW.event) >= 40 THEN RAISE check_violation; END IF; RETURN NEW; END';
+      CREATE TRIGGER cap BEFORE INSERT ON seats FOR EACH ROW EXECUTE FUNCTION cap()`,
+    routes: `async attend({ body, user, sql, lock }) {
+      await lock();
+      await (FIXED ? sql : pool.query.bind(pool))('INSERT INTO seats (event, guest) VALUES ($1, $2)', [body.event, user]);
+    }`,
+    client: "await join('tina'); await send('/attend', { event: 1 });",
+    finding: 'race:attend+attend:seats',
+    details: /comes from a new user/,
+  },
+  'a voucher that is dropped after one order': droppedVoucher(1),
+  'a voucher that is dropped after 100 orders': droppedVoucher(100),
   'a higher bid': {
     schema: 'CREATE TABLE lots (id int PRIMARY KEY, price int); INSERT INTO lots VALUES (1, 10)',
     routes: `async bid({ body, sql, lock }) {

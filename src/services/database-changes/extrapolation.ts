@@ -1,7 +1,9 @@
 /** Makes the data that many more calls would leave, from the changes of one call: copies the inserted rows, and advances the counters. */
+
 import { groupBy, isObject } from '../../base/core/index.ts';
 import { withoutValues } from '../wire/index.ts';
 import type { Change, Contents, Json, JsonObject } from './contents.ts';
+import { stepValue } from './step-value.ts';
 
 /** Columns are in lower case. */
 export interface ExtrapolatedTable extends Pick<Change, 'store' | 'table'> {
@@ -23,7 +25,6 @@ export interface Extrapolation {
 const NUMBER_OFFSET = 20_000;
 /** A larger number is probably a time. */
 const LARGEST_COUNTER = 1e9;
-const DAY_MS = 86_400_000;
 const ID = /(^|_)(id|ID)$|[a-z]I[dD]$/;
 const NO_COUNTER = /^(ttlMs|__v)$|version$/i;
 
@@ -41,11 +42,9 @@ function vary(value: Json, n: number): Json {
   if (isObject(value))
     return mapFields(value as JsonObject, (part, field) => (ID.test(field) || /member|user|mail|name/i.test(field) ? vary(part, n) : part));
   if (typeof value !== 'string') return value;
-  if (/^\d{1,19}$/.test(value)) return String(BigInt(value) + BigInt(NUMBER_OFFSET + n));
-  const dateMs = Date.parse(/^\d{4}-\d\d-\d\d/.exec(value)?.[0] ?? '');
-  if (!Number.isNaN(dateMs)) return new Date(dateMs - n * DAY_MS).toISOString().slice(0, 10) + value.slice(10);
-  const hex = value.replace(/(?<=^(\\x)?)[\da-f]{4}/i, (digits) => (Number.parseInt(digits, 16) ^ n).toString(16).padStart(4, '0'));
-  return hex !== value ? hex : `z${n.toString(36).padStart(3, '0')}${value.includes('@') ? value : value.slice(4)}`;
+  const other = stepValue(value, NUMBER_OFFSET + n, -n);
+  // A longer text may not fit its column.
+  return value.includes('@') || !Number.isNaN(numberIn(value)) ? other : other.slice(-Math.max(4, value.length));
 }
 
 /** `after`, with each number and each growing list moved on by `times` further steps. */

@@ -21,6 +21,7 @@ export { type MovableStore, openRealStore } from './real-store.ts';
 export { queryRedis } from './redis/ask.ts';
 export { openRedisStore } from './redis/contents.ts';
 export { READ_KEYS } from './redis/key-reader.ts';
+export { DATE, stepValue } from './step-value.ts';
 export {
   CannotCompare,
   changesOf,

@@ -52,7 +52,7 @@ async function runPrefix(stage: Stage, experiment: Experiment): Promise<PrefixOu
     if (call.extrapolation) {
       const changes = await contents.takeChanges();
       prefixChanges.push(...changes);
-      lacksMadeRows ||= !(await extrapolate(contents, changes, call.extrapolation));
+      if (!(await extrapolate(contents, changes, call.extrapolation))) lacksMadeRows = true;
     }
     if (endsAtLimit && !answer.ok && [i - 2, i - 1].every((at) => answers[at]?.ok && prefix[at]?.operation === call.operation)) break;
   }

@@ -23,6 +23,8 @@ export class Logins {
   readonly texts: readonly string[];
   /** The date at which the first token or cookie expires. Infinity if none says so. */
   readonly expiresMs: number;
+  /** The ends of all JSON Web Tokens, also of those that are too short-lived for `expiresMs`. */
+  readonly tokenEndsMs: readonly number[];
   readonly #madeMs: number;
 
   constructor(state: unknown, dateMs: number) {
@@ -31,7 +33,8 @@ export class Logins {
     const isText = (value: unknown): value is string => typeof value === 'string';
     const texts = [...containers.flatMap(membersOf).filter(isText), ...cookies.map(({ value }) => value)];
     const claims = texts.flatMap(claimsIn);
-    const ends = [...claims.map(({ exp }) => Number(exp) * 1000), ...cookies.map(({ expiresMs }) => expiresMs)];
+    this.tokenEndsMs = claims.map(({ exp }) => Number(exp) * 1000);
+    const ends = [...this.tokenEndsMs, ...cookies.map(({ expiresMs }) => expiresMs)];
     this.texts = [...texts, ...claims.flatMap((each) => Object.values(each)).filter(isText)];
     this.expiresMs = ends.filter((ms) => ms > dateMs + SHORTEST_LOGIN_MS).reduce((a, b) => Math.min(a, b), Number.POSITIVE_INFINITY);
     this.#madeMs = dateMs;

@@ -11,6 +11,7 @@ import { Advice } from '../remedies/advice.ts';
 import { diagnose } from '../remedies/diagnosis.ts';
 import { tryRemedies } from '../remedies/trials.ts';
 import type { ComparisonOptions } from '../result.ts';
+import { holdsForRealCalls } from '../survey/second-guards.ts';
 import type { Survey } from '../survey/survey.ts';
 import type { OpenCycle } from '../variations/unprovoked.ts';
 import { Causes } from './causes.ts';
@@ -174,6 +175,7 @@ export class Findings {
   }
 
   *#confirm(suspicion: Objection, notes: readonly string[], mayWait: boolean, repeated?: Sighted): Work<readonly string[]> {
+    if (!(yield* holdsForRealCalls(this.#survey, suspicion, (why) => this.#examiner.unconfirmed.set(nameOf(suspicion), why)))) return [];
     if (this.#survey.knowledge.isRealTime !== true) return yield* this.#add(yield* this.#examiner.confirm(suspicion), notes);
     const sighted = repeated ?? (yield* this.#sightings.repeat(suspicion));
     // A line to review is not worth a start.

@@ -5,7 +5,7 @@ import { intersects, joinUses, MEMORY } from '../../dependencies/index.ts';
 import type { Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { groupChoices, limitIn, shapeOfCall } from './choices.ts';
-import { behaviourOf, canBeDriven, type Drive, driveWithMadeRows, usesUpOtherData, widestOf } from './made-rows.ts';
+import { behaviourOf, canBeDriven, type Drive, driveWithMadeRows, widestOf } from './made-rows.ts';
 import { answersDiffer } from './memory.ts';
 import { type ChangedRead, changedReadsOf, hasMoved, isAggregate, readsCounter } from './moving-reads.ts';
 import { prepareForOverlaps } from './profiling.ts';
@@ -116,21 +116,21 @@ function* approachLimit(survey: Survey, profile: Profile, solo: Trial): Work<{ l
     if (own > REPETITIONS.least || isReader || profile.data.reads.includes(MEMORY))
       learnt = { ...learnt, ...(yield* repeat(survey, profile, own, variant > 0)) };
     if (learnt.nearLimit) return { learnt, count };
-    worksTwice ||= second.outcome.changes.length > 0 && behaviourOf(survey, second) === behaviourOf(survey, solo);
+    // Other values may name another item, whose limit is another.
+    if (variant === 0 || profile.rival === undefined)
+      worksTwice ||= second.outcome.changes.length > 0 && behaviourOf(survey, second) === behaviourOf(survey, solo);
     if (unprotected(moving).length > 0 && second.outcome.answers[0]?.ok === solo.outcome.answers[0]?.ok)
       drive ??= { reads: unprotected(moving), before: [0, variant], after: [2 * variant, 3 * variant], usual: second, undoesCall: false };
     if (drive !== undefined && survey.starts.isRecorded(profile.operation)) break;
   }
-  if (drive === undefined)
-    return {
-      learnt: { ...learnt, ...(!worksTwice && (yield* driveOnce(survey, profile, solo, unprotected(ofSolo).filter(canBeDriven)))) },
-      count,
-    };
+  const needsCallers = !worksTwice && (drive === undefined || profile.rival !== undefined);
+  const once = needsCallers ? yield* driveOnce(survey, profile, solo, unprotected(ofSolo).filter(canBeDriven)) : {};
+  if (drive === undefined || once.nearLimit) return { learnt: { ...learnt, ...once }, count };
   // Another request to the same route has looked for this limit in vain.
   const kindOf = ({ operation }: Profile): string => survey.starts.optionsOf(operation)?.kind ?? operation;
   const others = [...survey.profiles.values()].filter((each) => each.operation !== profile.operation && kindOf(each) === kindOf(profile));
   if (drive.reads.every(({ step }) => others.some(({ namedReads }) => namedReads?.includes(step.signature)))) return { learnt, count };
-  const needsRealCalls = usesUpOtherData(solo, drive.usual);
+  const needsRealCalls = drive.reads.some(isAggregate) && !drive.reads.some(canBeDriven);
   if (needsRealCalls) count = count < REPETITIONS.usual ? REPETITIONS.usual : REPETITIONS.most;
   const { times, nearLimit } = needsRealCalls
     ? { times: 0, ...(yield* repeat(survey, profile, count, drive.before[1] === 1)) }

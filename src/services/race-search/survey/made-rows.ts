@@ -7,13 +7,13 @@
  */
 
 import { groupBy } from '../../../base/core/index.ts';
-import { type Change, type ExtrapolatedTable, moveOn } from '../../database-changes/index.ts';
+import { type ExtrapolatedTable, moveOn } from '../../database-changes/index.ts';
 import { columnKey, intersects, nameOfAccess, nameOfChange } from '../../dependencies/index.ts';
 import type { Work } from '../../experiments/index.ts';
-import type { Access } from '../../wire/index.ts';
+import { type Access, withoutValues } from '../../wire/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { SESSION_RENEWAL } from './choices.ts';
-import { type ChangedRead, changedReadsOf, isAggregate, readsCounter } from './moving-reads.ts';
+import { type ChangedRead, changedReadsOf, countedRowsIn, isAggregate, readsCounter } from './moving-reads.ts';
 import { type Action, actionsOf, type NearLimit, type Profile, type Survey, succeeded } from './survey.ts';
 
 const FIRST_TIMES = 128;
@@ -45,22 +45,15 @@ export interface DriveResult {
 /** Nothing says which rows further calls would delete or mark. */
 export const canBeDriven = (read: ChangedRead): boolean => readsCounter(read) || read.changes.some(({ before }) => before === null);
 
-/** Each call takes another row of a pool, or a number of a sequence. Made rows would leave that guard untouched. */
-export function usesUpOtherData(first: Trial, { outcome: { changes, steps } }: Trial): boolean {
-  const rowOf = ({ table, keyColumns, before, after }: Change): string => `${table} ${keyColumns.map((key) => (before ?? after)?.[key])}`;
-  const used = first.outcome.changes.filter(({ before }) => before !== null);
-  const isOther = (change: Change): boolean =>
-    change.before !== null && used.some(({ table }) => table === change.table) && !used.map(rowOf).includes(rowOf(change));
-  return changes.some(isOther) || steps.some(({ sql = '' }) => /\bnextval\b/i.test(sql));
+export function writesIn(survey: Survey, { outcome }: Trial): readonly string[] {
+  const own = survey.stepsOf(outcome).filter((step) => !step.isBackground && !SESSION_RENEWAL.test(step.signature));
+  const done = own.filter((step) => !step.hasChangedNothing && !step.errorCode && (step.kind !== 'commit' || step.peer === 'redis'));
+  return done.flatMap(({ writes }) => writes.map(withoutValues)).sort();
 }
 
 /** Leaves the reads out, because those of a list grow with its rows. */
-export function behaviourOf(survey: Survey, { outcome }: Trial): string {
-  const writes = survey
-    .stepsOf(outcome)
-    .filter((step) => !step.isBackground && !step.hasChangedNothing && step.kind !== 'commit' && !SESSION_RENEWAL.test(step.signature));
-  return `${outcome.answers[0]?.status} ${[...new Set(writes.flatMap((step) => step.writes))].sort()}`;
-}
+export const behaviourOf = (survey: Survey, trial: Trial): string =>
+  `${trial.outcome.answers[0]?.status} ${[...new Set(writesIn(survey, trial))]}`;
 
 /** The read with the widest condition counts. The further columns of other reads look for a duplicate, as of the same user. */
 function tablesOf({ reads, undoesCall }: Drive): readonly ExtrapolatedTable[] {
@@ -131,7 +124,8 @@ function* driveTables(
   function* probe(times: number): Work<void> {
     const actions = [...actionsOf(needs), ...actionsFor(times), ...after.map(actionOf)];
     const trial = yield* survey.run(survey.experimentOf(actions.slice(0, -1), [survey.callOf(actions.at(-1) as Action, 1)]));
-    if (!trial.outcome.lacksMadeRows && behaviourOf(survey, trial) === behaviourOf(survey, usual)) low = times;
+    const isUsual = behaviourOf(survey, trial) === behaviourOf(survey, usual) && countedRowsIn(trial) >= countedRowsIn(usual);
+    if (isUsual && !trial.outcome.lacksMadeRows) low = times;
     else high = { times, trial };
   }
   for (const times of stagesOf(drive, tables)) if (high === null) yield* probe(times);
@@ -157,13 +151,7 @@ export function* driveWithMadeRows(survey: Survey, profile: Profile, drive: Driv
   const tables = [...all.values()].flatMap((alike) => alike.slice(0, 1));
   let result = yield* driveTables(survey, profile, drive, tables);
   // A further table that gets the call refused at once counts the caller's own calls.
-  for (const own of drive.undoesCall ? tables.slice(tablesOf(drive).length) : [])
-    if (result.times === 0 && result.isRefused)
-      result = yield* driveTables(
-        survey,
-        profile,
-        drive,
-        tables.filter((each) => each !== own),
-      );
+  const fewer = drive.undoesCall ? tables.slice(tablesOf(drive).length).map((own) => tables.filter((each) => each !== own)) : [];
+  for (const rest of fewer) if (result.times === 0 && result.isRefused) result = yield* driveTables(survey, profile, drive, rest);
   return result;
 }

@@ -9,12 +9,14 @@ import {
   nameOfChange,
   nameOfFact,
   overlapInTable,
+  overlapOf,
   type Use,
 } from '../../dependencies/index.ts';
-import { SQLITE } from '../../experiments/index.ts';
+import { type ServiceStep, SQLITE } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { isSession } from '../excuses/leftovers.ts';
 import { labelOfExperiment } from '../finding.ts';
+import { outlineOfStep } from '../remedies/statements.ts';
 import type { Survey } from './survey.ts';
 
 export interface ChangedRead extends Use {
@@ -24,9 +26,17 @@ export interface ChangedRead extends Use {
   readonly isUnprotected: boolean;
 }
 
-export const isAggregate = ({ step }: Use): boolean =>
+export const isAggregate = ({ step }: Pick<Use, 'step'>): boolean =>
   /\b(count|sum)\s*\(|\$(sum|count)\b|\b([sz]card|[lhx]len|zcount) /i.test(step.sql ?? step.text) ||
   (step.peer === 'mongodb' && /\b(count|aggregate)/.test(step.text));
+
+/** How often a new row falls under a count of the run. At a limit, a call may succeed with a row that does not, as without its voucher. */
+export function countedRowsIn({ outcome: { steps, changes } }: Trial): number {
+  const rows = changes.filter(({ before, store }) => before === null && store !== 'redis').map(accessOfChange);
+  const pairsOf = ({ accesses, signature }: ServiceStep): readonly string[] =>
+    rows.flatMap((row, i) => (accesses.some((access) => overlapOf(access, row)?.isCertain) ? `${signature} ${i}` : []));
+  return new Set(steps.filter((step) => !step.isBackground && isAggregate({ step })).flatMap(pairsOf)).size;
+}
 
 /** A view may count the rows of any table. */
 const isOfView = ({ isAssumed, access, step }: Use): boolean =>
@@ -71,7 +81,7 @@ export function hasMoved(read: ChangedRead, first: Trial): boolean {
   if (read.isUnprotected && read.step.writes.length > 0) return true;
   if (isAggregate(read) || isOfView(read)) return checksum === undefined || checksum !== earlier?.checksum;
   const isOfOneRow =
-    /\blimit 1\b/i.test(read.step.sql ?? '') || (rowCount === 1 && read.changes.every(({ before, after }) => before && after));
+    outlineOfStep(read.step).isExistenceCheck || (rowCount === 1 && read.changes.every(({ before, after }) => before && after));
   // SQLite does not count the rows of an answer.
   const growth = read.changes.reduce((sum, { before, after }) => sum + Number(before === null) - Number(after === null), 0);
   const mayGrow = read.access.action === 'read' && (read.step.peer !== SQLITE || growth !== 0);

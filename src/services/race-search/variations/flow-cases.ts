@@ -17,7 +17,7 @@ import { changedFields } from '../effects/facts.ts';
 import { labelOf } from '../finding.ts';
 import { serialRun } from '../serial-orders.ts';
 import { driveWithMadeRows } from '../survey/made-rows.ts';
-import { changedReadsOf } from '../survey/moving-reads.ts';
+import { changedReadsOf, countedRowsIn } from '../survey/moving-reads.ts';
 import { learnNoiseOf } from '../survey/profiling.ts';
 import type { Action, Profile, Survey } from '../survey/survey.ts';
 import { storedFieldsOf } from './other-values.ts';
@@ -128,7 +128,8 @@ class Flow {
     for (const before: Action[] = []; before.length < (counted ? MOST_REPETITIONS : 1); before.push(actionOf(2 + before.length))) {
       const after = yield* survey.runUnlessKnown(groupOf(survey, [second], 0, [...before, this.#first]));
       if (!after.outcome.prefixAnswers.every(({ ok }) => ok)) break;
-      if (!works(survey, after) || !usual.every((place) => placesOf(survey, after).has(place))) return before;
+      const doesAll = usual.every((place) => placesOf(survey, after).has(place)) && countedRowsIn(after) >= countedRowsIn(alone);
+      if (!works(survey, after) || !doesAll) return before;
     }
     const reads = changedReadsOf(survey, whole).filter(({ step }) => step.signature === counted?.read.step.signature);
     const drive = { reads, before: [2], after: [0, 1], usual: alone, undoesCall: true, actionOf };

@@ -1,10 +1,12 @@
 /** A flow need not be atomic, and the last save of a form usually wins. So only two results of taking turns are damage. */
+
 import { callsOfSteps } from '../../dependencies/index.ts';
 import type { Experiment } from '../../experiments/index.ts';
 import { type Difference, differingPaths, type Line, nearestOf } from '../effects/difference.ts';
 import type { Effects, Trial } from '../effects/effects.ts';
 import { fieldOf } from '../effects/values.ts';
 import { EXCUSES, type Excuses } from '../excuses/table.ts';
+import { countedRowsIn } from '../survey/moving-reads.ts';
 
 export const hasFlows = ({ calls }: Experiment): boolean => calls.some(({ variation }) => variation?.flow !== undefined);
 
@@ -65,7 +67,9 @@ export function hasFlowDamage(
   runs: Record<'solos' | 'orders', readonly Trial[]>,
   excuses: Excuses,
 ): boolean {
-  const areComplete = (run: Trial): boolean => runs.solos.every((solo) => isComplete(run, solo));
+  const counted = runs.solos.reduce((sum, solo) => sum + countedRowsIn(solo), 0);
+  const areComplete = (run: Trial): boolean =>
+    countedRowsIn(run) >= Math.min(counted, countedRowsIn(trial)) && runs.solos.every((solo) => isComplete(run, solo));
   if (trial.outcome.answers.some(({ ok }) => !ok)) return false;
   const duplicates = duplicatesIn(trial, difference);
   if (duplicates.length > 0)

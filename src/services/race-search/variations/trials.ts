@@ -1,6 +1,6 @@
 /** Tries varied calls alone. A page may refuse with status 200, so only the changed rows show whether a call has worked. */
 
-import { candidatesOf, type Decision, intersects, nameOfFact, type Use } from '../../dependencies/index.ts';
+import { candidatesOf, type Decision, intersects, isDeletion, nameOfFact, type Use } from '../../dependencies/index.ts';
 import type { Experiment, Variation, Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { amountsIn } from '../excuses/amounts.ts';
@@ -27,7 +27,9 @@ export const placesOf = ({ knowledge }: Survey, trial: Trial): ReadonlySet<strin
 /** Whether the only call has succeeded, and has changed most of the places that its recorded request changes. */
 export function works(survey: Survey, solo: Trial): boolean {
   const usual = placesOf(survey, survey.profileOf(solo.experiment.calls[0]?.operation as string).found);
-  const own = placesOf(survey, solo);
+  // A flow that deletes its own cart leaves no change of that table.
+  const deletions = solo.experiment.calls[0]?.variation?.flow ? solo.outcome.steps.filter((step) => isDeletion(step) && !step.isEmpty) : [];
+  const own = new Set([...placesOf(survey, solo), ...deletions.flatMap(({ writes }) => writes)]);
   // A key of Redis may have the name of a user or an item in it.
   const isChanged = (place: string): boolean =>
     own.has(place) || (place.startsWith('redis ') && [...own].some((each) => each.startsWith('redis ')));

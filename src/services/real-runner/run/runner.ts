@@ -70,6 +70,7 @@ export class RealRunner implements Runner {
   /** The processes have served no experiment. */
   #isFresh = true;
   /** A process may still be working on a request that was given up, or may depend on files that are to be put back. */
+  #repeatedWithNewTokens: Experiment | undefined;
   #needsRestart = false;
   /** A process has ended since `prepare`. */
   #hasRestarted = false;
@@ -211,9 +212,12 @@ export class RealRunner implements Runner {
 
   /** Returns false if the outcome may be due to a starting state that was used up. That state has then been built again. */
   async #holdsOnStart(start: CurrentStart, experiment: Experiment, outcome: Outcome, wasRestarted: boolean): Promise<boolean> {
-    const effort = start.judge(experiment, outcome);
+    const hasExpired = this.#session.test.logins?.tokenEndsMs.some((ms) => ms > performance.timeOrigin && ms <= Date.now());
+    const needsTokens = hasExpired && this.#repeatedWithNewTokens !== experiment && refusalsIn(experiment, outcome).length > 0;
+    if (needsTokens) this.#repeatedWithNewTokens = experiment;
+    const effort = needsTokens ? 'rebuild' : start.judge(experiment, outcome);
     if (effort === null) return this.#checkRefusals(start, experiment, outcome);
-    this.#keepsLoginsInMemory ||= wasRestarted && refusalsIn(experiment, outcome).length > 0;
+    this.#keepsLoginsInMemory ||= wasRestarted && !needsTokens && refusalsIn(experiment, outcome).length > 0;
     const needed = (wasRestarted && this.states?.isLoaded !== true) || this.#needsRestart ? 'restart' : effort;
     await start.build(needed);
     this.#noteBuilt(needed);

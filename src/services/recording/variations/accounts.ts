@@ -1,11 +1,12 @@
 /** Finds a second account for a request: another that the recording has, or a new account that is registered as the recorded one was. */
 
+import { stepValue } from '../../database-changes/index.ts';
 import type { RequestMessage } from '../entry.ts';
 import type { PlannedRequest } from '../replay/plan.ts';
 import { isPasswordName, isSecretName } from '../route-words/words.ts';
 import type { FoundValue } from '../values/answer-values.ts';
 import { rewriteRequest } from '../values/request-values.ts';
-import { isFromEnv, kindOfValue, stepValue } from './fields.ts';
+import { isFromEnv, kindOfValue } from './fields.ts';
 import { accountNameIn, identityHeadersOf, passwordIn, type Sessions, sendsPassword, typedValuesOf } from './sessions.ts';
 
 export interface Account {

@@ -1,10 +1,11 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { stepValue } from '../../database-changes/index.ts';
 import type { Edit } from '../../experiments/index.ts';
 import type { RequestMessage } from '../entry.ts';
 import { withOtherKeys } from '../replay/own-keys.ts';
 import { requestOf } from '../testing.ts';
-import { stepValue, withEdits } from './fields.ts';
+import { withEdits } from './fields.ts';
 
 const RUNS = { seed: 108, numRuns: 200 };
 const steps = fc.uniqueArray(fc.oneof(fc.integer({ min: 1, max: 120 }), fc.integer({ min: 1, max: 20_000 })), { minLength: 5 });
@@ -16,6 +17,7 @@ it.each([
   /^INV-\d{4,}$/,
   /^[1-9]\d*F$/,
   /^[A-Z]+$/,
+  /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/,
   /^[a-z]+ [a-z]+$/,
   /^\+49\d{9,}$/,
 ])('each step gives another value of the form %s', (form) => {

@@ -1,4 +1,5 @@
 /** The values that a client has chosen for a request, and other values of the same form. */
+import { DATE, stepValue } from '../../database-changes/index.ts';
 import type { Edit, SentField } from '../../experiments/index.ts';
 import type { Entry, RequestMessage } from '../entry.ts';
 import { flatten, isPasswordName, isSecretName, singular } from '../route-words/words.ts';
@@ -6,17 +7,14 @@ import type { FoundValue } from '../values/answer-values.ts';
 import { isIdPlace, isVariable, nounOf } from '../values/place.ts';
 import { rewriteRequest } from '../values/request-values.ts';
 
-const DATE = /^\d{4}-\d\d-\d\d(?!\d)/;
 const NUMBER = /^-?\d{1,12}(\.\d+)?$/;
 const TYPED_FIELD = /(name|title|label|subject|mail|login|slug|text|body|content|message|comment|description|note|phone)s?$/;
 const DOCUMENT = /^\s*([[{]|(mutation|query)\b[^{]*\{)/;
 /** A literal argument in GraphQL. */
 const ARGUMENT = /(?<![$\w])(\w+): ?(?:"([^\s"]+)|(-?[\d.]+))/g;
 const TIME = /(?<=^|^[\d-]{10}[T ])\d\d:\d\d/;
-/** A date keeps its weekday. */
-const WEEK_MS = 7 * 86_400_000;
+const DAY_MS = 86_400_000;
 const HALF_HOUR_MS = 1_800_000;
-const LETTERS = 26;
 
 /** The whole values in the address and the body. */
 export function listValues(request: RequestMessage): readonly FoundValue[] {
@@ -55,26 +53,11 @@ export function fieldOf(found: FoundValue): SentField | null {
     : { path: place.path, subject, value, kind: kindOfValue(found) };
 }
 
-const lettersOf = (step: number): string =>
-  (step < LETTERS ? '' : lettersOf(Math.floor(step / LETTERS))) + String.fromCharCode(97 + (step % LETTERS));
-
-/** Differs for each positive step. An address keeps its domain, a number its width, and a word its case. */
-export function stepValue(value: string, step: number): string {
-  const dateMs = Date.parse(DATE.exec(value)?.[0] ?? '');
-  if (!Number.isNaN(dateMs)) return value.replace(DATE, new Date(dateMs + step * WEEK_MS).toISOString().slice(0, 10));
-  const [, head = value, tail = ''] = /^([^\s@]+)(@\S+)$/.exec(value) ?? /^(-?\d+)(\.\d+|:\d\d.*|[A-Z])$/.exec(value) ?? [];
-  const digits = /\d{1,9}$/.exec(head)?.[0];
-  // The next number after a word may be that of the next recorded name.
-  if (digits !== undefined && !/[a-z]/.test(head))
-    return head.slice(0, -digits.length) + String(Number(digits) + step).padStart(digits.length, '0') + tail;
-  return head + (/[a-z]/.test(head) ? lettersOf(step) : lettersOf(step).toUpperCase()) + tail;
-}
-
 /** Half an hour earlier, or a day earlier if the value has no time of day. A text changes its case. */
 function nearbyValue(value: string): string {
   if (!DATE.test(value) && !TIME.test(value)) return value === value.toLowerCase() ? value.toUpperCase() : value.toLowerCase();
   const [date, time = '00:00'] = [DATE.exec(value)?.[0], TIME.exec(value)?.[0]];
-  const moved = new Date(Date.parse(`${date ?? '2000-01-01'}T${time}Z`) - (time === '00:00' ? WEEK_MS / 7 : HALF_HOUR_MS)).toJSON();
+  const moved = new Date(Date.parse(`${date ?? '2000-01-01'}T${time}Z`) - (time === '00:00' ? DAY_MS : HALF_HOUR_MS)).toJSON();
   return moved === null ? value : value.replace(DATE, moved.slice(0, 10)).replace(TIME, moved.slice(11, 16));
 }
 
