@@ -188,7 +188,7 @@ const USES: { readonly [title: string]: OrdinaryUse } = {
   },
   'one claim for each user, which a pool guards in the fix': claimOnce(
     'CREATE TABLE pool (id int PRIMARY KEY, used bool); INSERT INTO pool SELECT generate_series(1, 40), false',
-    'UPDATE pool SET used = true WHERE id = (SELECT id FROM pool WHERE NOT used ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED) RETURNING 1',
+    'UPDATE pool SET used = true WHERE id = (SELECT id FROM pool WHERE NOT used ORDER BY id LIMIT 1 FOR UPDATE) RETURNING 1',
   ),
   'one claim for each user, which the sequence of a default guards in the fix': claimOnce(
     "CREATE SEQUENCE numbers MAXVALUE 40; CREATE TABLE badges (number int DEFAULT nextval('numbers'))",
@@ -256,6 +256,19 @@ describe.skipIf(whyNoFence() !== null)('an ordinary recording', { timeout: 300_0
     const searchUse = await expectFinding(use);
     const { findings, gaps, notTested } = await searchUse(true);
     expect([...findings.map(({ name }) => name), ...gaps, ...notTested.filter((line) => line.includes('possible race'))]).toEqual([]);
+  });
+
+  it('gives the race of a second user, although the first varied call comes after the end of its token', async () => {
+    const routes = `async login({ body, sql }) {
+      const [{ id }] = await sql('SELECT id FROM users WHERE name = $1', [body.name]);
+      return { token: 'eyJhbGciOiJub25lIn0.' + Buffer.from(JSON.stringify({ id, exp: Date.now() / 1000 + 4 })).toString('base64url') + '.Tk9x' };
+    },
+    async reserve(call) {
+      const { id, exp } = JSON.parse(Buffer.from(call.user, 'base64url'));
+      if (id > 3) await (globalThis.pause ??= require('node:timers/promises').setTimeout(4100));
+      return exp * 1000 < Date.now() ? 401 : { ${SEAT.routes} }.reserve({ ...call, user: id });
+    }`;
+    await expectFinding({ ...SEAT, routes });
   });
 
   it.each([

@@ -26,10 +26,8 @@ export const shapeOfCall = ({ ok, signatures }: Outcome['prefixAnswers'][number]
 /** The first repetition that is refused or takes other steps, or -1. The second call may differ anyway, since it finds what the first made. */
 export const limitIn = (shapes: readonly string[]): number => shapes.findIndex((shape, i) => i >= 2 && shape !== shapes[i - 1]);
 
-const shapeOfChanges = ({ prefixChanges, durationMs }: Outcome): readonly string[] =>
-  [
-    ...new Set(factsOfChanges(prefixChanges, durationMs, new Excuses()).map((fact) => `${fact.kind} ${fact.scope} ${changedFields(fact)}`)),
-  ].sort();
+const shapeOfChanges = ({ prefixChanges, durationMs }: Outcome): ReadonlySet<string> =>
+  new Set(factsOfChanges(prefixChanges, durationMs, new Excuses()).map((fact) => `${fact.kind} ${fact.scope} ${changedFields(fact)}`));
 
 function describeUntried(operation: string, lengths: readonly number[], groups: readonly ChoiceGroup[]): string | undefined {
   const total = lengths.reduce((product, length) => product * length, 1);
@@ -54,7 +52,7 @@ export function* groupChoices(survey: Survey, profile: Profile, found: Trial, co
     const shapes = outcome.prefixAnswers.slice(needs.length).map(shapeOfCall);
     const limit = limitIn(shapes);
     const nearLimit: NearLimit | null = limit < 0 ? null : { repetitions: actions.slice(0, limit - 1), nextVariants: [variant, variant] };
-    behaviours.push({ variant, nearLimit, key: JSON.stringify([[...new Set(shapes)], limit < 0, shapeOfChanges(outcome)]) });
+    behaviours.push({ variant, nearLimit, key: `${[...new Set(shapes)]} ${limit < 0} ${[...shapeOfChanges(outcome)].sort()}` });
   }
   const choices = [...groupBy(behaviours, ({ key }) => key).values()]
     .slice(0, MOST_GROUPS)

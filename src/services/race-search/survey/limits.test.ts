@@ -36,6 +36,20 @@ it('a limit that admits each caller once asks for a second user', async () => {
   expect(notTested).toEqual([expect.stringMatching(/SELECT seats, which is reached after 50 calls, but needs two callers/)]);
 });
 
+it.each([
+  [40, 40, [], []],
+  [40, 60, ['race:claim+claim:seats'], []],
+  [40, 30, [], [expect.stringMatching(/came only on made rows, and not after 37 real calls/)]],
+])('real calls decide on a limit of %i before a guard outside the rows that admits %i', async (limit, most, expected, lines) => {
+  const claim: Handler = function* (state) {
+    if ((yield ['SELECT', 'seats', 1]) >= limit || state.size >= most) return 'refused';
+    state.add(String(state.size));
+    return yield ['ADD', 'seats', 1, 1];
+  };
+  const { names, notTested } = await new ModelRunner({ claim }).compare({ quick: true });
+  expect([names, notTested]).toEqual([expected, lines]);
+});
+
 it('a protected read gets few repetitions and no made rows', async () => {
   const runner = new ModelRunner({
     *book(state) {

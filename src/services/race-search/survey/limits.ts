@@ -72,10 +72,8 @@ const runSecond = (survey: Survey, { operation, needs }: Profile, variant: numbe
   survey.runUnlessKnown(survey.experimentOf(actionsOf([...needs, operation]), [survey.callOf({ operation, variant }, 1)]));
 
 function nameLimit({ operation }: Profile, reads: readonly ChangedRead[], reason: string): Partial<Profile> {
-  return {
-    unreachedLimit: `${operation} at a limit on ${widestOf(reads).step.text}, ${reason}`,
-    namedReads: [...new Set(reads.map(({ step }) => step.signature))],
-  };
+  const namedReads = reads.map(({ step }) => step.signature);
+  return { namedReads, unreachedLimit: `${operation} at a limit on ${widestOf(reads).step.text}, ${reason}` };
 }
 
 function describeDistance(calls: number, times: number): string {

@@ -107,18 +107,13 @@ function stagesOf({ usual, undoesCall, after: callers }: Drive, tables: readonly
   return [...new Set(stages)].filter((times) => times > 0 && times <= most).sort((a, b) => a - b);
 }
 
-function* driveTables(
-  survey: Survey,
-  { operation, needs }: Profile,
-  drive: Drive,
-  tables: readonly ExtrapolatedTable[],
-): Work<DriveResult> {
+function* driveTables(survey: Survey, profile: Profile, drive: Drive, tables: readonly ExtrapolatedTable[]): Work<DriveResult> {
+  const { operation, needs } = profile;
   const { before, after, usual, undoesCall, actionOf = (variant: number): Action => ({ operation, variant }) } = drive;
-  const actionsFor = (times: number): readonly Action[] =>
-    before.map((variant, i) => ({
-      ...actionOf(variant),
-      ...(i === before.length - 1 && { extrapolation: { times, tables, undoesCall } }),
-    }));
+  const actionsFor = (times: number): readonly Action[] => [
+    ...before.slice(0, -1).map(actionOf),
+    { ...actionOf(before.at(-1) ?? 0), extrapolation: { times, tables, undoesCall } },
+  ];
   let low = 0;
   let high = null as { readonly times: number; readonly trial: Trial } | null;
   function* probe(times: number): Work<void> {
@@ -143,10 +138,8 @@ function* driveTables(
 
 export function* driveWithMadeRows(survey: Survey, profile: Profile, drive: Drive): Work<DriveResult> {
   if (!drive.reads.some(canBeDriven)) return { times: 0, nearLimit: null };
-  const reads = [
-    ...drive.reads,
-    ...changedReadsOf(survey, drive.usual).filter((read) => isAggregate(read) && !drive.reads.some(({ data }) => data === read.data)),
-  ];
+  const counts = changedReadsOf(survey, drive.usual).filter(isAggregate);
+  const reads = [...drive.reads, ...counts.filter((read) => !drive.reads.some(({ data }) => data === read.data))];
   const all = groupBy([...tablesOf({ ...drive, reads }), ...countersBeside(drive)], ({ store, table }) => `${store} ${table}`);
   const tables = [...all.values()].flatMap((alike) => alike.slice(0, 1));
   let result = yield* driveTables(survey, profile, drive, tables);

@@ -4,7 +4,6 @@ import { MOST_CALLS, type OperationCall, type Work } from '../../experiments/ind
 import { withoutValues } from '../../wire/index.ts';
 import { solosOf } from '../cases/context.ts';
 import type { Trial } from '../effects/effects.ts';
-import type { Fact } from '../effects/facts.ts';
 import { isSession } from '../excuses/leftovers.ts';
 import type { Objection } from '../judge.ts';
 import { writesIn } from './made-rows.ts';
@@ -13,7 +12,7 @@ import type { Survey } from './survey.ts';
 const MOST_REAL = { steps: 6000, waitMs: 60_000 };
 
 /** Data that moves from call to call, but not with the made rows: a row that no call changes alone, or one in which both calls add up. */
-function* findUnmoved({ knowledge }: Survey, trial: Trial, { extrapolation }: OperationCall): Work<Fact | undefined> {
+function* findUnmoved({ knowledge }: Survey, trial: Trial, { extrapolation }: OperationCall): Work<string | undefined> {
   const differences = (yield* solosOf(knowledge, trial.experiment)).map((solo) => knowledge.effects.differenceOf(trial, solo));
   const tables = extrapolation?.tables.map(({ table }) => withoutValues(table)) ?? [];
   return differences[0]?.extra.find(({ fact, text }) => {
@@ -22,7 +21,7 @@ function* findUnmoved({ knowledge }: Survey, trial: Trial, { extrapolation }: Op
     const hasCounter = JSON.stringify(moveOn(fact.before, fact.value, 1)) !== JSON.stringify(fact.value);
     const isSameRow = differences.every(({ missing }) => missing.some((line) => line.fact.scope === fact.scope));
     return !(hasCounter && isSameRow && tables.includes(withoutValues(fact.title)));
-  })?.fact;
+  })?.fact.place;
 }
 
 /** Whether real calls would give the objection too. `onDoubt` gets the reason if that stays open. */
@@ -31,18 +30,15 @@ export function* holdsForRealCalls(survey: Survey, { trial, order }: Objection, 
   const made = prefix.find((call) => call.extrapolation);
   if (made?.extrapolation === undefined) return true;
   const [{ operation, variant, settleMs }, { times, undoesCall }] = [made, made.extrapolation];
-  const isCostly =
-    times * steps.length > MOST_REAL.steps || times * settleMs > MOST_REAL.waitMs || times * changes.length > MOST_CHANGES / 2;
+  const isCostly = times > Math.min(MOST_REAL.steps / steps.length, MOST_REAL.waitMs / settleMs, MOST_CHANGES / 2 / changes.length);
   const doubt = (why: string): void => onDoubt(`which came only on made rows, ${why}: lower the limit to 1 in \`setup\` or \`env\``);
   const unmoved = undoesCall || isCostly ? yield* findUnmoved(survey, trial, made) : undefined;
-  if (unmoved !== undefined) doubt(`while real calls would also use up ${unmoved.place}`);
+  if (unmoved !== undefined) doubt(`while real calls would also use up ${unmoved}`);
   if (unmoved !== undefined || isCostly) return unmoved === undefined;
+  const ids = Array.from({ length: times - Number(undoesCall) }, (_, i) => MOST_CALLS + prefix.length + 1 + i);
   // A call that is taken back still uses up what is outside the rows, such as a sequence.
-  const further = Array.from({ length: times - Number(undoesCall) }, (_, i) => MOST_CALLS + prefix.length + 1 + i).map((id) =>
-    undoesCall
-      ? { ...made, id, extrapolation: { times: 0, tables: [], undoesCall } }
-      : survey.callOf({ operation, variant: variant * id }, id),
-  );
+  const undone = { ...made, extrapolation: { times: 0, tables: [], undoesCall } };
+  const further = ids.map((id) => (undoesCall ? { ...undone, id } : survey.callOf({ operation, variant: variant * id }, id)));
   const calls = [...further, undoesCall ? made : survey.callOf({ operation, variant }, made.id)];
   const real = yield* survey.runUnlessKnown({ ...trial.experiment, prefix: prefix.flatMap((call) => (call === made ? calls : call)) });
   const resultOf = (run: Trial): string => `${run.outcome.answers.map(({ ok }) => ok).sort()} ${writesIn(survey, run)}`;

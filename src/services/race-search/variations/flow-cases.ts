@@ -143,11 +143,9 @@ class Flow {
     const needsOwnRows = first !== undefined && placesOf(survey, first).size > 0 && (yield* this.#standsAlone());
     if (needsOwnRows && !changedRowsOf(first).some((row) => changedRowsOf(profile.found).includes(row))) return;
     const whole = yield* survey.runUnlessKnown(groupOf(survey, [this.#first]));
-    const leading = works(survey, whole) ? yield* runLeading(survey, whole) : undefined;
-    const checks =
-      leading === undefined
-        ? []
-        : checksOf(survey, survey.traceOf(leading), profile).filter(({ read }) => !context.isBlamed({ label, read }));
+    if (!works(survey, whole)) return;
+    const leading = survey.traceOf(yield* runLeading(survey, whole));
+    const checks = checksOf(survey, leading, profile).filter(({ read }) => !context.isBlamed({ label, read }));
     if (checks[0] === undefined) return;
     const isForm = !survey.starts.optionsOf(profile.operation)?.earlier.includes(this.#names[0] as string);
     const counted = checks.find((check) => isCounted(survey, profile, check));
@@ -167,9 +165,8 @@ class Flow {
     }
     // Otherwise another limit, such as a stock, has stopped the flow.
     isStopped &&= isForm || profile.trace.uses.some(({ data, access }) => data === counted?.read.data && access.insert !== 'plain');
-    if (tried === 0 && !needsOwnRows) survey.cycles.name({ label, read: (counted ?? checks[0]).read }, 'one-flow');
-    else if (!isStopped && counted !== undefined)
-      survey.cycles.name({ label, read: counted.read }, tried === 0 ? 'one-flow' : 'flow-limit');
+    const open = tried === 0 && !needsOwnRows ? (counted ?? checks[0]) : isStopped ? undefined : counted;
+    if (open !== undefined) survey.cycles.name({ label, read: open.read }, tried === 0 ? 'one-flow' : 'flow-limit');
   }
 }
 

@@ -40,10 +40,8 @@ export function isInCondition(field: SentField, fields: readonly SentField[], { 
   const [statement, parameters]: [string, readonly unknown[]] = sql === undefined ? ['', [text]] : JSON.parse(sql);
   const literals = [...(statement.match(/'[^']*'/g) ?? []), ...parameters.map(String)];
   if (peer === 'redis') return accesses.some(({ name }) => name.split(':').some((part) => holds(part, field)));
-  return (
-    isEquality ||
-    (accesses.every(({ writes }) => !writes) && field.value.length >= SHORTEST_PART && literals.some((each) => holds(each, field)))
-  );
+  const mayBeLiteral = accesses.every(({ writes }) => !writes) && field.value.length >= SHORTEST_PART;
+  return isEquality || (mayBeLiteral && literals.some((each) => holds(each, field)));
 }
 
 /** The fields whose values the request has stored. With `onlyInNewRows`, updates do not count. */
@@ -113,13 +111,10 @@ export function nearbyEdits(survey: Survey, profile: Profile, { read: { step } }
 
 /** Two fields may name two rows of a table that the request changes, as in a transfer. The edits give the opposite direction. */
 export function swappingEdits(survey: Survey, profile: Profile): readonly Edit[] {
-  const { operation, trace, data } = profile;
+  const { operation, trace } = profile;
+  const written = trace.uses.filter(({ data }) => intersects([data], profile.data.writes));
   const columnsOf = ({ value }: SentField): readonly string[] =>
-    trace.uses.flatMap(({ access: { where }, data: table }) =>
-      Object.keys(where).flatMap((column) =>
-        where[column]?.includes(value) && intersects([table], data.writes) ? `${table} ${column}` : [],
-      ),
-    );
+    written.flatMap(({ access: { where }, data }) => Object.keys(where).flatMap((key) => (where[key]?.includes(value) ? data + key : [])));
   const keys = fieldsOf(survey, profile).flatMap((field) => columnsOf(field).map((column) => ({ ...field, column })));
   const partnerOf = (key: (typeof keys)[number]) => keys.find(({ column, value }) => column === key.column && value !== key.value);
   const first = keys.find(partnerOf);

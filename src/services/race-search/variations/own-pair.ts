@@ -126,17 +126,9 @@ export class OwnPair {
     yield* findLimits(survey, operation);
     const { repetitions: before, nextVariants: [first, second] = [0, 0] } = survey.profileOf(operation).nearLimit ?? {};
     const ofRival = survey.rivalOf(operation);
+    const own = { operation, variant: first };
     for (const variant of before === undefined ? [] : new Set([second, second < ofRival ? second + ofRival : second]))
-      if (this.#unexplained.length > 0)
-        yield* overlap(
-          this.#context,
-          [
-            { operation, variant: first },
-            { operation, variant },
-          ],
-          this.#unexplained,
-          { before },
-        );
+      if (this.#unexplained.length > 0) yield* overlap(this.#context, [own, { operation, variant }], this.#unexplained, { before });
   }
 
   *run(): Work<void> {

@@ -12,7 +12,7 @@ import { describeHiddenValues, unsetVariablesOf } from '../placeholders.ts';
 import { type Refusal, refusalOf } from '../refusals.ts';
 import { isCsrfName, isSecretName } from '../route-words/words.ts';
 import { omitWithheld } from '../saving/credentials.ts';
-import { type FoundValue, valuesOfMail, valuesOfResponse } from '../values/answer-values.ts';
+import { valuesOfMail, valuesOfResponse } from '../values/answer-values.ts';
 import { digestOf, digestOfSubject } from '../values/digests.ts';
 import { isIdPlace, looksGenerated, nounOf, type Visit } from '../values/place.ts';
 import { rewriteRequest } from '../values/request-values.ts';
@@ -70,6 +70,12 @@ const MAIL_POLL_MS = 100;
 const ASSUMED_MAIL_WAIT_MS = 10_000;
 /** The first outlasts a job of each minute. The second is for a mail whose request may have been left out. */
 const MAIL_WAIT_MS = { usual: 70_000, doubtful: 1000 };
+
+export function valuesIn(response: ResponseMessage, { entry, provides }: PlannedRequest, origins: Iterable<Origin> = provides) {
+  const wanted = [...origins].filter(({ mail }) => mail === undefined);
+  const places = wanted.map(({ place }) => place);
+  return wanted.length === 0 ? [] : locateValues(wanted, valuesOfResponse(response, places), entry.response);
+}
 
 export class Replay {
   /** Why each request has not replayed, by its name. After a request that was left out for a pair, refusals are expected and not listed. */
@@ -163,10 +169,8 @@ export class Replay {
   /** After a logout that is left out, the client goes on as a new visitor, and the login stays valid. */
   #omit(planned: PlannedRequest, sent: Jar): void {
     this.#omitted.add(planned.name);
-    this.#jars.set(
-      planned,
-      planned.isLogout ? new Map([...sent].filter(([name, value]) => isCsrfName(name) || !looksGenerated(percentDecode(value)))) : sent,
-    );
+    const ofVisitor = [...sent].filter(([name, value]) => isCsrfName(name) || !looksGenerated(percentDecode(value)));
+    this.#jars.set(planned, planned.isLogout ? new Map(ofVisitor) : sent);
   }
 
   async #replay(planned: PlannedRequest, sent: Jar, context: ReplayContext, mustSucceed: boolean): Promise<void> {
@@ -177,26 +181,13 @@ export class Replay {
     }));
     this.statuses.set(name, refusal?.status ?? response?.status ?? 0);
     this.#jars.set(planned, response === null ? sent : jarAfter(sent, response, Date.now()));
-    const origins = [...planned.provides].filter(({ mail }) => mail === undefined);
-    if (response !== null && origins.length > 0)
-      this.#take(
-        origins,
-        valuesOfResponse(
-          response,
-          origins.map(({ place }) => place),
-        ),
-        entry.response,
-      );
+    for (const [origin, value] of response === null ? [] : valuesIn(response, planned)) this.#values.set(origin, value);
     if (isReading && !isOperation) return;
     if (refusal !== null && !isRefused && planned.winners.length === 0 && mustSucceed) {
       const hidden = describeHiddenValues(this.#prepared.get(planned)?.request ?? entry.request, entry.variables);
       this.failures.set(name, `${name} (${describeRequest(entry.request)}) no longer replays: it got ${refusal.reason}${hidden}`);
     }
     await context.settle(name);
-  }
-
-  #take(origins: readonly Origin[], values: readonly FoundValue[], recorded?: ResponseMessage): void {
-    for (const [origin, value] of locateValues(origins, values, recorded)) this.#values.set(origin, value);
   }
 
   #sourceOf({ index }: Origin): PlannedRequest {
@@ -231,7 +222,7 @@ export class Replay {
         const isOnlyInMail = !candidates.some((each) => this.#values.has(each));
         for (; isOnlyInMail && leftMs > 0 && this.#findMail(origin, mail) === undefined; leftMs -= MAIL_POLL_MS) await sleep(MAIL_POLL_MS);
         const found = this.#findMail(origin, mail);
-        if (found !== undefined) this.#take([origin], valuesOfMail(found));
+        for (const [, value] of found === undefined ? [] : locateValues([origin], valuesOfMail(found))) this.#values.set(origin, value);
       }
   }
 

@@ -6,9 +6,9 @@ import { locateValues } from '../replay/locate.ts';
 import type { Origin } from '../replay/origins.ts';
 import { withOtherKeys } from '../replay/own-keys.ts';
 import type { PlannedRequest } from '../replay/plan.ts';
-import type { Replay, ReplayContext, ReplayedAnswer } from '../replay/replay.ts';
+import { type Replay, type ReplayContext, type ReplayedAnswer, valuesIn } from '../replay/replay.ts';
 import { isCsrfName, isSecretName } from '../route-words/words.ts';
-import { valuesOfMail, valuesOfResponse } from '../values/answer-values.ts';
+import { valuesOfMail } from '../values/answer-values.ts';
 import { isIdPlace } from '../values/place.ts';
 import { isFromEnv, kindOfValue, listValues, withEdits } from './fields.ts';
 import type { RivalPlan } from './rivals.ts';
@@ -59,14 +59,11 @@ export class Branch {
     const withKey = (request: RequestMessage, [key, ofKey]: [string, number]): RequestMessage =>
       planned.ownKeys.has(key) ? request : withOtherKeys(request, new Set([key]), ofKey);
     const link = this.#links.get(pathnameOf(planned.entry.request.path));
-    const withLink = (request: RequestMessage): RequestMessage => ({
-      ...request,
-      path: request.path.replace(/^[^?]*/, (path) => link ?? path),
-    });
-    const adapt = (request: RequestMessage): RequestMessage =>
-      withEdits([...this.#keys].reduce(withKey, withLink(this.#adapt?.(request) ?? request)), edits, (name) =>
-        this.#replay.requestOf(name),
-      );
+    const adapt = (request: RequestMessage): RequestMessage => {
+      const own = this.#adapt?.(request) ?? request;
+      const withLink = { ...own, path: own.path.replace(/^[^?]*/, (path) => link ?? path) };
+      return withEdits([...this.#keys].reduce(withKey, withLink), edits, (name) => this.#replay.requestOf(name));
+    };
     const answer = await this.#replay.send(planned, url, variant, timeoutMs, { prepared, adapt });
     this.#jar = jarAfter(cookiesOf(prepared.request), answer.response, Date.now());
     if (answer.refusal === null) for (const key of planned.ownKeys) this.#keys.set(key, variant);
@@ -74,11 +71,8 @@ export class Branch {
   }
 
   /** Takes what later requests use of an answer. */
-  take(planned: PlannedRequest, { response }: ReplayedAnswer, origins: readonly Origin[] = [...planned.provides]): void {
-    const wanted = origins.filter(({ mail }) => mail === undefined);
-    const places = wanted.map(({ place }) => place);
-    const found = wanted.length === 0 ? [] : locateValues(wanted, valuesOfResponse(response, places), planned.entry.response);
-    for (const [origin, value] of found) this.#values.set(origin, value);
+  take(planned: PlannedRequest, { response }: ReplayedAnswer, origins?: readonly Origin[]): void {
+    for (const [origin, value] of valuesIn(response, planned, origins)) this.#values.set(origin, value);
   }
 
   async #readMail(
