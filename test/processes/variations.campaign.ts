@@ -45,6 +45,19 @@ const tree = (count: string | number): OrdinaryUse => ({
   client: "await send('/grow', {});",
 });
 
+const addresses = (count: number): OrdinaryUse => ({
+  schema: `CREATE TABLE addresses (id int PRIMARY KEY, preferred bool); INSERT INTO addresses SELECT n, n = 1 FROM generate_series(1, ${count}) n`,
+  routes: `async prefer({ id, sql, lock }) {
+    if (!(await sql('SELECT id FROM addresses WHERE id = $1', [id]))[0]) return 404;
+    await lock();
+    await sql('UPDATE addresses SET preferred = false WHERE preferred');
+    await sql('UPDATE addresses SET preferred = true WHERE id = $1', [id]);
+  }`,
+  client: "await send('/addresses/2/prefer', {});",
+  finding: 'race:addressPrefer+addressPrefer:addresses',
+  details: /The second addressPrefer sends/,
+});
+
 const USES: { readonly [title: string]: OrdinaryUse } = {
   'a seat behind a lock of its user': SEAT,
   'a seat, with an account that only logs in': {
@@ -77,6 +90,7 @@ const USES: { readonly [title: string]: OrdinaryUse } = {
     finding: 'race:payCart+payCart:stock',
     details: /after its own createCart/,
   },
+  'two preferred addresses': addresses(3),
   'two keys of a document': preferences(),
   'a part of a total': {
     schema: 'CREATE TABLE payments (id serial PRIMARY KEY, amount numeric)',
@@ -216,6 +230,7 @@ describe.skipIf(whyNoFence() !== null)('an ordinary recording', { timeout: 300_0
       { ...SEAT, client: "await logIn('ruth'); await send('/reserve', { seat: 14 });" },
       /reserve\+reserve after `SELECT id FROM seats.*second account/,
     ],
+    ['further addresses', addresses(2), /after `UPDATE addresses SET preferred = false.*with other values/],
     ['another key', preferences('|| body.sms'), /configure\+configure after `SELECT options FROM profiles.*record two changes/],
   ])('names the race that lacks %s', async (_, use, line) => {
     const { findings, notTested } = await (await recordUse(use))(false);

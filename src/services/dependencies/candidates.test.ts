@@ -22,3 +22,17 @@ it.each([
   const candidates = candidatesOf(bookingBy('a', readsSnapshot), bookingBy(otherUser, readsSnapshot));
   expect(candidates.filter(isLikely)).toMatchObject([{ isProtected }]);
 });
+
+it.each([
+  ['postgres', 'UPDATE t SET main = 1 WHERE id = 2 AND owner = 1', [false]],
+  ['postgres', 'INSERT INTO t (owner, main) VALUES (1, 1)', [false]],
+  ['postgres', "UPDATE t SET name = 'a' WHERE id = 2", []],
+  ['mysql', 'UPDATE t SET main = 1 WHERE id = 2', [true]],
+])('in %s, the locks of an update before `%s` protect its condition: %j', (peer, write, expected) => {
+  const steps = ['BEGIN', 'UPDATE t SET main = 0 WHERE owner = 1 AND main = 1', write, 'COMMIT'].map(
+    (sql) => ({ ...sqliteStep(sql, sql !== 'COMMIT'), peer, signature: `api request: ${sql}`, occurrence: 0 }) as unknown as ServiceStep,
+  );
+  const trace = traceOf({} as Experiment, { changes: [], prefixChanges: [] } as unknown as Outcome, steps);
+  const decisions = candidatesOf(trace, trace).flatMap((candidate) => candidate.decisions);
+  expect([...new Set(decisions.map(({ isProtected }) => isProtected))]).toEqual(expected);
+});

@@ -11,7 +11,7 @@ import { groupBy } from '../../base/core/index.ts';
 import type { ServiceStep } from '../experiments/index.ts';
 import { isUnknownData } from './data-use.ts';
 import { type Edge, edgesOf } from './graph.ts';
-import { isWriting, overlapInTable, overlapOf } from './same-rows.ts';
+import { isWriting, mayAddRow, overlapInTable, overlapOf } from './same-rows.ts';
 import type { Trace } from './trace.ts';
 import type { Use } from './uses.ts';
 import { missedWrites } from './within-statement.ts';
@@ -71,9 +71,12 @@ function sharedLocksOf(own: readonly Use[], others: readonly Use[]): readonly Me
     );
 }
 
-/** An update or a deletion also misses the rows that are inserted later. */
-const isStaleRead = ({ from, to }: Meeting): boolean =>
-  to.hasEffect && (!isWriting(from.access) || (from.access.action !== 'insert' && to.access.action === 'insert'));
+/** An update or a deletion also misses the rows that meet its condition only later. */
+const isStaleRead = ({ from, to }: Meeting): boolean => to.hasEffect && (!isWriting(from.access) || mayAddRow(to.access, from.access));
+
+/** In PostgreSQL, a statement that has waited for a lock does not find the rows that the owner of the lock has added. */
+const missesAfterWaiting = ({ step, data, access }: Use, write: Use): boolean =>
+  step.peer === 'postgres' && data === write.data && !('id' in access.where) && mayAddRow(write.access, access);
 
 /** The earliest step after which a hold puts the held call's use first. */
 const holdOf = (meeting: Meeting): number => (isStaleRead(meeting) ? Math.min(meeting.from.at, meeting.from.index) : meeting.from.at);
@@ -122,8 +125,10 @@ export function candidatesOf({ steps, uses }: Trace, other: Trace): readonly Can
   const found: Candidate[] = [];
   const add = (kind: Candidate['kind'], hold: number, opening: Meeting, closing: Use | undefined): void => {
     if (closing === undefined) return;
-    const isProtected =
-      kind !== 'lock-order' && locks.some(({ from, to, isCertain }) => isCertain && to.index <= opening.to.at && lastsUntil(from, hold));
+    const isOwnLockFutile = locks.some(({ from, to }) => from === opening.from && missesAfterWaiting(to, closing));
+    const protects = ({ from, to, isCertain }: Meeting): boolean =>
+      isCertain && to.index <= opening.to.at && lastsUntil(from, hold) && !(from === opening.from && isOwnLockFutile);
+    const isProtected = kind !== 'lock-order' && locks.some(protects);
     found.push({
       step: steps[hold] as ServiceStep,
       kind,

@@ -82,3 +82,10 @@ it('a loop of hundreds of rounds gives only a few cycles', () => {
   expect(length).toBeGreaterThan(0);
   expect(length).toBeLessThan(20);
 });
+
+it('in PostgreSQL, an update that has waited misses the row that has come to meet its condition', () => {
+  const [clear, set] = ['UPDATE t SET main = 0 WHERE main = 1', 'UPDATE t SET main = 1 WHERE id ='];
+  const lines = ['1 BEGIN', `1 ${clear}`, `1 ${set} 2`, '1 COMMIT', `2 ${clear}`, `2 ${set} 3`];
+  const cyclesOn = (peer: string) => cyclesIn(lines, { peer, sentAt: 2 });
+  expect([cyclesOn('postgres').includes('4 2 5'), cyclesOn('mysql')]).toEqual([true, []]);
+});

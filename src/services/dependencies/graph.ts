@@ -7,7 +7,7 @@
  */
 import { groupBy } from '../../base/core/index.ts';
 import { intersects } from './data-use.ts';
-import { columnKey, isWriting, overlapInTable, sharedColumns } from './same-rows.ts';
+import { columnKey, isWriting, mayAddRow, overlapInTable, sharedColumns } from './same-rows.ts';
 import type { Use } from './uses.ts';
 
 export interface Edge {
@@ -36,10 +36,10 @@ const MOST_EDGES_AT_EACH_END = 4;
 const thinOut = <T>(items: readonly T[], keyOf: (item: T) => string, most: number): readonly T[] =>
   [...groupBy(items, keyOf).values()].flatMap((alike) => alike.filter((_, i) => i < most || i >= alike.length - most));
 
-/** Row locks keep writes and locking reads in the order of their answers. But PostgreSQL does not wait for a row that is being inserted. */
+/** Row locks keep writes and locking reads in the order of their answers. But PostgreSQL waits only for rows that already meet the condition. */
 function hasSeen(use: Use, write: Use): boolean {
   if (use.access.action === 'read') return write.at < use.at;
-  const mayMissRow = use.step.peer === 'postgres' && write.access.action === 'insert' && use.access.action !== 'insert';
+  const mayMissRow = use.step.peer === 'postgres' && mayAddRow(write.access, use.access);
   return mayMissRow ? write.at < use.startAt : write.index < use.index;
 }
 

@@ -19,7 +19,7 @@ export {
   polledData,
 } from './data-use.ts';
 export { type Cycle, cyclesOf, type Edge, edgesOf } from './graph.ts';
-export { accessOfChange, columnKey, isWriting, type Overlap, overlapInTable, overlapOf, sharedColumns } from './same-rows.ts';
+export { accessOfChange, columnKey, isWriting, mayAddRow, type Overlap, overlapInTable, overlapOf, sharedColumns } from './same-rows.ts';
 export { canonicalValue } from './same-values.ts';
 export { type Trace, traceOf } from './trace.ts';
 export { type Use, usesOf } from './uses.ts';

@@ -104,6 +104,19 @@ export function sharedColumns(write: Access, other: Access): readonly string[] |
   return written?.filter((column) => used.includes(column));
 }
 
+/** Whether `write` may add a row to those that the condition of `other` selects: it inserts the row, or sets a column of that condition. */
+export function mayAddRow(write: Access, other: Access): boolean {
+  if (other.action === 'insert' || write.action === 'insert') return other.action !== 'insert';
+  if ('id' in other.where || '_id' in other.where) return false;
+  return (write.columnWrites ?? []).some(({ column, value, isRelative }) => {
+    if (isRelative || !other.readColumns?.includes(column)) return false;
+    const own = other.columnWrites?.find((each) => each.column === column);
+    // An ORM also sets the columns that keep their values.
+    const isNew = own === undefined ? write.rows[0]?.[column] === undefined : !own.isRelative && own.value !== value;
+    return isNew && (other.where[column]?.some((each) => compareValues(each, String(value)) === 'equal') ?? true);
+  });
+}
+
 /** Without NULLs, lists and documents. */
 export const rowOfJson = (row: JsonObject): Row =>
   Object.fromEntries(Object.entries(row).flatMap(([column, value]) => (typeof value === 'object' ? [] : [[column, String(value)]])));

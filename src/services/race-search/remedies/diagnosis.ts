@@ -1,6 +1,15 @@
 /** Finds the kind of a race, and the statements that conflict, from the cycle of the run that has failed. */
 
-import { columnKey, dataBeyondAppends, intersects, isWriting, nameOfFact, overlapInTable, overlapOf } from '../../dependencies/index.ts';
+import {
+  columnKey,
+  dataBeyondAppends,
+  intersects,
+  isWriting,
+  mayAddRow,
+  nameOfFact,
+  overlapInTable,
+  overlapOf,
+} from '../../dependencies/index.ts';
 import { hasMissedAim, type ServiceStep, type Work } from '../../experiments/index.ts';
 import type { Conflict } from '../causes/conflicts.ts';
 import { damageOf } from '../causes/damage.ts';
@@ -101,6 +110,9 @@ function partyOf(survey: Survey, solo: Trial, evidence: Trial): Party {
 /** `isPrevented`: the stale call leaves its write out, or is refused, when it comes second. */
 function kindOfCycle({ objection, damage }: Conflict, { opening, closing }: Suspect, isPrevented: boolean): RaceKind {
   const [read, rival, write] = [opening.from, opening.to, closing.to];
+  const missesRow = ({ from, to }: Suspect['opening']): boolean => to.access.action === 'update' && mayAddRow(to.access, from.access);
+  if (opening.kind === 'ww' && [opening, closing].every(missesRow) && overlapInTable(rival.access, write.access) === null)
+    return 'write skew';
   if (opening.kind !== 'rw') return read.step.peer === write.step.peer ? 'separate writes' : 'writes out of order';
   if (!isWriting(write.access)) return objection.kind === 'error' ? 'check-then-act' : 'read skew';
   if (write.step.peer === 'redis' && read.step.peer !== 'redis' && !isPrevented) return 'stale cache';

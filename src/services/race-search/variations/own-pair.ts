@@ -84,22 +84,28 @@ export class OwnPair {
       if (isProtected || survey.cycles.resultAt({ label, read }) === 'stopped') survey.cycles.name({ label, read }, 'one-user');
   }
 
-  *#tryEdits(choices: readonly (readonly Edit[])[], decisions: readonly Decision[]): Work<boolean> {
-    for (const edits of choices) if ((yield* this.#against({ edits }, decisions)) === 'met') return true;
-    return false;
+  /** `refused`: the service has accepted none of the choices. */
+  *#tryEdits(choices: readonly (readonly Edit[])[], decisions: readonly Decision[]): Work<Meeting> {
+    const meetings: Meeting[] = [];
+    for (const edits of choices) if (!meetings.includes('met')) meetings.push(yield* this.#against({ edits }, decisions));
+    return meetings.findLast((meeting) => meeting !== 'refused') ?? meetings[0] ?? 'apart';
   }
 
   *#tryValues(): Work<void> {
-    const [survey, profile] = [this.#survey, this.#profile];
+    const [survey, profile, label] = [this.#survey, this.#profile, this.#label];
     const alike = groupBy(this.#open, (decision) => JSON.stringify(editsAround(survey, profile, decision)));
-    for (const decisions of [...alike.values()].slice(0, MOST_VALUE_SETS))
-      if (decisions.some((each) => this.#open.includes(each)))
-        yield* this.#tryEdits(editsAround(survey, profile, decisions[0] as Decision), decisions);
+    for (const decisions of [...alike.values()].slice(0, MOST_VALUE_SETS)) {
+      if (!decisions.some((each) => this.#open.includes(each))) continue;
+      const meeting = yield* this.#tryEdits(editsAround(survey, profile, decisions[0] as Decision), decisions);
+      const isUnvaried = meeting === 'refused' && survey.profileOf(profile.operation).rival?.hasOwnItem !== true;
+      for (const { read, isProtected } of isUnvaried ? decisions : [])
+        if (!isProtected && survey.cycles.resultAt({ label, read }) === 'stopped') survey.cycles.name({ label, read }, 'one-value');
+    }
     for (const decision of this.#decisions) {
       if (this.#open.includes(decision) && !decision.isProtected) yield* this.#tryEdits(nearbyEdits(survey, profile, decision), [decision]);
       const choices = this.#open.includes(decision) && !decision.isProtected ? editsOfDocument(survey, profile, decision) : null;
-      if (choices !== null && !(yield* this.#tryEdits(choices, [decision])))
-        survey.cycles.name({ label: this.#label, read: decision.read }, 'one-change');
+      if (choices !== null && (yield* this.#tryEdits(choices, [decision])) !== 'met')
+        survey.cycles.name({ label, read: decision.read }, 'one-change');
     }
   }
 

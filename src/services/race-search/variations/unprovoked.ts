@@ -16,6 +16,7 @@ const REASONS = {
     'only one of two calls of the same user got through, and no second user could send the request: record the same action with a second account',
   'no-state': 'the requests succeed together in no state of the recording: record the earlier action once more, for another item',
   'one-change': 'the service accepted no other change of that document: record two changes of different fields',
+  'one-value': 'two equal calls were kept apart, and the service accepted no other values: record the request once more, with other values',
   'other-items': 'the requests name different items, and neither works for the item of the other: record both for the same item',
   'one-flow':
     'the check is in an earlier request, and no second client could go through the same requests: record them with a second account',
