@@ -20,7 +20,7 @@ import { isNumber } from './effects/values.ts';
 import { hasOverlappingJobs } from './excuses/overlapping-jobs.ts';
 import { onlyRecordsRefusal } from './excuses/refusal-records.ts';
 import { isExcusedRepetition } from './excuses/repetition.ts';
-import { showsContention } from './excuses/server-errors.ts';
+import { hasWaitedInVain, showsContention } from './excuses/server-errors.ts';
 import { type ExcuseId, Excuses } from './excuses/table.ts';
 import { withUnusualAnswersRefused } from './excuses/unusual-answers.ts';
 import { labelOf, labelOfExperiment } from './finding.ts';
@@ -54,7 +54,7 @@ export type Objection = {
 export type CallFailure =
   /** A statement has collided with another call, or all of the overlapping calls have failed. */
   | { readonly kind: NonNullable<ServiceStep['collision']> | 'all' }
-  /** This call has got status 500, which it gets in no serial order. */
+  /** This call has got status 500, or has waited in vain. That happens in no serial order. */
   | { readonly kind: 'server-error'; readonly id: number }
   /** The only call has failed while the replicas lagged. */
   | { readonly kind: 'lag' }
@@ -414,10 +414,10 @@ export class Judge {
     const trial = this.#trial;
     const { schedule } = trial.experiment;
     if ((schedule.kind === 'overlap' && schedule.leadMs > 0) || deadlockIn(trial.outcome) !== undefined) return null;
-    for (const answer of trial.outcome.answers.filter(({ status }) => status === 500)) {
+    for (const answer of trial.outcome.answers.filter((each) => each.status === 500 || hasWaitedInVain(trial, each))) {
       const complete: Trial[] = [];
       for (const order of orders.filter((each) => isComplete(each, trial))) complete.push(yield* this.#run(order));
-      if (complete.some((order) => answerOf(order, answer.id)?.status === 500)) continue;
+      if (complete.some((order) => answerOf(order, answer.id)?.status === answer.status)) continue;
       if (!((yield* this.#doubtsServerError(answer, complete)) && this.#excuses.allows('server-error')))
         return { kind: 'error', failure: { kind: 'server-error', id: answer.id }, trial, order: complete[0] ?? match };
     }
@@ -429,10 +429,10 @@ export class Judge {
     const [trial, { operations, isAccepted }] = [this.#trial, this.#knowledge];
     const labels = operations.map((rival) => labelOf([operationOf(trial.experiment, answer), rival]));
     if ([labelOfExperiment(trial.experiment), ...labels].some((label) => isAccepted(`error:${label}:server-error`))) return true;
-    if (orders.every((order) => showsContention(trial, answer, order))) return true;
+    if (!hasWaitedInVain(trial, answer) && orders.every((order) => showsContention(trial, answer, order))) return true;
     // The hold alone may cause a timeout.
     for (const slow of orders.flatMap(({ experiment }) => retimings(trial, experiment, false)))
-      if (answerOf(yield* this.#run(slow), answer.id)?.status === 500) return true;
+      if (answerOf(yield* this.#run(slow), answer.id)?.status === answer.status) return true;
     return false;
   }
 }

@@ -83,7 +83,7 @@ function headline(objection: Objection, [serially, actually]: readonly [string, 
     if (objection.failure.kind === 'server-error') {
       const failed = answerOf(trial, objection.failure.id) as Answer;
       const usual = answerOf(order, failed.id);
-      return `${serially}: ${operationOf(trial.experiment, failed)} gets ${usual ? resultOf(usual) : 'no server error'}; ${actually}: 500`;
+      return `${serially}: ${operationOf(trial.experiment, failed)} gets ${usual ? resultOf(usual) : 'no server error'}; ${actually}: ${resultOf(failed)}`;
     }
     const hasFailure = trial.outcome.answers.some(({ ok }) => !ok) && order.outcome.answers.every(({ ok }) => ok);
     if (kind === 'a deadlock' && !hasFailure) {

@@ -2,17 +2,11 @@
 import type { Difference, Line } from '../effects/difference.ts';
 import type { Fact } from '../effects/facts.ts';
 import { fieldOf, isObject, leavesOf } from '../effects/values.ts';
-import { EXCUSES, type ExcuseId, type Excuses } from './table.ts';
+import { EXCUSES, type ExcuseId, type Excuses, snakeCase } from './table.ts';
 
 const FIELD = EXCUSES['delivery-field'].words;
 const RECORD = EXCUSES['delivery-record'].words;
 const METRIC = EXCUSES.metric.words.place;
-
-const snakeCase = (name: string): string =>
-  name
-    .replace(/([a-z\d])([A-Z])/g, '$1_$2')
-    .toLowerCase()
-    .replace(/[^a-z\d]+/g, '_');
 
 function isTraceField(path: string): boolean {
   const field = snakeCase(fieldOf(path));

@@ -420,6 +420,18 @@ it.each<[string, Case, string]>([
   ['that is accepted with another rival', { ...failing(), accepted: 'error:spend+view:server-error' }, 'server-error'],
 ])('status 500 under overlap, %s', (_, given, verdict) => expect(judge(given)).toEqual([verdict]));
 
+const polls = (...seconds: number[]) => seconds.map((second) => step({ call: '2', kind: 'read', writes: [], atUs: second * 1e6 }));
+
+it.each([
+  ['is a finding if the call has kept polling after the other call had ended', [step({ call: '1' }), ...polls(1, 2, 3)], ['wrong error']],
+  ['is a refusal while the other call is at work', [...polls(1, 2, 3), step({ call: '1' })], []],
+  ['is a refusal while a job is at work', [step({ call: '1' }), ...polls(1, 2, 3), step({ isBackground: true })], []],
+  ['is a refusal after a loop without pauses', [step({ call: '1' }), ...polls(1, 1, 1)], []],
+])('status 503 %s', (_, steps, verdict) => {
+  const actual = { effects: [sale, ...steps], statuses: [200, 503] };
+  expect(judge(differing(does(sale), actual, { twice: does(sale, sale) }))).toEqual(verdict);
+});
+
 it.each<[string, Effect[], string]>([
   ['a row in a table of its own', [insert('misses', { card: 1 })], 'refusal-record'],
   ['its status', [note(409)], 'refusal-record'],
@@ -473,6 +485,9 @@ describe('two acknowledged calls with the effect of one are a finding if they', 
     ['use up a tiny amount', [spent({ left: 1e-7 }, { left: 0 })]],
     ['use the allowance of a day', [key('quota:1', '1', 86_400_000)]],
     ['delete a key with a balance', [change('gift:1', { type: 'string', value: '50', ttlMs: null }, null, 'redis')]],
+    ['use the last allowed failure', [spent({ failures_left: 1 }, { failures_left: 0 })]],
+    ['count one failure for two', [spent({ failures: 4 }, { failures: 5 })]],
+    ['spend a whole balance', [spent({ balance: 70 }, { balance: 0 })]],
     ['leave no trace of what they used', []],
   ])('%s', (_, effects) => expect(judge(bothAcknowledged(spend, ...effects))).toEqual(['wrong results']));
 
@@ -487,8 +502,15 @@ describe('two acknowledged calls with the effect of one are a finding if they', 
   it.each([
     spent({ status: 2 }, { status: 3 }),
     spent({ state: 'open', total: null }, { state: 'final', total: 4200 }),
+    spent({ unreadCount: 7 }, { unreadCount: 0 }),
+    spent({ failed: 5, locked: true }, { failed: 0, locked: false }),
     spent({ tag: 'v1' }, { tag: 'v2' }),
   ])('change an amount, which $after is not', (effect) => expect(judge(bothAcknowledged(spend, effect))).toEqual(['same-end-state']));
+
+  it('ask for a reset, but only if that uses up an allowance', () => {
+    const resetting = (n: number) => judge(bothAcknowledged('POST /counters/1/reset', spent({ n }, { n: 0 })));
+    expect([resetting(12), resetting(1)]).toEqual([['same-end-state'], ['wrong results']]);
+  });
 
   it('each get the balance of a deleted row', () => {
     const deleted = bothAcknowledged(spend, change('cards', { id: 1, cents: 100 }, null));

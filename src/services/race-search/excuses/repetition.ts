@@ -11,7 +11,7 @@ import type { Piece } from '../effects/noise.ts';
 import { expand, fieldOf, isNumber, leavesOf } from '../effects/values.ts';
 import { type Amount, amountsIn } from './amounts.ts';
 import { isSession } from './leftovers.ts';
-import { EXCUSES, type Excuses } from './table.ts';
+import { EXCUSES, type Excuses, snakeCase } from './table.ts';
 
 const WORDS = EXCUSES['same-end-state'].words;
 const SHORTEST_SECRET = 4;
@@ -66,6 +66,16 @@ function hasNewToken({ noise }: Effects, { experiment, outcome }: Trial, answer:
   );
 }
 
+/** The data cannot tell a count that is set to zero from a balance that is spent whole. Only the names can. */
+function isReset({ field, from, to }: Amount, answers: readonly Answer[]): boolean {
+  if (Number(to) !== 0 || answers.some((answer) => askedNumbersOf(answer).includes(Number(from)))) return false;
+  // A request for a reset may use up the last of an allowance.
+  return (
+    WORDS.tally.test(snakeCase(field)) ||
+    (Number(from) > 1 && answers.every((answer) => WORDS.reset.test(snakeCase(requestLineOf(answer)))))
+  );
+}
+
 /** `order` has the same effects as `trial`. */
 export function isExcusedRepetition(effects: Effects, trial: Trial, order: Trial, excuses: Excuses): boolean {
   const acknowledged = trial.outcome.answers.filter(({ ok }) => ok);
@@ -85,7 +95,9 @@ export function isExcusedRepetition(effects: Effects, trial: Trial, order: Trial
     (store === 'sqlite' || !answers.every((answer) => askedNumbersOf(answer).includes(Number(to))));
   const isOfSession = ({ fact }: Amount): boolean =>
     trial.experiment.start !== undefined && isSession(fact) && excuses.allows('session-store');
-  const amounts = amountsIn(effects.noise, facts).filter((amount) => !isStartingValue(amount) && !isOfSession(amount));
+  const amounts = amountsIn(effects.noise, facts).filter(
+    (amount) => !isStartingValue(amount) && !isOfSession(amount) && !isReset(amount, answers),
+  );
   // An amount may be part of a row or follow from a state that only one of the calls has written, as a count of likes does.
   const followsOtherChange = (amount: Amount): boolean =>
     facts.some((fact) => fact.kind === 'deleted' || (fact.kind === 'inserted' && (fact.store !== 'redis' || fact !== amount.fact))) ||

@@ -1,5 +1,7 @@
-/** The observed reasons to doubt that status 500 under overlap is a bug. */
-import { type Answer, SQLITE } from '../../experiments/index.ts';
+/** What a run shows about a server error under overlap: whether contention explains it. */
+import { groupBy } from '../../../base/core/index.ts';
+import { callsOfSteps } from '../../dependencies/index.ts';
+import { type Answer, type ServiceStep, SQLITE } from '../../experiments/index.ts';
 import { answerOf, SHORTEST_STALL_MS, type Trial } from '../effects/effects.ts';
 
 /** Serialization failures, busy locks and statement timeouts: of PostgreSQL, of MySQL and MariaDB, and of MongoDB. */
@@ -12,5 +14,24 @@ export function showsContention({ experiment, outcome }: Trial, { id, durationMs
   // SQLite's errors are not seen, and a transaction may lock its whole database.
   return outcome.steps.some(
     ({ errorCode = '', peer, isInTransaction }) => CONTENTION.test(errorCode) || (peer === SQLITE && isInTransaction),
+  );
+}
+
+/** One or two further attempts may already have been under way. */
+const FEWEST_FUTILE_POLLS = 3;
+
+/** Whether the call has kept repeating a statement after all other work had ended, and has then given up. No contention was left. */
+export function hasWaitedInVain({ experiment, outcome }: Trial, { id, status, error }: Answer): boolean {
+  if ((status ?? 0) < 500 && error !== 'LC_TIMEOUT') return false;
+  const calls = callsOfSteps(experiment, outcome);
+  const lastOfOthers = outcome.steps.findLastIndex((step) =>
+    step.isBackground ? step.writes.length > 0 && !step.isEmpty : calls.get(step) !== String(id),
+  );
+  const alone = outcome.steps.slice(lastOfOthers + 1).filter(({ isBackground }) => !isBackground);
+  const spansPause = (polls: readonly ServiceStep[]): boolean =>
+    (polls.at(-1)?.atUs ?? 0) - (polls[0]?.atUs ?? 0) >= SHORTEST_STALL_MS * 1000;
+  return (
+    lastOfOthers >= 0 &&
+    [...groupBy(alone, ({ text }) => text).values()].some((polls) => polls.length >= FEWEST_FUTILE_POLLS && spansPause(polls))
   );
 }

@@ -40,6 +40,10 @@ export const EXCUSES = {
       reference: /(^|_)id$|[a-z]Id$/,
       state: /(^|_)(status|state|stage|phase|step)$|[a-z](Status|State|Stage|Phase|Step)$/,
       flag: /^(is|has)(_|[A-Z])|(ed|ive|read|done|paid|sent)$/,
+      /** In snake case: a count of events, which nobody spends. */
+      tally:
+        /^(?!.*(left|remain|allow|free|limit|amount|cents|balance)).*(^|_)(unread|unseen|fail(s|ed|ures?)?|errors?|strikes?|warnings?|notifications?|badge)(_|$)/,
+      reset: /(^|_)(reset|dismiss|mark_?(all)?_?(as)?_?(read|seen))(_|$)/,
       secret: /token|secret|session|key|code|url/i,
       tracing: /request|trace|correlation|etag/i,
     },
@@ -231,6 +235,12 @@ export const EXCUSES = {
 } as const satisfies { readonly [id: string]: Excuse };
 
 export type ExcuseId = keyof typeof EXCUSES;
+
+export const snakeCase = (name: string): string =>
+  name
+    .replace(/([a-z\d])([A-Z])/g, '$1_$2')
+    .toLowerCase()
+    .replace(/[^a-z\d]+/g, '_');
 
 export const isGuess = (id: ExcuseId): boolean => EXCUSES[id].basis === 'guess';
 
