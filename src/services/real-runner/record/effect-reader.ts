@@ -1,9 +1,11 @@
 /** Reads what the services have changed and sent since it was last asked. */
+
 import { LightconeError } from '../../../base/core/index.ts';
 import { type Change, type Contents, MOST_CHANGES, TooManyChanges } from '../../database-changes/index.ts';
 import type { ServiceStep } from '../../experiments/index.ts';
 import type { Effect, RecordedMail } from '../../recording/index.ts';
 import { isSafeMethod, withoutValues } from '../../wire/index.ts';
+import { writesOf } from '../own-tests/writes.ts';
 import type { Session } from '../run/session.ts';
 
 export interface Observed {
@@ -11,6 +13,8 @@ export interface Observed {
   readonly mail: readonly RecordedMail[];
   /** More rows or keys were written than a search can compare. The effects then come from the statements. */
   readonly hasTooManyChanges: boolean;
+  /** Writes were rolled back, as in a preview. Their locks can still cause a deadlock. */
+  readonly hasUndoneWrites?: boolean;
 }
 
 /** Above `MOST_CHANGES`, because a row may be written several times, or with the values that it had. */
@@ -80,6 +84,7 @@ export class EffectReader {
       effects: [...new Map(all.map((effect) => [JSON.stringify(effect), effect])).values()],
       mail: [...earlier.mail, ...mail],
       hasTooManyChanges: earlier.hasTooManyChanges || changes.hasTooManyChanges,
+      hasUndoneWrites: earlier.hasUndoneWrites === true || writesOf(steps).hasUncommitted,
     };
   }
 }

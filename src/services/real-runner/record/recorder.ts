@@ -234,6 +234,7 @@ export class Recorder {
     await waiting.rest();
     let seen = await this.reader.take(earlier);
     const mayWriteLate = writes && seen.effects.length === 0 && !seen.hasTooManyChanges && response.status < 400;
+    const isDryRun = mayWriteLate && seen.hasUndoneWrites === true;
     if (mayWriteLate) {
       await waiting.sleep(LATE_MS[response.status === 202 ? 'accepted' : 'usual']);
       seen = await this.reader.take();
@@ -245,7 +246,7 @@ export class Recorder {
       response,
       effects: seen.effects,
       mail: seen.mail,
-      ...(program.databases.length === 0 && seen.effects.length === 0 && { effects: undefined }),
+      ...((program.databases.length === 0 || isDryRun) && seen.effects.length === 0 && { effects: undefined }),
     };
     if (mayWriteLate && seen.effects.length > 0 && this.#mayBeOfEarlierWrite(entry)) entry.effects = undefined;
     if (writes) this.#latestWrite = entry;
