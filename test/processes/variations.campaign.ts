@@ -91,6 +91,21 @@ const USES: { readonly [title: string]: OrdinaryUse } = {
     details: /after its own createCart/,
   },
   'two preferred addresses': addresses(3),
+  'a preview that rolls its writes back': {
+    schema: 'CREATE TABLE pages (id int PRIMARY KEY, edits int); INSERT INTO pages VALUES (1, 0), (2, 0)',
+    routes: `async preview({ sql, lock }) {
+      await lock();
+      for (const id of [2, 1]) await sql('UPDATE pages SET edits = edits + 1 WHERE id = $1', [id]);
+      await sql('ROLLBACK');
+    },
+    async save({ sql, lock }) {
+      await lock();
+      for (const id of [1, 2]) await sql('UPDATE pages SET edits = edits + 1 WHERE id = $1', [id]);
+    }`,
+    client: "await send('/preview', {}); await send('/save', {});",
+    finding: 'error:preview+save',
+    details: /deadlock/,
+  },
   'two keys of a document': preferences(),
   'a part of a total': {
     schema: 'CREATE TABLE payments (id serial PRIMARY KEY, amount numeric)',
@@ -220,6 +235,22 @@ describe.skipIf(whyNoFence() !== null)('an ordinary recording', { timeout: 300_0
     const searchUse = await expectFinding(use);
     const { findings, gaps, notTested } = await searchUse(true);
     expect([...findings.map(({ name }) => name), ...gaps, ...notTested.filter((line) => line.includes('possible race'))]).toEqual([]);
+  });
+
+  it('names the different requests that overwrite a session', async () => {
+    const routeOf = (name: string) => `async ${name}({ sql }) {
+      const [{ data }] = await sql('SELECT data FROM sessions WHERE id = 1');
+      await sql('UPDATE sessions SET data = $1 WHERE id = 1', [data + ' ${name}']);
+    }`;
+    const searchUse = await recordUse({
+      ...SEAT,
+      schema: "CREATE TABLE sessions (id int PRIMARY KEY, data text); INSERT INTO sessions VALUES (1, 'new')",
+      routes: ['ship', 'pay'].map(routeOf).join(),
+      client: "await send('/ship', {}); await send('/pay', {});",
+    });
+    expect((await searchUse(false)).review).toMatchObject([
+      { excuse: 'session-store', harm: expect.stringContaining('also with pay+ship') },
+    ]);
   });
 
   it.each([

@@ -18,6 +18,17 @@ interface Entry {
   readonly names: Set<string>;
   /** The first is in its name. */
   readonly places: Set<string>;
+  /** The labels of the groups of different operations that have shown it. */
+  readonly mixedGroups: Set<string>;
+}
+
+const MOST_NAMED_GROUPS = 8;
+
+/** What is harmless after a double click may matter between different requests. */
+function describeMixedGroups({ finding, mixedGroups }: Entry): string {
+  if (mixedGroups.size === 0 || mixedGroups.has(labelOfExperiment(finding.evidence.experiment))) return '';
+  const rest = mixedGroups.size - MOST_NAMED_GROUPS;
+  return `; also with ${[...mixedGroups].slice(0, MOST_NAMED_GROUPS).join(', ')}${rest > 0 ? ` and ${rest} more` : ''}`;
 }
 
 /** What the guess is about: a place, or the operation whose answer differs. */
@@ -46,11 +57,12 @@ export class Review {
 
   /** What the items are with `strict`. */
   get findings(): readonly (ComparisonFinding & Pick<ReviewItem, 'excuse' | 'reason'>)[] {
-    return [...this.#entries].map(([key, { finding, excuse, names, places }]) => {
+    return [...this.#entries].map(([key, entry]) => {
+      const { finding, excuse, names, places } = entry;
       const { reason } = EXCUSES[excuse];
       const name = `${finding.name}:${excuse}`;
       const others = [...places].slice(1);
-      const elsewhere = others.length === 0 ? '' : `; also in ${others.join(', ')}`;
+      const elsewhere = (others.length === 0 ? '' : `; also in ${others.join(', ')}`) + describeMixedGroups(entry);
       return {
         ...finding,
         name,
@@ -94,7 +106,10 @@ export class Review {
   /** Adds the objection to its item. False if there is none yet. */
   join(objection: Objection): boolean {
     const entry = this.#entryOf(objection);
+    const { experiment } = objection.trial;
     entry?.names.add(nameOf(objection));
+    if (objection.kind === 'effects' && new Set(experiment.calls.map(({ operation }) => operation)).size > 1)
+      entry?.mixedGroups.add(labelOfExperiment(experiment));
     for (const place of placesOf(objection)) entry?.places.add(place);
     return entry !== undefined;
   }
@@ -103,7 +118,13 @@ export class Review {
     const { objection } = confirmation;
     if (this.join(objection)) return;
     const finding = findingOf(confirmation, this.#timing, []);
-    this.#entries.set(keyOf(objection), { finding, excuse, names: new Set(), places: new Set([placeOf(objection)]) });
+    this.#entries.set(keyOf(objection), {
+      finding,
+      excuse,
+      names: new Set(),
+      mixedGroups: new Set(),
+      places: new Set([placeOf(objection)]),
+    });
     this.join(objection);
   }
 }
