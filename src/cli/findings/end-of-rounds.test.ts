@@ -14,6 +14,7 @@ const after = { ...during, hasEndedRounds: true as const };
 
 it('progress counts candidates during the rounds, and pairs after them', () => {
   expect(describeProgress(during)).toBe('first round: 2 of 3 candidates, from 2 of 3 operations');
+  expect(describeProgress({ ...during, rounds: [{ done: 3, total: 3 }], experiments: 40 })).toMatch(/operations, 40 experiments$/);
   expect(describeProgress(after)).toContain('2 of 3 pairs');
 });
 

@@ -25,8 +25,10 @@ export function describeComparison({ coverage, leftOut }: Pick<ComparisonResult,
 }
 
 export function describeProgress(coverage: ComparisonCoverage): string {
-  if (isInRounds(coverage)) return `${describeRounds(coverage)[coverage.rounds?.[1]?.total ? 1 : 0]}, from ${describeOperations(coverage)}`;
-  return `comparing: ${describeComparison({ coverage })}`;
+  if (!isInRounds(coverage)) return `comparing: ${describeComparison({ coverage })}`;
+  // Variations and confirmations are no candidates, so only the experiments show their progress.
+  const rest = coverage.rounds?.every(({ done, total }) => done === total) ? `, ${plural(coverage.experiments, 'experiment')}` : '';
+  return `${describeRounds(coverage)[coverage.rounds?.[1]?.total ? 1 : 0]}, from ${describeOperations(coverage)}${rest}`;
 }
 
 /** Why a search that was stopped is no pass. Empty if nothing is left. */
