@@ -22,3 +22,12 @@ it('offers no value of an env file for variation', () => {
   const program = new RecordedProgram(recording, { takenNames: [], isSkipped: () => false });
   expect(program.optionsOf('configure')?.fields.map(({ value }) => value)).toEqual(['News']);
 });
+
+it('a link that has a token and changes data is no page view', () => {
+  const paths = [`/like?post=2;f3=${'a1'.repeat(16)}`, '/trash?_wpnonce=5c1e', '/topic?id=2'];
+  const entries = paths.map((path, i) =>
+    entryOf(requestOf(`GET ${path}`), answerOf({}), { effects: [{ kind: 'insert', place: `t${i}` }] }),
+  );
+  const { operations } = new RecordedProgram({ entries, notTested: [] }, { takenNames: [], isSkipped: () => false });
+  expect(operations).toMatchObject([false, false, true].map((isPageView) => ({ isPageView, isMinor: isPageView })));
+});

@@ -38,6 +38,12 @@ export interface RecordingOptions {
   isSkipped(name: string): boolean;
 }
 
+/** Some services put such a token into every link, so it marks an action only together with a change of data. */
+const FORGERY_TOKEN = /[?&;](\w*(nonce|csrf|sesskey)\w*=|\w+=[\da-f]{32})/i;
+
+const isPageView = ({ isAction, hasOwnEffects, entry }: PlannedRequest): boolean =>
+  !isAction && !(hasOwnEffects && FORGERY_TOKEN.test(entry.request.path));
+
 const isUntestedWrite = ({ isOperation, isReading, winners }: PlannedRequest): boolean =>
   !isOperation && !isReading && winners.length === 0;
 
@@ -72,15 +78,16 @@ export class RecordedProgram implements RecordedOperations {
     const ambientPlaces = ambientEffects.map(({ place }) => place);
     const namesOf = (matches: (request: PlannedRequest) => boolean): readonly string[] => requests.filter(matches).map(({ name }) => name);
     const chosen = requests.filter(({ isOperation, name, winners }) => (isOperation || winners.length > 0) && !isSkipped(name));
+    const views = new Set(namesOf(isPageView));
     this.operations = chosen.map(
       ({ name, entry: { request, effects, variables }, isRefused, isAction, isLogin, isLogout, hasOwnEffects, winners }) => ({
         name,
         request: describeRequest(request),
         failureHint: describeHiddenValues(request, variables),
         isMinor:
-          !isAction || isLogin || isLogout || (effects?.every(isOfSessionOrCache) === true && !hasOwnEffects && winners.length === 0),
+          views.has(name) || isLogin || isLogout || (effects?.every(isOfSessionOrCache) === true && !hasOwnEffects && winners.length === 0),
         places: effects?.flatMap(({ kind, place }) => (kind === 'cache' || ambientPlaces.includes(place) ? [] : place)),
-        isPageView: !isAction,
+        isPageView: views.has(name),
         isRefusal: isRefused,
         mustChangeData: isAction && hasOwnEffects,
         ...(winners.length > 0 && { isRefusal: false, mustChangeData: true, winners: winners.map((winner) => winner.name) }),
