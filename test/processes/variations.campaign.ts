@@ -237,6 +237,27 @@ describe.skipIf(whyNoFence() !== null)('an ordinary recording', { timeout: 300_0
     expect([...findings.map(({ name }) => name), ...gaps, ...notTested.filter((line) => line.includes('possible race'))]).toEqual([]);
   });
 
+  it('blames the poll of a call that waits for a row which has come and gone', async () => {
+    const searchUse = await recordUse({
+      ...SEAT,
+      schema: 'CREATE TABLE builders (id int PRIMARY KEY); CREATE TABLE results (id int); CREATE TABLE edits (id serial PRIMARY KEY)',
+      routes: `async edit({ sql }) {
+        await sql('COMMIT');
+        const claim = async () => (await sql('INSERT INTO builders VALUES (1) ON CONFLICT DO NOTHING RETURNING 1'))[0];
+        for (let tries = 0, isReady = await claim(); !isReady; tries++) {
+          if (tries === 12) return 503;
+          await new Promise((resolve) => setTimeout(resolve, 400));
+          isReady = FIXED ? await claim() : (await sql('SELECT id FROM results'))[0];
+        }
+        for (const text of ['INSERT INTO results VALUES (1)', 'INSERT INTO edits DEFAULT VALUES', 'DELETE FROM results', 'DELETE FROM builders']) await sql(text);
+      }`,
+      client: "await send('/edit', {});",
+    });
+    const statements = [{ text: 'DELETE FROM results' }, { text: 'SELECT id FROM results' }];
+    expect((await searchUse(false)).findings).toMatchObject([{ name: 'error:edit+edit', cause: { kind: 'futile wait', statements } }]);
+    expect((await searchUse(true)).findings).toEqual([]);
+  });
+
   it('names the different requests that overwrite a session', async () => {
     const routeOf = (name: string) => `async ${name}({ sql }) {
       const [{ data }] = await sql('SELECT data FROM sessions WHERE id = 1');

@@ -20,7 +20,7 @@ import { isNumber } from './effects/values.ts';
 import { hasOverlappingJobs } from './excuses/overlapping-jobs.ts';
 import { onlyRecordsRefusal } from './excuses/refusal-records.ts';
 import { isExcusedRepetition } from './excuses/repetition.ts';
-import { hasWaitedInVain, showsContention } from './excuses/server-errors.ts';
+import { futilePollOf, showsContention } from './excuses/server-errors.ts';
 import { type ExcuseId, Excuses } from './excuses/table.ts';
 import { withUnusualAnswersRefused } from './excuses/unusual-answers.ts';
 import { labelOf, labelOfExperiment } from './finding.ts';
@@ -414,7 +414,7 @@ export class Judge {
     const trial = this.#trial;
     const { schedule } = trial.experiment;
     if ((schedule.kind === 'overlap' && schedule.leadMs > 0) || deadlockIn(trial.outcome) !== undefined) return null;
-    for (const answer of trial.outcome.answers.filter((each) => each.status === 500 || hasWaitedInVain(trial, each))) {
+    for (const answer of trial.outcome.answers.filter((each) => each.status === 500 || futilePollOf(trial, each))) {
       const complete: Trial[] = [];
       for (const order of orders.filter((each) => isComplete(each, trial))) complete.push(yield* this.#run(order));
       if (complete.some((order) => answerOf(order, answer.id)?.status === answer.status)) continue;
@@ -429,7 +429,7 @@ export class Judge {
     const [trial, { operations, isAccepted }] = [this.#trial, this.#knowledge];
     const labels = operations.map((rival) => labelOf([operationOf(trial.experiment, answer), rival]));
     if ([labelOfExperiment(trial.experiment), ...labels].some((label) => isAccepted(`error:${label}:server-error`))) return true;
-    if (!hasWaitedInVain(trial, answer) && orders.every((order) => showsContention(trial, answer, order))) return true;
+    if (!futilePollOf(trial, answer) && orders.every((order) => showsContention(trial, answer, order))) return true;
     // The hold alone may cause a timeout.
     for (const slow of orders.flatMap(({ experiment }) => retimings(trial, experiment, false)))
       if (answerOf(yield* this.#run(slow), answer.id)?.status === answer.status) return true;

@@ -7,6 +7,7 @@ import { getOrCreate } from '../../../base/core/index.ts';
 import { type Cycle, dataBeyondAppends, intersects, nameOfFact, type Use } from '../../dependencies/index.ts';
 import type { ServiceStep, Timing } from '../../experiments/index.ts';
 import type { Confirmation } from '../examiner.ts';
+import { blamedPollOf } from '../excuses/server-errors.ts';
 import { type ComparisonFinding, labelOfExperiment, nameOf, placeOf, withoutFocus } from '../finding.ts';
 import { harmOf } from '../harm/harm.ts';
 import type { Objection } from '../judge.ts';
@@ -112,7 +113,7 @@ function explains({ conflict: known, damage: knownDamage }: Cause, conflict: Con
   }
   const hasSameStep = interrupted !== undefined && interrupted.signature === known.interrupted?.signature;
   const isDeadlock = damage.some((name) => name.startsWith('deadlock '));
-  if (!isSamePair && !isSameOperation) return hasSameDamage && (hasSameStep || isDeadlock);
+  if (!isSamePair && !isSameOperation) return hasSameDamage && (hasSameStep || isDeadlock || blamedPollOf(objection) !== undefined);
   return hasSameDamage || hasSameStep || (!isDeadlock && cycle === undefined && nameOf(first) === nameOf(objection));
 }
 

@@ -7,6 +7,7 @@ import { type Cycle, columnKey, type Edge, overlapInTable } from '../../dependen
 import type { ServiceStep, Work } from '../../experiments/index.ts';
 import { deadlockIn } from '../deadlocks.ts';
 import { type Difference, type Focus, keeping, type Line } from '../effects/difference.ts';
+import { blamedPollOf } from '../excuses/server-errors.ts';
 import type { Objection } from '../judge.ts';
 import { isWrite } from '../remedies/statements.ts';
 import type { Survey } from '../survey/survey.ts';
@@ -18,7 +19,7 @@ import { type Suspect, suspectsOf } from './suspects.ts';
 export interface Conflict {
   /** With only those differences that belong to this conflict. */
   readonly objection: Objection;
-  /** Absent if no cycle was found, and for deadlocks, retries and redeliveries. */
+  /** Absent if no cycle was found, and for deadlocks, futile waits, retries and redeliveries. */
   readonly cycle?: Suspect;
   /** Of a retry: the last write before the interruption. */
   readonly interrupted?: ServiceStep | undefined;
@@ -87,7 +88,8 @@ export function* conflictsOf(
   const { experiment, outcome } = objection.trial;
   let rest = damageOf(objection);
   if (experiment.schedule.kind === 'retry') return [conflictOfRetry(objection)];
-  if (experiment.schedule.kind === 'redelivery' || deadlockIn(outcome) !== undefined) return [{ objection, damage: rest }];
+  if (experiment.schedule.kind === 'redelivery' || (deadlockIn(outcome) ?? blamedPollOf(objection)) !== undefined)
+    return [{ objection, damage: rest }];
   const blames: Blame[] = [];
   const add = (blame: Blame): void => {
     if (blame.damage.length > 0) blames.push(blame);

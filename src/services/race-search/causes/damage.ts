@@ -6,6 +6,7 @@ import { deadlockTablesIn } from '../deadlocks.ts';
 import { type Difference, differingPaths, type Line } from '../effects/difference.ts';
 import { changedFields, type Fact } from '../effects/facts.ts';
 import { fieldOf } from '../effects/values.ts';
+import { blamedPollOf } from '../excuses/server-errors.ts';
 import { discrepanciesOf } from '../harm/discrepancies.ts';
 import { tellingPathsOf } from '../harm/field-words.ts';
 import type { Objection } from '../judge.ts';
@@ -41,6 +42,8 @@ export function damageOf(objection: Objection): readonly string[] {
   const kind = objection.kind === 'error' ? objection.failure.kind : objection.kind;
   if (kind === 'a deadlock' && deadlock.length > 0) return deadlock;
   if (kind === 'a duplicate key') return [`duplicate key ${outcome.steps.find(({ collision }) => collision === kind)?.writes}`];
+  const poll = blamedPollOf(objection);
+  if (poll !== undefined) return [`wait ${poll.signature}`];
   const affected = experiment.calls.filter(({ id }) => objection.kind !== 'answer' || id === objection.wrong.id);
   return [`${kind} ${affected.map(({ operation }) => operation).sort()}`];
 }

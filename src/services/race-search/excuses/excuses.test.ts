@@ -420,7 +420,8 @@ it.each<[string, Case, string]>([
   ['that is accepted with another rival', { ...failing(), accepted: 'error:spend+view:server-error' }, 'server-error'],
 ])('status 500 under overlap, %s', (_, given, verdict) => expect(judge(given)).toEqual([verdict]));
 
-const polls = (...seconds: number[]) => seconds.map((second) => step({ call: '2', kind: 'read', writes: [], atUs: second * 1e6 }));
+const polls = (...seconds: number[]) =>
+  seconds.map((second) => step({ ...using('cards', 'read'), call: '2', kind: 'read', writes: [], atUs: second * 1e6 }));
 
 it.each([
   ['is a finding if the call has kept polling after the other call had ended', [step({ call: '1' }), ...polls(1, 2, 3)], ['wrong error']],

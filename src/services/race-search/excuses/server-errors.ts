@@ -1,8 +1,10 @@
 /** What a run shows about a server error under overlap: whether contention explains it. */
+
 import { groupBy } from '../../../base/core/index.ts';
 import { callsOfSteps } from '../../dependencies/index.ts';
 import { type Answer, type ServiceStep, SQLITE } from '../../experiments/index.ts';
 import { answerOf, SHORTEST_STALL_MS, type Trial } from '../effects/effects.ts';
+import type { Objection } from '../judge.ts';
 
 /** Serialization failures, busy locks and statement timeouts: of PostgreSQL, of MySQL and MariaDB, and of MongoDB. */
 const CONTENTION = /^(40001|55P03|57014|1020|1205|1969|3024|3572|24|50|112|WriteConflict|LockTimeout|MaxTimeMSExpired)$/;
@@ -20,18 +22,22 @@ export function showsContention({ experiment, outcome }: Trial, { id, durationMs
 /** One or two further attempts may already have been under way. */
 const FEWEST_FUTILE_POLLS = 3;
 
-/** Whether the call has kept repeating a statement after all other work had ended, and has then given up. No contention was left. */
-export function hasWaitedInVain({ experiment, outcome }: Trial, { id, status, error }: Answer): boolean {
-  if ((status ?? 0) < 500 && error !== 'LC_TIMEOUT') return false;
+/** The statement that the call has kept repeating after all other work had ended, until it gave up. No contention was left then. */
+export function futilePollOf({ experiment, outcome }: Trial, { id, status, error }: Answer): ServiceStep | undefined {
+  if ((status ?? 0) < 500 && error !== 'LC_TIMEOUT') return undefined;
   const calls = callsOfSteps(experiment, outcome);
   const lastOfOthers = outcome.steps.findLastIndex((step) =>
     step.isBackground ? step.writes.length > 0 && !step.isEmpty : calls.get(step) !== String(id),
   );
-  const alone = outcome.steps.slice(lastOfOthers + 1).filter(({ isBackground }) => !isBackground);
+  const alone = outcome.steps.slice(lastOfOthers + 1).filter(({ isBackground, accesses }) => !isBackground && accesses.length > 0);
   const spansPause = (polls: readonly ServiceStep[]): boolean =>
     (polls.at(-1)?.atUs ?? 0) - (polls[0]?.atUs ?? 0) >= SHORTEST_STALL_MS * 1000;
-  return (
-    lastOfOthers >= 0 &&
-    [...groupBy(alone, ({ text }) => text).values()].some((polls) => polls.length >= FEWEST_FUTILE_POLLS && spansPause(polls))
-  );
+  const repeated = lastOfOthers < 0 ? [] : [...groupBy(alone, ({ text }) => text).values()];
+  return repeated.findLast((polls) => polls.length >= FEWEST_FUTILE_POLLS && spansPause(polls))?.at(-1);
+}
+
+/** The poll that explains the objection, if its call has waited in vain. */
+export function blamedPollOf(objection: Objection): ServiceStep | undefined {
+  if (objection.kind !== 'error' || objection.failure.kind !== 'server-error') return undefined;
+  return futilePollOf(objection.trial, answerOf(objection.trial, objection.failure.id) as Answer);
 }

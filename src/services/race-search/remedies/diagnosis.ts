@@ -19,6 +19,7 @@ import { leadingFact } from '../effects/difference.ts';
 import { answerOf, type Trial } from '../effects/effects.ts';
 import type { Fact } from '../effects/facts.ts';
 import { Examiner } from '../examiner.ts';
+import { blamedPollOf } from '../excuses/server-errors.ts';
 import { discrepanciesOf } from '../harm/discrepancies.ts';
 import type { Objection } from '../judge.ts';
 import type { Survey } from '../survey/survey.ts';
@@ -38,6 +39,7 @@ export type RaceKind =
   | 'separate writes'
   | 'writes out of order'
   | 'deadlock'
+  | 'futile wait'
   | 'expired lock'
   | 'shared memory'
   | 'not found'
@@ -236,6 +238,12 @@ function diagnoseDeadlock(victim: ServiceStep, parties: readonly [Party, Party])
   };
 }
 
+function diagnoseWait(poll: ServiceStep, parties: readonly [Party, Party]): Roles {
+  const [party, other] = parties[1].path.includes(poll) ? [parties[1], parties[0]] : parties;
+  const rival = other.path.findLast((step) => step.kind !== 'commit' && intersects(step.writes, [...poll.reads, ...poll.writes]));
+  return { kind: 'futile wait', party, other, first: undefined, rival, harmful: poll };
+}
+
 /** Whether calls on one instance have failed, while the same order on two instances ends well. */
 function* needsOneProcess({ runner, knowledge }: Survey, { objection: { trial }, damage }: Conflict): Work<boolean> {
   const { calls } = trial.experiment;
@@ -262,6 +270,8 @@ export function* diagnose(survey: Survey, conflict: Conflict, solos: readonly Tr
   const [party, other = party] = calls.map(({ id }) => partyIn(survey, trial, id)) as [Party, Party?];
   const victim = deadlockIn(trial.outcome);
   if (victim !== undefined) return { objection, ...diagnoseDeadlock(victim, [party, other]) };
+  const poll = blamedPollOf(objection);
+  if (poll !== undefined) return { objection, ...diagnoseWait(poll, [party, other]) };
   const sharesMemory = !(cycle?.hasDamage && cycle.opening.kind === 'rw') && (yield* needsOneProcess(survey, conflict));
   if (cycle !== undefined && !sharesMemory) return { objection, ...diagnoseCycle(survey, conflict, cycle) };
   const [before, after] = aroundHit(party, trial);

@@ -203,6 +203,10 @@ const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion }
     'sorted-rows',
     `Let every request lock the rows of ${earlier}${later === earlier ? '' : ` and ${later}`} in the same order: by table, and then sorted by key.`,
   ],
+  'futile wait': ({ later, other }) => [
+    'check-again',
+    `Let the loop around ${later} begin again with its first check, in a new transaction, so that it notices the end of ${other.operation}.`,
+  ],
   'expired lock': ({ later }) => [
     'fencing-token',
     `Let ${later} check in the same atomic step that the lock still has this request's token, and refuse the request otherwise.`,
