@@ -3,6 +3,7 @@
  * simulation could not repeat. So this calls the package's Emscripten module, which starts synchronously from compiled code.
  */
 import { readFileSync } from 'node:fs';
+import { setFlagsFromString } from 'node:v8';
 import type { Node, ParseResult } from 'libpg-query';
 import { lazily } from '../../../base/node/lazy-packages.ts';
 
@@ -18,11 +19,16 @@ interface Parser {
 }
 
 const ERROR_OFFSET = 8;
+/** V8 would spend a second and up to 600 MB on optimising the grammar, which is one huge function. Without these flags it does not. */
+const TIERING_FLAGS = ['wasm-tier-up', 'wasm-dynamic-tiering', 'wasm-lazy-compilation'];
 
 function load(require: NodeJS.Require): Parser {
   const { Module } = Reflect.get(globalThis, 'WebAssembly') as { Module: new (bytes: Uint8Array) => object };
-  const compiledWasm = new Module(readFileSync(require.resolve('libpg-query/wasm/libpg-query.wasm')));
-  const module = { compiledWasm, printErr: () => {} };
+  const code = readFileSync(require.resolve('libpg-query/wasm/libpg-query.wasm'));
+  for (const flag of TIERING_FLAGS) setFlagsFromString(`--no-${flag}`);
+  const module = { compiledWasm: new Module(code), printErr: () => {} };
+  // The flags apply to the whole process, and V8 rejects cached code while they are changed.
+  for (const flag of TIERING_FLAGS.toReversed()) setFlagsFromString(`--${flag}`);
   // It adds its functions to the argument before it returns. If it fails, they are missing and each parse fails.
   (require('libpg-query/wasm/libpg-query.js') as (options: object) => Promise<unknown>)(module).catch(() => {});
   return module as unknown as Parser;
