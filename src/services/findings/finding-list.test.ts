@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { DescribedFinding } from '../race-search/index.ts';
 import { FindingList } from './finding-list.ts';
 
-type Finding = DescribedFinding & { readonly origin: 'seed' | 'comparison' };
+type Finding = DescribedFinding & { readonly origin: 'seed' | 'comparison'; readonly deadlockTables?: readonly string[] };
 
 const listOf = (accept = {}): FindingList<Finding> => new FindingList({ program: { name: 'shop', accept } });
 const deadlock = (origin: Finding['origin'], name: string, ...deadlockTables: string[]): Finding =>

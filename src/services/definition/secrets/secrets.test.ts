@@ -147,7 +147,8 @@ describe('a secret that is spelled like a name', () => {
   const redact = redactorOfSecrets(['orders', 'shop', 'hunter', 'unique', 'only', 'services', 'billing-service-pw7', KEY], names);
   const code = ['CREATE UNIQUE INDEX orders_key ON "orders" (shop_id) WHERE a = "hunter" OR b = \'hunter\''];
   const remedies = [{ kind: 'unique-index', status: 'works', advice: '', result: '', code }] as const;
-  names.add(namesInFinding({ identifiers: ['orders', 'shop_id', 'billing-service', KEY], remedies }));
+  const finding = { identifiers: ['orders', 'shop_id', 'billing-service', KEY], remedies };
+  names.add(namesInFinding(finding));
 
   it.each([
     'npx lightcone simulate a.mjs --only race:resetPassword+resetPassword:orders',

@@ -104,8 +104,10 @@ describe('a deadlock in a seed', { timeout: 120_000 }, () => {
 
   it('is no failure if the comparison has reported all its tables', async () => {
     const runSeeds = seedsInThisThread(programOf(FAILS), {});
-    const failuresBeside = async (...reportedDeadlockTables: string[]) =>
-      (await runSeeds({ firstSeed: 1, seeds: 1, reportedDeadlockTables })).failures;
+    const failuresBeside = async (...reportedDeadlockTables: string[]) => {
+      const range = { firstSeed: 1, seeds: 1, reportedDeadlockTables };
+      return (await runSeeds(range)).failures;
+    };
     expect(await failuresBeside('postgres stock')).toHaveLength(1);
     expect(await failuresBeside('postgres orders', 'postgres stock')).toEqual([]);
   });
