@@ -27,7 +27,7 @@ describe('what a new user reads first', () => {
     symlinkSync(join(root, 'node_modules'), join(project, 'node_modules'));
     const [, shown = ''] = /```text\n(FINDING[^`]+)```/.exec(read('docs/guides/your-repository.md')) ?? assert.fail('no finding is shown');
     expect(printed('init program', project)).toContain('1 of 1 that write succeed');
-    expectExcerpt(printed('simulate ./lightcone/program.mjs --seeds 1', project), shown);
+    expectExcerpt(printed('simulate ./lightcone/program.mjs --seeds 1 --parallel 1', project), shown);
   });
 
   it.each(transcripts)('$command prints what it shows (`npm run docs` rewrites it)', ({ command, shown }) => {

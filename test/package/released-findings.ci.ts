@@ -36,6 +36,7 @@ const OF_SEEDS: readonly Sample[] = [
 ];
 
 const SAMPLES = [...OF_COMPARISON, ...OF_SEEDS];
+const ONE_THREAD = ['--parallel', '1'];
 
 interface Violation {
   readonly invariant: string;
@@ -93,7 +94,7 @@ it.each(OF_SEEDS)('the saved seed $run repeats its violation, to the byte', asyn
 });
 
 it.each(OF_COMPARISON)('--only $name repeats that finding and no other', async ({ program, name }) => {
-  expect(namesOf((await simulate(program, 1, '--only', name)).findings)).toEqual([name]);
+  expect(namesOf((await simulate(program, 1, '--only', name, ...ONE_THREAD)).findings)).toEqual([name]);
 });
 
 it.each([...new Set(SAMPLES.map(({ program }) => program))])('`accept` knows the findings of %s by their names', async (program) => {
@@ -102,6 +103,6 @@ it.each([...new Set(SAMPLES.map(({ program }) => program))])('`accept` knows the
   const definition = `import program from './${program}.mjs';\nexport default { ...program, accept: ${JSON.stringify(accept)} };\n`;
   writeFileSync(join(folder, `${program}-accepted.mjs`), definition);
   // A service that stays down ends its run, so the verdict is unknown.
-  const { findings, accepted } = await simulate(`${program}-accepted`, program === 'stays-down' ? 3 : 0, '--seeds', '1');
+  const { findings, accepted } = await simulate(`${program}-accepted`, program === 'stays-down' ? 3 : 0, '--seeds', '1', ...ONE_THREAD);
   expect([findings, namesOf(accepted)]).toEqual([[], namesOf(samples)]);
 });

@@ -18,7 +18,7 @@ symlinkSync(root, join(folder, 'node_modules', 'lightcone'));
 symlinkSync(join(root, 'node_modules', 'pg'), join(folder, 'node_modules', 'pg'));
 
 it("the shop's definition logs in, and finds the double charge", async () => {
-  const args = ['simulate', './lightcone/program.mjs', '--seeds', '1', '--json'];
+  const args = ['simulate', './lightcone/program.mjs', '--seeds', '1', '--parallel', '1', '--no-remedies', '--json'];
   const { code, out, err } = await lightcone(join(folder, 'shop'), args, QUICK);
   expect(code, out + err).toBe(1);
   const { findings } = JSON.parse(out) as { findings: { name: string }[] };

@@ -57,7 +57,7 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
       writeFileSync(join(folder, 'schema.sql'), `${example('schema.sql')} ALTER TABLE polls ADD CHECK (closes > '${inAYear}');`);
       const later = await started(`${next} --only ${name}`, A_YEAR_AHEAD).ended;
       writeFileSync(join(folder, 'schema.sql'), example('schema.sql'));
-      for (const { code, out } of [later, await lightcone(`simulate ./lightcone/program.mjs --only ${name}`)]) {
+      for (const { code, out } of [later, await lightcone(`simulate ./lightcone/program.mjs --only ${name} --parallel 1`)]) {
         expect(out.replace(/\s+/g, ' ')).toContain('First: the recorded requests before createVote2 (without createVote, logout).');
         expect(out).toMatch(/Answers, (overlapping|in both runs): createVote2 303, createVote 303/);
         expect(code).toBe(1);

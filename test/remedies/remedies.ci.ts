@@ -52,7 +52,7 @@ describe('in the simulator', { timeout: 600_000 }, () => {
   });
 
   it('with --only, an index is tried against an operation that was not surveyed', async () => {
-    const args = ['simulate', 'only.js', '--json', '--only', 'race:tag+tag:tags'];
+    const args = ['simulate', 'only.js', '--json', '--parallel', '1', '--only', 'race:tag+tag:tags'];
     const { out } = await lightcone(join(import.meta.dirname, 'postgres'), args);
     expect(JSON.parse(out).findings.map(trialsOf)).toEqual([['advisory-lock works', 'unique-index fails']]);
   });
