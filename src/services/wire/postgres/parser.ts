@@ -2,8 +2,10 @@
  * PostgreSQL's own parser, in WebAssembly. The entry point of `libpg-query` loads asynchronously, which a decoder cannot wait for and a
  * simulation could not repeat. So this calls the package's Emscripten module, which starts synchronously from compiled code.
  */
+
 import { readFileSync } from 'node:fs';
 import { setFlagsFromString } from 'node:v8';
+import { isMainThread } from 'node:worker_threads';
 import type { Node, ParseResult } from 'libpg-query';
 import { lazily } from '../../../base/node/lazy-packages.ts';
 
@@ -25,10 +27,12 @@ const TIERING_FLAGS = ['wasm-tier-up', 'wasm-dynamic-tiering', 'wasm-lazy-compil
 function load(require: NodeJS.Require): Parser {
   const { Module } = Reflect.get(globalThis, 'WebAssembly') as { Module: new (bytes: Uint8Array) => object };
   const code = readFileSync(require.resolve('libpg-query/wasm/libpg-query.wasm'));
-  for (const flag of TIERING_FLAGS) setFlagsFromString(`--no-${flag}`);
+  // A worker would change the flags while the other workers compile their databases.
+  const flags = isMainThread ? TIERING_FLAGS : [];
+  for (const flag of flags) setFlagsFromString(`--no-${flag}`);
   const module = { compiledWasm: new Module(code), printErr: () => {} };
   // The flags apply to the whole process, and V8 rejects cached code while they are changed.
-  for (const flag of TIERING_FLAGS.toReversed()) setFlagsFromString(`--${flag}`);
+  for (const flag of flags.toReversed()) setFlagsFromString(`--${flag}`);
   // It adds its functions to the argument before it returns. If it fails, they are missing and each parse fails.
   (require('libpg-query/wasm/libpg-query.js') as (options: object) => Promise<unknown>)(module).catch(() => {});
   return module as unknown as Parser;
