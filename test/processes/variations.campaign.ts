@@ -72,6 +72,19 @@ const droppedVoucher = (limit: number): OrdinaryUse => ({
   details: /One client sends createCart/,
 });
 
+const addresses = (count: number): OrdinaryUse => ({
+  schema: `CREATE TABLE addresses (id int PRIMARY KEY, preferred bool); INSERT INTO addresses SELECT n, n = 1 FROM generate_series(1, ${count}) n`,
+  routes: `async prefer({ id, sql, lock }) {
+    if (!(await sql('SELECT id FROM addresses WHERE id = $1', [id]))[0]) return 404;
+    await lock();
+    await sql('UPDATE addresses SET preferred = false WHERE preferred');
+    await sql('UPDATE addresses SET preferred = true WHERE id = $1', [id]);
+  }`,
+  client: "await send('/addresses/2/prefer', {});",
+  finding: 'race:addressPrefer+addressPrefer:addresses',
+  details: /The second addressPrefer sends/,
+});
+
 const USES: { readonly [title: string]: OrdinaryUse } = {
   'a seat behind a lock of its user': SEAT,
   'a seat, with an account that only logs in': {
@@ -103,6 +116,22 @@ const USES: { readonly [title: string]: OrdinaryUse } = {
     client: "await send('/carts/' + (await send('/carts', {})).id + '/pay', {});",
     finding: 'race:payCart+payCart:stock',
     details: /after its own createCart/,
+  },
+  'two preferred addresses': addresses(3),
+  'a preview that rolls its writes back': {
+    schema: 'CREATE TABLE pages (id int PRIMARY KEY, edits int); INSERT INTO pages VALUES (1, 0), (2, 0)',
+    routes: `async preview({ sql, lock }) {
+      await lock();
+      for (const id of [2, 1]) await sql('UPDATE pages SET edits = edits + 1 WHERE id = $1', [id]);
+      await sql('ROLLBACK');
+    },
+    async save({ sql, lock }) {
+      await lock();
+      for (const id of [1, 2]) await sql('UPDATE pages SET edits = edits + 1 WHERE id = $1', [id]);
+    }`,
+    client: "await send('/preview', {}); await send('/save', {});",
+    finding: 'error:preview+save',
+    details: /deadlock/,
   },
   'two keys of a document': preferences(),
   'a part of a total': {
@@ -271,6 +300,43 @@ describe.skipIf(whyNoFence() !== null)('an ordinary recording', { timeout: 300_0
     await expectFinding({ ...SEAT, routes });
   });
 
+  it('blames the poll of a call that waits for a row which has come and gone', async () => {
+    const searchUse = await recordUse({
+      ...SEAT,
+      schema: 'CREATE TABLE builders (id int PRIMARY KEY); CREATE TABLE results (id int); CREATE TABLE edits (id serial PRIMARY KEY)',
+      routes: `async edit({ sql }) {
+        await sql('COMMIT');
+        const claim = async () => (await sql('INSERT INTO builders VALUES (1) ON CONFLICT DO NOTHING RETURNING 1'))[0];
+        for (let tries = 0, isReady = await claim(); !isReady; tries++) {
+          if (tries === 12) return 503;
+          await new Promise((resolve) => setTimeout(resolve, 400));
+          isReady = FIXED ? await claim() : (await sql('SELECT id FROM results'))[0];
+        }
+        for (const text of ['INSERT INTO results VALUES (1)', 'INSERT INTO edits DEFAULT VALUES', 'DELETE FROM results', 'DELETE FROM builders']) await sql(text);
+      }`,
+      client: "await send('/edit', {});",
+    });
+    const statements = [{ text: 'DELETE FROM results' }, { text: 'SELECT id FROM results' }];
+    expect((await searchUse(false)).findings).toMatchObject([{ name: 'error:edit+edit', cause: { kind: 'futile wait', statements } }]);
+    expect((await searchUse(true)).findings).toEqual([]);
+  });
+
+  it('names the different requests that overwrite a session', async () => {
+    const routeOf = (name: string) => `async ${name}({ sql }) {
+      const [{ data }] = await sql('SELECT data FROM sessions WHERE id = 1');
+      await sql('UPDATE sessions SET data = $1 WHERE id = 1', [data + ' ${name}']);
+    }`;
+    const searchUse = await recordUse({
+      ...SEAT,
+      schema: "CREATE TABLE sessions (id int PRIMARY KEY, data text); INSERT INTO sessions VALUES (1, 'new')",
+      routes: ['ship', 'pay'].map(routeOf).join(),
+      client: "await send('/ship', {}); await send('/pay', {});",
+    });
+    expect((await searchUse(false)).review).toMatchObject([
+      { excuse: 'session-store', harm: expect.stringContaining('also with pay+ship') },
+    ]);
+  });
+
   it.each([
     ['a limit, beside a counter in the table of the new rows', tree(1), /grow at a limit on SELECT size FROM nodes.*made rows for 1024/],
     ['a limit, where a call on made rows changes too much', tree('CASE WHEN $1 > 100 THEN 10001 ELSE 1 END'), /grow at a limit on/],
@@ -279,6 +345,7 @@ describe.skipIf(whyNoFence() !== null)('an ordinary recording', { timeout: 300_0
       { ...SEAT, client: "await logIn('ruth'); await send('/reserve', { seat: 14 });" },
       /reserve\+reserve after `SELECT id FROM seats.*second account/,
     ],
+    ['further addresses', addresses(2), /after `UPDATE addresses SET preferred = false.*with other values/],
     ['another key', preferences('|| body.sms'), /configure\+configure after `SELECT options FROM profiles.*record two changes/],
   ])('names the race that lacks %s', async (_, use, line) => {
     const { findings, notTested } = await (await recordUse(use))(false);
