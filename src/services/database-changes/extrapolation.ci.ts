@@ -74,6 +74,6 @@ it.skipIf(threadedServers[1].lacks !== null)('in MongoDB, which refuses a duplic
     await restore();
     expect(await count()).toBe(0);
   }
-  await server.mongodb?.({ insert: 'seats', documents: [{ event: 1, seat: new Decimal128('0.12345678901234567890123') }] });
+  await server.mongodb?.({ insert: 'seats', documents: [{ event: 1, seat: new Decimal128('1.123456789012345678901234567890123') }] });
   expect(await make(['seats'], false, ['event'])).toBe(false);
 });
