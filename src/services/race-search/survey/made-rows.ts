@@ -7,13 +7,13 @@
  */
 
 import { groupBy } from '../../../base/core/index.ts';
-import { type Change, type ExtrapolatedTable, moveOn } from '../../database-changes/index.ts';
+import { type ExtrapolatedTable, moveOn } from '../../database-changes/index.ts';
 import { columnKey, intersects, nameOfAccess, nameOfChange } from '../../dependencies/index.ts';
 import type { Work } from '../../experiments/index.ts';
-import type { Access } from '../../wire/index.ts';
+import { type Access, withoutValues } from '../../wire/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { SESSION_RENEWAL } from './choices.ts';
-import { type ChangedRead, changedReadsOf, isAggregate, readsCounter } from './moving-reads.ts';
+import { type ChangedRead, changedReadsOf, countedRowsIn, isAggregate, readsCounter } from './moving-reads.ts';
 import { type Action, actionsOf, type NearLimit, type Profile, type Survey, succeeded } from './survey.ts';
 
 const FIRST_TIMES = 128;
@@ -45,22 +45,15 @@ export interface DriveResult {
 /** Nothing says which rows further calls would delete or mark. */
 export const canBeDriven = (read: ChangedRead): boolean => readsCounter(read) || read.changes.some(({ before }) => before === null);
 
-/** Each call takes another row of a pool, or a number of a sequence. Made rows would leave that guard untouched. */
-export function usesUpOtherData(first: Trial, { outcome: { changes, steps } }: Trial): boolean {
-  const rowOf = ({ table, keyColumns, before, after }: Change): string => `${table} ${keyColumns.map((key) => (before ?? after)?.[key])}`;
-  const used = first.outcome.changes.filter(({ before }) => before !== null);
-  const isOther = (change: Change): boolean =>
-    change.before !== null && used.some(({ table }) => table === change.table) && !used.map(rowOf).includes(rowOf(change));
-  return changes.some(isOther) || steps.some(({ sql = '' }) => /\bnextval\b/i.test(sql));
+export function writesIn(survey: Survey, { outcome }: Trial): readonly string[] {
+  const own = survey.stepsOf(outcome).filter((step) => !step.isBackground && !SESSION_RENEWAL.test(step.signature));
+  const done = own.filter((step) => !step.hasChangedNothing && !step.errorCode && (step.kind !== 'commit' || step.peer === 'redis'));
+  return done.flatMap(({ writes }) => writes.map(withoutValues)).sort();
 }
 
 /** Leaves the reads out, because those of a list grow with its rows. */
-export function behaviourOf(survey: Survey, { outcome }: Trial): string {
-  const writes = survey
-    .stepsOf(outcome)
-    .filter((step) => !step.isBackground && !step.hasChangedNothing && step.kind !== 'commit' && !SESSION_RENEWAL.test(step.signature));
-  return `${outcome.answers[0]?.status} ${[...new Set(writes.flatMap((step) => step.writes))].sort()}`;
-}
+export const behaviourOf = (survey: Survey, trial: Trial): string =>
+  `${trial.outcome.answers[0]?.status} ${[...new Set(writesIn(survey, trial))]}`;
 
 /** The read with the widest condition counts. The further columns of other reads look for a duplicate, as of the same user. */
 function tablesOf({ reads, undoesCall }: Drive): readonly ExtrapolatedTable[] {
@@ -114,24 +107,20 @@ function stagesOf({ usual, undoesCall, after: callers }: Drive, tables: readonly
   return [...new Set(stages)].filter((times) => times > 0 && times <= most).sort((a, b) => a - b);
 }
 
-function* driveTables(
-  survey: Survey,
-  { operation, needs }: Profile,
-  drive: Drive,
-  tables: readonly ExtrapolatedTable[],
-): Work<DriveResult> {
+function* driveTables(survey: Survey, profile: Profile, drive: Drive, tables: readonly ExtrapolatedTable[]): Work<DriveResult> {
+  const { operation, needs } = profile;
   const { before, after, usual, undoesCall, actionOf = (variant: number): Action => ({ operation, variant }) } = drive;
-  const actionsFor = (times: number): readonly Action[] =>
-    before.map((variant, i) => ({
-      ...actionOf(variant),
-      ...(i === before.length - 1 && { extrapolation: { times, tables, undoesCall } }),
-    }));
+  const actionsFor = (times: number): readonly Action[] => [
+    ...before.slice(0, -1).map(actionOf),
+    { ...actionOf(before.at(-1) ?? 0), extrapolation: { times, tables, undoesCall } },
+  ];
   let low = 0;
   let high = null as { readonly times: number; readonly trial: Trial } | null;
   function* probe(times: number): Work<void> {
     const actions = [...actionsOf(needs), ...actionsFor(times), ...after.map(actionOf)];
     const trial = yield* survey.run(survey.experimentOf(actions.slice(0, -1), [survey.callOf(actions.at(-1) as Action, 1)]));
-    if (!trial.outcome.lacksMadeRows && behaviourOf(survey, trial) === behaviourOf(survey, usual)) low = times;
+    const isUsual = behaviourOf(survey, trial) === behaviourOf(survey, usual) && countedRowsIn(trial) >= countedRowsIn(usual);
+    if (isUsual && !trial.outcome.lacksMadeRows) low = times;
     else high = { times, trial };
   }
   for (const times of stagesOf(drive, tables)) if (high === null) yield* probe(times);
@@ -149,21 +138,13 @@ function* driveTables(
 
 export function* driveWithMadeRows(survey: Survey, profile: Profile, drive: Drive): Work<DriveResult> {
   if (!drive.reads.some(canBeDriven)) return { times: 0, nearLimit: null };
-  const reads = [
-    ...drive.reads,
-    ...changedReadsOf(survey, drive.usual).filter((read) => isAggregate(read) && !drive.reads.some(({ data }) => data === read.data)),
-  ];
+  const counts = changedReadsOf(survey, drive.usual).filter(isAggregate);
+  const reads = [...drive.reads, ...counts.filter((read) => !drive.reads.some(({ data }) => data === read.data))];
   const all = groupBy([...tablesOf({ ...drive, reads }), ...countersBeside(drive)], ({ store, table }) => `${store} ${table}`);
   const tables = [...all.values()].flatMap((alike) => alike.slice(0, 1));
   let result = yield* driveTables(survey, profile, drive, tables);
   // A further table that gets the call refused at once counts the caller's own calls.
-  for (const own of drive.undoesCall ? tables.slice(tablesOf(drive).length) : [])
-    if (result.times === 0 && result.isRefused)
-      result = yield* driveTables(
-        survey,
-        profile,
-        drive,
-        tables.filter((each) => each !== own),
-      );
+  const fewer = drive.undoesCall ? tables.slice(tablesOf(drive).length).map((own) => tables.filter((each) => each !== own)) : [];
+  for (const rest of fewer) if (result.times === 0 && result.isRefused) result = yield* driveTables(survey, profile, drive, rest);
   return result;
 }
