@@ -217,7 +217,7 @@ const USES: { readonly [title: string]: OrdinaryUse } = {
   },
   'one claim for each user, which a pool guards in the fix': claimOnce(
     'CREATE TABLE pool (id int PRIMARY KEY, used bool); INSERT INTO pool SELECT generate_series(1, 40), false',
-    'UPDATE pool SET used = true WHERE id = (SELECT id FROM pool WHERE NOT used ORDER BY id LIMIT 1 FOR UPDATE) RETURNING 1',
+    'UPDATE pool SET used = true WHERE id = (SELECT id FROM pool WHERE NOT used ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED) RETURNING 1',
   ),
   'one claim for each user, which the sequence of a default guards in the fix': claimOnce(
     "CREATE SEQUENCE numbers MAXVALUE 40; CREATE TABLE badges (number int DEFAULT nextval('numbers'))",

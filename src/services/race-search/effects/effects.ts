@@ -1,7 +1,7 @@
 /** Compares the effects of two experiments, with all that has been learnt about the program. */
 import type { Answer, Experiment, Outcome } from '../../experiments/index.ts';
 import { withoutCounters, withoutRowIds } from '../excuses/counters.ts';
-import { type Circumstances, excusedLines, withoutBookkeeping, withoutNames } from '../excuses/leftovers.ts';
+import { type Circumstances, excusedLines, hasSkippedRow, withoutBookkeeping, withoutNames } from '../excuses/leftovers.ts';
 import { Excuses } from '../excuses/table.ts';
 import { Comparer, type Difference, isEmpty, keeping, type Line, type Owners, overwritingTokens, type Side } from './difference.ts';
 import { Exclusions } from './exclusions.ts';
@@ -144,14 +144,16 @@ export class Effects {
     const comparer = new Comparer(this.noise, { ...own, facts }, { ...other, facts: otherFacts }, owners);
     const difference = comparer.ofValues();
     if (isEmpty(difference)) return comparer.ofLinks();
-    // Any value may follow from such an answer, so only the numbers of rows and calls can be compared.
+    // Any value may follow from another outside answer or another free row, so only the numbers of rows and calls can be compared.
     const shapeOf = (lines: readonly Line[]): string =>
       lines
         .map(({ fact }) => `${fact.kind} ${fact.scope}`)
         .sort()
         .join();
-    const isOfInputs = hasOtherInputs(actual.outcome, expected.outcome) && shapeOf(difference.extra) === shapeOf(difference.missing);
-    if (isOfInputs && excuses.allows('other-input')) return { ...difference, extra: [], missing: [] };
+    const hasOtherValues = (): boolean =>
+      (hasOtherInputs(actual.outcome, expected.outcome) && excuses.allows('other-input')) ||
+      (circumstances.hasRefusal && hasSkippedRow(actual.outcome, difference) && excuses.allows('skipped-row'));
+    if (shapeOf(difference.extra) === shapeOf(difference.missing) && hasOtherValues()) return { ...difference, extra: [], missing: [] };
     const excused = excusedLines(difference, circumstances);
     return keeping(difference, (line) => !excused.has(line));
   }

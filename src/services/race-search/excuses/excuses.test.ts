@@ -254,6 +254,11 @@ const payingWith = (discount: number): Case => ({
   actual: does(insert('orders', { discount: 10 }), insert('orders', { discount })),
 });
 
+const taking = (...ids: number[]): Effect[] => [
+  step({ sql: '["SELECT id FROM cards FOR UPDATE SKIP LOCKED", []]' }),
+  ...ids.map((id) => change('cards', { id, used: false }, { id, used: true })),
+];
+
 const CASES: Record<ExcuseId, readonly [example: Case, counterexample: Case]> = {
   'short-lived-key': [
     differing(does(sale), does(sale, key('lock', '1', 4000))),
@@ -328,6 +333,7 @@ const CASES: Record<ExcuseId, readonly [example: Case, counterexample: Case]> = 
     differing(does(row({ worker: 'ann' })), does(row({ worker: 'bob' }))),
   ],
   'counter-gap': [differing(numbered(2, 1, 2), numbered(3, 3, 1)), differing(numbered(2, 1, 2), numbered(2, 1, 1))],
+  'skipped-row': [differing(does(...taking(1)), refusing(...taking(2))), differing(does(...taking(1)), refusing(...taking(1, 2)))],
   'row-reference': [differing(linked(1, 2), linked(2, 1)), differing(linked(1, 2), linked(1, 3))],
   'expiring-leftover': [
     differing(does(sale), refusing(sale, key('lock', '1', 60_000)), { twice: does(sale, sale) }),

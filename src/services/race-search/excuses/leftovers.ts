@@ -1,5 +1,8 @@
 /** Rules for what correct services leave behind too: the traces of contention, of recovery and of caching. */
+
 import { groupBy } from '../../../base/core/index.ts';
+import { intersects, nameOfFact } from '../../dependencies/index.ts';
+import type { Outcome } from '../../experiments/index.ts';
 import { withoutValues } from '../../wire/index.ts';
 import type { Difference, Line } from '../effects/difference.ts';
 import { type Fact, mapFact } from '../effects/facts.ts';
@@ -102,6 +105,14 @@ function compensatedCalls(extra: readonly Line[], { successes, excuses }: Circum
   return [...groupBy(calls, ({ fact }) => fact.place).values()].flatMap((lines) =>
     2 * lines.filter(compensates).length === lines.length && !lines.every(isOfSuccess) && excuses.allows('compensated-call') ? lines : [],
   );
+}
+
+/** Whether the runs have changed different rows of a table from which `SKIP LOCKED` hands out any free row. */
+export function hasSkippedRow({ steps }: Outcome, { extra, missing }: Difference): boolean {
+  const pools = steps.flatMap(({ sql = '', reads }) => (EXCUSES['skipped-row'].words.statement.test(sql) ? reads : []));
+  const rowOf = ({ fact }: Line): string => `${fact.place} ${fact.keyColumns.map((key) => fact.value[key])}`;
+  const isOfPool = ({ fact }: Line): boolean => fact.kind !== 'inserted' && intersects(pools, [nameOfFact(fact)]);
+  return extra.some((line) => isOfPool(line) && !missing.map(rowOf).includes(rowOf(line)));
 }
 
 /** The lines of a difference that are excused. */

@@ -116,6 +116,11 @@ export const EXCUSES = {
       sequence: /seq|next_?(id|no|num|val)|last_?(id|no|num|val)|serial/i,
     },
   },
+  'skipped-row': {
+    basis: 'guess',
+    reason: 'a call has taken another free row, because a refused call had locked the first',
+    words: { statement: /\bskip\s+locked\b/i },
+  },
   'row-reference': {
     basis: 'guess',
     reason: 'the column is named like a reference to a row that SQLite has numbered',

@@ -70,8 +70,8 @@ export class RealRunner implements Runner {
   /** The processes have served no experiment. */
   #isFresh = true;
   /** A process may still be working on a request that was given up, or may depend on files that are to be put back. */
-  #repeatedWithNewTokens: Experiment | undefined;
   #needsRestart = false;
+  #repeatedWithNewTokens: Experiment | undefined;
   /** A process has ended since `prepare`. */
   #hasRestarted = false;
   /** The latest experiment has left files that can be put back only while all instances are down. */
