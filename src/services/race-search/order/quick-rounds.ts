@@ -6,6 +6,7 @@ import type { Work } from '../../experiments/index.ts';
 import { type CandidateChoice, candidateCases, type Pair } from '../cases/candidate-cases.ts';
 import type { CaseContext } from '../cases/context.ts';
 import { isOfData } from '../examiner.ts';
+import { blamedPollOf } from '../excuses/server-errors.ts';
 import { labelOf } from '../finding.ts';
 import type { Objection } from '../judge.ts';
 import type { Progress } from '../result.ts';
@@ -27,7 +28,10 @@ const CANDIDATES_PER_TURN = 2;
  * cause better. A key of Redis may be a cache, which only the operations that read it show. And damage in a queue needs runs with its jobs.
  */
 function isUnclear({ routine, knowledge }: Survey, objection: Objection): boolean {
-  if (objection.excuse !== undefined || objection.kind !== 'effects') return objection.excuse !== undefined || !isOfData(objection);
+  if (objection.excuse !== undefined) return true;
+  // A deadlock or a futile wait is its own cause.
+  if (objection.kind === 'error') return objection.failure.kind !== 'a deadlock' && blamedPollOf(objection) === undefined;
+  if (objection.kind !== 'effects') return !isOfData(objection);
   const { extra, missing } = objection.difference;
   const isInQueue = knowledge.isRealTime === true && [...extra, ...missing].every(({ fact }) => routine.isPolled([nameOfFact(fact)]));
   return isInQueue || missing.some(({ fact }) => fact.store === 'redis');
