@@ -136,6 +136,7 @@ export class Comparison {
     const { refusedElsewhere } = this.#knowledge.outcomes.preparedRuns;
     if (!hasEndedRounds && !isQuick && left.length > 0) left.push('all later experiments');
     const isComplete = !isQuick && this.#order.isSurveyed && left.length === 0 && this.#request.only === undefined;
+    const withHeldJobs = new Set(this.#order.isQuick ? this.#survey.operationsWithHeldJobs : []);
     return {
       findings: this.#units.findings.all,
       review: this.#units.findings.review,
@@ -158,6 +159,7 @@ export class Comparison {
           this.#units.hasFinding(labelOf([operation, operation])) ? [] : unreachedLimit,
         ),
         ...this.#limitsOfRecording,
+        ...(withHeldJobs.size > 0 ? [`races of the jobs of ${listLabels(withHeldJobs)}: run without --quick`] : []),
         ...(withUnreachedSteps.size > 0
           ? [`the statements of ${listLabels(withUnreachedSteps)} that come only after several other operations`]
           : []),

@@ -1,10 +1,10 @@
 /** Examines the objections of the judge: which guesses excuse them, whether the service mends them, and whether fresh processes repeat them. */
 
 import { type Breakdown, type Experiment, hasMissedAim, type Outcome, type Work } from '../experiments/index.ts';
-import { isEmpty } from './effects/difference.ts';
+import { type Difference, isEmpty } from './effects/difference.ts';
 import type { Trial } from './effects/effects.ts';
 import { refusalLeavesSuccess } from './excuses/refusals.ts';
-import { type ExcuseId, Excuses, isGuess } from './excuses/table.ts';
+import { type ExcuseId, Excuses, isGuess, onlyQueueState } from './excuses/table.ts';
 import { type ComparisonFinding, type Evidence, labelOfExperiment, nameOf } from './finding.ts';
 import { Judge, type Knowledge, type Objection } from './judge.ts';
 import { crashName, joinName } from './name-words.ts';
@@ -51,6 +51,7 @@ const NEEDS_USED_PROCESSES =
   'which came only on processes that had served other experiments: if it needs a setting in memory, set that in `prepare`';
 
 const resultsOf = ({ outcome }: Trial): string => outcome.answers.map(({ status }) => status).join();
+const placesOf = ({ extra, missing }: Difference): readonly string[] => [...extra, ...missing].map(({ fact }) => fact.place);
 
 const hasFurtherCall = (objection: Objection): boolean =>
   objection.kind === 'effects' && objection.difference.extra.some(({ fact }) => fact.kind === 'called');
@@ -106,7 +107,7 @@ export class Examiner {
         this.limits.add(`whether ${label} mends every interruption, as it has mended the first within ${recoveryMs / 1000} s`);
         return [];
       }
-      if (yield* this.#staysTheSame(suspicion.trial, each)) continue;
+      if (yield* this.#staysTheSame(suspicion, each)) continue;
       const { outcome, verdict } = yield* this.judge(each);
       if (this.#knowledge.outcomes.hasLostLogin(outcome)) return null;
       if (verdict.some(lasts) || hasMissedAim(each, outcome)) continue;
@@ -116,12 +117,14 @@ export class Examiner {
     return [suspicion];
   }
 
-  /** In real time, a longer wait that changes nothing is not worth serial runs with that wait. */
-  *#staysTheSame(trial: Trial, experiment: Experiment): Work<boolean> {
+  /** In real time, a longer wait that leaves the damage as it is needs no serial runs with that wait. Timers may write elsewhere. */
+  *#staysTheSame(suspicion: Objection, experiment: Experiment): Work<boolean> {
     const { isRealTime, outcomes, effects } = this.#knowledge;
     if (isRealTime !== true) return false;
     const later = { experiment, outcome: yield* outcomes.of(experiment) };
-    return resultsOf(later) === resultsOf(trial) && isEmpty(effects.differenceOf(later, trial, { excuses: new Excuses(() => false) }));
+    const changed = placesOf(effects.differenceOf(later, suspicion.trial, { excuses: onlyQueueState() }));
+    const damaged = suspicion.kind === 'effects' && experiment.schedule.kind === 'overlap' ? placesOf(suspicion.difference) : changed;
+    return resultsOf(later) === resultsOf(suspicion.trial) && !changed.some((place) => damaged.includes(place));
   }
 
   /** In the simulator. Null if the objection does not come again on fresh processes. */

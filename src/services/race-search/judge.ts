@@ -21,7 +21,7 @@ import { hasOverlappingJobs } from './excuses/overlapping-jobs.ts';
 import { onlyRecordsRefusal } from './excuses/refusal-records.ts';
 import { isExcusedRepetition } from './excuses/repetition.ts';
 import { showsContention } from './excuses/server-errors.ts';
-import { type ExcuseId, Excuses } from './excuses/table.ts';
+import { type ExcuseId, Excuses, onlyQueueState } from './excuses/table.ts';
 import { withUnusualAnswersRefused } from './excuses/unusual-answers.ts';
 import { labelOf, labelOfExperiment } from './finding.ts';
 import type { Outcomes } from './outcomes.ts';
@@ -228,7 +228,7 @@ export class Judge {
         isRealTime === true ? steps.flatMap(({ signature, writes }) => (writes.length > 0 ? signature : [])) : answers.map(({ id }) => id),
       );
     const isSame = (known: Trial): boolean =>
-      shapeOf(known) === shapeOf(order) && isEmpty(effects.differenceOf(order, known, { excuses: new Excuses(() => false) }));
+      shapeOf(known) === shapeOf(order) && isEmpty(effects.differenceOf(order, known, { excuses: onlyQueueState() }));
     return this.#candidates.some((candidate) => isSame(candidate.order));
   }
 

@@ -20,6 +20,8 @@ export interface CandidateChoice {
   onTried(): void;
   /** It is enough to hold the first call, although the second is varied. */
   readonly isSymmetric?: boolean;
+  /** The pollers are not held. */
+  readonly runsJobs?: boolean;
 }
 
 export const canBeAimedAt = ({ step }: Candidate): boolean => isEarlyOccurrence(step);
@@ -79,8 +81,8 @@ export function* candidateCases(outer: CaseContext, operations: Pair, choice: Ca
         choice.inAllStates ? probesFor(context, pair) : [],
       );
       // These runs may show that the calls need the pollers.
-      yield* solosOf(context, survey.withoutJobs(group));
-      yield* holdCandidates(context, survey.withoutJobs(group), choice, i === 0);
+      if (!choice.runsJobs) yield* solosOf(context, survey.withoutJobs(group));
+      yield* holdCandidates(context, choice.runsJobs ? group : survey.withoutJobs(group), choice, i === 0);
     }
   }
   yield* operations.some((operation) => survey.starts.isRecorded(operation)) ? inRecordedStates(outer, ...pair, cases) : cases(outer);

@@ -42,8 +42,15 @@ export const statementOf = (step: ServiceStep): string =>
 
 /** The steps of each call, without polls. */
 export function pathsOf(survey: Survey, { experiment, outcome }: Trial): ReadonlyMap<string | undefined, readonly ServiceStep[]> {
-  const calls = callsOfSteps(experiment, outcome);
-  return groupBy(survey.stepsOf(outcome), (step) => calls.get(step));
+  const [calls, steps] = [new Map(callsOfSteps(experiment, outcome)), survey.stepsOf(outcome)];
+  // The hold of a request does not stop its job, so the jobs of two calls may seem to be one. A cycle between instances tells them apart.
+  const holdsRequest = experiment.schedule.kind === 'overlap' && experiment.calls.length === 2 && outcome.hit?.step.isBackground === false;
+  const ofJobs = steps.filter(({ isBackground, kind }) => holdsRequest && isBackground && kind !== 'job' && kind !== 'script');
+  const uses = usesOf(outcome, new Map(ofJobs.map((step) => [step, String(step.node)]))).filter(({ isAssumed }) => !isAssumed);
+  const stale = [...cyclesOf(edgesOf(uses)).keys()].find(({ kind }) => kind === 'rw');
+  const other = stale && experiment.calls.find(({ id }) => [stale.from, stale.to].every(({ step }) => calls.get(step) !== String(id)));
+  if (other) for (const step of ofJobs) if (step.node === stale.to.step.node) calls.set(step, String(other.id));
+  return groupBy(steps, (step) => calls.get(step));
 }
 
 /** The first criterion in which two items differ decides. True comes first, and so does the greater number. */

@@ -249,3 +249,6 @@ export class Excuses {
     return isAllowed;
   }
 }
+
+/** For two runs that should be equal. No noise is learnt in the bookkeeping of a queue, so that always differs. */
+export const onlyQueueState = (): Excuses => new Excuses((id) => id === 'queue-state');

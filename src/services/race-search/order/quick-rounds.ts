@@ -1,7 +1,7 @@
 /** Carries out the visits of the two quick rounds. */
 
 import { groupBy } from '../../../base/core/index.ts';
-import { conflicts, nameOfFact } from '../../dependencies/index.ts';
+import { conflicts, type Decision, nameOfFact } from '../../dependencies/index.ts';
 import type { Work } from '../../experiments/index.ts';
 import { type CandidateChoice, candidateCases, type Pair } from '../cases/candidate-cases.ts';
 import type { CaseContext } from '../cases/context.ts';
@@ -72,7 +72,7 @@ export class QuickRounds {
     const label = labelOf(pair);
     const { postponed, deferred } = yield* this.#runner.compareEarly(
       { kind: 'pairs', label, parts: [], cases: (context) => candidateCases(context, pair, choice) },
-      { ...manner, mayWait: this.#survey.starts.recorded?.isForwardOnly !== true },
+      { mayWait: this.#survey.starts.recorded?.isForwardOnly !== true, ...manner },
     );
     yield* this.#runner.confirmWaiting(true);
     if (deferred.some(({ excuse }) => excuse === undefined)) this.#suspected.add(label);
@@ -103,6 +103,17 @@ export class QuickRounds {
     if (!(yield* this.#try(visit, { inAllStates: true, choose: visit.choose, onTried: visit.advance }, { mayExamine }))) return 'postponed';
     visit.finish();
     return 'finished';
+  }
+
+  /** After both rounds, which have held the pollers: tries the likely candidates of the jobs that these operations queue. */
+  *tryJobs(operations: readonly string[], pairs: readonly Pair[]): Work<void> {
+    const due = pairs.filter((pair) => this.#isWanted(pair) && pair.some((operation) => operations.includes(operation)));
+    for (const operation of operations) if (due.flat().includes(operation)) yield* watchOperation(this.#survey, operation, 'long');
+    const isOfJob = ({ read: { step }, write }: Decision) => step.kind === 'read' && (step.isBackground || write.step.isBackground);
+    for (const visit of new Round(this.#survey, 'first').plan(due)) {
+      const choose: Visit['choose'] = (all) => visit.choose(all).filter(({ decisions }) => decisions.some(isOfJob));
+      yield* this.#try(visit, { inAllStates: false, runsJobs: true, choose, onTried: visit.advance }, { mayWait: false });
+    }
   }
 
   /** Equal for pairs with the same kinds of request and the same data. Null if the pair is not varied. */

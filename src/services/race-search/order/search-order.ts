@@ -3,7 +3,7 @@
  *
  * 1. Each operation is traced. The first round tries the likely candidates of all pairs, a few of each pair at a time.
  * 2. Recorded requests get other users and values. The second round tries the other candidates, limits and logins, and ends a quick comparison.
- * 3. The survey learns the rest: background work, the other limits, and further starting states.
+ * 3. The likely candidates of queued jobs are tried. The survey learns the rest: background work, other limits and further states.
  * 4. Each unit gets all its experiments. Those that have run before are not run again.
  */
 
@@ -233,6 +233,8 @@ export class SearchOrder {
     if (this.isQuick) return;
     this.#list();
     const isForwardOnly = survey.starts.recorded?.isForwardOnly === true;
+    if (!isForwardOnly) yield* this.rounds.tryJobs(survey.operationsWithHeldJobs, pairsOf(survey));
+    if (this.#runner.hasToStop) return;
     if (survey.tellsTimersApart && survey.hasPeriodicWork && !isForwardOnly) yield* survey.learnRoutine(true);
     for (const { operation, watch } of isForwardOnly ? [] : survey.profiles.values())
       if (watch !== 'long') this.#add(STAGE.afterRounds, () => watchOperation(survey, operation, 'long'));

@@ -1,6 +1,6 @@
 /** What is known of the operations and of the services' periodic work. The other files of this folder find it out. */
 
-import { conflicts, type DataUse, hiddenWrites, joinUses, type Trace, traceOf } from '../../dependencies/index.ts';
+import { conflicts, type DataUse, hiddenWrites, intersects, joinUses, polledData, type Trace, traceOf } from '../../dependencies/index.ts';
 import {
   type Edit,
   type Experiment,
@@ -111,7 +111,7 @@ const MOST_BLIND_STEPS_IN_REAL_TIME = 16;
 
 export const actionsOf = (operations: readonly string[]): readonly Action[] => operations.map((operation) => ({ operation, variant: 0 }));
 export const succeeded = ({ outcome }: Trial): boolean => outcome.answers.every(({ ok }) => ok);
-const namesOf = (actions: readonly Action[]): readonly string[] => actions.map(({ operation }) => operation);
+const namesOf = (actions: readonly Pick<Action, 'operation'>[]): readonly string[] => actions.map(({ operation }) => operation);
 
 export class Survey {
   readonly profiles = new Map<string, Profile>();
@@ -289,6 +289,13 @@ export class Survey {
 
   get #holding(): Pick<OperationCall, 'holdsPollers'> {
     return this.knowledge.isRealTime === true && this.hasPeriodicWork ? { holdsPollers: true } : {};
+  }
+
+  /** In real time: the operations that write to a queue whose pollers the quick rounds hold. */
+  get operationsWithHeldJobs(): readonly string[] {
+    const queues = this.knowledge.effects.exclusions.polls.filter(({ kind, peer }) => kind === 'job' && peer !== 'redis');
+    const writers = [...this.profiles.values()].filter(({ data }) => intersects(data.writes, queues.flatMap(polledData)));
+    return namesOf(writers.filter(({ operation, hasLateWrites }) => !hasLateWrites && !this.knowledge.outcomes.pollerUsers.has(operation)));
   }
 
   /** In real time: the experiment without a wait for background work, if no such work writes while the pollers are held. */

@@ -37,3 +37,28 @@ it('a poll that is fast enough to meet each request stays a poll, and is in doub
   expect(attribute(10, Array(20).fill(true), routine)).not.toContain(true);
   expect([...routine.doubtful]).toEqual(['SELECT stock']);
 });
+
+it('a timer that another service has claimed is no job for which a wait has to go on', () => {
+  const routine = new Routine();
+  const send = (service: string, kind: 'job' | 'write', table: string, isEmpty: boolean): ServiceStep => {
+    const [statement, reads] = [`UPDATE ${table}`, [`postgres ${table}`]];
+    const signatures = {
+      signature: `${service} ${isEmpty ? 'idle' : 'background'}: ${statement}`,
+      idleSignature: `${service} idle: ${statement}`,
+    };
+    const step = { ...signatures, kind, reads, writes: isEmpty ? [] : reads, accesses: [] } as unknown as ServiceStep;
+    routine.note(service, statement, step, true);
+    return step;
+  };
+  routine.isLearning = true;
+  send('web', 'write', 'timers', true);
+  send('web', 'write', 'timers', false);
+  send('worker', 'write', 'timers', true);
+  send('worker', 'job', 'jobs', true);
+  routine.isLearning = false;
+  const steps = [send('worker', 'write', 'timers', false), send('worker', 'job', 'jobs', false)];
+  expect(routine.isDrained([])).toBe(false);
+  send('worker', 'job', 'jobs', true);
+  expect(routine.isDrained([])).toBe(true);
+  expect(steps.map((step) => routine.isOfAnyService(step))).toEqual([true, false]);
+});

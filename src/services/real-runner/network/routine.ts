@@ -1,6 +1,7 @@
 /** What the services do while no client asks them anything: polls and heartbeats. The polls also show when the workers have no job left. */
 
 import { getOrCreate } from '../../../base/core/index.ts';
+import { intersects } from '../../dependencies/index.ts';
 import type { ServiceStep } from '../../experiments/index.ts';
 import { type Poll, Polls } from './polls.ts';
 
@@ -29,8 +30,6 @@ export class Routine {
   isLearning = false;
   /** Counts the steps that are not routine. */
   activity = 0;
-  /** Counts those of them that write. */
-  writeCount = 0;
   readonly polls = new Polls();
   /** Polls that are so frequent that they come with each request of an operation, which may also send them itself. */
   readonly doubtful = new Set<string>();
@@ -73,6 +72,11 @@ export class Routine {
     return this.#signatures.has(signature);
   }
 
+  /** Whether any service takes the step while it is idle. Services that share a library may take turns at its timers. */
+  isOfAnyService({ signature }: ServiceStep): boolean {
+    return [...this.#signatures].some((known) => known.endsWith(signature.slice(signature.indexOf(' '))));
+  }
+
   hasStatement(service: string, statement: string): boolean {
     return this.#statements.has(`${service} ${statement}`);
   }
@@ -107,9 +111,11 @@ export class Routine {
     if (this.isLearning && opensWork) this.polls.learn(service, statement, step);
     this.polls.note(service, statement, step, this.hasStep(step));
     if (this.hasStep(step)) return void this.#emptyPolls.add(signature);
-    if (opensWork && this.#signatures.has(idleSignature)) this.#jobPolls.set(idleSignature, service);
+    // A write to data that the idle services write too has only claimed the turn of a timer.
+    const isTimer = step.kind === 'write' && [...this.polls.known.values()].some((poll) => intersects(poll.step.writes, step.writes));
+    if (opensWork && this.#signatures.has(idleSignature) && !isTimer && !this.isOfAnyService(step))
+      this.#jobPolls.set(idleSignature, service);
     this.activity++;
-    if (step.writes.length > 0) this.writeCount++;
     this.#emptyPolls.clear();
   }
 

@@ -101,9 +101,11 @@ export class Tap {
     return [...this.links].flatMap(({ waitsForWork, instance }) => (waitsForWork ? instance.service : []));
   }
 
-  /** Whether the workers have no job left. */
+  /** Whether the workers have no job left. An instance that waits for nothing may still be at its job. */
   get isDrained(): boolean {
-    return this.routine.isDrained(this.#blockedServices);
+    const waiting = [...this.links].flatMap((link) => (link.waitsForWork || link.isAwaiting || link.holds > 0 ? link.instance : []));
+    const busy = [...this.links].flatMap(({ instance }) => (waiting.includes(instance) ? [] : instance.service));
+    return this.routine.isDrained(this.#blockedServices.filter((service) => !busy.includes(service)));
   }
 
   /** Whether a poll has yet to see what was written. */

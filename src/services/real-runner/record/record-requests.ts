@@ -100,6 +100,7 @@ export async function recordRequests(program: RealProgram, options: RecordOption
   try {
     await session.open();
     if (options.earlier !== null) options.onStep?.('replaying the earlier requests');
+    if (options.earlier && session.deployment.instances.some(({ endpoint }) => endpoint === null)) await session.waiting.learnPolls();
     const failures = options.earlier && (await new ReplayedStates(session, options.earlier.program).replay({ before: null, without: [] }));
     await session.watchContents();
     options.signal.removeEventListener('abort', abortStart);

@@ -68,7 +68,7 @@ export class ReplayedStates {
       await waiting.sleep(this.settleMs.get(name) ?? 0, () => deployment.tap.isDrained);
       await deployment.start();
       // A state without some requests may need many others again. Their jobs run together at its end.
-      if (this.settleMs.has(name) && start.without.length === 0) await waiting.drain();
+      if ((this.settleMs.has(name) || start.before === null) && start.without.length === 0) await waiting.drain();
     };
     const context = {
       url,

@@ -56,7 +56,7 @@ export class RealRunner implements Runner {
   readonly instanceNames: readonly string[];
   readonly frontCount: number;
   readonly hasSeveralInstances: boolean;
-  readonly observations: Observations = { hasGotPage: false, drains: new Map(), count: 0 };
+  readonly observations: Observations = { hasGotPage: false, drains: new Map(), lateWrites: new Map(), count: 0 };
   /** Undefined without a recording. */
   readonly states: ReplayedStates | undefined;
   /** Told of each outcome. */

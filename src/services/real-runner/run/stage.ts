@@ -28,6 +28,8 @@ export interface Observations {
   hasGotPage: boolean;
   /** For each operation that was watched for the long wait: whether its work was over when the polls found nothing. */
   readonly drains: Map<string, boolean>;
+  /** The signatures of what was written after that moment. A rare timer may have sent them, so the operation's twin decides. */
+  readonly lateWrites: Map<string, readonly string[]>;
   /** The number of experiments. */
   count: number;
 }
@@ -85,8 +87,8 @@ export class RealStage implements Stage {
   /** A wait for background work ends when the workers have no job left, if a whole wait has shown that nothing comes after that. */
   async sleep(wantedMs: number): Promise<void> {
     const { waiting } = this.#session;
-    const { drains } = this.#observations;
-    const { schedule, settleMs, prefix, calls } = this.#experiment;
+    const { drains, lateWrites } = this.#observations;
+    const { schedule, settleMs, prefix, calls, isTwin } = this.#experiment;
     const { longWaitMs, quietMs } = this.timing;
     // A serial run has to meet the same timeouts of the service as the overlap did.
     const isSerialHold = schedule.kind === 'serial' && schedule.hold !== undefined && this.control.heldCount > 0;
@@ -97,17 +99,23 @@ export class RealStage implements Stage {
       return void (await waiting.sleep(this.timing.longWaitMs - wantedMs));
     }
     const ms = Math.min(wantedMs, Math.max(settleMs, longWaitMs));
-    const isDrained = (): boolean => this.#tap.isDrained;
-    const [only] = calls;
-    if (ms === longWaitMs && calls.length === 1 && only !== undefined && !drains.has(only.operation)) {
-      const endMs = this.nowMs + ms;
-      const [wasDrained, { writeCount }] = [await waiting.sleep(ms, isDrained), this.#tap.routine];
-      await waiting.sleep(endMs - this.nowMs);
-      return void drains.set(only.operation, wasDrained && writeCount === this.#tap.routine.writeCount);
-    }
+    const only = calls.length === 1 && this.#callers.size > 0 ? calls[0]?.operation : undefined;
+    if (only !== undefined && !drains.has(only) && (lateWrites.has(only) ? isTwin && ms > quietMs : ms === longWaitMs))
+      return this.#watchJobs(only, ms);
     const withJobs = [...prefix, ...calls].filter((call) => call.settleMs > quietMs);
     const allDrain = withJobs.length > 0 && withJobs.every(({ operation }) => drains.get(operation) === true);
-    await waiting.sleep(ms, allDrain && ms <= longWaitMs && schedule.kind !== 'redelivery' ? isDrained : undefined);
+    await waiting.sleep(ms, allDrain && ms <= longWaitMs && schedule.kind !== 'redelivery' ? () => this.#tap.isDrained : undefined);
+  }
+
+  /** Waits for the whole time, and learns whether the operation's work is over when the workers have no job left. */
+  async #watchJobs(operation: string, ms: number): Promise<void> {
+    const [{ waiting }, { drains, lateWrites }, tap] = [this.#session, this.#observations, this.#tap];
+    const [endMs, earlier, { steps }] = [this.nowMs + ms, lateWrites.get(operation), this.control];
+    const [wasDrained, count] = [await waiting.sleep(ms, () => tap.isDrained), steps.length];
+    await waiting.sleep(endMs - this.nowMs);
+    const late = steps.slice(count).flatMap((step) => (step.writes.length === 0 || tap.routine.isOfAnyService(step) ? [] : step.signature));
+    if (wasDrained && late.length > 0 && earlier === undefined) lateWrites.set(operation, late);
+    else drains.set(operation, wasDrained && !steps.some(({ signature }) => earlier?.includes(signature)));
   }
 
   /** A call may wait for its own job, or for a connection or lock that a held poller has. */

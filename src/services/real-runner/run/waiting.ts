@@ -128,6 +128,12 @@ export class Waiting {
     }
   }
 
+  async learnPolls(): Promise<void> {
+    this.#deployment.tap.routine.isLearning = true;
+    await this.sleep(LONGEST_POLL_PAUSE_MS / 2);
+    this.#deployment.tap.routine.isLearning = false;
+  }
+
   /** Waits for rest, and until the pollers have taken the jobs that were queued. */
   async drain(): Promise<void> {
     await this.sleep(2 * LONGEST_POLL_PAUSE_MS, () => !this.#deployment.tap.hasDuePolls);
