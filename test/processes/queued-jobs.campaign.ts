@@ -48,7 +48,6 @@ describe.skipIf(whyNoFence() !== null)('with a queue in a table', { timeout: 400
     const { findings, coverage } = await search(programIn(folder, DEFINITION), { keepGoing: false });
     expect(findings.map(({ name }) => name)).toEqual(['race:buy+buy:stock']);
     expect(findings[0]?.timeline.find(({ role }) => role === 'first')?.text).toBe('SELECT amount FROM stock');
-    console.log(coverage.experiments);
     expect(coverage.experiments).toBeLessThan(40);
   });
 
