@@ -1,6 +1,15 @@
 /** Finds the kind of a race, and the statements that conflict, from the cycle of the run that has failed. */
 
-import { columnKey, dataBeyondAppends, intersects, isWriting, nameOfFact, overlapInTable, overlapOf } from '../../dependencies/index.ts';
+import {
+  columnKey,
+  dataBeyondAppends,
+  intersects,
+  isWriting,
+  mayAddRow,
+  nameOfFact,
+  overlapInTable,
+  overlapOf,
+} from '../../dependencies/index.ts';
 import { hasMissedAim, type ServiceStep, type Work } from '../../experiments/index.ts';
 import type { Conflict } from '../causes/conflicts.ts';
 import { damageOf } from '../causes/damage.ts';
@@ -10,6 +19,7 @@ import { leadingFact } from '../effects/difference.ts';
 import { answerOf, type Trial } from '../effects/effects.ts';
 import type { Fact } from '../effects/facts.ts';
 import { Examiner } from '../examiner.ts';
+import { blamedPollOf } from '../excuses/server-errors.ts';
 import { discrepanciesOf } from '../harm/discrepancies.ts';
 import type { Objection } from '../judge.ts';
 import type { Survey } from '../survey/survey.ts';
@@ -29,6 +39,7 @@ export type RaceKind =
   | 'separate writes'
   | 'writes out of order'
   | 'deadlock'
+  | 'futile wait'
   | 'expired lock'
   | 'shared memory'
   | 'not found'
@@ -101,6 +112,9 @@ function partyOf(survey: Survey, solo: Trial, evidence: Trial): Party {
 /** `isPrevented`: the stale call leaves its write out, or is refused, when it comes second. */
 function kindOfCycle({ objection, damage }: Conflict, { opening, closing }: Suspect, isPrevented: boolean): RaceKind {
   const [read, rival, write] = [opening.from, opening.to, closing.to];
+  const missesRow = ({ from, to }: Suspect['opening']): boolean => to.access.action === 'update' && mayAddRow(to.access, from.access);
+  if (opening.kind === 'ww' && [opening, closing].every(missesRow) && overlapInTable(rival.access, write.access) === null)
+    return 'write skew';
   if (opening.kind !== 'rw') return read.step.peer === write.step.peer ? 'separate writes' : 'writes out of order';
   if (!isWriting(write.access)) return objection.kind === 'error' ? 'check-then-act' : 'read skew';
   if (write.step.peer === 'redis' && read.step.peer !== 'redis' && !isPrevented) return 'stale cache';
@@ -224,6 +238,12 @@ function diagnoseDeadlock(victim: ServiceStep, parties: readonly [Party, Party])
   };
 }
 
+function diagnoseWait(poll: ServiceStep, parties: readonly [Party, Party]): Roles {
+  const [party, other] = parties[1].path.includes(poll) ? [parties[1], parties[0]] : parties;
+  const rival = other.path.findLast((step) => step.kind !== 'commit' && intersects(step.writes, [...poll.reads, ...poll.writes]));
+  return { kind: 'futile wait', party, other, first: undefined, rival, harmful: poll };
+}
+
 /** Whether calls on one instance have failed, while the same order on two instances ends well. */
 function* needsOneProcess({ runner, knowledge }: Survey, { objection: { trial }, damage }: Conflict): Work<boolean> {
   const { calls } = trial.experiment;
@@ -250,6 +270,8 @@ export function* diagnose(survey: Survey, conflict: Conflict, solos: readonly Tr
   const [party, other = party] = calls.map(({ id }) => partyIn(survey, trial, id)) as [Party, Party?];
   const victim = deadlockIn(trial.outcome);
   if (victim !== undefined) return { objection, ...diagnoseDeadlock(victim, [party, other]) };
+  const poll = blamedPollOf(objection);
+  if (poll !== undefined) return { objection, ...diagnoseWait(poll, [party, other]) };
   const sharesMemory = !(cycle?.hasDamage && cycle.opening.kind === 'rw') && (yield* needsOneProcess(survey, conflict));
   if (cycle !== undefined && !sharesMemory) return { objection, ...diagnoseCycle(survey, conflict, cycle) };
   const [before, after] = aroundHit(party, trial);
