@@ -28,8 +28,8 @@ export interface Observations {
   hasGotPage: boolean;
   /** For each operation that was watched for the long wait: whether its work was over when the polls found nothing. */
   readonly drains: Map<string, boolean>;
-  /** The signatures of what was written after that moment. A rare timer may have sent them, so the operation's twin decides. */
-  readonly lateWrites: Map<string, readonly string[]>;
+  /** The signatures of what was written after that moment. A rare timer may have sent them, so up to two twins have to repeat them. */
+  readonly lateWrites: Map<string, { readonly signatures: readonly string[]; readonly isRepeated: boolean }>;
   /** The number of experiments. */
   count: number;
 }
@@ -100,8 +100,7 @@ export class RealStage implements Stage {
     }
     const ms = Math.min(wantedMs, Math.max(settleMs, longWaitMs));
     const only = calls.length === 1 && this.#callers.size > 0 ? calls[0]?.operation : undefined;
-    if (only !== undefined && !drains.has(only) && (lateWrites.has(only) ? isTwin && ms > quietMs : ms === longWaitMs))
-      return this.#watchJobs(only, ms);
+    if (only && !drains.has(only) && (lateWrites.has(only) ? isTwin && ms > quietMs : ms === longWaitMs)) return this.#watchJobs(only, ms);
     const withJobs = [...prefix, ...calls].filter((call) => call.settleMs > quietMs);
     const allDrain = withJobs.length > 0 && withJobs.every(({ operation }) => drains.get(operation) === true);
     await waiting.sleep(ms, allDrain && ms <= longWaitMs && schedule.kind !== 'redelivery' ? () => this.#tap.isDrained : undefined);
@@ -113,9 +112,10 @@ export class RealStage implements Stage {
     const [endMs, earlier, { steps }] = [this.nowMs + ms, lateWrites.get(operation), this.control];
     const [wasDrained, count] = [await waiting.sleep(ms, () => tap.isDrained), steps.length];
     await waiting.sleep(endMs - this.nowMs);
-    const late = steps.slice(count).flatMap((step) => (step.writes.length === 0 || tap.routine.isOfAnyService(step) ? [] : step.signature));
-    if (wasDrained && late.length > 0 && earlier === undefined) lateWrites.set(operation, late);
-    else drains.set(operation, wasDrained && !steps.some(({ signature }) => earlier?.includes(signature)));
+    const late = steps.filter((step, i) => earlier?.signatures.includes(step.signature) ?? (i >= count && step.writes.length > 0));
+    const signatures = late.flatMap((step) => (tap.routine.isOfAnyService(step) ? [] : step.signature));
+    if (!wasDrained || signatures.length === 0 || earlier?.isRepeated) drains.set(operation, wasDrained && signatures.length === 0);
+    else lateWrites.set(operation, { signatures, isRepeated: earlier !== undefined });
   }
 
   /** A call may wait for its own job, or for a connection or lock that a held poller has. */
