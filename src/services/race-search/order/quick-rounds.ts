@@ -109,7 +109,8 @@ export class QuickRounds {
   *tryJobs(operations: readonly string[], pairs: readonly Pair[]): Work<void> {
     const due = pairs.filter((pair) => this.#isWanted(pair) && pair.some((operation) => operations.includes(operation)));
     for (const operation of operations) if (due.flat().includes(operation)) yield* watchOperation(this.#survey, operation, 'long');
-    const isOfJob = ({ read: { step }, write }: Decision) => step.kind === 'read' && (step.isBackground || write.step.isBackground);
+    const isOfJob = ({ read, write }: Decision) =>
+      read.step.kind === 'read' && !write.isAssumed && (read.step.isBackground || write.step.isBackground);
     for (const visit of new Round(this.#survey, 'first').plan(due)) {
       const choose: Visit['choose'] = (all) => visit.choose(all).filter(({ decisions }) => decisions.some(isOfJob));
       yield* this.#try(visit, { inAllStates: false, runsJobs: true, choose, onTried: visit.advance }, { mayWait: false });

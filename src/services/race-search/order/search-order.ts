@@ -234,8 +234,7 @@ export class SearchOrder {
     this.#list();
     const isForwardOnly = survey.starts.recorded?.isForwardOnly === true;
     if (!isForwardOnly) yield* this.rounds.tryJobs(survey.operationsWithHeldJobs, pairsOf(survey));
-    if (this.#runner.hasToStop) return;
-    if (survey.tellsTimersApart && survey.hasPeriodicWork && !isForwardOnly) yield* survey.learnRoutine(true);
+    if (survey.tellsTimersApart && survey.hasPeriodicWork && !isForwardOnly && !this.#runner.hasToStop) yield* survey.learnRoutine(true);
     for (const { operation, watch } of isForwardOnly ? [] : survey.profiles.values())
       if (watch !== 'long') this.#add(STAGE.afterRounds, () => watchOperation(survey, operation, 'long'));
     this.#open(STAGE.limits, () => this.#addLimits());

@@ -42,8 +42,8 @@ export class Routine {
   readonly #chances = new Map<string, PollChance>();
   /** The polls that have ever found a job, by the signature that they have when they find none, each with its service. */
   readonly #jobPolls = new Map<string, string>();
-  /** Those that have found nothing since the latest activity. */
-  readonly #emptyPolls = new Set<string>();
+  /** The polls that have found nothing since the latest activity, and since the latest hold has let its job go on. */
+  readonly emptyPolls = new Set<string>();
 
   get isEmpty(): boolean {
     return this.#statements.size === 0;
@@ -110,19 +110,19 @@ export class Routine {
     if (this.isLearning && opensWork) getOrCreate(this.#statements, `${service} ${statement}`, () => []).push(performance.now());
     if (this.isLearning && opensWork) this.polls.learn(service, statement, step);
     this.polls.note(service, statement, step, this.hasStep(step));
-    if (this.hasStep(step)) return void this.#emptyPolls.add(signature);
+    if (this.hasStep(step)) return void this.emptyPolls.add(signature);
     // A write to data that the idle services write too has only claimed the turn of a timer.
     const isTimer = step.kind === 'write' && [...this.polls.known.values()].some((poll) => intersects(poll.step.writes, step.writes));
     if (opensWork && this.#signatures.has(idleSignature) && !isTimer && !this.isOfAnyService(step))
       this.#jobPolls.set(idleSignature, service);
     this.activity++;
-    this.#emptyPolls.clear();
+    this.emptyPolls.clear();
   }
 
   /** Whether each poll for jobs has found nothing since the latest activity. A service in `blocked` waits at its server for a job. */
   isDrained(blocked: readonly string[]): boolean {
     return (
-      this.#jobPolls.size > 0 && [...this.#jobPolls].every(([poll, service]) => this.#emptyPolls.has(poll) || blocked.includes(service))
+      this.#jobPolls.size > 0 && [...this.#jobPolls].every(([poll, service]) => this.emptyPolls.has(poll) || blocked.includes(service))
     );
   }
 }

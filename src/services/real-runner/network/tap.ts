@@ -261,5 +261,6 @@ export class Tap {
     await new Promise<void>((resolve) => (queue === undefined ? this.control.addHold(resolve) : queue.push(resolve)));
     this.#heldOwners.delete(owner);
     link.holds--;
+    if (queue === undefined && owner === null) this.routine.emptyPolls.clear();
   }
 }

@@ -86,8 +86,7 @@ export class RealStage implements Stage {
 
   /** A wait for background work ends when the workers have no job left, if a whole wait has shown that nothing comes after that. */
   async sleep(wantedMs: number): Promise<void> {
-    const { waiting } = this.#session;
-    const { drains, lateWrites } = this.#observations;
+    const [{ waiting }, { drains, lateWrites }] = [this.#session, this.#observations];
     const { schedule, settleMs, prefix, calls, isTwin } = this.#experiment;
     const { longWaitMs, quietMs } = this.timing;
     // A serial run has to meet the same timeouts of the service as the overlap did.

@@ -1,0 +1,23 @@
+import { expect, it } from 'vitest';
+import type { StepContent } from '../../experiments/index.ts';
+import { Tap, type TappedInstance } from './tap.ts';
+
+it('an empty poll during the hold of a job does not show that this job has ended', async () => {
+  const tap = new Tap();
+  const send = (id: number, kind: string, isEmpty: boolean) => {
+    const link = tap.open({ id, service: 'worker' } as TappedInstance, 'postgres');
+    const content = { kind, statement: kind, text: kind, isEmpty, reads: ['postgres jobs'], writes: [], accesses: [] };
+    return tap.answer(link, { owner: null, isLate: false, sentAt: 0 }, content as unknown as StepContent);
+  };
+  tap.routine.isLearning = true;
+  await send(1, 'job', true);
+  tap.routine.isLearning = false;
+  await send(1, 'job', false);
+  tap.control.arm({ signature: 'worker background: read', occurrence: 0 }, 'hold', () => undefined);
+  const held = send(1, 'read', false);
+  await send(2, 'job', true);
+  expect(tap.isDrained).toBe(true);
+  tap.control.release();
+  await held;
+  expect(tap.isDrained).toBe(false);
+});
