@@ -47,7 +47,7 @@ describe.skipIf(whyNoFence() !== null)('with a queue in a table', { timeout: 400
     expect.soft(quick.notTested).toContain('races of the jobs of buy: run without --quick');
     const { findings, coverage } = await search(programIn(folder, DEFINITION), { keepGoing: false });
     expect(findings.map(({ name }) => name)).toEqual(['race:buy+buy:stock']);
-    expect(findings[0]?.timeline.find(({ role }) => role === 'first')?.text).toBe('SELECT amount FROM stock');
+    expect(findings[0]?.timeline).toContainEqual(expect.objectContaining({ role: 'first', text: 'SELECT amount FROM stock' }));
     expect(coverage.experiments).toBeLessThan(40);
   });
 
