@@ -98,7 +98,9 @@ export class OwnPair {
       if (!decisions.some((each) => this.#open.includes(each))) continue;
       const meeting = yield* this.#tryEdits(editsAround(survey, profile, decisions[0] as Decision), decisions);
       const isUnvaried = meeting === 'refused' && survey.profileOf(profile.operation).rival?.hasOwnItem !== true;
-      for (const { read, isProtected } of isUnvaried ? decisions : [])
+      // Two deletions of one row have met already.
+      const unmet = decisions.filter(({ read, write }) => isUnvaried && !(write.access.action === 'delete' && isOfOneRow(read)));
+      for (const { read, isProtected } of unmet)
         if (!isProtected && survey.cycles.resultAt({ label, read }) === 'stopped') survey.cycles.name({ label, read }, 'one-value');
     }
     for (const decision of this.#decisions) {
