@@ -23,7 +23,7 @@ export class Logins {
   readonly texts: readonly string[];
   /** The date at which the first token or cookie expires. Infinity if none says so. */
   readonly expiresMs: number;
-  /** The ends of all JSON Web Tokens, also of those that are too short-lived for `expiresMs`. */
+  /** The expiry times of all JSON Web Tokens, including tokens that are too short-lived for `expiresMs`. */
   readonly tokenEndsMs: readonly number[];
   readonly #madeMs: number;
 

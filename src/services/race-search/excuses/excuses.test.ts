@@ -514,7 +514,7 @@ describe('two acknowledged calls with the effect of one are a finding if they', 
     spent({ tag: 'v1' }, { tag: 'v2' }),
   ])('change an amount, which $after is not', (effect) => expect(judge(bothAcknowledged(spend, effect))).toEqual(['same-end-state']));
 
-  it('ask for a reset, but only if that uses up an allowance', () => {
+  it('use the last allowed reset, while the reset of a larger count goes to review', () => {
     const resetting = (n: number) => judge(bothAcknowledged('POST /counters/1/reset', spent({ n }, { n: 0 })));
     expect([resetting(12), resetting(1)]).toEqual([['same-end-state'], ['wrong results']]);
   });

@@ -265,5 +265,5 @@ export class Excuses {
   }
 }
 
-/** For two runs that should be equal. No noise is learnt in the bookkeeping of a queue, so that always differs. */
+/** A strict comparison that ignores only the bookkeeping of a queue, which differs in every run. */
 export const onlyQueueState = (): Excuses => new Excuses((id) => id === 'queue-state');

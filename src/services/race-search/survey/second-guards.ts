@@ -11,7 +11,7 @@ import type { Survey } from './survey.ts';
 
 const MOST_REAL = { steps: 6000, waitMs: 60_000 };
 
-/** Data that moves from call to call, but not with the made rows: a row that no call changes alone, or one in which both calls add up. */
+/** The table or key that real calls would use up and the made rows have not, such as a pool or a second counter. */
 function* findUnmoved({ knowledge }: Survey, trial: Trial, { extrapolation }: OperationCall): Work<string | undefined> {
   const differences = (yield* solosOf(knowledge, trial.experiment)).map((solo) => knowledge.effects.differenceOf(trial, solo));
   const tables = extrapolation?.tables.map(({ table }) => withoutValues(table)) ?? [];
