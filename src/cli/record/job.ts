@@ -14,6 +14,7 @@ import {
   RecordedProgram,
   type Recording,
   type RecordingFile,
+  type SendHook,
 } from '../../services/recording/index.ts';
 import { oneLine } from '../../verdicts/report/index.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
@@ -32,6 +33,7 @@ export interface RecordJob {
   readonly takenNames: readonly string[];
   /** The patterns of `recording.skip`. */
   readonly skip: readonly string[];
+  readonly sendHook?: SendHook | undefined;
   readonly target: RecordingFile;
   /** The requests to add to, with the values of their placeholders. They are replayed, and never saved in this form. */
   readonly earlier: readonly Entry[];
@@ -49,10 +51,10 @@ export interface RecordJob {
 
 export const print = ({ io, redact }: RecordJob, text: string): void => io.out(wrapped(oneLine(redact(text)), '', io.reportWidth));
 
-export const programOf = ({ takenNames }: RecordJob, entries: readonly Entry[], skip: readonly string[] = []): RecordedProgram =>
+export const programOf = ({ takenNames, sendHook }: RecordJob, entries: readonly Entry[], skip: readonly string[] = []): RecordedProgram =>
   new RecordedProgram(
     { entries, notTested: [] },
-    { takenNames, isSkipped: (name) => skip.some((pattern) => matchesPattern(pattern, name)) },
+    { takenNames, sendHook, isSkipped: (name) => skip.some((pattern) => matchesPattern(pattern, name)) },
   );
 
 /** Returns the whole content of the file. Throws LC_FILE or LC_USAGE. */

@@ -64,7 +64,8 @@ export class LiveLog {
   }
 
   /** A link may name the address of production, which is not being recorded. */
-  printMail({ to, subject, text, links }: RecordedMail): void {
+  printMail({ to, subject, text, links, via }: RecordedMail): void {
+    if (via === 'call') return;
     this.#print(`  mail to ${to.join(', ')}: ${subject}`);
     this.#print(
       `      ${this.#job

@@ -16,7 +16,14 @@ import {
   secretsOfVariable,
 } from '../../services/definition/index.ts';
 import { DEFINITION, type Fields, realProgramOf } from '../../services/project-reader/index.ts';
-import { type EnvValues, fillEnvValues, placeholderNamesOf, type Recording, RecordingFile } from '../../services/recording/index.ts';
+import {
+  createSendHook,
+  type EnvValues,
+  fillEnvValues,
+  placeholderNamesOf,
+  type Recording,
+  RecordingFile,
+} from '../../services/recording/index.ts';
 import { oneLine } from '../../verdicts/report/index.ts';
 import { importGuarded } from '../check/import-guard.ts';
 import { mayBeSecretVariable, redactorFor } from '../check/program/secrets.ts';
@@ -63,7 +70,8 @@ async function createJob(file: string, args: Arguments, io: Io): Promise<RecordJ
       'its default export must be a program with `command`, `entry` or `services`, and without `model`, `write` and `read`',
     );
   const [{ recording, operations, ...fields }, base, command] = [exported as Fields, pathToFileURL(resolve(file)), args.text('run')];
-  const { path, skip } = recordingFileOf(recording, file, base) ?? refuseDefinition(file, '`recording` is false: leave that out to record');
+  const { path, skip, beforeSend } =
+    recordingFileOf(recording, file, base) ?? refuseDefinition(file, '`recording` is false: leave that out to record');
   const deployment = { ...fields, recording: false, operations: { none: () => undefined }, atLeastOnce: undefined, compare: undefined };
   const program = realProgramOf(deployment, file, base, {
     databaseUrls: args.texts('database'),
@@ -86,6 +94,7 @@ async function createJob(file: string, args: Arguments, io: Io): Promise<RecordJ
     path,
     takenNames,
     skip,
+    sendHook: beforeSend && createSendHook(beforeSend, values.lookUp),
     target,
     earlier: fill({ entries: target.earlier, notTested: [] }).entries,
     readPrivateValues: () =>

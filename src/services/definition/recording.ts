@@ -5,19 +5,32 @@ import { fileURLToPath } from 'node:url';
 import { isObject } from '../../base/core/index.ts';
 import { fileError } from '../../base/node/input-file.ts';
 import { matchesPattern } from '../race-search/index.ts';
-import { fillEnvValues, RecordedProgram, type Recording, readHar, type TestCommand } from '../recording/index.ts';
+import {
+  type BeforeSend,
+  createSendHook,
+  fillEnvValues,
+  RecordedProgram,
+  type Recording,
+  readHar,
+  type TestCommand,
+} from '../recording/index.ts';
 import type { CheckedService, Runner } from './definition.ts';
 import { refuseDefinition } from './deployment.ts';
 import { givenVariablesOf } from './given-variables.ts';
 import { envFilesAround, envFilesOf } from './secrets/env-secrets.ts';
 import { PlaceholderValues } from './secrets/placeholder-values.ts';
 
-/** A HAR file, or false for none. `skip` names the operations to leave out, and `*` stands for any text. */
-export type RecordingField = string | URL | false | { readonly file?: string | URL; readonly skip?: readonly string[] };
+/** A HAR file, or false for none. `skip` names the operations to leave out, and `*` stands for any text. `beforeSend` may change each replayed request. */
+export type RecordingField =
+  | string
+  | URL
+  | false
+  | { readonly file?: string | URL; readonly skip?: readonly string[]; readonly beforeSend?: BeforeSend };
 
 export interface CheckedRecording {
   readonly path: string;
   readonly skip: readonly string[];
+  readonly beforeSend?: BeforeSend;
   /** Present if the requests come from the project's own tests. */
   readonly tests?: TestCommand;
   /** The requests in the file. Present only for a recording of the project's tests. */
@@ -34,14 +47,24 @@ export const MOST_OPERATIONS = 300;
 const isFileName = (value: unknown): value is string | URL => (typeof value === 'string' && value !== '') || value instanceof URL;
 
 /** Where the recording of a definition is, or is to be. Null if it can have none. Throws LC_USAGE. */
-export function recordingFileOf(given: unknown, source: string, base: URL): Pick<CheckedRecording, 'path' | 'skip'> | null {
+export function recordingFileOf(given: unknown, source: string, base: URL): Pick<CheckedRecording, 'path' | 'skip' | 'beforeSend'> | null {
   if (given === false || (given === undefined && !/^file:.*\.[cm]?[jt]s$/.test(base.href))) return null;
   const fields = isFileName(given) ? { file: given } : (given ?? {});
-  const { file = base.href.replace(/\.[cm]?[jt]s$/, '.recording.har'), skip = [], ...others } = isObject(fields) ? fields : { file: null };
+  const {
+    file = base.href.replace(/\.[cm]?[jt]s$/, '.recording.har'),
+    skip = [],
+    beforeSend,
+    ...others
+  } = isObject(fields) ? fields : { file: null };
   const url = isFileName(file) && URL.canParse(String(file), base.href) ? new URL(file, base) : null;
   if (url?.protocol !== 'file:' || !Array.isArray(skip) || skip.some((name) => typeof name !== 'string') || Object.keys(others).length > 0)
-    return refuseDefinition(source, `\`recording\` must be a file, false, or { file, skip: [names] }, not ${JSON.stringify(given)}`);
-  return { path: fileURLToPath(url), skip };
+    return refuseDefinition(
+      source,
+      `\`recording\` must be a file, false, or { file, skip: [names], beforeSend }, not ${JSON.stringify(given)}`,
+    );
+  if (beforeSend !== undefined && typeof beforeSend !== 'function')
+    refuseDefinition(source, `\`recording.beforeSend\` must be a function, not ${JSON.stringify(beforeSend)}`);
+  return { path: fileURLToPath(url), skip, ...(beforeSend !== undefined && { beforeSend: beforeSend as BeforeSend }) };
 }
 
 /** Undefined if the definition names no recording, and has none beside it. Throws LC_USAGE or LC_FILE. */
@@ -56,10 +79,11 @@ export function checkedRecording(
   if (!existsSync(file.path)) throw fileError(shown, 'does not exist: make it with `npx lightcone record`');
   const envFiles = [...envFilesOf(service), ...envFilesAround('.')];
   let values: PlaceholderValues | undefined;
-  const recording = fillEnvValues(readHar(shown), (name) => {
+  const lookUp = (name: string): readonly string[] => {
     values ??= new PlaceholderValues(envFiles, givenVariablesOf(service, runner));
     return values.lookUp(name);
-  });
+  };
+  const recording = fillEnvValues(readHar(shown), lookUp);
   const { tests } = recording;
   if (tests !== undefined && runner !== 'processes')
     refuseDefinition(
@@ -69,6 +93,7 @@ export function checkedRecording(
   if (tests !== undefined) return { ...file, tests, saved: recording.entries };
   const program = new RecordedProgram(recording, {
     takenNames,
+    sendHook: file.beforeSend && createSendHook(file.beforeSend, lookUp),
     isSkipped: (name) => file.skip.some((pattern) => matchesPattern(pattern, name)),
   });
   if (program.clashingName !== undefined)

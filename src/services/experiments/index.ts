@@ -26,7 +26,7 @@ export {
   type Turn,
 } from './experiment.ts';
 export { type Mailbox, MailStore } from './mail/mail-store.ts';
-export { type Mail, parseMail } from './mail/parse-mail.ts';
+export { linksIn, type Mail, parseMail, textOfHtml } from './mail/parse-mail.ts';
 export { type Envelope, SmtpSession } from './mail/smtp-session.ts';
 export { MysqlWire, statusOffsetIn } from './patches/mysql-wire.ts';
 export { isSamePatch, type Migration, type Patch, type Section, type SqlServer, type Veto } from './patches/patch.ts';

@@ -34,7 +34,7 @@ const program: RealProgram = { ...WITHOUT_CLIENTS, name: 'setup', services: [ser
 const stop = new AbortController();
 const stopped = once(stop.signal, 'abort');
 member.port.on('message', (request: DatabasesRequest) => request === 'stop' && stop.abort());
-const outside = new Outside({ program, mail: { add() {} }, runStub: (work) => work(), fail: sendErrorToPool });
+const outside = new Outside({ program, mail: { add() {}, calls: [] }, runStub: (work) => work(), fail: sendErrorToPool });
 const deployment = new Deployment({ ...parts, program, outside, signal: stop.signal, fail: sendErrorToPool });
 await deployment
   .open()

@@ -83,6 +83,8 @@ export interface RealProgram extends Pick<CheckedOperations, 'name' | 'recording
   readonly hosts: ReadonlyMap<string, HostStub>;
   /** Answers for the origins that `hosts` lacks. Absent: calls to these fail. */
   readonly anyHost?: HostStub | undefined;
+  /** The addresses of OpenID providers that the settings name. */
+  readonly issuers?: readonly string[];
   /** The mail servers that the definition and the settings name, besides those on the usual ports. */
   readonly mailHosts: readonly (Endpoint & { readonly stub: HostStub | null })[];
   /** These get the contexts that `defineProgram` documents. */

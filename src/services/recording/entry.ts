@@ -33,7 +33,10 @@ export interface Effect {
   readonly place: string;
 }
 
-export type RecordedMail = Pick<Mail, 'to' | 'subject' | 'text' | 'links'>;
+export interface RecordedMail extends Pick<Mail, 'to' | 'subject' | 'text' | 'links'> {
+  /** Absent for SMTP. `api` is a mail or SMS in an outside call, and `call` is any outside call, with its route as the subject. */
+  readonly via?: 'api' | 'call';
+}
 
 export interface Entry {
   readonly startedMs: number;

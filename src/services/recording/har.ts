@@ -60,8 +60,9 @@ function readMessage({ headers: given }: Fields, content: Fields): Message {
 }
 
 function readMail(value: unknown): RecordedMail {
-  const { to, subject, text, links } = asObject(value);
-  return { to: asList(to).map(asText), subject: asText(subject), text: asText(text), links: asList(links).map(asText) };
+  const { to, subject, text, links, via } = asObject(value);
+  const mail = { to: asList(to).map(asText), subject: asText(subject), text: asText(text), links: asList(links).map(asText) };
+  return via === 'api' || via === 'call' ? { ...mail, via } : mail;
 }
 
 function readEffect(value: unknown): Effect {

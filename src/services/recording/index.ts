@@ -17,8 +17,10 @@ export { type ForeignHar, type LocalSettings, readForeignHar } from './foreign/f
 export { formatHar, MOST_BYTES, MOST_ENTRIES, readHar, writeHar } from './har.ts';
 export { isReading, nameOfRequest, routeOf, selectorsOf } from './names.ts';
 export { type EnvValues, fillEnvValues, findSecretTraces, hideEnvValues, insertPlaceholders, placeholderNamesOf } from './placeholders.ts';
+export { CODE_PREFIX, isToProvider, PROVIDER_USERS, providerPathOf, providerUrlOf } from './provider-requests.ts';
 export { RecordedProgram } from './recorded-program.ts';
 export { operationResultOf, refusalOf } from './refusals.ts';
+export { type BeforeSend, createSendHook, type SendHook } from './replay/before-send.ts';
 export { requestBodyOf, responseOf, sendRequest } from './replay/send.ts';
 export { type Role, Roles } from './roles.ts';
 export { nameEndpoints } from './route-words/endpoint-names.ts';
@@ -41,5 +43,6 @@ export { FormerNames } from './saving/former-names.ts';
 export { RecordingFile } from './saving/recording-file.ts';
 export { outlineOfTestEntry } from './saving/test-entries.ts';
 export { serverActionsIn } from './values/answer-values.ts';
+export { isMail, messagesOfCall } from './values/outside-calls.ts';
 export { looksGenerated } from './values/place.ts';
 export { Winners } from './winners.ts';

@@ -50,7 +50,8 @@ function changeEntry({ request, response, mail, effects, ...entry }: Entry, chan
     request: changeRequest(request, change),
     response: changeMessage(response, change),
     effects: effects?.map(({ kind, place }) => ({ kind, place: change(place) })),
-    mail: mail.map(({ to, subject, text, links }) => ({
+    mail: mail.map(({ to, subject, text, links, ...others }) => ({
+      ...others,
       to: to.map(change),
       subject: change(subject),
       text: change(text),

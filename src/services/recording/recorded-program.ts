@@ -13,6 +13,7 @@ import {
 import { describeRequest, type Recording } from './entry.ts';
 import { describeHiddenValues } from './placeholders.ts';
 import { operationResultOf } from './refusals.ts';
+import type { SendHook } from './replay/before-send.ts';
 import { VARIANT_COUNT } from './replay/own-keys.ts';
 import { type Plan, type PlannedRequest, planReplay } from './replay/plan.ts';
 import { Replay, type ReplayContext } from './replay/replay.ts';
@@ -36,6 +37,7 @@ export interface RecordingOptions {
   readonly takenNames: readonly string[];
   /** Such a request is still replayed for the requests after it. */
   isSkipped(name: string): boolean;
+  readonly sendHook?: SendHook | undefined;
 }
 
 /** Some services put such a token into every link, so it marks an action only together with a change of data. */
@@ -68,10 +70,12 @@ export class RecordedProgram implements RecordedOperations {
   readonly end: StartingState;
   readonly #plan: Plan;
   readonly #isSkipped: RecordingOptions['isSkipped'];
+  readonly #sendHook: SendHook | undefined;
   readonly #options = new Map<string, RequestOptions>();
   #knownRivals: Rivals | undefined;
 
-  constructor({ entries, notTested }: Recording, { takenNames, isSkipped }: RecordingOptions) {
+  constructor({ entries, notTested }: Recording, { takenNames, isSkipped, sendHook }: RecordingOptions) {
+    this.#sendHook = sendHook;
     this.#plan = planReplay(entries, takenNames);
     this.#isSkipped = isSkipped;
     const { requests, ambientEffects } = this.#plan;
@@ -122,7 +126,7 @@ export class RecordedProgram implements RecordedOperations {
   }
 
   #storedIn(state: unknown): Progress {
-    return (Object(state) as { readonly [FIELD]?: Progress })[FIELD] ?? { replay: new Replay(this.#plan) };
+    return (Object(state) as { readonly [FIELD]?: Progress })[FIELD] ?? { replay: new Replay(this.#plan, this.#sendHook) };
   }
 
   #operationOf(request: PlannedRequest): Operation {

@@ -2,6 +2,8 @@
 import { getOrCreate } from '../../base/core/index.ts';
 import { contentTypeOf, type Effect, type Entry, pathnameOf } from './entry.ts';
 import { isReading, nameOfRequest } from './names.ts';
+import { isPasswordLogin } from './password-login.ts';
+import { isCallback, isToProvider } from './provider-requests.ts';
 import { refusalOf } from './refusals.ts';
 import { splitPath, splitWords } from './route-words/words.ts';
 import { serverActionsIn } from './values/answer-values.ts';
@@ -56,7 +58,14 @@ export class Roles {
     return name;
   }
 
+  /** Such a request changes nothing in the service, so it is never an operation. */
+  #addProviderRequest(entry: Entry, name = 'askProvider'): Role {
+    const facts = { isReading: true, isAction: true, isRefused: entry.response.status >= 400, isLogin: false, isLogout: false };
+    return getOrCreate(this.#roles, entry, () => ({ name: this.#claim(name), kind: 'askProvider', ...facts }));
+  }
+
   add(entry: Entry, givenName = entry.name): Role {
+    if (isToProvider(entry.request)) return this.#addProviderRequest(entry, givenName);
     const { request, response, effects = [] } = entry;
     if (contentTypeOf(response).includes('javascript'))
       for (const [id, name] of serverActionsIn(response.body)) this.#actions.set(id, name);
@@ -66,11 +75,13 @@ export class Roles {
     const isLogout = LOGOUT.test(splitWords(kind).join(' ')) && !splitPath(pathnameOf(request.path)).some(isVariable);
     // A new account is often led to the login.
     const hasWorked =
-      isLogout || effects.some((effect) => effect.kind === 'mail' || (effect.kind === 'insert' && ACCOUNTS.test(effect.place)));
+      isLogout ||
+      entry.mail.some(({ via }) => via === 'api') ||
+      effects.some((effect) => effect.kind === 'mail' || (effect.kind === 'insert' && ACCOUNTS.test(effect.place)));
     const isRefused = refusalOf(request, response, hasWorked ? response : undefined) !== null;
     const isRedirect = response.status >= 300 && !isRefused && /[\d?]/.test(request.path);
     const isAction = !reads || isLogout || isRedirect || TOKEN_PARAMETER.test(request.path) || this.#links.has(request.path);
-    const isLogin = LOGIN.test(splitWords(kind).join(' '));
+    const isLogin = LOGIN.test(splitWords(kind).join(' ')) || isCallback(request) || isPasswordLogin(entry, kind);
     const role = { name: this.#claim(givenName ?? wanted), kind, isReading: reads, isAction, isRefused, isLogin, isLogout };
     this.#roles.set(entry, role);
     for (const link of entry.mail.flatMap(({ links }) => links)) if (/[\w-]{16}/.test(pathnameOf(link))) this.#links.add(pathnameOf(link));

@@ -1,5 +1,6 @@
 /** The mail of one run. It outlives the processes that sent it. */
 import type { OptionFields } from '../../../base/core/index.ts';
+import type { HostRequest } from '../../wire/index.ts';
 import type { Mail } from './parse-mail.ts';
 
 /** All mail of the run so far, the oldest first. */
@@ -34,6 +35,8 @@ const MOST_NAMED = 5;
 
 export class MailStore {
   readonly mailbox: Mailbox;
+  /** On real processes: the calls to stubs, which may carry mail or tokens too. */
+  calls: HostRequest[] = [];
   readonly #waiting: MailWaiting;
   readonly #sent: Mail[] = [];
   /** By address, in lower case: how many of its mails `next` has returned. */
@@ -51,9 +54,10 @@ export class MailStore {
 
   /** Returns the function that puts the mail, and what has been read of it, back as it is now. */
   snapshot(): () => void {
-    const [sent, read] = [[...this.#sent], new Map(this.#read)];
+    const [sent, calls, read] = [[...this.#sent], [...this.calls], new Map(this.#read)];
     return () => {
       this.#sent.splice(0, this.#sent.length, ...sent);
+      this.calls = [...calls];
       this.#read = new Map(read);
     };
   }

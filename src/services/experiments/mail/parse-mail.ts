@@ -32,10 +32,10 @@ function decodeEntities(html: string): string {
   });
 }
 
-const textOfHtml = (html: string): string =>
+export const textOfHtml = (html: string): string =>
   decodeEntities(html.replace(/<(head|style|script)\b[\s\S]*?<\/\1>|<!--[\s\S]*?-->|<[^>]*>/gi, ' ')).replace(/\s+/g, ' ');
 
-function linksIn(text: string, html: string): readonly string[] {
+export function linksIn(text: string, html: string): readonly string[] {
   const targets = [...html.matchAll(HREF)].map((match) => decodeEntities(match.slice(1).join('')).trim());
   const mentioned = [text, textOfHtml(html)].flatMap((each) => each.match(URL_IN_TEXT) ?? []);
   return [...new Set([...targets.filter((target) => /^https?:\/\//i.test(target)), ...mentioned])];

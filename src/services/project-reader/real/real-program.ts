@@ -28,6 +28,7 @@ import { type Address, findAddresses } from '../../server-addresses/index.ts';
 import { mayBeScheduler } from '../schedulers.ts';
 import { findLoadedFiles } from '../settings/env-loaders.ts';
 import { environmentAt, inheritedVariables } from './environment.ts';
+import { findIssuers } from './issuers.ts';
 import { nodeCommand } from './node-command.ts';
 import { describeUnguarded, describeUnreplaced, mongodbLogin, readOwnSettings, routesTo } from './own-settings.ts';
 import { describeReplicas } from './replica-addresses.ts';
@@ -272,6 +273,7 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
     return { name, instances: instances.namesOf(service), port, ...launchOf(service, command) };
   };
   const clientOf = (line: string, cwd: string): Launch => launchOf(services[0] as Service, shellCommand(line, cwd));
+  const usualPort = usualPortOfService(realServiceOf(services[0] as Service).command, { ...loaded, ...variables });
   const { tests, path = '' } = program.recording ?? {};
   return {
     ...clientsAndStubsOf(program, addresses),
@@ -285,7 +287,8 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
       ? []
       : [...describeUnreplaced(settings, variables, databases), ...describeUnguarded(settings, ofCode, sqliteFiles)],
     envFiles,
-    usualPort: usualPortOfService(realServiceOf(services[0] as Service).command, { ...loaded, ...variables }),
+    usualPort,
+    issuers: findIssuers({ ...loaded, ...variables }, usualPort),
     client: tests && clientOf(tests.command, resolve(path, '..', tests.cwd)),
     givenVariables: () => givenVariablesOf(program, 'processes'),
     launchOf: clientOf,

@@ -96,6 +96,7 @@ const BY_NAME: readonly (readonly [RegExp, string])[] = [
   // It works as a number, and as the text that jsonwebtoken reads as milliseconds.
   [DURATION, '86400000'],
   [/(^|_)(MAX|LIMIT|SIZE|COUNT)(_|$)/, '1000'],
+  [/^(?!.*(REDIRECT|CALLBACK)).*(OIDC|OPENID|KEYCLOAK|AUTHORITY|ISSUER).*(ISSUER|UR[LI]|ENDPOINT)$/, 'https://login.example.com'],
   [/(URL|URI|ENDPOINT|ORIGINS?)$/, 'http://localhost:8080'],
   [/EMAIL$|(MAIL|SMTP)\w*(FROM|USER|USERNAME|SENDER|ADDRESS)$/, 'admin@example.com'],
   [/REGION$/, 'us-east-1'],

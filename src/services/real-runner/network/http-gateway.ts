@@ -95,7 +95,7 @@ export class HttpGateway {
     const headers = { ...message.headers, 'content-length': String(message.body.length) };
     const carryOut = (owner: Owner | null) =>
       target === undefined
-        ? outside.answer(url.origin, message)
+        ? outside.answer(url.origin, message, this.#instance.id)
         : sendTo(target, message, { operation: owner?.operation, call: owner?.call });
     return asStep(tap, link, textOfRequest({ ...message, headers }), carryOut);
   }

@@ -1,20 +1,37 @@
-/** The world outside the services: the stubs of `hosts`, and the mail server. It records what they get, and never opens a connection. */
+/** The world outside the services: the stubs of `hosts`, the OpenID provider and the mail server. It records what they get, and never opens a connection. */
 import { LightconeError, Random } from '../../../base/core/index.ts';
 import type { HostStub } from '../../definition/index.ts';
 import { callOfMail, type Mail, type MailStore, type OutsideCall, StubWrites } from '../../experiments/index.ts';
+import { providerPathOf, providerUrlOf } from '../../recording/index.ts';
 import type { RealProgram } from '../program.ts';
 import { type HttpRequest, type HttpResponse, parseBody } from './http-messages.ts';
+import { OpenIdProvider } from './openid/provider.ts';
 
 export interface OutsideParts {
   readonly program: RealProgram;
-  readonly mail: Pick<MailStore, 'add'>;
+  readonly mail: Pick<MailStore, 'add' | 'calls'>;
   /** Runs code of the user. */
   runStub(work: () => Response | Promise<Response>): Response | Promise<Response>;
   /** Ends the search. */
   fail(error: LightconeError): void;
 }
 
+const plainHeadersOf = (headers: HttpRequest['headers']): OutsideCall['headers'] =>
+  Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, String(value)]));
+
+const messageOf = async (response: Response): Promise<HttpResponse> => ({
+  status: response.status,
+  headers: { ...Object.fromEntries(response.headers), 'set-cookie': response.headers.getSetCookie() },
+  body: Buffer.from(await response.arrayBuffer()),
+});
+
+/** A stub leaves a request to the provider with 404, or with the `{}` of a new definition. */
+const isDeclined = ({ status, body }: HttpResponse): boolean => status === 404 || (status === 200 && String(body) === '{}');
+
 export class Outside {
+  readonly provider: OpenIdProvider;
+  /** Told of each answer of the provider to an instance. */
+  onProviderCall: ((instanceId: number, request: HttpRequest, response: HttpResponse) => void) | undefined;
   /** Since `beginPhase`, in the order of their arrival. */
   calls: OutsideCall[] = [];
   stubWrites = new StubWrites(undefined);
@@ -29,11 +46,13 @@ export class Outside {
 
   constructor(parts: OutsideParts) {
     this.#parts = parts;
+    this.provider = new OpenIdProvider(parts.program.issuers);
   }
 
   /** With the same seed, stubs make up the same ids. */
   beginExperiment(state: unknown, seed: number): void {
     this.#context = { state, random: new Random(seed, 'stubs') };
+    this.provider.usedCodes.clear();
     this.beginPhase();
   }
 
@@ -55,13 +74,11 @@ export class Outside {
     }
   }
 
-  /** Null: the host cannot be reached. */
-  async answer(origin: string, { method, path, headers: given, body }: HttpRequest): Promise<HttpResponse | null> {
+  /** Null without a stub, or if it has failed. */
+  async #askHost(origin: string, { method, path, headers, body }: HttpRequest): Promise<HttpResponse | null> {
     const { hosts, anyHost } = this.#parts.program;
-    if (!hosts.has(origin)) this.unknownOrigins.add(origin);
     const stub = hosts.get(origin) ?? anyHost;
     if (stub === undefined) return null;
-    const headers = Object.fromEntries(Object.entries(given).map(([name, value]) => [name, String(value)]));
     const hasBody = body.length > 0 && method !== 'GET' && method !== 'HEAD';
     const checkedStub: HostStub = async (...args) => {
       const response = await stub(...args);
@@ -71,12 +88,40 @@ export class Outside {
     const response = await this.#ask(
       origin,
       checkedStub,
-      new Request(origin + path, { method, headers, body: hasBody ? new Uint8Array(body) : null }),
+      new Request(origin + path, { method, headers: plainHeadersOf(headers), body: hasBody ? new Uint8Array(body) : null }),
     );
+    return response && messageOf(response);
+  }
+
+  async #askProvider(url: URL, request: HttpRequest, ofStub: HttpResponse | null): Promise<HttpResponse | null> {
+    const response = ofStub === null || isDeclined(ofStub) ? await this.provider.answer(url, request) : null;
+    return response && messageOf(response);
+  }
+
+  /** Null: the host cannot be reached. The calls that the provider answers are not compared, since they change nothing there. */
+  async answer(origin: string, request: HttpRequest, instanceId: number): Promise<HttpResponse | null> {
+    const { method, path, headers, body } = request;
+    const response = await this.#askHost(origin, request);
+    const ofProvider = await this.#askProvider(new URL(origin + path), request, response);
+    if (ofProvider !== null) {
+      this.onProviderCall?.(instanceId, { ...request, path: providerPathOf(origin + path) }, ofProvider);
+      return ofProvider;
+    }
+    if (!this.#parts.program.hosts.has(origin)) this.unknownOrigins.add(origin);
     if (response === null) return null;
-    const [answer, { status }] = [Buffer.from(await response.arrayBuffer()), response];
-    this.calls.push({ origin, method, path, headers, body: parseBody(body), status, answer: parseBody(answer), lost: false });
-    return { status, headers: { ...Object.fromEntries(response.headers), 'set-cookie': response.headers.getSetCookie() }, body: answer };
+    const sent = { origin, method, path, headers: plainHeadersOf(headers), body: parseBody(body) };
+    const call = { ...sent, status: response.status, answer: parseBody(response.body), lost: false };
+    this.calls.push(call);
+    this.#parts.mail.calls.push(call);
+    return response;
+  }
+
+  /** For a request that a browser or a replay sends to a provider through a path of the service. */
+  async answerClient(request: HttpRequest): Promise<HttpResponse> {
+    const url = providerUrlOf(request.path);
+    const ofStub = url && (await this.#askHost(url.origin, { ...request, path: url.pathname + url.search }));
+    const response = (url && (await this.#askProvider(url, request, ofStub))) ?? ofStub;
+    return response ?? { status: 404, headers: {}, body: Buffer.from('Lightcone: this is no request of OpenID Connect\n') };
   }
 
   /** Resolves with the status of SMTP. A stub refuses a mail for now with a status from 500 on, and for good with one from 400 on. */

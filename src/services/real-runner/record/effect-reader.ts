@@ -3,7 +3,7 @@
 import { LightconeError } from '../../../base/core/index.ts';
 import { type Change, type Contents, MOST_CHANGES, TooManyChanges } from '../../database-changes/index.ts';
 import type { ServiceStep } from '../../experiments/index.ts';
-import type { Effect, RecordedMail } from '../../recording/index.ts';
+import { type Effect, messagesOfCall, type RecordedMail } from '../../recording/index.ts';
 import { isSafeMethod, withoutValues } from '../../wire/index.ts';
 import { writesOf } from '../own-tests/writes.ts';
 import type { Session } from '../run/session.ts';
@@ -82,7 +82,7 @@ export class EffectReader {
     ];
     return {
       effects: [...new Map(all.map((effect) => [JSON.stringify(effect), effect])).values()],
-      mail: [...earlier.mail, ...mail],
+      mail: [...earlier.mail, ...mail, ...calls.filter(({ origin }) => this.isCalledByServices(origin)).flatMap(messagesOfCall)],
       hasTooManyChanges: earlier.hasTooManyChanges || changes.hasTooManyChanges,
       hasUndoneWrites: earlier.hasUndoneWrites === true || writesOf(steps).hasUncommitted,
     };

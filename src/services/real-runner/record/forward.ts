@@ -3,9 +3,12 @@ import { type IncomingMessage, request, type Server, type ServerResponse } from 
 import { type Duplex, pipeline, type Readable } from 'node:stream';
 import { listHeaders, MOST_BODY_BYTES, type ResponseMessage, responseOf } from '../../recording/index.ts';
 import { type HttpTarget, withoutHopHeaders } from '../network/http-messages.ts';
+import type { ProviderLinks } from './provider-links.ts';
 
 /** A larger answer passes, and just enough of it is kept to show that it is too large. */
 const LARGEST_KEPT = MOST_BODY_BYTES.response;
+/** The answers that may lead a browser to a login. */
+const PAGE_OR_DATA = /html|json|text\/(plain|x-)/;
 
 /** Without these headers an answer is never compressed, and never left to the browser's cache. */
 export function recordedHeadersOf({ headers, method }: IncomingMessage): IncomingMessage['headers'] {
@@ -19,16 +22,16 @@ export function refuse(outgoing: ServerResponse, status: number, text: string): 
 }
 
 /** The answer is read to its end even if the browser has left the page, because the request has happened. */
-async function relay(answer: Readable, outgoing: ServerResponse): Promise<Buffer> {
+async function relay(answer: Readable, outgoing: ServerResponse, links: ProviderLinks | null): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of answer as AsyncIterable<Buffer>) {
     if (size <= LARGEST_KEPT) chunks.push(chunk);
     size += chunk.length;
-    if (!outgoing.destroyed) outgoing.write(chunk);
+    if (!outgoing.destroyed) outgoing.write(links?.rewriteChunk(chunk) ?? chunk);
     else if (size > LARGEST_KEPT) break;
   }
-  outgoing.end();
+  outgoing.end(links?.rewriteChunk(null));
   return Buffer.concat(chunks);
 }
 
@@ -38,6 +41,7 @@ export async function forward(
   incoming: IncomingMessage,
   body: Buffer,
   outgoing: ServerResponse,
+  links: ProviderLinks,
 ): Promise<ResponseMessage | null> {
   const { method, url: path } = incoming;
   const headers = { ...recordedHeadersOf(incoming), connection: 'close', ...(body.length > 0 && { 'content-length': body.length }) };
@@ -47,9 +51,13 @@ export async function forward(
       const options = { method, path, headers, createConnection: () => socket, insecureHTTPParser: true, maxHeaderSize: 1 << 20 };
       request(options, resolve).on('error', reject).end(body);
     });
-    outgoing.writeHead(answer.statusCode ?? 502, withoutHopHeaders(answer.headers)).flushHeaders();
+    const isText = method !== 'HEAD' && PAGE_OR_DATA.test(answer.headers['content-type'] ?? '') && !answer.headers['content-encoding'];
+    const passed = Object.entries(withoutHopHeaders(answer.headers))
+      .filter(([name]) => !isText || name !== 'content-length')
+      .map(([name, value]) => [name, typeof value === 'string' ? links.rewrite(value) : value]);
+    outgoing.writeHead(answer.statusCode ?? 502, Object.fromEntries(passed)).flushHeaders();
     if (method !== 'GET' || !answer.headers['content-type']?.includes('event-stream'))
-      return responseOf(answer, await relay(answer, outgoing));
+      return responseOf(answer, await relay(answer, outgoing, isText ? links : null));
     pipeline(answer, outgoing, () => undefined);
   } catch (error) {
     refuse(outgoing, 502, `the service has not answered (${(error as Error).message})`);

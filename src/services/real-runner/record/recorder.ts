@@ -14,23 +14,30 @@ import {
   describeRequest,
   type Effect,
   type Entry,
+  isMail,
   isReading,
+  isToProvider,
   limitExceededBy,
   listHeaders,
   MOST_BODY_BYTES,
   MOST_BYTES,
   MOST_ENTRIES,
+  messagesOfCall,
   type RecordedMail,
   type RequestMessage,
   type ResponseMessage,
   requestBodyOf,
+  responseOf,
   serverActionsIn,
 } from '../../recording/index.ts';
+import { type HttpRequest, type HttpResponse, writeResponse } from '../network/http-messages.ts';
+import { instancesAt } from '../run/addresses.ts';
 import type { Instance } from '../run/instance.ts';
 import { errorIn, explainLayerError } from '../run/output.ts';
 import type { Session } from '../run/session.ts';
 import { EffectReader, type Observed } from './effect-reader.ts';
 import { declineUpgrade, forward, recordedHeadersOf, refuse, tunnel } from './forward.ts';
+import { ProviderLinks } from './provider-links.ts';
 
 export interface RecorderListener {
   /** Called again for an entry whose effects came late. `error` is what the service has printed about a server error. */
@@ -44,6 +51,8 @@ export interface RecorderListener {
 
 /** Answers with the mail so far, for a script that has to confirm an account. */
 const MAIL_PATH = '/__lightcone/mail';
+/** Lists the answers of the stubs, for a script that has to send a webhook. The calls themselves may hold API keys. */
+const CALLS_PATH = '/__lightcone/calls';
 const ASSET = /\.(m?js|css|map|png|jpe?g|gif|svg|ico|webp|avif|woff2?|ttf|otf|eot|mp[34]|webm|wasm|webmanifest)$/i;
 const ASSET_DESTINATION = /^(script|style|image|font|audio|video|manifest|\w*worker)$/;
 /** The polls that stand in for a WebSocket, and the requests of development servers. */
@@ -94,6 +103,8 @@ export class Recorder {
   readonly #room: { entries: number; bytes: number };
   /** For each request whose turn has ended before its answer: what was observed since its start. */
   readonly #waiting = new Set<{ readonly reads: boolean; readonly effects: Effect[]; hasTooManyChanges: boolean }>();
+  /** Where the client has opened the application: at the recorder, or at a front end's own server. */
+  readonly #clientOrigins = new Set<string>();
   #turn = Promise.resolve();
   #latestWrite: OpenEntry | null = null;
 
@@ -104,6 +115,9 @@ export class Recorder {
     this.#listener = listener;
     this.#room = { entries: MOST_ENTRIES - earlier.length, bytes: earlier.reduce((left, entry) => left - sizeOf(entry), MOST_KEPT) };
     this.reader = new EffectReader(session);
+    session.outside.onProviderCall = (instanceId, request, response) => {
+      if (instanceId === session.deployment.client?.id) this.#addProviderRequest('http://localhost', request, response);
+    };
     this.server = createServer({ requestTimeout: 0, keepAliveTimeout: 0, maxHeaderSize: 1 << 20 });
     this.server.on('request', (incoming, outgoing) => void this.#serve(incoming, outgoing).catch(() => outgoing.destroy()));
     this.server.on('upgrade', (incoming, socket, head) => {
@@ -174,10 +188,37 @@ export class Recorder {
     for (const each of mail) this.#listener.onMail(each);
   }
 
+  /** Only an answer with a code or a token matters to a replay. */
+  #addProviderRequest(origin: string, { method, path, headers, body }: HttpRequest, answer: HttpResponse): void {
+    if (method === 'GET' && answer.headers.location === undefined && !answer.body.includes('name="code"')) return;
+    const kept = listHeaders({ 'content-type': headers['content-type'], authorization: headers.authorization });
+    const request = { method, origin, path, headers: kept, ...requestBodyOf(headers, body) };
+    const response = responseOf({ statusCode: answer.status, headers: answer.headers }, answer.body);
+    void this.#inTurn(async () => this.#add({ startedMs: Date.now(), request, response, effects: [], mail: [] }));
+  }
+
+  async #serveProvider(origin: string, request: HttpRequest, outgoing: ServerResponse): Promise<void> {
+    const { outside } = this.#session;
+    // The service's settings may name production, or the developer's own server.
+    outside.provider.returnAddressOf = (url) => (this.#clientOrigins.has(url.origin) ? url : new URL(origin + url.pathname + url.search));
+    const response = await outside.answerClient(request);
+    this.#addProviderRequest(origin, request, response);
+    writeResponse(outgoing, response);
+  }
+
+  #isService(address: string): boolean {
+    const [host = '', port] = address.split(':');
+    return instancesAt(this.#session.deployment.instances, host, Number(port)).length > 0;
+  }
+
   async #serve(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
     const { method = 'GET', url: path = '/', headers } = incoming;
-    if (path === MAIL_PATH)
-      return void outgoing.setHeader('content-type', 'application/json').end(JSON.stringify(this.#session.test.mail.mailbox));
+    if (path === MAIL_PATH || path === CALLS_PATH) {
+      const { mailbox, calls } = this.#session.test.mail;
+      const mail = [...mailbox, ...calls.flatMap(messagesOfCall).filter(isMail)];
+      const answers = calls.map(({ headers: { host }, answer }) => ({ host, answer }));
+      return void outgoing.setHeader('content-type', 'application/json').end(JSON.stringify(path === MAIL_PATH ? mail : answers));
+    }
     const body = await readBody(incoming);
     const request = {
       method,
@@ -191,7 +232,10 @@ export class Recorder {
       this.#leaveOut(`${describeRequest(request)}, whose body had more than ${limit}`, 'send less data');
       return refuse(outgoing, 413, `a recorded request may have ${limit}: send less data`);
     }
-    const pass = (): Promise<ResponseMessage | null> => forward(this.#front, incoming, body, outgoing);
+    if (URL.canParse(headers.referer ?? '')) this.#clientOrigins.add(new URL(headers.referer as string).origin);
+    if (isToProvider(request)) return this.#serveProvider(request.origin, { method, path, headers, body }, outgoing);
+    const links = new ProviderLinks(headers.host ?? 'localhost', (host) => this.#isService(host));
+    const pass = (): Promise<ResponseMessage | null> => forward(this.#front, incoming, body, outgoing, links);
     if (SOCKET_PATH.test(path)) this.#noteSocket(incoming);
     else if (method !== 'OPTIONS' && !isAsset(incoming)) return this.#inTurn(() => this.#record(request, pass));
     const response = await pass();

@@ -35,8 +35,11 @@ async function freePort(): Promise<number> {
 }
 
 /** What an instance of the service finds in `PORT`. Rejects with LC_ENVIRONMENT. */
-export async function choosePort({ services }: RealProgram, service: RealService, isFenced: boolean): Promise<number> {
+export async function choosePort({ services, issuers = [] }: RealProgram, service: RealService, isFenced: boolean): Promise<number> {
   const { port, name } = service;
+  // Keycloak has the same usual port.
+  if (isFenced && issuers.some((url) => ['localhost', LOOPBACK].some((host) => new URL(url).host === `${host}:${USUAL_PORT}`)))
+    return port ?? PORT_BESIDE_OTHERS;
   if (isFenced) return port ?? (services.some((other) => other !== service && other.port !== null) ? PORT_BESIDE_OTHERS : USUAL_PORT);
   if (typeof port !== 'number') return freePort();
   // The operations would otherwise go to whatever listens there.

@@ -180,7 +180,9 @@ export class Deployment {
     const { program, outside } = this.#parts;
     const tlsPorts = [
       443,
-      ...[...program.hosts.keys()].flatMap((origin) => (origin.startsWith('https:') ? portOfOrigin(new URL(origin)) : [])),
+      ...[...program.hosts.keys(), ...(program.issuers ?? [])].flatMap((origin) =>
+        origin.startsWith('https:') ? portOfOrigin(new URL(origin)) : [],
+      ),
     ];
     return {
       program,

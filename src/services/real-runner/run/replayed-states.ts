@@ -73,6 +73,7 @@ export class ReplayedStates {
     const context = {
       url,
       mail: test.mail.mailbox,
+      calls: () => test.mail.calls,
       settle: (name: string) => asLightcone(() => settle(name)),
       sleep: (ms: number) => asLightcone(() => waiting.sleep(ms)),
     };

@@ -3,6 +3,7 @@
 import { LightconeError } from '../../../base/core/index.ts';
 import { type Contents, joinStores } from '../../database-changes/index.ts';
 import { isSamePatch, type Migration, type OperationCall, type Patch, Patcher, StoredCode } from '../../experiments/index.ts';
+import { isToProvider } from '../../recording/index.ts';
 import { isSafeMethod, oneLine } from '../../wire/index.ts';
 import type { SnapshotName } from '../files/snapshots.ts';
 import { type HttpRequest, type HttpResponse, sendTo } from '../network/http-messages.ts';
@@ -294,6 +295,7 @@ export class Session {
   }
 
   async #atGate(request: HttpRequest, instance: Instance, callId: string | undefined): Promise<HttpResponse | null> {
+    if (isToProvider(request)) return this.outside.answerClient(request);
     // A request that does not name its call, such as that of a child process, comes from the call that is moving.
     const caller =
       callId === undefined ? [...this.#callers.values()].findLast(({ isBetweenRequests }) => isBetweenRequests) : this.#callers.get(callId);

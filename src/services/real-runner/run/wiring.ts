@@ -109,7 +109,7 @@ export class Wiring {
       await machine.listenAt(this.#socketOf(kind), (socket) => void this.#acceptDatabase(kind, socket));
       await machine.routeSockets([...PROTOCOLS[kind].socketPaths, ...socketPaths].map((path) => ({ path, target: this.#socketOf(kind) })));
     }
-    const hostPorts = [...program.hosts.keys()].map((origin) => portOfOrigin(new URL(origin)));
+    const hostPorts = [...program.hosts.keys(), ...(program.issuers ?? [])].map((origin) => portOfOrigin(new URL(origin)));
     const httpPorts = [...hostPorts, ...servicePorts.values(), ...WEB_PORTS];
     const mailPorts = [...program.mailHosts.map(({ port }) => port), ...MAIL_PORTS];
     await Promise.all([

@@ -73,6 +73,10 @@ function isDistinctive({ value, place }: FoundValue, { mail, mayBeOmitted }: Sou
   return looksGenerated(value) || isDocument || (isNewId && isIdPlace(place) && value.length >= SHORTEST_CODE && !/^\d+$/.test(value));
 }
 
+/** An outside call also has amounts, dates and small ids, which a later request may have by chance. */
+export const mayBeToken = ({ value, place }: FoundValue): boolean =>
+  (looksGenerated(value) && !COMMON_VALUE.test(value)) || (value.length >= SHORTEST_CODE && /(code|otp|pin)$/i.test(place.name));
+
 function keysOfAnswer(found: FoundValue, source: Source, route: Route, isSingle: boolean): readonly string[] {
   const { value, place } = found;
   const isId = isIdPlace(place);

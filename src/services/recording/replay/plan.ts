@@ -5,12 +5,13 @@ import { procedureOf, routeOf } from '../names.ts';
 import { type Role, Roles } from '../roles.ts';
 import { namedSegments, singular, splitPath, splitWords } from '../route-words/words.ts';
 import { valuesOfMail, valuesOfResponse } from '../values/answer-values.ts';
+import { isMail } from '../values/outside-calls.ts';
 import { isAddress, isVariable, lastNounOf, type Place, topPlace, type Visit } from '../values/place.ts';
 import { rewriteRequest } from '../values/request-values.ts';
 import { rewriteValue } from '../values/rewrite.ts';
 import { Winners } from '../winners.ts';
 import { cookiesOf, jarAfter } from './cookies.ts';
-import { type Origin, OriginIndex } from './origins.ts';
+import { mayBeToken, type Origin, OriginIndex } from './origins.ts';
 import { isOwnKey } from './own-keys.ts';
 
 export interface PlannedRequest extends Role {
@@ -68,19 +69,23 @@ function findOrigins(all: readonly PlannedRequest[]): void {
   };
   const sentValues = new Set<string>();
   for (const request of all) visitRequest(request, (value) => void sentValues.add(value));
-  const known = new OriginIndex(sentValues);
+  // A service may skip an outside call, as with a cache. So a call provides only the values that no answer or SMTP mail has.
+  const [known, ofCalls] = [new OriginIndex(sentValues), new OriginIndex(sentValues)];
   for (const request of all) {
     const [{ index, entry, isOperation: mayBeOmitted }, nouns] = [request, routeNounsOf(request)];
     const item = splitPath(pathnameOf(entry.request.path)).filter(isVariable).join('/');
     visitRequest(request, (value, place) => {
-      if (!known.has(value) && isOwnKey({ value, place })) request.ownKeys.add(value);
-      const origins = known.find({ value, place }, { nouns: nouns.sent, item });
+      if (!known.has(value) && !ofCalls.has(value) && isOwnKey({ value, place })) request.ownKeys.add(value);
+      const origins =
+        [known, ofCalls].map((each) => each.find({ value, place }, { nouns: nouns.sent, item })).find(({ length }) => length > 0) ?? [];
       if (origins.length > 0) request.origins.set(slotOf(value, place), origins);
       return origins.length > 0 && !isAddress(value) ? value : undefined;
     });
     known.addAnswer({ index, mayBeOmitted }, valuesOfResponse(entry.response), { nouns: nouns.answered, item });
-    for (const [mail, each] of entry.mail.entries())
-      known.addAnswer({ index, mail, mayBeOmitted }, valuesOfMail(each), { nouns: [], item });
+    for (const [mail, each] of entry.mail.entries()) {
+      const values = valuesOfMail(each).filter((found) => isMail(each) || mayBeToken(found));
+      (each.via === undefined ? known : ofCalls).addAnswer({ index, mail, mayBeOmitted }, values, { nouns: [], item });
+    }
   }
 }
 
@@ -94,7 +99,7 @@ function findChanging(all: readonly PlannedRequest[], roles: Roles): Set<Planned
     const after = [...jarAfter(sent, response, startedMs)];
     const usesMail = [...origins.values()].some(([origin]) => origin?.mail !== undefined);
     const isRedirect = response.status >= 300 && response.status < 400 && response.status !== 304;
-    if (!isReading || isOperation || isLogout || usesMail || isRedirect || mail.length > 0 || after.some(([name]) => !sent.has(name)))
+    if (!isReading || isOperation || isLogout || usesMail || isRedirect || mail.some(isMail) || after.some(([name]) => !sent.has(name)))
       return true;
     if (effects.some((effect) => !roles.isAmbient(effect) || effect.kind === 'insert' || effect.kind === 'delete')) return true;
     const isRepeated = polled.has(request.path + request.body);

@@ -5,8 +5,9 @@
  * 2. It is sent, unless the state leaves it out. A refusal is noted, and the replay goes on.
  * 3. The request before which the state ends is prepared but not sent. Operations send the prepared requests.
  */
-import { percentDecode } from '../../../base/core/index.ts';
+import { LightconeError, percentDecode } from '../../../base/core/index.ts';
 import type { StartingState } from '../../experiments/index.ts';
+import type { HostRequest } from '../../wire/index.ts';
 import { describeRequest, type RecordedMail, type RequestMessage, type ResponseMessage } from '../entry.ts';
 import { describeHiddenValues, unsetVariablesOf } from '../placeholders.ts';
 import { type Refusal, refusalOf } from '../refusals.ts';
@@ -14,9 +15,11 @@ import { isCsrfName, isSecretName } from '../route-words/words.ts';
 import { omitWithheld } from '../saving/credentials.ts';
 import { valuesOfMail, valuesOfResponse } from '../values/answer-values.ts';
 import { digestOf, digestOfSubject } from '../values/digests.ts';
+import { isMail, messagesOfCall } from '../values/outside-calls.ts';
 import { isIdPlace, looksGenerated, nounOf, type Visit } from '../values/place.ts';
 import { rewriteRequest } from '../values/request-values.ts';
 import { findAssumedValue, isAssumed } from './assumed-mail.ts';
+import type { SendHook } from './before-send.ts';
 import { cookiesOf, type Jar, jarAfter, withCookies } from './cookies.ts';
 import { mayHavePassedDate, shiftDates } from './dates.ts';
 import { locateValues } from './locate.ts';
@@ -29,6 +32,8 @@ import { sendRequest } from './send.ts';
 export interface ReplayContext {
   readonly url: string;
   readonly mail: readonly RecordedMail[];
+  /** The outside calls so far. */
+  calls?(): readonly HostRequest[];
   /** Waits for the background work of the request with that name. */
   settle(name: string): Promise<unknown>;
   sleep(ms: number): Promise<unknown>;
@@ -55,6 +60,7 @@ interface OwnValues {
 /** A request of such a client. */
 interface OwnRequest {
   readonly prepared: PreparedRequest;
+  readonly answers: Map<string, string>;
   adapt(request: RequestMessage): RequestMessage;
 }
 
@@ -77,12 +83,21 @@ export function valuesIn(response: ResponseMessage, { entry, provides }: Planned
   return wanted.length === 0 ? [] : locateValues(wanted, valuesOfResponse(response, places), entry.response);
 }
 
+/** The messages in the outside calls, apart from those of the `earlier` calls. */
+export const messagesAfter = ({ calls }: ReplayContext, earlier?: ReadonlySet<HostRequest>): readonly RecordedMail[] =>
+  (calls?.() ?? []).filter((call) => !earlier?.has(call)).flatMap(messagesOfCall);
+
 export class Replay {
   /** Why each request has not replayed, by its name. After a request that was left out for a pair, refusals are expected and not listed. */
   failures = new Map<string, string>();
   /** The status of each request that has been replayed, or the status that its refusal stands for. It is 0 without an answer. */
   statuses = new Map<string, number>();
   readonly #plan: Plan;
+  readonly #hook: SendHook | undefined;
+  /** For the hook: the body of each answer, by the name of its request. */
+  #answers = new Map<string, string>();
+  /** For the first request, and for each whose outside calls provide values: the calls before it. */
+  #earlierCalls = new Map<PlannedRequest | undefined, ReadonlySet<HostRequest>>();
   #values = new Map<Origin, string>();
   #jars = new Map<PlannedRequest, Jar>();
   #prepared = new Map<PlannedRequest, PreparedRequest>();
@@ -92,13 +107,16 @@ export class Replay {
   /** The position in the plan. */
   #next = 0;
 
-  constructor(plan: Plan) {
+  constructor(plan: Plan, hook?: SendHook) {
+    this.#hook = hook;
     this.#plan = plan;
   }
 
   /** A replay that goes on from here, and leaves this replay as it is. */
   copy(): Replay {
-    const copy = new Replay(this.#plan);
+    const copy = new Replay(this.#plan, this.#hook);
+    copy.#answers = new Map(this.#answers);
+    copy.#earlierCalls = new Map(this.#earlierCalls);
     copy.failures = new Map(this.failures);
     copy.statuses = new Map(this.statuses);
     copy.#values = new Map(this.#values);
@@ -128,6 +146,7 @@ export class Replay {
       const prepared = this.prepare(planned);
       this.#prepared.set(planned, prepared);
       if (planned.name === before) return;
+      if (this.#next === 0 || !planned.entry.mail.every(isMail)) this.#earlierCalls.set(planned, new Set(context.calls?.()));
       if (without.includes(planned.name)) this.#omit(planned, cookiesOf(prepared.request));
       else await this.#replay(planned, cookiesOf(prepared.request), context, before === null || this.#omitted.size === 0);
       this.#next++;
@@ -146,7 +165,10 @@ export class Replay {
     const success = planned.winners.find(({ kind }) => kind === planned.kind) ?? (planned.isRefused ? undefined : planned);
     const forms = [request, shifted, ...alternatives];
     const attempt = async (message: RequestMessage): Promise<ReplayedAnswer> => {
-      const response = await sendRequest(url, withOtherKeys(own?.adapt(message) ?? message, planned.ownKeys, variant), timeoutMs);
+      const varied = withOtherKeys(own?.adapt(message) ?? message, planned.ownKeys, variant);
+      const sent = this.#hook ? await this.#hook(planned.name, varied, new Map([...this.#answers, ...(own?.answers ?? [])])) : varied;
+      const response = await sendRequest(url, sent, timeoutMs);
+      if (this.#hook) own?.answers.set(planned.name, response.body);
       const refusal = refusalOf(message, response, success?.entry.response);
       if (refusal === null && own === undefined) this.#workingForms.set(planned, forms.indexOf(message));
       return { response, refusal: refusal && { ...refusal, reason: [refusal.reason, ...doubts.slice(0, 1)].join(', and ') } };
@@ -175,10 +197,11 @@ export class Replay {
 
   async #replay(planned: PlannedRequest, sent: Jar, context: ReplayContext, mustSucceed: boolean): Promise<void> {
     const { name, entry, isReading, isOperation, isRefused } = planned;
-    const { response, refusal } = await this.send(planned, context.url, 0, TIMEOUT_MS).catch((error: Error) => ({
-      response: null,
-      refusal: { status: 0, reason: `no answer (${error.message})` },
-    }));
+    const { response, refusal } = await this.send(planned, context.url, 0, TIMEOUT_MS).catch((error: Error) => {
+      if (error instanceof LightconeError && error.code === 'LC_USAGE') throw error;
+      return { response: null, refusal: { status: 0, reason: `no answer (${error.message})` } };
+    });
+    if (this.#hook && response !== null) this.#answers.set(name, response.body);
     this.statuses.set(name, refusal?.status ?? response?.status ?? 0);
     this.#jars.set(planned, response === null ? sent : jarAfter(sent, response, Date.now()));
     for (const [origin, value] of response === null ? [] : valuesIn(response, planned)) this.#values.set(origin, value);
@@ -195,17 +218,23 @@ export class Replay {
   }
 
   /** The mail that stands for a recorded one: the same in the order of those with its recipients and, unless that has changed, its subject. */
-  #findMail(origin: Origin, mailbox: readonly RecordedMail[]): RecordedMail | undefined {
-    const recorded = this.#sourceOf(origin).entry.mail[origin.mail as number] as RecordedMail;
-    const all = this.#plan.requests.flatMap(({ name, entry }) => (this.#omitted.has(name) ? [] : entry.mail));
+  #findMail(origin: Origin, context: ReplayContext): RecordedMail | undefined {
+    const source = this.#sourceOf(origin);
+    const recorded = source.entry.mail[origin.mail as number] as RecordedMail;
+    // A call has no recipient, so it is counted from its own request on.
+    const senders = isMail(recorded) ? this.#plan.requests : [source];
+    const mailbox = recorded.via === undefined ? context.mail : messagesAfter(context, this.#earlierCalls.get(senders[0]));
+    const all = senders.flatMap(({ name, entry }) => (this.#omitted.has(name) ? [] : entry.mail));
     const findBy = (keyOf: (mail: RecordedMail) => string): RecordedMail | undefined => {
-      const isAlike = (mail: RecordedMail): boolean => keyOf(mail) === keyOf(recorded);
+      const isAlike = (mail: RecordedMail): boolean => mail.via === recorded.via && keyOf(mail) === keyOf(recorded);
       return mailbox.filter(isAlike)[all.filter(isAlike).indexOf(recorded)];
     };
-    return findBy((mail) => `${mail.to.map(digestOf)} ${digestOfSubject(mail.subject)}`) ?? findBy(({ to }) => String(to.map(digestOf)));
+    const found = findBy((mail) => `${mail.to.map(digestOf)} ${digestOfSubject(mail.subject)}`);
+    return found ?? (isMail(recorded) ? findBy(({ to }) => String(to.map(digestOf))) : undefined);
   }
 
-  async #readMail({ origins }: PlannedRequest, { mail, sleep }: ReplayContext): Promise<void> {
+  async #readMail({ origins }: PlannedRequest, context: ReplayContext): Promise<void> {
+    const { mail, sleep } = context;
     let leftMs = MAIL_WAIT_MS[this.#omitted.size + this.failures.size > 0 ? 'doubtful' : 'usual'];
     for (const candidates of origins.values())
       for (const origin of candidates) {
@@ -219,9 +248,11 @@ export class Replay {
           if (value !== undefined) this.#values.set(origin, value);
           continue;
         }
+        if (!isMail(recorded)) leftMs = Math.min(leftMs, MAIL_WAIT_MS.doubtful);
         const isOnlyInMail = !candidates.some((each) => this.#values.has(each));
-        for (; isOnlyInMail && leftMs > 0 && this.#findMail(origin, mail) === undefined; leftMs -= MAIL_POLL_MS) await sleep(MAIL_POLL_MS);
-        const found = this.#findMail(origin, mail);
+        for (; isOnlyInMail && leftMs > 0 && this.#findMail(origin, context) === undefined; leftMs -= MAIL_POLL_MS)
+          await sleep(MAIL_POLL_MS);
+        const found = this.#findMail(origin, context);
         for (const [, value] of found === undefined ? [] : locateValues([origin], valuesOfMail(found))) this.#values.set(origin, value);
       }
   }
@@ -262,8 +293,9 @@ export class Replay {
         (first && this.#unusedValueOf(first, field));
       if (!isIdPlace(place) || isSecretName(place.name)) fields.set(field, current ?? value);
       if (current === undefined && first !== undefined) {
-        const source = `${first.mail === undefined ? 'the answer to' : 'a mail after'} ${describeRequest(this.#sourceOf(first).entry.request)}`;
-        doubts.push(`its ${place.name || 'value'} was not found in ${source}`);
+        const { request, mail } = this.#sourceOf(first).entry;
+        const message = first.mail === undefined ? 'the answer to' : mail[first.mail]?.via ? 'an outside call after' : 'a mail after';
+        doubts.push(`its ${place.name || 'value'} was not found in ${message} ${describeRequest(request)}`);
       }
       return current;
     };

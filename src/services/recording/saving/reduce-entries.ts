@@ -11,6 +11,7 @@ import { type PlannedRequest, planReplay } from '../replay/plan.ts';
 import { valuesOfMail, valuesOfResponse } from '../values/answer-values.ts';
 import { createContextHider, type HideContext } from '../values/context-words.ts';
 import { digestOf, digestOfSubject } from '../values/digests.ts';
+import { isMail } from '../values/outside-calls.ts';
 import { reduceAnswer, reduceToList } from './answers.ts';
 
 /** A longer value is a document or a file. The words of a document are values too. */
@@ -82,6 +83,7 @@ const reduceMail = (
   known: ReadonlySet<string>,
   hideContext: HideContext,
 ): RecordedMail => ({
+  ...(mail.via && { via: mail.via }),
   to: mail.to.map((address) => (known.has(address) ? address : digestOf(address))),
   subject: digestOfSubject(mail.subject),
   text: reduceToList(valuesOfMail(mail), origins, [], hideContext),
@@ -118,7 +120,11 @@ export function entriesToKeep(entries: readonly Entry[], envValues: Iterable<str
     // A reduced script has only the ids and names of its server actions, after which requests are named.
     const hasOnlyActions = used.every(({ place }) => place.path.startsWith('action '));
     const body = hasOnlyActions ? response.body : reduceToList(valuesOfResponse(entry.response), used, [...ofEnv], hideContext);
-    const mail = entry.mail.map((each, i) => reduceMail(each, originsOf(planned, i), known, hideContext));
+    // A used call is found by its position among the calls to its route.
+    const usedRoutes = entry.mail.flatMap(({ subject }, i) => (originsOf(planned, i).length > 0 ? subject : []));
+    const mail = entry.mail.flatMap((each, i) =>
+      isMail(each) || usedRoutes.includes(each.subject) ? reduceMail(each, originsOf(planned, i), known, hideContext) : [],
+    );
     const request = planned === undefined ? withRenewedCookiesOnly(entry) : entry.request;
     return { recorded: entry, reduced: { ...entry, request, response: { ...response, headers, body }, mail }, planned };
   });

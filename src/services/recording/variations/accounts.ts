@@ -2,11 +2,12 @@
 
 import { stepValue } from '../../database-changes/index.ts';
 import type { RequestMessage } from '../entry.ts';
+import { isToProvider, PROVIDER_USERS } from '../provider-requests.ts';
 import type { PlannedRequest } from '../replay/plan.ts';
 import { isPasswordName, isSecretName } from '../route-words/words.ts';
 import type { FoundValue } from '../values/answer-values.ts';
 import { rewriteRequest } from '../values/request-values.ts';
-import { isFromEnv, kindOfValue } from './fields.ts';
+import { isFromEnv, kindOfValue, listValues } from './fields.ts';
 import { accountNameIn, identityHeadersOf, passwordIn, type Sessions, sendsPassword, typedValuesOf } from './sessions.ts';
 
 export interface Account {
@@ -43,8 +44,18 @@ function accountWithHeaders(headers: Replacements): Account {
   };
 }
 
+/** The user who has logged in at the built-in provider, which accepts any other name too. */
+function providerUserOf(request: PlannedRequest, sessions: Sessions): string | undefined {
+  const steps = sessions.providerLoginOf(sessions.loginOf(request) ?? request).map(({ entry }) => entry.request);
+  return steps
+    .filter(isToProvider)
+    .flatMap(listValues)
+    .find(({ place }) => /^user(name)?$/.test(place.name))?.value;
+}
+
 export function findNewAccount(request: PlannedRequest, all: readonly PlannedRequest[], sessions: Sessions): Account | undefined {
-  const login = sessions.loginOf(request);
+  const [login, user] = [sessions.loginOf(request), providerUserOf(request, sessions)];
+  if (user !== undefined) return accountWith(new Map([[user, stepValue('user@example.com', NEW_ACCOUNT_STEP)]]));
   if (login === undefined) {
     const names = identityHeadersOf(request).filter(([name, value]) => !isSecretName(name) && !isFromEnv(request.entry, value));
     const chosen = names.find(([name]) => OWNER.test(name)) ?? names[0];
@@ -70,6 +81,11 @@ export function findNewAccount(request: PlannedRequest, all: readonly PlannedReq
 export function findOtherAccount(request: PlannedRequest, all: readonly PlannedRequest[], sessions: Sessions): Account | undefined {
   const login = sessions.loginOf(request);
   const others = [...all.filter(({ kind }) => kind === request.kind), ...all].filter((each) => sessions.of(each) !== sessions.of(request));
+  const user = providerUserOf(request, sessions);
+  if (user !== undefined) {
+    const users = [...others.flatMap((each) => providerUserOf(each, sessions) ?? []), ...PROVIDER_USERS];
+    return accountWith(new Map([[user, users.find((each) => each.split('@')[0] !== user.split('@')[0]) as string]]));
+  }
   if (login === undefined) {
     const own = new Map(identityHeadersOf(request));
     const headers = others.map(identityHeadersOf).find((each) => each.some(([name, value]) => (own.get(name) ?? value) !== value));

@@ -6,9 +6,11 @@ import { locateValues } from '../replay/locate.ts';
 import type { Origin } from '../replay/origins.ts';
 import { withOtherKeys } from '../replay/own-keys.ts';
 import type { PlannedRequest } from '../replay/plan.ts';
-import { type Replay, type ReplayContext, type ReplayedAnswer, valuesIn } from '../replay/replay.ts';
+import { messagesAfter, type Replay, type ReplayContext, type ReplayedAnswer, valuesIn } from '../replay/replay.ts';
 import { isCsrfName, isSecretName } from '../route-words/words.ts';
 import { valuesOfMail } from '../values/answer-values.ts';
+import { digestOfSubject } from '../values/digests.ts';
+import { isMail } from '../values/outside-calls.ts';
 import { isIdPlace } from '../values/place.ts';
 import { isFromEnv, kindOfValue, listValues, withEdits } from './fields.ts';
 import type { RivalPlan } from './rivals.ts';
@@ -29,6 +31,7 @@ export class Branch {
   readonly #replay: Replay;
   readonly #adapt: RivalPlan['adapt'];
   #values = new Map<Origin, string>();
+  #answers = new Map<string, string>();
   /** Undefined: it has the cookies of the recorded client. */
   #jar: Jar | undefined;
   /** Those that its earlier requests have made up, each with its variant. Later requests may name them. */
@@ -44,6 +47,7 @@ export class Branch {
   copy(): Branch {
     const copy = new Branch(this.#replay, this.#adapt);
     copy.#values = new Map(this.#values);
+    copy.#answers = new Map(this.#answers);
     copy.#jar = this.#jar;
     copy.#keys = new Map(this.#keys);
     return copy;
@@ -64,7 +68,7 @@ export class Branch {
       const withLink = { ...own, path: own.path.replace(/^[^?]*/, (path) => link ?? path) };
       return withEdits([...this.#keys].reduce(withKey, withLink), edits, (name) => this.#replay.requestOf(name));
     };
-    const answer = await this.#replay.send(planned, url, variant, timeoutMs, { prepared, adapt });
+    const answer = await this.#replay.send(planned, url, variant, timeoutMs, { prepared, adapt, answers: this.#answers });
     this.#jar = jarAfter(cookiesOf(prepared.request), answer.response, Date.now());
     if (answer.refusal === null) for (const key of planned.ownKeys) this.#keys.set(key, variant);
     return answer;
@@ -81,8 +85,17 @@ export class Branch {
     newMail: () => readonly RecordedMail[],
     { sleep }: ReplayContext,
   ): Promise<void> {
+    const mayBeIn = (mail: RecordedMail, origin: Origin): boolean => {
+      const { via, subject } = entry.mail[origin.mail as number] as RecordedMail;
+      return via === mail.via && (isMail(mail) || digestOfSubject(subject) === digestOfSubject(mail.subject));
+    };
     for (let polls = 0; origins.length > 0 && polls < MAIL_POLLS; polls++) {
-      const found = newMail().flatMap((mail) => locateValues(origins, valuesOfMail(mail)));
+      const found = newMail().flatMap((mail) =>
+        locateValues(
+          origins.filter((origin) => mayBeIn(mail, origin)),
+          valuesOfMail(mail),
+        ),
+      );
       for (const [origin, value] of found) this.#values.set(origin, value);
       for (const recorded of linksOf(entry.mail)) {
         const own = linksOf(newMail()).find((path) => routeOfLink(path) === routeOfLink(recorded));
@@ -113,14 +126,14 @@ export class Branch {
     for (const visit of visits) {
       this.#jar = sharesSession && visit === visits.at(-1) ? cookiesOf(this.#replay.requestOf(target.name)) : new Map();
       for (const planned of visit) {
-        const [mailCount, isShared] = [context.mail.length, sharedItems.includes(planned.name)];
+        const [mailCount, calls, isShared] = [context.mail.length, new Set(context.calls?.()), sharedItems.includes(planned.name)];
         const answer = await this.#sendOnWay(planned, context.url, planned.isOperation && !isShared && !planned.isLogin).catch(() => null);
         if (planned.isAction) await context.settle(planned.name);
         if (answer?.refusal !== null) continue;
         const own = [...planned.provides].filter(({ place }) => !isShared || !isIdPlace(place) || isSecretName(place.name));
         this.take(planned, answer, [...own, ...elsewhere]);
         const inMail = used.filter(({ index, mail }) => index === planned.index && mail !== undefined);
-        await this.#readMail(planned, inMail, () => context.mail.slice(mailCount), context);
+        await this.#readMail(planned, inMail, () => [...context.mail.slice(mailCount), ...messagesAfter(context, calls)], context);
       }
     }
     // With the token of the replay, a rival that could not log in would pass for a second user.

@@ -129,7 +129,9 @@ export class Rivals {
   #entryOf(request: PlannedRequest): readonly PlannedRequest[] {
     const { first, requests } = this.#sessions.of(request);
     const changes = request.cookieSources.size === 0 ? [] : this.#actionsBefore(request).filter(changesOnlySession);
+    const [start, ...atProvider] = this.#sessions.providerLoginOf(this.#sessions.loginOf(request) ?? request);
     return [
+      ...(start === undefined || start === request ? [] : [...this.#entryOf(start), start, ...atProvider]),
       ...[...first.cookieSources.keys()].flatMap((name) => this.#requests.find((page) => newCookiesOf(page).includes(name)) ?? []),
       ...(first.isAction ? [] : [first]),
       ...requests.filter((page) => newCookiesOf(page).length > 0).slice(0, MOST_SESSION_CHANGES),

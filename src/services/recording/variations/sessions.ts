@@ -1,6 +1,8 @@
 /** Tells the clients of a recording apart, by their cookies, their tokens, and the headers that name a user. */
 import { getOrCreate } from '../../../base/core/index.ts';
 import type { Header } from '../entry.ts';
+import { ACCOUNT_FIELD } from '../password-login.ts';
+import { isCallback, isToProvider } from '../provider-requests.ts';
 import { cookiesOf } from '../replay/cookies.ts';
 import type { Origin } from '../replay/origins.ts';
 import { type Plan, type PlannedRequest, slotOf } from '../replay/plan.ts';
@@ -8,7 +10,6 @@ import { isCsrfName, isPasswordName, isSecretName } from '../route-words/words.t
 import type { FoundValue } from '../values/answer-values.ts';
 import { listValues } from './fields.ts';
 
-const ACCOUNT_FIELD = /user|mail|name|account|phone|^log(in)?$/i;
 const OWN_HEADER = /^(authorization|x-)|user|token|api-?key/;
 const TECHNICAL_HEADER = /idempot|request|trace|correlation|forwarded|inertia|agent|^sec-|signature|timestamp|version|method|nonce/;
 
@@ -41,7 +42,8 @@ export const passwordIn = ({ entry }: PlannedRequest): string =>
 
 export const sendsPassword = (request: PlannedRequest): boolean => !request.isReading && !request.isRefused && passwordIn(request) !== '';
 
-const isNamedLogin = ({ isLogin, isReading, isRefused }: PlannedRequest): boolean => isLogin && !isReading && !isRefused;
+const isKnownLogin = ({ isLogin, isReading, isRefused, entry }: PlannedRequest): boolean =>
+  isLogin && (!isReading || isCallback(entry.request)) && !isRefused;
 
 /** Whatever its route is called, a login sends a name and a password that another form has registered. */
 function findUnnamedLogins(withPassword: Iterable<PlannedRequest>): readonly PlannedRequest[] {
@@ -62,7 +64,7 @@ export class Sessions {
   constructor({ requests }: Plan) {
     this.#byIndex = new Map(requests.map((request) => [request.index, request]));
     this.withPassword = new Set(requests.filter(sendsPassword));
-    const logins = new Set<PlannedRequest | undefined>([...requests.filter(isNamedLogin), ...findUnnamedLogins(this.withPassword)]);
+    const logins = new Set<PlannedRequest | undefined>([...requests.filter(isKnownLogin), ...findUnnamedLogins(this.withPassword)]);
     const tokenSources = new Map(requests.map((request) => [request, this.#tokenSourceOf(request)]));
     const givers = new Set(tokenSources.values());
     const cookieGivers = new Set(requests.flatMap(({ cookieSources }) => [...cookieSources.values()]));
@@ -70,11 +72,11 @@ export class Sessions {
     for (const request of requests) {
       const [cookieSource] = [...request.cookieSources.values()].sort((a, b) => b.index - a.index);
       const source = tokenSources.get(request) ?? cookieSource;
-      const begins = source === undefined && (isNamedLogin(request) || givers.has(request) || cookieGivers.has(request));
+      const begins = source === undefined && (isKnownLogin(request) || givers.has(request) || cookieGivers.has(request));
       const key = JSON.stringify([identityHeadersOf(request), [...cookiesOf(request.entry.request)]]);
       const previous = source ?? (begins ? undefined : byHeaders.get(key));
       const known = previous?.isLogout ? undefined : this.#sessions.get(previous);
-      const logsIn = isNamedLogin(request) || (logins.has(request) && !logins.has(known?.login));
+      const logsIn = isKnownLogin(request) || (logins.has(request) && !logins.has(known?.login));
       const session: Session = known === undefined || (logsIn && known.login) ? { first: request, requests: [] } : known;
       const isLinked = begins || source !== undefined;
       if (!isLinked) byHeaders.set(key, request);
@@ -101,6 +103,14 @@ export class Sessions {
   /** The requests whose answers have the values of this request. */
   sourcesOf({ origins }: PlannedRequest): readonly PlannedRequest[] {
     return [...new Set([...origins.values()].flat().map(({ index }) => this.at(index)))];
+  }
+
+  /** The requests of the login at an OpenID provider that ends with this request, from the service's redirect on. Empty for any other. */
+  providerLoginOf(last: PlannedRequest): readonly PlannedRequest[] {
+    if (!isCallback(last.entry.request) && !isToProvider(last.entry.request)) return [];
+    const sources = this.sourcesOf(last).toSorted((a, b) => b.index - a.index);
+    const previous = isCallback(last.entry.request) ? sources.find(({ entry }) => isToProvider(entry.request)) : sources[0];
+    return previous === undefined ? [last] : [...new Set([...this.providerLoginOf(previous), previous, last])];
   }
 
   /** The origins of each token by which the request shows its login. */

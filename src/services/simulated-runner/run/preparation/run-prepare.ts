@@ -92,6 +92,7 @@ export class Preparation {
     const context = {
       url: frontUrls[0] as string,
       mail: mail.mailbox,
+      calls: () => Object.values(this.#run.hostRequests).flat(),
       settle: () => sleep(life, REPLAY_PAUSE_MS),
       sleep: (ms: number) => sleep(life, ms),
     };
