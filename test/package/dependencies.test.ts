@@ -75,8 +75,8 @@ describe('dependencies', () => {
     }
   });
 
-  it('at run time are twenty-five, as the page says', () => {
-    expect(Object.keys(manifest.dependencies ?? {})).toHaveLength(25);
+  it('at run time are twenty-six, as the page says', () => {
+    expect(Object.keys(manifest.dependencies ?? {})).toHaveLength(26);
   });
 
   it("cannot conflict with a project's packages, nor move their locked versions", () => {

@@ -9,7 +9,7 @@ import { kindOfValue, listValues } from './variations/fields.ts';
 export const ACCOUNT_FIELD = /user|mail|name|account|phone|identi|^log(in)?$/i;
 const OTHER_PURPOSE = /\b(regist|sign ?up|join|new|update|change|edit|save|set|reset|delete|accept|invit|activat|confirm|install|profile)/;
 /** The tables to which a login may add rows. */
-const BOOKKEEPING = /sess|token|login|(audit|\b|_)logs?(\b|_)|audit|histor|attempt|activit|event|device|\bids$/i;
+const BOOKKEEPING = /sess|token|login|cache|(\b|_)logs?(\b|_)|audit|histor|attempt|activit|event|device|\bids$/i;
 
 /** `kind` is the name of its route or procedure. */
 export function isPasswordLogin({ request, effects }: Entry, kind: string): boolean {

@@ -17,6 +17,7 @@ import type { RivalPlan } from './rivals.ts';
 
 const TIMEOUT_MS = 30_000;
 const MAIL_POLLS = 100;
+const CALL_POLLS = 10;
 const MAIL_POLL_MS = 100;
 /** The variant of the keys that a rival makes up on its way. */
 const RIVAL_VARIANT = 1;
@@ -89,6 +90,7 @@ export class Branch {
       const { via, subject } = entry.mail[origin.mail as number] as RecordedMail;
       return via === mail.via && (isMail(mail) || digestOfSubject(subject) === digestOfSubject(mail.subject));
     };
+    const awaited = origins.filter(({ mail }) => isMail(entry.mail[mail as number] as RecordedMail));
     for (let polls = 0; origins.length > 0 && polls < MAIL_POLLS; polls++) {
       const found = newMail().flatMap((mail) =>
         locateValues(
@@ -101,7 +103,9 @@ export class Branch {
         const own = linksOf(newMail()).find((path) => routeOfLink(path) === routeOfLink(recorded));
         if (own !== undefined) this.#links.set(recorded, own);
       }
-      if (found.length > 0 || linksOf(entry.mail).some((path) => this.#links.has(path))) return;
+      const hasArrived =
+        awaited.length === 0 ? found.length > 0 || polls >= CALL_POLLS : found.some(([origin]) => awaited.includes(origin));
+      if (hasArrived || linksOf(entry.mail).some((path) => this.#links.has(path))) return;
       await sleep(MAIL_POLL_MS);
     }
   }

@@ -148,7 +148,9 @@ export class Rivals {
     const [account, own] = [this.#accountOf(target, sender), this.#sessions.of(target)];
     const omitted = this.#named(without).filter((each) => this.#sessions.of(each) === own);
     const wanted = [...(account?.registration ?? []), ...this.#named(repeats), ...omitted, target];
-    const visits = [...groupBy(wanted, (each) => this.#sessions.of(each))]
+    // The own session comes last. If the registration begins it, the confirmations have to wait for it.
+    const joined = account?.registration[0] && this.#sessions.of(account.registration[0]) === own ? account.registration : [];
+    const visits = [...groupBy(wanted, (each) => (joined.includes(each) ? own : this.#sessions.of(each)))]
       .sort(([a], [b]) => Number(a === own) - Number(b === own))
       .map(([session, requests]) => {
         const entry = sender === 'same' && session === own ? [] : this.#entryOf(requests.at(-1) as PlannedRequest);

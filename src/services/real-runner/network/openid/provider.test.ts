@@ -1,0 +1,58 @@
+import { hash } from 'node:crypto';
+import { createLocalJWKSet, jwtVerify } from 'jose';
+import { expect, it } from 'vitest';
+import type { HostStub } from '../../../definition/index.ts';
+import type { RealProgram } from '../../program.ts';
+import { Outside } from '../outside.ts';
+
+const ISSUER = 'https://id.example';
+const LOGIN = { response_type: 'code', client_id: 'shop', redirect_uri: 'http://localhost/back', state: '"><b>', nonce: 'n1' };
+
+function open(stub?: HostStub) {
+  const program = { hosts: new Map(stub && [[ISSUER, stub]]), issuers: [`${ISSUER}/slash/`] } as Partial<RealProgram> as RealProgram;
+  const outside = new Outside({ program, mail: { add() {}, calls: [] }, runStub: (work) => work(), fail() {} });
+  const send = (path: string, form?: Record<string, string>) =>
+    outside.answer(ISSUER, { method: form ? 'POST' : 'GET', path, headers: {}, body: Buffer.from(String(new URLSearchParams(form))) }, 1);
+  return { outside, send, json: async (...given: Parameters<typeof send>) => JSON.parse(String((await send(...given))?.body)) };
+}
+
+it('a code needs its verifier, works once in each experiment, and gives a token that another session accepts', async () => {
+  const { outside, send, json } = open();
+  const pkce = { code_challenge: hash('sha256', 'right', 'base64url'), code_challenge_method: 'S256' };
+  const { searchParams } = new URL(String((await send('/authorize', { ...LOGIN, ...pkce, user: 'bob' }))?.headers.location));
+  const exchange = (verifier: string) =>
+    json('/token', {
+      grant_type: 'authorization_code',
+      client_id: 'shop',
+      code: String(searchParams.get('code')),
+      code_verifier: verifier,
+    });
+  expect((await exchange('wrong')).error).toBe('invalid_grant');
+  const { payload } = await jwtVerify((await exchange('right')).id_token, createLocalJWKSet(await open().json('/jwks')));
+  expect(payload).toMatchObject({ iss: ISSUER, aud: 'shop', nonce: 'n1', email: 'bob@example.com' });
+  expect((await exchange('right')).error).toBe('invalid_grant');
+  outside.beginExperiment({}, 1);
+  expect(await exchange('right')).toHaveProperty('id_token');
+  expect([...outside.calls, ...outside.unknownOrigins]).toEqual([]);
+});
+
+it.each([
+  [{ issuer: 'own' }, 200, 'own'],
+  [{}, 503, undefined],
+  [{}, 200, `${ISSUER}/slash/`],
+  ['none', 404, `${ISSUER}/slash/`],
+])('with a stub that answers %j and status %i, the issuer is %s', async (body, status, issuer) => {
+  expect((await open(() => Response.json(body, { status })).json('/slash/.well-known/openid-configuration')).issuer).toBe(issuer);
+});
+
+it('the provider leaves the calls of other APIs alone', async () => {
+  const { send } = open();
+  const calls = [send('/v1/oauth2/token', { grant_type: 'client_credentials' }), send('/v1/keys'), send('/userinfo')];
+  expect(await Promise.all(calls)).toEqual([null, null, null]);
+});
+
+it.each([{}, { user: 'bob', response_mode: 'form_post' }])('the page for %j escapes the fields of the request', async (more) => {
+  const page = String((await open().send('/authorize', { ...LOGIN, ...more }))?.body);
+  expect(page).toContain('name="state"');
+  expect(page).not.toContain('<b>');
+});
