@@ -34,8 +34,8 @@ async function record(folder: string, client: string): Promise<string> {
   return out;
 }
 
-async function expectRace(folder: string, parallel = 1): Promise<void> {
-  const { out, err } = await commandIn(folder).lightcone(`check ./program.mjs --quick --no-remedies --parallel ${parallel}`);
+async function expectRace(folder: string, options = '--quick --parallel 1'): Promise<void> {
+  const { out, err } = await commandIn(folder).lightcone(`check ./program.mjs --no-remedies ${options}`);
   const text = (out + err).replace(/\s+/g, ' ');
   expect(text).toMatch(/FINDING 1 race:reserve\+reserve:seats.*comes from (a new|another) user/);
   expect(text).not.toMatch(/FINDING 2|no longer replays|`hosts` lacks/);
@@ -44,10 +44,10 @@ async function expectRace(folder: string, parallel = 1): Promise<void> {
 describe.skipIf(whyNoFence() !== null)('a login (needs the fence)', { timeout: 400_000 }, () => {
   beforeAll(() => installLocked(new URL('./', import.meta.url)), 120_000);
 
-  it('of openid-client works for a Keycloak on localhost, in parallel sessions', async () => {
+  it('of openid-client works for a Keycloak on localhost, in parallel sessions and under faults', async () => {
     const folder = projectOf('with-openid-client.js', { OIDC_ISSUER: KEYCLOAK });
     await record(folder, FOLLOW_LOGIN);
-    await expectRace(folder, 2);
+    await expectRace(folder, '--parallel 2');
   });
 
   it('of a script that asks the issuer for a bearer token is repeated', async () => {

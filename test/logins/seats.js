@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import pg from 'pg';
 
-export const pool = new pg.Pool().on('error', () => {});
+export const pool = new pg.Pool().on('error', () => {}).on('connect', (client) => client.on('error', () => {}));
 export const addUser = (email) => pool.query('INSERT INTO users VALUES ($1) ON CONFLICT DO NOTHING', [email]);
 
 export async function reserve(email) {

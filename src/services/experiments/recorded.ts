@@ -26,6 +26,8 @@ export interface RecordedOperation {
   readonly isMinor?: boolean;
   /** A first view often fills a cache, so that its survey costs restarts. It is surveyed after the other operations. */
   readonly isPageView?: boolean;
+  /** It sends an authorization code, which works once. After a fault its client logs in anew, and does not retry. */
+  readonly isSingleUse?: true;
   /** Present if it came too late, as for the last seat. It races only with the first of these operations without which it works. */
   readonly winners?: readonly string[];
 }

@@ -86,7 +86,9 @@ function listRaceUnits(survey: Survey, { interruptions }: ComparisonOptions, nam
     return { unit, comesLast: starts.comesLast(a.operation) || starts.comesLast(b.operation) };
   });
   sharing.sort((a, b) => Number(a.comesLast) - Number(b.comesLast));
-  const interrupted = interruptions.length === 0 ? [] : profiles.filter(({ isReader }) => !isReader);
+  const singleUse = starts.recorded?.operations.flatMap(({ name, isSingleUse }) => (isSingleUse ? name : [])) ?? [];
+  const interrupted =
+    interruptions.length === 0 ? [] : profiles.filter(({ isReader, operation }) => !isReader && !singleUse.includes(operation));
   const units = [
     ...sharing.map(({ unit }) => unit),
     ...interrupted.map(

@@ -12,6 +12,7 @@ import {
 } from '../experiments/index.ts';
 import { describeRequest, type Recording } from './entry.ts';
 import { describeHiddenValues } from './placeholders.ts';
+import { isCallback } from './provider-requests.ts';
 import { operationResultOf } from './refusals.ts';
 import type { SendHook } from './replay/before-send.ts';
 import { VARIANT_COUNT } from './replay/own-keys.ts';
@@ -92,6 +93,7 @@ export class RecordedProgram implements RecordedOperations {
           views.has(name) || isLogin || isLogout || (effects?.every(isOfSessionOrCache) === true && !hasOwnEffects && winners.length === 0),
         places: effects?.flatMap(({ kind, place }) => (kind === 'cache' || ambientPlaces.includes(place) ? [] : place)),
         isPageView: views.has(name),
+        ...(isCallback(request) && { isSingleUse: true as const }),
         isRefusal: isRefused,
         mustChangeData: isAction && hasOwnEffects,
         ...(winners.length > 0 && { isRefusal: false, mustChangeData: true, winners: winners.map((winner) => winner.name) }),
