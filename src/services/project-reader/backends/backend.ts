@@ -49,6 +49,8 @@ export interface Backend extends Migrations, Pick<Stack, 'name' | 'install' | 'm
   /** The step that is tried first. Null: there is none, or the service migrates as it starts. */
   readonly schema: SetupStep | null;
   readonly databases: readonly DatabaseKind[];
+  /** Its `databases` and `schema` are known to be right. The trial removes and replaces neither, and only adds a database that was refused. */
+  readonly isFixed?: boolean;
   readonly embedded: EmbeddedDatabase | undefined;
   /** Alternatives, the best first. */
   readonly envChoices: readonly EnvChoice[];
