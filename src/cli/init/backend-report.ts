@@ -6,8 +6,10 @@ import {
   type Exploration,
   type Failure,
   lacksDependencies,
+  pageFailureOf,
 } from '../../services/project-reader/index.ts';
 import { PROGRAM } from '../shell/help.ts';
+import { describeResult } from './attempt-log.ts';
 import { describeFailedStart, describeSettings, printable } from './trial-report.ts';
 
 export const describeRefusal = (refusal: string | undefined): readonly string[] =>
@@ -27,6 +29,17 @@ export function describeBackend(draft: BackendDraft, { name }: Backend): readonl
     ...(databases.length === 0 ? ["No database was found. Name the kinds that the service uses, as in `databases: ['postgres']`."] : []),
     ...describeSettings(draft),
   ].map(printable);
+}
+
+/** What is still wrong with a service that starts. */
+export function describeDoubts(exploration: Exploration, { embedded }: Backend): readonly string[] {
+  const isUnconnected = exploration.failure === null && exploration.facts?.connected.every((kind) => kind === 'redis');
+  return [
+    ...(pageFailureOf(exploration) === null ? [] : [printable(`The service starts, but ${describeResult(exploration).join(': ')}`)]),
+    ...(embedded && isUnconnected
+      ? [`It has connected to no database server, and may use ${embedded.name}, which real processes cannot compare. ${embedded.advice}.`]
+      : []),
+  ];
 }
 
 /** `options` are those that the next command needs again. */

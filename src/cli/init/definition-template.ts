@@ -37,7 +37,7 @@ export const exampleOperations = (route: string | null): RenderedWorkflow => ({
 `,
 });
 
-function hostsSource(origins: readonly string[], first: readonly string[] = []): string {
+export function hostsSource(origins: readonly string[], first: readonly string[] = []): string {
   if (origins.length === 0) return '';
   const lines = [...first, ...origins.map((origin) => `${quote(origin)}: () => Response.json(${sourceOf(stubAnswerOf(origin), '    ')})`)];
   return `  // The service calls these hosts. Let each answer as the real one does.\n  hosts: {\n${lines.map((line) => `    ${line},\n`).join('')}  },\n`;

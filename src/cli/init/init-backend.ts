@@ -16,8 +16,10 @@ import {
 } from '../../services/project-reader/index.ts';
 import { whyNoFence } from '../../services/real-runner/index.ts';
 import { usageError } from '../shell/arguments.ts';
+import { PROGRAM } from '../shell/help.ts';
 import { announceCommands, warnOfUnprotectedFiles } from '../shell/no-fence.ts';
-import { describeBackend, describeFailedBackend, describeRefusal, describeUntried } from './backend-report.ts';
+import { withAttemptLog } from './attempt-log.ts';
+import { describeBackend, describeDoubts, describeFailedBackend, describeRefusal, describeUntried } from './backend-report.ts';
 import { definitionSource, exampleOperations } from './definition-template.ts';
 import { WORKFLOW_OFFER } from './init-workflow.ts';
 import { recordingField, recordingFiles } from './recording-files.ts';
@@ -48,7 +50,8 @@ export function createTrialRunner(
       commands.map((command) => redact(command)),
       io,
     );
-  return createRealRunner({ isFenced, signal: io.interruption, onStep, announce }, databaseUrls);
+  const onStartError = (line: string): void => io.err(redact(`  it prints: ${line}`));
+  return createRealRunner({ isFenced, signal: io.interruption, onStep, onStartError, announce }, databaseUrls);
 }
 
 export function onRealProcesses(job: Job, isFenced: boolean): Job {
@@ -57,7 +60,8 @@ export function onRealProcesses(job: Job, isFenced: boolean): Job {
 }
 
 export function obstacleOf({ embedded, missingBuild }: Backend, fields: Fields, isFenced: boolean): string | null {
-  if (embedded !== undefined)
+  // In the fence, the trial shows which database the service uses.
+  if (embedded !== undefined && !isFenced)
     return `the project may use ${embedded.name}, which real processes cannot compare. ${embedded.advice}. If a variable chooses the database, set it in \`env\`. If your settings name a server already, change nothing`;
   if (missingBuild !== undefined) return `the project is not built. Run \`${missingBuild}\` first`;
   // The migrations and seeds would run against that server, and the user has not seen them yet.
@@ -87,7 +91,13 @@ export async function initBackend(simulated: Job, backend: Backend, { isFenced, 
   const job = onRealProcesses(simulated, isFenced);
   let attempts = 0;
   const tryDraft = (draft: BackendDraft): Promise<Exploration> => exploreWithProgress(job, backendFieldsOf(draft), ++attempts);
-  const started = await findBackendStart(first, backend, tryDraft);
+  const keep = (draft: BackendDraft): string | null => {
+    // The same command then resumes, which a definition would prevent.
+    if (job.checkpoint.size > 0) return null;
+    writeFiles('.', { [DEFINITION]: definitionSource('check', backendFieldsOf(draft), [], exampleOperations(null)) }, io);
+    return `${PROGRAM} init program --operations${options}`;
+  };
+  const started = await withAttemptLog(job, backend, (listener) => findBackendStart(first, backend, tryDraft, listener), keep);
   const generated = await generate(job, backendFieldsOf(started.draft), started.exploration);
   const { exploration, code } = generated;
   const { draft, rehearsal } = await chooseInstances(job, started.draft, backendFieldsOf, generated);
@@ -107,7 +117,7 @@ export async function initBackend(simulated: Job, backend: Backend, { isFenced, 
     describeNextStep('check', DEFINITION) + fenceOptionOf(isFenced),
     WORKFLOW_OFFER,
   ];
-  print(draft, [...describeTrial('check', exploration, rehearsal, hosts), '', ...next]);
+  print(draft, [...describeDoubts(exploration, backend), ...describeTrial('check', exploration, rehearsal, hosts), '', ...next]);
 }
 
 export function refuseEmbeddedDatabase({ embedded }: Backend): void {

@@ -129,7 +129,10 @@ async function writeProgram(args: Arguments, io: Io): Promise<void> {
   else {
     const job = await createJob(args, io, [project]);
     const trial = await trySimulator(job, project, service);
-    const refusal = refusalOf(trial.exploration, project);
+    const isWrongGuess =
+      trial.exploration.failure?.node !== undefined && service.note !== undefined && real?.starts.some(({ isUsual }) => !isUsual);
+    const refusal =
+      refusalOf(trial.exploration, project) ?? (isWrongGuess ? `no script names its file, and ${service.entry} does not start` : null);
     if (refusal === null || real === null || real.embedded !== undefined) await writeSimulated(job, project, trial);
     else await initBackend(job, real, { isFenced, refusal });
   }

@@ -14,6 +14,7 @@ import {
   type Start,
   startFieldsOf,
 } from '../../services/project-reader/index.ts';
+import { describeResult } from './attempt-log.ts';
 import { definitionSource, exampleOperations } from './definition-template.ts';
 import { WORKFLOW_OFFER } from './init-workflow.ts';
 import { recordingField, recordingFiles } from './recording-files.ts';
@@ -21,7 +22,7 @@ import { describeRepairs, reportMissingLogin } from './repair-advice.ts';
 import { fieldSource } from './source-text.ts';
 import { programFiles } from './templates.ts';
 import { testFileFor } from './test-template.ts';
-import { describeDraft, describeFailedStart, describeNextStep, describeTrial } from './trial-report.ts';
+import { describeDraft, describeFailedStart, describeNextStep, describeTrial, printable } from './trial-report.ts';
 import { chooseInstances, exploreWithProgress, type Generated, generate, harOptionOf, type Job, originsOf } from './trial-steps.ts';
 import { writeFiles } from './write-files.ts';
 
@@ -44,7 +45,12 @@ function keyValueSource({ service, envChoice, env }: Draft): string {
 export async function trySimulator(job: Job, project: Project, service: Start): Promise<SimulatedTrial> {
   const source = findSourceVariables(service.folder);
   let attempts = 0;
-  const tryDraft = (draft: Draft): Promise<Exploration> => exploreWithProgress(job, fieldsOf(draft), ++attempts);
+  const tryDraft = async (draft: Draft): Promise<Exploration> => {
+    const result = await exploreWithProgress(job, fieldsOf(draft), ++attempts);
+    if (result.failure !== null)
+      job.io.err(printable(job.redact(`Attempt ${attempts}, ${draft.service.entry}: ${describeResult(result).join(': ')}`)));
+    return result;
+  };
   const { draft, exploration } = await findStart(firstDraft(project, service, source), { project, source, tryDraft });
   return { draft, ...(await generate(job, fieldsOf(draft), exploration)) };
 }

@@ -1,6 +1,5 @@
 /** Writes the definition of a project that has none, for `lightcone record`. */
 
-import { readFileSync, writeFileSync } from 'node:fs';
 import { LightconeError } from '../../base/core/index.ts';
 import { createRedactor } from '../../services/definition/index.ts';
 import {
@@ -15,7 +14,8 @@ import {
   readNodeBackend,
   readProject,
 } from '../../services/project-reader/index.ts';
-import { adviceFor, describeBackend } from '../init/backend-report.ts';
+import { withAttemptLog } from '../init/attempt-log.ts';
+import { adviceFor, describeBackend, describeDoubts } from '../init/backend-report.ts';
 import { definitionSource } from '../init/definition-template.ts';
 import { createTrialRunner, obstacleOf, refuseEmbeddedDatabase } from '../init/init-backend.ts';
 import { isNodeService, secretFilesOf } from '../init/init-program.ts';
@@ -24,12 +24,15 @@ import { writeFiles } from '../init/write-files.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';
 import type { Io } from '../shell/verb.ts';
+import { addStubs, removeRedis } from './definition-edits.ts';
 
 export interface NewDefinition {
   /** Why its services do not start. The project's tests may run all the same. */
   readonly failure: LightconeError | null;
-  /** Adds a stub for each origin. False: the user has changed the file meanwhile. */
+  /** Adds a stub for each origin. False: the file no longer has the form for that. */
   addHosts(origins: readonly string[]): boolean;
+  /** False: the definition stays as it is. */
+  removeRedis?(): boolean;
 }
 
 const RECORDING_FIELDS = `  // Each request of \`lightcone record\` that changed data is an operation. \`skip\` leaves some out by name.
@@ -73,24 +76,35 @@ export async function writeDefinition(args: Arguments, io: Io): Promise<NewDefin
     );
   }
   const runner = createTrialRunner({ io, redact }, isFenced, args.texts('database'));
-  const { draft, fields, exploration } = await findRecordableStart(backend, project, runner);
+  const { draft, fields, exploration } = await withAttemptLog(
+    { io, redact },
+    backend,
+    (listener) => findRecordableStart(backend, project, runner, listener),
+    (best) => {
+      writeFiles('.', { [DEFINITION]: sourceOf(backendFieldsOf(best), []) }, io);
+      return `${PROGRAM} record`;
+    },
+  );
   const { failure, origins, hasTables } = exploration;
   writeFiles('.', { [DEFINITION]: sourceOf(fields, origins) }, io);
   io.out(
     redact(
-      [...describeBackend(draft, backend), ...(hasTables ? [] : ['The database has no tables. Name your migrations in `setup`.']), ''].join(
-        '\n',
-      ),
+      [
+        ...describeBackend(draft, backend),
+        ...describeDoubts(exploration, backend),
+        ...(hasTables
+          ? []
+          : ['The database has no tables. Name your migrations in `setup`, or go through the installer while you record.']),
+        '',
+      ].join('\n'),
     ),
   );
   return {
     failure:
       failure &&
       new LightconeError(failure.code, redact(`${failure.message}\n${adviceFor(failure, backend)} Then run \`${PROGRAM} record\` again.`)),
-    addHosts(more) {
-      const isUnchanged = readFileSync(DEFINITION, 'utf8') === sourceOf(fields, origins);
-      if (isUnchanged) writeFileSync(DEFINITION, sourceOf(fields, [...origins, ...more]));
-      return isUnchanged;
-    },
+    addHosts: (more) => addStubs(DEFINITION, more),
+    removeRedis: () =>
+      isFenced && !args.has('database') && !backend.isFixed && !backend.source.withoutDefault.has('REDIS_URL') && removeRedis(DEFINITION),
   };
 }

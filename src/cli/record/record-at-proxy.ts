@@ -90,6 +90,9 @@ function reviewSession(job: RecordJob, recorded: RecordedSession, written: NewDe
     print(job, `${name} takes jobs from a queue, so \`check\` runs two instances of it. If production has only one, give it \`nodes: 1\`.`);
   for (const line of notTested) print(job, `Not tested: ${line}.`);
   const addition = additionOf(job, recorded);
+  for (const line of recorded.refused ?? []) print(job, line);
+  if (addition.hasOperations && recorded.usesRedis === false && written?.removeRedis?.())
+    print(job, 'Nothing has connected to Redis, so it was removed from `databases`.');
   const keepsEarlier = problem !== null && args.has('run') && !args.has('fresh') && existsSync(path);
   if (keepsEarlier) print(job, `${relative('.', path)} stays as it was. With --fresh, it is replaced even if the command fails.`);
   else if (!addition.hasOperations)

@@ -26,6 +26,7 @@ import { type Arguments, usageError } from '../shell/arguments.ts';
 import { warnOfUnprotectedFiles } from '../shell/no-fence.ts';
 import type { Io } from '../shell/verb.ts';
 import { checkKeptPaths } from './command-output.ts';
+import { addStubs, takesStubs } from './definition-edits.ts';
 import type { RecordJob } from './job.ts';
 import { type NewDefinition, writeDefinition } from './new-definition.ts';
 import { digestOfCommand, recordAtProxy } from './record-at-proxy.ts';
@@ -123,7 +124,7 @@ export async function recordProgram(args: Arguments, io: Io): Promise<number> {
     const written = isMissing ? await writeDefinition(args, io) : null;
     const job = await createJob(file, args, io);
     ({ redact } = job);
-    return await record(job, written);
+    return await record(job, written ?? (takesStubs(file) ? { failure: null, addHosts: (origins) => addStubs(file, origins) } : null));
   } catch (error) {
     if (!(error instanceof LightconeError)) io.breathe(() => 'nothing was recorded');
     throw redactError(error, redact);

@@ -10,7 +10,7 @@ export { findSourceVariables } from './settings/source-variables.ts';
 export type { Start } from './start-script.ts';
 export { readApiKnowledge } from './trial/api-knowledge.ts';
 export { type BackendDraft, backendFieldsOf, firstBackendDraft } from './trial/backend-draft.ts';
-export { findBackendStart, lacksDependencies } from './trial/backend-repairs.ts';
+export { type AttemptListener, findBackendStart, lacksDependencies, withPrintedError } from './trial/backend-repairs.ts';
 export { repairDefinition } from './trial/definition-repairs.ts';
 export {
   type BaseDraft,
@@ -27,6 +27,7 @@ export {
 export { type ApiKnowledge, type Exploration, explore, type Failure, sharesData } from './trial/exploration.ts';
 export { findStart } from './trial/find-start.ts';
 export { countReplayed, type HarReplay } from './trial/har-trial.ts';
+export { pageFailureOf } from './trial/observations.ts';
 export { type GeneratedCode, type Rehearsal, rehearse } from './trial/rehearsal.ts';
 export { createRealRunner, createSimulatedRunner, type TrialRunner, unreplacedSettingsOf } from './trial/runners.ts';
 export { findRecordableStart } from './trial/start-trial.ts';

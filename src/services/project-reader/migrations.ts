@@ -4,12 +4,13 @@ import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
 import { leavesBelow, namesIn, readSavedText } from '../../base/node/optional-files.ts';
 import { parseScript, wordsOfCommands } from '../../base/node/shell-syntax.ts';
-import { filesIn, isReadableFile, MAX_FILE_BYTES, pathFrom, sourceFilesIn, textOfFile, withParentFolders } from './files.ts';
+import { filesIn, isReadableFile, MAX_FILE_BYTES, textOfFile, withParentFolders } from './files.ts';
+import { findSchemaFiles, type SqlStep } from './schema-files.ts';
 import { findFile, followScript } from './start-script.ts';
 import { type Package, uses, type Workspace } from './workspaces.ts';
 
 /** A step of `setup`. Paths begin at the working directory. */
-export type SetupStep = { readonly path: string } | { readonly command: string; readonly folder: string; readonly source?: string };
+export type SetupStep = SqlStep | { readonly command: string; readonly folder: string; readonly source?: string };
 
 export interface Migrations {
   /** Alternatives, the most likely first. */
@@ -28,8 +29,9 @@ const SQL_PLACES = ['schema.sql', 'db/schema.sql', 'migrations', 'db/migrations'
   'sql',
 ]);
 const OTHER_SQL_PLACES = ['db/migration', 'sql/migrations', 'sql/schema', 'internal/db/migrations', 'internal/database/migrations'];
-const SCHEMA_FILE = /^(schema|structure|init|tables|database|db)\.sql$/i;
-const NOT_OWN_SCHEMA = /^(vendor|venv|docs?|examples?|fixtures|testdata)$/;
+const SCHEMA_FILE = /(schema|structure|(^|\/)(init|tables|database|db))\.sql$/i;
+/** Such a seed takes minutes, and its rows slow down every experiment. */
+const FOR_TESTS = /(^|[^a-z])(tests?|e2e|load[:_-]?test\w*|seed[:_-]load|perf(ormance)?|bench\w*|stress|large|k6|serve)([^a-z]|$)/i;
 const MIGRATES =
   /migrat|db[:_-]?(push|setup|init|sync|deploy)|(setup|init)[:_-]?db|schema[:_-](sync|update|create)|^(setup|init|bootstrap)$/i;
 /** Scripts that write files, undo something, wait for input, or aim at another database. */
@@ -56,12 +58,12 @@ const hasSql = (path: string): boolean =>
 /** The usual places that have SQL. Without any, the schema files elsewhere in the folder, or else in its repository. */
 function sqlStepsIn(folder: string, places: readonly string[]): readonly SetupStep[] {
   const usual = [...new Set(places)].filter(hasSql);
-  const schemaFilesIn = (root: string): readonly string[] => sourceFilesIn(root, SCHEMA_FILE, NOT_OWN_SCHEMA).filter(hasSql);
   const neighbours = withParentFolders([folder]).flatMap((parent) =>
     ['db', 'database', 'sql', 'schema'].map((name) => posix.join(parent, name)),
   );
-  const found = usual.length > 0 ? usual : [folder, ...neighbours].flatMap(schemaFilesIn).map((path) => pathFrom('.', path));
-  return [...new Set(found)].map((path) => ({ path }));
+  if (usual.length > 0) return usual.map((path) => ({ path }));
+  const found = [folder, ...neighbours].flatMap(findSchemaFiles).filter(({ path }) => SCHEMA_FILE.test(path));
+  return [...new Map(found.map((step) => [JSON.stringify(step), step])).values()];
 }
 
 /** The SQL files and folders of a project in any language. */
@@ -88,6 +90,7 @@ function scriptsNamed(workspace: Workspace, home: Package, wanted: RegExp): read
       wanted.test(name) &&
       /^[\w:.-]+$/.test(name) &&
       !isHook &&
+      !(/seed/i.test(name) && FOR_TESTS.test([name, ...words].join(' '))) &&
       (!VAGUE_NAME.test(name) || setsUpDatabase(String(home.scripts?.[name]), words, home.folder)) &&
       !DOES_SOMETHING_ELSE.test(name) &&
       !TOOL_DOES_SOMETHING_ELSE.test(words.join(' '))

@@ -19,6 +19,9 @@ export interface Services {
 const USUAL = ['src/server', 'src/index', 'src/main', 'src/app', 'server', 'index', 'main', 'app'].flatMap((name) =>
   ['ts', 'js', 'mts', 'mjs', 'cjs'].map((ending) => `${name}.${ending}`),
 );
+const OF_SERVER = ['start:', 'dev:', 'serve:', ''].flatMap((verb) => ['server', 'api', 'backend'].map((part) => verb + part));
+/** The most likely first. */
+export const START_SCRIPTS = ['start', 'start:prod', 'dev', 'start:dev', 'serve', ...OF_SERVER];
 const STANDALONE = '.next/standalone';
 
 const plainCommand = (home: Package): FinalCommand => ({ home, words: [], env: {}, options: [], dropped: [] });
@@ -47,7 +50,7 @@ const isNext = ({ words }: FinalCommand): boolean => words[0] === 'next' || word
 
 /** `guess`: a package whose start script names no file may still have its service in a usual place. */
 function serviceOf(workspace: Workspace, own: Package, guess: boolean): FoundService | null {
-  const [start = null, ...others] = ['start', 'start:prod', 'dev', 'start:dev', 'serve'].map((name) => followScript(workspace, own, name));
+  const [start = null, ...others] = START_SCRIPTS.map((name) => followScript(workspace, own, name));
   const commands = [start, ...others].filter((command) => command !== null);
   const found = commands
     .map((command) => startOf(command) ?? fastifyCommand(command) ?? (isNext(command) ? nextServer(workspace, command) : null))

@@ -24,8 +24,11 @@ export type {
   RealTrial,
   RunOptions,
   SearchOptions,
+  StartFacts,
   TimelineStep,
   WrittenFile,
 } from './results.ts';
+export { complaintIn } from './run/output.ts';
+export { describeRefusal, serverAtPort } from './run/refused-connections.ts';
 export { searchProcesses } from './search.ts';
 export { tryOperationsOnProcesses, tryProcesses } from './trial.ts';

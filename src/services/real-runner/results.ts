@@ -1,6 +1,9 @@
 /** What a search on real processes is asked to do, and what it gives. */
 import type { ThreadScript } from '../../base/node/thread-pool.ts';
 import type { ComparisonCoverage, ComparisonOptions, ComparisonResult, DescribedFinding } from '../race-search/index.ts';
+import type { Refusal } from './fence/refusals.ts';
+import type { DatabaseKind } from './program.ts';
+import type { Page } from './run/first-page.ts';
 
 export interface WrittenFile {
   readonly path: string;
@@ -17,6 +20,8 @@ export interface RunOptions {
   onStep?(text: string): void;
   /** Gets a sentence that the user should see at once, such as that a folder is read-only. */
   onNotice?(text: string): void;
+  /** For a trial: gets an error that a command has printed, while that command still runs. */
+  onStartError?(line: string): void;
   /** For a recording in the fence: gets the files that were written while the `client` ran. */
   onClientFiles?(files: readonly WrittenFile[]): void;
 }
@@ -72,12 +77,27 @@ export interface SearchOptions extends RunOptions, Omit<ComparisonOptions, 'onFi
   readonly parallel?: ParallelOptions | undefined;
 }
 
+/** What the fence has shown of a trial. */
+export interface StartFacts {
+  /** The databases to which the services or the commands of `setup` have logged in. */
+  readonly connected: readonly DatabaseKind[];
+  readonly hasServiceConnected: boolean;
+  readonly refusals: readonly Refusal[];
+  /** Null if there was no answer. */
+  readonly page: Page | null;
+  /** The error that the service has printed for that page. */
+  readonly pageError?: string | undefined;
+  /** The port of that page, if the service has several and it is not `PORT`. */
+  readonly port?: number | undefined;
+}
+
 /** An error of the run is part of the result. */
 export type RealTrial<T> = ({ readonly value: T } | { readonly error: unknown }) & {
   /** The outside hosts without a stub that the services called. */
   readonly origins: readonly string[];
   /** The `wantedName` of PostgreSQL. */
   readonly postgresName?: string | undefined;
+  readonly facts?: StartFacts | undefined;
 };
 
 export interface TrialListener {

@@ -1,23 +1,66 @@
 /** The trial run of `init program`: starts a program on real processes, and lets a function use it, or runs each operation once. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
 import { rehearseOperations } from '../experiments/index.ts';
 import type { RealProgram } from './program.ts';
-import type { RealTrial, RunOptions, TrialListener } from './results.ts';
+import type { RealTrial, RunOptions, StartFacts, TrialListener } from './results.ts';
+import { findFirstPage } from './run/first-page.ts';
+import type { Instance } from './run/instance.ts';
+import { complaintIn } from './run/output.ts';
+import { findRefusals } from './run/refused-connections.ts';
 import { RealRunner } from './run/runner.ts';
 import { Session } from './run/session.ts';
+import { watchStart } from './run/start-watch.ts';
 
 /** Background work may call a host too. */
 const SETTLE_MS = 50;
 
-async function runTrial<T>(session: Session, finish: () => T | Promise<T>): Promise<RealTrial<T>> {
-  const observed = () => ({
+/** For a service that opens another port before that of HTTP. */
+const LATE_PORT_MS = 2000;
+
+type Visit = Pick<StartFacts, 'page' | 'pageError' | 'port'>;
+
+async function visit(session: Session): Promise<Visit> {
+  const { deployment, signal } = session;
+  const front = deployment.fronts[0] as Instance;
+  const { machine, output, options } = front;
+  output.take();
+  const usual = await findFirstPage(
+    machine,
+    front.listening().filter(({ port }) => port === options.port),
+    signal,
+  );
+  const askOthers = () =>
+    findFirstPage(
+      machine,
+      front.listening().filter(({ port }) => port !== options.port),
+      signal,
+    );
+  const page = usual ?? (await askOthers()) ?? (await sleep(LATE_PORT_MS).then(askOthers));
+  const pageError = complaintIn(output.take()) ?? deployment.crashes[0]?.error;
+  // The request may have ended the service.
+  await deployment.start();
+  return { page, pageError, port: usual === null && front.listening().length > 1 ? page?.endpoint.port : undefined };
+}
+
+/** Without `visited`, the result has no facts. */
+async function runTrial<T>(session: Session, finish: () => T | Promise<T>, visited?: Visit): Promise<RealTrial<T>> {
+  const { deployment } = session;
+  const observed = async (printed = '') => ({
     origins: [...session.outside.unknownOrigins].toSorted(),
-    postgresName: session.deployment.servers.get('postgres')?.wantedName,
+    postgresName: deployment.servers.get('postgres')?.wantedName,
+    facts: visited && {
+      ...visited,
+      connected: [...new Set([...deployment.usedDatabases, ...deployment.databasesOfSetup])],
+      hasServiceConnected: !deployment.isSettingUp && deployment.usedDatabases.size > 0,
+      refusals: await findRefusals(deployment.instances, visited.pageError ?? printed),
+    },
   });
   try {
     await session.open();
-    return { value: await finish(), ...observed() };
+    return { value: await finish(), ...(await observed()) };
   } catch (error) {
-    return { error, ...observed() };
+    return { error, ...(await observed(String(error))) };
   } finally {
     await session.close();
   }
@@ -38,7 +81,12 @@ export function tryProcesses<T>(
   session.onAnswer = () => {
     for (const line of session.deployment.instances.flatMap(({ output }) => output.take())) listener.onPrinted(line);
   };
-  return runTrial(session, () => value);
+  // Without the fence, a request could reach a real database.
+  if (!options.isFenced) return runTrial(session, () => value);
+  const visited: Visit = { page: null };
+  const endWatch = watchStart(session.deployment, (line) => options.onStartError?.(line));
+  session.onStarted = async () => void Object.assign(visited, await visit(session));
+  return runTrial(session, () => value, visited).finally(endWatch);
 }
 
 /** The value says why an operation was not acknowledged, by its name. */

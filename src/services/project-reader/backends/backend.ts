@@ -5,18 +5,20 @@ import type { Variables } from '../../definition/index.ts';
 import type { DatabaseKind } from '../database-kinds.ts';
 import type { Migrations, SetupStep } from '../migrations.ts';
 import type { Project } from '../project.ts';
-import { findCompose } from '../settings/compose/compose.ts';
+import { findSchemaFiles } from '../schema-files.ts';
+import { type Compose, findCompose } from '../settings/compose/compose.ts';
 import { findConnections } from '../settings/connections.ts';
 import { type EnvChoice, findEnvChoices, NO_ENV_FILES, readEnvChoice } from '../settings/env-choices.ts';
 import { findSourceVariables, type SourceVariables } from '../settings/source-variables.ts';
 import { findBackendVariables } from './backend-variables.ts';
 import { hasMainDatabase } from './clients.ts';
-import { fixedPortIn } from './command-lines.ts';
-import { type DeclaredCommand, findDeclaredCommands } from './declared-commands.ts';
+import { fixedPortIn, isInstalled } from './command-lines.ts';
+import { type DeclaredCommand, findDeclaredCommands, findMentionedCommands } from './declared-commands.ts';
 import { readGo } from './stacks/go.ts';
 import { readLaravel } from './stacks/laravel.ts';
 import { readNode } from './stacks/node.ts';
 import { readOther } from './stacks/other.ts';
+import { readPhp } from './stacks/php.ts';
 import { readPython } from './stacks/python.ts';
 import { readRails } from './stacks/rails.ts';
 import { readSpring } from './stacks/spring.ts';
@@ -67,13 +69,13 @@ interface Place {
   readonly envChoices: readonly EnvChoice[];
   /** Those of the compose file and the env file. They only guide the reader, and are never written. */
   readonly variables: Variables;
-  readonly declared: readonly DeclaredCommand[];
-  readonly containers: readonly DatabaseKind[];
+  readonly compose: Compose | null;
 }
 
 const READERS: readonly StackReader[] = [readRails, readLaravel, readSpring, readGo, readPython];
 const USUAL_SUBFOLDER = /^(back-?end|server|api|app|src|web|service)$/i;
 const CHOOSES_SQLITE = /^(?!.*TEST).*(URL|URI|DSN|ENGINE|TYPE|DRIVER|DIALECT|CLIENT|ADAPTER)=.*sqlite/;
+const MOST_MENTIONED = 3;
 const MOST_WORKERS = 2;
 
 function readPlace(folder: string): Place {
@@ -86,8 +88,7 @@ function readPlace(folder: string): Place {
     folders,
     envChoices,
     variables: { ...compose?.variables, ...ofFile },
-    declared: findDeclaredCommands(folder, compose),
-    containers: compose?.databases.map(({ kind }) => kind) ?? [],
+    compose,
   };
 }
 
@@ -111,18 +112,36 @@ function findStack(): { readonly place: Place; readonly stack: Stack } | null {
       if (stack !== null) return { place, stack };
     }
   }
-  return null;
+  // A framework in a subfolder says more than an `index.php` does.
+  const place = readPlace('.');
+  const stack = readPhp('.', place.variables);
+  return stack && { place, stack };
 }
 
 /** A declared server knows the project's own module and options. Any other declared command may need a build that only its image has. */
-function startsOf({ declared }: Place, stack: Stack, adapt: (command: string) => string): readonly BackendStart[] {
-  const ofFiles = (areKnown: boolean): readonly BackendStart[] =>
-    declared.flatMap(({ role, main, isKnownServer, source }) =>
-      role === 'web' && main !== null && isKnownServer === areKnown ? { command: adapt(main), source, port: fixedPortIn(main) } : [],
+function startsOf(
+  folder: string,
+  stack: Stack,
+  declared: readonly DeclaredCommand[],
+  mentioned: readonly DeclaredCommand[],
+): readonly BackendStart[] {
+  const ofFiles = (lines: readonly DeclaredCommand[]): readonly BackendStart[] =>
+    lines.flatMap(({ role, main, source }) =>
+      role === 'web' && main !== null ? { command: stack.adapt?.(main) ?? main, source, port: fixedPortIn(main) } : [],
     );
-  const usual = stack.starts.map((command) => ({ command, source: 'the usual layout', isUsual: true, port: stack.port }));
-  const all = [...ofFiles(true), ...usual, ...ofFiles(false)];
-  return all.filter(({ command }, i) => all.findIndex((other) => other.command === command) === i);
+  const usual = (commands: readonly string[] = []): readonly BackendStart[] =>
+    commands.map((command) => ({ command, source: 'the usual layout', isUsual: stack.name !== null, port: undefined }));
+  const known = ofFiles(declared.filter(({ isKnownServer }) => isKnownServer));
+  const all = [
+    ...known,
+    ...usual(stack.starts),
+    ...ofFiles(declared),
+    ...usual(stack.lastResorts),
+    ...ofFiles(mentioned).slice(0, MOST_MENTIONED),
+  ];
+  const distinct = all.filter(({ command }, i) => all.findIndex((other) => other.command === command) === i);
+  const runnable = distinct.filter(({ command, isUsual }) => isUsual || command.startsWith('go ') || isInstalled(folder, command));
+  return runnable.length > 0 ? runnable : distinct;
 }
 
 /** A reader that is not certain of SQLite yields to an env file or a compose file that names a server. */
@@ -137,20 +156,27 @@ function embeddedOf({ variables }: Place, { embedded, env = {} }: Stack): Embedd
 }
 
 function combine(place: Place, stack: Stack, given: GivenCommands, source: SourceVariables): Backend | null {
-  const { folder, folders, envChoices, declared, containers } = place;
+  const { folder, folders, envChoices, compose } = place;
+  const containers = compose?.databases.map(({ kind }) => kind) ?? [];
+  const declared = findDeclaredCommands(folder, compose, stack.programOf);
   const adapt = stack.adapt ?? ((command: string): string => command);
+  const mentioned = findMentionedCommands(folder, adapt);
   // The user's own commands run where the user has typed them.
   const here = (command: string): string => (folder === '.' ? command : `cd ${posix.relative(folder, '.')} && ${command}`);
   const starts =
     given.command === undefined
-      ? startsOf(place, stack, adapt)
+      ? startsOf(folder, stack, declared, mentioned)
       : [{ command: here(given.command), source: '--command', port: fixedPortIn(given.command) }];
   if (starts.length === 0) return null;
-  const stepsOf = (kind: 'migrations' | 'seeds'): readonly SetupStep[] =>
-    stepsIn(folder, ...new Set(declared.flatMap((line) => (line[kind].length === 0 ? [] : line[kind].map(adapt).join(' && ')))));
-  const schemas = given.migrate === undefined ? [...stepsOf('migrations'), ...stack.schemas] : stepsIn('.', given.migrate);
+  const stepsOf = (kind: 'migrations' | 'seeds', lines = declared): readonly SetupStep[] =>
+    stepsIn(folder, ...new Set(lines.flatMap((line) => (line[kind].length === 0 ? [] : line[kind].map(adapt).join(' && ')))));
+  const ranked = <T>(ofFiles: readonly T[], own: readonly T[] = []): readonly T[] =>
+    stack.hasScripts ? [...own, ...ofFiles] : [...ofFiles, ...own];
+  const schemas = given.migrate === undefined ? ranked(stepsOf('migrations'), stack.schemas) : stepsIn('.', given.migrate);
+  const unlikely =
+    given.migrate === undefined ? [...stepsOf('migrations', mentioned).slice(0, MOST_MENTIONED), ...findSchemaFiles(folder)] : [];
   const workers = declared.flatMap(({ role, main, isKnownServer }) =>
-    role === 'worker' && main !== null && !isKnownServer ? adapt(main) : [],
+    role === 'worker' && main !== null && !isKnownServer && !(stack.hasScripts && stack.worker) ? adapt(main) : [],
   );
   const isSilent = !hasMainDatabase(stack.databases) && stack.embedded === undefined;
   return {
@@ -162,8 +188,8 @@ function combine(place: Place, stack: Stack, given: GivenCommands, source: Sourc
     starts,
     workers: workers.length > 0 ? [...new Set(workers)].slice(0, MOST_WORKERS) : stack.worker === undefined ? [] : [stack.worker],
     schema: stack.migratesAtStart === true && given.migrate === undefined ? null : (schemas[0] ?? null),
-    schemas,
-    seeds: [...stepsOf('seeds'), ...(stack.seeds ?? [])],
+    schemas: [...schemas, ...unlikely],
+    seeds: ranked(stepsOf('seeds'), stack.seeds),
     databases: [...new Set([...stack.databases, ...containers.filter((kind) => isSilent || kind === 'redis')])],
     embedded: embeddedOf(place, stack),
     envChoices,
@@ -185,9 +211,7 @@ export function readBackend(given: GivenCommands = {}): Backend | null {
 export function readNodeBackend(project: Project, given: GivenCommands = {}): Backend | null {
   const folder = project.service?.folder ?? '.';
   const [found, stack] = [readPlace(folder), readNode(folder, project)];
-  // The scripts of package.json say best how the rest starts.
-  const declared = found.declared.filter(({ role }) => role === 'worker' && stack.worker === undefined);
-  const place = { ...found, folders: project.folders, envChoices: project.envChoices, declared };
+  const place = { ...found, folders: project.folders, envChoices: project.envChoices };
   // Without a package.json, only the sources name the clients.
   const { databases } = has(folder, 'package.json') ? stack : readOther(folder, place.variables);
   return combine(place, { ...stack, databases }, given, findSourceVariables(folder));

@@ -5,8 +5,8 @@
 import { posix } from 'node:path';
 import { isFile } from '../../../base/node/optional-files.ts';
 import { isRedirection, parseScript, type ShellCommand, splitAssignments, unquote } from '../../../base/node/shell-syntax.ts';
-import { isSecretVariable } from '../../definition/index.ts';
-import { has, textIn } from './stacks/stack.ts';
+import { isSecretVariable, withProjectTools } from '../../definition/index.ts';
+import { has, type Stack, textIn } from './stacks/stack.ts';
 
 type Words = readonly string[];
 
@@ -39,7 +39,7 @@ const WRAPPER =
   /^(exec|env|then|do|else|--|(\S*\/)?(dumb-init|tini|thrust|ddtrace-run|opentelemetry-instrument|start-pgbouncer\S*|start-nginx)|(poetry|pipenv|uv|pdm) run|newrelic-admin run-program|(gosu|su-exec) \S+)(?= )/;
 const SHELL = /^(\/\S*\/)?(ba|a|da)?sh$/;
 const MIGRATES =
-  /(?<![\w-])(migrate|db:(migrate|prepare|schema:load)|(alembic|db|database|aerich) upgrade|ecto\.migrate|migrations:migrate)(?![\w.-])/;
+  /(?<![\w-])(-{0,2}migrate|db:(migrate|prepare|schema:load)|(alembic|db|database|aerich) upgrade|ecto\.migrate|migrations:migrate)(?![\w.-])/;
 const SEEDS = /\b(db:seed|loaddata|initial_data\.py|seeds?\.\w+)\b|manage\.py seed/;
 /** They only print, wait or belong to the syntax of a script. */
 const NO_PROGRAM =
@@ -51,6 +51,13 @@ function localFileOf(folder: string, path: string): string | undefined {
   const segments = path.split('/').filter(Boolean);
   const endings = path.startsWith('/') ? segments.map((_, i) => segments.slice(i).join('/')) : [path];
   return endings.find((ending) => isFile(posix.join(folder, ending)));
+}
+
+/** Whether the shell would find the program with which the command begins. */
+export function isInstalled(folder: string, command: string): boolean {
+  const [program = ''] = splitAssignments(command.split(' ')).rest;
+  const places = program.includes('/') ? [folder] : withProjectTools(process.env.PATH, posix.resolve(folder)).split(':');
+  return places.some((place) => isFile(posix.resolve(place, program)));
 }
 
 function withoutWrappers(words: Words): Words {
@@ -77,8 +84,11 @@ function expand(folder: string, command: ShellCommand, args: Words, depth: numbe
 }
 
 /** Returns null for a command that needs a file or a variable which only the container has. */
-function onThisMachine(folder: string, words: Words): string | null {
-  const { assignments, rest } = splitAssignments(words);
+function onThisMachine(folder: string, words: Words, programOf: Stack['programOf']): string | null {
+  const { assignments, rest: written } = splitAssignments(words);
+  const [first = ''] = written;
+  const isOfImage = /^[\w./-]+(?<!\.sh|^go)$/.test(first) && localFileOf(folder, first) === undefined && !isInstalled(folder, first);
+  const rest = programOf && isOfImage ? [...programOf(posix.basename(first)).split(' '), ...written.slice(1)] : written;
   const local = rest.map((word) => (word.startsWith('/') ? (localFileOf(folder, word) ?? word) : word));
   const [program = ''] = local;
   const needsContainer = local.some((word) => /(^|=)['"]?\/(?!dev\/)/.test(word) || /\$(?!\{?(PORT|DATABASE_URL)\b|\{\w+:?-)/.test(word));
@@ -100,7 +110,7 @@ function withoutAddress(words: Words): Words {
 }
 
 /** `folder` is where the line would run. */
-export function readCommandLine(folder: string, line: string): CommandLine {
+export function readCommandLine(folder: string, line: string, programOf?: Stack['programOf']): CommandLine {
   const commands = parseScript(line)
     .flatMap((command) => expand(folder, command, [], 0))
     .filter((words) => !NO_PROGRAM.test(splitAssignments(words).rest[0] ?? 'true'));
@@ -108,15 +118,23 @@ export function readCommandLine(folder: string, line: string): CommandLine {
   const matching = (pattern: RegExp): readonly string[] => [
     ...new Set(
       commands.flatMap((words) =>
-        pattern.test(words.filter((word) => !/\s/.test(word)).join(' ')) ? (onThisMachine(folder, words) ?? []) : [],
+        pattern.test(words.filter((word) => !/\s/.test(word)).join(' ')) ? (onThisMachine(folder, words, programOf) ?? []) : [],
       ),
     ),
   ];
-  const main = onThisMachine(folder, server === undefined ? (commands.at(-1) ?? []) : withoutAddress(server));
+  const main = onThisMachine(folder, server === undefined ? (commands.at(-1) ?? []) : withoutAddress(server), programOf);
+  // As in `app --install && app`: the server's own program prepares its database.
+  const earlier = commands
+    .slice(0, -1)
+    .flatMap((words) =>
+      words[0] === commands.at(-1)?.[0] && words[0]?.includes('/') && /^-*(install|init|setup|upgrade|bootstrap)/.test(words[1] ?? '')
+        ? (onThisMachine(folder, words, programOf) ?? [])
+        : [],
+    );
   return {
     main: main === null || server === undefined ? main : `${main.replace('fastapi dev', 'fastapi run')} ${serverOptionsOf(server)}`,
     isKnownServer: main !== null && server !== undefined,
-    migrations: matching(MIGRATES),
+    migrations: [...new Set([...earlier, ...matching(MIGRATES)])],
     seeds: matching(SEEDS),
   };
 }

@@ -1,10 +1,10 @@
-/** The commands that a project declares in its Procfile, its compose file or its Dockerfile. */
+/** The commands that a project declares in its Procfile, its compose file, its Dockerfile, its Makefile or its README. */
 import { posix } from 'node:path';
 import { parseJson } from '../../../base/core/index.ts';
-import { textOfFile } from '../files.ts';
+import { filesIn, textOfFile } from '../files.ts';
 import type { BuiltService, Compose, ComposeCommand } from '../settings/compose/compose.ts';
-import { type CommandLine, readCommandLine } from './command-lines.ts';
-import { quoteWord, textIn, withoutComments } from './stacks/stack.ts';
+import { type CommandLine, isInstalled, readCommandLine } from './command-lines.ts';
+import { quoteWord, type Stack, textIn, withoutComments } from './stacks/stack.ts';
 
 export interface DeclaredCommand extends CommandLine {
   readonly role: 'web' | 'worker' | 'release';
@@ -16,16 +16,23 @@ const WORKER = /worker|sidekiq|queue|jobs|consumer|celery/i;
 const RELEASE = /^(release|migrat|prestart|init|setup)/i;
 /** These only start work by the clock, show it, or build the front end. */
 const NO_PART = /beat|flower|schedul|cron|clock|test|front|css|^js$|vite|webpack|nginx|proxy|docs|tools|backup|^db$/i;
+const MENTION = /(?:^[ \t]*(?:\$ |@)?|`)([a-z.][\w ./:=-]+)(?=`|\r?$)/gm;
+const SERVES =
+  /^\S+ (.* )?(serve|server|web|start|-jar|-S)( |$)|^\.\/\S+( -+c\S*( \S+)?)?$|^(python3?|ruby|node) \S*(app|main|server|run)\.\w+$/;
+const NO_MENTION =
+  /^(sudo|systemctl|service|brew|git|ssh|pg_ctl\w*|rm|mv|cp|mkdir)\b|\b(test|docs?|down|rollback|fresh|configure|install)\b/;
 
 function roleOf(name: string): DeclaredCommand['role'] | null {
   if (NO_PART.test(name)) return null;
   return RELEASE.test(name) ? 'release' : WORKER.test(name) ? 'worker' : 'web';
 }
 
-function readProcfile(folder: string): readonly DeclaredCommand[] {
+type LineReader = (line: string) => CommandLine;
+
+function readProcfile(folder: string, read: LineReader): readonly DeclaredCommand[] {
   return [...textIn(folder, 'Procfile').matchAll(/^([\w-]+):[ \t]*(.+)/gm)].flatMap(([, name = '', line = '']) => {
     const role = roleOf(name);
-    return role === null || (role === 'web' && name !== 'web') ? [] : { ...readCommandLine(folder, line), role, source: 'Procfile' };
+    return role === null || (role === 'web' && name !== 'web') ? [] : { ...read(line), role, source: 'Procfile' };
   });
 }
 
@@ -40,27 +47,41 @@ function instructionOf(dockerfile: string, name: 'CMD' | 'ENTRYPOINT'): ComposeC
 const lineOf = (command: ComposeCommand = ''): string => (typeof command === 'string' ? command : command.map(quoteWord).join(' '));
 
 function readContainer(
-  folder: string,
+  read: LineReader,
   { name, dockerfile, command, entrypoint }: BuiltService,
   source: string,
 ): readonly DeclaredCommand[] {
   const role = roleOf(name);
   // An entrypoint in the compose file discards the image's command.
   const args = lineOf(command ?? (entrypoint === undefined ? instructionOf(dockerfile, 'CMD') : undefined));
-  const whole = readCommandLine(folder, `${lineOf(entrypoint ?? instructionOf(dockerfile, 'ENTRYPOINT'))} ${args}`);
+  const whole = read(`${lineOf(entrypoint ?? instructionOf(dockerfile, 'ENTRYPOINT'))} ${args}`);
   // The entrypoint may be a script that only the image has.
-  const line = whole.main === null ? readCommandLine(folder, args) : whole;
+  const line = whole.main === null ? read(args) : whole;
   return role === null ? [] : [{ ...line, role, source: (command ?? entrypoint) === undefined ? dockerfile : source }];
 }
 
 /** Those of the Procfile come first. */
-export function findDeclaredCommands(folder: string, compose: Compose | null): readonly DeclaredCommand[] {
+export function findDeclaredCommands(folder: string, compose: Compose | null, programOf: Stack['programOf']): readonly DeclaredCommand[] {
+  const read: LineReader = (line) => readCommandLine(folder, line, programOf);
   const isOwn = ({ context, dockerfile }: BuiltService): boolean =>
     [context, posix.dirname(dockerfile)].some((path) => posix.relative(path, folder) === '');
   const built = compose?.built.filter(isOwn) ?? [];
   const alone = { name: 'web', context: folder, dockerfile: posix.join(folder, 'Dockerfile'), command: undefined, entrypoint: undefined };
-  return [
-    ...readProcfile(folder),
-    ...(built.length > 0 ? built : [alone]).flatMap((service) => readContainer(folder, service, compose?.path ?? '')),
-  ];
+  // A service that runs the project's published image has its commands too.
+  const name = posix.basename(/^module (\S+?)(\/v\d+)?$/m.exec(textIn(folder, 'go.mod'))?.[1] ?? posix.resolve(folder));
+  const published = compose?.pulled.filter(({ image }) => image === name).map((service) => ({ ...alone, ...service })) ?? [];
+  const containers = built.length > 0 ? built : [...published, alone];
+  return [...readProcfile(folder, read), ...containers.flatMap((service) => readContainer(read, service, compose?.path ?? ''))];
+}
+
+/** The lines of the README and the Makefile that seem to start a server or to migrate, with a program that is installed. */
+export function findMentionedCommands(folder: string, adapt: (command: string) => string): readonly DeclaredCommand[] {
+  return filesIn(folder)
+    .filter((name) => /^((readme|install)(\.\w+)?|Makefile)$/i.test(name))
+    .flatMap((source) =>
+      [...textIn(folder, source).matchAll(MENTION)]
+        .map(([, line = '']) => ({ ...readCommandLine(folder, line), role: 'web' as const, source }))
+        .filter(({ main }) => main !== null && !NO_MENTION.test(main) && isInstalled(folder, adapt(main)))
+        .map((line) => (line.isKnownServer || SERVES.test(line.main ?? '') ? line : { ...line, main: null })),
+    );
 }

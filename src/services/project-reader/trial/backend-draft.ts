@@ -2,7 +2,7 @@
 
 import type { Variables } from '../../definition/index.ts';
 import type { Backend, BackendStart } from '../backends/backend.ts';
-import { kindNamedIn, usualPortOf } from '../database-kinds.ts';
+import { type DatabaseKind, isSql, kindNamedIn, usualPortOf } from '../database-kinds.ts';
 import { mayBeScheduler } from '../schedulers.ts';
 import type { EnvChoice } from '../settings/env-choices.ts';
 import { mainDatabaseOf, type Settings } from '../settings/settings.ts';
@@ -39,6 +39,26 @@ function urlVariablesOf({ urlSchemes }: Backend, { fileVariables, compose, datab
   return { DATABASE_URL: `${scheme}://${login}localhost:${usualPortOf(main)}/${databaseName}` };
 }
 
+export const schemasFor = ({ schemas }: Backend, databases: readonly DatabaseKind[]): Backend['schemas'] =>
+  schemas.filter((step) => !('path' in step) || databases.some((kind) => kind === step.dialect || (!step.dialect && isSql(kind))));
+
+/** An SQL file has to wait until it is known which server gets it. */
+function firstSchemaOf(backend: Backend, { databases, initScripts }: Pick<BaseDraft, 'databases' | 'initScripts'>): Backend['schema'] {
+  const { schema, isFixed } = backend;
+  if (isFixed || schema === null || !('path' in schema)) return schema;
+  return isInitScript(schema, initScripts) || databases.filter(isSql).length > 1 ? null : (schemasFor(backend, databases)[0] ?? null);
+}
+
+export function withDatabases(draft: BackendDraft, databases: readonly DatabaseKind[], backend: Backend): BackendDraft {
+  if (databases.toSorted().join() === draft.databases.toSorted().join()) return draft;
+  const servers = Object.fromEntries(Object.entries(draft.servers).filter(([kind]) => databases.includes(kind as DatabaseKind)));
+  const changed = { ...draft, databases, servers };
+  if (backend.isFixed || databases.filter(isSql).join() === draft.databases.filter(isSql).join()) return changed;
+  const { initScripts } = initScriptsOf(changed);
+  const env = { ...draft.env, ...urlVariablesOf(backend, changed), ...backend.env };
+  return { ...changed, env, initScripts, schema: firstSchemaOf(backend, { databases, initScripts }) };
+}
+
 export function withStart(draft: Omit<BackendDraft, 'start'>, start: BackendStart): BackendDraft {
   const { port: _, ...rest } = draft;
   return { ...rest, start, ...(start.port !== undefined && { port: start.port }) };
@@ -46,9 +66,9 @@ export function withStart(draft: Omit<BackendDraft, 'start'>, start: BackendStar
 
 /** Throws LC_FILE if the env file cannot be read. */
 export function firstBackendDraft(backend: Backend, given?: EnvChoice): BackendDraft {
-  const { folder, starts, workers, schema, seeds } = backend;
-  const settings = chooseSettings(backend, backend.source, given);
-  const { initScripts, notes } = initScriptsOf(settings);
+  const { folder, starts, workers, seeds } = backend;
+  const settings = { ...chooseSettings(backend, backend.source, given), ...(backend.isFixed && { databases: backend.databases }) };
+  const { initScripts, notes } = initScriptsOf(backend.isFixed ? { ...settings, compose: null } : settings);
   const draft = {
     ...settings,
     env: { ...settings.env, ...urlVariablesOf(backend, settings), ...backend.env },
@@ -57,7 +77,7 @@ export function firstBackendDraft(backend: Backend, given?: EnvChoice): BackendD
     singleWorkers: workers.filter(mayBeScheduler),
     nodes: 2,
     initScripts,
-    schema: schema === null || isInitScript(schema, initScripts) ? null : schema,
+    schema: firstSchemaOf(backend, { ...settings, initScripts }),
     seed: seeds[0] ?? null,
     hosts: [],
     notes: [...backend.notes, ...notes],

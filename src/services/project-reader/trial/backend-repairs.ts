@@ -1,19 +1,32 @@
 /** What to try after the start or the setup of a backend on real processes has failed. */
 
+import { complaintIn } from '../../real-runner/index.ts';
 import type { Backend } from '../backends/backend.ts';
+import { hasMainDatabase } from '../backends/clients.ts';
+import { kindNamedIn } from '../database-kinds.ts';
 import { readEnvChoice } from '../settings/env-choices.ts';
-import { type BackendDraft, backendFieldsOf, firstBackendDraft, withStart, workerNameOf } from './backend-draft.ts';
+import {
+  type BackendDraft,
+  backendFieldsOf,
+  firstBackendDraft,
+  schemasFor,
+  withDatabases,
+  withStart,
+  workerNameOf,
+} from './backend-draft.ts';
+import { stepsOf } from './draft.ts';
 import type { Exploration, Failure } from './exploration.ts';
 import { type Attempt, searchStart } from './find-start.ts';
+import { otherDatabasesOf, pageFailureOf, withDatabaseName, withObservations } from './observations.ts';
 import {
   addDatabase,
   type Case,
   changeSetup,
+  dropVariables,
   fillBlankVariables,
   firstLine,
   leaveOutStep,
   type Repair,
-  removeGuesses,
   replaceQuotedValues,
   replaceSuspectValues,
   setNamedVariables,
@@ -21,10 +34,10 @@ import {
   withNote,
 } from './repairs.ts';
 
-type BackendCase = Case<BackendDraft> & { readonly project: Backend };
+type BackendCase = Case<BackendDraft> & { readonly project: Backend; readonly exploration: Exploration };
 
 /** Each start takes real time. */
-const MOST_ATTEMPTS = 12;
+const MOST_ATTEMPTS = 20;
 /** What shells, Python, Node.js, Bundler, Composer, Go, Maven and Gradle say if something is not installed. */
 const NOT_INSTALLED =
   /: (command )?not found|No module named|Couldn't import Django|Cannot find (module|package)|GemNotFound|Could not find .* in (locally installed gems|any of the sources)|cannot load such file|vendor\/autoload\.php|GOPROXY=off|missing go\.sum entry|offline mode|UnknownHostException|(wget|curl): Failed to fetch/;
@@ -32,17 +45,17 @@ const NOT_INSTALLED =
 export const lacksDependencies = ({ message }: Failure): boolean => NOT_INSTALLED.test(message);
 
 /** The message of a real process's failure ends with its last lines, each indented. */
-function withPrintedError(failure: Failure): Failure {
+export function withPrintedError(failure: Failure): Failure {
   const lines = failure.message.match(/(?<=^ {2}).+/gm) ?? [];
-  return { ...failure, printed: lines.findLast((line) => /error|exception|fatal|not found/i.test(line)) ?? lines.at(-1) };
+  return { ...failure, printed: complaintIn(lines) ?? lines.at(-1) };
 }
 
 function useAnotherStart({ draft, failure, project }: BackendCase): readonly Repair<BackendDraft>[] {
   if (failure.step !== undefined || failure.node?.startsWith('worker') === true) return [];
   const later = project.starts.slice(project.starts.indexOf(draft.start) + 1);
   const note = `Not used: \`${draft.start.command}\` (${draft.start.source}), because ${firstLine(failure)}`;
-  // A production server is often not installed on a developer's machine. The error of the usual server then says more.
-  const keptAfter = lacksDependencies(failure) && !draft.start.isUsual ? 'another-error' : 'success';
+  // The error of a command that is installed says more.
+  const keptAfter = lacksDependencies(failure) && !draft.start.isUsual ? 'another-error' : 'connection';
   return later.map((start) => ({ draft: withStart(withNote(draft, note), start), keptAfter }));
 }
 
@@ -67,7 +80,24 @@ function useOneInstance({ draft, failure }: BackendCase): readonly Repair<Backen
   return [{ draft: withNote({ ...draft, nodes: 1 }, note), keptAfter: 'another-error' }];
 }
 
-const useOwnSettings = ({ draft, project }: BackendCase): readonly Repair<BackendDraft>[] => removeGuesses(draft, project.env);
+const useOwnSettings = (failed: BackendCase): readonly Repair<BackendDraft>[] => dropVariables(failed, failed.project.env);
+
+function useAnotherDatabase(failed: BackendCase): readonly Repair<BackendDraft>[] {
+  if (failed.exploration.facts === undefined) return addDatabase(failed);
+  return otherDatabasesOf(failed.draft, failed.exploration, failed.project).map((draft) => ({ draft, keptAfter: 'connection' }));
+}
+
+/** A service that has reached an empty database may say so in any words. */
+function useAnySchema({ draft, project, exploration }: BackendCase): readonly Repair<BackendDraft>[] {
+  const schemas = draft.schema === null && exploration.facts?.hasServiceConnected ? project.schemas : [];
+  return schemas.map((schema) => ({ draft: { ...draft, schema }, keptAfter: 'next-phase' }));
+}
+
+/** The service may have an installer among its pages. */
+function leaveOutSqlFile(failed: BackendCase): readonly Repair<BackendDraft>[] {
+  const isSearched = failed.draft.schema !== null && 'followers' in failed.draft.schema;
+  return leaveOutStep(failed).map((repair) => (isSearched ? { ...repair, keptAfter: 'another-error' } : repair));
+}
 
 function useAnotherEnvFile({ draft, project }: BackendCase): readonly Repair<BackendDraft>[] {
   // Only the first choice was checked for settings that select SQLite.
@@ -79,38 +109,80 @@ function useAnotherEnvFile({ draft, project }: BackendCase): readonly Repair<Bac
 
 /** Those that answer the error come before the guesses. No variable installs a dependency. */
 function repairsOf(failed: BackendCase): readonly Repair<BackendDraft>[] {
-  const repairs = lacksDependencies(failed.failure)
-    ? [changeSetup, useAnotherStart, leaveOutWorker, leaveOutStep]
-    : [
-        useOneInstance,
-        addDatabase,
-        setNamedVariables,
-        changeSetup,
-        leaveOutWorker,
-        useOwnSettings,
-        replaceQuotedValues,
-        fillBlankVariables,
-        useAnotherStart,
-        replaceSuspectValues,
-        leaveOutStep,
-        useAnotherEnvFile,
-      ];
-  return repairs.flatMap((repair) => repair(failed));
+  const { draft, failure, project } = failed;
+  if ('path' in (stepsOf(draft)[failure.step ?? -1] ?? {}))
+    return project.isFixed ? [] : [...changeSetup(failed), ...leaveOutSqlFile(failed)];
+  const answers = [useOneInstance, setNamedVariables, useAnotherDatabase, changeSetup, leaveOutWorker, replaceQuotedValues, useAnySchema];
+  const guesses = [useAnotherStart, fillBlankVariables, leaveOutStep, useOwnSettings, replaceSuspectValues, useAnotherEnvFile];
+  const repairs = lacksDependencies(failure) ? [changeSetup, useAnotherStart, leaveOutWorker, leaveOutStep] : [...answers, ...guesses];
+  return repairs.flatMap((repair) => repair(failed)).filter((repair) => !project.isFixed || repair.draft.schema === draft.schema);
+}
+
+/** For a service that starts. One that serves pages without a database may be only the front end. */
+function improvementsOf(started: Omit<BackendCase, 'failure'>): readonly BackendDraft[] {
+  const { draft, exploration, project } = started;
+  const [{ facts }, broken] = [exploration, pageFailureOf(exploration)];
+  const isUnconnected =
+    facts?.hasServiceConnected === false && (broken !== null || (facts.page?.isHtml === true && facts.page.status !== 404));
+  const failed = { ...started, failure: broken ?? ({ code: 'LC_USAGE', message: 'it connects to no database' } as const) };
+  const repairs = [
+    ...(broken === null ? [] : [setNamedVariables, changeSetup, useOwnSettings]),
+    ...(isUnconnected ? [useAnotherStart] : []),
+  ];
+  return [
+    ...(broken !== null || isUnconnected || (!facts?.connected.length && facts?.refusals.length)
+      ? otherDatabasesOf(draft, exploration, project)
+      : []),
+    ...setupImprovementsOf(draft, exploration, started),
+    ...repairs.flatMap((repair) => repair(failed)).map((repair) => repair.draft),
+  ].filter(({ schema }) => !project.isFixed || schema === draft.schema);
+}
+
+function certainRepairOf(tried: Omit<BackendCase, 'failure'>, backend: Backend): BackendDraft {
+  const { draft, exploration } = tried;
+  const { failure } = exploration;
+  // The project may only have a client for the server that this machine lacks.
+  const others = draft.databases.filter((kind) => kind !== kindNamedIn(failure?.message ?? ''));
+  if (failure?.code === 'LC_ENVIRONMENT' && exploration.facts && hasMainDatabase(others) && !backend.isFixed)
+    return withDatabases(withNote(draft, `Left out of \`databases\`, because ${firstLine(failure)}`), others, backend);
+  // A later command would otherwise be rejected for a variable that is merely missing.
+  const completed = failure !== null && draft.start !== backend.starts[0] ? setNamedVariables({ ...tried, failure })[0]?.draft : undefined;
+  return withObservations(completed ?? draft, exploration, backend);
+}
+
+export interface AttemptListener {
+  onAttempt(draft: BackendDraft): void;
+  onResult(exploration: Exploration): void;
+  /** Gets each draft that has got further than all before it. */
+  onBest(draft: BackendDraft): void;
 }
 
 /** Returns the attempt that got furthest. */
-export function findBackendStart(
+export async function findBackendStart(
   first: BackendDraft,
   backend: Backend,
   tryDraft: (draft: BackendDraft) => Promise<Exploration>,
+  listener?: AttemptListener,
 ): Promise<Attempt<BackendDraft>> {
-  const files = { project: backend, source: backend.source };
-  return searchStart(first, {
+  const caseOf = (draft: BackendDraft, exploration: Exploration): Omit<BackendCase, 'failure'> => ({
+    draft,
+    exploration,
+    project: { ...backend, schemas: schemasFor(backend, draft.databases) },
+    source: backend.source,
+  });
+  const best = await searchStart(first, {
     mostAttempts: MOST_ATTEMPTS,
     fieldsOf: backendFieldsOf,
-    tryDraft,
-    certainRepairOf: () => undefined,
-    repairsOf: (draft, failure) => repairsOf({ draft, failure: withPrintedError(failure), ...files }),
-    improvementsOf: (draft, exploration) => setupImprovementsOf(draft, exploration, files),
+    async tryDraft(draft) {
+      listener?.onAttempt(draft);
+      const exploration = await tryDraft(draft);
+      listener?.onResult(exploration);
+      return exploration;
+    },
+    onBest: listener?.onBest,
+    certainRepairOf: (draft, exploration) => certainRepairOf(caseOf(draft, exploration), backend),
+    repairsOf: (draft, failure, exploration) => repairsOf({ ...caseOf(draft, exploration), failure: withPrintedError(failure) }),
+    improvementsOf: (draft, exploration) => improvementsOf(caseOf(draft, exploration)),
   });
+  return { ...best, draft: withDatabaseName(best.draft, best.exploration) };
 }

@@ -96,7 +96,7 @@ export async function repairDefinition(
     mostAttempts: MOST_ATTEMPTS,
     fieldsOf: changesOf,
     tryDraft: (each) => tryFields(fieldsOf(each), changesOf(each)),
-    certainRepairOf: (each, failure) => certainRepairOf({ draft: each, failure, ...files }),
+    certainRepairOf: (each, { failure }) => (failure === null ? undefined : certainRepairOf({ draft: each, failure, ...files })),
     repairsOf: (each, failure) => REPAIRS.flatMap((repair) => repair({ draft: each, failure, ...files })),
     improvementsOf: (each, explored) => setupImprovementsOf(each, explored, files),
   });

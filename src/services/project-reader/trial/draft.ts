@@ -6,6 +6,7 @@ import type { Variables } from '../../definition/index.ts';
 import { isReadableFile } from '../files.ts';
 import type { SetupStep } from '../migrations.ts';
 import type { Project } from '../project.ts';
+import type { SqlStep } from '../schema-files.ts';
 import { findCompose } from '../settings/compose/compose.ts';
 import { type EnvChoice, filesOfStart, hasOwnFile, NO_ENV_FILES, withoutEnvOptions } from '../settings/env-choices.ts';
 import { isExample } from '../settings/env-files.ts';
@@ -91,8 +92,10 @@ export function firstDraft(project: Project, service: Start, source: SourceVaria
   };
 }
 
+export const followersOf = (step: SetupStep | null): readonly SqlStep[] => (step !== null && 'path' in step ? (step.followers ?? []) : []);
+
 export const stepsOf = ({ initScripts, schema, seed }: BaseDraft): readonly SetupStep[] =>
-  [...initScripts, schema, seed].filter((step) => step !== null);
+  [...initScripts, schema, ...followersOf(schema), seed].filter((step) => step !== null);
 
 export const describeStep = (step: SetupStep): string =>
   'path' in step ? step.path : `\`${step.command}\`${step.source === undefined ? '' : ` (${step.source})`}`;

@@ -1,6 +1,7 @@
 /** Starts the services of a definition once, and learns their operations from a description, or replays a HAR file. */
 import { type ErrorCode, LightconeError } from '../../../base/core/index.ts';
 import type { PrepareContext } from '../../definition/index.ts';
+import type { StartFacts } from '../../real-runner/index.ts';
 import type { ServerSetting } from '../../simulated-runner/index.ts';
 import { type Learned, learnWorkflow } from '../api/learn/learn-workflow.ts';
 import { type DescriptionHints, findServedDescription } from '../api/openapi/served-description.ts';
@@ -63,6 +64,8 @@ export interface Exploration {
   readonly replay?: HarReplay;
   /** The name under which the services have reached the default database of PostgreSQL, if that is not its own. */
   readonly postgresName?: string | undefined;
+  /** Present within the fence. */
+  readonly facts?: StartFacts | undefined;
   /** Why the simulator has ended that replay. */
   readonly notSimulated?: string;
   /** For a workflow whose `prepare` fails on fresh data. Resolves with null if there is no other. */
@@ -133,7 +136,7 @@ async function exploreHar(fields: Fields, har: HarTrial, runner: TrialRunner): P
     };
     const trial = await runner.tryWork(fields, start, { ...NO_LISTENER, onCrash: (error) => void crashes.set(error, '') });
     for (const origin of trial.origins) origins.add(origin);
-    found.setupLines = trial.setupLines ?? [];
+    Object.assign(found, { setupLines: trial.setupLines ?? [], facts: trial.facts, postgresName: trial.postgresName });
     if ('value' in trial) return trial.value;
     found.failure = failureOf(trial.error);
     return null;
@@ -224,7 +227,8 @@ async function exploreDescription(
     });
     for (const origin of trial.origins) origins.add(origin);
     const { hasStarted, ...facts } = found;
-    const known = { ...facts, setupLines: trial.setupLines ?? [], origins: [...origins].toSorted(), refused, crashes };
+    const seen = { facts: trial.facts, postgresName: trial.postgresName };
+    const known = { ...facts, ...seen, setupLines: trial.setupLines ?? [], origins: [...origins].toSorted(), refused, crashes };
     if ('value' in trial) {
       const { value: learned } = trial;
       const again = learned === null ? {} : { assembleAgain: () => assembleAgain(learned) };

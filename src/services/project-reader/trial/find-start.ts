@@ -4,6 +4,7 @@ import type { SourceVariables } from '../settings/source-variables.ts';
 import { type BaseDraft, type Draft, type Fields, fieldsOf } from './draft.ts';
 import type { Exploration, Failure } from './exploration.ts';
 import { countReplayed } from './har-trial.ts';
+import { pageFailureOf } from './observations.ts';
 import { certainRepairOf, improvementsOf, type Repair, repairsOf } from './repairs.ts';
 
 export interface Attempt<D extends BaseDraft = Draft> {
@@ -23,9 +24,11 @@ interface Strategy<D extends BaseDraft> {
   readonly mostAttempts: number;
   fieldsOf(draft: D): Fields;
   tryDraft(draft: D): Promise<Exploration>;
-  /** The change that the error itself names. */
-  certainRepairOf(draft: D, failure: Failure): D | undefined;
-  repairsOf(draft: D, failure: Failure): Iterable<Repair<D>>;
+  /** The change that the error itself names, or that was observed. */
+  certainRepairOf(draft: D, exploration: Exploration): D | undefined;
+  repairsOf(draft: D, failure: Failure, exploration: Exploration): Iterable<Repair<D>>;
+  /** Gets each draft that has got further than all before it. */
+  readonly onBest?: ((draft: D) => void) | undefined;
   improvementsOf(draft: D, exploration: Exploration): readonly D[];
 }
 
@@ -39,18 +42,25 @@ const phaseOf = ({ step }: Failure): number => step ?? Number.POSITIVE_INFINITY;
 /** Logs hold times and process ids. */
 const gistOf = ({ message }: Failure): string => message.replace(/\d+/g, '0');
 
-function isProgress(before: Failure, { failure, hasTables }: Exploration, { keptAfter }: Repair<BaseDraft>): boolean {
+const countConnections = ({ facts }: Exploration): number => (facts ? facts.connected.length + Number(facts.hasServiceConnected) : 0);
+
+function isProgress(earlier: Exploration, later: Exploration, { keptAfter }: Repair<BaseDraft>): boolean {
+  const [before, { failure, hasTables }] = [earlier.failure as Failure, later];
   if (failure === null) return keptAfter !== 'success' || hasTables;
   if (keptAfter === 'success') return false;
-  if (keptAfter === 'next-phase') return phaseOf(failure) > phaseOf(before);
+  if (keptAfter === 'connection' && countConnections(later) > countConnections(earlier)) return true;
+  if (keptAfter !== 'another-error') return phaseOf(failure) > phaseOf(before);
   return phaseOf(failure) >= phaseOf(before) && gistOf(failure) !== gistOf(before);
 }
 
 const countSuccesses = ({ workflow, replay }: Exploration): number =>
   workflow?.report.filter(({ succeeded }) => succeeded).length ?? countReplayed(replay);
 
-function isImprovement(before: Exploration, after: Exploration): boolean {
-  if (after.failure !== null || (before.hasTables && !after.hasTables)) return false;
+export function isImprovement(before: Exploration, after: Exploration): boolean {
+  if (after.failure !== null || (before.facts?.hasServiceConnected && !after.facts?.hasServiceConnected)) return false;
+  if (countConnections(after) > countConnections(before)) return true;
+  if (before.hasTables && !after.hasTables) return false;
+  if (pageFailureOf(before) !== null && pageFailureOf(after) === null && countSuccesses(after) >= countSuccesses(before)) return true;
   const hasMore = (after.hasTables && !before.hasTables) || (after.source !== null && before.source === null);
   return hasMore || countSuccesses(after) > countSuccesses(before);
 }
@@ -64,21 +74,25 @@ export async function searchStart<D extends BaseDraft>(first: D, strategy: Strat
     if (tried.has(key) || tried.size >= strategy.mostAttempts) return null;
     tried.add(key);
     const exploration = await strategy.tryDraft(draft);
-    const { failure } = exploration;
-    const corrected = failure === null ? undefined : strategy.certainRepairOf(draft, failure);
-    return (corrected && (await tryNew(corrected))) ?? { draft, exploration };
+    const corrected = strategy.certainRepairOf(draft, exploration);
+    const next = corrected && (await tryNew(corrected));
+    // A server that this machine lacks must not spoil a start that works without it.
+    return !next || (exploration.failure === null && OF_THIS_MACHINE.test(next.exploration.failure?.code ?? ''))
+      ? { draft, exploration }
+      : next;
   };
   const advance = async ({ draft, exploration: before }: Attempt<D>): Promise<Attempt<D> | null> => {
     const { failure } = before;
+    strategy.onBest?.(draft);
     if (failure === null) {
       for (const other of strategy.improvementsOf(draft, before)) {
         const attempt = await tryNew(other);
         if (attempt !== null && isImprovement(before, attempt.exploration)) return attempt;
       }
     } else if (!OF_THIS_MACHINE.test(failure.code)) {
-      for (const repair of strategy.repairsOf(draft, failure)) {
+      for (const repair of strategy.repairsOf(draft, failure, before)) {
         const attempt = await tryNew(repair.draft);
-        if (attempt !== null && isProgress(failure, attempt.exploration, repair)) return attempt;
+        if (attempt !== null && isProgress(before, attempt.exploration, repair)) return attempt;
       }
     }
     return null;
@@ -94,7 +108,7 @@ export const findStart = (first: Draft, { tryDraft, ...files }: StartSearch): Pr
     mostAttempts: MOST_ATTEMPTS,
     fieldsOf,
     tryDraft,
-    certainRepairOf: (draft, failure) => certainRepairOf({ draft, failure, ...files }),
+    certainRepairOf: (draft, { failure }) => (failure === null ? undefined : certainRepairOf({ draft, failure, ...files })),
     repairsOf: (draft, failure) => repairsOf({ draft, failure, ...files }),
     improvementsOf: (draft, exploration) => improvementsOf(draft, exploration, files),
   });

@@ -1,16 +1,18 @@
 /** What to try after a start or a setup has failed: the changes that a developer would make after reading the error. */
 import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
-import type { Variables } from '../../definition/index.ts';
+import { readEnvFiles, type Variables } from '../../definition/index.ts';
 import { DATA_FOLDER } from '../../simulated-runner/index.ts';
 import { type DatabaseKind, databaseKinds, kindAtPort } from '../database-kinds.ts';
 import { sourceFilesIn, textOfFile } from '../files.ts';
 import type { Migrations } from '../migrations.ts';
 import type { Project } from '../project.ts';
-import { isUnusable, MADE_UP_SECRET, madeUpValue } from '../settings/made-up-values.ts';
+import { readEnvChoice } from '../settings/env-choices.ts';
+import { isExample } from '../settings/env-files.ts';
+import { isEssential, isUnusable, MADE_UP_SECRET, madeUpValue } from '../settings/made-up-values.ts';
 import { DATABASE_URLS, isSetByLightcone, mainDatabaseOf } from '../settings/settings.ts';
 import type { SourceVariables } from '../settings/source-variables.ts';
-import { type BaseDraft, type Draft, describeStep, firstDraft, stepsOf } from './draft.ts';
+import { type BaseDraft, type Draft, describeStep, firstDraft, followersOf, stepsOf } from './draft.ts';
 import type { Exploration, Failure } from './exploration.ts';
 
 export interface Repair<D extends BaseDraft = Draft> {
@@ -18,8 +20,9 @@ export interface Repair<D extends BaseDraft = Draft> {
   /**
    * When the change is kept. `another-error`: it answers the error, so another error is progress. `next-phase`: it is a guess, which
    * has to get past the phase that failed. `success`: it gives something up, which only a working service justifies.
+   * `connection`: it has to get past that phase, or to reach a further database.
    */
-  readonly keptAfter: 'another-error' | 'next-phase' | 'success';
+  readonly keptAfter: 'another-error' | 'next-phase' | 'connection' | 'success';
 }
 
 export interface Case<D extends BaseDraft> {
@@ -42,7 +45,11 @@ const FORMS = [
   /^(true|false|[01]|yes|no|on|off)$/i,
   /^(trace|debug|info|warn|error)/i,
 ];
+/** An example for production switches on what a developer's machine lacks, such as built assets or HTTPS. */
+const MODE = /(^|_)(DEBUG|ENV|ENVIRONMENT|MODE|SSL|HTTPS|ALLOWED_HOSTS)(_|$)/;
+const PLACEHOLDER = /<.+>|\byour|change.?me|xxx|path\/to|\.\.\./i;
 const MOST_QUOTED = 2;
+const LACKS_TABLE = /(relation|table|column) .* (not|doesn't) exist|no such table|unknown column/i;
 const EXISTS_ALREADY = /already exists|duplicate (column|key name)/i;
 
 export const withNote = <D extends BaseDraft>(draft: D, note: string): D => ({ ...draft, notes: [...draft.notes, note] });
@@ -137,10 +144,35 @@ export function replaceSuspectValues<D extends BaseDraft>({ draft }: Pick<Case<D
   return [malformed, [...malformed, ...keys]].map((some) => ({ draft: withReplacements(draft, some), keptAfter: 'next-phase' }));
 }
 
-/** The guessed variables may themselves be the cause. `required` are those of the start script or the framework. */
-export const removeGuesses = <D extends BaseDraft>(draft: D, required: Variables): readonly Repair<D>[] => [
-  { draft: { ...draft, env: required }, keptAfter: 'next-phase' },
-];
+/** What remains of an example moves into `env`, because a definition cannot name a part of a file. */
+function withoutVariables<D extends BaseDraft>(draft: D, ofExamples: Variables, names: readonly string[]): D {
+  if (names.length === 0) return draft;
+  const isSplit = names.some((name) => name in ofExamples);
+  const envChoice = { ...draft.envChoice, preloaded: draft.envChoice.preloaded.filter((path) => !isSplit || !isExample(path)) };
+  const env = Object.fromEntries(Object.entries({ ...(isSplit && ofExamples), ...draft.env }).filter(([name]) => !names.includes(name)));
+  const note = `Left out, because the service failed with their made-up or example values: ${names.join(', ')}.`;
+  return withNote({ ...draft, envChoice, env, fileVariables: isSplit ? readEnvChoice(envChoice) : draft.fileVariables }, note);
+}
+
+/** Drops ever larger groups of the variables that are not the developer's own. `required` are those of the start script or the framework. */
+export function dropVariables<D extends BaseDraft>({ draft, failure }: Case<D>, required: Variables): readonly Repair<D>[] {
+  const ofExamples = Object.fromEntries(
+    Object.entries(readEnvFiles(draft.envChoice.preloaded.filter(isExample))).filter(
+      ([name, value]) => value === draft.fileVariables[name] && !isSetByLightcone(name) && !DATABASE_URLS.test(name),
+    ),
+  );
+  const all = Object.keys({ ...ofExamples, ...draft.env }).filter((name) => !(name in required));
+  const optional = all.filter((name) => !isEssential(name, mainDatabaseOf(draft.databases)) || MODE.test(name));
+  const isQuoted = (text: string): boolean => text.length > 5 && failure.message.includes(text);
+  const groups = [
+    optional.filter((name) => isQuoted(name) || isQuoted(currentValue(draft, name))),
+    optional.filter((name) => MODE.test(name) || PLACEHOLDER.test(currentValue(draft, name))),
+    all.filter((name) => name in draft.env),
+    optional,
+    all,
+  ];
+  return groups.map((names) => ({ draft: withoutVariables(draft, ofExamples, names), keptAfter: 'next-phase' }));
+}
 
 function useItsPort<D extends BaseDraft>({ draft, failure: { port } }: Case<D>): readonly Repair<D>[] {
   return port === undefined ? [] : [{ draft: { ...draft, port }, keptAfter: 'another-error' }];
@@ -174,6 +206,8 @@ export function moveDataFiles<D extends BaseDraft>({ draft, failure }: Case<D>):
 export function changeSetup<D extends BaseDraft>({ draft, failure, project }: Case<D>): readonly Repair<D>[] {
   const failed = failure.step === undefined ? undefined : stepsOf(draft)[failure.step];
   if (failed === undefined) {
+    if (LACKS_TABLE.test(failure.message))
+      return project.schemas.map((schema) => ({ draft: { ...draft, schema }, keptAfter: 'next-phase' }));
     const withoutSetup = withNote({ ...draft, schema: null, seed: null }, 'The service creates its tables itself, so there is no `setup`.');
     return draft.schema !== null && EXISTS_ALREADY.test(failure.message) ? [{ draft: withoutSetup, keptAfter: 'success' }] : [];
   }
@@ -193,6 +227,9 @@ export function leaveOutStep<D extends BaseDraft>({ draft, failure }: Case<D>): 
   if (failed === undefined) return [];
   const noted = withNote(draft, `Left out of \`setup\`: ${describeStep(failed)}, because ${firstLine(failure)}`);
   if (failed === draft.seed) return [{ draft: { ...noted, seed: null }, keptAfter: 'another-error' }];
+  const followers = followersOf(draft.schema).filter((step) => step !== failed);
+  if (followers.length < followersOf(draft.schema).length)
+    return [{ draft: { ...noted, schema: { ...draft.schema, followers } }, keptAfter: 'another-error' }];
   return [{ draft: { ...noted, schema: null, seed: null }, keptAfter: 'success' }];
 }
 
@@ -238,8 +275,8 @@ const REPAIRS = [
   moveDataFiles,
   setNamedVariables,
   changeSetup,
-  ({ draft }: NodeCase) => removeGuesses(draft, draft.service.env),
   replaceQuotedValues,
+  (failed: NodeCase) => dropVariables(failed, failed.draft.service.env),
   fillBlankVariables,
   replaceSuspectValues,
   useDevelopmentMode,

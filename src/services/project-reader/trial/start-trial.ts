@@ -1,11 +1,12 @@
-/** Finds a definition that starts a backend, without sending it any request. */
+/** Finds a definition that starts a backend, and asks only for its first page. */
 import { existsSync } from 'node:fs';
 import type { Backend } from '../backends/backend.ts';
 import type { Project } from '../project.ts';
 import { type BackendDraft, backendFieldsOf, firstBackendDraft } from './backend-draft.ts';
-import { findBackendStart } from './backend-repairs.ts';
+import { type AttemptListener, findBackendStart } from './backend-repairs.ts';
 import { type Fields, startFieldsOf, workerFieldsOf } from './draft.ts';
 import { type Exploration, failureOf, hasTablesIn, NO_LISTENER } from './exploration.ts';
+import { isImprovement } from './find-start.ts';
 import type { TrialRunner } from './runners.ts';
 
 export interface FoundStart {
@@ -26,6 +27,7 @@ async function tryStart(fields: Fields, runner: TrialRunner): Promise<Exploratio
     hasTables: !('value' in trial) || trial.value === true,
     origins: trial.origins,
     postgresName: trial.postgresName,
+    facts: trial.facts,
     setupLines: [],
     source: null,
     workflow: null,
@@ -47,19 +49,22 @@ function withEntries(draft: BackendDraft, { service, worker }: Project): Fields 
   return { ...backendFieldsOf(draft), services: { web, ...others } };
 }
 
-/** A service may look for its tables in the catalog, under the name that only its own settings have. */
-const withDatabaseName = (fields: Fields, { postgresName }: Exploration): Fields =>
-  postgresName === undefined ? fields : { ...fields, servers: { postgres: { databases: [postgresName] }, ...Object(fields.servers) } };
-
 /** `project` is given for a Node.js service whose command the user has not named. */
-export async function findRecordableStart(backend: Backend, project: Project | null, runner: TrialRunner): Promise<FoundStart> {
-  const { draft, exploration } = await findBackendStart(firstBackendDraft(backend), backend, (each) =>
-    tryStart(backendFieldsOf(each), runner),
-  );
+export async function findRecordableStart(
+  backend: Backend,
+  project: Project | null,
+  runner: TrialRunner,
+  listener?: AttemptListener,
+): Promise<FoundStart> {
+  const tryDraft = (each: BackendDraft): Promise<Exploration> => tryStart(backendFieldsOf(each), runner);
+  const { draft, exploration } = await findBackendStart(firstBackendDraft(backend), backend, tryDraft, listener);
+  const found = { draft, fields: backendFieldsOf(draft), exploration };
   const fields = project && withEntries(draft, project);
-  const other = fields === null || exploration.failure?.step !== undefined ? null : await tryStart(fields, runner);
-  const isAsGood = fields !== null && other?.failure === null && (other.hasTables || !exploration.hasTables);
-  return isAsGood
-    ? { draft, fields: withDatabaseName(fields, other), exploration: other }
-    : { draft, fields: withDatabaseName(backendFieldsOf(draft), exploration), exploration };
+  if (fields === null || exploration.failure?.step !== undefined) return found;
+  const command = `node ${project?.service?.entry}`;
+  if (command === draft.start.command && draft.workers.length === 0 && exploration.failure === null) return { ...found, fields };
+  listener?.onAttempt({ ...draft, start: { command, source: 'package.json', port: undefined } });
+  const other = await tryStart(fields, runner);
+  listener?.onResult(other);
+  return other.failure === null && !isImprovement(other, exploration) ? { draft, fields, exploration: other } : found;
 }

@@ -70,6 +70,8 @@ async function carryOut(order: Order): Promise<Result> {
     }
     case 'run':
       return run(order);
+    case 'list-refusals':
+      return { refusals: fence?.refusals ?? [] };
     case 'kill':
       return kill();
   }

@@ -19,6 +19,7 @@ import { dirname, join } from 'node:path';
 import { attempt } from '../../../base/node/attempt.ts';
 import { ADDRESS_OF_ALL_NAMES, answerQuery } from './dns.ts';
 import type { FenceLayout, SocketRoute } from './orders.ts';
+import { listRefusals, noteRefusals, type Refusal } from './refusals.ts';
 
 /** Of Debian, Fedora, Alpine and SUSE. Some clients read no variable of the environment. */
 const CERTIFICATE_BUNDLES = [
@@ -59,6 +60,7 @@ export class Fence {
   async build(): Promise<void> {
     const { tools, hostname, firstPid, certificate, unknownNames } = this.#layout;
     execFileSync(tools.ip, ['-batch', '-'], { input: NETWORK, stdio: 'pipe' });
+    noteRefusals(tools.nft);
     const resolverFile = realPathOf('/etc/resolv.conf');
     this.#replaceRunFolder();
     if (resolverFile !== undefined) this.#replaceFile(resolverFile, 'nameserver 127.0.0.1\n');
@@ -75,6 +77,10 @@ export class Fence {
       if (answer !== null) dns.send(answer, port, address, () => undefined);
     });
     await once(dns.bind(53, '127.0.0.1'), 'listening');
+  }
+
+  get refusals(): readonly Refusal[] {
+    return listRefusals(this.#layout.tools.nft);
   }
 
   /** Ends every process of the namespace but the first and the agent. */

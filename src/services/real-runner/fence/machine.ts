@@ -9,6 +9,7 @@ import { AgentChannel } from './agent-channel.ts';
 import { enterNewNamespaces, toolPath } from './namespaces.ts';
 import type { FenceLayout, Order, Reply, SocketRoute } from './orders.ts';
 import { ProcessView } from './process-view.ts';
+import type { Refusal } from './refusals.ts';
 
 export const LOOPBACK = '127.0.0.1';
 const AGENT = new URL(`./agent${import.meta.url.endsWith('.ts') ? '.ts' : '.js'}`, import.meta.url);
@@ -20,6 +21,8 @@ export class Machine {
   readonly view: ProcessView | null;
   readonly #agent: AgentChannel<Order, Reply>;
   readonly #servers: Server[] = [];
+  /** Lets the latest `run` resolve with this ending. Its processes go on until `kill`. */
+  giveUp = (_ending: string): void => undefined;
 
   /** `entrance` are the words that lead into the session's layer of files. Null without the fence. */
   constructor(entrance: readonly string[] | null) {
@@ -35,7 +38,7 @@ export class Machine {
   }
 
   async buildFence(layout: Omit<FenceLayout, 'outerNamespace' | 'tools'>): Promise<void> {
-    const tools = { ip: toolPath('ip'), mount: toolPath('mount') };
+    const tools = { ip: toolPath('ip'), mount: toolPath('mount'), nft: toolPath('nft') };
     await this.#askOfFence({ do: 'fence', layout: { ...layout, tools, outerNamespace: readlinkSync('/proc/self/ns/pid') } });
   }
 
@@ -68,10 +71,18 @@ export class Machine {
 
   /** Resolves when the command has ended: with its exit code, the name of a signal, or why it could not be started. */
   run(command: Command, env: Variables, logFile: string): Promise<number | string> {
-    return this.#agent.ask({ do: 'run', command, env, logFile }).then(
-      ({ ending = 0 }) => ending,
-      (error: Error) => error.message,
-    );
+    return new Promise((resolve) => {
+      this.giveUp = resolve;
+      this.#agent.ask({ do: 'run', command, env, logFile }).then(
+        ({ ending = 0 }) => resolve(ending),
+        (error: Error) => resolve(error.message),
+      );
+    });
+  }
+
+  async listRefusals(): Promise<readonly Refusal[]> {
+    if (!this.view?.countOfTcp('AttemptFails')) return [];
+    return (await this.#agent.ask({ do: 'list-refusals' }).catch(() => null))?.refusals ?? [];
   }
 
   /** Ends all commands, and whatever they have started. */

@@ -15,7 +15,7 @@ const HOW_TO_ALLOW =
   'On Ubuntu and its CI runners, `sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0` allows them; start a container with `--cap-add SYS_ADMIN --cap-add NET_ADMIN --security-opt apparmor=unconfined`, and for a user other than root also `--security-opt systempaths=unconfined`';
 const OR_WITHOUT = 'Or run with --no-fence, where a service can change your files and reach any address that its own settings name';
 
-export const toolPath = (name: keyof typeof PACKAGES): string => programPath(name) ?? name;
+export const toolPath = (name: keyof typeof PACKAGES | 'nft'): string => programPath(name) ?? name;
 
 function findOptions(): { readonly options: readonly string[] } | { readonly reason: string } {
   if (process.platform !== 'linux')

@@ -1,5 +1,6 @@
 /** What a `Machine` asks of its agent. Each order gets one reply with its `id`, which may carry a socket. */
 import type { Command, Endpoint, Variables } from '../program.ts';
+import type { Refusal } from './refusals.ts';
 
 export interface FenceLayout {
   readonly hostname: string;
@@ -9,7 +10,7 @@ export interface FenceLayout {
   readonly folder: string;
   /** The namespace of process ids in which Lightcone itself runs. */
   readonly outerNamespace: string;
-  readonly tools: { readonly ip: string; readonly mount: string };
+  readonly tools: { readonly ip: string; readonly mount: string; readonly nft: string };
   /** The file with the certificate that services trust. */
   readonly certificate: string;
   /** Folders that stay visible although they are below /run. */
@@ -31,11 +32,13 @@ export type Order =
   | { readonly do: 'connect'; readonly endpoint: Endpoint }
   /** The reply comes when the process has ended. */
   | { readonly do: 'run'; readonly command: Command; readonly env: Variables; readonly logFile: string }
+  | { readonly do: 'list-refusals' }
   | { readonly do: 'kill' };
 
 export interface Reply {
   readonly id: number;
   readonly error?: string;
+  readonly refusals?: readonly Refusal[];
   /** Of `run`: the exit code, or the name of the signal. */
   readonly ending?: number | string;
 }

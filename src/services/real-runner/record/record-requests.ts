@@ -6,6 +6,7 @@ import type { RealProgram } from '../program.ts';
 import type { RunOptions } from '../results.ts';
 import type { Instance } from '../run/instance.ts';
 import { describeEnding } from '../run/output.ts';
+import { describeRefusal, findRefusals } from '../run/refused-connections.ts';
 import { ReplayedStates } from '../run/replayed-states.ts';
 import { Session } from '../run/session.ts';
 import { Entrances, type Ports } from './entrances.ts';
@@ -14,6 +15,9 @@ import { Recorder, type RecorderListener } from './recorder.ts';
 export interface RecordedSession extends Pick<Recording, 'entries' | 'notTested'>, Pick<Entry, 'queueConsumers'> {
   /** The outside hosts without a stub that the services have called. */
   readonly origins: readonly string[];
+  /** Only at the end: a sentence for each server that the services have not reached. */
+  readonly refused?: readonly string[];
+  readonly usesRedis?: boolean;
   /** Why it has ended other than by Ctrl-C, or by a client that has succeeded. */
   readonly problem: string | null;
 }
@@ -82,7 +86,9 @@ async function record(session: Session, options: RecordOptions, failures: readon
     const problem = await Promise.race([ending, ...(client === null ? [] : [runClient(session, client, url)])]);
     await (ended.aborted ? within(recorder.collectLateWork(), LAST_TURN_MS, () => undefined) : recorder.collectLateWork());
     await session.handOverClientFiles();
-    options.onDone(resultNow(problem));
+    const refused = (await findRefusals(deployment.instances)).map(describeRefusal);
+    const usesRedis = deployment.usedDatabases.has('redis') || deployment.databasesOfSetup.has('redis');
+    options.onDone({ ...resultNow(problem), refused, usesRedis });
   } finally {
     clearInterval(timer);
     entrances.close();

@@ -1,10 +1,10 @@
 /** All that runs for one search: the database servers, and the instances with their fences and listeners. */
 
 import { once } from 'node:events';
-import { mkdirSync, statfsSync } from 'node:fs';
+import { mkdirSync, realpathSync, statfsSync, symlinkSync } from 'node:fs';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { LightconeError } from '../../../base/core/index.ts';
 import { attempt } from '../../../base/node/attempt.ts';
 import type { Crash } from '../../experiments/index.ts';
@@ -57,6 +57,7 @@ export class Deployment {
   readonly crashes: Crash[] = [];
   /** The databases to which a process has logged in. */
   readonly usedDatabases = new Set<DatabaseKind>();
+  readonly databasesOfSetup = new Set<DatabaseKind>();
   /** Where the program's `client` runs. It is none of the `instances`, so `start` leaves it alone. */
   client: Instance | null = null;
   /** While it is true, the `client` takes the place of all instances: requests go to the application in a test's process. */
@@ -170,10 +171,20 @@ export class Deployment {
         onCrash,
       });
     }
+    if (files.root !== '') this.#linkAbsentSockets();
     await this.fileStates.save('original');
     const parts = this.#wiringParts();
     for (const instance of this.everyInstance) this.#wirings.set(instance, new Wiring(parts, instance));
     await Promise.all([...this.#wirings.values()].map((wiring) => (isFenced ? wiring.openFence() : wiring.openWithoutFence())));
+  }
+
+  /** The socket in the project's settings is absent while the developer's server is down. A private link then leads to the usual one. */
+  #linkAbsentSockets(): void {
+    for (const { kind, socketPaths } of this.#parts.program.databases)
+      for (const path of socketPaths.filter((each) => !/^(\/var)?\/(run|dev)\//.test(each))) {
+        const [usual] = PROTOCOLS[kind].socketPaths;
+        if (usual) attempt(() => symlinkSync(usual, join(this.files.root, realpathSync(dirname(path)), basename(path))));
+      }
   }
 
   #wiringParts(): WiringParts {
@@ -198,6 +209,7 @@ export class Deployment {
       },
       onLogin: (kind) => {
         this.usedDatabases.add(kind);
+        if (this.isSettingUp) this.databasesOfSetup.add(kind);
         return !this.isSettingUp;
       },
     };

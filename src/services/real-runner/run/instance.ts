@@ -10,7 +10,9 @@ import type { HttpTarget } from '../network/http-messages.ts';
 import type { Owner, TappedInstance } from '../network/tap.ts';
 import type { Endpoint, RealService, Variables } from '../program.ts';
 import { Sources } from '../sources/sources.ts';
+import { findFirstPage } from './first-page.ts';
 import { describeEnding, describeOutput, errorIn, Output } from './output.ts';
+import { describeRefusal, findRefusals } from './refused-connections.ts';
 
 const POLL_MS = 15;
 /** The sockets are listed this often even if their counts stay the same, since one may have replaced another. */
@@ -22,6 +24,8 @@ const LONGEST_IDLE_MS = { fenced: 30_000, open: 120_000 };
 const SETTLED_MS = { fenced: 300, open: 2000 };
 /** Debuggers and helpers listen on ports from here on. */
 const FIRST_EPHEMERAL_PORT = 32_768;
+/** After this idle time, those ports count too. */
+const ANY_PORT_MS = 10_000;
 
 export interface InstanceOptions {
   readonly id: number;
@@ -126,10 +130,14 @@ export class Instance implements TappedInstance, HttpTarget {
     if (problem === null) return;
     const lines = this.output.take();
     await this.stop();
-    const isPortTaken = lines.some((line) => /address already in use|EADDRINUSE/i.test(line));
-    const advice = isPortTaken ? 'name the `port` that it listens on' : 'correct its command, or add what it lacks to `env` or `setup`';
-    throw new LightconeError('LC_USAGE', `${this.name} does not start: ${problem}; ${advice}.${describeOutput(lines)}`, {
+    const clashes = lines.filter((line) => /already in use|EADDRINUSE/i.test(line));
+    const port = [...this.takenPorts].find((each) => new RegExp(`((?<!\\d\\d):|port )${each}\\b(?!:\\d)`, 'i').test(clashes.join()));
+    const advice =
+      clashes.length > 0 ? 'name the `port` that it listens on' : 'correct its command, or add what it lacks to `env` or `setup`';
+    const refused = (await findRefusals([this], lines.join('\n'))).map((each) => `\n${describeRefusal(each)}`).join('');
+    throw new LightconeError('LC_USAGE', `${this.name} does not start: ${problem}; ${advice}.${refused}${describeOutput(lines)}`, {
       node: this.name,
+      ...(port !== undefined && { port }),
     });
   }
 
@@ -152,24 +160,33 @@ export class Instance implements TappedInstance, HttpTarget {
       const sockets = `${view?.readSocketCounts()} ${isSettled}`;
       const mayListen = definition.port !== null && (view === null || sockets !== listed || polls % POLLS_PER_LISTING === 0);
       listed = sockets;
-      if (mayListen && (await this.#findEndpoint(isSettled && mustListen && definition.port === undefined))) return null;
+      const takesOtherPort = isSettled && mustListen && definition.port === undefined && this.endpoint === null;
+      if (mayListen && ((await this.#findEndpoint()) || (takesOtherPort && (await this.#chooseEndpoint(settledMs, signal))))) return null;
       if (isSettled && !mustListen) return null;
     }
-    const others = this.#listening().map((endpoint) => endpoint.port);
+    const others = this.listening().map((endpoint) => endpoint.port);
     return `it does not listen on port ${port}${others.length === 0 ? '' : `, but on ${others.join(' and ')}`}`;
   }
 
-  #listening(): readonly Endpoint[] {
-    return this.machine.view?.listeningEndpoints().filter(({ port }) => !this.takenPorts.has(port)) ?? [];
+  /** The lowest port comes first. */
+  listening(): readonly Endpoint[] {
+    const all = this.machine.view?.listeningEndpoints().toSorted((a, b) => a.port - b.port) ?? [];
+    return all.filter(({ port }, i) => !this.takenPorts.has(port) && port !== all[i - 1]?.port);
   }
 
-  async #findEndpoint(takesOtherPort: boolean): Promise<boolean> {
+  async #findEndpoint(): Promise<boolean> {
     const port = this.endpoint?.port ?? this.options.port;
-    const all = this.machine.view === null ? await this.#probe(port) : this.#listening().toSorted((a, b) => a.port - b.port);
-    const other = takesOtherPort && this.endpoint === null ? all.find((each) => each.port < FIRST_EPHEMERAL_PORT) : undefined;
-    const found = all.find((each) => each.port === port) ?? other;
+    const found = (this.machine.view === null ? await this.#probe(port) : this.listening()).find((each) => each.port === port);
     this.endpoint = found ?? this.endpoint;
     return found !== undefined;
+  }
+
+  /** For a service that does not read `PORT`. A single port gets no request. */
+  async #chooseEndpoint(settledMs: number, signal: AbortSignal): Promise<boolean> {
+    const all = this.listening().filter(({ port }) => port < FIRST_EPHEMERAL_PORT || settledMs >= ANY_PORT_MS);
+    const page = all.length > 1 ? await findFirstPage(this.machine, all, signal) : null;
+    this.endpoint = page?.endpoint ?? all[0] ?? null;
+    return this.endpoint !== null;
   }
 
   async #probe(port: number): Promise<readonly Endpoint[]> {

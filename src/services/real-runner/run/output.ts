@@ -9,6 +9,10 @@ const LONGEST_LINE = 300;
 /** How Node.js, Python, Java, Go, PHP and Ruby name the error that ends a process. */
 const ERROR_LINE =
   /^(?:[\w.]*(?:Error|Exception)\b|error: |Exception in thread|panic:|(?:PHP )?Fatal error)|\(\w+(?:::\w+)*(?:Error|Exception)\)$/;
+/** What process managers and loggers put before a line: `[api] `, `web.1 | `, `api:start: `, or a time. */
+const PREFIX = /^(?:\s*(?:\[[^\]]*\]:?|[\w.-]+ +\||[\w@/-]+[: ](?:start|dev)[\w:-]*:|\d[\d:./TZ+,-]{7,}) )+\s*/;
+/** Any other line that reports an error, but no frame of a stack, and not the summary of a package manager. */
+const COMPLAINT = /^(?!\s*(at |from |File "|#\d|npm |throw |raise )).*((error|exception|fatal)\b|not found|refused)/i;
 /** The errors that the fence's copy-on-write layer can cause, as Node.js, glibc and musl name them. */
 const LAYER_ERRORS: readonly (readonly [RegExp, string])[] = [
   [
@@ -34,14 +38,14 @@ export class Output {
     closeSync(openSync(path, 'a'));
   }
 
-  /** The lines that were printed since the previous call, or the end of them. */
-  take(): readonly string[] {
+  /** The lines that were printed since the previous call, or the end of them. With `keeps`, the next call returns them again. */
+  take({ keeps = false } = {}): readonly string[] {
     const file = openSync(this.path, 'r');
     try {
       const { size } = fstatSync(file);
       const bytes = Buffer.alloc(Math.max(0, Math.min(READ_BYTES, size - this.#position)));
       readSync(file, bytes, 0, bytes.length, size - bytes.length);
-      this.#position = size;
+      if (!keeps) this.#position = size;
       return stripVTControlCharacters(String(bytes))
         .split('\n')
         .filter((line) => line.trim() !== '');
@@ -52,7 +56,13 @@ export class Output {
 }
 
 export function errorIn(lines: readonly string[]): string | undefined {
-  const line = lines.findLast((each) => ERROR_LINE.test(each));
+  const line = lines.findLast((each) => ERROR_LINE.test(each) || ERROR_LINE.test(each.replace(PREFIX, '')));
+  return line && oneLine(line, LONGEST_LINE);
+}
+
+/** The line that best says why something has failed, in any format. */
+export function complaintIn(lines: readonly string[]): string | undefined {
+  const line = errorIn(lines) ?? lines.findLast((each) => COMPLAINT.test(each.replace(PREFIX, '')));
   return line && oneLine(line, LONGEST_LINE);
 }
 
@@ -68,7 +78,7 @@ export function explainLayerError(lines: readonly string[]): string | undefined 
 export function describeOutput(lines: readonly string[]): string {
   if (lines.length === 0) return '\nIt printed nothing.';
   const last = lines.slice(-SHOWN_LINES).map((line) => oneLine(line, LONGEST_LINE));
-  const error = errorIn(lines);
+  const error = complaintIn(lines);
   const explanation = explainLayerError(lines);
   const advice = explanation === undefined ? '' : `\n${explanation}.`;
   return `${advice}\nIts last lines:${[...(error === undefined || last.includes(error) ? [] : [error, '...']), ...last].map((line) => `\n  ${line}`).join('')}`;

@@ -63,6 +63,8 @@ export class Session {
   storedCode = new StoredCode();
   /** Called after each answer to the test. */
   onAnswer = (): void => undefined;
+  /** Awaited between the start and `prepare`. */
+  onStarted = async (): Promise<void> => undefined;
   readonly #options: RunOptions;
   readonly #failure = new AbortController();
   readonly #fronts: Fronts;
@@ -136,6 +138,7 @@ export class Session {
     deployment.usedDatabases.clear();
     if (program.runsTests) return;
     await this.startInOrder();
+    await this.onStarted();
     if (program.prepare !== undefined) await this.#prepare();
     this.#rewindTest = test.remember();
   }

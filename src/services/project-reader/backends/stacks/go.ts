@@ -4,13 +4,12 @@ import { findSqlFiles } from '../../migrations.ts';
 import { clientsIn, hasMainDatabase } from '../clients.ts';
 import { filesBelow, has, quoteWord, type Stack, textIn, withoutComments } from './stack.ts';
 
-const LISTENS_ON_LITERAL = /(?:ListenAndServe\(|\.(?:Run|Start|Listen)\(|Addr:\s*)"[\w.]*:(\d{2,5})"/;
 const MIGRATES = /\.AutoMigrate\(|\bgoose\.Up|\bmigrate\.New|\.Schema\.Create\(|CREATE TABLE/i;
 const ADVICE = 'Let it use a driver for PostgreSQL or MySQL, and read the address from the variable DATABASE_URL';
 
 function rankOf(path: string): number {
   if (/^(server|api|web|app|serve|http)|(server|api)$/.test(posix.basename(path))) return 0;
-  return path === '.' ? 1 : /migrat|seed|tool|script|gen|worker|cli|contrib/.test(path) ? 3 : 2;
+  return path === '.' ? 1 : /migrat|seed|tool|script|gen|worker|cli|contrib|example/.test(path) ? 3 : 2;
 }
 
 export function readGo(folder: string): Stack | null {
@@ -26,12 +25,12 @@ export function readGo(folder: string): Stack | null {
   const databases = clientsIn(
     required.includes('require') ? required : (all.match(/^\s*(import )?([\w.]+ )?"[\w./-]+"$/gm)?.join('\n') ?? ''),
   );
-  const port = /"PORT"/.test(all) ? undefined : LISTENS_ON_LITERAL.exec(all)?.[1];
   const worker = packages.slice(1).find((path) => posix.basename(path) === 'worker');
   const starts = packages.filter((path, i) => i === 0 || rankOf(path) < 3).map(run);
   return {
     name: 'Go',
-    starts: [...(subcommand === undefined ? [] : [`${starts[0]} ${subcommand}`]), ...starts.slice(0, 2)],
+    starts: [],
+    lastResorts: [...(subcommand === undefined ? [] : [`${starts[0]} ${subcommand}`]), ...starts.slice(0, 2)],
     worker: worker && run(worker),
     schemas: findSqlFiles(folder),
     migratesAtStart: sources.some(({ path, text }) => MIGRATES.test(text) && !/^(cmd|tools|scripts)\/(migrat|seed)/.test(path)),
@@ -39,7 +38,8 @@ export function readGo(folder: string): Stack | null {
     embedded: /sqlite/.test(required) ? { name: 'SQLite', isCertain: !hasMainDatabase(databases), advice: ADVICE } : undefined,
     // A module that was not downloaded then fails at once.
     env: { GOPROXY: 'off' },
-    port: port === undefined ? undefined : Number(port),
     install: 'go mod download',
+    // A container runs the built program, whose arguments suit the package too.
+    programOf: (name) => run(packages.find((path) => posix.basename(path) === name) ?? (packages[0] as string)),
   };
 }

@@ -2,6 +2,7 @@
 
 import { posix } from 'node:path';
 import type { Project } from '../../project.ts';
+import { START_SCRIPTS } from '../../services.ts';
 import { NO_ENV_FILES, withoutEnvOptions } from '../../settings/env-choices.ts';
 import type { Start } from '../../start-script.ts';
 import { readPackage, uses } from '../../workspaces.ts';
@@ -9,6 +10,8 @@ import { hasMainDatabase } from '../clients.ts';
 import { has, quoteWord, type Stack } from './stack.ts';
 
 const ADVICE = 'Let it use PostgreSQL or MySQL, with the address from the variable DATABASE_URL';
+const NO_SERVER = /worker|test|e2e|debug|docker|client|front|docs|storybook|\b(db|ui|ci)\b/;
+const FRONT_END = /^(vite|react-scripts|vue-cli-service|ng|parcel|webpack[\w-]*)( |$)/;
 
 /** Returns undefined for an entry that needs a loader or a build. */
 function nodeCommandOf(start: Start | null, folder: string): string | undefined {
@@ -23,12 +26,19 @@ export function readNode(folder: string, project: Project): Stack {
   const { service, databases, usesSqlite, schemas, seeds } = project;
   const home = readPackage(folder);
   const isNext = uses(home, 'next') && (service === null || service.entry.includes('.next/'));
-  const scripts = ['start', 'start:prod', 'dev'].filter((name) => home.scripts?.[name] !== undefined).map((name) => `npm run ${name}`);
+  const further = Object.keys(home.scripts ?? {}).filter((name) => /^(start:[\w:-]+|develop)$/.test(name) && !NO_SERVER.test(name));
+  const names = [...new Set([...START_SCRIPTS, ...further])].filter((name) => home.scripts?.[name] !== undefined);
+  const scriptsFor = (isFrontEnd: boolean): readonly string[] =>
+    names.filter((name) => FRONT_END.test(String(home.scripts?.[name])) === isFrontEnd).map((name) => `npm run ${name}`);
+  const direct = [nodeCommandOf(service, folder) ?? []].flat();
+  const isGuessed = service?.note !== undefined;
   const workerScript = Object.keys(home.scripts ?? {}).find((name) => /^([\w-]+:)?worker$/.test(name));
   return {
     name: isNext ? 'Next.js' : 'Node.js',
-    starts: isNext ? ['next start --port $PORT'] : [nodeCommandOf(service, folder) ?? [], ...scripts].flat(),
+    starts: isNext ? ['next start --port $PORT'] : [...(isGuessed ? [] : direct), ...scriptsFor(false)],
+    lastResorts: isNext ? scriptsFor(false) : [...direct, ...scriptsFor(true)],
     worker: nodeCommandOf(project.worker, folder) ?? (workerScript && `npm run ${workerScript}`),
+    hasScripts: true,
     schemas,
     seeds,
     databases,

@@ -4,7 +4,7 @@ import { databaseKinds } from '../../database-kinds.ts';
 import { findSqlFiles } from '../../migrations.ts';
 import { findConnections } from '../../settings/connections.ts';
 import { clientsIn, hasMainDatabase } from '../clients.ts';
-import { filesBelow, type Stack, textIn, textOfAll, withoutComments } from './stack.ts';
+import { filesBelow, has, type Stack, textIn, textOfAll, withoutComments } from './stack.ts';
 
 const MANIFEST =
   /^(requirements.*\.txt|pyproject\.toml|Gemfile|composer\.json|pom\.xml|build\.(gradle(\.kts)?|sbt)|go\.mod|mix\.exs|Cargo\.toml|.*\.[cf]sproj)$/;
@@ -24,6 +24,7 @@ export function readOther(folder: string, variables: Variables): Stack {
   return {
     name: null,
     starts: [],
+    lastResorts: has(folder, 'config.ru') ? ['bundle exec rackup --port $PORT'] : [],
     schemas: findSqlFiles(folder),
     databases,
     // Many products mention SQLite beside their servers. The fence protects its files.

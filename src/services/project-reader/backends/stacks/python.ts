@@ -23,6 +23,9 @@ const MANIFEST = /^(requirements.*\.(txt|in)|pyproject\.toml|Pipfile|setup\.(py|
 const VIRTUAL_ENVIRONMENTS = ['.venv', 'venv', 'env', '../.venv', '../venv'];
 const APPLICATION = /^(\w+)(?:\s*:\s*[\w.]+)?\s*=\s*(?:\w+\.)?(FastAPI|Starlette|Litestar|Flask|APIFlask)\(/gm;
 const FACTORY = /^def ((?:create|make|get|build)_app(?:lication)?)\(/m;
+/** Many sites have no page for signing up. */
+const ADMINISTRATOR =
+  'DJANGO_SUPERUSER_USERNAME=admin DJANGO_SUPERUSER_EMAIL=admin@example.com DJANGO_SUPERUSER_PASSWORD=Made-up-Password-1';
 const READS_URL = /DATABASE_URL|dj_database_url|\benv\.db(_url)?\(/i;
 /** As in `if os.getenv("DB") == "postgres":`. */
 const ENGINE_SWITCH = /(?:getenv|environ\.get|env)\(\s*['"](\w+)['"][^)\n]*\)\s*==\s*['"](postgres\w*|mysql|mariadb)['"]/g;
@@ -136,12 +139,14 @@ function readDjango(project: PythonProject): Stack | null {
   if (!/django/i.test(sources.get('manage.py') ?? '')) return null;
   const { databases, embedded, env } = djangoDatabasesOf(project);
   const seeds = [...sources.keys()].flatMap((path) => /management\/commands\/(seed(?:_?(?:db|data))?)\.py$/.exec(path)?.[1] ?? []);
+  const hasUsers = matching(project, /settings|config/).includes('django.contrib.auth');
+  const administrator = hasUsers ? [`${ADMINISTRATOR} ${python} manage.py createsuperuser --noinput`] : [];
   return {
     name: 'Django',
     starts: [`${python} manage.py runserver --noreload 127.0.0.1:$PORT`],
     worker: celeryWorkerOf(project, databases),
     schemas: stepsIn(folder, `${python} manage.py migrate --noinput --run-syncdb`),
-    seeds: stepsIn(folder, ...seeds.map((name) => `${python} manage.py ${name}`)),
+    seeds: stepsIn(folder, ...seeds.map((name) => `${python} manage.py ${name}`), ...administrator),
     databases,
     embedded,
     env: env ?? {},

@@ -22,6 +22,10 @@ export interface Stack {
   readonly name: string | null;
   /** Alternatives, the most likely first. */
   readonly starts: readonly string[];
+  /** They are tried after all commands that the project declares. */
+  readonly lastResorts?: readonly string[];
+  /** Its worker, schemas and seeds are scripts of the project, which come before the commands of a container. */
+  readonly hasScripts?: boolean;
   readonly worker?: string | undefined;
   /** Alternatives, the most likely first. */
   readonly schemas: readonly SetupStep[];
@@ -34,13 +38,13 @@ export interface Stack {
   readonly env?: Variables;
   /** The scheme that its driver needs in `DATABASE_URL`, where Lightcone's own would not do. */
   readonly urlSchemes?: { readonly [kind in DatabaseKind]?: string };
-  /** The port in the source of a service that does not read `PORT`. */
-  readonly port?: number | undefined;
   /** The command that installs the dependencies. */
   readonly install?: string | undefined;
   /** The command that the user has to run before the service can start. */
   readonly missingBuild?: string | undefined;
   readonly notes?: readonly string[];
+  /** The command that stands for a program which only the project's image has. */
+  readonly programOf?: (name: string) => string;
   /** Changes a command of a Procfile or a container so that it runs on this machine. */
   adapt?(command: string): string;
 }
@@ -48,7 +52,7 @@ export interface Stack {
 /** `variables` are those of the env file and the compose file. Returns null if the folder has another layout. */
 export type StackReader = (folder: string, variables: Variables) => Stack | null;
 
-const NOT_WRITTEN_BY_HAND = /^(vendor|venv|env|site-packages|__pycache__|target|tmp|log|storage|testdata|spec|docs?|examples?)$/;
+const NOT_WRITTEN_BY_HAND = /^(vendor|venv|env|site-packages|__pycache__|target|tmp|log|storage|testdata|spec|docs?|examples)$/;
 
 export const has = (folder: string, path: string): boolean => existsSync(posix.join(folder, path));
 export const textIn = (folder: string, path: string): string => textOfFile(posix.join(folder, path));

@@ -41,6 +41,8 @@ export interface Compose {
   readonly envFiles: readonly string[];
   readonly databases: readonly ComposeDatabase[];
   readonly built: readonly BuiltService[];
+  /** The other services. An `image` has no registry, owner or tag. */
+  readonly pulled: readonly (Pick<BuiltService, 'name' | 'command' | 'entrypoint'> & { readonly image: string })[];
 }
 
 export interface FoundCompose {
@@ -139,6 +141,9 @@ function readCompose(paths: readonly string[], serviceFolder: string, context: L
     variables: withValues(application?.environment ?? {}),
     envFiles: application?.env_file.map(({ path }) => path) ?? [],
     databases: services.flatMap(([name, service]) => databaseOf(name, service, model, context)),
+    pulled: others.flatMap(([name, { build, image = '', command, entrypoint }]) =>
+      build === undefined ? { name, image: posix.basename(image).replace(/[:@].*/, ''), command, entrypoint } : [],
+    ),
     built: others.flatMap(([name, service]) => {
       const { build, command, entrypoint } = service;
       return build === undefined ? [] : { name, context: build.context ?? '.', dockerfile: dockerfileOf(service), command, entrypoint };

@@ -24,9 +24,9 @@ export class DatabaseNames {
     this.defaultName = listed[0] ?? USUAL_DATABASE;
   }
 
-  /** The name under which all clients have reached the default database, if that is not its own. */
+  /** The name under which clients have reached the default database, if that is not its own. */
   get wantedName(): string | undefined {
-    return this.#used.size === 0 ? (this.#alias ?? undefined) : undefined;
+    return [...this.#used].every((name) => name === this.defaultName) ? (this.#alias ?? undefined) : undefined;
   }
 
   /** For a name that no database has. */
