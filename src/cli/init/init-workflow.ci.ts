@@ -46,6 +46,14 @@ async function workflowOfBackend(files: Record<string, string>): Promise<string>
   return readFileSync(join(root, '.github/workflows/lightcone-races.yml'), 'utf8');
 }
 
+it.each([
+  ['`record`', { effects: [] }, /unprivileged_userns=0.*lightcone check /s],
+  ['a browser', {}, /lightcone simulate /],
+])('a Node.js service with a recording of %s is searched in the way that was tried', async (_, _lightcone, steps) => {
+  const har = JSON.stringify({ log: { entries: [{ _lightcone, request: { method: 'POST', url: 'http://localhost/buy' } }] } });
+  expect(await workflowOfBackend({ 'lightcone/program.mjs': NODE_PROGRAM, 'lightcone/program.recording.har': har })).toMatch(steps);
+});
+
 it('the job names a version of Ruby only if the project has no file for it', async () => {
   const files = { Gemfile: "gem 'rails'", 'config/application.rb': 'class App < Rails::Application; end', 'bin/rails': '' };
   expect(await workflowOfBackend(files)).toContain('ruby-version: ruby\n');

@@ -1,8 +1,10 @@
 /** `lightcone init program --workflow` writes a GitHub workflow for a definition that exists. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { hasOwnOperations, isProgram } from '../../services/definition/index.ts';
+import { pathToFileURL } from 'node:url';
+import { hasOwnOperations, isProgram, recordingFileOf } from '../../services/definition/index.ts';
 import { DEFINITION, type Fields, findCiSetup } from '../../services/project-reader/index.ts';
+import { readHar } from '../../services/recording/index.ts';
 import { importGuarded } from '../check/import-guard.ts';
 import { pathWithin, relativePath, repositoryRoot } from '../findings/pull-request/repository.ts';
 import { type Arguments, usageError } from '../shell/arguments.ts';
@@ -14,6 +16,13 @@ import { writeFiles } from './write-files.ts';
 
 export const WORKFLOW_OFFER = `In each pull request on GitHub: ${PROGRAM} init program --workflow`;
 
+/** `record` runs real processes, and notes what each request has changed. A browser's export has no such notes. */
+function isForRecord({ recording }: Fields, file: string): boolean {
+  const path = recordingFileOf(recording, file, pathToFileURL(file))?.path;
+  if (path === undefined) return false;
+  return existsSync(path) ? readHar(path).entries.some(({ effects }) => effects !== undefined) : recording !== undefined;
+}
+
 export async function initWorkflow(args: Arguments, io: Io): Promise<number> {
   const [, file = DEFINITION] = args.positionals;
   const root = repositoryRoot(io.environment);
@@ -22,16 +31,17 @@ export async function initWorkflow(args: Arguments, io: Io): Promise<number> {
       file,
     });
   if (pathWithin(root, file) === null) throw usageError(`${file} is outside of the repository, so no job could read it`, { file });
-  const exported = await importGuarded(file, (each) => hasCommand(Object(each)));
+  const exported = await importGuarded(file, (each) => hasCommand(Object(each)) || isForRecord(Object(each), file));
   const fields: Fields = Object(exported);
   if (!isProgram(exported)) throw usageError(`${file} exports no program: with --workflow, name the definition`, { file });
   const folder = relativePath(root, '.');
   // Each service of a monorepo gets its own workflow.
   const name = ['lightcone', ...(folder.match(/\w+/g) ?? []), 'races'].join('-');
   const setup = findCiSetup(folder, hasCommand(fields));
+  const verb = hasCommand(fields) || isForRecord(fields, file) ? 'check' : 'simulate';
   const source = workflowSource({
     name,
-    verb: hasCommand(fields) ? 'check' : 'simulate',
+    verb,
     hasOperations: hasOwnOperations(exported),
     definition: `./${relativePath('.', file)}`,
     folder,
@@ -39,6 +49,6 @@ export async function initWorkflow(args: Arguments, io: Io): Promise<number> {
     setup,
   });
   writeFiles('.', { [relativePath('.', join(root, '.github', 'workflows', `${name}.yml`))]: source }, io);
-  io.out([...setup.missing, 'Compare its steps with those of your own CI, and commit it.'].join('\n'));
+  io.out([...setup.missing, `It runs \`${verb}\`. Compare its steps with those of your own CI, and commit it.`].join('\n'));
   return 0;
 }
