@@ -99,7 +99,10 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
     expect(await buy(second.url)).toEqual([{ amount: 98 }]);
     await vi.waitUntil(() => second.out().includes('buy2  POST /buy  200, changed stock'), { timeout: 60_000 });
     second.child.kill('SIGINT');
-    expect(await second.ended).toMatchObject({ code: 0, out: expect.stringMatching(/without them: cookie wiki.*Saved 2 operations/s) });
+    expect(await second.ended).toMatchObject({
+      code: 0,
+      out: expect.stringMatching(/without them: cookie wiki.*Saved 2 operations.*recording replays/s),
+    });
     expect(readFileSync(join(folder, 'program.recording.har'), 'utf8')).not.toContain('Zq7k');
     expect(recordedShop(folder).recording?.program?.notTested).toEqual(['messages over WebSockets, which are not recorded']);
   });
@@ -136,6 +139,22 @@ describe.skipIf(whyNoFence() !== null)('a recording', { timeout: 300_000 }, () =
       out: expect.stringContaining('buy (POST /buy)'),
     });
     expect(() => recordedShop(folder, { recording: { skip: ['lent'] } })).toThrow('`recording.skip` has "lent", which is no request');
+  });
+
+  it('whose login depends on the first run of `setup` ends with one failure, in `record` and in `check`', async () => {
+    const handler = `const [{ pin }] = await sql('SELECT pin FROM pins');
+      if (request.url === '/pin') return response.end([...pin].join(' '));
+      if (request.url === '/login?pin=' + pin) response.setHeader('set-cookie', 'sid=' + crypto.randomUUID());
+      else if (!request.headers.cookie) return response.writeHead(401).end();
+      await sql('UPDATE stock SET amount = amount - 1');`;
+    const schema = `${STOCK} CREATE TABLE pins AS SELECT md5(random()::text) AS pin`;
+    const folder = writeProject({ 'server.cjs': service(handler), 'schema.sql': schema, 'program.mjs': DEFINITION });
+    const client = `const login = await post('/login?pin=' + (await (await post('/pin')).text()).replaceAll(' ', ''));
+      for (const path of ['/buy', '/sell', '/lend']) await post(path, { cookie: login.headers.get('set-cookie') });`;
+    const { code, out } = await recordClient(folder, client);
+    for (const text of [out.replace(/\s+/g, ' '), String((await search(recordedShop(folder))).gaps)])
+      expect(text.match(/\S+ no longer replays|\d later requests/g)).toEqual(['/login) no longer replays', '3 later requests']);
+    expect(code).toBe(3);
   });
 
   it('shows a race behind a login that lives in the memory of one instance, and that the request uses up', async () => {

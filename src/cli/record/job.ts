@@ -77,7 +77,7 @@ function findLostNames(job: RecordJob, saved: Recording): readonly string[] {
 }
 
 /** Says what has become of the file's former content, and what to do next. Returns the exit code. */
-export function concludeRecording(job: RecordJob, saved: Recording): number {
+export function concludeRecording(job: RecordJob, saved: Recording, replays = true): number {
   const { target, io } = job;
   const shown = relative('.', job.path);
   if (target.backupPath !== undefined) {
@@ -102,8 +102,9 @@ export function concludeRecording(job: RecordJob, saved: Recording): number {
       job,
       `No longer in the recording: ${lost.join(', ')}. Update \`skip\`, \`accept\`, \`atLeastOnce\` and the regression tests that use such a name.`,
     );
+  if (!replays) print(job, '`check` cannot pass until you mend that and record with --fresh, or name those requests in `recording.skip`.');
   io.out(describeNextCheck(job));
-  return job.undelivered.length === 0 ? 0 : exitCodes.environment;
+  return job.undelivered.length > 0 ? exitCodes.environment : replays ? 0 : exitCodes.unknown;
 }
 
 function describeNextCheck({ file, args }: RecordJob): string {

@@ -3,6 +3,7 @@ import {
   describeRequest,
   type Entry,
   FormerNames,
+  NewNames,
   type RecordedMail,
   type Role,
   Roles,
@@ -22,6 +23,7 @@ export class LiveLog {
   url = '';
   operationCount = 0;
   hasLeftOut = false;
+  readonly names = new NewNames();
   readonly #job: RecordJob;
   readonly #roles: Roles;
   readonly #formerNames: FormerNames;
@@ -32,6 +34,7 @@ export class LiveLog {
     this.#job = job;
     this.#roles = new Roles(job.takenNames);
     this.#formerNames = new FormerNames(job.fill({ entries: job.target.replaced, notTested: [] }).entries);
+    for (const entry of job.earlier) this.names.of(entry);
     for (const entry of job.earlier) this.#winners.add({ ...this.#roles.add(entry), entry, isOperation: this.#roles.isOperation(entry) });
   }
 
@@ -41,7 +44,8 @@ export class LiveLog {
 
   printEntry(entry: Entry, error: string | undefined): void {
     const { request, response, effects = [] } = entry;
-    const role = this.#known.get(entry) ?? this.#roles.add(entry, this.#formerNames.assign([entry]).get(entry));
+    const proposed = this.names.of(entry);
+    const role = this.#known.get(entry) ?? this.#roles.add(entry, this.#formerNames.assign([entry]).get(entry) ?? proposed);
     this.#known.set(entry, role);
     const isOperation = this.#roles.isOperation(entry);
     const [winner] = this.#winners.add({ ...role, entry, isOperation });

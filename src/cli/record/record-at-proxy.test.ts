@@ -15,10 +15,15 @@ const fileWith = (...entries: Entry[]): string =>
   relative('.', join(writeProject({ 'a.har': formatHar({ entries, notTested: [] }) }), 'a.har'));
 
 /** Without `entries`, the client's only request exceeds a limit. */
-async function record(path: string, entries: readonly Entry[], isFresh = false) {
-  const recorder: typeof recordRequests = async (_, { onLeftOut, onDone }) => {
+async function record(path: string, entries: readonly Entry[], isFresh = false, failing: string[][] = []) {
+  let replayCount = 0;
+  const recorder: typeof recordRequests = async (_, { onLeftOut, onDone, conclude }) => {
     if (entries.length === 0) onLeftOut('POST /photos');
     onDone({ entries, notTested: [], origins: [], problem: null });
+    await conclude(async () => {
+      const failures = new Map(failing[replayCount++]?.map((name) => [name, `${name} no longer replays`]));
+      return { failures, failure: [...failures.values()][0], statuses: [], facts: new Set(), statements: '' };
+    });
   };
   const lines: string[] = [];
   const target = new RecordingFile(path, { isFresh, client: undefined, takenNames: [], backupFolder: join(dirname(path), 'kept') });
@@ -39,7 +44,7 @@ async function record(path: string, entries: readonly Entry[], isFresh = false) 
     io: io as RecordJob['io'],
     redact: (text) => text,
   };
-  return { exit: await recordAtProxy(job, null, recorder), out: lines.join('\n'), target };
+  return { exit: await recordAtProxy(job, null, recorder), out: lines.join('\n'), target, replayCount };
 }
 
 it('a client whose requests were all left out is not run again as tests', async () => {
@@ -73,4 +78,18 @@ it('a recording that cannot be written goes to a private temporary file', async 
   expect([exit, statSync(target.path).mode & 0o777]).toEqual([exitCodes.environment, 0o600]);
   expect(readHar(target.path).entries.map(({ request }) => request.path)).toEqual(['/old', '/new']);
   expect(out).toContain(`Then move ${target.path} to ${path}.`);
+});
+
+it.each([
+  [[], 0, 'The saved recording replays.', 1],
+  [[['pay']], 0, 'The saved recording replays.', 2],
+  [[['pay'], ['pay']], exitCodes.unknown, 'does not replay:\npay no longer replays.', 2],
+])('a request is blamed only if it also fails at the recorded pace: %j', async (failing, exit, text, replayCount) => {
+  const result = await record(fileWith(), [post('/order'), post('/pay')], false, failing);
+  expect(result).toMatchObject({ exit, out: expect.stringContaining(text), replayCount });
+});
+
+it('a file that the credential trial has replayed is not replayed again', async () => {
+  const result = await record(fileWith(), [entryOf(requestOf('POST /json?func=pay', {}, { cookie: 'wiki=0fAn0therProject' }))]);
+  expect(result).toMatchObject({ exit: 0, out: expect.stringContaining(': pay.\nThe saved recording replays.'), replayCount: 2 });
 });

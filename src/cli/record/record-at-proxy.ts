@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
 import { exitCodes } from '../../base/core/index.ts';
 import { type HostStub, MOST_OPERATIONS, stubAnswerOf } from '../../services/definition/index.ts';
-import { type RealProgram, type RecordedSession, recordRequests } from '../../services/real-runner/index.ts';
+import { type RecordedSession, recordRequests } from '../../services/real-runner/index.ts';
 import {
   type Addition,
   omitCredentials,
@@ -20,21 +20,26 @@ import { deliverCommandOutput } from './command-output.ts';
 import { concludeRecording, print, programOf, type RecordJob, saveRecording } from './job.ts';
 import { LiveLog } from './live-log.ts';
 import type { NewDefinition } from './new-definition.ts';
+import { Replays } from './replays.ts';
 import { describeWithheld, printPrivateContent, printSecretTraces, tryCredentials } from './try-credentials.ts';
 
 /** Saving takes at most this share of the time. */
 const SAVING_SHARE = 0.1;
+/** After Ctrl-C, a command that stays silent is ended. */
+const PROGRESS_MS = 1000;
+
+type Provisional = { readonly addition: Addition; readonly recorded: RecordedSession; readonly saved: Recording };
 
 const answerEmptily: HostStub = ({ url }) => Response.json(stubAnswerOf(new URL(url).origin));
 
 export const digestOfCommand = (command: string): string => hash('sha256', command).slice(0, 8);
 
-function additionOf(job: RecordJob, { entries, queueConsumers = [] }: RecordedSession): Addition {
+function additionOf(job: RecordJob, { names }: LiveLog, { entries, queueConsumers = [] }: RecordedSession): Addition {
   const command = job.args.text('run');
   const client = command && digestOfCommand(command);
   return prepareAddition(
     job.earlier,
-    entries.map((entry) => ({ ...entry, client, ...(queueConsumers.length > 0 && { queueConsumers }) })),
+    entries.map((entry) => ({ ...entry, name: names.of(entry), client, ...(queueConsumers.length > 0 && { queueConsumers }) })),
     job.readPrivateValues(),
   );
 }
@@ -63,7 +68,7 @@ function createAutosave(job: RecordJob, log: LiveLog, announced: Set<string>): (
     savedCount = log.operationCount;
     try {
       const { path } = job.target;
-      saveProvisionally(job, additionOf(job, sofar), sofar, announced, false);
+      saveProvisionally(job, additionOf(job, log, sofar), sofar, announced, false);
       if (job.target.path !== path) print(job, `${path} has been changed, so this recording goes to ${job.target.path}.`);
     } catch (error) {
       job.io.err(`${(error as Error).message}. Mend that before you press Ctrl-C.`);
@@ -80,7 +85,7 @@ function describeHosts(origins: readonly string[], written: NewDefinition | null
 }
 
 /** Returns null if nothing is to be saved. */
-function reviewSession(job: RecordJob, recorded: RecordedSession, written: NewDefinition | null): Addition | null {
+function reviewSession(job: RecordJob, log: LiveLog, recorded: RecordedSession, written: NewDefinition | null): Addition | null {
   const { io, args, path } = job;
   const { problem, origins, notTested } = recorded;
   io.out('');
@@ -89,7 +94,7 @@ function reviewSession(job: RecordJob, recorded: RecordedSession, written: NewDe
   for (const name of recorded.queueConsumers?.filter((each) => job.program.scalableWorkers.includes(each)) ?? [])
     print(job, `${name} takes jobs from a queue, so \`check\` runs two instances of it. If production has only one, give it \`nodes: 1\`.`);
   for (const line of notTested) print(job, `Not tested: ${line}.`);
-  const addition = additionOf(job, recorded);
+  const addition = additionOf(job, log, recorded);
   const keepsEarlier = problem !== null && args.has('run') && !args.has('fresh') && existsSync(path);
   if (keepsEarlier) print(job, `${relative('.', path)} stays as it was. With --fresh, it is replaced even if the command fails.`);
   else if (!addition.hasOperations)
@@ -97,8 +102,7 @@ function reviewSession(job: RecordJob, recorded: RecordedSession, written: NewDe
   return keepsEarlier || !addition.hasOperations ? null : addition;
 }
 
-/** Returns the exit code. */
-function reportSaved(job: RecordJob, saved: Recording, addition: Addition, trial: TrialResult): number {
+function reportSaved(job: RecordJob, saved: Recording, addition: Addition, trial: TrialResult): void {
   const { operations } = programOf(job, job.fill(saved).entries);
   const names = operations.map(({ name }) => name);
   printPrivateContent(job, addition, trial);
@@ -106,14 +110,19 @@ function reportSaved(job: RecordJob, saved: Recording, addition: Addition, trial
   print(job, `Saved ${counted(names.length, 'operation')} in ${job.target.path}: ${names.join(', ')}.`);
   if (operations.length > MOST_OPERATIONS)
     print(job, `A search takes at most ${MOST_OPERATIONS}: leave some out with \`recording: { skip: ['name*'] }\`.`);
-  return concludeRecording(job, saved);
 }
 
 /** Resolves with the exit code. */
-async function saveAfterTrial(job: RecordJob, program: RealProgram, addition: Addition, { notTested }: RecordedSession): Promise<number> {
-  const trial = await tryCredentials(job, program, addition);
-  const saved = saveRecording(job, { entries: omitCredentials(addition.entries, trial.unneeded), notTested });
-  return reportSaved(job, saved, addition, trial);
+async function replayAndReport(
+  job: RecordJob,
+  replays: Replays,
+  { addition, recorded: { notTested }, saved }: Provisional,
+): Promise<number> {
+  const trial = await tryCredentials(job, replays, addition);
+  const final =
+    addition.credentials.size === 0 ? saved : saveRecording(job, { entries: omitCredentials(addition.entries, trial.unneeded), notTested });
+  reportSaved(job, final, addition, trial);
+  return concludeRecording(job, final, await replays.confirm(job.fill(final).entries));
 }
 
 /** Resolves with the exit code, or with null if the command of `--run` has sent no request to the service. */
@@ -123,7 +132,7 @@ export async function recordAtProxy(job: RecordJob, written: NewDefinition | nul
   const [log, announced] = [new LiveLog(job), new Set<string>()];
   const earlier = job.earlier.length === 0 ? null : { entries: job.earlier, program: programOf(job, job.earlier) };
   let exit: number | null = null;
-  let untried: { readonly addition: Addition; readonly recorded: RecordedSession } | undefined;
+  let untried: Provisional | undefined;
   await record(program, {
     isFenced: !args.has('no-fence'),
     signal: io.interruption,
@@ -154,12 +163,14 @@ export async function recordAtProxy(job: RecordJob, written: NewDefinition | nul
     onDone(recorded) {
       if (recorded.entries.length === 0 && !log.hasLeftOut && args.has('run') && !io.signal.aborted) return;
       exit = exitCodes.unknown;
-      const addition = reviewSession(job, recorded, written);
-      if (addition === null) return;
-      const saved = saveProvisionally(job, addition, recorded, announced, true);
-      if (addition.credentials.size > 0) untried = { addition, recorded };
-      else exit = reportSaved(job, saved, addition, { unneeded: new Map() });
+      const addition = reviewSession(job, log, recorded, written);
+      if (addition !== null) untried = { addition, recorded, saved: saveProvisionally(job, addition, recorded, announced, true) };
+    },
+    async conclude(replay) {
+      if (untried === undefined) return;
+      const timer = setInterval(() => io.progress('replaying the recording'), PROGRESS_MS);
+      exit = await replayAndReport(job, new Replays(job, replay), untried).finally(() => clearInterval(timer));
     },
   });
-  return untried === undefined ? exit : saveAfterTrial(job, program, untried.addition, untried.recorded);
+  return exit;
 }

@@ -76,7 +76,7 @@ async function createJob(file: string, args: Arguments, io: Io): Promise<RecordJ
   const [given, used] = [program.givenVariables(), placeholderNamesOf(target.original)];
   const values = new PlaceholderValues(envFiles, given);
   const privateValues = values.privateValues(used, mayBeSecretVariable);
-  const fill = (stored: Recording): Recording => fillEnvValues(stored, values.lookUp);
+  const fill = (stored: Recording): Recording => fillEnvValues(stored, new PlaceholderValues(envFiles, given).lookUp);
   const redactKnown = redactorFor(envFiles, args, io);
   const redactPlaceholders = redactorOfSecrets(used.flatMap((name) => secretsOfVariable(name, privateValues.get(name) ?? '')));
   const redact = (text: string): string => redactPlaceholders(redactKnown(text));

@@ -1,6 +1,4 @@
 /** Replays a new recording without the credentials that nothing explains, and tells the user what the file still holds. */
-import { LightconeError } from '../../base/core/index.ts';
-import { type RealProgram, TrialReplays } from '../../services/real-runner/index.ts';
 import {
   type Addition,
   type Entry,
@@ -10,35 +8,26 @@ import {
   type TrialResult,
   withheldVariableOf,
 } from '../../services/recording/index.ts';
-import { print, programOf, type RecordJob } from './job.ts';
+import { print, type RecordJob } from './job.ts';
+import type { Replays } from './replays.ts';
 
-/** After Ctrl-C, a command that stays silent is ended. */
-const PROGRESS_MS = 1000;
 const MOST_REQUESTS = 5;
 
 export const describeWithheld = (labels: readonly string[]): string =>
   `No answer and no env file explains ${labels.map((label) => `${label} (${withheldVariableOf(label)})`).join(', ')}. Until a replay has shown what is needed, the file has only the variables in brackets.`;
 
 /** The addition has to be saved already, which gives its requests the names that `skip` refers to. Rejects with LC_INTERRUPTED. */
-export async function tryCredentials(job: RecordJob, program: RealProgram, addition: Addition): Promise<TrialResult> {
-  const { io, args } = job;
+export async function tryCredentials(job: RecordJob, replays: Replays, addition: Addition): Promise<TrialResult> {
+  if (addition.credentials.size === 0) return { unneeded: new Map() };
   const { added } = job.target;
   const entries = addition.entries.map((entry, i) => ({ ...entry, name: added[i]?.name }));
-  // The Ctrl-C that has ended the recording must not end the trial. A second Ctrl-C ends the process.
-  const signal = io.signal.aborted ? new AbortController().signal : io.interruption;
-  const replays = new TrialReplays(program, { isFenced: !args.has('no-fence'), signal });
   print(job, 'Replaying the recording with and without those credentials.');
-  const timer = setInterval(() => io.progress('replaying the recording'), PROGRESS_MS);
   try {
     return await findUnneededCredentials(addition.credentials, (omitted) =>
-      replays.replay(programOf(job, [...job.earlier, ...omitCredentials(entries, omitted)], job.skip)),
+      replays.observe([...job.earlier, ...omitCredentials(entries, omitted)]),
     );
   } catch (error) {
-    if (signal.aborted) io.breathe(() => `${job.target.path} is saved without the values of those credentials`);
-    if (!(error instanceof LightconeError)) throw error;
-    return { unneeded: new Map(), doubt: error.message.split('\n', 1).join() };
-  } finally {
-    await replays.close().finally(() => clearInterval(timer));
+    return { unneeded: new Map(), doubt: replays.explain(error, 'is saved without the values of those credentials') };
   }
 }
 

@@ -36,6 +36,7 @@ export { runPhases } from './phases.ts';
 export { plainValue } from './plain-value.ts';
 export { keyOfStart, LostStart, type RecordedOperation, type RecordedOperations, type StartingState, stateBefore } from './recorded.ts';
 export { rehearseOperations } from './rehearsal.ts';
+export { describeReplayFailures } from './replay-failures.ts';
 export {
   type Ability,
   abilityNeededBy,

@@ -42,6 +42,8 @@ export interface RecordedOperations {
   readonly end?: StartingState;
   /** The states in which both operations may succeed, the likeliest first. Empty if they are not to overlap. */
   startsOf(earlier: string, later: string): readonly StartingState[];
+  /** The name of the login on which a request relies. */
+  loginOf?(request: string): string | undefined;
   /** Absent if the requests cannot be varied. */
   optionsOf?(operation: string): RequestOptions | undefined;
 }

@@ -3,6 +3,7 @@
 import { hash } from 'node:crypto';
 import { plural } from '../../verdicts/report/index.ts';
 import type { Experiment, ExperimentWorker, Runner, Work } from '../experiments/index.ts';
+import { describeReplayFailures } from '../experiments/index.ts';
 import { acceptedReason } from './acceptance.ts';
 import { Effects } from './effects/effects.ts';
 import { labelOf, labelOfExperiment } from './finding.ts';
@@ -144,7 +145,7 @@ export class Comparison {
       left: this.#hasAnswer ? [] : !this.#order.isSurveyed && left.length === 0 ? [isQuick ? 'the end of the rounds' : 'all pairs'] : left,
       ...(isQuick && { leftOut: this.#leftOut }),
       gaps: [
-        ...this.#knowledge.outcomes.replayFailures.values(),
+        ...describeReplayFailures(this.#knowledge.outcomes.replayFailures, this.#survey.starts.recorded),
         ...this.#units.gaps,
         ...this.#units.doubtsAboutOnly,
         ...(this.#order.isSurveyed && profiles.size === 0

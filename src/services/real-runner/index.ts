@@ -16,7 +16,7 @@ export type {
   RealSetupStep,
 } from './program.ts';
 export { type RecordedSession, recordRequests } from './record/record-requests.ts';
-export { TrialReplays } from './record/trial-replays.ts';
+export type { ReplayAnew } from './record/trial-replays.ts';
 export type {
   ParallelOptions,
   RealFinding,

@@ -22,6 +22,7 @@ export { operationResultOf, refusalOf } from './refusals.ts';
 export { requestBodyOf, responseOf, sendRequest } from './replay/send.ts';
 export { type Role, Roles } from './roles.ts';
 export { nameEndpoints } from './route-words/endpoint-names.ts';
+export { NewNames } from './route-words/new-names.ts';
 export {
   camelCase,
   claimName,

@@ -10,7 +10,7 @@ import { fieldsOf } from './values/request-values.ts';
 const GRAPHQL = /(?:^\s*|\b(?:mutation|query)\b\s*(\w*)[^{]{0,2000})\{\s*(?:\w+\s*:\s*)?(\w+)\s*(?:[({}@,]|\s\w)/;
 const ACTION_FIELDS = ['action', '_action', '@action', 'intent', 'cmd', 'do', 'op'];
 const NEEDS_NO_PARENT = /\/((api|admin|auth|v\d+)\/\w+|(log|sign)(in|out|up)|register)$/;
-const MOST_WORDS = 6;
+export const MOST_WORDS = 6;
 const MOST_SELECTORS = 2;
 const LONGEST_QUOTE = 80;
 /** Lightcone itself has saved this name for every request with a secret in its path. `Roles` numbers those requests. */
@@ -88,7 +88,7 @@ export function selectorsOf(request: RequestMessage): readonly string[] {
     .map(([name, value]) => `${name}=${value}`);
 }
 
-/** Requests of the same kind get the same name. */
+/** Requests of the same kind get the same name. Existing files rely on these rules: new rules belong in `NewNames`. */
 export function nameOfRequest(request: RequestMessage, actions?: Fields): string {
   const fields = fieldsOf(request);
   const override = (fields.get('_method') ?? headerOf(request, 'x-http-method-override'))?.toUpperCase();

@@ -19,6 +19,7 @@ import { Replay, type ReplayContext } from './replay/replay.ts';
 import { isOfSessionOrCache } from './roles.ts';
 import { Branch } from './variations/branch.ts';
 import { Rivals } from './variations/rivals.ts';
+import { Sessions } from './variations/sessions.ts';
 
 const FIELD = 'lightcone.replay';
 const MOST_NAMED = 5;
@@ -70,6 +71,7 @@ export class RecordedProgram implements RecordedOperations {
   readonly #isSkipped: RecordingOptions['isSkipped'];
   readonly #options = new Map<string, RequestOptions>();
   #knownRivals: Rivals | undefined;
+  #sessions: Sessions | undefined;
 
   constructor({ entries, notTested }: Recording, { takenNames, isSkipped }: RecordingOptions) {
     this.#plan = planReplay(entries, takenNames);
@@ -143,6 +145,12 @@ export class RecordedProgram implements RecordedOperations {
     };
   }
 
+  loginOf(name: string): string | undefined {
+    const request = this.#plan.requests[this.names.indexOf(name)];
+    this.#sessions ??= new Sessions(this.#plan);
+    return request && this.#sessions.loginOf(request)?.name;
+  }
+
   optionsOf(operation: string): RequestOptions | undefined {
     const request = this.#plan.requests[this.names.indexOf(operation)];
     return request && getOrCreate(this.#options, operation, () => this.#rivals.optionsOf(request));
@@ -172,6 +180,8 @@ export class RecordedProgram implements RecordedOperations {
     if (plan !== undefined && this.#storedIn(state).rival === undefined) await branch.follow(plan, context);
     const rival = plan && { branch, start: keyOfStart(start) };
     Object.defineProperty(state, FIELD, { value: { replay, rival, texts: [...replay.texts, ...branch.texts] }, configurable: true });
-    return Object.fromEntries([...replay.failures].filter(([name]) => !this.#isSkipped(name)));
+    // A skipped login still explains the failures after it.
+    const shown = [...replay.failures.keys()].flatMap((name) => (this.#isSkipped(name) ? [] : [name, this.loginOf(name)]));
+    return Object.fromEntries([...replay.failures].filter(([name]) => shown.includes(name)));
   }
 }

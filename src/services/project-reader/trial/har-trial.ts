@@ -5,6 +5,7 @@ import {
   fillEnvValues,
   hideEnvValues,
   type LocalSettings,
+  NewNames,
   RecordedProgram,
   type Recording,
   Roles,
@@ -90,8 +91,11 @@ export class HarTrial {
   /** What can be written without a trial. */
   untried(fields: Fields, settings = this.#firstSettings(fields)): HarReplay {
     const hidden = hideEnvValues(this.#har.recordingFor(settings), this.#values.privateValues());
-    const roles = new Roles();
-    const recording = { ...hidden, entries: hidden.entries.map((entry) => ({ ...entry, name: roles.add(entry).name })) };
+    const [roles, names] = [new Roles(), new NewNames()];
+    const recording = {
+      ...hidden,
+      entries: hidden.entries.map((entry) => ({ ...entry, name: roles.add(entry, entry.name ?? names.of(entry)).name })),
+    };
     const requests = this.#programOf(recording).operations.map(({ name, request }) => ({ name, request, failure: 'not run' }));
     return { recording, requests, notes: [...this.#har.notes, ...this.#describeAccounts(settings)] };
   }

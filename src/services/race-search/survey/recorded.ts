@@ -4,8 +4,20 @@ import type { Trial } from '../effects/effects.ts';
 import { addProfile } from './profiling.ts';
 import { type Profile, type Survey, succeeded } from './survey.ts';
 
+/** Whether its login has failed, and so have all requests that were tried with that login. Each further try would cost restarts. */
+function lacksLogin({ starts: { recorded }, knowledge, profiles }: Survey, name: string): boolean {
+  const failed = [...knowledge.outcomes.replayFailures.keys()];
+  const login = failed.find((each) => each === recorded?.loginOf?.(name));
+  const reliesOnIt = (other: string): boolean => recorded?.loginOf?.(other) === login;
+  return login !== undefined && !profiles.has(login) && failed.filter(reliesOnIt).length > 1 && ![...profiles.keys()].some(reliesOnIt);
+}
+
 function* replay(survey: Survey, { name, request, failureHint = '' }: RecordedOperation): Work<Trial | null> {
   const { starts, timing, knowledge } = survey;
+  if (lacksLogin(survey, name)) {
+    knowledge.outcomes.replayFailures.set(name, `${name} (${request}) no longer replays: its login has failed`);
+    return null;
+  }
   const found = yield* survey.withFittingIds(yield* survey.run(survey.soloAfter([], name)));
   const mayWriteLater = succeeded(found) && starts.whyNotReplayed(found) !== null;
   const reason = starts.whyNotReplayed(mayWriteLater ? yield* survey.run({ ...found.experiment, settleMs: timing.longWaitMs }) : found);

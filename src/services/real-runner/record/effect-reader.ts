@@ -21,7 +21,7 @@ export interface Observed {
 const MOST_WRITES = 5 * MOST_CHANGES;
 const NOTHING: Observed = { effects: [], mail: [], hasTooManyChanges: false };
 
-function effectOf({ store, table, before, after }: Change): Effect {
+export function effectOf({ store, table, before, after }: Change): Effect {
   const kind = after === null ? 'delete' : before === null ? 'insert' : 'update';
   if (store !== 'redis') return { kind, place: table };
   return { kind: after !== null && after.ttlMs !== null ? 'cache' : kind, place: withoutValues(table) };

@@ -1,6 +1,7 @@
 /** Starts a program, replays what was recorded earlier, and records a person's browser or the program's `client`. */
 import { once } from 'node:events';
 import { within } from '../../../base/node/timeout.ts';
+import { describeReplayFailures } from '../../experiments/index.ts';
 import type { Entry, RecordedProgram, Recording } from '../../recording/index.ts';
 import type { RealProgram } from '../program.ts';
 import type { RunOptions } from '../results.ts';
@@ -10,6 +11,7 @@ import { ReplayedStates } from '../run/replayed-states.ts';
 import { Session } from '../run/session.ts';
 import { Entrances, type Ports } from './entrances.ts';
 import { Recorder, type RecorderListener } from './recorder.ts';
+import { type ReplayAnew, replaysIn } from './trial-replays.ts';
 
 export interface RecordedSession extends Pick<Recording, 'entries' | 'notTested'>, Pick<Entry, 'queueConsumers'> {
   /** The outside hosts without a stub that the services have called. */
@@ -31,6 +33,8 @@ export interface RecordOptions extends RunOptions, Omit<RecorderListener, 'onEnd
   onTick(sofar: RecordedSession): void;
   /** Called before the processes are ended, which a second Ctrl-C may cut short. */
   onDone(recorded: RecordedSession): void;
+  /** Called after `onDone`, while the databases still run. */
+  conclude(replay: ReplayAnew): Promise<void>;
 }
 
 const TICK_MS = 500;
@@ -87,6 +91,7 @@ async function record(session: Session, options: RecordOptions, failures: readon
     clearInterval(timer);
     entrances.close();
   }
+  await within(recorder.close(), LAST_TURN_MS, () => undefined);
 }
 
 /** Rejects with a LightconeError if the program cannot be started. */
@@ -104,7 +109,10 @@ export async function recordRequests(program: RealProgram, options: RecordOption
     const failures = options.earlier && (await new ReplayedStates(session, options.earlier.program).replay({ before: null, without: [] }));
     await session.watchContents();
     options.signal.removeEventListener('abort', abortStart);
-    await record(session, options, Object.values(failures ?? {}));
+    await record(session, options, describeReplayFailures(new Map(Object.entries(failures ?? {})), options.earlier?.program));
+    // The Ctrl-C that has ended the recording does not end the replays. A second Ctrl-C ends the process.
+    options.signal.addEventListener('abort', abortStart);
+    await options.conclude(replaysIn(session));
   } finally {
     life.abort();
     await session.close();

@@ -95,6 +95,7 @@ export class Recorder {
   /** For each request whose turn has ended before its answer: what was observed since its start. */
   readonly #waiting = new Set<{ readonly reads: boolean; readonly effects: Effect[]; hasTooManyChanges: boolean }>();
   #turn = Promise.resolve();
+  #isClosed = false;
   #latestWrite: OpenEntry | null = null;
 
   /** `earlier` are the entries that the file has already. */
@@ -138,7 +139,13 @@ export class Recorder {
   }
 
   #inTurn(work: () => Promise<void>): Promise<void> {
-    this.#turn = this.#turn.then(work).catch(this.#listener.onEnd);
+    this.#turn = this.#turn.then(() => (this.#isClosed ? undefined : work())).catch(this.#listener.onEnd);
+    return this.#turn;
+  }
+
+  /** Resolves when the current turn has ended. No other begins. */
+  close(): Promise<void> {
+    this.#isClosed = true;
     return this.#turn;
   }
 

@@ -1,13 +1,21 @@
 /** Replays variants of a recording, each from the first state and on new processes, and observes what the services do. */
 import { groupBy } from '../../../base/core/index.ts';
 import type { Change, Contents } from '../../database-changes/index.ts';
-import type { ObservedReplay, RecordedProgram } from '../../recording/index.ts';
+import type { Effect, ObservedReplay, RecordedProgram } from '../../recording/index.ts';
 import { withoutValues } from '../../wire/index.ts';
 import { statementOf } from '../own-tests/writes.ts';
-import type { RealProgram } from '../program.ts';
-import type { RunOptions } from '../results.ts';
 import { ReplayedStates } from '../run/replayed-states.ts';
-import { Session } from '../run/session.ts';
+import type { Session } from '../run/session.ts';
+import { effectOf } from './effect-reader.ts';
+
+/** How long the first effect of a request is waited for, and how often it is looked for. */
+const LATE_MS = { longest: 7000, poll: 100 };
+
+/** `pausesMs` is the time for the background work of each request. Rejects with a LightconeError if the program cannot be started. */
+export type ReplayAnew = (
+  recorded: RecordedProgram,
+  pausesMs?: ReadonlyMap<string, number>,
+) => Promise<ObservedReplay & { readonly failures: ReadonlyMap<string, string> }>;
 
 /** A generated value differs in each replay, so its presence is a fact of its own. */
 function factsOfChange({ store, table, before, after }: Change): readonly string[] {
@@ -19,49 +27,52 @@ function factsOfChange({ store, table, before, after }: Change): readonly string
   return [place, table, ...columns];
 }
 
-export class TrialReplays {
-  readonly #session: Session;
-
-  constructor(program: RealProgram, options: RunOptions) {
-    this.#session = new Session({ ...program, client: undefined }, options);
+/** Adds to `changes`. Resolves with false if nothing has happened within `waitMs`, apart from what reading requests do too. */
+async function awaitEffect(session: Session, { ambientEffects }: RecordedProgram, changes: Change[], waitMs: number): Promise<boolean> {
+  const isAmbient = ({ kind, place }: Effect): boolean => ambientEffects.some((each) => each.kind === kind && each.place === place);
+  for (const endMs = performance.now() + waitMs; ; await session.waiting.sleep(LATE_MS.poll)) {
+    const taken = await (session.contents as Contents).takeChanges();
+    changes.push(...taken);
+    const hasEffect = session.outside.calls.length > 0 || !taken.map(effectOf).every(isAmbient);
+    if (hasEffect || performance.now() >= endMs) return hasEffect;
   }
+}
 
-  async #reachFirstState(): Promise<void> {
-    const session = this.#session;
-    if (session.contents !== null) return session.rewind(true);
-    await session.open();
-    await session.watchContents();
-  }
-
-  /** Rejects with a LightconeError if the program cannot be started. */
-  async replay(recorded: RecordedProgram): Promise<ObservedReplay> {
-    await this.#reachFirstState();
-    const { deployment, outside, waiting, test, contents } = this.#session;
-    const states = new ReplayedStates(this.#session, recorded);
-    const changes: (readonly Change[])[] = [];
+/** Takes over the servers of a session that has recorded. `setup` runs again as it will in `check`, where a seed may get other ids. */
+export function replaysIn(session: Session): ReplayAnew {
+  let count = 0;
+  return async (recorded, pausesMs) => {
+    const { deployment, waiting, test } = session;
+    await deployment.client?.stop();
+    await (count++ === 0 ? session.renew() : session.rewind(true));
+    const [states, failures] = [new ReplayedStates(session, recorded), new Map<string, string>()];
+    const changes: Change[] = [];
     let failure: string | undefined;
+    if (pausesMs !== undefined) await waiting.learnPolls();
     deployment.tap.beginPhase();
-    outside.beginPhase();
-    // A later operation may overwrite or delete what an earlier operation has written.
-    for (const before of [...recorded.operations.map(({ name }) => name), null]) {
-      [failure] = Object.values(await states.replay({ before, without: [] }));
+    // A later request may overwrite or delete what an earlier request has written.
+    for (const [i, name] of recorded.names.entries()) {
+      const operation = recorded.operations.find((each) => each.name === name);
+      if (pausesMs !== undefined && failures.size === 0) states.settleMs.set(name, pausesMs.get(name) ?? 0);
+      const refusals = await states.replay({ before: recorded.names[i + 1] ?? null, without: [] });
+      [failure] = Object.values(refusals);
+      for (const refusal of Object.entries(refusals)) failures.set(...refusal);
       await waiting.rest();
-      changes.push(await (contents as Contents).takeChanges());
-      if (failure !== undefined) break;
+      const mustChange = operation?.mustChangeData === true && operation.winners === undefined && !failures.has(name);
+      const hasEffect = await awaitEffect(session, recorded, changes, mustChange && failures.size === 0 ? LATE_MS.longest : 0);
+      if (mustChange && !hasEffect)
+        failures.set(name, `${name} (${operation.request}) no longer replays: it changed no data${operation.failureHint}`);
     }
     const { steps } = deployment.tap.control;
-    const effects = [...changes.flat().flatMap(factsOfChange), ...test.mail.mailbox.map(({ to }) => `mail ${to}`)];
+    const effects = [...changes.flatMap(factsOfChange), ...test.mail.mailbox.map(({ to }) => `mail ${to}`)];
     const counted = [...groupBy(effects, (fact) => fact)].map(([fact, { length }]) => `${length} times ${fact}`);
     const written = [...new Set(steps.flatMap(({ writes }) => writes))].sort();
     return {
       failure,
+      failures,
       statuses: [...recorded.progressIn(test.state).statuses.values()],
       facts: new Set([...counted, ...steps.map(statementOf), `writes only ${written}`]),
       statements: steps.map(({ text }) => text).join('\n'),
     };
-  }
-
-  close(): Promise<void> {
-    return this.#session.close();
-  }
+  };
 }

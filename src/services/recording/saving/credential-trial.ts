@@ -11,7 +11,7 @@ import type { Credentials } from './credentials.ts';
 const MOST_TRIALS = 16;
 
 export interface ObservedReplay {
-  /** A recorded request that no longer replays. */
+  /** A recorded request that is refused. */
   readonly failure: string | undefined;
   readonly statuses: readonly number[];
   /** What the services have written and sent. */

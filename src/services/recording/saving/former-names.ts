@@ -2,6 +2,7 @@
 import { groupBy } from '../../../base/core/index.ts';
 import type { Entry } from '../entry.ts';
 import { nameOfRequest, routeOf, selectorsOf } from '../names.ts';
+import { dispatchWordsOf } from '../route-words/dispatch.ts';
 
 const kindOf = ({ request, effects }: Entry): string =>
   `${request.method} ${nameOfRequest(request)} ${selectorsOf(request)} ${effects?.length === 0}`;
@@ -12,7 +13,7 @@ const withoutIds = (text: string): string => text.replace(/[\w%+/-]+/g, (word) =
 /** What two requests may have in common, the most exact first. */
 const KEYS: readonly ((entry: Entry) => string)[] = [
   (entry) => `${kindOf(entry)} ${entry.request.path.split('/').map(withoutIds)} ${withoutIds(entry.request.body)}`,
-  (entry) => `${kindOf(entry)} ${routeOf(entry.request)}`,
+  (entry) => `${kindOf(entry)} ${routeOf(entry.request)} ${dispatchWordsOf(entry.request)}`,
 ];
 
 export class FormerNames {

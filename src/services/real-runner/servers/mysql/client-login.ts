@@ -33,6 +33,9 @@ export const confirmProof = (plugin: string, proof: Buffer): Buffer[] =>
 
 /** Plays the server's part of the client's plugin, up to the OK packet. */
 export async function acceptPassword(client: Conversation, greeting: Buffer, response: HandshakeResponse): Promise<void> {
+  // PHP compresses even if the greeting does not offer it.
+  if ((response.fixed.readUInt32LE() & capabilities.compress) !== 0)
+    throw new Error('Lightcone cannot read compressed connections: turn compression off, in PHP by removing MYSQLI_CLIENT_COMPRESS');
   if (!response.plugin) return;
   const { plugin: offered, nonce } = challengeIn(greeting);
   const plugin = response.plugin === CACHING_SHA2 ? CACHING_SHA2 : NATIVE_PASSWORD;
