@@ -16,6 +16,7 @@ const HEADERS: { readonly [verb in RunVerb]: string } = {
 
 const COMMENTS: { readonly [field: string]: string } = {
   servers: "The project's own addresses and names. Any user and password are accepted.",
+  copy: 'Your databases and variables, which git ignores. `record --from` renews them.',
   setup: 'These steps run once, and reach only the temporary databases.',
   env: 'These variables come before those of any env file. Keys and passwords are made up.',
 };

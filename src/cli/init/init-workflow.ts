@@ -1,4 +1,5 @@
 /** `lightcone init program --workflow` writes a GitHub workflow for a definition that exists. */
+import { describeCopyInCi } from './copy-in-ci.ts';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -49,6 +50,6 @@ export async function initWorkflow(args: Arguments, io: Io): Promise<number> {
     setup,
   });
   writeFiles('.', { [relativePath('.', join(root, '.github', 'workflows', `${name}.yml`))]: source }, io);
-  io.out([...setup.missing, `It runs \`${verb}\`. Compare its steps with those of your own CI, and commit it.`].join('\n'));
+  io.out([...describeCopyInCi(fields, file), ...setup.missing, `It runs \`${verb}\`. Compare its steps with those of your own CI, and commit it.`].join('\n'));
   return 0;
 }

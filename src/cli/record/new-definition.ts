@@ -1,11 +1,16 @@
 /** Writes the definition of a project that has none, for `lightcone record`. */
 
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { type MadeCopy, PRIVATE_FOLDER } from './from.ts';
 import { LightconeError } from '../../base/core/index.ts';
-import { createRedactor } from '../../services/definition/index.ts';
+import { COPY_MANIFEST, createRedactor, envFilesAround } from '../../services/definition/index.ts';
 import {
   type Backend,
   backendFieldsOf,
   DEFINITION,
+  type CopiedService,
+ type TrialRunner,
   type Fields,
   findRecordableStart,
   firstBackendDraft,
@@ -35,8 +40,9 @@ export interface NewDefinition {
   removeRedis?(): boolean;
 }
 
-const RECORDING_FIELDS = `  // Each request of \`lightcone record\` that changed data is an operation. \`skip\` leaves some out by name.
-  recording: { file: new URL('program.recording.har', import.meta.url), skip: [] },
+/** A recording on a copy holds the developer's own login and data, and replays nowhere else. */
+const recordingFieldsOf = ({ copy }: Fields): string => `  // Each request of \`lightcone record\` that changed data is an operation. \`skip\` leaves some out by name.
+  recording: { file: new URL('${copy === undefined ? '' : `../${PRIVATE_FOLDER}/`}program.recording.har', import.meta.url), skip: [] },
   // Further operations, written by hand.
   operations: {},
 `;
@@ -44,7 +50,38 @@ const RECORDING_FIELDS = `  // Each request of \`lightcone record\` that changed
 function sourceOf(fields: Fields, origins: readonly string[]): string {
   // `hosts` takes a host name once, and https comes later in this order.
   const hosts = [...new Map(origins.toSorted().map((origin) => [new URL(origin).hostname, origin])).values()];
-  return definitionSource('check', fields, hosts, { imports: [], helpers: '', fields: RECORDING_FIELDS });
+  return definitionSource('check', fields, hosts, { imports: [], helpers: '', fields: recordingFieldsOf(fields) });
+}
+
+/** The copy takes the place of the project's migrations and seeds. */
+function withCopy(fields: Fields, copy: MadeCopy | null): Fields {
+  if (copy === null) return fields;
+  const { setup: _, databases = [], ...others } = fields;
+  return { ...others, databases: [...new Set([copy.kinds, databases].flat())], copy: pathToFileURL(copy.folder) };
+}
+
+function onCopy(backend: Backend, { kinds }: MadeCopy): Backend {
+  const databases = [...kinds, ...backend.databases.filter((kind) => kind === 'redis')];
+  return { ...backend, databases, isFixed: true, schema: null, schemas: [], seeds: [], embedded: undefined };
+}
+
+/** No other attempt mends a copy that does not load. */
+const runnerOnCopy = (runner: TrialRunner, copy: MadeCopy | null): TrialRunner => ({
+  ...runner,
+  async tryWork(fields, work, listener) {
+    const trial = await runner.tryWork(withCopy(fields, copy), work, listener);
+    if (copy !== null && 'error' in trial && Object(trial.error).data?.step !== undefined) throw trial.error;
+    return trial;
+  },
+});
+
+function writeCopiedService(copy: MadeCopy, { fields, origins, failure }: CopiedService, io: Io): NewDefinition {
+  writeFiles('.', { [DEFINITION]: sourceOf(withCopy(fields, copy), origins) }, io);
+  const redact = createRedactor([...envFilesAround('.'), join(copy.folder, COPY_MANIFEST)]);
+  return {
+    failure: failure && new LightconeError(failure.code, redact(`${failure.message}\nThen run \`${PROGRAM} record\` again.`)),
+    addHosts: (more) => addStubs(DEFINITION, more),
+  };
 }
 
 function findBackend(args: Arguments): { readonly backend: Backend; readonly project: Project | null } {
@@ -62,12 +99,14 @@ function findBackend(args: Arguments): { readonly backend: Backend; readonly pro
 }
 
 /** Throws a LightconeError if nothing may be run. */
-export async function writeDefinition(args: Arguments, io: Io): Promise<NewDefinition> {
-  const [{ backend, project }, isFenced] = [findBackend(args), !args.has('no-fence')];
+export async function writeDefinition(args: Arguments, io: Io, copy: MadeCopy | null): Promise<NewDefinition> {
+  if (copy?.service) return writeCopiedService(copy, copy.service, io);
+  const [found, isFenced] = [findBackend(args), !args.has('no-fence')];
+  const { backend, project } = copy === null ? found : { backend: onCopy(found.backend, copy), project: null };
   refuseEmbeddedDatabase(backend);
   const redact = createRedactor(secretFilesOf(backend));
   for (const line of describeUnreadable(backend.folders)) io.out(line);
-  const untried = backendFieldsOf(firstBackendDraft(backend));
+  const untried = withCopy(backendFieldsOf(firstBackendDraft(backend)), copy);
   const obstacle = obstacleOf(backend, untried, isFenced);
   if (obstacle !== null) {
     writeFiles('.', { [DEFINITION]: sourceOf(untried, []) }, io);
@@ -75,18 +114,18 @@ export async function writeDefinition(args: Arguments, io: Io): Promise<NewDefin
       redact(`nothing was run, and ${DEFINITION} has only what the files say: ${obstacle}. Then run \`${PROGRAM} record\` again`),
     );
   }
-  const runner = createTrialRunner({ io, redact }, isFenced, args.texts('database'));
+  const runner = runnerOnCopy(createTrialRunner({ io, redact }, isFenced, args.texts('database')), copy);
   const { draft, fields, exploration } = await withAttemptLog(
     { io, redact },
     backend,
     (listener) => findRecordableStart(backend, project, runner, listener),
     (best) => {
-      writeFiles('.', { [DEFINITION]: sourceOf(backendFieldsOf(best), []) }, io);
+      writeFiles('.', { [DEFINITION]: sourceOf(withCopy(backendFieldsOf(best), copy), []) }, io);
       return `${PROGRAM} record`;
     },
   );
   const { failure, origins, hasTables } = exploration;
-  writeFiles('.', { [DEFINITION]: sourceOf(fields, origins) }, io);
+  writeFiles('.', { [DEFINITION]: sourceOf(withCopy(fields, copy), origins) }, io);
   io.out(
     redact(
       [

@@ -128,6 +128,13 @@ async function replayAndReport(
   return concludeRecording(job, final, await replays.confirm(job.fill(final).entries));
 }
 
+function portsOf(job: RecordJob): Parameters<typeof recordRequests>[1]['ports'] {
+  const { args, program } = job;
+  const onMoved = (own: number): void =>
+    print(job, `The copy opens on another port than ${own}, and its links lead there. A separate front end that calls port ${own} would reach your real server: in that case stop that server, and run \`record\` again.`);
+  return { chosen: args.integer('port'), usual: program.usualPort, host: args.text('host'), ...(program.isCopy && { onMoved }) };
+}
+
 /** Resolves with the exit code, or with null if the command of `--run` has sent no request to the service. */
 export async function recordAtProxy(job: RecordJob, written: NewDefinition | null, record = recordRequests): Promise<number | null> {
   const { args, io } = job;
@@ -139,7 +146,7 @@ export async function recordAtProxy(job: RecordJob, written: NewDefinition | nul
   await record(program, {
     isFenced: !args.has('no-fence'),
     signal: io.interruption,
-    ports: { chosen: args.integer('port'), usual: program.usualPort, host: args.text('host') },
+    ports: portsOf(job),
     earlier,
     onStep: (text) => io.progress(oneLine(text)),
     onNotice: (text) => io.err(oneLine(text)),

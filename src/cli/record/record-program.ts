@@ -27,6 +27,7 @@ import { warnOfUnprotectedFiles } from '../shell/no-fence.ts';
 import type { Io } from '../shell/verb.ts';
 import { checkKeptPaths } from './command-output.ts';
 import { addStubs, takesStubs } from './definition-edits.ts';
+import { makeCopy, PRIVATE_FOLDER } from './from.ts';
 import type { RecordJob } from './job.ts';
 import { type NewDefinition, writeDefinition } from './new-definition.ts';
 import { digestOfCommand, recordAtProxy } from './record-at-proxy.ts';
@@ -73,6 +74,8 @@ async function createJob(file: string, args: Arguments, io: Io): Promise<RecordJ
   });
   const envFiles = [...program.envFiles, ...[dirname(file), '.'].flatMap(envFilesAround)];
   const takenNames = Object.keys(Object(operations));
+  if (program.isCopy && !path.includes(`/${PRIVATE_FOLDER}/`))
+ refuseDefinition(file, `a recording on a \`copy\` holds your login and your data: let \`recording\` name a file in ${PRIVATE_FOLDER}, which git ignores`);
   const target = openTarget(path, takenNames, args);
   const [given, used] = [program.givenVariables(), placeholderNamesOf(target.original)];
   const values = new PlaceholderValues(envFiles, given);
@@ -109,9 +112,11 @@ export async function recordProgram(args: Arguments, io: Io): Promise<number> {
   const isMissing = resolve(file) === resolve(DEFINITION) && !existsSync(file);
   for (const option of ['run', 'command', 'migrate']) {
     if (args.text(option)?.trim() === '') throw usageError(`--${option} is empty: give a command in single quotes`, { option });
-    if (option !== 'run' && args.has(option) && !isMissing)
+    if (option !== 'run' && args.has(option) && !isMissing && !args.has('from'))
       throw usageError(`--${option} is for a new ${DEFINITION}: leave it out, and change the command in ${file}`, { option });
   }
+  if (args.has('from') && args.has('migrate'))
+    throw usageError('--migrate is not needed with --from, which copies the tables: leave it out', { option: 'migrate' });
   const host = args.text('host');
   if (host !== undefined && isIP(host) === 0)
     throw usageError(`--host '${host}' is no IP address: in a container, use 0.0.0.0`, { option: 'host' });
@@ -121,7 +126,8 @@ export async function recordProgram(args: Arguments, io: Io): Promise<number> {
   if (obstacle !== null) throw new LightconeError('LC_ENVIRONMENT', obstacle, { fence: false });
   let redact = redactorFor([dirname(file), '.'].flatMap(envFilesAround), args, io);
   try {
-    const written = isMissing ? await writeDefinition(args, io) : null;
+    const copy = args.has('from') ? await makeCopy(isMissing ? null : file, args, io) : null;
+    const written = isMissing ? await writeDefinition(args, io, copy) : null;
     const job = await createJob(file, args, io);
     ({ redact } = job);
     return await record(job, written ?? (takesStubs(file) ? { failure: null, addHosts: (origins) => addStubs(file, origins) } : null));

@@ -10,6 +10,13 @@ export const recordVerb: Verb = {
   ],
   options: [
     {
+      name: 'from',
+      kind: 'text',
+      value: 'SOURCE',
+      repeats: true,
+      summary: 'record on a private copy of what you have: the port of a running service, the URL of a database, or a dump',
+    },
+    {
       name: 'run',
       kind: 'text',
       value: 'CMD',
@@ -51,6 +58,7 @@ export const recordVerb: Verb = {
   ],
   examples: [
     ['record', 'starts your application on temporary databases, and records your clicks until Ctrl-C'],
+    ['record --from 8000', 'records on a private copy of your development server and its databases'],
     ["record --run 'npx playwright test'", 'records a client that opens BASE_URL'],
     ["record --run 'npm test'", "records the project's own tests"],
   ],

@@ -1,4 +1,5 @@
 /** Replays a new recording without the credentials that nothing explains, and tells the user what the file still holds. */
+import { PRIVATE_FOLDER } from './from.ts';
 import {
   type Addition,
   type Entry,
@@ -37,7 +38,8 @@ export function printPrivateContent(job: RecordJob, { credentials, fields }: Add
   if (unneeded.size > 0) print(job, `Left out, because the replay works without them: ${[...unneeded.keys()].join(', ')}.`);
   if (kept.length > 0) print(job, `Saved with their values, because ${why}: ${kept.join(', ')}.`);
   if (fields.length > 0) print(job, `Saved as they were sent: ${fields.join(', ')}.`);
-  if (kept.length + fields.length > 0)
+  if (job.program.isCopy) print(job, 'The recording holds your login and values of your database, so git ignores it too.');
+ else if (kept.length + fields.length > 0)
     print(
       job,
       'If such a value is a real secret, put it into an env file, and replace it with {{env:NAME}} before you commit the recording.',

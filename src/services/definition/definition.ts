@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { types } from 'node:util';
 import type { FieldTable, OptionFields } from '../../base/core/index.ts';
 import type { FaultKind } from '../../verdicts/scenario/index.ts';
+import type { Copy } from './copy.ts';
 import type { DatabaseAddresses } from './databases/addresses.ts';
 import { type DatabaseName, databaseNames, type EngineChoice, isEngineChoice } from './databases/kinds.ts';
 import { type ClusterLayout, hostNamesOf, type ReplicasDefinition } from './databases/layout.ts';
@@ -149,6 +150,8 @@ export interface CheckedService extends ServiceDefinition {
   /** The mail servers in `hosts`. They are no nodes. */
   readonly mailHosts?: readonly MailHost[];
   readonly state?: () => unknown;
+  /** @internal */
+  readonly checkedCopy?: Copy | undefined;
   readonly setupSteps?: Setup<DatabaseAddresses> | undefined;
   /** The only step of a `setup` that is one path or function, for programs that were written before lists. */
   readonly checkedSetup?: SingleSetup<DatabaseAddresses> | undefined;

@@ -1,8 +1,10 @@
 /** The variables with which the services are started, as far as they are known before any service has an address. */
+
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { synchronous } from '../../base/core/index.ts';
 import { attempt } from '../../base/node/attempt.ts';
 import { isFile, isFolder } from '../../base/node/optional-files.ts';
+import { variablesOfCopy } from './copy.ts';
 import { type DatabaseAddresses, databaseAddressesOf } from './databases/addresses.ts';
 import type { CheckedService, NodeAddress, Runner } from './definition.ts';
 import { PORT } from './deployment.ts';
@@ -27,7 +29,9 @@ export function givenVariablesOf(program: CheckedService, runner: Runner | undef
       .flatMap(({ name, value }) => (name.startsWith('--env-file') ? resolve(startFolderOf(entry, command) ?? '.', value ?? '') : []))
       .filter(isFile)
       .map(readDotenv);
-    return runner === 'processes' ? [...ofNode, process.env, preloaded, defined] : [preloaded, ...ofNode, defined];
+    return runner === 'processes'
+      ? [...ofNode, process.env, preloaded, variablesOfCopy(program.checkedCopy), defined]
+      : [preloaded, ...ofNode, defined];
   });
   return Object.assign({}, ...services.toReversed().flat());
 }

@@ -1,6 +1,16 @@
 /** A user's definition of a program, with its env files, secrets and SQL files. */
 
 export {
+  COPY_MANIFEST,
+  type CopiedDatabase,
+  type CopiedServer,
+  type Copy,
+  type CopyManifest,
+  copyFolderOf,
+  readCopy,
+  variablesOfCopy,
+} from './copy.ts';
+export {
   addressIn,
   type DatabaseAddress,
   type DatabaseAddresses,
@@ -88,6 +98,7 @@ export { forPrinting, type Redactor, redactError, redactorOfSecrets, redactValue
 export { isSecretVariable, secretsOfVariable } from './secrets/secret-values.ts';
 export { setUnobserved } from './secrets/unobserved.ts';
 export { type CheckedStep, type CommandStep, checkedSetup, type Setup, shortPath } from './setup.ts';
+export { MOST_SQL_BYTES } from './sql-files/encoding.ts';
 export { isCallback, isRepeatable } from './sql-files/flyway.ts';
 export { prismaMigrationsIn } from './sql-files/folder.ts';
 export { readMigrations, readWholeFile } from './sql-files/migrations.ts';

@@ -4,6 +4,7 @@ import { type AddedField, isObject, type OptionFields, type Random } from '../..
 import type { Mailbox } from '../experiments/index.ts';
 import type { HostRequest } from '../wire/index.ts';
 import { checkedAtLeastOnce } from './at-least-once.ts';
+import { checkedCopy } from './copy.ts';
 import type { Failover } from './databases/layout.ts';
 import type { Queries } from './databases/queries.ts';
 import { type CheckedService, checkedService, DEPLOYMENT_FIELDS, type DeploymentDefinition, type Runner } from './definition.ts';
@@ -84,6 +85,8 @@ export interface OperationsDefinition<State = undefined> extends DeploymentDefin
   readonly operations: { readonly [name: string]: (context: OperationContext<State>) => unknown };
   /** The file of `lightcone record`, whose requests are further operations. The default is `NAME.recording.har` beside the definition. */
   readonly recording?: RecordingField;
+  /** The folder of `record --from`. Its databases are loaded before `setup`, and the services get its variables. Only for `check`. */
+  readonly copy?: string | URL | undefined;
   /**
    * The operations whose HTTP requests may each be delivered again, at once or after later requests, as webhooks are. A repetition that
    * changes the outcome is a finding.
@@ -131,6 +134,7 @@ export const OPERATIONS_FIELDS: OptionFields<OperationsDefinition> = {
   prepare: 'refuse',
   operations: 'refuse',
   recording: 'refuse',
+  copy: 'refuse',
   atLeastOnce: 'refuse',
   check: 'refuse',
   compare: 'refuse',
@@ -180,7 +184,10 @@ export function checkedOperations(
   base: URL,
   runner?: Runner,
 ): CheckedOperations {
-  const service = checkedService(given, source, base, OPERATIONS_FIELDS, runner);
+  if (given.copy !== undefined && runner !== 'processes')
+    refuseDefinition(source, '`copy` is loaded only on real processes: use `lightcone check`, or replace it with a `setup`');
+  const deployed = checkedService(given, source, base, OPERATIONS_FIELDS, runner);
+  const service = { ...deployed, checkedCopy: checkedCopy(given.copy, deployed.databases, source, base) };
   const recording = checkedRecording(given, service, { source, base, runner });
   const operations = checkedFunctions(given.operations, recording, source);
   const { check, faults = defaultFaults, settleMs = 0, timeoutMs = TIMEOUT_MS } = given;

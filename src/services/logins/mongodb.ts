@@ -53,7 +53,16 @@ function readCommand(message: Buffer): Document {
   }
 }
 
+export interface MongodbAccount {
+  readonly user: string;
+  /** The database that holds the user. */
+  readonly source: string;
+  readonly password: string;
+}
+
 export class MongodbLogin {
+  /** Undefined until the client has logged in. */
+  account: MongodbAccount | undefined;
   readonly #secrets: ScramSecrets;
   readonly #noteDatabase: (name: string) => void;
   #conversation: Conversation | null = null;
@@ -79,18 +88,19 @@ export class MongodbLogin {
     if (usesData && typeof $db === 'string' && !MONGODB_INTERNAL_DATABASES.includes($db)) this.#noteDatabase($db);
     if (('createUser' in command || 'updateUser' in command) && typeof pwd === 'string') this.#secrets.addPassword?.(pwd);
     if ('authenticate' in command) return { ok: 1 };
-    if ('saslContinue' in command) return this.#finish(textOf(command.payload));
+    if ('saslContinue' in command) return this.#finish(textOf(command.payload), String($db));
     if (!('saslStart' in command)) return null;
     this.#conversation = beginScram(this.#secrets, command.mechanism, textOf(command.payload));
     return saslReply(this.#conversation === null, this.#conversation?.serverFirst ?? '');
   }
 
   /** Returns null if the server has begun the conversation in its reply to `hello`, as it does for a user that the setup has created. */
-  #finish(clientFinal: string): Document | null {
+  #finish(clientFinal: string, source: string): Document | null {
     const conversation = this.#conversation;
     if (conversation === null) return null;
     this.#conversation = null;
     const serverFinal = conversation.finish(clientFinal);
+    this.account = { user: conversation.user, source, password: this.#secrets.passwordOf?.(conversation.user) ?? '' };
     if (serverFinal !== null) return saslReply(true, serverFinal);
     const errmsg = `Lightcone does not know the password of the user ${JSON.stringify(conversation.user)}: give the service the URL of \`databases.mongodb\` in its \`env\`, or create the user in \`setup\``;
     return { ok: 0, errmsg, code: AUTHENTICATION_FAILED, codeName: 'AuthenticationFailed' };

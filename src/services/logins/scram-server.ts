@@ -33,6 +33,8 @@ export interface ScramSecrets {
   findKey(mechanism: Mechanism, user: string, matchesProof: (key: Buffer) => boolean): Buffer | null;
   /** A client has given this password to a user. */
   addPassword?(password: string): void;
+  /** The password that the user's latest proof has matched. */
+  passwordOf?(user: string): string | undefined;
 }
 
 /** Returns null for a mechanism other than SCRAM. */
@@ -58,19 +60,23 @@ export function secretsOfPasswords(known: readonly string[]): ScramSecrets {
   // Drivers keep the result of the slow derivation as long as the salt stays.
   const salt = randomBytes(16);
   const keys = new Map<string, Buffer>();
+  const matched = new Map<string, string>();
   // The C driver demands a salt that is four bytes shorter than the hash.
   const saltOf = ({ bytes }: Mechanism): Buffer => Buffer.alloc(bytes - 4, salt);
   return {
     createNonce: () => randomBytes(18).toString('base64'),
     saltOf,
     addPassword: (password) => passwords.add(password),
+    passwordOf: (user) => matched.get(user),
     findKey(mechanism, user, matchesProof) {
       for (const password of [...passwords, user]) {
         const prepared = mechanism.prepare(user, password);
         const id = `${mechanism.hash} ${prepared}`;
         const key = keys.get(id) ?? pbkdf2Sync(prepared, saltOf(mechanism), ITERATIONS, mechanism.bytes, mechanism.hash);
         keys.set(id, key);
-        if (matchesProof(key)) return key;
+        if (!matchesProof(key)) continue;
+        matched.set(user, password);
+        return key;
       }
       return null;
     },

@@ -1,4 +1,5 @@
 /** What the runner of real processes needs to know of a program. The module `project-reader` makes it from a user's definition. */
+
 import type {
   CheckedOperations,
   DatabaseAddress,
@@ -7,6 +8,7 @@ import type {
   NodeAddress,
   Variables,
 } from '../definition/index.ts';
+import type { ConnectionWatch } from './copies/connection-watch.ts';
 
 export type { DatabaseKind, Variables };
 
@@ -92,6 +94,10 @@ export interface RealProgram extends Pick<CheckedOperations, 'name' | 'recording
   readonly client?: Launch | undefined;
   /** The `client` is the project's test command, so the services start only when they are needed. */
   readonly runsTests?: boolean;
+  /** It runs on a copy, so the developer's own server may still have its port. */
+  readonly isCopy?: boolean;
+  /** Is told of the connections that the services open. */
+  readonly watch?: ConnectionWatch | undefined;
   readonly state?: (() => unknown) | undefined;
   readonly check?: unknown;
   readonly settleMs?: number | undefined;

@@ -15,7 +15,9 @@ export const mayBeSecretVariable = (name: string): boolean =>
 
 export function redactorFor(envFiles: readonly string[], args: Arguments, io: Io, names?: PublicNames): Redactor {
   const secrets = [
-    ...args.texts('database').flatMap((url) => secretsOfVariable('DATABASE_URL', url)),
+    ...[...args.texts('database'), ...args.texts('from').filter((value) => value.includes('://'))].flatMap((url) =>
+      secretsOfVariable('DATABASE_URL', url),
+    ),
     ...Object.entries(io.environment).flatMap(([name, value = '']) => (mayBeSecretVariable(name) ? secretsOfVariable(name, value) : [])),
   ];
   const [ofFiles, ofOthers] = [createRedactor(envFiles, names), redactorOfSecrets(secrets, names)];

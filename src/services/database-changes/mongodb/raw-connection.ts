@@ -12,6 +12,7 @@ export class MongodbError extends Error {}
 
 interface Cursor {
   readonly id: bigint;
+  readonly ns: string;
   readonly firstBatch?: readonly Buffer[];
   readonly nextBatch?: readonly Buffer[];
 }
@@ -58,13 +59,20 @@ export class RawConnection {
   /** All documents that match. `options` are further fields of the command. */
   async find(namespace: string, filter: Document, options: Document = {}): Promise<Buffer[]> {
     const [$db, collection] = splitNamespace(namespace);
-    let cursor = (await this.run({ find: collection, filter, batchSize: 100_000, ...options, $db })).cursor as Cursor;
-    let found = [...(cursor.firstBatch ?? [])];
+    const found: (readonly Buffer[])[] = [];
+    for await (const batch of this.batches({ find: collection, filter, batchSize: 100_000, ...options, $db })) found.push(batch);
+    return found.flat();
+  }
+
+  /** The documents of a command that opens a cursor. */
+  async *batches(command: Document): AsyncGenerator<readonly Buffer[]> {
+    let cursor = (await this.run(command)).cursor as Cursor;
+    const [$db, collection] = splitNamespace(cursor.ns);
+    yield cursor.firstBatch ?? [];
     while (String(cursor.id) !== '0') {
       cursor = (await this.run({ getMore: BigInt(String(cursor.id)), collection, $db })).cursor as Cursor;
-      found = found.concat(cursor.nextBatch ?? []);
+      yield cursor.nextBatch ?? [];
     }
-    return found;
   }
 
   close(): void {

@@ -8,6 +8,7 @@ import { parseEnv } from 'node:util';
 import { getOrCreate } from '../../../base/core/index.ts';
 import { attempt } from '../../../base/node/attempt.ts';
 import { isFile, namesIn } from '../../../base/node/optional-files.ts';
+import { COPY_MANIFEST, readCopy, variablesOfCopy } from '../copy.ts';
 import type { CheckedService } from '../definition.ts';
 import { readDotenv, readEnvFile, type Variables } from '../env-file.ts';
 import { nodeOptionsOf, PLAIN_START, preloadedFilesOf, startFolderOf } from '../start-fields.ts';
@@ -19,6 +20,8 @@ import { unobserved } from './unobserved.ts';
 /** `.env`, `.env.local`, `.envrc`, `app.env`. */
 export const ENV_FILE = /^\.env(rc|[._-].*)?$|\.env$/;
 const EXAMPLE = /(^|[._-])(ex[ae]mpl[eo]|ejemplo|sample|template|tpl|dist|defaults|schema)([._-]|$)/i;
+/** Tools give a process these variables, with the project's paths and names. */
+const OF_TOOLS = /^(npm_|CONDA_|BUNDLER?_|NODE(_OPTIONS)?$)|(PATH|HOME|CWD|ROOT|LIB|_MODULE|_APP|_PROMPT)$/;
 const SUBFOLDERS = ['.', 'env', 'config'];
 
 const envFilesIn = (folder: string): readonly string[] =>
@@ -30,6 +33,8 @@ export function variablesIn(path: string): readonly (readonly [string, string])[
     Object.entries(attempt(read) ?? {}).map(([name, value = '']) => [name, value]);
   // A named pipe would block, and a folder `.env` is Python's.
   if (!isFile(path)) return [];
+  if (basename(path) === COPY_MANIFEST)
+    return tryRead(() => variablesOfCopy(readCopy(dirname(path)))).filter(([name]) => !OF_TOOLS.test(name));
   // A service may read the file with either parser.
   const parsed = [...tryRead(() => readDotenv(path)), ...tryRead(() => parseEnv(readFileSync(path, 'utf8').replace(/=[ \t]+$/gm, '=')))];
   const written = parsed.filter(([, value]) => !/\$\{\w+\}/.test(value));
@@ -68,6 +73,7 @@ export function envFilesOf(program: CheckedService): readonly string[] {
       ...nodeOptionsOf(command).flatMap(({ name, value }) => (name.startsWith('--env-file') && value !== null ? [value] : [])),
       ...command.args.flatMap((word) => /^dotenv_config_path=(.+)/.exec(word)?.[1] ?? []),
       ...preloadedFilesOf(command),
+      ...(program.checkedCopy === undefined ? [] : [join(program.checkedCopy.folder, COPY_MANIFEST)]),
     ];
     return [...named.map((path) => resolve(folder, path)), ...[folder, dirname(fileURLToPath(entry))].flatMap(envFilesAround)];
   });

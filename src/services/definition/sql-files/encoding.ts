@@ -11,7 +11,7 @@ export interface DecodedSql {
   readonly bytes?: string;
 }
 
-const MAX_BYTES = 256 * 1024 * 1024;
+export const MOST_SQL_BYTES = 256 * 1024 * 1024;
 const DECLARATION = /\b(SET\s+(?:NAMES|client_encoding\s*(?:=|TO))\s*)'?([\w-]+)'?(\s+COLLATE\s+'?\w+'?)?|^(\\encoding\s+)([\w-]+)/im;
 
 /** The names of PostgreSQL and MySQL that the Encoding Standard does not know, or means differently. */
@@ -38,10 +38,10 @@ function utf16Of([first, second]: Buffer): 'utf-16le' | 'utf-16be' | null {
 function readContent(path: string): Buffer {
   try {
     const { size } = statSync(path);
-    if (size > MAX_BYTES)
-      throw new Error(`it has ${size} bytes, and the limit is ${MAX_BYTES}; dump only the schema and the rows that the test needs`);
+    if (size > MOST_SQL_BYTES)
+      throw new Error(`it has ${size} bytes, and the limit is ${MOST_SQL_BYTES}; dump only the schema and the rows that the test needs`);
     const content = readFileSync(path);
-    return /\.gz$/i.test(path) ? gunzipSync(content, { maxOutputLength: MAX_BYTES }) : content;
+    return /\.gz$/i.test(path) ? gunzipSync(content, { maxOutputLength: MOST_SQL_BYTES }) : content;
   } catch (error) {
     throw unreadable(path, null, `the file cannot be read: ${(error as Error).message}`);
   }

@@ -1,6 +1,7 @@
-/** The environment of a real process. Later sources win: the developer's own, `envFile`, what Lightcone sets, the definition's `env`. */
-import { join } from 'node:path';
+/** The environment of a real process. Later sources win: the developer's own, `envFile`, a `copy`, what Lightcone sets, the definition's `env`. */
+import { delimiter, join } from 'node:path';
 import {
+  type CopyManifest,
   type DatabaseAddresses,
   databaseVariables,
   readEnvFiles,
@@ -27,15 +28,20 @@ export function inheritedVariables(environment: Partial<Variables>): Variables {
   return Object.fromEntries(Object.entries(environment).filter(isInherited)) as Variables;
 }
 
-function lightconeVariables(place: Place, databases: readonly DatabaseKind[]): Variables {
+/** The copy of a running service keeps its own settings, which the fence leads to the temporary servers. */
+function lightconeVariables(place: Place, databases: readonly DatabaseKind[], keepsSettings: boolean): Variables {
   const { self } = place;
-  return {
-    HOSTNAME: self.name,
+  const always = {
     PORT: String(self.port),
-    DATA_DIR: self.folder,
     // A second Rails server refuses to start beside the first one's file.
     PIDFILE: join(self.folder, 'server.pid'),
     PYTHONUNBUFFERED: '1',
+  };
+  if (keepsSettings) return always;
+  return {
+    ...always,
+    HOSTNAME: self.name,
+    DATA_DIR: self.folder,
     ...databaseVariables(databases, place.databases as DatabaseAddresses),
     ...clientVariables(place.databases, place.isFenced),
   };
@@ -48,13 +54,17 @@ export interface EnvironmentSources {
   /** What the process may load by itself. */
   readonly loaded: Variables;
   readonly envFiles: readonly string[];
+  readonly copied?: CopyManifest['variables'];
   /** The `env` of the program, of the service and of a setup step. */
   readonly envs: readonly ServiceDefinition['env'][];
 }
 
-export function environmentAt(place: Place, { cwd, databases, inherited, loaded, envFiles, envs }: EnvironmentSources): Variables {
+export function environmentAt(place: Place, { cwd, databases, inherited, loaded, envFiles, copied, envs }: EnvironmentSources): Variables {
   const defined = envs.map((env) => variablesOfEnv(env, place.self, place.all, place.databases as DatabaseAddresses));
-  const set: Variables = Object.assign(lightconeVariables(place, databases), ...defined);
+  const own = lightconeVariables(place, databases, copied !== undefined);
+  // The command of `--run` may need the tools of this terminal.
+  const path = copied?.PATH ? { PATH: [copied.PATH, inherited.PATH ?? []].flat().join(delimiter) } : {};
+  const set: Variables = Object.assign({}, copied, path, own, ...defined);
   const fromFile = readEnvFiles(envFiles, set);
   const merged = Object.entries({ ...inherited, ...fromFile, ...set }).filter(([, value]) => value !== undefined && value !== null);
   const variables = Object.fromEntries(merged.map(([name, value]) => [name, String(value)]));

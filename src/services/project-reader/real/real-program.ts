@@ -22,11 +22,13 @@ import {
   type ServiceDefinition,
   type StartCommand,
   type Variables,
+  variablesOfCopy,
 } from '../../definition/index.ts';
 import type { Command, Launch, RealDatabase, RealProgram, RealService, RealSetupStep } from '../../real-runner/index.ts';
 import { type Address, findAddresses } from '../../server-addresses/index.ts';
 import { mayBeScheduler } from '../schedulers.ts';
 import { findLoadedFiles } from '../settings/env-loaders.ts';
+import { loadStepsOf, withCopiedServer } from './copied-servers.ts';
 import { environmentAt, inheritedVariables } from './environment.ts';
 import { nodeCommand } from './node-command.ts';
 import { describeUnguarded, describeUnreplaced, mongodbLogin, readOwnSettings, routesTo } from './own-settings.ts';
@@ -141,7 +143,11 @@ function checkFixedPorts(services: readonly Service[], source: string): void {
 
 /** The variables that the definition gives before any address is known. */
 const staticVariablesOf = (program: CheckedOperations, { env, start }: Service): Variables => {
-  const sources = [readEnvFiles(preloadedFilesOf(start)), ...[program.env, env].filter((each) => typeof each === 'object')];
+  const sources = [
+    readEnvFiles(preloadedFilesOf(start)),
+    variablesOfCopy(program.checkedCopy),
+    ...[program.env, env].filter((each) => typeof each === 'object'),
+  ];
   return Object.fromEntries(sources.flatMap(Object.entries).map(([name, value]) => [name, String(value)]));
 };
 
@@ -212,6 +218,7 @@ function clientsAndStubsOf(program: CheckedOperations, found: readonly Address[]
     prepare: prepare as RealProgram['prepare'],
     operations: operations as RealProgram['operations'],
     recording: program.recording,
+    isCopy: program.checkedCopy !== undefined,
     check,
     timeoutMs,
     settleMs,
@@ -222,19 +229,26 @@ function clientsAndStubsOf(program: CheckedOperations, found: readonly Address[]
   };
 }
 
+/** Throws LC_USAGE. */
+function checkRunnable(given: OperationsDefinition, { checkedCopy }: CheckedOperations, isFenced: boolean, source: string): void {
+  if (given.compare === false)
+    refuseDefinition(
+      source,
+      '`lightcone check` compares with serial runs, which `compare: false` turns off: leave it out, or use `lightcone simulate`',
+    );
+  if (checkedCopy?.variables !== undefined && !isFenced)
+    refuseDefinition(source, 'its `copy` has the settings of a running service, which lead to your real databases: leave --no-fence out');
+}
+
 /** Throws LC_USAGE or LC_FILE. `source` names what holds the definition, and relative paths begin at `base`. */
 export function realProgramOf(definition: unknown, source: string, base: URL, options: RealProgramOptions = {}): TranslatedProgram {
   if (!hasOwnOperations(definition))
     refuseDefinition(source, 'its default export must be a program with `operations`, and with `command`, `entry` or `services`');
   const given = definition as OperationsDefinition;
   const program = checkedOperations({ ...given }, source, base, 'processes');
-  if (given.compare === false)
-    refuseDefinition(
-      source,
-      '`lightcone check` compares with serial runs, which `compare: false` turns off: leave it out, or use `lightcone simulate`',
-    );
   const { databaseUrls = [], isFenced = true } = options;
-  const { databases, setupSteps, checkedHosts = [] } = program;
+  checkRunnable(given, program, isFenced, source);
+  const { databases, setupSteps, checkedHosts = [], checkedCopy: copy } = program;
   const services = servicesOf(program, given);
   const scalable = isFenced ? services.filter(isScalable) : [];
   for (const worker of scalable) if (program.recording?.queueConsumers?.includes(worker.name)) worker.nodes = DEFAULT_INSTANCES;
@@ -260,7 +274,7 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
   const replicas = program.replicas === undefined ? describeReplicas({ ...loaded, ...variables }, settings, databases) : [];
   const reserved = [...RESERVED_PORTS, ...[...checkedHosts, ...services].flatMap(({ port }) => port ?? [])];
 
-  const sources = { databases, inherited, loaded };
+  const sources = { databases, inherited, loaded, copied: copy?.variables };
   const launchOf: LaunchOf = ({ start, env: own }, command, env) => ({
     command,
     environment: (place) =>
@@ -272,12 +286,13 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
     return { name, instances: instances.namesOf(service), port, ...launchOf(service, command) };
   };
   const clientOf = (line: string, cwd: string): Launch => launchOf(services[0] as Service, shellCommand(line, cwd));
+  const servers = databasesOf(program, addresses, { ...loaded, ...variables }, reserved, serverUrlsOf(databaseUrls, databases, source));
   const { tests, path = '' } = program.recording ?? {};
   return {
     ...clientsAndStubsOf(program, addresses),
     services: services.map(realServiceOf),
-    databases: databasesOf(program, addresses, { ...loaded, ...variables }, reserved, serverUrlsOf(databaseUrls, databases, source)),
-    setup: setupOf(program, services[0] as Service, launchOf, source),
+    databases: servers.map((server) => withCopiedServer(server, copy)),
+    setup: [...loadStepsOf(servers, copy), ...setupOf(program, services[0] as Service, launchOf, source)],
     faults: given.faults,
     notTested: [...simulatedOnly(program), ...instances.notTested, ...replicas],
     scalableWorkers: scalable.map(({ name }) => name),

@@ -51,7 +51,7 @@ export function createSimulatedRunner(): TrialRunner {
 export const unreplacedSettingsOf = (fields: Fields): readonly string[] =>
   realProgramOf({ ...withoutRecording(fields), ...NO_OPERATIONS }, DEFINITION, definitionUrl(), { isFenced: false }).unreplaced;
 
-export interface TrialOptions extends RunOptions {
+export interface TrialOptions extends RunOptions, Pick<RealProgram, 'watch'> {
   /** Without the fence, a trial waits for this before it runs commands that no earlier trial has run. */
   announce?(commands: readonly string[]): Promise<void>;
 }
@@ -79,7 +79,7 @@ export function createRealRunner(options: TrialOptions, databaseUrls: readonly s
     const unseen = options.isFenced ? [] : commandsOf(program).filter((command) => !announced.has(command));
     if (unseen.length > 0) await options.announce?.(unseen);
     for (const command of unseen) announced.add(command);
-    return trial({ ...program, anyHost: ({ url }) => Response.json(stubAnswerOf(new URL(url).origin)) });
+    return trial({ ...program, watch: options.watch, anyHost: ({ url }) => Response.json(stubAnswerOf(new URL(url).origin)) });
   }
   return {
     usesRealTime: true,

@@ -1,10 +1,12 @@
 /** The ports at which the recorder takes connections: on the user's loopback for a browser, or in the fence of a client. */
+
 import { once } from 'node:events';
 import { type AddressInfo, createServer, isIPv6, type Server, type Socket } from 'node:net';
 import { LightconeError } from '../../../base/core/index.ts';
 import { LOOPBACK } from '../fence/machine.ts';
 import type { Deployment } from '../run/deployment.ts';
 import type { Instance } from '../run/instance.ts';
+import { createMovedPort } from './moved-port.ts';
 
 export interface Ports {
   /** From `--port`. */
@@ -13,17 +15,21 @@ export interface Ports {
   readonly usual: number | undefined;
   /** From `--host`: takes the place of loopback. */
   readonly host?: string | undefined;
+  /** Present if the developer's server may keep its port. It gets that port if the recorder has taken another. */
+  readonly onMoved?: ((own: number) => void) | undefined;
 }
 
 export class Entrances {
   readonly #servers: Server[] = [];
   readonly #sockets = new Set<Socket>();
   readonly #accept: (socket: Socket) => void;
+  #moved: { readonly port: number; readonly server: Server } | undefined;
 
   constructor(onConnection: (socket: Socket) => void) {
     this.#accept = (socket) => {
       this.#sockets.add(socket.setNoDelay(true).once('close', () => this.#sockets.delete(socket)));
-      onConnection(socket);
+      if (this.#moved !== undefined && socket.localPort === this.#moved.port) this.#moved.server.emit('connection', socket);
+      else onConnection(socket);
     };
   }
 
@@ -41,11 +47,13 @@ export class Entrances {
   async #listen(wanted: number, host: string | undefined): Promise<number | string> {
     if (host !== undefined) return this.#listenAt(host, wanted);
     const port = await this.#listenAt(LOOPBACK, wanted);
-    return typeof port === 'number' && (await this.#listenAt('::1', port)) === 'EADDRINUSE' ? 'EADDRINUSE' : port;
+    if (typeof port === 'string' || (await this.#listenAt('::1', port)) !== 'EADDRINUSE') return port;
+    for (const server of this.#servers.splice(-2)) server.close();
+    return 'EADDRINUSE';
   }
 
   /** Resolves with the address to open. The service's own port is taken too, since its links may name that. Rejects with LC_ENVIRONMENT. */
-  async open({ client, fronts }: Deployment, { chosen, usual, host }: Ports): Promise<string> {
+  async open({ client, fronts }: Deployment, { chosen, usual, host, onMoved }: Ports): Promise<string> {
     const { endpoint, options } = fronts[0] as Instance;
     const own = endpoint?.port ?? options.port;
     const isFixed = options.definition.port !== undefined || own !== options.port;
@@ -57,14 +65,19 @@ export class Entrances {
       return `http://localhost:${ports[0]}`;
     }
     const first = await this.#listen(wanted ?? own, host);
-    const port = typeof first === 'string' && wanted === undefined ? await this.#listen(0, host) : first;
+    const mayMove = wanted === undefined || (onMoved !== undefined && chosen === undefined);
+    const port = typeof first === 'string' && mayMove ? await this.#listen(0, host) : first;
     if (port === 'EADDRNOTAVAIL' && host !== undefined)
       throw new LightconeError('LC_ENVIRONMENT', `--host ${host} is no address of this machine: use 0.0.0.0 for all of them`, { host });
     if (typeof port === 'string') {
       const advice = port === 'EADDRINUSE' ? 'is in use: stop the server that listens there, or' : `cannot be opened (${port}):`;
       throw new LightconeError('LC_ENVIRONMENT', `port ${wanted} ${advice} name another with --port`, { port: wanted ?? 0 });
     }
-    if (wanted !== undefined && wanted !== own && chosen === undefined) await this.#listen(own, host);
+    const known = isFixed ? own : (usual ?? own);
+    if (onMoved !== undefined && port !== known) {
+      this.#moved = { port, server: createMovedPort(known, port, Number(await this.#listenAt(LOOPBACK, 0))) };
+      onMoved(known);
+    } else if (wanted !== undefined && wanted !== own && chosen === undefined) await this.#listen(own, host);
     const name = host === undefined || ['0.0.0.0', '::'].includes(host) ? 'localhost' : host;
     return `http://${isIPv6(name) ? `[${name}]` : name}:${port}`;
   }

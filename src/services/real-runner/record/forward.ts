@@ -68,7 +68,7 @@ export function declineUpgrade(server: Server, { method, url, headers }: Incomin
 
 /** For a request that asks for another protocol. */
 export async function tunnel(
-  target: HttpTarget,
+  target: Pick<HttpTarget, 'connect'>,
   { method, url, rawHeaders }: IncomingMessage,
   client: Duplex,
   head: Buffer,

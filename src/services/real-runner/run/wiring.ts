@@ -9,7 +9,7 @@ import { acceptMail, MAIL_PORTS } from '../network/mail-gateway.ts';
 import { withPatch } from '../network/patched-client.ts';
 import { PROTOCOLS } from '../network/protocols.ts';
 import type { DatabaseKind, Endpoint, RealDatabase, RealProgram } from '../program.ts';
-import type { Admission, DatabaseServer } from '../servers/server.ts';
+import type { Admission, DatabaseServer, LoginListener } from '../servers/server.ts';
 import type { Instance } from './instance.ts';
 
 const WEB_PORTS = [80, 443];
@@ -35,10 +35,11 @@ export function admit(
   kind: DatabaseKind,
   socket: Socket,
   port = socket.localPort,
+  listener?: LoginListener,
 ): Promise<Admission | null> {
   const endpoint = port === undefined ? null : { host: localHostOf(socket), port };
   socket.setNoDelay(true).on('error', () => undefined);
-  return parts.serverOf(kind).admit(socket, { endpoint, secureContextFor: (host) => parts.authority.contextFor(host) });
+  return parts.serverOf(kind).admit(socket, { endpoint, listener, secureContextFor: (host) => parts.authority.contextFor(host) });
 }
 
 export class Wiring {
@@ -62,7 +63,7 @@ export class Wiring {
   async #acceptDatabase(kind: DatabaseKind, socket: Socket): Promise<void> {
     const { tap, onLogin } = this.#parts;
     const link = tap.open(this.#instance, kind);
-    const admission = await admit(this.#parts, kind, socket);
+    const admission = await admit(this.#parts, kind, socket, undefined, this.#parts.program.watch?.listenerFor(kind, socket));
     if (admission !== null && onLogin(kind)) return void new DatabaseProxy(tap, link, kind, withPatch(tap, link, admission));
     tap.links.delete(link);
     if (admission !== null) passThrough(admission);
@@ -117,6 +118,8 @@ export class Wiring {
       ...mailPorts.map((port) => listen(port, (socket) => acceptMail(this.#parts, instance, socket, port))),
       ...program.databases.flatMap(({ kind }) => PROTOCOLS[kind].otherPorts.map((port) => listenForDatabase(kind, port))),
     ]);
+    const { watch } = program;
+    for (const port of watch?.ports ?? []) await listen(port, (socket) => void watch?.accept(socket));
     this.mail = { host: '127.0.0.1', port: PLAIN_MAIL_PORT };
   }
 
@@ -126,12 +129,14 @@ export class Wiring {
 
   /** From now on, a socket of the user's system leads to the temporary server of its kind, or nowhere. */
   async coverSockets(paths: readonly string[]): Promise<void> {
-    const routeOf = (path: string): SocketRoute => {
+    const { machine } = this.#instance;
+    const routeOf = async (path: string): Promise<SocketRoute> => {
       const database = this.#parts.program.databases.find(
         ({ kind, socketPaths }) => PROTOCOLS[kind].socketName.test(path) || socketPaths.includes(path),
       );
-      return { path, target: database === undefined ? null : this.#socketOf(database.kind) };
+      if (database !== undefined) return { path, target: this.#socketOf(database.kind) };
+      return { path, target: (await this.#parts.program.watch?.standInFor(path, machine, this.#socketFolder)) ?? null };
     };
-    if (paths.length > 0) await this.#instance.machine.routeSockets(paths.map(routeOf));
+    if (paths.length > 0) await machine.routeSockets(await Promise.all(paths.map(routeOf)));
   }
 }

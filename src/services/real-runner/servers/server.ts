@@ -5,10 +5,13 @@
  * 2. `admit` answers that login, and logs in to the real server in its place.
  * 3. The proxy then reads and holds the statements between the two streams of the `Admission`.
  */
+
 import type { Duplex } from 'node:stream';
 import type { SecureContext } from 'node:tls';
 import type { Store } from '../../database-changes/index.ts';
+import type { MongodbAccount } from '../../logins/index.ts';
 import type { Command, Endpoint, RealDatabase, Variables } from '../program.ts';
+import type { Conversation } from './mysql/packet-io.ts';
 
 /**
  * Both streams carry the plain protocol from the end of the login on. They are paused, and no byte of them has been lost. In Redis and
@@ -23,7 +26,17 @@ export interface Admission {
   readonly database?: string;
 }
 
+/** Is told of the login and the databases of one client, and may take part in that login. */
+export interface LoginListener {
+  onPostgresLogin(client: Duplex, user: string, database: string): Promise<void>;
+  /** Resolves with true if the client has proved its password, and expects only the OK packet. */
+  onMysqlLogin(client: Conversation, user: string): Promise<boolean>;
+  onMysqlDatabase(name: string): void;
+  onMongodbDatabase(name: string, account: MongodbAccount | undefined): void;
+}
+
 export interface Arrival {
+  readonly listener?: LoginListener | undefined;
   /** The address that the client has connected to. Null for a Unix socket. */
   readonly endpoint: Endpoint | null;
   /** For a client that asks for TLS. Services trust its certificate. */

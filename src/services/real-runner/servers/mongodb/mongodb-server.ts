@@ -91,7 +91,10 @@ export const openMongodbServer: OpenServer = async (database, keeper) => {
     urlAt: (endpoint, name = defaultName) => `mongodb://${authorityOf(endpoint)}/${encodeURIComponent(name)}`,
     admit(client, arrival) {
       const member = arrival.endpoint === null ? null : authorityOf(arrival.endpoint);
-      const login = new MongodbLogin(secrets, (name) => used.add(name));
+      const login: MongodbLogin = new MongodbLogin(secrets, (name) => {
+        used.add(name);
+        arrival.listener?.onMongodbDatabase(name, login.account);
+      });
       return admitWithRewriter(client, arrival, address, createLoginRewriter(login, member, replicaSet), streams);
     },
     mongodb: async (command) => [...(await ask(command, '$db' in command ? String(command.$db) : findDatabaseOfServices()))],

@@ -136,7 +136,9 @@ class MysqlServer implements DatabaseServer {
       throw error;
     });
     this.#streams.add(client.stream);
-    await acceptPassword(client, server.greeting, response);
+    const { listener } = arrival;
+    if (!(await listener?.onMysqlLogin(client, response.user))) await acceptPassword(client, server.greeting, response);
+    if (response.database) listener?.onMysqlDatabase(response.database);
     await this.#backend.noteUser(this.#administer, response.user);
     const database = response.database ? await this.#names.choose(response.database) : null;
     if (server.socket.destroyed) return null;
@@ -146,6 +148,7 @@ class MysqlServer implements DatabaseServer {
     client.write(answer);
     if (answer[0] !== marks.ok || client.stream.destroyed) return null;
     const translating = this.#streams.add(new TranslatingStream(server, this.#backend, this.#names, database));
+    translating.onChoice = listener?.onMysqlDatabase;
     if (this.#admitted.has(server)) this.#admitted.set(server, translating);
     return { client: client.stream, server: translating, login: encodePacket(1, encodeResponse(response)) };
   }

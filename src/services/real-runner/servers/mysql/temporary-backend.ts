@@ -12,7 +12,7 @@ import type { Address } from './server-login.ts';
 
 type Settings = RealDatabase['settings'];
 
-const PROGRAM: ServerProgram = {
+export const mysqlProgram: ServerProgram = {
   title: 'MySQL',
   requirements: [
     {
@@ -63,7 +63,7 @@ function readBootstrap(binary: string): string {
 }
 
 async function start(settings: Settings, keeper: Keeper): Promise<Address> {
-  const { binary: file, label } = requireServer(PROGRAM, 'name a server with --database URL');
+  const { binary: file, label } = requireServer(mysqlProgram, 'name a server with --database URL');
   const [title = '', isMariadb] = [label.split(' ')[0], label.startsWith('MariaDB')];
   const cwd = createServerFolder(keeper, 'mysql');
   const [datadir, socketPath] = [join(cwd, 'data'), join(cwd, 'mysql.sock')];

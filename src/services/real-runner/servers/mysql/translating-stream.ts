@@ -17,6 +17,8 @@ const EXECUTE_HEAD_BYTES = 10;
 export class TranslatingStream extends Duplex {
   /** The database that the client has chosen last, by its name on the server. */
   database: string | null;
+  /** Gets each database that the client chooses, by the client's name. */
+  onChoice: ((name: string) => void) | undefined;
   readonly #connection: ServerConnection;
   readonly #backend: Backend;
   readonly #names: DatabaseNames;
@@ -71,6 +73,11 @@ export class TranslatingStream extends Duplex {
     }
   }
 
+  #choose(name: string): Promise<string> {
+    this.onChoice?.(name);
+    return this.#names.choose(name);
+  }
+
   #answer(...payloads: readonly Buffer[]): null {
     this.push(Buffer.concat(payloads.map((payload, i) => encodePacket(1 + i, payload))));
     return null;
@@ -81,7 +88,7 @@ export class TranslatingStream extends Duplex {
     const payload = packet.subarray(HEADER_BYTES);
     switch (payload[0]) {
       case commands.useDatabase:
-        this.database = await this.#names.choose(payload.toString('utf8', 1));
+        this.database = await this.#choose(payload.toString('utf8', 1));
         return encodePacket(0, payload.subarray(0, 1), Buffer.from(this.database));
       case commands.changeUser:
         return this.#answer(...(await this.#changeUser(payload)));
@@ -111,7 +118,7 @@ export class TranslatingStream extends Duplex {
     const defined = new Set<string>();
     for (const { isUse, name } of findDatabaseStatements(sql)) {
       if (!isUse) await this.#names.allow(name).then(() => defined.add(name));
-      else if (!defined.has(name)) this.database = await this.#names.choose(name);
+      else if (!defined.has(name)) this.database = await this.#choose(name);
     }
     if (packet[HEADER_BYTES] === commands.prepare) this.#schemaParameters = countSchemaParameters(sql);
     const renamed = this.#withText(packet, headBytes, (text) => removeDefiners(renameDatabases(text, this.#names.aliases)));
@@ -123,7 +130,7 @@ export class TranslatingStream extends Duplex {
     const proofAt = payload.indexOf(0) + 1;
     const nameAt = proofAt + 1 + payload.readUInt8(proofAt);
     const nameEnd = payload.indexOf(0, nameAt);
-    this.database = nameEnd > nameAt ? await this.#names.choose(payload.toString('utf8', nameAt, nameEnd)) : null;
+    this.database = nameEnd > nameAt ? await this.#choose(payload.toString('utf8', nameAt, nameEnd)) : null;
     const characterSet = Buffer.concat([payload.subarray(nameEnd + 1)], 2);
     const [plugin = ''] = payload.toString('latin1', nameEnd + 3).split('\0');
     const confirmation = confirmProof(plugin, payload.subarray(proofAt + 1, nameAt));

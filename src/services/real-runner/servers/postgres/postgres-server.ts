@@ -78,6 +78,8 @@ class PostgresServer implements DatabaseServer {
         return null;
       }
       client = opening.client;
+      if (opening.parameters.application_name !== 'pg_isready')
+        await arrival.listener?.onPostgresLogin(client, opening.user, opening.database);
       const { server, greeting, error, database } = await this.#logIn(opening);
       if (error !== null || client.destroyed) {
         server.destroy();

@@ -1,0 +1,114 @@
+/** `record --from` copies a running service, a database or a dump into a folder that git ignores. */
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join, relative, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { attempt } from '../../base/node/attempt.ts';
+import { COPY_MANIFEST, copyFolderOf, envFilesAround, hasOwnOperations, redactError } from '../../services/definition/index.ts';
+import {
+  type CopiedService,
+  copyService,
+  type RunningService,
+  readBackend,
+  readNodeBackend,
+  readProject,
+  readRunningService,
+  type TypedCommand,
+} from '../../services/project-reader/index.ts';
+import { CopyDraft, type CopySource, type DatabaseKind, sourceOfUrl, sourcesOfDump } from '../../services/real-runner/index.ts';
+import { importGuarded } from '../check/import-guard.ts';
+import { redactorFor } from '../check/program/secrets.ts';
+import { type Arguments, usageError } from '../shell/arguments.ts';
+import type { Io } from '../shell/verb.ts';
+
+export const PRIVATE_FOLDER = '.lightcone/private';
+
+export interface MadeCopy {
+  readonly folder: string;
+  readonly kinds: readonly DatabaseKind[];
+  /** Null if only databases were named. */
+  readonly service: CopiedService | null;
+}
+
+const PORT = /^(?:(?:https?:\/\/)?(?:localhost|127\.0\.0\.1)?:)?(\d{1,5})\/?$/;
+
+const invalid = (what: string): Error => usageError(`--from ${what}`, { option: 'from' });
+
+function createPrivateFolder(): void {
+  mkdirSync(PRIVATE_FOLDER, { recursive: true, mode: 0o700 });
+  writeFileSync(join(PRIVATE_FOLDER, '.gitignore'), '*\n');
+}
+
+function sourcesOf(value: string): readonly CopySource[] {
+  if (/^(?!http)[\w+:.-]+:\/\//.test(value)) return [sourceOfUrl(value)];
+  if (existsSync(value)) return sourcesOfDump(value);
+  const shown = /[@=]/.test(value) ? 'has a value that' : `'${value}'`;
+  throw invalid(`${shown} is no port of this machine, no URL of a database and no file: write for example --from 8000`);
+}
+
+/** A server may have replaced its command with a title, so the commands of the project's files follow. */
+function commandsOf(service: RunningService, given: string | undefined): readonly TypedCommand[] {
+  const { variables } = service;
+  if (given !== undefined) return [{ command: given, cwd: process.cwd(), variables }];
+  const backends = [attempt(() => readBackend()), attempt(() => readNodeBackend(readProject(undefined)))];
+  const declared = backends.flatMap((each) => each?.starts.map(({ command }) => ({ command, cwd: resolve(each.folder), variables })) ?? []);
+  if (service.commands.length + declared.length === 0) throw invalid(`${service.port}: that server hides its command, so add --command`);
+  return [...service.commands, ...declared];
+}
+
+function describeCommand({ command, cwd, variables }: TypedCommand): string {
+  const names = Object.keys(variables).flatMap((name) => (variables[name] === null ? [] : name.replace(/^npm_.*/, 'npm_*')));
+  const listed = [...new Set(names)].sort().join(', ') || 'those of this terminal';
+  return `Starting a private copy of the service:\n  command    ${command}\n  folder     ${relative('.', cwd) || '.'}\n  variables  ${listed}`;
+}
+
+/** `file` is null for a new definition. */
+async function destinationOf(file: string | null): Promise<string> {
+  if (file === null) return resolve(PRIVATE_FOLDER, 'copy');
+  const folder = copyFolderOf(Object(await importGuarded(file, hasOwnOperations)).copy, file, pathToFileURL(file));
+  if (folder === undefined)
+    throw invalid(`needs a definition with \`copy\`, which ${file} lacks: move that file away, so that a new one is written`);
+  return folder;
+}
+
+/** Rejects with a LightconeError, and an earlier copy then stays. */
+export async function makeCopy(file: string | null, args: Arguments, io: Io): Promise<MadeCopy> {
+  const values = [...new Set(args.texts('from'))];
+  const [port, secondPort] = values.flatMap((value) => PORT.exec(value)?.[1] ?? []);
+  if (secondPort !== undefined) throw invalid(`names the ports ${port} and ${secondPort}: give only that of the backend`);
+  if (port !== undefined && args.has('no-fence'))
+    throw invalid(`${port} needs the fence, because that service's settings lead to your real databases: give the database's URL instead`);
+  const sources = values.filter((value) => !PORT.test(value)).flatMap(sourcesOf);
+  const running = port === undefined ? null : readRunningService(Number(port));
+  const [folder, commands] = [await destinationOf(file), running === null ? [] : commandsOf(running, args.text('command'))];
+  createPrivateFolder();
+  const draft = new CopyDraft(folder, running === null && file !== null);
+  const createRedactor = () =>
+    redactorFor([...['.', running?.cwd ?? '.'].flatMap(envFilesAround), join(draft.folder, COPY_MANIFEST)], args, io);
+  const [signal, onLine] = [io.interruption, (text: string): void => io.out(createRedactor()(text))];
+  try {
+    for (const kind of new Set(sources.map((source) => source.kind))) {
+      const [ofKind, earlier] = [sources.filter((source) => source.kind === kind), draft.serverOf(kind).databases];
+      const name = ofKind.length === 1 && earlier.length === 1 ? earlier[0]?.name : undefined;
+      draft.removeDatabases(kind);
+      for (const source of ofKind) {
+        io.progress(`copying the database ${source.name}`);
+        for (const line of await draft.add({ ...source, name: name ?? source.name }, signal)) onLine(line);
+        if ('port' in source.place) draft.addPlace(kind, source.place);
+      }
+    }
+    const listener = {
+      onLine,
+      onStep: (text: string) => io.progress(text),
+      onCommand: (each: TypedCommand) => io.out(describeCommand(each)),
+    };
+    const service = running && (await copyService(running, commands, draft, { ...listener, signal, databaseUrls: args.texts('database') }));
+    if (draft.kinds.includes('redis')) onLine('Redis starts empty.');
+    draft.keep();
+    io.out(`The copy is in ${relative('.', folder)}, which git ignores. The original was only read.`);
+    return { folder, kinds: draft.kinds, service };
+  } catch (error) {
+    throw redactError(error, createRedactor());
+  } finally {
+    draft.discard();
+  }
+}

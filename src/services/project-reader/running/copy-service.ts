@@ -1,0 +1,208 @@
+/**
+ * Copies the databases of a running service, whatever form its settings have.
+ *
+ * 1. Its command starts in the fence, with the servers and copies so far.
+ * 2. If it connects to a further server, or chooses a further database, the start ends. That server is added, or that database is copied.
+ * 3. A start that shows nothing new is the result. If that start fails, the next command is tried.
+ */
+import { pathToFileURL } from 'node:url';
+import { LightconeError } from '../../../base/core/index.ts';
+import { variablesOfCopy } from '../../definition/index.ts';
+import { ConnectionWatch, type CopyDraft, type CopySource, describePlace } from '../../real-runner/index.ts';
+import { type DatabaseKind, databaseKinds, kindAtPort, kindNamedIn, usualPortOf } from '../../server-addresses/index.ts';
+import { type Fields, folderUrl } from '../trial/draft.ts';
+import { type Failure, failureOf, NO_LISTENER } from '../trial/exploration.ts';
+import { createRealRunner } from '../trial/runners.ts';
+import { readNamedDatabases } from './named-databases.ts';
+import type { RunningService } from './running-service.ts';
+import type { TypedCommand } from './typed-command.ts';
+import { visitPages } from './visit-pages.ts';
+
+export interface CopyOptions {
+  readonly signal: AbortSignal;
+  /** The values of `--database`. */
+  readonly databaseUrls: readonly string[];
+  onStep(text: string): void;
+  onLine(text: string): void;
+  onCommand(command: TypedCommand): void;
+}
+
+export interface CopiedService {
+  /** Without `copy`. */
+  readonly fields: Fields;
+  readonly origins: readonly string[];
+  readonly failure: Failure | null;
+}
+
+const MOST_STARTS = 24;
+/** Services often connect to all their servers at once. */
+const GATHERING_MS = 300;
+const CATALOG = /^(template[01]|mysql|sys|information_schema|performance_schema)$/;
+/** Clients log in there to ask for their own database, but some keep their tables there. */
+const FOR_ADMINISTRATION = /^(postgres|admin)$/;
+const NO_SUCH_DATABASE = ['3D000', 'ER_BAD_DB_ERROR', 'NamespaceNotFound'];
+
+const noDatabase = (port: number): LightconeError =>
+  new LightconeError(
+    'LC_USAGE',
+    `the service of port ${port} has used no database of PostgreSQL, MySQL or MongoDB at its start or on its first pages: add --from URL to name it, or if that is a front end, give the port of its backend`,
+  );
+
+class ServiceCopier {
+  readonly #service: RunningService;
+  readonly #draft: CopyDraft;
+  readonly #options: CopyOptions;
+  readonly #named: ReturnType<typeof readNamedDatabases>;
+  readonly #watch: ConnectionWatch;
+  /** The kinds for which the user has named a URL or a dump. */
+  readonly #givenKinds: readonly DatabaseKind[];
+  /** The servers and databases that a start has shown. */
+  readonly #seen = new Set<string>();
+  /** What is left to do for those of them that are new. */
+  readonly #pending: (() => unknown)[] = [];
+  #stop = new AbortController();
+  #hasLoggedIn = false;
+
+  constructor(service: RunningService, draft: CopyDraft, options: CopyOptions) {
+    this.#service = service;
+    this.#draft = draft;
+    this.#options = options;
+    this.#givenKinds = draft.kinds;
+    this.#named = readNamedDatabases(service.cwd, variablesOfCopy({ ...draft.manifest, variables: service.variables }));
+    const namedPorts = this.#named.addresses.flatMap(({ kind, port }) => (databaseKinds.some((each) => each === kind) ? (port ?? []) : []));
+    this.#watch = new ConnectionWatch({
+      ports: [...new Set([...service.otherPorts, ...namedPorts, ...databaseKinds.map(usualPortOf)])],
+      mayConnect: (kind, place) => !this.#givenKinds.includes(kind) && service.whyNotLocal(place) === null,
+      onServer: (kind, place) => this.#note(`${kind} at ${describePlace(place)}`, () => draft.addPlace(kind, place)),
+      onSource: (source) => this.#noteSource(source),
+    });
+    for (const kind of service.peerPorts.flatMap((port) => kindAtPort(port) ?? [])) draft.changeServer(kind, {});
+    // A service may first need its Redis at a login.
+    for (const { kind, port = usualPortOf('redis') } of this.#named.addresses)
+      if (kind === 'redis' && service.otherPorts.includes(port)) draft.addPlace(kind, { host: '', port });
+  }
+
+  get #hasDatabase(): boolean {
+    return this.#draft.kinds.some((kind) => this.#draft.serverOf(kind).databases.length > 0);
+  }
+
+  #note(key: string, work: () => unknown): void {
+    if (this.#seen.has(key)) return;
+    this.#seen.add(key);
+    this.#pending.push(work);
+    const stop = this.#stop;
+    setTimeout(() => stop.abort(), GATHERING_MS);
+  }
+
+  #noteSource(source: CopySource): void {
+    const { kind, name } = source;
+    if (CATALOG.test(name)) return;
+    this.#hasLoggedIn = true;
+    if (this.#draft.serverOf(kind).databases.some((each) => each.name === name)) this.#seen.add(`${kind} ${name}`);
+    this.#note(`${kind} ${name}`, () => (this.#givenKinds.includes(kind) ? this.#rename(source) : this.#copy(source)));
+  }
+
+  /** A given database that the service has not asked for takes the name that the service uses. */
+  #rename({ kind, name }: CopySource): void {
+    const { databases } = this.#draft.serverOf(kind);
+    const unused = databases.find((each) => !this.#seen.has(`${kind} ${each.name}`) || FOR_ADMINISTRATION.test(each.name));
+    if (unused === undefined && !FOR_ADMINISTRATION.test(name))
+      throw new LightconeError('LC_USAGE', `the service also uses the database ${name} of ${kind}: add --from URL for it`);
+    this.#draft.changeServer(kind, { databases: databases.map((each) => (each === unused ? { ...each, name } : each)) });
+  }
+
+  async #copy(source: CopySource): Promise<void> {
+    const { kind, name, place } = source;
+    const { signal, onStep, onLine } = this.#options;
+    const reason = this.#service.whyNotLocal(place);
+    if (reason !== null)
+      throw new LightconeError(
+        'LC_USAGE',
+        `the database ${name} of ${kind} ${reason}, so it was not read: if you may copy it, add --from URL`,
+      );
+    onStep(`copying the database ${name}`);
+    this.#draft.addPlace(kind, place);
+    const lines = await this.#draft.add(source, signal).catch((error: Error) => {
+      if (NO_SUCH_DATABASE.includes(Object(error.cause).code))
+        return [`The service asks for the database ${name}, which your server lacks.`];
+      throw error;
+    });
+    for (const line of lines) onLine(line);
+  }
+
+  #fieldsOf({ command, cwd }: TypedCommand, nodes: number): Fields {
+    const databases = this.#draft.kinds;
+    return {
+      services: { web: { command, cwd: folderUrl(cwd), port: this.#service.port, nodes } },
+      ...(databases.length > 0 && { databases }),
+    };
+  }
+
+  /** Resolves with null if the start has shown something new. */
+  async #start(command: TypedCommand, nodes: number): Promise<CopiedService | null> {
+    const { onStep, onLine, databaseUrls } = this.#options;
+    [this.#stop, this.#hasLoggedIn] = [new AbortController(), false];
+    const [fields, signal] = [this.#fieldsOf(command, nodes), AbortSignal.any([this.#options.signal, this.#stop.signal])];
+    const urls = databaseUrls.filter((url) => this.#draft.kinds.some((kind) => kind === kindNamedIn(url.split(':', 1).join())));
+    const trial = await createRealRunner({ isFenced: true, signal, onStep, watch: this.#watch }, urls).tryWork(
+      { ...fields, copy: pathToFileURL(this.#draft.folder) },
+      ({ url }) => visitPages(url, `http://localhost:${this.#service.port}`, () => this.#hasLoggedIn, signal),
+      NO_LISTENER,
+    );
+    this.#options.signal.throwIfAborted();
+    const isMissing = (kind: DatabaseKind): boolean => this.#draft.manifest.servers[kind]?.databases.length === 0 || !this.#hasDatabase;
+    if (this.#pending.length === 0 && 'value' in trial)
+      for (const source of this.#named.sources) if (isMissing(source.kind)) this.#noteSource(source);
+    const pending = this.#pending.splice(0);
+    for (const work of pending) await work();
+    if (pending.length > 0) return null;
+    if ('value' in trial && Number(trial.value) >= 500) onLine(`The first page of the copy answers with status ${trial.value}.`);
+    return { fields, origins: trial.origins, failure: 'error' in trial ? failureOf(trial.error) : null };
+  }
+
+  async #tryCommand(command: TypedCommand): Promise<CopiedService> {
+    this.#draft.change({ variables: command.variables });
+    this.#options.onCommand(command);
+    for (let starts = 0, nodes = 2; starts < MOST_STARTS; starts++) {
+      const result = await this.#start(command, this.#hasDatabase ? nodes : 1);
+      if (result === null) continue;
+      if (result.failure?.node !== 'web-2') return result;
+      this.#options.onLine(`It gets one instance, because ${result.failure.message}`);
+      nodes = 1;
+    }
+    throw new LightconeError(
+      'LC_USAGE',
+      `the service has asked for a further database at each of ${MOST_STARTS} starts: give only --from URL`,
+    );
+  }
+
+  async run(commands: readonly TypedCommand[]): Promise<CopiedService> {
+    const results: CopiedService[] = [];
+    try {
+      for (const command of commands) {
+        const result = await this.#tryCommand(command);
+        const { failure } = result;
+        if (failure === null && !this.#hasDatabase) throw noDatabase(this.#service.port);
+        if (failure === null) return result;
+        // No other command mends the load of a copy, or a missing server.
+        if (failure.node === undefined) throw new LightconeError(failure.code, failure.message);
+        if (commands.length > 1) this.#options.onLine(failure.message);
+        results.push(result);
+      }
+    } finally {
+      await this.#watch.close();
+    }
+    const [command, result] = [commands[0] as TypedCommand, results[0] as CopiedService];
+    if (!this.#hasDatabase) throw new LightconeError('LC_USAGE', `${result.failure?.message}\nName another command with --command.`);
+    this.#draft.change({ variables: command.variables });
+    return { ...result, fields: this.#fieldsOf(command, 2) };
+  }
+}
+
+/** `draft` has the databases that the user has named, and gets the others. There is at least one command. Rejects with a LightconeError. */
+export const copyService = (
+  service: RunningService,
+  commands: readonly TypedCommand[],
+  draft: CopyDraft,
+  options: CopyOptions,
+): Promise<CopiedService> => new ServiceCopier(service, draft, options).run(commands);

@@ -1,0 +1,83 @@
+/** Turns the arguments and variables of a running process into a command that may be committed, and variables that may not. */
+import { homedir } from 'node:os';
+import { basename, delimiter, resolve } from 'node:path';
+import { isFile } from '../../../base/node/optional-files.ts';
+import { shellWord } from '../../../verdicts/report/index.ts';
+import { type CopyManifest, isSecretVariable, secretsOfVariable, type Variables } from '../../definition/index.ts';
+import { findAddresses } from '../../server-addresses/index.ts';
+import { inheritedVariables } from '../real/environment.ts';
+
+export interface TypedCommand {
+  readonly command: string;
+  readonly cwd: string;
+  readonly variables: NonNullable<CopyManifest['variables']>;
+}
+
+/** They belong to a terminal, a desktop, a proxy or the channel to a parent process, and not to the service. */
+const OF_SESSION = [
+  /^(_|PWD|OLDPWD|SHLVL|SHELL|PS\d|LINES|COLUMNS|WINDOWID|STY|LS_COLORS|HOSTNAME|EDITOR|(FORCE_)?COLOR(TERM)?|\w*DISPLAY|GPG_TTY)$/,
+  /^(TERM$|(TERM|TMUX|SSH|XDG_SESSION|DBUS|GNOME|KONSOLE|KITTY|VSCODE|WT|WSL|DIRENV|BASH_FUNC|LIGHTCONE|npm_config)(_|$))/,
+  /^(NODE_(CHANNEL_\w+|UNIQUE_ID)|WATCH_REPORT_DEPENDENCIES|RUN_MAIN|WERKZEUG_(RUN_MAIN|SERVER_FD)|LISTEN_(FDS|PID)|NOTIFY_SOCKET)$/,
+  /^(https?|all|ftp|grpc|no)_proxy$/i,
+];
+/** A reloader would poll the files, and restart the service when an experiment restores them. */
+const RELOAD_OPTION = /^--(reload|watch|hot|inspect(-brk|-wait)?(=.*)?)$/;
+const WITHOUT_RELOADER = [
+  [/(manage\.py|django(-admin)?) runserver/, '--noreload'],
+  [/(^|[ /])flask (.* )?run\b|\bfastapi dev\b|\bartisan serve\b/, '--no-reload'],
+] as const;
+const SECRET_OPTION = /^-.*(pass(word|wd)?|secret|token|key|salt|auth|dsn)$/i;
+
+/** The variables of the service that it would not inherit from `own`. An address that only `own` has must not reach it. */
+export function variablesBeyond(service: Variables, own: Partial<Variables>): TypedCommand['variables'] {
+  const inherited = inheritedVariables(own);
+  const addresses = new Set([service, inherited].flatMap(findAddresses).map(({ variable }) => variable));
+  const isKept = ([name, value]: readonly [string, string]): boolean =>
+    (value !== inherited[name] || addresses.has(name)) && !OF_SESSION.some((pattern) => pattern.test(name));
+  const absent = [...addresses].filter((name) => !(name in service));
+  return Object.fromEntries([...Object.entries(service).filter(isKept), ...absent.map((name) => [name, null])]);
+}
+
+/** A word for the shell, without the paths of this machine. */
+function portableWord(word: string, cwd: string): string {
+  const [variable, folder] = word.includes(`${cwd}/`) || word === cwd ? ['"$PWD"', cwd] : ['"$HOME"', homedir()];
+  if (folder === '/') return shellWord(word);
+  if (word === folder) return variable;
+  return word
+    .split(`${folder}/`)
+    .map((part) => (part === '' && word !== '' ? '' : shellWord(part)))
+    .join(`${variable}/`);
+}
+
+function withoutReloader(words: readonly string[]): readonly string[] {
+  const [, option] = words[1] === '-c' ? [] : (WITHOUT_RELOADER.find(([server]) => server.test(words.join(' '))) ?? []);
+  const keepsWatch = words.slice(0, 2).some((word) => word.includes('nodemon'));
+  const kept = words.filter((word) => word !== option && (keepsWatch || !RELOAD_OPTION.test(word)));
+  return option === undefined ? kept : [...kept, option];
+}
+
+/** Null if the process has replaced its arguments with a title that is no command. */
+export function typedCommandOf(given: readonly string[], cwd: string, service: Variables, own: Partial<Variables>): TypedCommand | null {
+  const locate = (program: string): string | undefined =>
+    (program.includes('/') ? [''] : (service.PATH ?? '').split(delimiter)).map((folder) => resolve(cwd, folder, program)).find(isFile);
+  const isTitle = given.length === 1 && locate(given[0] ?? '') === undefined;
+  const [program = '', ...args] = withoutReloader(isTitle ? given.join().trim().split(/ +/) : given);
+  if (locate(program) === undefined || (isTitle && /[([]/.test(args.join()))) return null;
+  const variables = { ...variablesBeyond(service, own) };
+  const secrets = Object.entries(service).flatMap(([name, value]) =>
+    SECRET_OPTION.test(`-${name}`) ? secretsOfVariable(name, value) : [],
+  );
+  const written = args.map((word, i) => {
+    const [, option = '', value = ''] = /^(-[\w.-]+=)?(.*)$/s.exec(word) ?? [];
+    const isNamedSecret = SECRET_OPTION.test(option.slice(0, -1) || (args[i - 1] ?? '')) && !value.startsWith('--');
+    const hasLogin =
+      /:\S+@/.test(value.replace(/file:\S*/g, '')) || (value.includes(' ') && value.split(' ').some((each) => SECRET_OPTION.test(each)));
+    const isSecret =
+      isNamedSecret || hasLogin || isSecretVariable('NAME', value.replaceAll(cwd, '')) || secrets.some((each) => value.includes(each));
+    if (!isSecret) return portableWord(word, cwd);
+    variables[`SECRET_ARGUMENT_${i + 1}`] = value;
+    return `${option}"$SECRET_ARGUMENT_${i + 1}"`;
+  });
+  const short = locate(basename(program)) === program ? basename(program) : program;
+  return { command: [portableWord(short, cwd), ...written].join(' '), cwd, variables };
+}

@@ -1,0 +1,129 @@
+/** A copy while it is made. It takes the place of the previous copy only when it is complete. */
+import { appendFileSync, cpSync, mkdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { LightconeError } from '../../../base/core/index.ts';
+import { attempt } from '../../../base/node/attempt.ts';
+import { fileError, MEGABYTE } from '../../../base/node/input-file.ts';
+import { namesIn } from '../../../base/node/optional-files.ts';
+import { COPY_MANIFEST, type CopiedServer, type CopyManifest, MOST_SQL_BYTES, readCopy } from '../../definition/index.ts';
+import type { DatabaseKind } from '../program.ts';
+import { abortable } from '../run/waiting.ts';
+import { type CopySource, cannotCopy, describePlace, type ServerPlace } from './source.ts';
+
+const NO_SERVER: CopiedServer = { databases: [], ports: [], socketPaths: [], settings: {}, passwords: [] };
+const OWN_FILE = /^(\.gitignore|copy\.json|[a-z]+-\d+\.dump)$/;
+const LIMIT_ADVICE = 'make a dump without the rows of its largest tables, and add --from FILE';
+
+const remove = (path: string): void => rmSync(path, { recursive: true, force: true });
+
+function explain({ name, place }: CopySource, error: unknown): LightconeError {
+  const { message, code, syscall = '' } = error as NodeJS.ErrnoException;
+  const advice = /^(open|write)$/.test(syscall)
+    ? 'make room on the disk'
+    : /ECONN|ENOENT|ENOTFOUND|EAI_|timeout|ETIMEDOUT|closed/i.test(`${code} ${message}`)
+      ? 'check that its server runs there'
+      : 'name it with --from URL, and a login that may read all of it';
+  const reason = error instanceof LightconeError ? message : `${message || code}; ${advice}`;
+  return new LightconeError('LC_ENVIRONMENT', `the database ${name} of ${describePlace(place)} was not copied: ${reason}`, {}, error);
+}
+
+export class CopyDraft {
+  readonly folder: string;
+  readonly #destination: string;
+  #manifest: CopyManifest = { version: 1, servers: {} };
+
+  /** With `keepsEarlier`, it begins as the copy that is at `destination`. Throws LC_FILE. */
+  constructor(destination: string, keepsEarlier: boolean) {
+    this.#destination = destination;
+    this.folder = `${destination}.new`;
+    for (const folder of [destination, this.folder]) {
+      const foreign = namesIn(folder).find((name) => !OWN_FILE.test(name));
+      if (foreign !== undefined) throw fileError(relative('.', folder), `would be replaced, but holds ${foreign}: move that away`);
+    }
+    remove(this.folder);
+    mkdirSync(this.folder, { recursive: true, mode: 0o700 });
+    writeFileSync(join(this.folder, '.gitignore'), '*\n');
+    const { folder: earlier, ...manifest } = (keepsEarlier ? attempt(() => readCopy(destination)) : undefined) ?? {};
+    if (earlier !== undefined) cpSync(earlier, this.folder, { recursive: true });
+    this.change(manifest);
+  }
+
+  get manifest(): CopyManifest {
+    return this.#manifest;
+  }
+
+  get kinds(): readonly DatabaseKind[] {
+    return Object.keys(this.#manifest.servers) as DatabaseKind[];
+  }
+
+  serverOf(kind: DatabaseKind): CopiedServer {
+    return this.#manifest.servers[kind] ?? NO_SERVER;
+  }
+
+  change(fields: Partial<CopyManifest>): void {
+    this.#manifest = { ...this.#manifest, ...fields };
+    writeFileSync(join(this.folder, COPY_MANIFEST), `${JSON.stringify(this.#manifest, null, 2)}\n`, { mode: 0o600 });
+  }
+
+  changeServer(kind: DatabaseKind, fields: Partial<CopiedServer>): void {
+    this.change({ servers: { ...this.#manifest.servers, [kind]: { ...this.serverOf(kind), ...fields } } });
+  }
+
+  /** Within the fence, that place will lead to the copy. */
+  addPlace(kind: DatabaseKind, place: ServerPlace): void {
+    const { ports, socketPaths } = this.serverOf(kind);
+    this.changeServer(
+      kind,
+      'path' in place ? { socketPaths: [...new Set([...socketPaths, place.path])] } : { ports: [...new Set([...ports, place.port])] },
+    );
+  }
+
+  removeDatabases(kind: DatabaseKind): void {
+    for (const { file } of this.serverOf(kind).databases) if (OWN_FILE.test(file)) remove(join(this.folder, file));
+    this.changeServer(kind, { databases: [] });
+  }
+
+  /** Resolves with the sentences for the user. Rejects with LC_ENVIRONMENT, whose cause is the server's error. */
+  async add(source: CopySource, signal: AbortSignal): Promise<readonly string[]> {
+    const { kind, name, place } = source;
+    const server = this.serverOf(kind);
+    if (server.databases.some((each) => each.name === name))
+      throw new LightconeError('LC_USAGE', `--from names two databases of ${kind} that are both called ${name}: leave one out`);
+    const file = `${kind}-${server.databases.length + 1}.dump`;
+    let size = 0;
+    const write = (piece: string | Buffer): void => {
+      signal.throwIfAborted();
+      size += Buffer.byteLength(piece);
+      if (size > MOST_SQL_BYTES) throw cannotCopy(`its dump exceeds ${MOST_SQL_BYTES / MEGABYTE} MB: ${LIMIT_ADVICE}`);
+      appendFileSync(join(this.folder, file), piece, { mode: 0o600 });
+    };
+    const {
+      extensions = [],
+      settings,
+      passwords = [],
+      notes,
+    } = await abortable(source.dump({ write, signal }), signal).catch((error) => {
+      remove(join(this.folder, file));
+      signal.throwIfAborted();
+      throw explain(source, error);
+    });
+    const sizeOf = (database: { readonly file: string }): number => statSync(join(this.folder, database.file)).size;
+    const databases = [...server.databases, { name, file, extensions }].sort((a, b) => sizeOf(b) - sizeOf(a));
+    const isMain = databases[0]?.name === name;
+    this.changeServer(kind, { databases, passwords: [...server.passwords, ...passwords], ...(isMain && settings && { settings }) });
+    const isolation = Object.entries(settings ?? {}).flatMap(([key, level]) =>
+      key.endsWith('transaction_isolation') ? `, isolation ${level}` : [],
+    );
+    return [`Copied the database ${name} of ${describePlace(place)} (${kind}, ${(size / MEGABYTE).toFixed(1)} MB${isolation}).`, ...notes];
+  }
+
+  keep(): void {
+    remove(this.#destination);
+    renameSync(this.folder, this.#destination);
+  }
+
+  /** Does nothing after `keep`. */
+  discard(): void {
+    remove(this.folder);
+  }
+}

@@ -1,0 +1,27 @@
+/** The step of `setup` that loads a copied database into its temporary server. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type CopiedDatabase, type DatabaseAddress, readWholeFile, SQL_LIBRARIES, sendSqlFiles } from '../../definition/index.ts';
+import type { DatabaseKind, RealSetupStep } from '../program.ts';
+import { withSession } from '../servers/postgres/sessions.ts';
+import { loadMongodb } from './mongodb-dump.ts';
+
+const MISSING_EXTENSIONS = 'SELECT unnest($1::text[]) AS name EXCEPT SELECT name FROM pg_available_extensions';
+
+async function requireExtensions(url: string, extensions: readonly string[]): Promise<void> {
+  const { rows } = await withSession({ connectionString: url, ssl: false }, (client) => client.query(MISSING_EXTENSIONS, [extensions]));
+  if (rows.length === 0) return;
+  const names = rows.map(({ name }) => name).join(', ');
+  throw new Error(`the installed PostgreSQL lacks the extension ${names}: install it, or name a server that has it with --database URL`);
+}
+
+export const loadStepOf = (kind: DatabaseKind, folder: string, { name, file, extensions = [] }: CopiedDatabase): RealSetupStep => ({
+  label: `that loads the copy of ${name}`,
+  async run(addresses) {
+    const { host, port, urls } = addresses[kind] as DatabaseAddress;
+    const [path, url] = [join(folder, file), urls?.[name] as string];
+    if (kind !== 'postgres' && kind !== 'mysql') return loadMongodb({ host, port }, name, readFileSync(path));
+    if (extensions.length > 0) await requireExtensions(url, extensions);
+    await sendSqlFiles(kind, readWholeFile(path, kind), url, (await import(SQL_LIBRARIES[kind])).default);
+  },
+});

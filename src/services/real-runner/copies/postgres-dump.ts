@@ -1,0 +1,116 @@
+/** Copies a database of PostgreSQL with pg_dump, and adds the roles and settings that pg_dump leaves out. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, realpathSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import type { Client, ClientConfig } from 'pg';
+import { attempt } from '../../../base/node/attempt.ts';
+import { findBinary, findServer, postgresProgram, runTool } from '../../../clusters/adapters/index.ts';
+import type { Variables } from '../program.ts';
+import { withSession } from '../servers/postgres/sessions.ts';
+import { CONNECT_LIMIT_MS, cannotCopy, type Dumped, type DumpTarget, describeOtherVersion, LOCK_LIMIT_SECONDS } from './source.ts';
+
+/** They name files or locales of the original's machine, or belong to the login that makes the copy. */
+const NOT_COPIED = `'^(lc_.*|.*tablespaces?|.*librar.*|role|session_authorization|client_encoding|(default_)?transaction_read_only)$'`;
+
+/** From the weakest to the strongest. `role` is null for what the own login gets, which the copy gives to every login. */
+const SETTINGS = `SELECT role, name, value FROM (
+    SELECT NULL::text AS role, name, setting AS value, 0 AS rank FROM pg_settings
+    WHERE source IN ('configuration file', 'command line') AND context = 'user' AND name ~*
+      '^(default_.*|.*timeout|search_path|timezone|datestyle|intervalstyle|bytea_output|standard_conforming_strings|enable_.*)$'
+  UNION ALL
+    SELECT nullif(rolname::text, session_user::text), split_part(item, '=', 1), substr(item, strpos(item, '=') + 1),
+      1 + (setdatabase <> 0)::int + 2 * (setrole <> 0)::int
+    FROM pg_db_role_setting LEFT JOIN pg_roles ON pg_roles.oid = setrole, unnest(setconfig) AS item
+    WHERE setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))
+  ) AS settings WHERE name !~ ${NOT_COPIED} ORDER BY rank`;
+
+const FACTS = `SELECT split_part(current_setting('server_version'), ' ', 1) AS version,
+  current_setting('default_transaction_isolation') AS isolation,
+  ARRAY(SELECT extname::text FROM pg_extension) AS extensions,
+  EXISTS (SELECT FROM pg_class WHERE relrowsecurity) AS "hasRowSecurity",
+  EXISTS (SELECT FROM pg_auth_members JOIN pg_roles ON pg_roles.oid = member WHERE rolcanlogin AND roleid >= 16384) AS "hasGroups"`;
+
+/** The statements that create the roles as they are, without their passwords. */
+const ROLES = `SELECT format('CREATE ROLE %I %s', rolname, concat_ws(' ', CASE WHEN rolcanlogin THEN 'LOGIN' END,
+    CASE WHEN rolsuper THEN 'SUPERUSER' END, CASE WHEN rolbypassrls THEN 'BYPASSRLS' END, CASE WHEN NOT rolinherit THEN 'NOINHERIT' END,
+    CASE WHEN rolcreatedb THEN 'CREATEDB' END, CASE WHEN rolcreaterole THEN 'CREATEROLE' END)) AS statement, 0 AS rank
+  FROM pg_roles WHERE rolname !~ '^pg_'
+  UNION ALL SELECT format('GRANT %s TO %s', roleid::regrole, member::regrole), 1 FROM pg_auth_members WHERE member >= 16384
+  UNION ALL SELECT format('EXECUTE format(%L, current_database(), %L)', 'ALTER DATABASE %I OWNER TO %s', datdba::regrole), 2
+    FROM pg_database WHERE datname = current_database()
+  UNION ALL SELECT format('EXECUTE format(%L, current_database())', 'GRANT ALL ON DATABASE %I TO PUBLIC'), 3
+  ORDER BY rank`;
+
+interface Setting {
+  readonly role: string | null;
+  readonly name: string;
+  readonly value: string;
+}
+
+/** The tool of the server that will run the copy, or else that of `PATH`. Throws LC_ENVIRONMENT. */
+export function findPostgresTool(binary: 'pg_dump' | 'pg_restore'): string {
+  const beside = attempt(() => join(dirname(realpathSync(findServer(postgresProgram).binary)), binary));
+  const path = beside !== undefined && existsSync(beside) ? beside : findBinary({ binary, package: 'postgresql-client' });
+  if (path === null) throw cannotCopy(`${binary} is not installed (Debian: apt-get install postgresql)`);
+  return path;
+}
+
+/** Returns the notes on an older original. Throws LC_ENVIRONMENT for a newer original. */
+export function comparePostgresVersion(version: string): readonly string[] {
+  const local = /\(PostgreSQL\) (\S+)/.exec(runTool(findPostgresTool('pg_dump'), ['--version']))?.[1] ?? '';
+  const [major, { variable }] = [Number.parseInt(version, 10), postgresProgram];
+  if (major <= Number.parseInt(local, 10)) return describeOtherVersion(`PostgreSQL ${version}`, `PostgreSQL ${local}`, variable);
+  throw cannotCopy(
+    `it comes from PostgreSQL ${version}, but ${local} is installed: install version ${major}, or name its \`postgres\` in ${variable}`,
+  );
+}
+
+/** Writes the SQL that pg_dump or pg_restore prints. */
+export async function runPostgresTool(tool: string, args: readonly string[], env: Variables, target: DumpTarget): Promise<void> {
+  const withoutMachine = ['--no-subscriptions', '--no-publications', '--no-tablespaces', '--no-security-labels'];
+  const child = spawn(tool, [...withoutMachine, ...args], { env: { PATH: process.env.PATH, ...env }, signal: target.signal });
+  const pass = async (): Promise<void> => {
+    for await (const piece of child.stdout) target.write(piece as Buffer);
+  };
+  const [[status], errors] = await Promise.all([once(child, 'close'), text(child.stderr), pass()]).finally(() => child.kill());
+  if (status !== 0) throw new Error(/error: (.*)/.exec(errors)?.[1] ?? (errors.trim() || `its tool has ended with ${status}`));
+}
+
+/** A role may exist already, and another version may lack a setting. */
+const asBlock = (client: Client, statements: string): string =>
+  `DO ${client.escapeLiteral(`BEGIN ${statements}; EXCEPTION WHEN duplicate_object OR undefined_object THEN NULL; END`)};\n`;
+
+/** `FROM CURRENT` takes lists such as `search_path` as they are. */
+function statementsOf(client: Client, { role, name, value }: Setting): string {
+  const quote = (each: string): string => client.escapeLiteral(each);
+  const owner = role === null ? '' : `ROLE ${client.escapeIdentifier(role)} IN`;
+  const alter = `format('ALTER %s DATABASE %I SET %I FROM CURRENT', ${quote(owner)}, current_database(), ${quote(name)})`;
+  const creation = role === null ? '' : asBlock(client, `CREATE ROLE ${client.escapeIdentifier(role)} SUPERUSER LOGIN`);
+  return creation + asBlock(client, `PERFORM set_config(${quote(name)}, ${quote(value)}, true); EXECUTE ${alter}; RESET ALL`);
+}
+
+/** `tlsVariables` are those of libpq, such as PGSSLMODE. */
+export function dumpPostgres(config: ClientConfig, tlsVariables: Variables, target: DumpTarget): Promise<Dumped> {
+  const readOnly = '-c default_transaction_read_only=on';
+  return withSession({ ...config, options: readOnly, connectionTimeoutMillis: CONNECT_LIMIT_MS }, async (client) => {
+    const [{ version, isolation, extensions, hasRowSecurity, hasGroups }] = (await client.query(FACTS)).rows;
+    const notes = comparePostgresVersion(version);
+    const settings = (await client.query<Setting>(SETTINGS)).rows;
+    // Otherwise each login to the copy is a superuser, who sees through row security.
+    const keepsRights = hasRowSecurity || hasGroups;
+    if (keepsRights) for (const { statement } of (await client.query(ROLES)).rows) target.write(asBlock(client, statement));
+    const { host, port, user = '', password, database = '' } = client;
+    const login = { PGHOST: host, PGPORT: String(port), PGUSER: user, PGDATABASE: database, PGPASSWORD: password ?? '' };
+    const args = [
+      '--no-password',
+      '--encoding=UTF8',
+      `--lock-wait-timeout=${LOCK_LIMIT_SECONDS}s`,
+      ...(keepsRights ? [] : ['--no-owner', '--no-acl']),
+    ];
+    await runPostgresTool(findPostgresTool('pg_dump'), args, { ...login, ...tlsVariables, PGOPTIONS: readOnly }, target);
+    for (const setting of settings) target.write(statementsOf(client, setting));
+    return { extensions, notes, settings: isolation === 'read committed' ? {} : { default_transaction_isolation: isolation } };
+  });
+}

@@ -1,0 +1,92 @@
+/** The database that a URL names. No message shows the URL, because it may hold a password. */
+import { existsSync } from 'node:fs';
+import { userInfo } from 'node:os';
+import { LightconeError, percentDecode } from '../../../base/core/index.ts';
+import { kindNamedIn, usualPortOf } from '../../server-addresses/index.ts';
+import { dumpMongodb } from './mongodb-dump.ts';
+import { dumpMysql } from './mysql-dump.ts';
+import { dumpPostgres } from './postgres-dump.ts';
+import { CONNECT_LIMIT_MS, type CopySource } from './source.ts';
+
+interface UrlParts {
+  /** Empty if the URL has none. */
+  readonly host: string;
+  readonly port: number;
+  readonly user: string;
+  readonly password: string;
+  readonly name: string;
+  readonly parameters: URLSearchParams;
+}
+
+type Access = Pick<CopySource, 'place' | 'dump'>;
+
+/** Of several hosts, the first counts. */
+const URL_PARTS = /^([\w+:.-]+):\/\/(?:([^:/?@]*)(?::(.*))?@)?(\[[^\]]*\]|[^:/?,]*)(?::(\d{1,5}))?(?:,[^/?]*)?(?:\/([^?]*))?(?:\?(.*))?$/s;
+
+const invalid = (what: string): LightconeError => new LightconeError('LC_USAGE', `the URL of --from ${what}`, { option: 'from' });
+
+function postgresAccess({ host: given, port, user, password, name, parameters }: UrlParts): Access {
+  const socketFolder = ['/run/postgresql', '/tmp'].find((folder) => existsSync(`${folder}/.s.PGSQL.${port}`));
+  const host = parameters.get('host') ?? (given || (socketFolder ?? 'localhost'));
+  const tls = [...parameters].filter(([key, value]) => /^ssl(mode|rootcert|cert|key)$/.test(key) && !/^(prefer|allow)$/.test(value));
+  const dump = (pairs: typeof tls): Access['dump'] => {
+    const query = new URLSearchParams([
+      ...Object.entries({ host, port: String(port), user: user || userInfo().username, password }),
+      ...pairs,
+    ]);
+    const connectionString = `postgres://localhost/${encodeURI(name)}?${query}&uselibpqcompat=true`;
+    const variables = Object.fromEntries(pairs.map(([key, value]) => [`PG${key.toUpperCase()}`, value]));
+    return (target) => dumpPostgres({ connectionString }, variables, target);
+  };
+  const demandsTls = (error: Error): boolean => tls.length === 0 && /no encryption|SSL/.test(error.message);
+  return {
+    place: host.startsWith('/') ? { path: `${host}/.s.PGSQL.${port}` } : { host, port },
+    dump: (target) =>
+      dump(tls)(target).catch((error) => (demandsTls(error) ? dump([['sslmode', 'require']])(target) : Promise.reject(error))),
+  };
+}
+
+function mysqlAccess({ host, port, user, password, name, parameters }: UrlParts): Access {
+  const socketPath = ['socket', 'socketPath', 'unix_socket'].map((key) => parameters.get(key)).find(Boolean);
+  const [, mode] = /(?:ssl|tls)[\w-]*=(require|verify|true|strict)/i.exec(String(parameters)) ?? [];
+  const isVerified = !/require/i.test(mode ?? '');
+  const options = {
+    ...(socketPath && { socketPath }),
+    ...(mode && { ssl: { rejectUnauthorized: isVerified, verifyIdentity: isVerified } }),
+  };
+  return {
+    place: socketPath ? { path: socketPath } : { host: host || 'localhost', port },
+    async dump(target) {
+      const { createConnection } = await import('mysql2');
+      const login = { host, port, user: user || 'root', password, flags: ['-LOCAL_FILES'], connectTimeout: CONNECT_LIMIT_MS };
+      const connection = createConnection({ ...login, ...options }).on('error', () => undefined);
+      return dumpMysql(connection, name, target).finally(() => connection.destroy());
+    },
+  };
+}
+
+function mongodbAccess({ host, port, user, password, name, parameters }: UrlParts): Access {
+  const place = host.startsWith('/') ? { path: host } : { host: host || 'localhost', port };
+  const account = user === '' ? undefined : { user, password, source: parameters.get('authSource') ?? name };
+  return { place, dump: (target) => dumpMongodb(place, account, name, target) };
+}
+
+/** Connects to nothing yet. Throws LC_USAGE. */
+export function sourceOfUrl(url: string): CopySource {
+  const [, scheme = '', user = '', password = '', host = '', port, path = '', query = ''] = URL_PARTS.exec(url) ?? [];
+  const [kind, parameters, name] = [kindNamedIn(scheme), new URLSearchParams(query), percentDecode(path)];
+  if (kind === undefined || kind === 'redis' || Number(port) > 65_535)
+    throw invalid('must have the form postgres://USER:PASSWORD@HOST:PORT/DATABASE, or begin with mysql:// or mongodb://');
+  if (name === '') throw invalid('names no database: end it with /DATABASE');
+  if (kind === 'mongodb' && (scheme.endsWith('+srv') || /\b(tls|ssl)=true/.test(query)))
+    throw invalid('leads to MongoDB over TLS, which Lightcone does not read: run `mongodump --archive=FILE`, and name that file');
+  const parts: UrlParts = {
+    host: percentDecode(host).replace(/^\[|\]$/g, ''),
+    port: Number(parameters.get('port') ?? port ?? usualPortOf(kind)),
+    user: parameters.get('user') ?? percentDecode(user),
+    password: parameters.get('password') ?? percentDecode(password),
+    name,
+    parameters,
+  };
+  return { kind, name, ...{ postgres: postgresAccess, mysql: mysqlAccess, mongodb: mongodbAccess }[kind](parts) };
+}
