@@ -1,5 +1,5 @@
 /** `lightcone init program --workflow` writes a GitHub workflow for a definition that exists. */
-import { describeCopyInCi } from './copy-in-ci.ts';
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -11,6 +11,7 @@ import { pathWithin, relativePath, repositoryRoot } from '../findings/pull-reque
 import { type Arguments, usageError } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';
 import type { Io } from '../shell/verb.ts';
+import { describeCopyInCi } from './copy-in-ci.ts';
 import { hasCommand } from './trial-steps.ts';
 import { workflowSource } from './workflow-template.ts';
 import { writeFiles } from './write-files.ts';
@@ -50,6 +51,12 @@ export async function initWorkflow(args: Arguments, io: Io): Promise<number> {
     setup,
   });
   writeFiles('.', { [relativePath('.', join(root, '.github', 'workflows', `${name}.yml`))]: source }, io);
-  io.out([...describeCopyInCi(fields, file), ...setup.missing, `It runs \`${verb}\`. Compare its steps with those of your own CI, and commit it.`].join('\n'));
+  io.out(
+    [
+      ...describeCopyInCi(fields, file),
+      ...setup.missing,
+      `It runs \`${verb}\`. Compare its steps with those of your own CI, and commit it.`,
+    ].join('\n'),
+  );
   return 0;
 }

@@ -2,15 +2,13 @@
 
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { type MadeCopy, PRIVATE_FOLDER } from './from.ts';
 import { LightconeError } from '../../base/core/index.ts';
 import { COPY_MANIFEST, createRedactor, envFilesAround } from '../../services/definition/index.ts';
 import {
   type Backend,
   backendFieldsOf,
-  DEFINITION,
   type CopiedService,
- type TrialRunner,
+  DEFINITION,
   type Fields,
   findRecordableStart,
   firstBackendDraft,
@@ -18,6 +16,7 @@ import {
   readBackend,
   readNodeBackend,
   readProject,
+  type TrialRunner,
 } from '../../services/project-reader/index.ts';
 import { withAttemptLog } from '../init/attempt-log.ts';
 import { adviceFor, describeBackend, describeDoubts } from '../init/backend-report.ts';
@@ -30,6 +29,7 @@ import { type Arguments, usageError } from '../shell/arguments.ts';
 import { PROGRAM } from '../shell/help.ts';
 import type { Io } from '../shell/verb.ts';
 import { addStubs, removeRedis } from './definition-edits.ts';
+import { type MadeCopy, PRIVATE_FOLDER } from './from.ts';
 
 export interface NewDefinition {
   /** Why its services do not start. The project's tests may run all the same. */
@@ -41,7 +41,9 @@ export interface NewDefinition {
 }
 
 /** A recording on a copy holds the developer's own login and data, and replays nowhere else. */
-const recordingFieldsOf = ({ copy }: Fields): string => `  // Each request of \`lightcone record\` that changed data is an operation. \`skip\` leaves some out by name.
+const recordingFieldsOf = ({
+  copy,
+}: Fields): string => `  // Each request of \`lightcone record\` that changed data is an operation. \`skip\` leaves some out by name.
   recording: { file: new URL('${copy === undefined ? '' : `../${PRIVATE_FOLDER}/`}program.recording.har', import.meta.url), skip: [] },
   // Further operations, written by hand.
   operations: {},

@@ -131,7 +131,10 @@ async function replayAndReport(
 function portsOf(job: RecordJob): Parameters<typeof recordRequests>[1]['ports'] {
   const { args, program } = job;
   const onMoved = (own: number): void =>
-    print(job, `The copy opens on another port than ${own}, and its links lead there. A separate front end that calls port ${own} would reach your real server: in that case stop that server, and run \`record\` again.`);
+    print(
+      job,
+      `The copy opens on another port than ${own}, and its links lead there. A separate front end that calls port ${own} would reach your real server: in that case stop that server, and run \`record\` again.`,
+    );
   return { chosen: args.integer('port'), usual: program.usualPort, host: args.text('host'), ...(program.isCopy && { onMoved }) };
 }
 

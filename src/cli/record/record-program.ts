@@ -75,7 +75,10 @@ async function createJob(file: string, args: Arguments, io: Io): Promise<RecordJ
   const envFiles = [...program.envFiles, ...[dirname(file), '.'].flatMap(envFilesAround)];
   const takenNames = Object.keys(Object(operations));
   if (program.isCopy && !path.includes(`/${PRIVATE_FOLDER}/`))
- refuseDefinition(file, `a recording on a \`copy\` holds your login and your data: let \`recording\` name a file in ${PRIVATE_FOLDER}, which git ignores`);
+    refuseDefinition(
+      file,
+      `a recording on a \`copy\` holds your login and your data: let \`recording\` name a file in ${PRIVATE_FOLDER}, which git ignores`,
+    );
   const target = openTarget(path, takenNames, args);
   const [given, used] = [program.givenVariables(), placeholderNamesOf(target.original)];
   const values = new PlaceholderValues(envFiles, given);

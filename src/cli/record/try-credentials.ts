@@ -1,5 +1,3 @@
-/** Replays a new recording without the credentials that nothing explains, and tells the user what the file still holds. */
-import { PRIVATE_FOLDER } from './from.ts';
 import {
   type Addition,
   type Entry,
@@ -39,7 +37,7 @@ export function printPrivateContent(job: RecordJob, { credentials, fields }: Add
   if (kept.length > 0) print(job, `Saved with their values, because ${why}: ${kept.join(', ')}.`);
   if (fields.length > 0) print(job, `Saved as they were sent: ${fields.join(', ')}.`);
   if (job.program.isCopy) print(job, 'The recording holds your login and values of your database, so git ignores it too.');
- else if (kept.length + fields.length > 0)
+  else if (kept.length + fields.length > 0)
     print(
       job,
       'If such a value is a real secret, put it into an env file, and replace it with {{env:NAME}} before you commit the recording.',

@@ -1,4 +1,5 @@
 /** Turns the arguments and variables of a running process into a command that may be committed, and variables that may not. */
+import { realpathSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, delimiter, resolve } from 'node:path';
 import { isFile } from '../../../base/node/optional-files.ts';
@@ -78,6 +79,7 @@ export function typedCommandOf(given: readonly string[], cwd: string, service: V
     variables[`SECRET_ARGUMENT_${i + 1}`] = value;
     return `${option}"$SECRET_ARGUMENT_${i + 1}"`;
   });
-  const short = locate(basename(program)) === program ? basename(program) : program;
+  const inPath = locate(basename(program));
+  const short = inPath !== undefined && [inPath, realpathSync(inPath)].includes(program) ? basename(program) : program;
   return { command: [portableWord(short, cwd), ...written].join(' '), cwd, variables };
 }

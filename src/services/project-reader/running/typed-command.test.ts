@@ -1,0 +1,23 @@
+import { expect, it } from 'vitest';
+import { typedCommandOf, variablesBeyond } from './typed-command.ts';
+
+const PATH = '/bin';
+
+it.each([
+  [['/bin/sh', 'manage.py', 'runserver'], 'sh manage.py runserver --noreload'],
+  [['sh', '/my shop/.venv/bin/uvicorn', 'main:app', '--reload'], 'sh "$PWD"/.venv/bin/uvicorn main:app'],
+  [['sh', '--import', 'file:///my shop/a.mjs', '', "it's"], `sh --import file://"$PWD"/a.mjs '' 'it'\\''s'`],
+  [['sh', '--db=mysql://app:root@localhost/shop', '--api-key', 'abc'], 'sh --db="$SECRET_ARGUMENT_1" --api-key "$SECRET_ARGUMENT_3"'],
+  [['sh', '-c', 'DB_PASSWORD=hunter2 serve'], 'sh -c "$SECRET_ARGUMENT_2"'],
+  [['sh run dev'], 'sh run dev'],
+  [['sh 6.0 (tcp://localhost:3000) [shop]'], undefined],
+  [['no-such-program'], undefined],
+])('the arguments %j become %s', (words, command) => {
+  expect(typedCommandOf(words, '/my shop', { PATH }, {})?.command).toBe(command);
+});
+
+it('keeps the variables that the terminal would not give, and withholds its own database', () => {
+  const own = { PATH, CLOUD_KEY: 'same', PGUSER: 'app', DATABASE_URL: 'postgres://localhost/other' };
+  const service = { PATH, CLOUD_KEY: 'same', PGUSER: 'app', MODE: 'dev', TERM: 'xterm', NODE_CHANNEL_FD: '3' };
+  expect(variablesBeyond(service, own)).toEqual({ PGUSER: 'app', MODE: 'dev', DATABASE_URL: null });
+});

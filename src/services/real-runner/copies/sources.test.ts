@@ -1,0 +1,35 @@
+import { BSON } from 'bson';
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { decodeArchive, encodeArchiveBlock, encodeArchiveHead } from './mongodb-archive.ts';
+import { sourceOfUrl } from './url-source.ts';
+
+it('an archive gives back its documents, and no part of it passes for the whole', () => {
+  const documents = fc.array(fc.string().map((text) => Buffer.from(BSON.serialize({ text }))));
+  const property = fc.property(fc.array(documents, { minLength: 1 }), fc.nat(), (lists, cut) => {
+    const collections = lists.map((list, i) => ({ db: 'shop', collection: `c${i}`, metadata: '{}', documents: list }));
+    const blocks = collections.flatMap((each) => [encodeArchiveBlock(each, each.documents), encodeArchiveBlock(each)]);
+    const archive = Buffer.concat([encodeArchiveHead(collections), ...blocks]);
+    expect(decodeArchive(archive)).toEqual(collections);
+    expect(() => decodeArchive(archive.subarray(0, cut % archive.length))).toThrow('cut off');
+  });
+  fc.assert(property, { seed: 1 });
+});
+
+it('a URL names its server and its database, whatever its password is', () => {
+  const property = fc.property(fc.constantFrom('postgresql+psycopg', 'mysql2', 'mongodb'), fc.string(), (scheme, password) => {
+    expect(sourceOfUrl(`${scheme}://app:${password}@[::1]:99/my%20shop?x=1`)).toMatchObject({
+      name: 'my shop',
+      place: { host: '::1', port: 99 },
+    });
+  });
+  fc.assert(property, { seed: 1 });
+});
+
+it.each([
+  ['redis://:hunter2@localhost/0', 'must have the form'],
+  ['mysql://app:hunter2@localhost', 'names no database'],
+  ['mongodb+srv://app:hunter2@db.invalid/shop', 'mongodump --archive'],
+])('%s is refused without its password', (url, advice) => {
+  expect(() => sourceOfUrl(url)).toThrow(new RegExp(`^(?!.*hunter2).*${advice}`));
+});
