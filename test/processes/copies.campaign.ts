@@ -15,7 +15,7 @@ import { LOST_UPDATE, requireOf, STOCK, service, writeProject } from './projects
 
 vi.setConfig({ testTimeout: 900_000 });
 
-const findProgram = (binary: string) => findBinary({ binary, paths: ['/usr/sbin'], package: binary });
+const findProgram = (binary: string) => findBinary({ binary, package: binary }, `${process.env.PATH}:/usr/sbin`);
 const withUrl = (handler: string) => service(handler).replace('.Pool)()', '.Pool)({ connectionString: process.env.DATABASE_URL })');
 const ORDERS = "response.write(JSON.stringify(await sql('SELECT * FROM orders')));";
 
@@ -130,7 +130,7 @@ describe.skipIf(whyNoFence() !== null)('a copy of MongoDB', () => {
     const command = { file: requireServer(mongodbProgram).binary, args: ['--dbpath=.', `--port=${port}`, '--auth', '--nounixsocket'] };
     const first = new MongoClient(`mongodb://127.0.0.1:${port}`);
     await startServer(keeper, 'MongoDB', { ...command, cwd: createServerFolder(keeper, 'users') }, () => first.connect());
-    await first.db('admin').command({ createUser: 'clerk', pwd: 'own-password', roles: [{ role: 'readWrite', db: 'shop' }] });
+    await first.db('admin').command({ createUser: 'clerk', pwd: 'own-password', roles: ['readWriteAnyDatabase'] });
     const url = `mongodb://clerk:own-password@127.0.0.1:${port}/shop?authSource=admin`;
     const client = new MongoClient(url);
     const things = client.db().collection('things');
