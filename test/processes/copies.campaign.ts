@@ -36,8 +36,9 @@ describe.skipIf(whyNoFence() !== null)('a copy of PostgreSQL', () => {
     const postgres = await openPostgres();
     await postgres.ask(
       'shop',
-      `${STOCK} GRANT ALL ON stock TO plain; INSERT INTO orders VALUES ('hidden'); ALTER ROLE plain SET app.item = 'precious';
-      ALTER TABLE orders ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON orders USING (item = current_setting('app.item'))`,
+      `${STOCK} GRANT ALL ON stock TO PUBLIC; INSERT INTO orders VALUES ('hidden'); ALTER ROLE plain SET app.item = 'precious';
+      ALTER ROLE careful SET search_path = nothing; CREATE ROLE staff ROLE plain; ALTER ROLE plain SET role = staff;
+      ALTER TABLE orders ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON orders USING (current_user = 'staff' AND item = current_setting('app.item'))`,
     );
     const folder = writeProject({ 'app.cjs': withUrl(`if (request.method === 'POST') { ${LOST_UPDATE} } ${ORDERS}`) });
     const { port } = await startDevelopmentServer(folder, 'node app.cjs', { DATABASE_URL: postgres.urlOf('plain') });
@@ -59,6 +60,9 @@ describe.skipIf(whyNoFence() !== null)('a copy of PostgreSQL', () => {
     await postgres.ask('shop', "UPDATE orders SET item = 'newer'");
     execFileSync('pg_dump', ['-Fc', '-f', join(folder, 'shop.dump'), postgres.urlOf('plain')]);
     expect(await pageOfCopy(folder, '--from shop.dump')).toBe('[{"item":"newer"}]');
+    await postgres.ask('shop', "ALTER DATABASE shop SET timezone = 'Asia/Tokyo'");
+    writeFileSync(join(folder, 'other.sql'), String(execFileSync('pg_dump', ['-Cc', postgres.urlOf('plain')])).replaceAll('shop', 'other'));
+    expect(await pageOfCopy(folder, '--from other.sql')).toBe('[{"item":"newer"}]');
     const sql = String(execFileSync('pg_dump', [postgres.urlOf('plain')]));
     const refusalOf = async (text: string) => {
       writeFileSync(join(folder, 'shop.sql'), text);
@@ -68,6 +72,20 @@ describe.skipIf(whyNoFence() !== null)('a copy of PostgreSQL', () => {
     expect(await refusalOf(sql.slice(0, sql.indexOf('COPY')))).toContain('its end is missing');
     expect(readFileSync(join(folder, '.lightcone/private/copy/postgres-1.dump'), 'utf8')).toContain('newer');
     expect(await refusalOf(`CREATE EXTENSION IF NOT EXISTS absent;\n${sql}`)).toContain('lacks the extension absent');
+  });
+
+  it('does not write to the original through a foreign table', async () => {
+    const postgres = await openPostgres();
+    await postgres.ask(
+      'shop',
+      `CREATE EXTENSION postgres_fdw; DO $$ BEGIN EXECUTE format(
+      'CREATE SERVER own FOREIGN DATA WRAPPER postgres_fdw OPTIONS (dbname ''shop'', host %L, port %L)',
+      current_setting('unix_socket_directories'), current_setting('port')); END $$; CREATE USER MAPPING FOR PUBLIC SERVER own;
+      CREATE FOREIGN TABLE far (item text) SERVER own OPTIONS (table_name 'orders')`,
+    );
+    const folder = writeProject({ 'app.cjs': withUrl("await sql('DELETE FROM far');") });
+    expect(await pageOfCopy(folder, `--from ${postgres.urlOf('postgres')} --command node\tapp.cjs`)).toContain('user mapping not found');
+    expect(await postgres.ask('shop', 'SELECT * FROM orders')).toEqual([{ item: 'precious' }]);
   });
 
   it('follows the variables of a service whose first pages need no database', async () => {
@@ -94,7 +112,8 @@ const MYSQL_DATA = String.raw`CREATE DATABASE shop COLLATE utf8mb4_bin; USE shop
     '0000-00-00', 'blob', POINT(1, 2), DEFAULT);
   INSERT INTO things (id, words, bytes) VALUES (9007199254740993, REPEAT('x''', 400000), '');
   CREATE DEFINER = clerk FUNCTION fee() RETURNS int DETERMINISTIC BEGIN DECLARE n int DEFAULT 3; RETURN n; END;
-  CREATE VIEW second AS SELECT *, fee() AS fee, ratio + 0e0 AS exact FROM things; CREATE VIEW first AS SELECT * FROM second;
+  CREATE VIEW second AS SELECT *, fee() AS fee, COLLATION('x') AS sorting, ratio + 0e0 AS exact FROM things; CREATE VIEW first AS SELECT * FROM second;
+  CREATE TABLE gone (n int); CREATE VIEW stale AS SELECT n FROM gone; DROP TABLE gone;
   CREATE TRIGGER marking BEFORE INSERT ON things FOR EACH ROW BEGIN SET NEW.words = 'marked'; END`;
 
 describe.skipIf(whyNoFence() !== null)('a copy of MySQL', () => {

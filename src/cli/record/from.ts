@@ -80,6 +80,10 @@ export async function makeCopy(file: string | null, args: Arguments, io: Io): Pr
   const sources = values.filter((value) => !PORT.test(value)).flatMap(sourcesOf);
   const running = port === undefined ? null : readRunningService(Number(port));
   const [folder, commands] = [await destinationOf(file), running === null ? [] : commandsOf(running, args.text('command'))];
+  if (running?.hidesVariables)
+    io.out(
+      'That server hides its variables, so the copy gets those of this terminal. If you gave it others, give them to this command too.',
+    );
   createPrivateFolder();
   const draft = new CopyDraft(folder, running === null && file !== null);
   const createRedactor = () =>

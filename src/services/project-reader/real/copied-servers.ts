@@ -18,7 +18,8 @@ export function withCopiedServer(database: RealDatabase, copy: Copy | undefined)
     names: [...new Set([...names, ...copiedInto(database, copy).map(({ name }) => name)])],
     ports: [...new Set([...ports, ...copied.ports])].filter((port) => port !== usualPortOf(kind)),
     socketPaths: [...new Set([...socketPaths, ...copied.socketPaths])],
-    settings: { ...copied.settings, ...settings },
+    // A copy gets older, and its documents must not expire during a search.
+    settings: { ...(kind === 'mongodb' && { ttlMonitorEnabled: false }), ...copied.settings, ...settings },
     passwords: [...passwords, ...copied.passwords],
   };
 }

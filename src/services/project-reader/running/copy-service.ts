@@ -8,7 +8,7 @@
 import { pathToFileURL } from 'node:url';
 import { LightconeError } from '../../../base/core/index.ts';
 import { variablesOfCopy } from '../../definition/index.ts';
-import { ConnectionWatch, type CopyDraft, type CopySource, describePlace } from '../../real-runner/index.ts';
+import { ConnectionWatch, type CopyDraft, type CopySource, describePlace, type ServerPlace } from '../../real-runner/index.ts';
 import { type DatabaseKind, databaseKinds, kindAtPort, kindNamedIn, usualPortOf } from '../../server-addresses/index.ts';
 import { type Fields, folderUrl } from '../trial/draft.ts';
 import { type Failure, failureOf, NO_LISTENER } from '../trial/exploration.ts';
@@ -41,6 +41,8 @@ const CATALOG = /^(template[01]|mysql|sys|information_schema|performance_schema)
 /** Clients log in there to ask for their own database, but some keep their tables there. */
 const FOR_ADMINISTRATION = /^(postgres|admin)$/;
 const NO_SUCH_DATABASE = ['3D000', 'ER_BAD_DB_ERROR', 'NamespaceNotFound'];
+
+const isSamePort = (a: ServerPlace, b: ServerPlace): boolean => 'port' in a && 'port' in b && a.port === b.port;
 
 const noDatabase = (port: number): LightconeError =>
   new LightconeError(
@@ -125,7 +127,10 @@ class ServiceCopier {
     const lines = await this.#draft.add(source, signal).catch((error: Error) => {
       if (NO_SUCH_DATABASE.includes(Object(error.cause).code))
         return [`The service asks for the database ${name}, which your server lacks.`];
-      throw error;
+      // Some clients cannot lend their login, but the variables may have it.
+      const named = this.#named.sources.find((each) => each !== source && kind === 'mysql' && each.kind === kind && each.name === name);
+      if (named === undefined || !isSamePort(named.place, place) || this.#service.whyNotLocal(named.place) !== null) throw error;
+      return this.#draft.add(named, signal);
     });
     for (const line of lines) onLine(line);
   }

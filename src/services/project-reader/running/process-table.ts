@@ -1,4 +1,4 @@
-/** The processes of this machine and their TCP sockets, from /proc. Of another user's process, only the name and the parent can be read. */
+/** The processes of this machine and their sockets, from /proc. Of another user's process, only the name and the parent can be read. */
 import { readlinkSync } from 'node:fs';
 import { attempt } from '../../../base/node/attempt.ts';
 import { namesIn, readText } from '../../../base/node/optional-files.ts';
@@ -11,6 +11,7 @@ export interface ListedProcess {
   readonly group: number;
   /** The ports on which it listens. */
   readonly ports: readonly number[];
+  readonly socketPaths: readonly string[];
   /** The ports to which it is connected. */
   readonly peerPorts: readonly number[];
 }
@@ -29,6 +30,7 @@ export interface Invocation {
 }
 
 const SOCKET_LINE = /^ *\d+: \w+:(\w{4}) \w+:(\w{4}) (\w\w)(?: +\S+){5} +(\d+)/gm;
+const UNIX_SOCKET_LINE = / (\d+) (\/.*)$/gm;
 const LISTENING = '0A';
 
 export const readLink = (pid: number, name: string): string => attempt(() => readlinkSync(`/proc/${pid}/${name}`)) ?? '';
@@ -39,12 +41,22 @@ export function readProcessTable(): ProcessTable {
   for (const [, own = '', peer = '', state, inode] of lines.matchAll(SOCKET_LINE))
     if (state === LISTENING) listening.set(`socket:[${inode}]`, Number.parseInt(own, 16));
     else connected.set(`socket:[${inode}]`, Number.parseInt(peer, 16));
+  const unixLines = (readText('/proc/net/unix') ?? '').matchAll(UNIX_SOCKET_LINE);
+  const paths = new Map(Array.from(unixLines, ([, inode, path = '']) => [`socket:[${inode}]`, path.replace(/^\/var\/run\//, '/run/')]));
   const pids = namesIn('/proc').map(Number).filter(Number.isInteger);
   const processes = pids.map((pid): ListedProcess => {
     const [, name = '', parent, group] = /\((.*)\) \S (\d+) (\d+)/s.exec(readText(`/proc/${pid}/stat`) ?? '') ?? [];
     const files = namesIn(`/proc/${pid}/fd`).map((fd) => readLink(pid, `fd/${fd}`));
-    const portsIn = (sockets: ReadonlyMap<string, number>): readonly number[] => files.flatMap((file) => sockets.get(file) ?? []);
-    return { pid, name, parent: Number(parent), group: Number(group), ports: portsIn(listening), peerPorts: portsIn(connected) };
+    const ownOf = <T>(sockets: ReadonlyMap<string, T>): readonly T[] => files.flatMap((file) => sockets.get(file) ?? []);
+    return {
+      pid,
+      name,
+      parent: Number(parent),
+      group: Number(group),
+      ports: ownOf(listening),
+      socketPaths: ownOf(paths),
+      peerPorts: ownOf(connected),
+    };
   });
   return { processes, listeningPorts: [...new Set(listening.values())] };
 }

@@ -1,5 +1,5 @@
 /** What can be read of the server that listens on a port of this machine. It gets no request and no signal. */
-import { statSync } from 'node:fs';
+import { realpathSync, statSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { LightconeError } from '../../../base/core/index.ts';
 import { attempt } from '../../../base/node/attempt.ts';
@@ -13,6 +13,8 @@ export interface RunningService extends Omit<TypedCommand, 'command'> {
   readonly port: number;
   /** That of the listener comes first, because it has no file watcher and no front end. The command that was typed comes last. */
   readonly commands: readonly TypedCommand[];
+  /** Its title has overwritten its variables. */
+  readonly hidesVariables: boolean;
   /** The ports to which the service is connected. */
   readonly peerPorts: readonly number[];
   /** The ports on which other programs listen. */
@@ -31,12 +33,14 @@ const refuse = (port: number, what: string): LightconeError =>
   new LightconeError('LC_USAGE', `--from ${port}: ${what}`, { option: 'from' });
 
 function whyNotLocal({ processes }: ProcessTable, place: ServerPlace): string | null {
-  if ('path' in place) return null;
   const own = Object.values(networkInterfaces()).flatMap((addresses = []) => addresses.map(({ address }) => address));
-  if (!/^(localhost|127(\.\d+){3}|::1|0\.0\.0\.0)$/.test(place.host) && !own.includes(place.host)) return 'is on another machine';
-  const name = processes.find(({ ports }) => ports.includes(place.port))?.name;
+  if ('host' in place && !/^(localhost|127(\.\d+){3}|::1|0\.0\.0\.0)$/.test(place.host) && !own.includes(place.host))
+    return 'is on another machine';
+  const name = processes.find(({ ports, socketPaths }) =>
+    'path' in place ? socketPaths.includes(place.path) : ports.includes(place.port),
+  )?.name;
   if (name === undefined || DATABASE_SERVER.test(name) || CONTAINER_PORT.test(name)) return null;
-  return `is reached through ${name} on port ${place.port}, which may lead to another machine`;
+  return `is reached through ${name}, which may lead to another machine`;
 }
 
 /** Of the processes that share the socket, the parent of the others. Throws LC_USAGE. */
@@ -67,14 +71,19 @@ export function readRunningService(port: number): RunningService {
   if (first === undefined) throw refuse(port, 'the folder of that server no longer exists: restart the server');
   const variablesFrom = (index: number): Variables =>
     invocations.slice(index).find(({ variables }) => variables !== null)?.variables ?? (process.env as Variables);
-  const commands = invocations.flatMap(({ pid, words, cwd }, i) =>
-    PASSING_PROGRAM.test(readLink(pid, 'exe')) ? [] : (typedCommandOf(words, cwd, variablesFrom(i), process.env) ?? []),
-  );
+  const commands = invocations.flatMap(({ pid, words, cwd, variables }, i) => {
+    // The process may have changed its folder since its start.
+    const folders = PASSING_PROGRAM.test(readLink(pid, 'exe'))
+      ? []
+      : new Set([cwd, attempt(() => realpathSync(variables?.PWD ?? cwd)) ?? cwd]);
+    return [...folders].flatMap((folder) => typedCommandOf(words, folder, variablesFrom(i), process.env) ?? []);
+  });
   const family = table.processes.filter(({ pid }) => ancestryOf(table, pid).includes(listener));
   const ownPorts = family.flatMap(({ ports }) => ports);
   return {
     port,
     commands,
+    hidesVariables: invocations.every(({ variables }) => variables === null),
     cwd: first.cwd,
     variables: variablesBeyond(variablesFrom(0), process.env),
     peerPorts: family.flatMap(({ peerPorts }) => peerPorts),

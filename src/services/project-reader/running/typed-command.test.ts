@@ -9,6 +9,10 @@ it.each([
   [['sh', '--import', 'file:///my shop/a.mjs', '', "it's"], `sh --import file://"$PWD"/a.mjs '' 'it'\\''s'`],
   [['sh', '--db=mysql://app:root@localhost/shop', '--api-key', 'abc'], 'sh --db="$SECRET_ARGUMENT_1" --api-key "$SECRET_ARGUMENT_3"'],
   [['sh', '-c', 'DB_PASSWORD=hunter2 serve'], 'sh -c "$SECRET_ARGUMENT_2"'],
+  [
+    ['sh', '--watch', 'tool', '--watch', 'src', 'php artisan serve', '--db-pwd=x'],
+    `sh tool --watch src 'php artisan serve' --db-pwd="$SECRET_ARGUMENT_5"`,
+  ],
   [['sh run dev'], 'sh run dev'],
   [['sh 6.0 (tcp://localhost:3000) [shop]'], undefined],
   [['no-such-program'], undefined],

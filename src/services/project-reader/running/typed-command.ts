@@ -22,12 +22,12 @@ const OF_SESSION = [
   /^(https?|all|ftp|grpc|no)_proxy$/i,
 ];
 /** A reloader would poll the files, and restart the service when an experiment restores them. */
-const RELOAD_OPTION = /^--(reload|watch|hot|inspect(-brk|-wait)?(=.*)?)$/;
+const RELOAD_OPTION = /^--(reload|watch-path=.*|inspect(-brk|-wait)?(=.*)?)$/;
 const WITHOUT_RELOADER = [
   [/(manage\.py|django(-admin)?) runserver/, '--noreload'],
   [/(^|[ /])flask (.* )?run\b|\bfastapi dev\b|\bartisan serve\b/, '--no-reload'],
 ] as const;
-const SECRET_OPTION = /^-.*(pass(word|wd)?|secret|token|key|salt|auth|dsn)$/i;
+const SECRET_OPTION = /^-.*(pass(word|wd)?|.pwd?|secret|token|key|salt|auth|dsn)$/i;
 
 /** The variables of the service that it would not inherit from `own`. An address that only `own` has must not reach it. */
 export function variablesBeyond(service: Variables, own: Partial<Variables>): TypedCommand['variables'] {
@@ -51,9 +51,11 @@ function portableWord(word: string, cwd: string): string {
 }
 
 function withoutReloader(words: readonly string[]): readonly string[] {
-  const [, option] = words[1] === '-c' ? [] : (WITHOUT_RELOADER.find(([server]) => server.test(words.join(' '))) ?? []);
-  const keepsWatch = words.slice(0, 2).some((word) => word.includes('nodemon'));
-  const kept = words.filter((word) => word !== option && (keepsWatch || !RELOAD_OPTION.test(word)));
+  const line = words.filter((word) => word.startsWith('/') || !word.includes(' ')).join(' ');
+  const [, option] = WITHOUT_RELOADER.find(([server]) => server.test(line)) ?? [];
+  // After the name of a script, `--watch` may have a value.
+  const isOfRuntime = (i: number): boolean => words.slice(1, i).every((word) => /^(-|run$)/.test(word));
+  const kept = words.filter((word, i) => word !== option && !RELOAD_OPTION.test(word) && !(/^--(watch|hot)$/.test(word) && isOfRuntime(i)));
   return option === undefined ? kept : [...kept, option];
 }
 
@@ -66,7 +68,7 @@ export function typedCommandOf(given: readonly string[], cwd: string, service: V
   if (locate(program) === undefined || (isTitle && /[([]/.test(args.join()))) return null;
   const variables = { ...variablesBeyond(service, own) };
   const secrets = Object.entries(service).flatMap(([name, value]) =>
-    SECRET_OPTION.test(`-${name}`) ? secretsOfVariable(name, value) : [],
+    SECRET_OPTION.test(`-${name}`) && name !== 'OLDPWD' ? secretsOfVariable(name, value) : [],
   );
   const written = args.map((word, i) => {
     const [, option = '', value = ''] = /^(-[\w.-]+=)?(.*)$/s.exec(word) ?? [];

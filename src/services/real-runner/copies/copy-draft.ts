@@ -8,7 +8,7 @@ import { namesIn } from '../../../base/node/optional-files.ts';
 import { COPY_MANIFEST, type CopiedServer, type CopyManifest, MOST_SQL_BYTES, readCopy } from '../../definition/index.ts';
 import type { DatabaseKind } from '../program.ts';
 import { abortable } from '../run/waiting.ts';
-import { type CopySource, cannotCopy, describePlace, type ServerPlace } from './source.ts';
+import { BEHIND_POOLER, type CopySource, cannotCopy, describePlace, type ServerPlace } from './source.ts';
 
 const NO_SERVER: CopiedServer = { databases: [], ports: [], socketPaths: [], settings: {}, passwords: [] };
 const OWN_FILE = /^(\.gitignore|copy\.json|[a-z]+-\d+\.dump)$/;
@@ -16,13 +16,14 @@ const LIMIT_ADVICE = 'make a dump without the rows of its largest tables, and ad
 
 const remove = (path: string): void => rmSync(path, { recursive: true, force: true });
 
-function explain({ name, place }: CopySource, error: unknown): LightconeError {
+function explain({ name, place }: Pick<CopySource, 'name' | 'place'>, error: unknown): LightconeError {
   const { message, code, syscall = '' } = error as NodeJS.ErrnoException;
   const advice = /^(open|write)$/.test(syscall)
     ? 'make room on the disk'
     : /ECONN|ENOENT|ENOTFOUND|EAI_|timeout|ETIMEDOUT|closed/i.test(`${code} ${message}`)
       ? 'check that its server runs there'
       : 'name it with --from URL, and a login that may read all of it';
+  if (/unsupported startup parameter/.test(message)) return explain({ name, place }, cannotCopy(BEHIND_POOLER));
   const reason = error instanceof LightconeError ? message : `${message || code}; ${advice}`;
   return new LightconeError('LC_ENVIRONMENT', `the database ${name} of ${describePlace(place)} was not copied: ${reason}`, {}, error);
 }
@@ -114,7 +115,14 @@ export class CopyDraft {
     const isolation = Object.entries(settings ?? {}).flatMap(([key, level]) =>
       key.endsWith('transaction_isolation') ? `, isolation ${level}` : [],
     );
-    return [`Copied the database ${name} of ${describePlace(place)} (${kind}, ${(size / MEGABYTE).toFixed(1)} MB${isolation}).`, ...notes];
+    const links = extensions
+      .filter((each) => /_fdw$|^dblink$/.test(each))
+      .map((each) => `The copy cannot reach other databases through ${each}.`);
+    return [
+      `Copied the database ${name} of ${describePlace(place)} (${kind}, ${(size / MEGABYTE).toFixed(1)} MB${isolation}).`,
+      ...notes,
+      ...links,
+    ];
   }
 
   keep(): void {

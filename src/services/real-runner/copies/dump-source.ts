@@ -20,6 +20,8 @@ const FRAMES = [
   [/^-- (MySQL|MariaDB) dump /m, /^-- Dump completed/m],
 ] as const;
 
+const CHOICE_OF_DATABASE = /^(USE `.*`;|\\connect .*)$/gm;
+
 const beginsWith = (bytes: Buffer, magic: Buffer): boolean => bytes.subarray(0, magic.length).equals(magic);
 
 /** One character for each byte. Without its zeros, UTF-16 reads as ASCII does. */
@@ -62,6 +64,20 @@ function archiveOfMongodb(path: string, bytes: Buffer): readonly CopySource[] {
   );
 }
 
+/** Removes what ties a dump to its server, and a dump of one database to its name. The statements stay on their lines. */
+function withoutServer(sql: string): string {
+  const blank = (text: string): string => text.replace(/[^\n]/g, '');
+  const portable = sql.replace(/^SET @@GLOBAL\.GTID_PURGED=[^;]*;/gm, blank);
+  if (new Set(portable.match(CHOICE_OF_DATABASE)).size !== 1) return portable;
+  const forCurrent = (_: string, rest: string): string =>
+    `DO $do$ BEGIN EXECUTE format('ALTER DATABASE %I ', current_database()) || $rest$${rest}$rest$; END $do$;`;
+  return portable
+    .replace(CHOICE_OF_DATABASE, '')
+    .replace(/^CREATE DATABASE .*`( \/\*!40100 .*;)$/m, 'ALTER DATABASE$1')
+    .replace(/^ALTER DATABASE \S+ (SET .*);$/gm, forCurrent)
+    .replace(/^(\/\*!40000 )?(CREATE|DROP|COMMENT ON|(GRANT|REVOKE) [A-Z,]+ ON) DATABASE .*;$|^ALTER DATABASE \S+ OWNER .*;$/gm, '');
+}
+
 function sqlSource(path: string, bytes: Buffer): CopySource {
   const [head, tail] = [roughTextOf(bytes.subarray(0, HEAD_LENGTH)), roughTextOf(bytes.subarray(-1000))];
   const [sign] = /PostgreSQL|pg_catalog|FROM stdin|\bjsonb\b|MySQL|MariaDB|\/\*!\d|ENGINE ?=|AUTO_INCREMENT|TABLE `/i.exec(head) ?? [];
@@ -72,7 +88,7 @@ function sqlSource(path: string, bytes: Buffer): CopySource {
   const name = /^(?:USE|CREATE DATABASE)(?: \/\*.*?\*\/| IF NOT EXISTS)? ["`]?([\w-]+)/m.exec(head)?.[1] ?? USUAL_NAME;
   const dump = async ({ write }: DumpTarget): Promise<Dumped> => {
     const dumped = kind === 'postgres' ? describePostgres(head) : { notes: [NO_SETTINGS] };
-    write(bytes);
+    write(Buffer.from(withoutServer(bytes.toString('latin1')), 'latin1'));
     return dumped;
   };
   return { kind, name, place: { path }, dump };

@@ -8,6 +8,10 @@ import { loadMongodb } from './mongodb-dump.ts';
 
 const MISSING_EXTENSIONS = 'SELECT unnest($1::text[]) AS name EXCEPT SELECT name FROM pg_available_extensions';
 
+/** Through a Unix socket, a foreign table or dblink would write to the user's real server. */
+const CUT_LINKS = `DROP EXTENSION IF EXISTS dblink CASCADE; DO $$ DECLARE link record; BEGIN FOR link IN SELECT * FROM pg_user_mappings LOOP
+  EXECUTE format('DROP USER MAPPING FOR %I SERVER %I', link.usename, link.srvname); END LOOP; END $$`;
+
 async function requireExtensions(url: string, extensions: readonly string[]): Promise<void> {
   const { rows } = await withSession({ connectionString: url, ssl: false }, (client) => client.query(MISSING_EXTENSIONS, [extensions]));
   if (rows.length === 0) return;
@@ -23,5 +27,6 @@ export const loadStepOf = (kind: DatabaseKind, folder: string, { name, file, ext
     if (kind !== 'postgres' && kind !== 'mysql') return loadMongodb({ host, port }, name, readFileSync(path));
     if (extensions.length > 0) await requireExtensions(url, extensions);
     await sendSqlFiles(kind, readWholeFile(path, kind), url, (await import(SQL_LIBRARIES[kind])).default);
+    if (kind === 'postgres') await withSession({ connectionString: url, ssl: false }, (client) => client.query(CUT_LINKS));
   },
 });

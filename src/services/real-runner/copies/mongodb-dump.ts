@@ -13,6 +13,8 @@ import { CONNECT_LIMIT_MS, type Dumped, type DumpTarget, describeOtherVersion, t
 
 const BATCH = { documents: 10_000, bytes: 8 << 20 };
 
+const decodeExactly = (raw: Buffer): Document => bson().deserialize(raw, { promoteValues: false, bsonRegExp: true });
+
 async function logIn(connection: RawConnection, { user, source: $db, password }: MongodbAccount): Promise<void> {
   const { saslSupportedMechs } = await connection.run({ isMaster: 1, saslSupportedMechs: `${$db}.${user}`, $db });
   const [mechanism, algorithm, length, secret] = String(saslSupportedMechs).includes('SCRAM-SHA-256')
@@ -33,15 +35,15 @@ async function writeArchive(connection: RawConnection, db: string, target: DumpT
   const batchesOf = (command: Document) => connection.batches({ ...command, $db: db, $readPreference: { mode: 'primaryPreferred' } });
   const list = async (command: Document): Promise<readonly Document[]> => {
     const found: Document[] = [];
-    for await (const batch of batchesOf(command))
-      found.push(...batch.map((raw) => bson().deserialize(raw, { promoteValues: false, bsonRegExp: true })));
+    for await (const batch of batchesOf(command)) found.push(...batch.map(decodeExactly));
     return found;
   };
   const heads: (CollectionHead & { readonly isView: boolean })[] = [];
   for (const { name, type, options } of await list({ listCollections: 1 })) {
     if (String(name).startsWith('system.')) continue;
     const indexes = type === 'view' ? [] : await list({ listIndexes: name });
-    const metadata = bson().EJSON.stringify({ options, indexes, hasMeasurements: true }, { relaxed: false });
+    // Extended JSON would take a condition with `$regex` for a pattern.
+    const metadata = JSON.stringify({ exact: Buffer.from(bson().serialize({ options, indexes })).toString('base64') });
     heads.push({ db, collection: String(name), metadata, isView: type === 'view' });
   }
   if (heads.length === 0) throw Object.assign(new Error('it has no collections'), { code: 'NamespaceNotFound' });
@@ -82,9 +84,10 @@ export async function loadMongodb(place: ServerPlace, $db: string, archive: Buff
   const connection = new RawConnection(place);
   try {
     for (const { collection, metadata, documents } of decodeArchive(archive)) {
-      const { options = {}, indexes = [], hasMeasurements } = bson().EJSON.parse(metadata || '{}', { relaxed: false });
+      const { exact, ...ofTool } = bson().EJSON.parse(metadata || '{}', { relaxed: false });
+      const { options = {}, indexes = [] } = exact === undefined ? ofTool : decodeExactly(Buffer.from(exact, 'base64'));
       await connection.run({ create: collection, ...options, $db });
-      const insert = options.timeseries === undefined || hasMeasurements ? collection : `system.buckets.${collection}`;
+      const insert = options.timeseries === undefined || exact !== undefined ? collection : `system.buckets.${collection}`;
       for (let start = 0, end = 0, bytes = 0; start < documents.length; start = end, bytes = 0) {
         for (; end < documents.length && end - start < BATCH.documents && bytes < BATCH.bytes; end++) bytes += documents[end]?.length ?? 0;
         await connection.run(
@@ -93,7 +96,7 @@ export async function loadMongodb(place: ServerPlace, $db: string, archive: Buff
         );
       }
       const others = (indexes as readonly Document[]).flatMap(({ ns, v, ...index }) =>
-        index.name === '_id_' || index.clustered ? [] : index,
+        index.name === '_id_' || index.clustered ? [] : { ...(options.collation && { collation: { locale: 'simple' } }), ...index },
       );
       if (others.length > 0) await connection.run({ createIndexes: collection, indexes: others, $db });
     }

@@ -8,7 +8,7 @@ import { encodeResponse, errorIn, marks, parseResponse } from '../../wire/index.
 import { Conversation } from '../servers/mysql/packet-io.ts';
 import { sha2 } from '../servers/mysql/server-login.ts';
 import { connectTo, ignoreErrors } from '../servers/streams.ts';
-import type { ServerPlace } from './source.ts';
+import { CONNECT_LIMIT_MS, type ServerPlace } from './source.ts';
 
 /** No account has this plugin, so the server names the right plugin, with a challenge. A client follows only one such switch. */
 const NO_PLUGIN = 'lightcone_unknown';
@@ -24,6 +24,7 @@ export async function logInAsService(place: ServerPlace, service: Conversation, 
     if (payload[0] === marks.error) throw new Error(errorIn(payload).message);
     return payload;
   };
+  socket.setTimeout(CONNECT_LIMIT_MS, () => socket.destroy());
   try {
     own.write(await read());
     const stream = Duplex.from({ readable: toOwn, writable: fromOwn });
@@ -36,7 +37,7 @@ export async function logInAsService(place: ServerPlace, service: Conversation, 
       if (!payload.equals(FAST_SUCCESS)) server.write(await service.read());
     }
     own.write(payload);
-    socket.once('close', () => stream.destroy());
+    socket.setTimeout(0).once('close', () => stream.destroy());
     socket.pipe(own.stream).pipe(socket);
     return connection;
   } catch (error) {

@@ -9,24 +9,32 @@ import { attempt } from '../../../base/node/attempt.ts';
 import { findBinary, findServer, postgresProgram, runTool } from '../../../clusters/adapters/index.ts';
 import type { Variables } from '../program.ts';
 import { withSession } from '../servers/postgres/sessions.ts';
-import { CONNECT_LIMIT_MS, cannotCopy, type Dumped, type DumpTarget, describeOtherVersion, LOCK_LIMIT_SECONDS } from './source.ts';
+import {
+  BEHIND_POOLER,
+  CONNECT_LIMIT_MS,
+  cannotCopy,
+  type Dumped,
+  type DumpTarget,
+  describeOtherVersion,
+  LOCK_LIMIT_SECONDS,
+} from './source.ts';
 
 /** They name files or locales of the original's machine, or belong to the login that makes the copy. */
-const NOT_COPIED = `'^(lc_.*|.*tablespaces?|.*librar.*|role|session_authorization|client_encoding|(default_)?transaction_read_only)$'`;
+const NOT_COPIED = `'^(lc_.*|.*tablespaces?|.*librar.*|session_authorization|client_encoding|(default_)?transaction_read_only)$'`;
 
-/** From the weakest to the strongest. `role` is null for what the own login gets, which the copy gives to every login. */
+/** From the weakest to the strongest. `role` is null for what every login gets. */
 const SETTINGS = `SELECT role, name, value FROM (
     SELECT NULL::text AS role, name, setting AS value, 0 AS rank FROM pg_settings
     WHERE source IN ('configuration file', 'command line') AND context = 'user' AND name ~*
       '^(default_.*|.*timeout|search_path|timezone|datestyle|intervalstyle|bytea_output|standard_conforming_strings|enable_.*)$'
   UNION ALL
-    SELECT nullif(rolname::text, session_user::text), split_part(item, '=', 1), substr(item, strpos(item, '=') + 1),
+    SELECT rolname::text, split_part(item, '=', 1), substr(item, strpos(item, '=') + 1),
       1 + (setdatabase <> 0)::int + 2 * (setrole <> 0)::int
     FROM pg_db_role_setting LEFT JOIN pg_roles ON pg_roles.oid = setrole, unnest(setconfig) AS item
     WHERE setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))
   ) AS settings WHERE name !~ ${NOT_COPIED} ORDER BY rank`;
 
-const FACTS = `SELECT split_part(current_setting('server_version'), ' ', 1) AS version,
+const FACTS = `SELECT split_part(current_setting('server_version'), ' ', 1) AS version, pg_backend_pid() AS pid,
   current_setting('default_transaction_isolation') AS isolation,
   ARRAY(SELECT extname::text FROM pg_extension) AS extensions,
   EXISTS (SELECT FROM pg_class WHERE relrowsecurity) AS "hasRowSecurity",
@@ -37,7 +45,8 @@ const ROLES = `SELECT format('CREATE ROLE %I %s', rolname, concat_ws(' ', CASE W
     CASE WHEN rolsuper THEN 'SUPERUSER' END, CASE WHEN rolbypassrls THEN 'BYPASSRLS' END, CASE WHEN NOT rolinherit THEN 'NOINHERIT' END,
     CASE WHEN rolcreatedb THEN 'CREATEDB' END, CASE WHEN rolcreaterole THEN 'CREATEROLE' END)) AS statement, 0 AS rank
   FROM pg_roles WHERE rolname !~ '^pg_'
-  UNION ALL SELECT format('GRANT %s TO %s', roleid::regrole, member::regrole), 1 FROM pg_auth_members WHERE member >= 16384
+  UNION ALL SELECT format('GRANT %s TO %s%s', roleid::regrole, member::regrole, ' WITH INHERIT ' || (to_jsonb(m) ->> 'inherit_option')), 1
+    FROM pg_auth_members m WHERE member >= 16384
   UNION ALL SELECT format('EXECUTE format(%L, current_database(), %L)', 'ALTER DATABASE %I OWNER TO %s', datdba::regrole), 2
     FROM pg_database WHERE datname = current_database()
   UNION ALL SELECT format('EXECUTE format(%L, current_database())', 'GRANT ALL ON DATABASE %I TO PUBLIC'), 3
@@ -82,20 +91,25 @@ export async function runPostgresTool(tool: string, args: readonly string[], env
 const asBlock = (client: Client, statements: string): string =>
   `DO ${client.escapeLiteral(`BEGIN ${statements}; EXCEPTION WHEN duplicate_object OR undefined_object THEN NULL; END`)};\n`;
 
-/** `FROM CURRENT` takes lists such as `search_path` as they are. */
+/** A service that gets Lightcone's URL logs in as the user that loads the copy, so that user gets the settings of the own login. */
 function statementsOf(client: Client, { role, name, value }: Setting): string {
   const quote = (each: string): string => client.escapeLiteral(each);
-  const owner = role === null ? '' : `ROLE ${client.escapeIdentifier(role)} IN`;
-  const alter = `format('ALTER %s DATABASE %I SET %I FROM CURRENT', ${quote(owner)}, current_database(), ${quote(name)})`;
-  const creation = role === null ? '' : asBlock(client, `CREATE ROLE ${client.escapeIdentifier(role)} SUPERUSER LOGIN`);
-  return creation + asBlock(client, `PERFORM set_config(${quote(name)}, ${quote(value)}, true); EXECUTE ${alter}; RESET ALL`);
+  const owner = role === null ? '' : `ROLE ${client.escapeIdentifier(role)}`;
+  const creation = role === null ? '' : asBlock(client, `CREATE ${owner} SUPERUSER LOGIN`);
+  if (name === 'role') return role === null ? '' : creation + asBlock(client, `ALTER ${owner} SET role = ${quote(value)}`);
+  // `FROM CURRENT` takes lists such as `search_path` as they are.
+  const changes = [owner && `${owner} IN`, ...(role === client.user ? ['ROLE CURRENT_USER IN'] : [])].map(
+    (each) => `EXECUTE format('ALTER %s DATABASE %I SET %I FROM CURRENT', ${quote(each)}, current_database(), ${quote(name)});`,
+  );
+  return creation + asBlock(client, `PERFORM set_config(${quote(name)}, ${quote(value)}, true); ${changes.join(' ')} RESET ALL`);
 }
 
 /** `tlsVariables` are those of libpq, such as PGSSLMODE. */
 export function dumpPostgres(config: ClientConfig, tlsVariables: Variables, target: DumpTarget): Promise<Dumped> {
   const readOnly = '-c default_transaction_read_only=on';
   return withSession({ ...config, options: readOnly, connectionTimeoutMillis: CONNECT_LIMIT_MS }, async (client) => {
-    const [{ version, isolation, extensions, hasRowSecurity, hasGroups }] = (await client.query(FACTS)).rows;
+    const [{ version, pid, isolation, extensions, hasRowSecurity, hasGroups }] = (await client.query(FACTS)).rows;
+    if (pid !== Object(client).processID) throw cannotCopy(BEHIND_POOLER);
     const notes = comparePostgresVersion(version);
     const settings = (await client.query<Setting>(SETTINGS)).rows;
     // Otherwise each login to the copy is a superuser, who sees through row security.
@@ -110,7 +124,7 @@ export function dumpPostgres(config: ClientConfig, tlsVariables: Variables, targ
       ...(keepsRights ? [] : ['--no-owner', '--no-acl']),
     ];
     await runPostgresTool(findPostgresTool('pg_dump'), args, { ...login, ...tlsVariables, PGOPTIONS: readOnly }, target);
-    for (const setting of settings) target.write(statementsOf(client, setting));
+    for (const setting of settings) if (keepsRights || setting.name !== 'role') target.write(statementsOf(client, setting));
     return { extensions, notes, settings: isolation === 'read committed' ? {} : { default_transaction_isolation: isolation } };
   });
 }

@@ -34,6 +34,9 @@ export const CONNECT_LIMIT_MS = 15_000;
 /** A migration may hold a lock, and the statements of others must not queue behind the copy for long. */
 export const LOCK_LIMIT_SECONDS = 10;
 
+export const BEHIND_POOLER =
+  'it is behind a pooler, whose connections pg_dump would leave changed: add --from with its direct URL, or with a dump';
+
 export const cannotCopy = (reason: string): LightconeError => new LightconeError('LC_ENVIRONMENT', reason);
 
 /** `label` and `local` are names with versions. Servers of one series, such as MariaDB 10, count as the same. */

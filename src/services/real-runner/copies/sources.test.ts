@@ -26,6 +26,10 @@ it('a URL names its server and its database, whatever its password is', () => {
   fc.assert(property, { seed: 1 });
 });
 
+it.each(['', 'app:pw@'])('a parameter may hold an at sign after the login "%s"', (login) => {
+  expect(sourceOfUrl(`postgres://${login}localhost:99/shop?password=p@ss`)).toMatchObject({ name: 'shop', place: { port: 99 } });
+});
+
 it.each([
   ['redis://:hunter2@localhost/0', 'must have the form'],
   ['mysql://app:hunter2@localhost', 'names no database'],

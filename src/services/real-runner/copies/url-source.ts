@@ -20,15 +20,26 @@ interface UrlParts {
 
 type Access = Pick<CopySource, 'place' | 'dump'>;
 
-/** Of several hosts, the first counts. */
-const URL_PARTS = /^([\w+:.-]+):\/\/(?:([^:/?@]*)(?::(.*))?@)?(\[[^\]]*\]|[^:/?,]*)(?::(\d{1,5}))?(?:,[^/?]*)?(?:\/([^?]*))?(?:\?(.*))?$/s;
+/** A password may hold any character, and so may a parameter. Of several hosts, the first counts. */
+const URL_PARTS =
+  /^([\w+:.-]+):\/\/(?:([^:/?@]*)(?::(?!\d+\/[^@]*\?[^@]*=)([^?]*|.*))?@)?(\[[^\]]*\]|[^:/?,]*)(?::(\d{1,5}))?(?:,[^/?]*)?(?:\/([^?]*))?(?:\?(.*))?$/s;
 
 const invalid = (what: string): LightconeError => new LightconeError('LC_USAGE', `the URL of --from ${what}`, { option: 'from' });
+
+/** Each driver has its own parameters, so any that is about TLS and does not turn it off demands it. */
+function tlsModeOf(parameters: URLSearchParams): 'require' | 'verify-full' | undefined {
+  const text = [...parameters].filter(([key]) => /ssl|tls/i.test(key)).join('&');
+  if (text === '' || /(ssl|tls|mode),(false|0|disable|prefer|allow)/i.test(text)) return undefined;
+  return /require|-verify|invalid|false/i.test(text) ? 'require' : 'verify-full';
+}
 
 function postgresAccess({ host: given, port, user, password, name, parameters }: UrlParts): Access {
   const socketFolder = ['/run/postgresql', '/tmp'].find((folder) => existsSync(`${folder}/.s.PGSQL.${port}`));
   const host = parameters.get('host') ?? (given || (socketFolder ?? 'localhost'));
-  const tls = [...parameters].filter(([key, value]) => /^ssl(mode|rootcert|cert|key)$/.test(key) && !/^(prefer|allow)$/.test(value));
+  const mode = /^verify/.test(parameters.get('sslmode') ?? '') ? parameters.get('sslmode') : tlsModeOf(parameters) && 'require';
+  const tls: [string, string][] = mode
+    ? [['sslmode', mode], ...[...parameters].filter(([key]) => /^ssl(rootcert|cert|key)$/.test(key))]
+    : [];
   const dump = (pairs: typeof tls): Access['dump'] => {
     const query = new URLSearchParams([
       ...Object.entries({ host, port: String(port), user: user || userInfo().username, password }),
@@ -48,9 +59,10 @@ function postgresAccess({ host: given, port, user, password, name, parameters }:
 
 function mysqlAccess({ host, port, user, password, name, parameters }: UrlParts): Access {
   const socketPath = ['socket', 'socketPath', 'unix_socket'].map((key) => parameters.get(key)).find(Boolean);
-  const [, mode] = /(?:ssl|tls)[\w-]*=(require|verify|true|strict)/i.exec(String(parameters)) ?? [];
-  const isVerified = !/require/i.test(mode ?? '');
+  const mode = tlsModeOf(parameters);
+  const isVerified = mode === 'verify-full';
   const options = {
+    allowPublicKeyRetrieval: /^(|localhost|127(\.\d+){3}|::1)$/.test(host) || parameters.get('allowPublicKeyRetrieval') === 'true',
     ...(socketPath && { socketPath }),
     ...(mode && { ssl: { rejectUnauthorized: isVerified, verifyIdentity: isVerified } }),
   };
@@ -78,7 +90,7 @@ export function sourceOfUrl(url: string): CopySource {
   if (kind === undefined || kind === 'redis' || Number(port) > 65_535)
     throw invalid('must have the form postgres://USER:PASSWORD@HOST:PORT/DATABASE, or begin with mysql:// or mongodb://');
   if (name === '') throw invalid('names no database: end it with /DATABASE');
-  if (kind === 'mongodb' && (scheme.endsWith('+srv') || /\b(tls|ssl)=true/.test(query)))
+  if (kind === 'mongodb' && (scheme.endsWith('+srv') || tlsModeOf(parameters) !== undefined))
     throw invalid('leads to MongoDB over TLS, which Lightcone does not read: run `mongodump --archive=FILE`, and name that file');
   const parts: UrlParts = {
     host: percentDecode(host).replace(/^\[|\]$/g, ''),

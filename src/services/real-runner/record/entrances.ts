@@ -19,6 +19,8 @@ export interface Ports {
   readonly onMoved?: ((own: number) => void) | undefined;
 }
 
+const NEARBY_PORTS = 100;
+
 export class Entrances {
   readonly #servers: Server[] = [];
   readonly #sockets = new Set<Socket>();
@@ -64,7 +66,10 @@ export class Entrances {
       for (const port of ports) await client.machine.listen(port, this.#accept);
       return `http://localhost:${ports[0]}`;
     }
-    const first = await this.#listen(wanted ?? own, host);
+    let first = await this.#listen(wanted ?? own, host);
+    // A port with as many digits keeps the length of each link, on which some formats depend.
+    for (let step = 1; onMoved !== undefined && chosen === undefined && first === 'EADDRINUSE' && step < NEARBY_PORTS; step++)
+      first = await this.#listen(Math.min((wanted ?? own) + step, 65_535), host);
     const mayMove = wanted === undefined || (onMoved !== undefined && chosen === undefined);
     const port = typeof first === 'string' && mayMove ? await this.#listen(0, host) : first;
     if (port === 'EADDRNOTAVAIL' && host !== undefined)
