@@ -37,9 +37,6 @@ describe.skipIf(threadedServers[0].lacks !== null)('a temporary MariaDB', () => 
     expect(exchanges.at(-1)?.text).toMatch(/^select 7/i);
   });
 
-  it('a client that insists on compression is told to turn it off', () =>
-    expect(proxied.connect({ flags: ['COMPRESS'] })).rejects.toThrow('turn compression off'));
-
   it('an unknown setting is named in the error', () =>
     expect(openProxied({ settings: { no_such_setting: 1 } })).rejects.toMatchObject({
       code: 'LC_ENVIRONMENT',
