@@ -40,6 +40,7 @@ export interface RecordOptions extends RunOptions, Omit<RecorderListener, 'onEnd
 const TICK_MS = 500;
 /** For the request that has its turn when the recording ends. */
 const LAST_TURN_MS = 3000;
+const LONGEST_REPEATED_SETUP_MS = 30_000;
 const CLIENT_WRITES = 'what the command of --run wrote to the databases by itself, which no replay repeats; make that a step of `setup`';
 
 /** Resolves with what went wrong, or with null. */
@@ -104,6 +105,8 @@ export async function recordRequests(program: RealProgram, options: RecordOption
   options.signal.addEventListener('abort', abortStart);
   try {
     await session.open();
+    // The state before the earlier requests is not kept.
+    const repeatsSetup = options.earlier !== null || Date.now() - session.startMs < LONGEST_REPEATED_SETUP_MS;
     if (options.earlier !== null) options.onStep?.('replaying the earlier requests');
     if (options.earlier && session.deployment.instances.some(({ endpoint }) => endpoint === null)) await session.waiting.learnPolls();
     const failures = options.earlier && (await new ReplayedStates(session, options.earlier.program).replay({ before: null, without: [] }));
@@ -112,7 +115,7 @@ export async function recordRequests(program: RealProgram, options: RecordOption
     await record(session, options, describeReplayFailures(new Map(Object.entries(failures ?? {})), options.earlier?.program));
     // The Ctrl-C that has ended the recording does not end the replays. A second Ctrl-C ends the process.
     options.signal.addEventListener('abort', abortStart);
-    await options.conclude(replaysIn(session));
+    await options.conclude(replaysIn(session, repeatsSetup));
   } finally {
     life.abort();
     await session.close();

@@ -38,13 +38,13 @@ async function awaitEffect(session: Session, { ambientEffects }: RecordedProgram
   }
 }
 
-/** Takes over the servers of a session that has recorded. `setup` runs again as it will in `check`, where a seed may get other ids. */
-export function replaysIn(session: Session): ReplayAnew {
+/** Takes over a session that has recorded. With `repeatsSetup`, a seed may get other ids, as it will in `check`. */
+export function replaysIn(session: Session, repeatsSetup: boolean): ReplayAnew {
   let count = 0;
   return async (recorded, pausesMs) => {
     const { deployment, waiting, test } = session;
     await deployment.client?.stop();
-    await (count++ === 0 ? session.renew() : session.rewind(true));
+    await (count++ === 0 && repeatsSetup ? session.renew() : session.rewind(true));
     const [states, failures] = [new ReplayedStates(session, recorded), new Map<string, string>()];
     const changes: Change[] = [];
     let failure: string | undefined;
