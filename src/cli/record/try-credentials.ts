@@ -1,3 +1,4 @@
+/** Replays a new recording without the credentials that nothing explains, and tells the user what the file still holds. */
 import {
   type Addition,
   type Entry,

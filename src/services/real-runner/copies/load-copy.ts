@@ -6,6 +6,7 @@ import type { DatabaseKind, RealSetupStep } from '../program.ts';
 import { withSession } from '../servers/postgres/sessions.ts';
 import { loadMongodb } from './mongodb-dump.ts';
 
+const EMPTY_SEARCH_PATH = /^SELECT pg_catalog\.set_config\('search_path', '', false\);/m;
 const MISSING_EXTENSIONS = 'SELECT unnest($1::text[]) AS name EXCEPT SELECT name FROM pg_available_extensions';
 
 /** Through a Unix socket, a foreign table or dblink would write to the user's real server. */
@@ -26,7 +27,9 @@ export const loadStepOf = (kind: DatabaseKind, folder: string, { name, file, ext
     const [path, url] = [join(folder, file), urls?.[name] as string];
     if (kind !== 'postgres' && kind !== 'mysql') return loadMongodb({ host, port }, name, readFileSync(path));
     if (extensions.length > 0) await requireExtensions(url, extensions);
-    await sendSqlFiles(kind, readWholeFile(path, kind), url, (await import(SQL_LIBRARIES[kind])).default);
+    // pg_dump empties the search path, in which the function of an index or a generated column may look for an extension.
+    const files = readWholeFile(path, kind).map((each) => ({ ...each, sql: each.sql.replace(EMPTY_SEARCH_PATH, 'SET search_path = public, extensions;') }));
+    await sendSqlFiles(kind, files, url, (await import(SQL_LIBRARIES[kind])).default);
     if (kind === 'postgres') await withSession({ connectionString: url, ssl: false }, (client) => client.query(CUT_LINKS));
   },
 });
