@@ -25,31 +25,26 @@ async function visit(session: Session): Promise<Visit> {
   const front = deployment.fronts[0] as Instance;
   const { machine, output, options } = front;
   output.take();
-  const usual = await findFirstPage(
-    machine,
-    front.listening().filter(({ port }) => port === options.port),
-    signal,
-  );
-  const askOthers = () =>
-    findFirstPage(
-      machine,
-      front.listening().filter(({ port }) => port !== options.port),
-      signal,
-    );
-  const page = usual ?? (await askOthers()) ?? (await sleep(LATE_PORT_MS).then(askOthers));
+  const endpointsOf = (isUsual: boolean) => front.listening().filter(({ port }) => (port === options.port) === isUsual);
+  const ask = (isUsual: boolean) => findFirstPage(machine, endpointsOf(isUsual), signal);
+  const usual = await ask(true);
+  const page = usual ?? (await ask(false)) ?? (await sleep(LATE_PORT_MS).then(() => ask(false)));
   const pageError = complaintIn(output.take()) ?? deployment.crashes[0]?.error;
   // The request may have ended the service.
   await deployment.start();
   return { page, pageError, port: usual === null && front.listening().length > 1 ? page?.endpoint.port : undefined };
 }
 
-/** Without `visited`, the result has no facts. */
-async function runTrial<T>(session: Session, finish: () => T | Promise<T>, visited?: Visit): Promise<RealTrial<T>> {
+/** Only with a `watcher` is the first page visited, and has the result any facts. */
+async function runTrial<T>(session: Session, finish: () => T | Promise<T>, watcher?: RunOptions): Promise<RealTrial<T>> {
   const { deployment } = session;
+  const visited: Visit = { page: null };
+  const endWatch = watcher && watchStart(deployment, (line) => watcher.onStartError?.(line));
+  if (watcher) session.onStarted = async () => void Object.assign(visited, await visit(session));
   const observed = async (printed = '') => ({
     origins: [...session.outside.unknownOrigins].toSorted(),
     postgresName: deployment.servers.get('postgres')?.wantedName,
-    facts: visited && {
+    facts: watcher && {
       ...visited,
       connected: [...new Set([...deployment.usedDatabases, ...deployment.databasesOfSetup])],
       hasServiceConnected: !deployment.isSettingUp && deployment.usedDatabases.size > 0,
@@ -62,6 +57,7 @@ async function runTrial<T>(session: Session, finish: () => T | Promise<T>, visit
   } catch (error) {
     return { error, ...(await observed(String(error))) };
   } finally {
+    endWatch?.();
     await session.close();
   }
 }
@@ -82,11 +78,7 @@ export function tryProcesses<T>(
     for (const line of session.deployment.instances.flatMap(({ output }) => output.take())) listener.onPrinted(line);
   };
   // Without the fence, a request could reach a real database.
-  if (!options.isFenced) return runTrial(session, () => value);
-  const visited: Visit = { page: null };
-  const endWatch = watchStart(session.deployment, (line) => options.onStartError?.(line));
-  session.onStarted = async () => void Object.assign(visited, await visit(session));
-  return runTrial(session, () => value, visited).finally(endWatch);
+  return runTrial(session, () => value, options.isFenced ? options : undefined);
 }
 
 /** The value says why an operation was not acknowledged, by its name. */

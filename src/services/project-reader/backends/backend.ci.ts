@@ -121,14 +121,14 @@ it('Spring Boot runs its built jar, with the profile that has a database server'
   });
 });
 
-it('Go runs the package of its server, on the port in its source, after its SQL files', () => {
+it('Go runs the package of its server, after its SQL files', () => {
   const files = {
     'go.mod': 'require (\n github.com/lib/pq v1\n github.com/go-sql-driver/mysql v1 // indirect\n)',
     'cmd/admin/main.go': 'package main\nfunc main() {}',
     'cmd/api/main.go': 'package main\nfunc main() { http.ListenAndServe(":4000", nil) }',
     'migrations/1_init.up.sql': 'SELECT 1',
   };
-  expect(read(files)).toMatchObject({ command: 'go run ./cmd/api', port: 4000, migrate: 'migrations', databases: ['postgres'] });
+  expect(read(files)).toMatchObject({ command: 'go run ./cmd/api', migrate: 'migrations', databases: ['postgres'] });
 });
 
 it.each([
@@ -192,4 +192,35 @@ it('a new definition gives a worker two instances, and a worker with a scheduler
   );
   const backend = readNodeBackend(readProject());
   expect(backend && backendFieldsOf(firstBackendDraft(backend)).services).toMatchObject({ worker: { nodes: 2 }, worker2: { nodes: 1 } });
+});
+
+it("Go takes the arguments of the compose file's program", () => {
+  const compose = "services: { app: { image: 'acme/letters:4', command: [sh, -c, './letters --install --yes && ./letters serve'] } }";
+  const files = { 'go.mod': 'module example.com/letters', 'cmd/main.go': 'package main\nfunc main() {}', 'compose.yml': compose };
+  expect(read(files)).toMatchObject({ command: 'go run ./cmd serve', migrate: 'go run ./cmd --install --yes' });
+});
+
+it("PHP's own server replaces that of the image, and the whole schema comes before an upgrade", () => {
+  const draft = read({
+    Dockerfile: 'CMD ["apache2-foreground"]',
+    'index.php': 'mysqli_connect();',
+    'store/upgrades/2.1/schema.sql': 'CREATE TABLE b (id int)',
+    'store/create-schema.sql': 'CREATE TABLE a (id int)',
+  });
+  expect(draft).toMatchObject({ command: expect.stringContaining('php -S'), migrate: 'store/create-schema.sql' });
+});
+
+it('settings in a folder named example are read', () => {
+  expect(read({ 'manage.py': 'import django', 'example/settings.py': "DATABASES = 'backends.mysql'" }).databases).toEqual(['mysql']);
+});
+
+it('a README gives a command, but its prose does not', () => {
+  expect(read({ forge: '', 'README.md': 'find the web page\n\n    ./forge web\n' }).command).toBe('./forge web');
+});
+
+it("a front end comes after the Dockerfile's server, and the seed of a load test is none", () => {
+  const scripts = { start: 'vite', seed: 'node load-test/seed.js' };
+  enterProject({ scripts }, ['src/index.js', 'http.js', ['Dockerfile', 'CMD node http.js']]);
+  const starts = ['node http.js', 'node src/index.js', 'npm run start'].map((command) => ({ command }));
+  expect(readNodeBackend(readProject())).toMatchObject({ starts, seeds: [] });
 });

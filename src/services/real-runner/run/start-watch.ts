@@ -9,7 +9,7 @@ const MOST_REPEATS = 5;
 const LONGEST_REPEATING_MS = 30_000;
 const MOST_SHOWN = 3;
 
-/** Returns the function that ends the watch. */
+/** Returns the function that ends the watch. Call it before the deployment closes. */
 export function watchStart(deployment: Deployment, onError: (line: string) => void): () => void {
   const shown = new Set<string>();
   let [idleMs, repeatingMs, previous] = [0, 0, ''];

@@ -32,7 +32,9 @@ export function readRails(folder: string, variables: Variables): Stack | null {
   const bundled = (program: string): string => (gems === '' ? program : `bundle exec ${program}`);
   const rails = has(folder, 'bin/rails') ? 'ruby bin/rails' : bundled('rails');
   const file = DATABASE_FILES.find((path) => has(folder, path));
-  const adapter = adapterOf(withoutComments(textIn(folder, file ?? '')), variables.RAILS_ENV ?? 'development');
+  const settings = withoutComments(textIn(folder, file ?? ''));
+  const isOnlyProduction = variables.RAILS_ENV === undefined && /^production:/m.test(settings) && !/^development:/m.test(settings);
+  const adapter = adapterOf(settings, variables.RAILS_ENV ?? 'development');
   const main: DatabaseKind | undefined = clientsIn(adapter)[0];
   const clients = clientsIn(gems);
   // `db:migrate` would write the schema file again.
@@ -50,7 +52,7 @@ export function readRails(folder: string, variables: Variables): Stack | null {
     seeds: hasSeeds ? stepsIn(folder, `${rails} db:seed`) : [],
     databases: main === undefined ? clients : withMainDatabase(main, clients),
     embedded: usesSqlite ? { name: 'SQLite', isCertain: /^\W*sqlite3\W*$/.test(adapter), advice: ADVICE } : undefined,
-    env: { DISABLE_SPRING: '1' },
+    env: { DISABLE_SPRING: '1', ...(isOnlyProduction && { RAILS_ENV: 'production' }) },
     urlSchemes: { mysql: adapter.includes('trilogy') ? 'trilogy' : 'mysql2' },
     install: 'bundle install',
     adapt: (command) => (/\brails (s|server)\b/.test(command) ? server : command.replace(/\bdb:(migrate|prepare|setup)(?!\S)/, migrate)),
