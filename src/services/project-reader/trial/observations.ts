@@ -6,6 +6,7 @@ import { findConnections } from '../settings/connections.ts';
 import { type BackendDraft, withDatabases } from './backend-draft.ts';
 import type { Exploration, Failure } from './exploration.ts';
 
+const CANNOT_CONNECT = /SQLSTATE|mysqli|DATABASE_URL|(sql|database|\bdb).{0,40}(connect|socket)|connect.{0,60}(sql|database|\bdb)/i;
 const MOST_PORTS = 2;
 
 /** Null if the first page works, or was not asked for. Frameworks answer an unknown host with status 400. */
@@ -61,7 +62,7 @@ export function otherDatabasesOf(draft: BackendDraft, { facts, failure }: Explor
         return { ...draft, servers: { ...draft.servers, [kind]: { ...draft.servers[kind], addresses } } };
       }),
     );
-  if (backend.isFixed || facts.connected.some((kind) => kind !== 'redis') || !/sql|database|\bdb\b|pdo/i.test(text)) return atPorts;
+  if (backend.isFixed || facts.connected.some((kind) => kind !== 'redis') || !CANNOT_CONNECT.test(text)) return atPorts;
   const alone = databaseKinds.filter((kind) => isSql(kind) || (kind === 'mongodb' && unused.includes(kind)));
   return [...atPorts, ...alone.map((kind) => withDatabases(draft, [kind, ...draft.databases.filter((each) => each === 'redis')], backend))];
 }

@@ -148,7 +148,7 @@ export class Instance implements TappedInstance, HttpTarget {
     const mode = view === null ? 'open' : 'fenced';
     const endMs = performance.now() + LONGEST_START_MS;
     for (let idleMs = 0, settledMs = 0, polls = 0, listed = ''; idleMs < LONGEST_IDLE_MS[mode] && performance.now() < endMs; polls++) {
-      const pollMs = mustListen && polls > POLLS_PER_LISTING ? 3 * POLL_MS : POLL_MS;
+      const pollMs = mustListen && polls > POLLS_PER_LISTING ? (settledMs > 1000 ? 8 : 3) * POLL_MS : POLL_MS;
       await sleep(pollMs);
       signal.throwIfAborted();
       if (life.ending === 0) return 'its command has ended, but has to keep running in the foreground';

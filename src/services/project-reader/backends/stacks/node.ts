@@ -27,10 +27,10 @@ export function readNode(folder: string, project: Project): Stack {
   const home = readPackage(folder);
   const isNext = uses(home, 'next') && (service === null || service.entry.includes('.next/'));
   const further = Object.keys(home.scripts ?? {}).filter((name) => /^(start:[\w:-]+|develop)$/.test(name) && !NO_SERVER.test(name));
-  const names = [...new Set([...START_SCRIPTS, ...further])].filter((name) => home.scripts?.[name] !== undefined);
+  const direct = [nodeCommandOf(service, folder) ?? []].flat();
+  const names = [...new Set([...START_SCRIPTS, ...further])].filter((name) => ![undefined, ...direct].includes(home.scripts?.[name]));
   const scriptsFor = (isFrontEnd: boolean): readonly string[] =>
     names.filter((name) => FRONT_END.test(String(home.scripts?.[name])) === isFrontEnd).map((name) => `npm run ${name}`);
-  const direct = [nodeCommandOf(service, folder) ?? []].flat();
   const isGuessed = service?.note !== undefined;
   const workerScript = Object.keys(home.scripts ?? {}).find((name) => /^([\w-]+:)?worker$/.test(name));
   return {

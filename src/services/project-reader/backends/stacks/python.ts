@@ -83,7 +83,10 @@ function commonFieldsOf({ folder, bin, python }: PythonProject): Pick<Stack, 'in
   const inEnvironment = (program: string): string => {
     if (/^python[\d.]*$/.test(program)) return python;
     if (program.endsWith('.py')) return `${python} ${program}`;
-    return bin !== undefined && has(folder, `${bin}/${program}`) ? `${bin}/${program}` : program;
+    // The system's own copy of a server would not find the project's packages.
+    return bin !== undefined && (has(folder, `${bin}/${program}`) || /corn$|^(daphne|flask|uwsgi)$/.test(program))
+      ? `${bin}/${program}`
+      : program;
   };
   return {
     install: tool ?? (bin === undefined ? `python3 -m venv .venv && .venv/bin/pip install ${what}` : `${bin}/pip install ${what}`),
