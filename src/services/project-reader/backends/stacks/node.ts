@@ -36,7 +36,7 @@ export function readNode(folder: string, project: Project): Stack {
   return {
     name: isNext ? 'Next.js' : 'Node.js',
     starts: isNext ? ['next start --port $PORT'] : [...(isGuessed ? [] : direct), ...scriptsFor(false)],
-    lastResorts: isNext ? scriptsFor(false) : [...direct, ...scriptsFor(true)],
+    lastResorts: isNext ? [] : [...direct, ...scriptsFor(true)],
     worker: nodeCommandOf(project.worker, folder) ?? (workerScript && `npm run ${workerScript}`),
     hasScripts: true,
     schemas,
