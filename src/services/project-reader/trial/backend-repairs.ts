@@ -113,7 +113,10 @@ function repairsOf(failed: BackendCase): readonly Repair<BackendDraft>[] {
   if ('path' in (stepsOf(draft)[failure.step ?? -1] ?? {}))
     return project.isFixed ? [] : [...changeSetup(failed), ...leaveOutSqlFile(failed)];
   const answers = [useOneInstance, setNamedVariables, useAnotherDatabase, changeSetup, leaveOutWorker, replaceQuotedValues, useAnySchema];
-  const guesses = [useAnotherStart, fillBlankVariables, leaveOutStep, useOwnSettings, replaceSuspectValues, useAnotherEnvFile];
+  // Each guess at a step repeats the migrations before it.
+  const mayLackKey = failure.step === undefined || /key|token|secret|credential/i.test(failure.printed ?? '');
+  const blankOrStep = mayLackKey ? [fillBlankVariables, leaveOutStep] : [leaveOutStep, fillBlankVariables];
+  const guesses = [useAnotherStart, ...blankOrStep, useOwnSettings, replaceSuspectValues, useAnotherEnvFile];
   const repairs = lacksDependencies(failure) ? [changeSetup, useAnotherStart, leaveOutWorker, leaveOutStep] : [...answers, ...guesses];
   return repairs.flatMap((repair) => repair(failed)).filter((repair) => !project.isFixed || repair.draft.schema === draft.schema);
 }

@@ -12,7 +12,7 @@ const ERROR_LINE =
 /** What process managers and loggers put before a line: `[api] `, `web.1 | `, `api:start: `, or a time. */
 const PREFIX = /^(?:\s*(?:\[[^\]]*\]:?|[\w.-]+ +\||[\w@/-]+[: ](?:start|dev)[\w:-]*:|\d[\d:./TZ+,-]{7,}) )+\s*/;
 /** Any other line that reports an error, but no frame of a stack, and not the summary of a package manager. */
-const COMPLAINT = /^(?!\s*(at |from |File "|#\d|npm |throw |raise )).*((error|exception|fatal)\b|not found|refused)/i;
+const COMPLAINT = /^(?!\s*(at |from |File "|#\d|npm |throw |raise )).*((?<!_)(error|exception|fatal)\b|not found|refused)/i;
 /** The errors that the fence's copy-on-write layer can cause, as Node.js, glibc and musl name them. */
 const LAYER_ERRORS: readonly (readonly [RegExp, string])[] = [
   [

@@ -142,7 +142,7 @@ function readDjango(project: PythonProject): Stack | null {
   if (!/django/i.test(sources.get('manage.py') ?? '')) return null;
   const { databases, embedded, env } = djangoDatabasesOf(project);
   const seeds = [...sources.keys()].flatMap((path) => /management\/commands\/(seed(?:_?(?:db|data))?)\.py$/.exec(path)?.[1] ?? []);
-  const hasUsers = matching(project, /settings|config/).includes('django.contrib.auth');
+  const hasUsers = matching(project, /settings|config/).includes('django.contrib.auth') && matching(project, /createsuperuser/) === '';
   const administrator = hasUsers ? [`${ADMINISTRATOR} ${python} manage.py createsuperuser --noinput`] : [];
   return {
     name: 'Django',
