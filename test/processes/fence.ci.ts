@@ -79,6 +79,8 @@ describe.skipIf(whyNoFence() !== null)('the fence', () => {
     };
     expect(await tryProcesses(program, { isFenced: true }, work, quiet)).toEqual({
       origins: ['https://unknown.example'],
+      postgresName: 'shop_dev',
+      facts: expect.objectContaining({ connected: ['postgres'] }),
       value: {
         ofSettings: 100,
         byName: 100,
