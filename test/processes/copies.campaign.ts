@@ -91,8 +91,12 @@ describe.skipIf(whyNoFence() !== null)('a copy of PostgreSQL', () => {
   it('follows the variables of a service whose first pages need no database', async () => {
     const postgres = await openPostgres();
     // This column does not load with the empty search path of pg_dump.
-    await postgres.ask('shop', `CREATE EXTENSION unaccent; CREATE FUNCTION bare(text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT unaccent($1)';
-      CREATE TABLE words (word text, plain text GENERATED ALWAYS AS (bare(word)) STORED); INSERT INTO words VALUES ('é'); GRANT ALL ON words TO plain`);
+    await postgres.ask(
+      'shop',
+      `CREATE EXTENSION unaccent; CREATE FUNCTION bare(text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT unaccent($1)';
+      CREATE TABLE words (word text, plain text GENERATED ALWAYS AS (bare(word)) STORED); INSERT INTO words VALUES ('é'); GRANT ALL ON words TO plain;
+      CREATE SCHEMA AUTHORIZATION plain; ALTER TABLE orders SET SCHEMA plain`,
+    );
     const folder = writeProject({ 'app.cjs': withUrl(`if (request.url === '/mine') ${ORDERS}`) });
     const { port } = await startDevelopmentServer(folder, 'node app.cjs', { DATABASE_URL: postgres.urlOf('plain') });
     const copy = await openCopy(folder, `--from ${port}`);

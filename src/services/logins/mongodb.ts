@@ -17,7 +17,7 @@ const FLAGS_AT = 16;
 const HAS_CHECKSUM = 1;
 const SET_NAME_FIELD = '\x02setName\0';
 const AUTHENTICATION_FAILED = 18;
-const DATA_COMMANDS = ['find', 'insert', 'update', 'delete', 'findAndModify', 'aggregate', 'count', 'distinct', 'create', 'createIndexes'];
+const DATA_COMMANDS = ['find', 'insert', 'update', 'delete', 'findAndModify', 'aggregate', 'count', 'distinct', 'create', 'createIndexes', 'listCollections'];
 export const MONGODB_INTERNAL_DATABASES: readonly string[] = ['config', 'local'];
 
 const operationOf = (message: Buffer): number => message.readInt32LE(12);

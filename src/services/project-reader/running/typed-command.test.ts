@@ -13,6 +13,7 @@ it.each([
     ['sh', '--watch', 'tool', '--watch', 'src', 'php artisan serve', '--db-pwd=x'],
     `sh tool --watch src 'php artisan serve' --db-pwd="$SECRET_ARGUMENT_5"`,
   ],
+  [['sh', '-m', 'my_module', '--jwt', 'S3cretH', '-p', '8000'], 'sh -m my_module --jwt "$SECRET_ARGUMENT_4" -p 8000'],
   [['sh run dev'], 'sh run dev'],
   [['sh 6.0 (tcp://localhost:3000) [shop]'], undefined],
   [['no-such-program'], undefined],

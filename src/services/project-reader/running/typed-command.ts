@@ -72,7 +72,10 @@ export function typedCommandOf(given: readonly string[], cwd: string, service: V
   );
   const written = args.map((word, i) => {
     const [, option = '', value = ''] = /^(-[\w.-]+=)?(.*)$/s.exec(word) ?? [];
-    const isNamedSecret = SECRET_OPTION.test(option.slice(0, -1) || (args[i - 1] ?? '')) && !value.startsWith('--');
+    const name = option.slice(0, -1) || (args[i - 1] ?? '');
+    // Any other value of an option counts as secret too, unless it has the form of a name, a path or a number.
+    const isUnknown = name.startsWith('-') && !/^([a-z_=@-]+|[A-Z]+|.*[/.:].*)$|^-/.test(value) && isSecretVariable(name, value);
+    const isNamedSecret = isUnknown || (SECRET_OPTION.test(name) && !value.startsWith('--'));
     const hasLogin =
       /:\S+@/.test(value.replace(/file:\S*/g, '')) || (value.includes(' ') && value.split(' ').some((each) => SECRET_OPTION.test(each)));
     const isSecret =

@@ -95,7 +95,7 @@ export class CopyDraft {
     const write = (piece: string | Buffer): void => {
       signal.throwIfAborted();
       size += Buffer.byteLength(piece);
-      if (size > MOST_SQL_BYTES) throw cannotCopy(`its dump exceeds ${MOST_SQL_BYTES / MEGABYTE} MB: ${LIMIT_ADVICE}`);
+      if (size > MOST_SQL_BYTES) throw cannotCopy(`its dump exceeds ${MOST_SQL_BYTES >> 20} MB: ${LIMIT_ADVICE}`);
       appendFileSync(join(this.folder, file), piece, { mode: 0o600 });
     };
     const {

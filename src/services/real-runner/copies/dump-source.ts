@@ -1,4 +1,5 @@
 /** A dump that the user has made: SQL, an archive of pg_dump, or an archive of mongodump. Each may be compressed with gzip. */
+import { runTool } from '../../../clusters/adapters/index.ts';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { gunzipSync } from 'node:zlib';
@@ -40,10 +41,11 @@ function archiveOfPostgres(path: string): CopySource {
       if (head.length < HEAD_LENGTH) head += piece;
       target.write(piece);
     };
-    await runPostgresTool(findPostgresTool('pg_restore'), ['--file=-', '--no-owner', '--no-acl', resolve(path)], {}, { ...target, write });
+    await runPostgresTool(findPostgresTool('pg_restore'), ['--file=-', resolve(path)], {}, { ...target, write });
     return describePostgres(head);
   };
-  return { kind: 'postgres', name: USUAL_NAME, place: { path }, dump };
+  const name = /dbname: (.+)/.exec(runTool(findPostgresTool('pg_restore'), ['--list', resolve(path)], { maxBuffer: MOST_SQL_BYTES }))?.[1];
+  return { kind: 'postgres', name: name ?? USUAL_NAME, place: { path }, dump };
 }
 
 function archiveOfMongodb(path: string, bytes: Buffer): readonly CopySource[] {
@@ -85,7 +87,7 @@ function sqlSource(path: string, bytes: Buffer): CopySource {
     throw new Error('it is no dump of PostgreSQL, MySQL or MongoDB; for a schema that you have written, use --migrate');
   if (FRAMES.some(([first, last]) => first.test(head) && !last.test(tail))) throw new Error('its end is missing; make the dump again');
   const kind = /^(postgres|pg_|from|json)/i.test(sign) ? 'postgres' : 'mysql';
-  const name = /^(?:USE|CREATE DATABASE)(?: \/\*.*?\*\/| IF NOT EXISTS)? ["`]?([\w-]+)/m.exec(head)?.[1] ?? USUAL_NAME;
+  const name = /^(?:-- Host: .*Database:|USE|CREATE DATABASE)(?: \/\*.*?\*\/| IF NOT EXISTS)? ["`]?([\w-]+)/m.exec(head)?.[1] ?? USUAL_NAME;
   const dump = async ({ write }: DumpTarget): Promise<Dumped> => {
     const dumped = kind === 'postgres' ? describePostgres(head) : { notes: [NO_SETTINGS] };
     write(Buffer.from(withoutServer(bytes.toString('latin1')), 'latin1'));
@@ -101,7 +103,7 @@ export function sourcesOfDump(path: string): readonly CopySource[] {
     const stats = statSync(path);
     if (!stats.isFile()) throw new Error('it is no file; for MongoDB, use `mongodump --archive=FILE`');
     if (stats.size > MOST_SQL_BYTES)
-      throw new Error(`it exceeds ${MOST_SQL_BYTES / MEGABYTE} MB; leave out the rows of its largest tables`);
+      throw new Error(`it exceeds ${MOST_SQL_BYTES >> 20} MB; leave out the rows of its largest tables`);
     const stored = readFileSync(path);
     if (/^(PGDMP|toc\.dat)/.test(stored.toString('latin1', 0, 7))) return [archiveOfPostgres(path)];
     const bytes = beginsWith(stored, GZIP_MAGIC) ? gunzipSync(stored, { maxOutputLength: MOST_SQL_BYTES }) : stored;

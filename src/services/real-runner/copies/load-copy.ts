@@ -21,14 +21,17 @@ async function requireExtensions(url: string, extensions: readonly string[]): Pr
 }
 
 export const loadStepOf = (kind: DatabaseKind, folder: string, { name, file, extensions = [] }: CopiedDatabase): RealSetupStep => ({
-  label: `that loads the copy of ${name}`,
+  label: `\`copy\` of ${name}`,
   async run(addresses) {
     const { host, port, urls } = addresses[kind] as DatabaseAddress;
     const [path, url] = [join(folder, file), urls?.[name] as string];
     if (kind !== 'postgres' && kind !== 'mysql') return loadMongodb({ host, port }, name, readFileSync(path));
     if (extensions.length > 0) await requireExtensions(url, extensions);
     // pg_dump empties the search path, in which the function of an index or a generated column may look for an extension.
-    const files = readWholeFile(path, kind).map((each) => ({ ...each, sql: each.sql.replace(EMPTY_SEARCH_PATH, 'SET search_path = public, extensions;') }));
+    const files = readWholeFile(path, kind).map((each) => ({
+      ...each,
+      sql: each.sql.replace(EMPTY_SEARCH_PATH, 'SET search_path = public, extensions;'),
+    }));
     await sendSqlFiles(kind, files, url, (await import(SQL_LIBRARIES[kind])).default);
     if (kind === 'postgres') await withSession({ connectionString: url, ssl: false }, (client) => client.query(CUT_LINKS));
   },

@@ -113,7 +113,7 @@ export async function dumpMysql(connection: Connection, database: string, target
   await query("SET time_zone = '+00:00', sql_select_limit = 18446744073709551615");
   await query('SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY');
   await query('START TRANSACTION WITH CONSISTENT SNAPSHOT');
-  const [{ collation } = {}] = await query('SELECT @@collation_database AS collation');
+  const [{ collation, zoned } = {}] = await query("SELECT @@collation_database AS collation, CONVERT_TZ(NOW(), 'UTC', 'UTC') AS zoned");
   target.write(`${HEAD}ALTER DATABASE COLLATE ${collation};\n`);
   const list = async (sql: string): Promise<readonly (readonly string[])[]> =>
     (await query(sql)).map((row) => Object.values(row).map(String));
@@ -142,6 +142,7 @@ export async function dumpMysql(connection: Connection, database: string, target
   const notes = [
     ...describeOtherVersion(label, local, mysqlProgram.variable),
     ...(broken.length > 0 ? [`Views that do not work on your server are not copied: ${broken.join(', ')}.`] : []),
+    ...(zoned === null ? [] : ['The copy has no tables of time zones. If you use CONVERT_TZ with their names, load them in `setup`.']),
     ...(events.length > 0 ? [`Scheduled events are not copied: ${events.join(', ')}.`] : []),
     ...(seesTriggers ? [] : [`This login may not see triggers. If ${database} has any, add --from URL with its owner's login.`]),
   ];

@@ -32,6 +32,9 @@ const SETTINGS = `SELECT role, name, value FROM (
       1 + (setdatabase <> 0)::int + 2 * (setrole <> 0)::int
     FROM pg_db_role_setting LEFT JOIN pg_roles ON pg_roles.oid = setrole, unnest(setconfig) AS item
     WHERE setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))
+  UNION ALL
+    SELECT nspname::text, 'search_path', replace(current_setting('search_path'), '"$user"', quote_ident(nspname)), 5
+    FROM pg_namespace WHERE nspname = session_user
   ) AS settings WHERE name !~ ${NOT_COPIED} ORDER BY rank`;
 
 const FACTS = `SELECT split_part(current_setting('server_version'), ' ', 1) AS version, pg_backend_pid() AS pid,
@@ -51,6 +54,8 @@ const ROLES = `SELECT format('CREATE ROLE %I %s', rolname, concat_ws(' ', CASE W
     FROM pg_database WHERE datname = current_database()
   UNION ALL SELECT format('EXECUTE format(%L, current_database())', 'GRANT ALL ON DATABASE %I TO PUBLIC'), 3
   ORDER BY rank`;
+
+const LOGINS = "SELECT format('CREATE ROLE %I SUPERUSER LOGIN', rolname) AS statement FROM pg_roles WHERE rolcanlogin";
 
 interface Setting {
   readonly role: string | null;
@@ -87,21 +92,20 @@ export async function runPostgresTool(tool: string, args: readonly string[], env
   if (status !== 0) throw new Error(/error: (.*)/.exec(errors)?.[1] ?? (errors.trim() || `its tool has ended with ${status}`));
 }
 
-/** A role may exist already, and another version may lack a setting. */
+/** A role may exist already, and another version may lack a setting. The server of `--database` allows no further superuser. */
 const asBlock = (client: Client, statements: string): string =>
-  `DO ${client.escapeLiteral(`BEGIN ${statements}; EXCEPTION WHEN duplicate_object OR undefined_object THEN NULL; END`)};\n`;
+  `DO ${client.escapeLiteral(`BEGIN ${statements}; EXCEPTION WHEN duplicate_object OR undefined_object${statements.endsWith('SUPERUSER LOGIN') ? ' OR insufficient_privilege' : ''} THEN NULL; END`)};\n`;
 
 /** A service that gets Lightcone's URL logs in as the user that loads the copy, so that user gets the settings of the own login. */
 function statementsOf(client: Client, { role, name, value }: Setting): string {
   const quote = (each: string): string => client.escapeLiteral(each);
   const owner = role === null ? '' : `ROLE ${client.escapeIdentifier(role)}`;
-  const creation = role === null ? '' : asBlock(client, `CREATE ${owner} SUPERUSER LOGIN`);
-  if (name === 'role') return role === null ? '' : creation + asBlock(client, `ALTER ${owner} SET role = ${quote(value)}`);
+  if (name === 'role') return role === null ? '' : asBlock(client, `ALTER ${owner} SET role = ${quote(value)}`);
   // `FROM CURRENT` takes lists such as `search_path` as they are.
   const changes = [owner && `${owner} IN`, ...(role === client.user ? ['ROLE CURRENT_USER IN'] : [])].map(
     (each) => `EXECUTE format('ALTER %s DATABASE %I SET %I FROM CURRENT', ${quote(each)}, current_database(), ${quote(name)});`,
   );
-  return creation + asBlock(client, `PERFORM set_config(${quote(name)}, ${quote(value)}, true); ${changes.join(' ')} RESET ALL`);
+  return asBlock(client, `PERFORM set_config(${quote(name)}, ${quote(value)}, true); ${changes.join(' ')} RESET ALL`);
 }
 
 /** `tlsVariables` are those of libpq, such as PGSSLMODE. */
@@ -114,7 +118,7 @@ export function dumpPostgres(config: ClientConfig, tlsVariables: Variables, targ
     const settings = (await client.query<Setting>(SETTINGS)).rows;
     // Otherwise each login to the copy is a superuser, who sees through row security.
     const keepsRights = hasRowSecurity || hasGroups;
-    if (keepsRights) for (const { statement } of (await client.query(ROLES)).rows) target.write(asBlock(client, statement));
+    for (const { statement } of (await client.query(keepsRights ? ROLES : LOGINS)).rows) target.write(asBlock(client, statement));
     const { host, port, user = '', password, database = '' } = client;
     const login = { PGHOST: host, PGPORT: String(port), PGUSER: user, PGDATABASE: database, PGPASSWORD: password ?? '' };
     const args = [
