@@ -16,6 +16,7 @@ const HEADERS: { readonly [verb in RunVerb]: string } = {
 
 const COMMENTS: { readonly [field: string]: string } = {
   servers: "The project's own addresses and names. Any user and password are accepted.",
+  copy: 'Your databases and variables, which git ignores. `record --from` renews them.',
   setup: 'These steps run once, and reach only the temporary databases.',
   env: 'These variables come before those of any env file. Keys and passwords are made up.',
 };
@@ -37,7 +38,7 @@ export const exampleOperations = (route: string | null): RenderedWorkflow => ({
 `,
 });
 
-function hostsSource(origins: readonly string[], first: readonly string[] = []): string {
+export function hostsSource(origins: readonly string[], first: readonly string[] = []): string {
   if (origins.length === 0) return '';
   const lines = [...first, ...origins.map((origin) => `${quote(origin)}: () => Response.json(${sourceOf(stubAnswerOf(origin), '    ')})`)];
   return `  // The service calls these hosts. Let each answer as the real one does.\n  hosts: {\n${lines.map((line) => `    ${line},\n`).join('')}  },\n`;

@@ -5,12 +5,15 @@ export { type CiSetup, type CiStep, findCiSetup } from './ci-setup.ts';
 export { findUnreadable } from './files.ts';
 export { type Project, readProject } from './project.ts';
 export { realProgramOf, type TranslatedProgram } from './real/real-program.ts';
+export { type CopiedService, copyService } from './running/copy-service.ts';
+export { type RunningService, readRunningService } from './running/running-service.ts';
+export type { TypedCommand } from './running/typed-command.ts';
 export { envPathsOf } from './settings/env-choices.ts';
 export { findSourceVariables } from './settings/source-variables.ts';
 export type { Start } from './start-script.ts';
 export { readApiKnowledge } from './trial/api-knowledge.ts';
 export { type BackendDraft, backendFieldsOf, firstBackendDraft } from './trial/backend-draft.ts';
-export { findBackendStart, lacksDependencies } from './trial/backend-repairs.ts';
+export { type AttemptListener, findBackendStart, lacksDependencies, withPrintedError } from './trial/backend-repairs.ts';
 export { repairDefinition } from './trial/definition-repairs.ts';
 export {
   type BaseDraft,
@@ -27,6 +30,7 @@ export {
 export { type ApiKnowledge, type Exploration, explore, type Failure, sharesData } from './trial/exploration.ts';
 export { findStart } from './trial/find-start.ts';
 export { countReplayed, type HarReplay } from './trial/har-trial.ts';
+export { pageFailureOf } from './trial/observations.ts';
 export { type GeneratedCode, type Rehearsal, rehearse } from './trial/rehearsal.ts';
 export { createRealRunner, createSimulatedRunner, type TrialRunner, unreplacedSettingsOf } from './trial/runners.ts';
 export { findRecordableStart } from './trial/start-trial.ts';

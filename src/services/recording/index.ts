@@ -24,6 +24,7 @@ export { type BeforeSend, createSendHook, type SendHook } from './replay/before-
 export { requestBodyOf, responseOf, sendRequest } from './replay/send.ts';
 export { type Role, Roles } from './roles.ts';
 export { nameEndpoints } from './route-words/endpoint-names.ts';
+export { NewNames } from './route-words/new-names.ts';
 export {
   camelCase,
   claimName,

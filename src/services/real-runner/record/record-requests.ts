@@ -1,19 +1,25 @@
 /** Starts a program, replays what was recorded earlier, and records a person's browser or the program's `client`. */
 import { once } from 'node:events';
 import { within } from '../../../base/node/timeout.ts';
+import { describeReplayFailures } from '../../experiments/index.ts';
 import type { Entry, RecordedProgram, Recording } from '../../recording/index.ts';
 import type { RealProgram } from '../program.ts';
 import type { RunOptions } from '../results.ts';
 import type { Instance } from '../run/instance.ts';
 import { describeEnding } from '../run/output.ts';
+import { describeRefusal, findRefusals } from '../run/refused-connections.ts';
 import { ReplayedStates } from '../run/replayed-states.ts';
 import { Session } from '../run/session.ts';
 import { Entrances, type Ports } from './entrances.ts';
 import { Recorder, type RecorderListener } from './recorder.ts';
+import { type ReplayAnew, replaysIn } from './trial-replays.ts';
 
 export interface RecordedSession extends Pick<Recording, 'entries' | 'notTested'>, Pick<Entry, 'queueConsumers'> {
   /** The outside hosts without a stub that the services have called. */
   readonly origins: readonly string[];
+  /** Only at the end: a sentence for each server that the services have not reached. */
+  readonly refused?: readonly string[];
+  readonly usesRedis?: boolean;
   /** Why it has ended other than by Ctrl-C, or by a client that has succeeded. */
   readonly problem: string | null;
 }
@@ -31,11 +37,14 @@ export interface RecordOptions extends RunOptions, Omit<RecorderListener, 'onEnd
   onTick(sofar: RecordedSession): void;
   /** Called before the processes are ended, which a second Ctrl-C may cut short. */
   onDone(recorded: RecordedSession): void;
+  /** Called after `onDone`, while the databases still run. */
+  conclude(replay: ReplayAnew): Promise<void>;
 }
 
 const TICK_MS = 500;
 /** For the request that has its turn when the recording ends. */
 const LAST_TURN_MS = 3000;
+const LONGEST_REPEATED_SETUP_MS = 30_000;
 const CLIENT_WRITES = 'what the command of --run wrote to the databases by itself, which no replay repeats; make that a step of `setup`';
 
 /** Resolves with what went wrong, or with null. */
@@ -82,11 +91,14 @@ async function record(session: Session, options: RecordOptions, failures: readon
     const problem = await Promise.race([ending, ...(client === null ? [] : [runClient(session, client, url)])]);
     await (ended.aborted ? within(recorder.collectLateWork(), LAST_TURN_MS, () => undefined) : recorder.collectLateWork());
     await session.handOverClientFiles();
-    options.onDone(resultNow(problem));
+    const refused = (await findRefusals(deployment.instances)).map(describeRefusal);
+    const usesRedis = deployment.usedDatabases.has('redis') || deployment.databasesOfSetup.has('redis');
+    options.onDone({ ...resultNow(problem), refused, usesRedis });
   } finally {
     clearInterval(timer);
     entrances.close();
   }
+  await within(recorder.close(), LAST_TURN_MS, () => undefined);
 }
 
 /** Rejects with a LightconeError if the program cannot be started. */
@@ -99,12 +111,17 @@ export async function recordRequests(program: RealProgram, options: RecordOption
   options.signal.addEventListener('abort', abortStart);
   try {
     await session.open();
+    // The state before the earlier requests is not kept.
+    const repeatsSetup = options.earlier !== null || Date.now() - session.startMs < LONGEST_REPEATED_SETUP_MS;
     if (options.earlier !== null) options.onStep?.('replaying the earlier requests');
     if (options.earlier && session.deployment.instances.some(({ endpoint }) => endpoint === null)) await session.waiting.learnPolls();
     const failures = options.earlier && (await new ReplayedStates(session, options.earlier.program).replay({ before: null, without: [] }));
     await session.watchContents();
     options.signal.removeEventListener('abort', abortStart);
-    await record(session, options, Object.values(failures ?? {}));
+    await record(session, options, describeReplayFailures(new Map(Object.entries(failures ?? {})), options.earlier?.program));
+    // The Ctrl-C that has ended the recording does not end the replays. A second Ctrl-C ends the process.
+    options.signal.addEventListener('abort', abortStart);
+    await options.conclude(replaysIn(session, repeatsSetup));
   } finally {
     life.abort();
     await session.close();

@@ -106,6 +106,7 @@ export class Recorder {
   /** Where the client has opened the application: at the recorder, or at a front end's own server. */
   readonly #clientOrigins = new Set<string>();
   #turn = Promise.resolve();
+  #isClosed = false;
   #latestWrite: OpenEntry | null = null;
 
   /** `earlier` are the entries that the file has already. */
@@ -152,7 +153,13 @@ export class Recorder {
   }
 
   #inTurn(work: () => Promise<void>): Promise<void> {
-    this.#turn = this.#turn.then(work).catch(this.#listener.onEnd);
+    this.#turn = this.#turn.then(() => (this.#isClosed ? undefined : work())).catch(this.#listener.onEnd);
+    return this.#turn;
+  }
+
+  /** Resolves when the current turn has ended. No other begins. */
+  close(): Promise<void> {
+    this.#isClosed = true;
     return this.#turn;
   }
 
