@@ -93,7 +93,7 @@ export async function makeCopy(file: string | null, args: Arguments, io: Io): Pr
     for (const kind of new Set(sources.map((source) => source.kind))) {
       const [ofKind, earlier] = [sources.filter((source) => source.kind === kind), draft.serverOf(kind).databases];
       const name = ofKind.length === 1 && earlier.length === 1 ? earlier[0]?.name : undefined;
-      draft.removeDatabases(kind);
+      for (const source of ofKind) draft.removeDatabase(kind, name ?? source.name);
       for (const source of ofKind) {
         io.progress(`copying the database ${source.name}`);
         for (const line of await draft.add({ ...source, name: name ?? source.name }, signal)) onLine(line);

@@ -85,6 +85,16 @@ it("other and malformed commands go to MongoDB, and only databases with the proj
   expect(used).toEqual(['shop']);
 });
 
+it('the login of an older driver is answered with OP_REPLY', () => {
+  const command = bson().serialize({ saslStart: 1, mechanism: 'SCRAM-SHA-1', payload: Buffer.from('n,,n=user,r=nonce') });
+  const query = Buffer.concat([Buffer.alloc(20), Buffer.from('shop.$cmd\0'), Buffer.alloc(8), command]);
+  query.writeInt32LE(query.length);
+  query.writeInt32LE(2004, 12);
+  const reply = new MongodbLogin(secretsOfPasswords([]), () => {}).replyTo(query) as Buffer;
+  expect([reply.readInt32LE(12), reply.readInt32LE(32)]).toEqual([1, 1]);
+  expect(String(new MongodbMessages().add(reply)[0]?.body?.payload)).toMatch(/^r=nonce/);
+});
+
 it('a renamed reply to hello keeps the bytes of its other fields', () => {
   const { Double, Long, Timestamp } = bson();
   const hello = { counter: Long.fromInt(6), setName: 'rs0', me: 'a', at: new Date(5), ts: new Timestamp(7n), ok: new Double(1) };

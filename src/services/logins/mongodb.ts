@@ -10,14 +10,28 @@ import { type Document, encodeCommand, MongodbMessages } from '../wire/index.ts'
 import { beginScram, type Conversation, type ScramSecrets } from './scram-server.ts';
 
 const OP_REPLY = 1;
+const OP_QUERY = 2004;
 const OP_MSG = 2013;
 /** Where the first document of a message begins. */
 const BODY_AT = { [OP_REPLY]: 36, [OP_MSG]: 21 } as const;
 const FLAGS_AT = 16;
+const NAMESPACE_AT = 20;
 const HAS_CHECKSUM = 1;
 const SET_NAME_FIELD = '\x02setName\0';
 const AUTHENTICATION_FAILED = 18;
-const DATA_COMMANDS = ['find', 'insert', 'update', 'delete', 'findAndModify', 'aggregate', 'count', 'distinct', 'create', 'createIndexes', 'listCollections'];
+const DATA_COMMANDS = [
+  'find',
+  'insert',
+  'update',
+  'delete',
+  'findAndModify',
+  'aggregate',
+  'count',
+  'distinct',
+  'create',
+  'createIndexes',
+  'listCollections',
+];
 export const MONGODB_INTERNAL_DATABASES: readonly string[] = ['config', 'local'];
 
 const operationOf = (message: Buffer): number => message.readInt32LE(12);
@@ -42,6 +56,15 @@ export function rewriteHello(message: Buffer, change: (hello: Document) => Docum
   changed.writeInt32LE(changed.length);
   if (operation === OP_MSG) changed.writeUInt8(changed.readUInt8(FLAGS_AT) & ~HAS_CHECKSUM, FLAGS_AT);
   return changed;
+}
+
+function encodeReplyToQuery(answer: Document): Buffer {
+  const reply = Buffer.concat([Buffer.alloc(BODY_AT[OP_REPLY]), bson().serialize(answer)]);
+  reply.writeInt32LE(reply.length);
+  reply.writeInt32LE(OP_REPLY, 12);
+  // The number of documents.
+  reply.writeInt32LE(1, BODY_AT[OP_REPLY] - 4);
+  return reply;
 }
 
 /** Returns an empty document for a malformed message, which the server then rejects. */
@@ -74,9 +97,12 @@ export class MongodbLogin {
 
   /** Returns null for a message that the server has to answer. */
   replyTo(message: Buffer): Buffer | null {
-    const answer = operationOf(message) === OP_MSG ? this.#answer(readCommand(message)) : null;
+    // Older drivers log in with OP_QUERY, which names its database in front of the command.
+    const isQuery = operationOf(message) === OP_QUERY;
+    const named = isQuery ? { $db: message.toString('utf8', NAMESPACE_AT, message.indexOf('.', NAMESPACE_AT)) } : {};
+    const answer = isQuery || operationOf(message) === OP_MSG ? this.#answer({ ...readCommand(message), ...named }) : null;
     if (answer === null) return null;
-    const reply = encodeCommand(answer);
+    const reply = isQuery ? encodeReplyToQuery(answer) : encodeCommand(answer);
     // `responseTo` is the id of the request.
     reply.writeInt32LE(message.readInt32LE(4), 8);
     return reply;

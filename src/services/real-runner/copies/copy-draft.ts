@@ -79,9 +79,10 @@ export class CopyDraft {
     );
   }
 
-  removeDatabases(kind: DatabaseKind): void {
-    for (const { file } of this.serverOf(kind).databases) if (OWN_FILE.test(file)) remove(join(this.folder, file));
-    this.changeServer(kind, { databases: [] });
+  removeDatabase(kind: DatabaseKind, name: string): void {
+    const { databases } = this.serverOf(kind);
+    for (const each of databases) if (each.name === name && OWN_FILE.test(each.file)) remove(join(this.folder, each.file));
+    this.changeServer(kind, { databases: databases.filter((each) => each.name !== name) });
   }
 
   /** Resolves with the sentences for the user. Rejects with LC_ENVIRONMENT, whose cause is the server's error. */
@@ -90,7 +91,7 @@ export class CopyDraft {
     const server = this.serverOf(kind);
     if (server.databases.some((each) => each.name === name))
       throw new LightconeError('LC_USAGE', `--from names two databases of ${kind} that are both called ${name}: leave one out`);
-    const file = `${kind}-${server.databases.length + 1}.dump`;
+    const file = `${kind}-${1 + Math.max(0, ...server.databases.map((each) => Number(each.file.replace(/\D/g, ''))))}.dump`;
     let size = 0;
     const write = (piece: string | Buffer): void => {
       signal.throwIfAborted();

@@ -1,10 +1,11 @@
 /** A dump that the user has made: SQL, an archive of pg_dump, or an archive of mongodump. Each may be compressed with gzip. */
-import { runTool } from '../../../clusters/adapters/index.ts';
+
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { groupBy } from '../../../base/core/index.ts';
-import { fileError, MEGABYTE } from '../../../base/node/input-file.ts';
+import { fileError } from '../../../base/node/input-file.ts';
+import { runTool } from '../../../clusters/adapters/index.ts';
 import { MOST_SQL_BYTES } from '../../definition/index.ts';
 import { ARCHIVE_MAGIC, decodeArchive, encodeArchiveBlock, encodeArchiveHead } from './mongodb-archive.ts';
 import { comparePostgresVersion, findPostgresTool, runPostgresTool } from './postgres-dump.ts';
@@ -102,8 +103,7 @@ export function sourcesOfDump(path: string): readonly CopySource[] {
     if (existsSync(join(path, 'toc.dat'))) return [archiveOfPostgres(path)];
     const stats = statSync(path);
     if (!stats.isFile()) throw new Error('it is no file; for MongoDB, use `mongodump --archive=FILE`');
-    if (stats.size > MOST_SQL_BYTES)
-      throw new Error(`it exceeds ${MOST_SQL_BYTES >> 20} MB; leave out the rows of its largest tables`);
+    if (stats.size > MOST_SQL_BYTES) throw new Error(`it exceeds ${MOST_SQL_BYTES >> 20} MB; leave out the rows of its largest tables`);
     const stored = readFileSync(path);
     if (/^(PGDMP|toc\.dat)/.test(stored.toString('latin1', 0, 7))) return [archiveOfPostgres(path)];
     const bytes = beginsWith(stored, GZIP_MAGIC) ? gunzipSync(stored, { maxOutputLength: MOST_SQL_BYTES }) : stored;

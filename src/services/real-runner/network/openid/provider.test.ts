@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
-import { createLocalJWKSet, jwtVerify } from 'jose';
-import { expect, it } from 'vitest';
+import { createLocalJWKSet, decodeJwt, jwtVerify } from 'jose';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import type { HostStub } from '../../../definition/index.ts';
 import type { RealProgram } from '../../program.ts';
 import { Outside } from '../outside.ts';
@@ -8,11 +8,11 @@ import { Outside } from '../outside.ts';
 const ISSUER = 'https://id.example';
 const LOGIN = { response_type: 'code', client_id: 'shop', redirect_uri: 'http://localhost/back', state: '"><b>', nonce: 'n1' };
 
-function open(stub?: HostStub) {
+function open(stub?: HostStub, origin = ISSUER) {
   const program = { hosts: new Map(stub && [[ISSUER, stub]]), issuers: [`${ISSUER}/slash/`] } as Partial<RealProgram> as RealProgram;
   const outside = new Outside({ program, mail: { add() {}, calls: [] }, runStub: (work) => work(), fail() {} });
   const send = (path: string, form?: Record<string, string>) =>
-    outside.answer(ISSUER, { method: form ? 'POST' : 'GET', path, headers: {}, body: Buffer.from(String(new URLSearchParams(form))) }, 1);
+    outside.answer(origin, { method: form ? 'POST' : 'GET', path, headers: {}, body: Buffer.from(String(new URLSearchParams(form))) }, 1);
   return { outside, send, json: async (...given: Parameters<typeof send>) => JSON.parse(String((await send(...given))?.body)) };
 }
 
@@ -29,7 +29,7 @@ it('a code needs its verifier, works once in each experiment, and gives a token 
     });
   expect((await exchange('wrong')).error).toBe('invalid_grant');
   const { payload } = await jwtVerify((await exchange('right')).id_token, createLocalJWKSet(await open().json('/jwks')));
-  expect(payload).toMatchObject({ iss: ISSUER, aud: 'shop', nonce: 'n1', email: 'bob@example.com' });
+  expect(payload).toMatchObject({ iss: `${ISSUER}/slash/`, aud: 'shop', nonce: 'n1', email: 'bob@example.com' });
   expect((await exchange('right')).error).toBe('invalid_grant');
   outside.beginExperiment({}, 1);
   expect(await exchange('right')).toHaveProperty('id_token');
@@ -45,8 +45,18 @@ it.each([
   expect((await open(() => Response.json(body, { status })).json('/slash/.well-known/openid-configuration')).issuer).toBe(issuer);
 });
 
+it('a refresh keeps the time of the login, and an unknown refresh token is refused', async () => {
+  const { json } = open();
+  const first = await json('/oauth2/v1/token', { grant_type: 'password', username: 'bob' });
+  const clock = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 60_000);
+  onTestFinished(() => clock.mockRestore());
+  const refresh = (token: string) => json('/oauth2/v1/token', { grant_type: 'refresh_token', refresh_token: token });
+  expect(decodeJwt((await refresh(first.refresh_token)).id_token)).toMatchObject({ typ: 'ID', auth_time: decodeJwt(first.id_token).iat });
+  expect((await refresh('foreign')).error).toBe('invalid_grant');
+});
+
 it('the provider leaves the calls of other APIs alone', async () => {
-  const { send } = open();
+  const { send } = open(undefined, 'https://pay.example');
   const calls = [send('/v1/oauth2/token', { grant_type: 'client_credentials' }), send('/v1/keys'), send('/userinfo')];
   expect(await Promise.all(calls)).toEqual([null, null, null]);
 });

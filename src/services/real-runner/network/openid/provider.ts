@@ -17,6 +17,7 @@ const LIFETIME_S = 3600;
 const DISCOVERY_PATH = /\/+\.well-known\/openid-configuration\/?$/;
 const TOKEN_PATH = /(\/protocol\/openid-connect|\/oauth2?|\/connect|\/v1)?\/token\/?$/;
 const KEYS_PATH = /\/(jwks(\.json)?|(openid-connect|oauth2|discovery)\/(.*\/)?(certs|keys))\/?$/;
+const ENDPOINT_PATH = /\/(token|auth(orize)?|userinfo|introspect|logout|certs|keys|jwks[.\w]*)\/?$/;
 
 const pack = (prefix: string, grant: object): string =>
   prefix + Buffer.from(JSON.stringify({ id: randomUUID(), ...grant })).toString('base64url');
@@ -69,6 +70,7 @@ export class OpenIdProvider {
   /** Where a browser is sent for an address of the service. */
   returnAddressOf = (url: URL): URL => url;
   readonly #configured: readonly string[];
+  readonly #discovered = new Set<string>();
   #derivedKey: SigningKey | undefined;
 
   /** `configured` are the issuers as the project's settings spell them. */
@@ -86,18 +88,32 @@ export class OpenIdProvider {
     return this.#configured.includes(`${base}/`) || base.endsWith('.auth0.com') ? `${base}/` : base;
   }
 
+  /** A fixed endpoint need not lie below its issuer, and Keycloak may have a second host for the calls of a service. */
+  #issuerOfTokensAt(address: string): string {
+    const base = address.replace(TOKEN_PATH, '');
+    const { origin, pathname } = new URL(base);
+    if (this.#discovered.has(base) || this.#configured.includes(this.#issuerAt(base))) return this.#issuerAt(base);
+    if (origin.endsWith('.googleapis.com')) return 'https://accounts.google.com';
+    const isRelated = (each: string): boolean => (pathname.includes('/realms/') ? each.endsWith(pathname) : new URL(each).origin === origin);
+    const issuers = this.#configured.map((each) => each.replace(DISCOVERY_PATH, ''));
+    return issuers.find((each) => !ENDPOINT_PATH.test(each) && isRelated(each)) ?? this.#issuerAt(base);
+  }
+
   /** Null if the request is not meant for an OpenID provider. */
   async answer(url: URL, request: HttpRequest): Promise<Response | null> {
     const [address, fields, { authorization = '' }] = [url.origin + url.pathname, fieldsOf(url, request), request.headers];
     const base = address.replace(DISCOVERY_PATH, '');
-    if (base !== address) return Response.json(metadataOf(this.#issuerAt(base), base));
+    if (base !== address) {
+this.#discovered.add(base);
+return Response.json(metadataOf(this.#issuerAt(base), base));
+}
     if (request.method === 'GET' && KEYS_PATH.test(address)) return Response.json({ keys: [this.#key.publicKey] });
     if (fields.grant_type !== undefined) return this.#exchange(address, fields, clientOf(fields, authorization));
     if (fields.response_type !== undefined && fields.client_id !== undefined) return this.#authorize(fields);
     if (fields.post_logout_redirect_uri !== undefined) return this.#sendBack(fields.post_logout_redirect_uri, fields, {});
     if (url.host === PAGE_HOST || /openid-connect\/(revoke|logout)$/.test(address)) return new Response('You are logged out.');
     const [header, payload] = (fields.token ?? fields.access_token ?? authorization.replace(/^bearer /i, '')).split('.', 2).map(decode);
-    if (header?.kid !== KEY_HEADER.kid) return null;
+    if (header?.kid !== KEY_HEADER.kid) return address.endsWith('openid-connect/token/introspect') ? Response.json({ active: unpack(REFRESH_PREFIX, fields.token) !== null }) : null;
     if (/introspect/i.test(address)) return Response.json({ active: true, ...payload });
     return /user_?info/i.test(address) ? Response.json(claimsOf(String(payload?.email))) : null;
   }
@@ -122,13 +138,14 @@ export class OpenIdProvider {
 
   async #exchange(address: string, fields: Fields, client: string): Promise<Response | null> {
     const { code = '', code_verifier: verifier = '', grant_type: type, username = `service-account-${client}` } = fields;
-    const issuer = this.#issuerAt(address.replace(TOKEN_PATH, ''));
+    const issuer = this.#issuerOfTokensAt(address);
     const grant = unpack(CODE_PREFIX, code) ?? unpack(REFRESH_PREFIX, fields.refresh_token);
     if (grant === null) {
       // The APIs of payment providers and others have such grants too.
       const isOpenId = `${address} ${fields.scope}`.includes('openid') || this.#configured.includes(issuer);
       const isDirect = type === 'password' || type === 'client_credentials';
-      return isOpenId && isDirect ? this.#issueTokens(issuer, client, { ...fields, user: username }) : null;
+      if (!isOpenId) return null;
+      return isDirect ? this.#issueTokens(issuer, client, { ...fields, user: username }) : refuse('invalid_grant', 'the grant is unknown');
     }
     if (this.usedCodes.has(code)) return refuse('invalid_grant', 'the code has been used');
     const challenge = grant.code_challenge_method === 'S256' ? hash('sha256', verifier, 'base64url') : verifier;
@@ -137,18 +154,18 @@ export class OpenIdProvider {
     return this.#issueTokens(issuer, client, grant);
   }
 
-  async #issueTokens(iss: string, client: string, { user = '', nonce, scope = 'openid', audience }: Fields): Promise<Response> {
+  async #issueTokens(iss: string, client: string, { user = '', nonce, scope = 'openid', audience, since }: Fields): Promise<Response> {
     const { SignJWT } = await import('jose');
     const iat = Math.floor(Date.now() / 1000);
     const sign = (claims: object): Promise<string> =>
-      new SignJWT({ jti: randomUUID(), iss, azp: client, iat, auth_time: iat, exp: iat + LIFETIME_S, ...claimsOf(user), ...claims })
+      new SignJWT({ jti: randomUUID(), iss, azp: client, iat, auth_time: Number(since ?? iat), exp: iat + LIFETIME_S, ...claimsOf(user), ...claims })
         .setProtectedHeader({ ...KEY_HEADER, typ: 'JWT' })
         .sign(this.#key.privateKey);
     return Response.json({
       token_type: 'Bearer',
-      access_token: await sign({ aud: audience ?? client, scope }),
-      id_token: await sign({ aud: client, nonce }),
-      refresh_token: pack(REFRESH_PREFIX, { user, scope, audience }),
+      access_token: await sign({ typ: 'Bearer', aud: audience ?? (iss.includes('/realms/') ? [client, 'account'] : client), scope }),
+      id_token: await sign({ typ: 'ID', aud: client, nonce }),
+      refresh_token: pack(REFRESH_PREFIX, { user, scope, audience, since: since ?? iat }),
       expires_in: LIFETIME_S,
       scope,
     });
