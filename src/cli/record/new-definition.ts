@@ -96,7 +96,7 @@ function findBackend(args: Arguments): { readonly backend: Backend; readonly pro
   const elsewhere =
     project.servicesBelow.length === 0 ? '' : `run this in the folder of your backend (${project.servicesBelow.join(', ')}), or `;
   throw usageError(
-    `no start command was found in this folder: ${elsewhere}name it, as in \`${PROGRAM} record --command 'bin/server --port $PORT' --migrate bin/migrate\``,
+    `no start command was found in this folder: ${elsewhere}name it, as in \`${PROGRAM} record --command 'bin/server --port $PORT' --migrate bin/migrate\`. If your application already runs, use \`${PROGRAM} record --from PORT\``,
   );
 }
 
@@ -136,6 +136,9 @@ export async function writeDefinition(args: Arguments, io: Io, copy: MadeCopy | 
         ...(hasTables
           ? []
           : ['The database has no tables. Name your migrations in `setup`, or go through the installer while you record.']),
+        ...(copy === null && (failure !== null || !hasTables)
+          ? [`If your application already runs, delete ${DEFINITION}, and use \`${PROGRAM} record --from PORT\`.`]
+          : []),
         '',
       ].join('\n'),
     ),

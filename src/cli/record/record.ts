@@ -47,7 +47,7 @@ export const recordVerb: Verb = {
       name: 'migrate',
       kind: 'text',
       value: 'CMD',
-      summary: 'for a new definition: the command that creates the tables; default: what the project says',
+      summary: 'for a new definition: the command or SQL file that creates the tables; default: what the project says',
     },
     databaseOption,
     {

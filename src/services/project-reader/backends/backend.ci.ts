@@ -101,6 +101,15 @@ it('Rails loads its schema, and uses the adapter of development', () => {
   });
 });
 
+it('bin/rails may be a shell script', () => {
+  expect(read({ ...rails('development:\n  adapter: mysql2'), 'bin/rails': '#!/bin/sh' })).toMatchObject({ migrate: 'sh bin/rails db:migrate' });
+});
+
+it('--migrate may name an SQL file', () => {
+  read({ ...DJANGO, 'dev.sql': '' });
+  expect(readBackend({ migrate: 'dev.sql' })?.schema).toEqual({ path: 'dev.sql' });
+});
+
 it('Laravel takes its databases and its queue from the env file, and gets a key', () => {
   expect(read({ artisan: '', '.env.example': 'APP_KEY=\nDB_CONNECTION=pgsql\nQUEUE_CONNECTION=redis' })).toMatchObject({
     migrate: 'php artisan migrate --force',

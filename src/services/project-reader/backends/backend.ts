@@ -1,6 +1,6 @@
 /** What `init program` learns from the files of a backend in any language. Nothing is run. */
 import { posix } from 'node:path';
-import { entriesOf } from '../../../base/node/optional-files.ts';
+import { entriesOf, isFile } from '../../../base/node/optional-files.ts';
 import type { Variables } from '../../definition/index.ts';
 import type { DatabaseKind } from '../database-kinds.ts';
 import type { Migrations, SetupStep } from '../migrations.ts';
@@ -155,6 +155,9 @@ function embeddedOf({ variables }: Place, { embedded, env = {} }: Stack): Embedd
   return embedded?.isCertain === false && namesServer ? undefined : embedded;
 }
 
+const stepsOfOption = (text: string): readonly SetupStep[] =>
+  /\.sql(\.gz)?$/i.test(text) && isFile(text) ? [{ path: text }] : stepsIn('.', text);
+
 function combine(place: Place, stack: Stack, given: GivenCommands, source: SourceVariables): Backend | null {
   const { folder, folders, envChoices, compose } = place;
   const containers = compose?.databases.map(({ kind }) => kind) ?? [];
@@ -172,7 +175,7 @@ function combine(place: Place, stack: Stack, given: GivenCommands, source: Sourc
     stepsIn(folder, ...new Set(lines.flatMap((line) => (line[kind].length === 0 ? [] : line[kind].map(adapt).join(' && ')))));
   const ranked = <T>(ofFiles: readonly T[], own: readonly T[] = []): readonly T[] =>
     stack.hasScripts ? [...own, ...ofFiles] : [...ofFiles, ...own];
-  const schemas = given.migrate === undefined ? ranked(stepsOf('migrations'), stack.schemas) : stepsIn('.', given.migrate);
+  const schemas = given.migrate === undefined ? ranked(stepsOf('migrations'), stack.schemas) : stepsOfOption(given.migrate);
   const unlikely =
     given.migrate === undefined ? [...stepsOf('migrations', mentioned).slice(0, MOST_MENTIONED), ...findSchemaFiles(folder)] : [];
   const workers = declared.flatMap(({ role, main, isKnownServer }) =>

@@ -62,7 +62,7 @@ export function errorIn(lines: readonly string[]): string | undefined {
 
 /** The line that best says why something has failed, in any format. */
 export function complaintIn(lines: readonly string[]): string | undefined {
-  const line = errorIn(lines) ?? lines.findLast((each) => COMPLAINT.test(each.replace(PREFIX, '')));
+  const line = errorIn(lines) ?? lines.findLast((each) => /\[(error|fatal)\]/i.test(each) || COMPLAINT.test(each.replace(PREFIX, '')));
   return line && oneLine(line, LONGEST_LINE);
 }
 

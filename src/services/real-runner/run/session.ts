@@ -176,7 +176,7 @@ export class Session {
   }
 
   async #prepare(): Promise<void> {
-    this.#options.onStep?.('running `prepare`');
+    this.#options.onStep?.('sending the first requests');
     const front = this.deployment.fronts[0] as Instance;
     front.output.take();
     try {

@@ -1,4 +1,5 @@
 /** Finds the words by which a service chooses the handler of a request where the path does not, as in `json.php?func=put_invoice`. */
+import { percentDecode } from '../../../base/core/index.ts';
 import { pathnameOf, type RequestMessage } from '../entry.ts';
 import { looksGenerated } from '../values/place.ts';
 import { fieldsOf } from '../values/request-values.ts';
@@ -42,5 +43,8 @@ export function dispatchWordsOf(request: RequestMessage, tableWords: ReadonlySet
   const headers = request.headers.filter(([name]) => ACTION_FIELD.test(name));
   const fields = [...headers.map(([name, value]) => [name, value.replace(/^"?((http|urn).*[/#:])?|"$/g, '')] as const), ...query, ...body];
   const words = [['action', call || ''] as const, ...fields].filter(selects).flatMap(([, value]) => splitWords(value.replace(/\d$/, '')));
-  return words.filter((word) => word !== 'controller');
+  // As in `/?q=node/7/edit`.
+  const route = isShared ? (/\?[qrp]=([\w-]+\/[\w/-]+)/.exec(percentDecode(request.path))?.[1] ?? '') : '';
+  const ofRoute = route.split('/').filter((segment) => /^[a-z]+$/.test(segment) && !mayHoldToken(segment));
+  return [...ofRoute, ...words].filter((word) => word !== 'controller');
 }

@@ -18,6 +18,7 @@ it.each([
   ['saveInvoice', write('POST /json', { what: 'saveInvoice' })],
   ['editInvoice', write('POST /edit.php?table=invoice')],
   ['checkoutCartAdd', write('POST /index.php?route=checkout/cart/add')],
+  ['nodeEditSave', write('POST /?q=node/7/edit', { op: 'Save' })],
   ['postDraft', write('POST /index.php?action=post2;sa=draft;board=1')],
   ['saveTask', write('POST /?controller=TaskController&action=save')],
   ['modelSaleQuote', write('POST /shop/rpc/', { id: 1, method: 'model.sale.quote', params: [] })],

@@ -30,7 +30,8 @@ export function readRails(folder: string, variables: Variables): Stack | null {
   if (!/Rails::Application/.test(textIn(folder, 'config/application.rb'))) return null;
   const gems = withoutComments(textIn(folder, 'Gemfile'));
   const bundled = (program: string): string => (gems === '' ? program : `bundle exec ${program}`);
-  const rails = has(folder, 'bin/rails') ? 'ruby bin/rails' : bundled('rails');
+  const interpreter = /^#!.*\b((?:ba)?sh)\b/.exec(textIn(folder, 'bin/rails'))?.[1] ?? 'ruby';
+  const rails = has(folder, 'bin/rails') ? `${interpreter} bin/rails` : bundled('rails');
   const file = DATABASE_FILES.find((path) => has(folder, path));
   const settings = withoutComments(textIn(folder, file ?? ''));
   const isOnlyProduction = variables.RAILS_ENV === undefined && /^production:/m.test(settings) && !/^development:/m.test(settings);

@@ -94,7 +94,8 @@ export class OpenIdProvider {
     const { origin, pathname } = new URL(base);
     if (this.#discovered.has(base) || this.#configured.includes(this.#issuerAt(base))) return this.#issuerAt(base);
     if (origin.endsWith('.googleapis.com')) return 'https://accounts.google.com';
-    const isRelated = (each: string): boolean => (pathname.includes('/realms/') ? each.endsWith(pathname) : new URL(each).origin === origin);
+    const isRelated = (each: string): boolean =>
+      pathname.includes('/realms/') ? each.endsWith(pathname) : new URL(each).origin === origin;
     const issuers = this.#configured.map((each) => each.replace(DISCOVERY_PATH, ''));
     return issuers.find((each) => !ENDPOINT_PATH.test(each) && isRelated(each)) ?? this.#issuerAt(base);
   }
@@ -104,16 +105,19 @@ export class OpenIdProvider {
     const [address, fields, { authorization = '' }] = [url.origin + url.pathname, fieldsOf(url, request), request.headers];
     const base = address.replace(DISCOVERY_PATH, '');
     if (base !== address) {
-this.#discovered.add(base);
-return Response.json(metadataOf(this.#issuerAt(base), base));
-}
+      this.#discovered.add(base);
+      return Response.json(metadataOf(this.#issuerAt(base), base));
+    }
     if (request.method === 'GET' && KEYS_PATH.test(address)) return Response.json({ keys: [this.#key.publicKey] });
     if (fields.grant_type !== undefined) return this.#exchange(address, fields, clientOf(fields, authorization));
     if (fields.response_type !== undefined && fields.client_id !== undefined) return this.#authorize(fields);
     if (fields.post_logout_redirect_uri !== undefined) return this.#sendBack(fields.post_logout_redirect_uri, fields, {});
     if (url.host === PAGE_HOST || /openid-connect\/(revoke|logout)$/.test(address)) return new Response('You are logged out.');
     const [header, payload] = (fields.token ?? fields.access_token ?? authorization.replace(/^bearer /i, '')).split('.', 2).map(decode);
-    if (header?.kid !== KEY_HEADER.kid) return address.endsWith('openid-connect/token/introspect') ? Response.json({ active: unpack(REFRESH_PREFIX, fields.token) !== null }) : null;
+    if (header?.kid !== KEY_HEADER.kid)
+      return address.endsWith('openid-connect/token/introspect')
+        ? Response.json({ active: unpack(REFRESH_PREFIX, fields.token) !== null })
+        : null;
     if (/introspect/i.test(address)) return Response.json({ active: true, ...payload });
     return /user_?info/i.test(address) ? Response.json(claimsOf(String(payload?.email))) : null;
   }
@@ -158,7 +162,16 @@ return Response.json(metadataOf(this.#issuerAt(base), base));
     const { SignJWT } = await import('jose');
     const iat = Math.floor(Date.now() / 1000);
     const sign = (claims: object): Promise<string> =>
-      new SignJWT({ jti: randomUUID(), iss, azp: client, iat, auth_time: Number(since ?? iat), exp: iat + LIFETIME_S, ...claimsOf(user), ...claims })
+      new SignJWT({
+        jti: randomUUID(),
+        iss,
+        azp: client,
+        iat,
+        auth_time: Number(since ?? iat),
+        exp: iat + LIFETIME_S,
+        ...claimsOf(user),
+        ...claims,
+      })
         .setProtectedHeader({ ...KEY_HEADER, typ: 'JWT' })
         .sign(this.#key.privateKey);
     return Response.json({
