@@ -102,7 +102,9 @@ it('Rails loads its schema, and uses the adapter of development', () => {
 });
 
 it('bin/rails may be a shell script', () => {
-  expect(read({ ...rails('development:\n  adapter: mysql2'), 'bin/rails': '#!/bin/sh' })).toMatchObject({ migrate: 'sh bin/rails db:migrate' });
+  expect(read({ ...rails('development:\n  adapter: mysql2'), 'bin/rails': '#!/bin/sh' })).toMatchObject({
+    migrate: 'sh bin/rails db:migrate',
+  });
 });
 
 it('--migrate may name an SQL file', () => {

@@ -11,7 +11,7 @@ it.each(['[api] ', 'web.1  | ', '@shop/api:start: ', '2026-01-02 10:00:00 [1] ',
 );
 
 it('a level in brackets marks an error', () => {
- expect(describeOutput(['[FATAL] run the migrations', ...Array(20).fill('more')])).toContain('run the migrations');
+  expect(describeOutput(['[FATAL] run the migrations', ...Array(20).fill('more')])).toContain('run the migrations');
 });
 
 it('a refused connection that a service prints is named', async () => {
