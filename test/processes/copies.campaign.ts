@@ -1,6 +1,6 @@
 /** `record --from` with each kind of server. A page that shows all data must be the same on the original and on the copy. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Decimal128, Double, Long, MongoClient } from 'mongodb';
 import { createConnection } from 'mysql2/promise';
@@ -61,8 +61,10 @@ describe.skipIf(whyNoFence() !== null)('a copy of PostgreSQL', () => {
     execFileSync('pg_dump', ['-Fc', '-f', join(folder, 'shop.dump'), postgres.urlOf('plain')]);
     expect(await pageOfCopy(folder, '--from shop.dump')).toBe('[{"item":"newer"}]');
     await postgres.ask('shop', "ALTER DATABASE shop SET timezone = 'Asia/Tokyo'");
-    writeFileSync(join(folder, 'other.sql'), String(execFileSync('pg_dump', ['-Cc', postgres.urlOf('plain')])).replaceAll('shop', 'other'));
+    writeFileSync(join(folder, 'other.sql'), String(execFileSync('pg_dump', ['-C', postgres.urlOf('plain')])).replaceAll('shop', 'other'));
     expect(await pageOfCopy(folder, '--from other.sql')).toBe('[{"item":"newer"}]');
+    execFileSync('pg_dump', ['--clean', '-f', join(folder, 'clean.sql'), postgres.urlOf('plain')]);
+    expect(await pageOfCopy(folder, '--from clean.sql')).toBe('[{"item":"newer"}]');
     const sql = String(execFileSync('pg_dump', [postgres.urlOf('plain')]));
     const refusalOf = async (text: string) => {
       writeFileSync(join(folder, 'shop.sql'), text);
@@ -70,8 +72,8 @@ describe.skipIf(whyNoFence() !== null)('a copy of PostgreSQL', () => {
     };
     expect(await refusalOf(sql.replace(/version \d+/, 'version 99'))).toContain('install version 99');
     expect(await refusalOf(sql.slice(0, sql.indexOf('COPY')))).toContain('its end is missing');
-    expect(readFileSync(join(folder, '.lightcone/private/copy/postgres-1.dump'), 'utf8')).toContain('newer');
     expect(await refusalOf(`CREATE EXTENSION IF NOT EXISTS absent;\n${sql}`)).toContain('lacks the extension absent');
+    expect(await pageOfCopy(folder, '--fresh')).toBe('[{"item":"newer"}]');
   });
 
   it('does not write to the original through a foreign table', async () => {

@@ -7,6 +7,7 @@ import { COPY_MANIFEST, copyFolderOf, envFilesAround, hasOwnOperations, redactEr
 import {
   type CopiedService,
   copyService,
+  createRealRunner,
   type RunningService,
   readBackend,
   readNodeBackend,
@@ -70,6 +71,19 @@ async function destinationOf(file: string | null): Promise<string> {
   return folder;
 }
 
+/** Rejects if the copy does not load. The command only ends the trial after its `setup`. */
+async function tryLoading({ folder, kinds }: CopyDraft, args: Arguments, io: Io): Promise<void> {
+  const runner = createRealRunner({ isFenced: !args.has('no-fence'), signal: io.interruption }, args.texts('database'));
+  const trial = await runner.tryOperations({
+    command: 'true',
+    cwd: pathToFileURL('./'),
+    databases: kinds,
+    copy: pathToFileURL(folder),
+    operations: { none: () => undefined },
+  });
+  if ('error' in trial && Object(trial.error).data?.node === undefined) throw trial.error;
+}
+
 /** Rejects with a LightconeError, and an earlier copy then stays. */
 export async function makeCopy(file: string | null, args: Arguments, io: Io): Promise<MadeCopy> {
   const values = [...new Set(args.texts('from'))];
@@ -93,6 +107,11 @@ export async function makeCopy(file: string | null, args: Arguments, io: Io): Pr
     for (const kind of new Set(sources.map((source) => source.kind))) {
       const [ofKind, earlier] = [sources.filter((source) => source.kind === kind), draft.serverOf(kind).databases];
       const name = ofKind.length === 1 && earlier.length === 1 ? earlier[0]?.name : undefined;
+      const stranger = ofKind.find((source) => earlier.length > 1 && !earlier.some((each) => each.name === source.name));
+      if (stranger !== undefined)
+        throw invalid(
+          `has the database ${stranger.name}, but the copy has ${earlier.map((each) => each.name).join(' and ')}: name the dump after its database, or add --from PORT`,
+        );
       for (const source of ofKind) draft.removeDatabase(kind, name ?? source.name);
       for (const source of ofKind) {
         io.progress(`copying the database ${source.name}`);
@@ -107,6 +126,7 @@ export async function makeCopy(file: string | null, args: Arguments, io: Io): Pr
     };
     const service = running && (await copyService(running, commands, draft, { ...listener, signal, databaseUrls: args.texts('database') }));
     if (draft.kinds.includes('redis')) onLine('Redis starts empty.');
+    if (running === null && file !== null) await tryLoading(draft, args, io);
     draft.keep();
     io.out(`The copy is in ${relative('.', folder)}, which git ignores. The original was only read.`);
     return { folder, kinds: draft.kinds, service };

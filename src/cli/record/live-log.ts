@@ -3,6 +3,7 @@ import {
   describeRequest,
   type Entry,
   FormerNames,
+  isCallback,
   NewNames,
   type RecordedMail,
   type Role,
@@ -17,6 +18,13 @@ import type { RecordJob } from './job.ts';
 const MOST_PLACES = 5;
 const MOST_LINKS = 10;
 const LONGEST_MAIL = 600;
+
+function doubtAboutLogin({ request, response }: Entry, { isLogin, isReading, isRefused }: Role): string | undefined {
+  if (isRefused && isCallback(request))
+    return 'the service has refused this login: if its issuer is in code, repeat that as OIDC_ISSUER in `env`';
+  const isAskedAgain = isLogin && !isReading && response.status < 300 && /<input[^>]+type=["']?password/i.test(response.body);
+  return isAskedAgain ? 'the answer asks for a password again, so this login has probably failed' : undefined;
+}
 
 export class LiveLog {
   /** The address of the recorder. */
@@ -51,7 +59,8 @@ export class LiveLog {
     const [winner] = this.#winners.add({ ...role, entry, isOperation });
     const isRaced = isOperation || winner !== undefined;
     this.operationCount += Number(isRaced);
-    if (role.isReading && !isRaced && response.status < 500) return;
+    const doubt = doubtAboutLogin(entry, role);
+    if (role.isReading && !isRaced && doubt === undefined && response.status < 500) return;
     const places = [...new Set(effects.map(({ place }) => place))];
     const changed = places.slice(0, MOST_PLACES).join(', ') + (places.length > MOST_PLACES ? ', ...' : '');
     const result = role.isRefused ? `refused with ${refusalOf(request, response)?.reason}` : String(response.status);
@@ -59,6 +68,7 @@ export class LiveLog {
     const described = [describeRequest(request), ...selectorsOf(request)].join(' ');
     const rivalry = winner === undefined ? '' : `, may have come too late: it will be tried against ${winner.name}`;
     this.#print(`  ${isRaced ? role.name : '-'}  ${described}  ${result}${change}${rivalry}`);
+    if (doubt !== undefined) this.#print(`      ${doubt}`);
     if (error !== undefined) this.#print(`      the service printed: ${error}`);
   }
 

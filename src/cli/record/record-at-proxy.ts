@@ -174,7 +174,7 @@ export async function recordAtProxy(job: RecordJob, written: NewDefinition | nul
     onClientOutput: (line) => io.err(oneLine(line)),
     onTick: createAutosave(job, log, announced),
     onDone(recorded) {
-      if (recorded.entries.length === 0 && !log.hasLeftOut && args.has('run') && !io.signal.aborted) return;
+      if (recorded.entries.length === 0 && !log.hasLeftOut && !recorded.hasFailed && args.has('run') && !io.signal.aborted) return;
       exit = exitCodes.unknown;
       const addition = reviewSession(job, log, recorded, written);
       if (addition !== null) untried = { addition, recorded, saved: saveProvisionally(job, addition, recorded, announced, true) };

@@ -17,7 +17,7 @@ export { type ForeignHar, type LocalSettings, readForeignHar } from './foreign/f
 export { formatHar, MOST_BYTES, MOST_ENTRIES, readHar, writeHar } from './har.ts';
 export { isReading, nameOfRequest, routeOf, selectorsOf } from './names.ts';
 export { type EnvValues, fillEnvValues, findSecretTraces, hideEnvValues, insertPlaceholders, placeholderNamesOf } from './placeholders.ts';
-export { CODE_PREFIX, isToProvider, PROVIDER_USERS, providerPathOf, providerUrlOf } from './provider-requests.ts';
+export { CODE_PREFIX, isCallback, isToProvider, PROVIDER_USERS, providerPathOf, providerUrlOf } from './provider-requests.ts';
 export { RecordedProgram } from './recorded-program.ts';
 export { operationResultOf, refusalOf } from './refusals.ts';
 export { type BeforeSend, createSendHook, type SendHook } from './replay/before-send.ts';

@@ -1,8 +1,10 @@
 /** Whether an answer is a success. Many services refuse with status 200 and an error in the body, or with a redirect. */
+
 import { isObject, parseJson } from '../../base/core/index.ts';
 import type { Json } from '../database-changes/index.ts';
 import { oneLine } from '../wire/index.ts';
 import { contentTypeOf, headerOf, pathnameOf, type RequestMessage, type ResponseMessage } from './entry.ts';
+import { isCallback } from './provider-requests.ts';
 
 export interface Refusal {
   /** The error status that the answer has, or stands for. */
@@ -93,7 +95,9 @@ export function refusalOf(request: RequestMessage, response: ResponseMessage, su
   if ((status >= 400 && !isRedirectOfInertia) || status === 0)
     return { status: status || 502, reason: `status ${status}${excerptOf(response)}` };
   const [target, usualTarget] = [redirectOf(response), success && redirectOf(success)];
-  const mayLeadToLogin = success === undefined ? LEADS_TO_LOGIN.test(request.path) : isLoginPage(usualTarget);
+  // A callback may lead to its own path, without the code.
+  const dropsCode = isCallback(request) && pathnameOf(withoutOrigin(target ?? '')) === pathnameOf(request.path);
+  const mayLeadToLogin = dropsCode || (success === undefined ? LEADS_TO_LOGIN.test(request.path) : isLoginPage(usualTarget));
   if (isLoginPage(target) && !mayLeadToLogin)
     return { status: UNAUTHORIZED, reason: `a redirect to the login (${pathnameOf(target ?? '')})` };
   if (target !== undefined && isComplaint(request, target, usualTarget))

@@ -101,6 +101,10 @@ it('Rails loads its schema, and uses the adapter of development', () => {
   });
 });
 
+it('a declared command may use a variable of the env file', () => {
+  expect(read({ Procfile: 'web: sh serve --partner $PARTNER', '.env': 'PARTNER=x' }).command).toBe('sh serve --partner $PARTNER');
+});
+
 it('bin/rails may be a shell script', () => {
   expect(read({ ...rails('development:\n  adapter: mysql2'), 'bin/rails': '#!/bin/sh' })).toMatchObject({
     migrate: 'sh bin/rails db:migrate',

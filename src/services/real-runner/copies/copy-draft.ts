@@ -5,7 +5,15 @@ import { LightconeError } from '../../../base/core/index.ts';
 import { attempt } from '../../../base/node/attempt.ts';
 import { fileError, MEGABYTE } from '../../../base/node/input-file.ts';
 import { namesIn } from '../../../base/node/optional-files.ts';
-import { COPY_MANIFEST, type CopiedServer, type CopyManifest, MOST_SQL_BYTES, readCopy } from '../../definition/index.ts';
+import {
+  COPY_MANIFEST,
+  type CopiedDatabase,
+  type CopiedServer,
+  type Copy,
+  type CopyManifest,
+  MOST_SQL_BYTES,
+  readCopy,
+} from '../../definition/index.ts';
 import type { DatabaseKind } from '../program.ts';
 import { abortable } from '../run/waiting.ts';
 import { BEHIND_POOLER, type CopySource, cannotCopy, describePlace, type ServerPlace } from './source.ts';
@@ -31,6 +39,7 @@ function explain({ name, place }: Pick<CopySource, 'name' | 'place'>, error: unk
 export class CopyDraft {
   readonly folder: string;
   readonly #destination: string;
+  readonly #earlier: Copy | undefined;
   #manifest: CopyManifest = { version: 1, servers: {} };
 
   /** With `keepsEarlier`, it begins as the copy that is at `destination`. Throws LC_FILE. */
@@ -44,7 +53,8 @@ export class CopyDraft {
     remove(this.folder);
     mkdirSync(this.folder, { recursive: true, mode: 0o700 });
     writeFileSync(join(this.folder, '.gitignore'), '*\n');
-    const { folder: earlier, ...manifest } = (keepsEarlier ? attempt(() => readCopy(destination)) : undefined) ?? {};
+    this.#earlier = attempt(() => readCopy(destination));
+    const { folder: earlier, ...manifest } = (keepsEarlier ? this.#earlier : undefined) ?? {};
     if (earlier !== undefined) cpSync(earlier, this.folder, { recursive: true });
     this.change(manifest);
   }
@@ -109,7 +119,9 @@ export class CopyDraft {
       signal.throwIfAborted();
       throw explain(source, error);
     });
-    const sizeOf = (database: { readonly file: string }): number => statSync(join(this.folder, database.file)).size;
+    // The names of findings depend on which database is the main one, so a renewal keeps that.
+    const sizeOf = (each: CopiedDatabase): number =>
+      each.name === this.#earlier?.servers[kind]?.databases[0]?.name ? Number.MAX_VALUE : statSync(join(this.folder, each.file)).size;
     const databases = [...server.databases, { name, file, extensions }].sort((a, b) => sizeOf(b) - sizeOf(a));
     const isMain = databases[0]?.name === name;
     this.changeServer(kind, { databases, passwords: [...server.passwords, ...passwords], ...(isMain && settings && { settings }) });

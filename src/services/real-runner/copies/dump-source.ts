@@ -1,7 +1,7 @@
 /** A dump that the user has made: SQL, an archive of pg_dump, or an archive of mongodump. Each may be compressed with gzip. */
 
 import { existsSync, readFileSync, statSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { groupBy } from '../../../base/core/index.ts';
 import { fileError } from '../../../base/node/input-file.ts';
@@ -22,6 +22,8 @@ const FRAMES = [
   [/^-- (MySQL|MariaDB) dump /m, /^-- Dump completed/m],
 ] as const;
 
+/** What `pg_dump --clean` puts before the first object. It fails in an empty database. */
+const CLEANING = /(?<=^SET row_security = off;\n\n)((DROP|ALTER) .*;\n)+/m;
 const CHOICE_OF_DATABASE = /^(USE `.*`;|\\connect .*)$/gm;
 
 const beginsWith = (bytes: Buffer, magic: Buffer): boolean => bytes.subarray(0, magic.length).equals(magic);
@@ -70,7 +72,7 @@ function archiveOfMongodb(path: string, bytes: Buffer): readonly CopySource[] {
 /** Removes what ties a dump to its server, and a dump of one database to its name. The statements stay on their lines. */
 function withoutServer(sql: string): string {
   const blank = (text: string): string => text.replace(/[^\n]/g, '');
-  const portable = sql.replace(/^SET @@GLOBAL\.GTID_PURGED=[^;]*;/gm, blank);
+  const portable = sql.replace(/^SET @@GLOBAL\.GTID_PURGED=[^;]*;/gm, blank).replace(CLEANING, blank);
   if (new Set(portable.match(CHOICE_OF_DATABASE)).size !== 1) return portable;
   const forCurrent = (_: string, rest: string): string =>
     `DO $do$ BEGIN EXECUTE format('ALTER DATABASE %I ', current_database()) || $rest$${rest}$rest$; END $do$;`;
@@ -88,7 +90,10 @@ function sqlSource(path: string, bytes: Buffer): CopySource {
     throw new Error('it is no dump of PostgreSQL, MySQL or MongoDB; for a schema that you have written, use --migrate');
   if (FRAMES.some(([first, last]) => first.test(head) && !last.test(tail))) throw new Error('its end is missing; make the dump again');
   const kind = /^(postgres|pg_|from|json)/i.test(sign) ? 'postgres' : 'mysql';
-  const name = /^(?:-- Host: .*Database:|USE|CREATE DATABASE)(?: \/\*.*?\*\/| IF NOT EXISTS)? ["`]?([\w-]+)/m.exec(head)?.[1] ?? USUAL_NAME;
+  const name =
+    /^(?:-- Host: .*Database:|USE|CREATE DATABASE)(?: \/\*.*?\*\/| IF NOT EXISTS)? ["`]?([\w-]+)/m.exec(head)?.[1] ??
+    /^[a-z]\w*/i.exec(basename(path))?.[0] ??
+    USUAL_NAME;
   const dump = async ({ write }: DumpTarget): Promise<Dumped> => {
     const dumped = kind === 'postgres' ? describePostgres(head) : { notes: [NO_SETTINGS] };
     write(Buffer.from(withoutServer(bytes.toString('latin1')), 'latin1'));

@@ -93,8 +93,13 @@ export async function runPostgresTool(tool: string, args: readonly string[], env
 }
 
 /** A role may exist already, and another version may lack a setting. The server of `--database` allows no further superuser. */
-const asBlock = (client: Client, statements: string): string =>
-  `DO ${client.escapeLiteral(`BEGIN ${statements}; EXCEPTION WHEN duplicate_object OR undefined_object${statements.endsWith('SUPERUSER LOGIN') ? ' OR insufficient_privilege' : ''} THEN NULL; END`)};\n`;
+function asBlock(client: Client, statements: string): string {
+  const whenDenied = statements.endsWith('SUPERUSER LOGIN')
+    ? 'NULL'
+    : "RAISE 'its roles and settings need a temporary server: leave --database out'";
+  const handlers = `WHEN duplicate_object OR undefined_object THEN NULL; WHEN insufficient_privilege THEN ${whenDenied};`;
+  return `DO ${client.escapeLiteral(`BEGIN ${statements}; EXCEPTION ${handlers} END`)};\n`;
+}
 
 /** A service that gets Lightcone's URL logs in as the user that loads the copy, so that user gets the settings of the own login. */
 function statementsOf(client: Client, { role, name, value }: Setting): string {

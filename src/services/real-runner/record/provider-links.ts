@@ -8,7 +8,7 @@ const LONGEST_ADDRESS = 16_000;
 
 const isProviderPage = (address: string, host: string): boolean =>
   host === PAGE_HOST ||
-  address.includes('post_logout_redirect_uri=') ||
+  /post_logout_redirect_uri=|\/v2\/logout\?.*returnTo=/.test(address) ||
   [/response_type=/, /client_id=/, /scope=[^&]*openid|openid-connect/].every((part) => part.test(address));
 
 /** For one answer. */

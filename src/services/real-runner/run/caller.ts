@@ -167,6 +167,8 @@ export class Caller implements GatedClient {
       const isOfSql = error instanceof Error && 'severity' in error && codeOf(error).startsWith('42');
       if (error instanceof ReferenceError || isOfSql)
         this.#parts.fail(new LightconeError('LC_USAGE', `the operation ${this.#call.operation} has a mistake: ${String(error)}`));
+      // As from `recording.beforeSend`.
+      if (error instanceof LightconeError && error.data.request !== undefined) this.#parts.fail(error);
       this.#end(null, statusError() ?? codeOf(error));
     }
   }

@@ -55,6 +55,10 @@ it('a refresh keeps the time of the login, and an unknown refresh token is refus
   expect((await refresh('foreign')).error).toBe('invalid_grant');
 });
 
+it("Auth0's own logout leads back to the service", async () => {
+  expect((await open().send('/v2/logout?returnTo=http://localhost/bye'))?.headers.location).toBe('http://localhost/bye');
+});
+
 it('the provider leaves the calls of other APIs alone', async () => {
   const { send } = open(undefined, 'https://pay.example');
   const calls = [send('/v1/oauth2/token', { grant_type: 'client_credentials' }), send('/v1/keys'), send('/userinfo')];

@@ -111,7 +111,8 @@ export class OpenIdProvider {
     if (request.method === 'GET' && KEYS_PATH.test(address)) return Response.json({ keys: [this.#key.publicKey] });
     if (fields.grant_type !== undefined) return this.#exchange(address, fields, clientOf(fields, authorization));
     if (fields.response_type !== undefined && fields.client_id !== undefined) return this.#authorize(fields);
-    if (fields.post_logout_redirect_uri !== undefined) return this.#sendBack(fields.post_logout_redirect_uri, fields, {});
+    const afterLogout = fields.post_logout_redirect_uri ?? (address.endsWith('/v2/logout') ? fields.returnTo : undefined);
+    if (afterLogout !== undefined) return this.#sendBack(afterLogout, fields, {});
     if (url.host === PAGE_HOST || /openid-connect\/(revoke|logout)$/.test(address)) return new Response('You are logged out.');
     const [header, payload] = (fields.token ?? fields.access_token ?? authorization.replace(/^bearer /i, '')).split('.', 2).map(decode);
     if (header?.kid !== KEY_HEADER.kid)
