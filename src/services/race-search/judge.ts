@@ -20,7 +20,7 @@ import { isNumber } from './effects/values.ts';
 import { hasOverlappingJobs } from './excuses/overlapping-jobs.ts';
 import { onlyRecordsRefusal } from './excuses/refusal-records.ts';
 import { isExcusedRepetition } from './excuses/repetition.ts';
-import { futilePollOf, showsContention } from './excuses/server-errors.ts';
+import { futilePollOf, repeatsAuthorizationCode, showsContention } from './excuses/server-errors.ts';
 import { type ExcuseId, Excuses, onlyQueueState } from './excuses/table.ts';
 import { withUnusualAnswersRefused } from './excuses/unusual-answers.ts';
 import { labelOf, labelOfExperiment } from './finding.ts';
@@ -429,6 +429,7 @@ export class Judge {
     const [trial, { operations, isAccepted }] = [this.#trial, this.#knowledge];
     const labels = operations.map((rival) => labelOf([operationOf(trial.experiment, answer), rival]));
     if ([labelOfExperiment(trial.experiment), ...labels].some((label) => isAccepted(`error:${label}:server-error`))) return true;
+    if (repeatsAuthorizationCode(trial, answer)) return true;
     if (!futilePollOf(trial, answer) && orders.every((order) => showsContention(trial, answer, order))) return true;
     // The hold alone may cause a timeout.
     for (const slow of orders.flatMap(({ experiment }) => retimings(trial, experiment, false)))

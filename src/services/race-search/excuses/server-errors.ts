@@ -19,6 +19,15 @@ export function showsContention({ experiment, outcome }: Trial, { id, durationMs
   );
 }
 
+const authorizationCodeOf = ({ requests }: Answer): string | undefined =>
+  requests.map((text) => (/[?&\n]state=/.test(text) ? /[?&\n]code=([^&\s]+)/.exec(text)?.[1] : undefined)).find(Boolean);
+
+/** Whether another call has brought the same code of OAuth. The provider accepts a code once, so one of the calls has to fail. */
+export function repeatsAuthorizationCode({ outcome }: Trial, answer: Answer): boolean {
+  const code = authorizationCodeOf(answer);
+  return code !== undefined && outcome.answers.some((other) => other.error === null && authorizationCodeOf(other) === code);
+}
+
 /** One or two further attempts may already have been under way. */
 const FEWEST_FUTILE_POLLS = 3;
 
