@@ -12,6 +12,7 @@ it('an archive gives back its documents, and no part of it passes for the whole'
     const archive = Buffer.concat([encodeArchiveHead(collections), ...blocks]);
     expect(decodeArchive(archive)).toEqual(collections);
     expect(() => decodeArchive(archive.subarray(0, cut % archive.length))).toThrow('cut off');
+    expect(() => decodeArchive(archive.subarray(0, -Number(blocks.at(-1)?.length)))).toThrow('cut off');
   });
   fc.assert(property, { seed: 1 });
 });
