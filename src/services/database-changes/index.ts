@@ -12,7 +12,7 @@ export {
 export { type ExtrapolatedTable, type Extrapolation, extrapolate, moveOn } from './extrapolation.ts';
 export { queryMongodb } from './mongodb/ask.ts';
 export { openMongodbStore } from './mongodb/contents.ts';
-export { RawConnection } from './mongodb/raw-connection.ts';
+export { decode as decodeExactly, RawConnection } from './mongodb/raw-connection.ts';
 export { BINLOG_SETTINGS } from './mysql/change-log.ts';
 export { openMysqlStore } from './mysql/contents.ts';
 export type { ConnectMysql } from './mysql/own-session.ts';

@@ -5,15 +5,13 @@ import { attempt } from '../../../base/node/attempt.ts';
 import { bson } from '../../../base/node/lazy-packages.ts';
 import { signScramExchange } from '../../../base/node/scram.ts';
 import { findServer, mongodbProgram } from '../../../clusters/adapters/index.ts';
-import { RawConnection } from '../../database-changes/index.ts';
+import { decodeExactly, RawConnection } from '../../database-changes/index.ts';
 import type { MongodbAccount } from '../../logins/index.ts';
 import type { Document } from '../../wire/index.ts';
 import { type CollectionHead, decodeArchive, encodeArchiveBlock, encodeArchiveHead } from './mongodb-archive.ts';
 import { CONNECT_LIMIT_MS, type Dumped, type DumpTarget, describeOtherVersion, type ServerPlace } from './source.ts';
 
 const BATCH = { documents: 10_000, bytes: 8 << 20 };
-
-const decodeExactly = (raw: Buffer): Document => bson().deserialize(raw, { promoteValues: false, bsonRegExp: true });
 
 async function logIn(connection: RawConnection, { user, source: $db, password }: MongodbAccount): Promise<void> {
   const { saslSupportedMechs } = await connection.run({ isMaster: 1, saslSupportedMechs: `${$db}.${user}`, $db });
