@@ -28,7 +28,7 @@ export interface CopyOptions {
 }
 
 export interface CopiedService {
-  /** Without `copy`. */
+  /** The fields of the new definition. The caller adds the field `copy`. */
   readonly fields: Fields;
   readonly origins: readonly string[];
   readonly failure: Failure | null;

@@ -21,7 +21,7 @@ it.each([
   expect(typedCommandOf(words, '/my shop', { PATH }, {})?.command).toBe(command);
 });
 
-it('keeps the variables that the terminal would not give, and withholds its own database', () => {
+it('stores the variables that would not be inherited, and unsets a database URL that only the terminal has', () => {
   const own = { PATH, CLOUD_KEY: 'same', PGUSER: 'app', DATABASE_URL: 'postgres://localhost/other' };
   const service = { PATH, CLOUD_KEY: 'same', PGUSER: 'app', MODE: 'dev', TERM: 'xterm', NODE_CHANNEL_FD: '3' };
   expect(variablesBeyond(service, own)).toEqual({ PGUSER: 'app', MODE: 'dev', DATABASE_URL: null });

@@ -39,7 +39,7 @@ export function variablesBeyond(service: Variables, own: Partial<Variables>): Ty
   return Object.fromEntries([...Object.entries(service).filter(isKept), ...absent.map((name) => [name, null])]);
 }
 
-/** A word for the shell, without the paths of this machine. */
+/** Quotes an argument for the shell, and writes the working folder as $PWD and the home folder as $HOME. */
 function portableWord(word: string, cwd: string): string {
   const [variable, folder] = word.includes(`${cwd}/`) || word === cwd ? ['"$PWD"', cwd] : ['"$HOME"', homedir()];
   if (folder === '/') return shellWord(word);

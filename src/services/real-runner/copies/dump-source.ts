@@ -69,7 +69,7 @@ function archiveOfMongodb(path: string, bytes: Buffer): readonly CopySource[] {
   );
 }
 
-/** Removes what ties a dump to its server, and a dump of one database to its name. The statements stay on their lines. */
+/** Lets a dump load into an empty server. A dump of a single database also loads under any name. Line numbers are kept. */
 function withoutServer(sql: string): string {
   const blank = (text: string): string => text.replace(/[^\n]/g, '');
   const portable = sql.replace(/^SET @@GLOBAL\.GTID_PURGED=[^;]*;/gm, blank).replace(CLEANING, blank);
