@@ -6,6 +6,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { isContinuous } from '../../../../../tools/continuous.ts';
 import { root } from '../../../../../tools/modules.ts';
 import { clangFormat } from '../../../../../tools/servers.ts';
+import { compile, PRELOADS, SHARED_LIBRARY } from '../../../../base/node/native-code.ts';
 import { findBinary } from '../../../../clusters/adapters/index.ts';
 import { compileNativeCode } from './native.ts';
 
@@ -16,9 +17,11 @@ it('every C file is built, without a warning under -Wall -Wextra', ({ skip }) =>
   const folder = mkdtempSync(join(tmpdir(), 'lightcone-native-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   let dependencies = '';
+  const flags = ['-Wall', '-Wextra', '-Werror', '-MMD'];
+  for (const name of PRELOADS) compile(`${name}.c`, join(folder, `${name}.so`), [...flags, ...SHARED_LIBRARY]);
   for (const hasThreads of [false, true]) {
     // With -MMD the compiler lists the files that it has read, in a file beside each program.
-    compileNativeCode(folder, hasThreads, ['-Wall', '-Wextra', '-Werror', '-MMD']);
+    compileNativeCode(folder, hasThreads, flags);
     for (const list of globSync('*.d', { cwd: folder })) dependencies += readFileSync(join(folder, list), 'utf8');
   }
   const built = new Set(dependencies.match(/native\/\S+\.[ch](?=\s)/g)?.map((path) => path.slice(path.lastIndexOf('native/'))));

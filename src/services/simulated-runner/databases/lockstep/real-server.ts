@@ -2,10 +2,10 @@
 import { readFileSync, rmSync, statfsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { LightconeError } from '../../../../base/core/index.ts';
+import { CacheIsFull } from '../../../../base/node/cached-folder.ts';
 import { findServer, type InstalledServer } from '../../../../clusters/adapters/index.ts';
 import { EPOCH_MS, outside } from '../../runtime/process/life.ts';
 import { USUAL_CLOCK, type WallClock } from '../../runtime/time/wall-clock.ts';
-import { CacheIsFull } from './cache.ts';
 import { Conductor, type Order, type Outcome } from './conductor.ts';
 import { captureFolder, type FileTree, NO_FILES, restoreFolder, temporaryRoot, writeServerFile } from './folders.ts';
 import { buildNativeCode, type NativeCode } from './native.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { explainFailure } from './cache.ts';
+import { explainFailure } from './cached-folder.ts';
 
 it('a failure to fill the cache says that its disk is full, if it is', () => {
   const failure = new Error('EIO');
