@@ -22,6 +22,9 @@ export { type MovableStore, openRealStore } from './real-store.ts';
 export { queryRedis } from './redis/ask.ts';
 export { openRedisStore } from './redis/contents.ts';
 export { READ_KEYS } from './redis/key-reader.ts';
+export { nodeConnection, openSqlite, type SqlConnection } from './sqlite/connection.ts';
+export { type Dump, deltasBetween, NO_DATABASE, readDump, VIEW_NAMES } from './sqlite/dump.ts';
+export { statementsToAdvance, statementsToRestore, writeUnnoticed } from './sqlite/writes.ts';
 export { DATE, stepValue } from './step-value.ts';
 export {
   CannotCompare,

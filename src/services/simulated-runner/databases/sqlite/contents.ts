@@ -3,17 +3,22 @@ import type { NodeId } from '../../../../base/core/index.ts';
 import {
   type Change,
   changesOf,
-  checkChangeCount,
+  type Dump,
+  deltasBetween,
   heldOpen,
-  type RowDelta,
+  NO_DATABASE,
+  readDump,
   retryWhileBusy,
+  type SqlConnection,
   type Store,
+  statementsToAdvance,
+  statementsToRestore,
+  VIEW_NAMES,
+  writeUnnoticed,
 } from '../../../database-changes/index.ts';
 import { diskOf } from '../../runtime/disk/disks.ts';
-import { databasesOn, type KnownDatabase, type SqlConnection } from '../../runtime/disk/sqlite/known-databases.ts';
+import { databasesOn, type KnownDatabase } from '../../runtime/disk/sqlite/known-databases.ts';
 import { outside } from '../../runtime/process/life.ts';
-import { COUNTERS_TABLE, type Dump, differenceOf, NO_DATABASE, readDump, rowOf, type TableDump } from './dump.ts';
-import { statementsToAdvance, statementsToRestore, writeUnnoticed } from './writes.ts';
 
 export interface Instance {
   readonly id: NodeId;
@@ -23,8 +28,6 @@ export interface Instance {
 /** It differs after each write, by this connection or by another. */
 const VERSION = `SELECT json_array(total_changes(), data_version, schema_version, user_version)
   FROM pragma_data_version, pragma_schema_version, pragma_user_version`;
-
-const VIEW_NAMES = "SELECT name FROM main.sqlite_schema WHERE type = 'view'";
 
 class WatchedDatabase {
   readonly instance: Instance;
@@ -77,24 +80,6 @@ class WatchedDatabase {
   write(statements: readonly string[]): boolean | 'busy' {
     return outside(() => this.database.write((connection) => writeUnnoticed(connection, statements)));
   }
-}
-
-const isReported = ({ kind, name }: TableDump): boolean => kind !== 'shadow' && name !== COUNTERS_TABLE;
-
-function deltasBetween(before: Dump, after: Dump, qualify: (table: string) => string): RowDelta[] {
-  const names = new Set([...before.tables, ...after.tables].filter(isReported).map(({ name }) => name));
-  const deltasOf = (lines: readonly string[], table: TableDump | undefined, { encoding }: Dump, count: number): RowDelta[] => {
-    if (table === undefined) return [];
-    const keys = table.columns.filter(({ keyPlace }) => keyPlace > 0).sort((a, b) => a.keyPlace - b.keyPlace);
-    const named = { name: qualify(table.name), keyColumns: keys.map(({ name }) => name) };
-    return lines.map((line) => ({ table: named, row: rowOf(line, table, encoding), count }));
-  };
-  return [...names].flatMap((name) => {
-    const [old, now] = [before, after].map(({ tables }) => tables.find((table) => table.name === name));
-    const { removed, added } = differenceOf(old, now);
-    checkChangeCount(Math.max(removed.length, added.length));
-    return [...deltasOf(removed, old, before, -1), ...deltasOf(added, now, after, 1)];
-  });
 }
 
 /** Runs the statement in each database that accepts it. Rejects if none does. Call it before the store is opened. */

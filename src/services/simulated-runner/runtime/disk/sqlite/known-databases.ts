@@ -1,32 +1,10 @@
 /** The SQLite databases that the processes of a node have opened, and a way to read and write them from outside those processes. */
 import { copyFileSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import type { DatabaseSync } from 'node:sqlite';
 import { getOrCreate } from '../../../../../base/core/index.ts';
+import { openSqlite, type SqlConnection } from '../../../../database-changes/index.ts';
 import type { Disk } from '../disk.ts';
-import type { Connection, DatabaseFile } from './database-file.ts';
-
-export interface SqlConnection extends Connection {
-  isOpen(): boolean;
-  isInTransaction(): boolean;
-  exec(sql: string): void;
-  /** The first column of each row, which has to be text or null. */
-  texts(sql: string): (string | null)[];
-}
-
-export function nodeConnection(database: DatabaseSync): SqlConnection {
-  const firstValue = (row: object | undefined): unknown => Object.values(row ?? {})[0];
-  return {
-    pragma: (name) => firstValue(database.prepare(`PRAGMA ${name}`).get()),
-    close: () => database.close(),
-    isOpen: () => database.isOpen,
-    isInTransaction: () => database.isTransaction,
-    exec: (sql) => database.exec(sql),
-    texts: (sql) => database.prepare(sql).all().map(firstValue) as (string | null)[],
-  };
-}
-
-const openOwn = (path: string): SqlConnection => nodeConnection(new (process.getBuiltinModule('node:sqlite').DatabaseSync)(path));
+import type { DatabaseFile } from './database-file.ts';
 
 /**
  * Its methods run outside the simulation. They use the service's own connection where there is one: the two packages each contain a
@@ -77,7 +55,7 @@ export class KnownDatabase {
     let copy: SqlConnection | undefined;
     try {
       for (const end of ['', '-wal', '-journal']) if (existsSync(place + end)) copyFileSync(place + end, join(folder, `copy${end}`));
-      copy = openOwn(join(folder, 'copy'));
+      copy = openSqlite(join(folder, 'copy'));
       return work(copy);
     } finally {
       copy?.close();
@@ -95,7 +73,7 @@ export class KnownDatabase {
     }
     if (this.#file === null || !existsSync(this.#file.place)) return false;
     const { place, tracker } = this.#file;
-    const own = openOwn(place);
+    const own = openSqlite(place);
     tracker.opened(own, place);
     try {
       return work(own);

@@ -3,9 +3,9 @@
  * call, and to fail at once would be a false alarm. So such a wait is refused.
  */
 import { basename } from 'node:path';
+import type { SqlConnection } from '../../../../database-changes/index.ts';
 import { noteSharedState } from '../../container/untested.ts';
 import { type Life, outside, perLife, refuse } from '../../process/life.ts';
-import type { SqlConnection } from './known-databases.ts';
 
 const SQLITE_BUSY = 5;
 

@@ -8,6 +8,7 @@ import nodeModule from 'node:module';
 import { basename, dirname, resolve } from 'node:path';
 import type { DatabaseSync, DatabaseSyncOptions } from 'node:sqlite';
 import { fileURLToPath } from 'node:url';
+import { nodeConnection, type SqlConnection } from '../../../../database-changes/index.ts';
 import { guardAddon } from '../../modules/callbacks.ts';
 import { loadAddon } from '../../modules/load-addon.ts';
 import { adapterFor } from '../../modules/replaced-addons.ts';
@@ -16,7 +17,7 @@ import { refuseOnUse, refuseWhileSimulated, whileSimulated } from '../../process
 import { fileSystemOf, onHost } from '../file-system.ts';
 import { type Connection, DatabaseFile } from './database-file.ts';
 import { type Define, simulateFunctions } from './functions.ts';
-import { nodeConnection, registerConnection, type SqlConnection } from './known-databases.ts';
+import { registerConnection } from './known-databases.ts';
 import { noteBusyTimeout, noteClosed, noteOpened } from './lock-waits.ts';
 import { watchConnections } from './watch-sqlite.ts';
 

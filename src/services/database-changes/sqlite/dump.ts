@@ -1,6 +1,7 @@
 /** All rows of an SQLite database as text that is quick to compare, and from which each value can be written again exactly. */
-import { checkSize, exactNumber, type Json, type JsonObject, parseExactJson } from '../../../database-changes/index.ts';
-import type { SqlConnection } from '../../runtime/disk/sqlite/known-databases.ts';
+import type { Json, JsonObject } from '../contents.ts';
+import { checkChangeCount, checkSize, exactNumber, parseExactJson, type RowDelta } from '../store.ts';
+import type { SqlConnection } from './connection.ts';
 
 /** A database is read wholly whenever something was written to it. */
 export const MOST_ROWS = 50_000;
@@ -37,6 +38,7 @@ export interface Dump {
 }
 
 export const NO_DATABASE: Dump = { schema: '', encoding: 'UTF-8', tables: [] };
+export const VIEW_NAMES = "SELECT name FROM main.sqlite_schema WHERE type = 'view'";
 export const COUNTERS_TABLE = 'sqlite_sequence';
 
 export const quoteName = (name: string): string => `"${name.replaceAll('"', '""')}"`;
@@ -141,4 +143,22 @@ function jsonOf(cell: string, { type }: Column, encoding: string): Json {
 export function rowOf(line: string, { columns }: TableSchema, encoding: string): JsonObject {
   const cells = line.split(',');
   return Object.fromEntries(columns.map((column, i) => [column.name, jsonOf(cells[i + 1] as string, column, encoding)]));
+}
+
+const isReported = ({ kind, name }: TableDump): boolean => kind !== 'shadow' && name !== COUNTERS_TABLE;
+
+export function deltasBetween(before: Dump, after: Dump, qualify: (table: string) => string): RowDelta[] {
+  const names = new Set([...before.tables, ...after.tables].filter(isReported).map(({ name }) => name));
+  const deltasOf = (lines: readonly string[], table: TableDump | undefined, { encoding }: Dump, count: number): RowDelta[] => {
+    if (table === undefined) return [];
+    const keys = table.columns.filter(({ keyPlace }) => keyPlace > 0).sort((a, b) => a.keyPlace - b.keyPlace);
+    const named = { name: qualify(table.name), keyColumns: keys.map(({ name }) => name) };
+    return lines.map((line) => ({ table: named, row: rowOf(line, table, encoding), count }));
+  };
+  return [...names].flatMap((name) => {
+    const [old, now] = [before, after].map(({ tables }) => tables.find((table) => table.name === name));
+    const { removed, added } = differenceOf(old, now);
+    checkChangeCount(Math.max(removed.length, added.length));
+    return [...deltasOf(removed, old, before, -1), ...deltasOf(added, now, after, 1)];
+  });
 }

@@ -1,5 +1,5 @@
 /** Writes to an SQLite database over a connection of its service, which is left as it was found. */
-import type { SqlConnection } from '../../runtime/disk/sqlite/known-databases.ts';
+import type { SqlConnection } from './connection.ts';
 import { COUNTERS_TABLE, type Dump, differenceOf, linesOf, literalOf, quoteName, quoteText, type TableDump } from './dump.ts';
 
 function deleteRow({ name, columns, rowid }: TableDump, line: string): string {
