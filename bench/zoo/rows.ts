@@ -8,9 +8,7 @@ export const services = [...buggy, ...correct];
 
 /** Their bugs show only when a stall outlasts a lock, which takes simulated time. */
 const NEED_SIMULATED_TIME = ['expiring-cart-lock'];
-export const servicesOnProcesses = services.filter(
-  ({ name, databases }) => !databases.includes('sqlite') && !NEED_SIMULATED_TIME.includes(name),
-);
+export const servicesOnProcesses = services.filter(({ name }) => !NEED_SIMULATED_TIME.includes(name));
 
 function select(names: string | undefined): Service[] {
   if (!names) return [...services];

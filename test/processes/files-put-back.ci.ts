@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { whyNoFence } from '../../src/services/real-runner/index.ts';
 import { openRunner, Session } from '../../src/services/real-runner/testing.ts';
-import { LOST_UPDATE, programIn, STOCK, search, service, shop, writeProject } from './projects.ts';
+import { programIn, shop, writeProject } from './projects.ts';
 
 /** Sends one request in each of four experiments. `handler` is the body of a function that returns the answer. */
 async function runExperiments(onStart: string, handler: string, fields: (folder: string) => object = () => ({}), isFenced = true) {
@@ -83,13 +83,6 @@ http.server.HTTPServer(("127.0.0.1", int(os.environ["PORT"])), Handler).serve_fo
     });
     const { answers } = await runExperiments('', "return [process.env.COUNT, fs.readFileSync('prepared', 'utf8')];", fields);
     expect(answers).toEqual(fourTimes(['7', '7']));
-  });
-
-  it('a SQLite database that is open only during a request gives no pass', async () => {
-    const handler = `const db = new (require('node:sqlite').DatabaseSync)('site.data'); db.exec('CREATE TABLE IF NOT EXISTS visits (n)'); db.close(); ${LOST_UPDATE}`;
-    const folder = writeProject({ 'server.cjs': service(handler), 'schema.sql': STOCK });
-    const { gaps } = await search(programIn(folder, shop), { onProgress: ({ operations }) => operations.done === 0 });
-    expect(gaps).toContainEqual(expect.stringContaining('SQLite (site.data)'));
   });
 });
 

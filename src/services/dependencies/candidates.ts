@@ -12,6 +12,7 @@ import type { ServiceStep } from '../experiments/index.ts';
 import { isUnknownData } from './data-use.ts';
 import { type Edge, edgesOf } from './graph.ts';
 import { isWriting, mayAddRow, overlapInTable, overlapOf } from './same-rows.ts';
+import { sqliteLockHolds } from './sqlite-locks.ts';
 import type { Trace } from './trace.ts';
 import type { Use } from './uses.ts';
 import { missedWrites } from './within-statement.ts';
@@ -163,6 +164,8 @@ export function candidatesOf({ steps, uses }: Trace, other: Trace): readonly Can
       from.index > lock.from.index && to.index < lock.to.index && to.step.isInTransaction && lastsUntil(lock.from, from.index);
     add('lock-order', lock.from.index, lock, locks.find(isReversed)?.from);
   }
+  for (const hold of sqliteLockHolds(steps, other.steps))
+    found.push({ ...hold, kind: 'lock-order', isCertain: true, decisions: [], isProtected: false });
   found.sort((a, b) => openAndLikeliestFirst(a, b) || steps.indexOf(a.step) - steps.indexOf(b.step));
   return [...onePerStep(found), ...delayedCommits(missedWrites(edges, { steps, uses }, other), edges)].sort(openAndLikeliestFirst);
 }

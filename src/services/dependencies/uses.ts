@@ -104,7 +104,10 @@ export function usesOf(outcome: Pick<Outcome, 'steps' | 'changes'>, calls: Reado
     if (call === undefined) return [];
     // A write may wait for a lock after it has read. In InnoDB its subqueries lock too, and so see the current rows.
     const isPlainRead = !callsRoutine(step) && step.accesses.every(({ action }) => action === 'read');
-    const readAt = Math.min(isPlainRead || step.peer !== 'mysql' ? snapshot : index, isPlainRead ? index : (step.sentAt ?? index));
+    const readAt = Math.min(
+      isPlainRead || step.peer !== 'mysql' ? snapshot : index,
+      isPlainRead || step.sqlite ? index : (step.sentAt ?? index),
+    );
     const useOf = (access: Access, name: string, isAssumed: boolean): Use => {
       const at = isWriting(access) ? end : access.action === 'lock' ? index : readAt;
       const hasEffect = access.writes && step.errorCode === undefined && !isRolledBack;

@@ -208,6 +208,15 @@ export interface ServiceStep extends Aim {
   readonly awaitsCommit?: true;
   /** Present if its writes may become visible before its end: a procedure commits, or a table has no transactions. */
   readonly commitsEarly?: true;
+  /** Present for SQLite on real processes. */
+  readonly sqlite?: {
+    /** It ran on an event loop. */
+    readonly isSynchronous: boolean;
+    /** The next statement began before its last row. */
+    readonly staysOpen: boolean;
+    /** It writes while such a statement is still open. */
+    readonly hasOpenRead: boolean;
+  };
   /** Of the bytes of its answer. */
   readonly checksum?: number;
   /** No client waited for it. */

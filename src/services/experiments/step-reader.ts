@@ -15,9 +15,11 @@ import {
   readSqlite,
   requestOfSql,
   type ServiceRequest,
+  SQLITE_PORT,
+  SqliteDecoder,
   withoutValues,
 } from '../wire/index.ts';
-import type { ServiceStep } from './experiment.ts';
+import type { Outcome, ServiceStep } from './experiment.ts';
 
 export type StepContent = Omit<ServiceStep, 'signature' | 'idleSignature' | 'occurrence' | 'node' | 'atUs' | 'isBackground'> &
   Pick<ServiceRequest, 'statement'> & {
@@ -120,9 +122,10 @@ export class StepReader {
   constructor(peer: string, port: number) {
     this.#peer = peer;
     this.#hasKeys = port === REDIS_PORT;
-    this.#hasSql = port === POSTGRES_PORT || port === MYSQL_PORT;
-    this.#snapshots = { session: port === MYSQL_PORT };
-    this.#decoder = createDecoder(port);
+    const isSqlite = peer === SQLITE && port === SQLITE_PORT;
+    this.#hasSql = isSqlite || port === POSTGRES_PORT || port === MYSQL_PORT;
+    this.#snapshots = { session: isSqlite || port === MYSQL_PORT };
+    this.#decoder = isSqlite ? new SqliteDecoder() : createDecoder(port);
   }
 
   /** False after bytes that it could not read. */
@@ -219,7 +222,17 @@ export function unansweredStep(peer: string, request: ServiceRequest): StepConte
   };
 }
 
-/** SQLite runs within the service, and its results are not seen. */
+/** In the simulator, a statement of SQLite cannot be held, and its result is not seen. */
+export const isSimulatedSqlite = ({ peer, sqlite }: ServiceStep): boolean => peer === SQLITE && sqlite === undefined;
+
+/** Whether a hold within SQLite has also stopped the other call, because the calls share a thread or a connection. */
+export const hasHeldDriver = ({ hit, wasBlocked, steps }: Outcome): boolean =>
+  hit?.step.sqlite !== undefined &&
+  wasBlocked &&
+  !hit.step.isInTransaction &&
+  !steps.some(({ sqlite, isDuringHold }) => sqlite && isDuringHold);
+
+/** For the simulator. */
 export function sqliteStep(sql: string, isInTransaction: boolean): StepContent {
   const request = requestOfSql(sql);
   const statements = readSqlite(sql);

@@ -24,6 +24,7 @@ import { futilePollOf, repeatsAuthorizationCode, showsContention } from './excus
 import { type ExcuseId, Excuses, onlyQueueState } from './excuses/table.ts';
 import { withUnusualAnswersRefused } from './excuses/unusual-answers.ts';
 import { labelOf, labelOfExperiment } from './finding.ts';
+import { lockFailureIn } from './locked-database.ts';
 import type { Outcomes } from './outcomes.ts';
 import { judgeRedelivery } from './redelivery/redelivery-judge.ts';
 import { interleavings, retimings, retryOrders, serialRun, soloRun, wholeOrders } from './serial-orders.ts';
@@ -53,7 +54,7 @@ export type Objection = {
 
 export type CallFailure =
   /** A statement has collided with another call, or all of the overlapping calls have failed. */
-  | { readonly kind: NonNullable<ServiceStep['collision']> | 'all' }
+  | { readonly kind: NonNullable<ServiceStep['collision']> | 'a locked database' | 'all' }
   /** This call has got status 500, or has waited in vain. That happens in no serial order. */
   | { readonly kind: 'server-error'; readonly id: number }
   /** The only call has failed while the replicas lagged. */
@@ -86,10 +87,12 @@ const isComplete = ({ calls, schedule }: Experiment, { experiment }: Trial): boo
   calls.length === experiment.calls.length && schedule.kind === 'serial' && schedule.turns.every(({ loses }) => loses === undefined);
 
 /** A status other than 500, or the failure of a serializable transaction, is how a service refuses under contention. */
-function unintendedFailure({ experiment: { schedule }, outcome: { answers, steps } }: Trial): CallFailure | null {
+function unintendedFailure(trial: Trial): CallFailure | null {
+  const [{ schedule }, { answers, steps }] = [trial.experiment, trial.outcome];
   const failed = answers.filter(({ status, error }) => status === 500 || error === 'LC_TIMEOUT');
   const collision = steps.find((step) => step.collision !== null)?.collision ?? null;
   if (failed.length === 0 || (schedule.kind === 'overlap' && schedule.leadMs > 0)) return null;
+  if (lockFailureIn(trial) !== undefined) return { kind: 'a locked database' };
   if (collision !== null) return { kind: collision };
   return failed.length === answers.length && answers.length > 1 ? { kind: 'all' } : null;
 }
@@ -418,6 +421,8 @@ export class Judge {
       const complete: Trial[] = [];
       for (const order of orders.filter((each) => isComplete(each, trial))) complete.push(yield* this.#run(order));
       if (complete.some((order) => answerOf(order, answer.id)?.status === answer.status)) continue;
+      if (lockFailureIn(trial) !== undefined)
+        return { kind: 'error', failure: { kind: 'a locked database' }, trial, order: complete[0] ?? match };
       if (!((yield* this.#doubtsServerError(answer, complete)) && this.#excuses.allows('server-error')))
         return { kind: 'error', failure: { kind: 'server-error', id: answer.id }, trial, order: complete[0] ?? match };
     }

@@ -9,6 +9,7 @@ import { deadlockTablesIn } from './deadlocks.ts';
 import { Examiner, findingOfBreakdown, isOfData } from './examiner.ts';
 import { labelOf, nameOf } from './finding.ts';
 import type { Knowledge, Objection } from './judge.ts';
+import { lockFailureIn } from './locked-database.ts';
 import { crashName } from './name-words.ts';
 import type { FixCheck } from './order/fix-check.ts';
 import { BrokenRun } from './outcomes.ts';
@@ -94,6 +95,7 @@ function isAlike(a: Objection, b: Objection): boolean {
       nameOf(objection),
       objection.excuse,
       deadlockTablesIn(objection.trial.outcome),
+      lockFailureIn(objection.trial)?.reason,
       objection.trial.outcome.steps.find(({ collision }) => collision !== null)?.writes,
       'failure' in objection ? objection.failure : 'wrong' in objection && objection.wrong.id,
     ]);

@@ -85,6 +85,7 @@ function headline(objection: Objection, [serially, actually]: readonly [string, 
       const usual = answerOf(order, failed.id);
       return `${serially}: ${operationOf(trial.experiment, failed)} gets ${usual ? resultOf(usual) : 'no server error'}; ${actually}: ${resultOf(failed)}`;
     }
+    if (kind === 'a locked database') return `${serially}: no call finds the database locked; ${actually}: one fails with SQLITE_BUSY`;
     const hasFailure = trial.outcome.answers.some(({ ok }) => !ok) && order.outcome.answers.every(({ ok }) => ok);
     if (kind === 'a deadlock' && !hasFailure) {
       const victim = deadlockIn(trial.outcome);

@@ -61,7 +61,7 @@ export async function compare(
       gaps: [...result.gaps, ...limits.gaps],
       notTested: [...result.notTested, ...limits.notTested],
       generalLimits: [...limits.general, ...(result.generalLimits ?? [])],
-      servers: [...deployment.servers.values()].map(({ label }) => label),
+      servers: [...Array.from(deployment.servers.values(), ({ label }) => label), ...(deployment.sqlite.isCompared ? ['SQLite'] : [])],
     };
   };
   // A `check` is not run here, so it cannot make up for operations without effects.
@@ -74,8 +74,10 @@ export async function compare(
   };
   const comparison: Comparison = new Comparison(compared, runner, {
     ...options,
-    // Without a database server, no statement shows a candidate.
-    quick: options.quick && program.databases.length > 0,
+    // Without a database, no statement shows a candidate. A service may open SQLite only with its first request.
+    get quick() {
+      return options.quick && (program.databases.length > 0 || deployment.sqlite.isCompared);
+    },
     onFinding: (finding) => options.onFinding?.(withRun(finding), resultNow()),
   });
   const goesOn = (): boolean => options.onProgress?.(comparison.coverage) !== false;

@@ -3,6 +3,7 @@
 import { basename, dirname } from 'node:path';
 import { plural } from '../../verdicts/report/index.ts';
 import type { Experiment, Outcome, Runner } from '../experiments/index.ts';
+import { hasHeldDriver } from '../experiments/index.ts';
 import { oneLine } from '../wire/index.ts';
 import { shownPath } from './files/change-tracker.ts';
 import { describeSerialJobs, hasOverlappingJob } from './job-overlaps.ts';
@@ -41,7 +42,9 @@ const NAME_SETS = [
   // The services of which a job was held, and those that began another job meanwhile.
   'heldWorkers',
   'overlappingWorkers',
-  'sqliteFiles',
+  'sqliteGaps',
+  // The services whose statements of SQLite stop their event loop.
+  'synchronousServices',
   'cacheFolders',
   'unreadablePeers',
   'doubtfulPolls',
@@ -94,6 +97,7 @@ export class Limits {
     stalledPairs: new Set<string>(),
     movedPairs: new Set<string>(),
     separatedPairs: new Set<string>(),
+    synchronousServices: new Set<string>(),
     heldWorkers: new Set<string>(),
     overlappingWorkers: new Set<string>(),
     succeeded: new Set<string>(),
@@ -137,6 +141,7 @@ export class Limits {
     if (loginLock === undefined && (experiment.start?.rival?.sender ?? 'same') !== 'same') this.#seen.separatedPairs.add(label);
     const work = hit.step.isBackground ? outcome.steps.filter((step) => !this.#session.deployment.tap.routine.hasStep(step)) : [];
     const [overlaps, [service = '']] = [hasOverlappingJob(hit.step, work), hit.step.signature.split(' ')];
+    if (hit.step.sqlite?.isSynchronous && hasHeldDriver(outcome)) this.#seen.synchronousServices.add(service);
     if (overlaps !== null) this.#seen[overlaps ? 'overlappingWorkers' : 'heldWorkers'].add(service);
     if (loginLock === 'seen') this.#seen.lockedPairs.add(label);
     else if (loginLock === 'possible') this.#seen.stalledPairs.add(label);
@@ -145,13 +150,14 @@ export class Limits {
 
   get ofSession(): SessionLimits {
     const { deployment, outside, waiting, fileReview } = this.#session;
-    const { tap, instances } = deployment;
-    const files = instances.flatMap(({ machine }) => machine.view?.openFiles() ?? []);
+    const { tap, instances, sqlite } = deployment;
+    const files = instances.flatMap(({ machine }) => machine.view?.filesOpenForUpdate() ?? []);
+    const sqliteFiles = [...files.filter(isSqliteFile), ...fileReview.sqliteFiles, ...sqlite.unexplained];
     return {
       errors: this.#errors,
       names: {
         ...this.#seen,
-        sqliteFiles: new Set([...files.filter(isSqliteFile), ...fileReview.sqliteFiles].map((path) => basename(path))),
+        sqliteGaps: new Set(sqliteFiles.flatMap((path) => sqlite.describeGap(path) ?? [])),
         cacheFolders: new Set([...deployment.fileStates.caches.keys()].map((path) => basename(dirname(shownPath(path))))),
         unreadablePeers: tap.unreadable,
         doubtfulPolls: tap.routine.doubtful,
@@ -169,7 +175,7 @@ export class Limits {
 
   get gaps(): readonly string[] {
     const sessions = [this.ofSession, ...this.ofOtherSessions];
-    const { sqliteFiles, overlappedPairs, heldPairs, unreadablePeers, succeeded } = joinNames(sessions);
+    const { sqliteGaps, overlappedPairs, heldPairs, unreadablePeers, succeeded } = joinNames(sessions);
     const neverHeld = [...overlappedPairs].filter((label) => !heldPairs.has(label));
     const uneven = [...succeeded].filter((name) => sessions.some(({ names }) => names.failed.has(name) && !names.succeeded.has(name)));
     const alone = findKeptApart(joinNames(sessions)).operations;
@@ -185,7 +191,7 @@ export class Limits {
             `${listed(alone)} never overlapped with another request, ${ONE_LOGIN}: record the same actions with a second login if you have not, and let the search finish`,
           ]
         : []),
-      ...(sqliteFiles.size > 0 ? [`the services keep data in SQLite (${listed(sqliteFiles)}), which only \`simulate\` compares`] : []),
+      ...[...sqliteGaps].slice(0, MOST_NAMED),
       ...[...unreadablePeers].map((peer) => `some traffic to ${peer} could not be read, and its connections were closed`),
       ...(uneven.length > 0 ? [`${listed(uneven)} succeeded on one worker and only failed on another: run with --parallel 1`] : []),
     ];
@@ -205,9 +211,12 @@ export class Limits {
     const hasSucceeded = (operation: string): boolean => sessions.some(({ errors }) => errors.get(operation) === null);
     const keptApart = findKeptApart(joinNames(sessions)).pairs;
     const { readOnlyPlaces } = this.#session.deployment.files;
-    const { heldWorkers, overlappingWorkers } = joinNames(sessions);
+    const { heldWorkers, overlappingWorkers, synchronousServices } = joinNames(sessions);
     const lines = [
       ...[...heldWorkers].filter((service) => !overlappingWorkers.has(service)).map(describeSerialJobs),
+      synchronousServices.size > 0 &&
+        this.#runner.frontCount === 1 &&
+        'a second process: the only process waits for each statement of SQLite, which keeps its requests apart; if production has more processes, give it two `nodes`',
       keptApart.length > 0 && `races of two users in ${listed(keptApart)}, ${ONE_LOGIN}`,
       ...[...new Map(sessions.flatMap(({ errors }) => [...errors]))].map(
         ([operation, error]) => !hasSucceeded(operation) && `what follows the error that the service printed for ${operation}: ${error}`,

@@ -121,5 +121,7 @@ export { accessesOf } from './sql-access.ts';
 export { type Condition, outlineOf, type SqlName, type SqlOutline, shapeOfSql } from './sql-outline.ts';
 export { requestOfSql } from './sql-requests.ts';
 export { splitStatements, type Token, tokensOf, valueInWords, withClause } from './sql-text.ts';
+export { SqliteDecoder } from './sqlite/decoder.ts';
+export { readSqliteMessage, SQLITE_PORT } from './sqlite/messages.ts';
 export { patternOfPath, withoutValues, withoutValuesInNames } from './values.ts';
 export { webSocketInWords } from './web-socket.ts';

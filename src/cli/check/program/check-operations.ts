@@ -87,7 +87,7 @@ function beginCheck(file: string, program: TranslatedProgram, args: Arguments, i
   const isNarrowed = ['only', 'faults', 'nodes'].some((option) => args.has(option));
   const circumstances = { keepGoing, only: args.text('only'), notTested: [...program.notTested, ...notTested], generalLimits, isNarrowed };
   return (result: RealResult | undefined, error?: string): FinishedCheck => {
-    const labels = (result?.servers ?? []).map((label, i) => [program.databases[i]?.kind, label]);
+    const labels = (result?.servers ?? []).map((label, i) => [program.databases[i]?.kind ?? 'sqlite', label]);
     const engines = labels.length === 0 ? undefined : Object.fromEntries(labels);
     const seconds = (io.nowMs() - startMs) / 1000;
     const isInterrupted = io.signal.aborted;

@@ -4,8 +4,7 @@ import { checkChangeCount, checkSize, exactNumber, parseExactJson, type RowDelta
 import type { SqlConnection } from './connection.ts';
 
 /** A database is read wholly whenever something was written to it. */
-export const MOST_ROWS = 50_000;
-export const MOST_MEGABYTES = 32;
+const LIMITS = { rows: 50_000, megabytes: 32 };
 
 export interface Column {
   readonly name: string;
@@ -23,6 +22,7 @@ export interface TableSchema {
   /** A name of the rowid that no column hides. Null in a table WITHOUT ROWID. */
   readonly rowid: string | null;
   readonly hasCounter: boolean;
+  readonly sql: string;
 }
 
 export interface TableDump extends TableSchema {
@@ -63,7 +63,7 @@ function readTables(connection: SqlConnection): TableSchema[] {
     const [name, kind, withoutRowid, sql, listed] = JSON.parse(json as string) as TableRow;
     const columns = listed.map(([column, type, keyPlace, hidden]) => ({ name: column, type, keyPlace, isGenerated: hidden > 1 }));
     const rowid = ['rowid', '_rowid_', 'oid'].find((alias) => columns.every((column) => column.name.toLowerCase() !== alias));
-    return { name, kind, columns, rowid: withoutRowid ? null : (rowid ?? null), hasCounter: /\bautoincrement\b/i.test(sql) };
+    return { name, kind, sql, columns, rowid: withoutRowid ? null : (rowid ?? null), hasCounter: /\bautoincrement\b/i.test(sql) };
   });
 }
 
@@ -90,16 +90,17 @@ function readText(connection: SqlConnection, table: TableSchema): string {
   }
 }
 
-export function readDump(connection: SqlConnection, previous: Dump): Dump {
+export function readDump(connection: SqlConnection, previous: Dump, limits = LIMITS): Dump {
   const bytes = Number(connection.pragma('page_count')) * Number(connection.pragma('page_size'));
-  checkSize('an SQLite database', Math.ceil(bytes / 2 ** 20), MOST_MEGABYTES, 'MB');
+  checkSize('an SQLite database', Math.ceil(bytes / 2 ** 20), limits.megabytes, 'MB');
   const definitions = connection.texts('SELECT sql FROM main.sqlite_schema WHERE sql IS NOT NULL ORDER BY name');
   const userVersion = Number(connection.pragma('user_version'));
   const schema = [...definitions, ...(userVersion === 0 ? [] : [`PRAGMA user_version = ${userVersion}`])].join(';\n');
   const tables = schema === previous.schema ? previous.tables : readTables(connection);
-  const countRows = ({ name }: TableSchema): number => Number(connection.texts(`SELECT count(*) || '' FROM main.${quoteName(name)}`)[0]);
+  const countRows = ({ name }: TableSchema): number =>
+    Number(connection.texts(`SELECT count(*) || '' FROM main.${quoteName(name)} NOT INDEXED`)[0]);
   const rows = tables.reduce((sum, table) => sum + (table.kind === 'table' ? countRows(table) : 0), 0);
-  checkSize('an SQLite database', rows, MOST_ROWS, 'rows');
+  checkSize('an SQLite database', rows, limits.rows, 'rows');
   return {
     schema,
     encoding: String(connection.pragma('encoding')),

@@ -1,4 +1,6 @@
-/** Writes to an SQLite database over a connection of its service, which is left as it was found. */
+/** Writes to an SQLite database over a connection that is left as it was found. */
+
+import type { Json, JsonObject } from '../contents.ts';
 import type { SqlConnection } from './connection.ts';
 import { COUNTERS_TABLE, type Dump, differenceOf, linesOf, literalOf, quoteName, quoteText, type TableDump } from './dump.ts';
 
@@ -32,6 +34,23 @@ export function statementsToRestore(original: Dump, current: Dump): string[] | n
   const counters = original.tables.find(({ name }) => name === COUNTERS_TABLE);
   if (counters === undefined || changed.length === 0) return statements;
   return [...statements, `DELETE FROM main.${COUNTERS_TABLE}`, ...linesOf(counters).map((line) => insertRow(counters, line))];
+}
+
+function literalOfJson(value: Json = null): string {
+  if (value === null || typeof value === 'number') return String(value);
+  const text = typeof value === 'string' ? value : JSON.stringify(value);
+  return /^\\x([\da-f]{2})*$/.test(text) ? `X'${text.slice(2)}'` : quoteText(text);
+}
+
+/** For a `RowEditor`. */
+export function statementsToReplace({ name, columns }: TableDump, old: JsonObject | null, rows: readonly JsonObject[]): string[] {
+  const [stored, keys] = [columns.filter(({ isGenerated }) => !isGenerated), columns.filter(({ keyPlace }) => keyPlace > 0)];
+  const matches = (keys.length > 0 ? keys : stored).map((column) => `${quoteName(column.name)} IS ${literalOfJson(old?.[column.name])}`);
+  const insert = `INSERT INTO ${quoteName(name)} (${stored.map((column) => quoteName(column.name))})`;
+  return [
+    ...(old === null ? [] : [`DELETE FROM ${quoteName(name)} WHERE ${matches.join(' AND ')}`]),
+    ...rows.map((row) => `${insert} VALUES (${stored.map((column) => literalOfJson(row[column.name]))})`),
+  ];
 }
 
 export const statementsToAdvance = (table: string, nextValue: number): string[] => [

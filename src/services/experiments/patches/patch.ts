@@ -46,6 +46,8 @@ export interface StatementPatch {
   /** The shapes of the reads that get FOR UPDATE. */
   readonly lockedReads: readonly string[];
   readonly sections: readonly Section[];
+  /** The parts of requests that get the write lock of SQLite. */
+  readonly sqliteSections?: readonly Section[];
 }
 
 export type Patch = Migration | StatementPatch;
@@ -58,3 +60,6 @@ export interface PatchReport {
 }
 
 export const isSamePatch = (a: Patch | undefined, b: Patch | undefined): boolean => JSON.stringify(a) === JSON.stringify(b);
+
+/** It changes nothing, but gets new processes and databases like any other patch. */
+export const EMPTY_PATCH: StatementPatch = { kind: 'statements', server: 'postgres', lockedReads: [], sections: [] };

@@ -4,15 +4,18 @@ import { MysqlWire } from './mysql-wire.ts';
 import type { Migration, Patch, PatchReport } from './patch.ts';
 import { PatchedConnection, type PatchLink, type PatchState } from './patched-connection.ts';
 import { PostgresWire } from './postgres-wire.ts';
+import { SqliteWriteLock } from './sqlite-write-lock.ts';
 
 const LONGEST_ERROR = 200;
 
 export class Patcher {
   readonly patch: Patch;
+  readonly sqliteLock: SqliteWriteLock | undefined;
   readonly #state: PatchState = { openSections: new Set(), isApplied: false, obstacle: null };
 
   constructor(patch: Patch) {
     this.patch = patch;
+    if (patch.kind === 'statements' && patch.sqliteSections) this.sqliteLock = new SqliteWriteLock(patch.sqliteSections, this.#state);
   }
 
   /** `run` carries a statement out, and resolves with its rows. If the database refuses it, the experiments report that. */

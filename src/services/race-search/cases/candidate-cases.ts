@@ -1,6 +1,14 @@
 /** The experiments of the quick rounds: one hold for each candidate. The pair's whole unit uses their outcomes again. */
 import { type Candidate, candidatesOf, isLikely, likeliestFirst } from '../../dependencies/index.ts';
-import { type Aim, type Experiment, type OperationCall, type Outcome, SQLITE, type Work } from '../../experiments/index.ts';
+import {
+  type Aim,
+  type Experiment,
+  hasHeldDriver,
+  isSimulatedSqlite,
+  type OperationCall,
+  type Outcome,
+  type Work,
+} from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { type Profile, succeeded } from '../survey/survey.ts';
 import { attemptCommitHold } from './commit-cases.ts';
@@ -44,7 +52,8 @@ export function* holdCandidates(context: CaseContext, group: Experiment, choice:
     (each) => canBeAimedAt(each) && !each.isProtected && (isFirstState || isLikely(each)),
   );
   const chosen = choice.choose(all.sort((x, y) => likeliestFirst(x, y) || x.rank - y.rank));
-  for (const { step, held, other, decisions } of chosen.filter((each) => each.step.peer !== SQLITE)) {
+  let needsJointStart = chosen.some(({ step }) => isSimulatedSqlite(step));
+  for (const { step, held, other, decisions } of chosen.filter((each) => !isSimulatedSqlite(each.step))) {
     function* holdAt(aim: Aim): Work<Outcome | null> {
       const experiment = overlapAt(context, group, aim, [held, other].map(callOf), [other]);
       const outcome = yield* aim.isBeforeCommit ? attemptCommitHold(context, experiment, step, held) : context.attempt(experiment);
@@ -58,12 +67,13 @@ export function* holdCandidates(context: CaseContext, group: Experiment, choice:
         ? outcome.steps.find(({ text, isBackground }) => text === step.text && isBackground !== step.isBackground)
         : undefined;
     if (moved !== undefined) yield* holdAt(moved);
+    needsJointStart ||= outcome !== null && hasHeldDriver(outcome);
     choice.onTried();
     if ((outcome === null && !step.isBeforeCommit) || outcome?.loginLock === 'seen') return;
   }
   // The hold of a call, which the pair's unit tries, explains a race better than a joint start.
   const hasCalls = solos.some(({ outcome }) => outcome.steps.some(({ kind }) => kind === 'call'));
-  if (!hasCalls && chosen.some(({ step }) => step.peer === SQLITE)) yield* togetherCases(context, group, solos, false);
+  if (!hasCalls && needsJointStart) yield* togetherCases(context, group, solos, false);
 }
 
 export function* candidateCases(outer: CaseContext, operations: Pair, choice: CandidateChoice): Work<void> {

@@ -1,5 +1,5 @@
 /** The experiments for races within one statement: a write in autocommit waits before its commit while the other call runs. */
-import { candidatesOf, mayRaceWithin } from '../../dependencies/index.ts';
+import { candidatesOf, mayRaceWithin, sqliteLockHolds } from '../../dependencies/index.ts';
 import type { Experiment, OperationCall, Outcome, ServiceStep, Work } from '../../experiments/index.ts';
 import { whyCommitCannotWait } from '../../wire/index.ts';
 import type { Trial } from '../effects/effects.ts';
@@ -18,6 +18,7 @@ function findObstacle({ survey }: CaseContext, step: ServiceStep, { outcome }: T
 
 /** Reports the step as not tested if its commit cannot be delayed. `held` is the solo run of the held call. */
 export function* attemptCommitHold(context: CaseContext, experiment: Experiment, step: ServiceStep, held: Trial): Work<Outcome | null> {
+  if (step.sqlite) return yield* context.attempt(experiment);
   const obstacle = findObstacle(context, step, held);
   const outcome = obstacle === null ? yield* context.attempt(experiment) : null;
   const hit = outcome?.hit?.step;
@@ -32,6 +33,8 @@ export function* commitCases(context: CaseContext, group: Experiment, held: Tria
   const { survey } = context;
   const calls = [held, other].map(({ experiment }) => experiment.calls[0]) as [OperationCall, OperationCall];
   const trace = succeeded(other) ? survey.traceOf(other) : survey.profileOf(calls[1].operation).trace;
+  for (const { step } of sqliteLockHolds(survey.traceOf(held).steps, trace.steps))
+    if (isEarlyOccurrence(step)) yield* context.attempt(overlapAt(context, group, step, calls, [other]));
   for (const { step } of mayRaceWithin(trace) ? candidatesOf(survey.traceOf(held), trace) : [])
     if (step.isBeforeCommit && isEarlyOccurrence(step))
       yield* attemptCommitHold(context, overlapAt(context, group, step, calls, [other]), step, held);

@@ -1,7 +1,7 @@
 /** The experiments for one pair of operations: in several states, each is held at its steps while the other runs. */
 
 import { MEMORY } from '../../dependencies/index.ts';
-import { type Experiment, type OperationCall, type Outcome, SQLITE, type Work } from '../../experiments/index.ts';
+import { type Experiment, hasHeldDriver, isSimulatedSqlite, type OperationCall, type Outcome, type Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { meetOnlyOnce } from '../reduction/commuting-pairs.ts';
 import { HoldPoints } from '../reduction/hold-points.ts';
@@ -35,8 +35,8 @@ function* holdCases(context: CaseContext, group: Experiment, held: Trial, other:
     const outcome = yield* context.attempt(overlapAt(context, group, step, [a, b], [other]));
     if (outcome === null) return overtaken;
     points.learn(step, outcome);
-    // A third call would have the same login, and wait too.
-    if (outcome.loginLock === 'seen') continue;
+    // A third call would have the same login or driver, and wait too.
+    if (outcome.loginLock === 'seen' || hasHeldDriver(outcome)) continue;
     if (!outcome.wasBlocked) overtaken++;
     const meetsLock = outcome.wasBlocked || (isOk(other) && outcome.answers.some(({ id, ok }) => id === b.id && !ok));
     const countIn = ({ steps }: Outcome): number => steps.filter(({ signature }) => signature === step.signature).length;
@@ -61,7 +61,7 @@ function* holdCases(context: CaseContext, group: Experiment, held: Trial, other:
  */
 function* ownJobCases(context: CaseContext, { experiment, outcome }: Trial): Work<void> {
   const { survey } = context;
-  const steps = survey.stepsOf(outcome).filter(({ peer }) => peer !== SQLITE);
+  const steps = survey.stepsOf(outcome).filter((step) => !isSimulatedSqlite(step));
   const ofJob = steps.find(({ isBackground }) => isBackground);
   if (ofJob === undefined) return;
   const isUnclaimed = ofJob.kind === 'read' && survey.isPoll(ofJob);
@@ -90,7 +90,8 @@ export function* overlapCases(context: CaseContext, group: Experiment, mayShareM
   if (a.instance !== b.instance || context.instances === 1) yield* rowOrderCases(context, group, solos);
   // A hold switches between the calls only twice. More switches matter if each call can overtake the other, in several places.
   const hasFurtherOrders = inA * inB > 1 || mayShareMemory || context.survey.isExhaustive;
-  if (hasFurtherOrders || !solos.every(canBeHeld)) yield* togetherCases(context, group, solos, true);
+  const sharesDriver = ofA.outcome.steps.some(({ sqlite }) => sqlite && (sqlite.isSynchronous || inA === 0));
+  if (hasFurtherOrders || sharesDriver || !solos.every(canBeHeld)) yield* togetherCases(context, group, solos, true);
 }
 
 /** Whether the survey has seen that the operation keeps something in the memory of its process. */

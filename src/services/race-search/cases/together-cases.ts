@@ -1,5 +1,5 @@
 /** The experiments in which requests begin together. They also reach what cannot be held: SQLite, timers and memory. */
-import { type Experiment, type OperationCall, SQLITE, type Timing, type Work } from '../../experiments/index.ts';
+import { type Experiment, isSimulatedSqlite, type OperationCall, SQLITE, type Timing, type Work } from '../../experiments/index.ts';
 import type { Trial } from '../effects/effects.ts';
 import { type CaseContext, MOST_OCCURRENCES } from './context.ts';
 
@@ -12,7 +12,7 @@ function offsetsUs({ outcome }: Trial, { roundTripMs }: Timing): readonly number
   return [0, ...afterStatements, ...(steps.length === 0 && waitedUs > 0 ? [Math.floor(waitedUs / 2)] : [])];
 }
 
-export const canBeHeld = ({ outcome: { steps } }: Trial): boolean => steps.length > 0 && steps.every(({ peer }) => peer !== SQLITE);
+export const canBeHeld = ({ outcome: { steps } }: Trial): boolean => steps.length > 0 && steps.every((step) => !isSimulatedSqlite(step));
 
 /** With `addsThird`, an operation that meets itself is also sent three times. */
 export function* togetherCases(context: CaseContext, group: Experiment, solos: readonly Trial[], addsThird: boolean): Work<void> {

@@ -112,7 +112,7 @@ function explains({ conflict: known, damage: knownDamage }: Cause, conflict: Con
     return hasSameRead || (isSameCode && hasSameResult) || (isSamePair && addsNothing);
   }
   const hasSameStep = interrupted !== undefined && interrupted.signature === known.interrupted?.signature;
-  const isDeadlock = damage.some((name) => name.startsWith('deadlock '));
+  const isDeadlock = damage.some((name) => /^(deadlock|locked) /.test(name));
   if (!isSamePair && !isSameOperation) return hasSameDamage && (hasSameStep || isDeadlock || blamedPollOf(objection) !== undefined);
   return hasSameDamage || hasSameStep || (!isDeadlock && cycle === undefined && nameOf(first) === nameOf(objection));
 }

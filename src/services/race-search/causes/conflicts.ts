@@ -9,6 +9,7 @@ import { deadlockIn } from '../deadlocks.ts';
 import { type Difference, type Focus, keeping, type Line } from '../effects/difference.ts';
 import { blamedPollOf } from '../excuses/server-errors.ts';
 import type { Objection } from '../judge.ts';
+import { lockFailureIn } from '../locked-database.ts';
 import { isWrite } from '../remedies/statements.ts';
 import type { Survey } from '../survey/survey.ts';
 import { hasFlows } from '../variations/flow-damage.ts';
@@ -88,7 +89,10 @@ export function* conflictsOf(
   const { experiment, outcome } = objection.trial;
   let rest = damageOf(objection);
   if (experiment.schedule.kind === 'retry') return [conflictOfRetry(objection)];
-  if (experiment.schedule.kind === 'redelivery' || (deadlockIn(outcome) ?? blamedPollOf(objection)) !== undefined)
+  if (
+    experiment.schedule.kind === 'redelivery' ||
+    (deadlockIn(outcome) ?? lockFailureIn(objection.trial) ?? blamedPollOf(objection)) !== undefined
+  )
     return [{ objection, damage: rest }];
   const blames: Blame[] = [];
   const add = (blame: Blame): void => {

@@ -10,6 +10,7 @@ import { blamedPollOf } from '../excuses/server-errors.ts';
 import { discrepanciesOf } from '../harm/discrepancies.ts';
 import { tellingPathsOf } from '../harm/field-words.ts';
 import type { Objection } from '../judge.ts';
+import { lockFailureIn } from '../locked-database.ts';
 
 /** The fields that differ are taken from so many rows of each table. */
 const SAMPLED_ROWS = 20;
@@ -34,6 +35,9 @@ export function damageIn({ extra, missing }: Difference): readonly string[] {
 export function damageOf(objection: Objection): readonly string[] {
   const { experiment, outcome } = objection.trial;
   const deadlock = deadlockTablesIn(outcome).map((table) => `deadlock ${table}`);
+  const locked = lockFailureIn(objection.trial);
+  // One setting mends all deferred transactions, or all timeouts.
+  if (locked !== undefined) return [`locked ${locked.reason === 'open read' ? locked.read?.signature : locked.reason}`];
   if ('difference' in objection) {
     const { kind, difference } = objection;
     const names = [...(kind === 'effects' ? damageIn(difference) : difference.actual.map(({ fact }) => fact.place)), ...deadlock];

@@ -3,7 +3,7 @@
  * read. So the earliest hold that repeats the damage comes right after the read that causes it.
  */
 import { groupBy } from '../../../base/core/index.ts';
-import { type Experiment, hasMissedAim, type ServiceStep, SQLITE, type Work } from '../../experiments/index.ts';
+import { type Experiment, hasMissedAim, isSimulatedSqlite, type ServiceStep, type Work } from '../../experiments/index.ts';
 import { overlapAt, solosOf } from '../cases/context.ts';
 import { isEmpty } from '../effects/difference.ts';
 import { answerOf, type Trial } from '../effects/effects.ts';
@@ -92,7 +92,7 @@ export function* blameByHolds(
   const likeliest = { suspect: suspects[0] as Suspect, damage };
   const { call } = likeliest.suspect.opening.from;
   const holds = holdsOf(trial, suspects);
-  const canHold = calls.length === 2 && calls.some(({ id }) => String(id) === call) && holds.every(({ step }) => step.peer !== SQLITE);
+  const canHold = calls.length === 2 && calls.some(({ id }) => String(id) === call) && holds.every(({ step }) => !isSimulatedSqlite(step));
   if (!canHold || (holds.length === 1 && likeliest.suspect.hasDamage)) return likeliest;
   const repeatedBy = yield* repetitionTest(survey, objection, likeliest);
   let blame: Blame | null = null;

@@ -137,7 +137,7 @@ export class Effects {
     const sideOf = (trial: Trial): Side => {
       const later = [...factsOfProbes(trial.experiment, trial.outcome), ...factsOfStubs(trial.outcome).filter(isComparable)];
       const facts = [...this.factsOf(trial, circumstances.isDisturbed, excuses), ...this.exclusions.apply(later)];
-      return this.#side(trial, withoutRowIds(facts, excuses), excuses);
+      return this.#side(trial, actual.outcome.steps.some(({ sqlite }) => sqlite) ? facts : withoutRowIds(facts, excuses), excuses);
     };
     const [own, other] = [sideOf(actual), sideOf(expected)];
     const [facts, otherFacts] = withoutBookkeeping(...withoutCounters(own.facts, other.facts, excuses), circumstances);

@@ -86,7 +86,7 @@ export function withoutCounters(
   return [actual, expected];
 }
 
-/** SQLite numbers new rows itself. Removes these numbers from the keys and from the columns that are named like references to them. */
+/** The simulator does not spread SQLite's rowids. Removes them from the keys, and from the columns that are named like references. */
 export function withoutRowIds(facts: readonly Fact[], excuses: Excuses): readonly Fact[] {
   const isNumbered = ({ store, kind, keyColumns }: Fact): boolean =>
     store === 'sqlite' && kind === 'inserted' && keyColumns.join() === 'id';

@@ -88,11 +88,12 @@ export function isExcusedRepetition(effects: Effects, trial: Trial, order: Trial
   const facts = effects.factsOf(trial);
   const hasCollision = trial.outcome.steps.some(({ collision }) => collision !== null);
   const isWrittenByEach = ({ fact }: Amount): boolean => !hasCollision && writesTo(trial.outcome, fact) > writesTo(order.outcome, fact);
-  // A number in a new row is a starting value, unless the calls have asked for it. Whether SQLite has ignored an insert is not seen.
+  // A number in a new row is a starting value, unless the calls have asked for it. The simulator misses SQLite's ignored inserts.
   const isStartingValue = ({ fact: { kind, store }, to }: Amount): boolean =>
     kind === 'inserted' &&
     store !== 'redis' &&
-    (store === 'sqlite' || !answers.every((answer) => askedNumbersOf(answer).includes(Number(to))));
+    ((store === 'sqlite' && !trial.outcome.steps.some(({ sqlite }) => sqlite)) ||
+      !answers.every((answer) => askedNumbersOf(answer).includes(Number(to))));
   const isOfSession = ({ fact }: Amount): boolean =>
     trial.experiment.start !== undefined && isSession(fact) && excuses.allows('session-store');
   const amounts = amountsIn(effects.noise, facts).filter(

@@ -2,7 +2,7 @@
 
 import { groupBy } from '../../../base/core/index.ts';
 import { callsOfSteps } from '../../dependencies/index.ts';
-import { type Answer, type ServiceStep, SQLITE } from '../../experiments/index.ts';
+import { type Answer, isSimulatedSqlite, type ServiceStep } from '../../experiments/index.ts';
 import { answerOf, SHORTEST_STALL_MS, type Trial } from '../effects/effects.ts';
 import type { Objection } from '../judge.ts';
 
@@ -13,10 +13,8 @@ const CONTENTION = /^(40001|55P03|57014|1020|1205|1969|3024|3572|24|50|112|Write
 export function showsContention({ experiment, outcome }: Trial, { id, durationMs }: Answer, order: Trial): boolean {
   const isHeld = experiment.schedule.kind === 'overlap' && experiment.calls[0]?.id === id && !outcome.hit?.step.isBackground;
   if (!isHeld && durationMs > 2 * (answerOf(order, id)?.durationMs ?? 0) + SHORTEST_STALL_MS) return true;
-  // SQLite's errors are not seen, and a transaction may lock its whole database.
-  return outcome.steps.some(
-    ({ errorCode = '', peer, isInTransaction }) => CONTENTION.test(errorCode) || (peer === SQLITE && isInTransaction),
-  );
+  // The simulator does not see SQLite's errors, and a transaction may lock its whole database.
+  return outcome.steps.some((step) => CONTENTION.test(step.errorCode ?? '') || (isSimulatedSqlite(step) && step.isInTransaction));
 }
 
 const authorizationCodeOf = ({ requests }: Answer): string | undefined =>

@@ -27,6 +27,8 @@ function harmOfFailure({ trial, order }: Objection, failure: CallFailure): strin
   if (failure.kind === 'repetition') return `the sender keeps getting ${resultOf({ status: failure.status, error: null })}`;
   if (failure.kind === 'all')
     return `${callsInWords(trial, failed)} ${failed.length === 1 ? 'fails' : failed.length === 2 ? 'both fail' : 'all fail'}`;
+  if (failure.kind === 'a locked database')
+    return `${describe(failed.find(({ status }) => status === 500) ?? (failed[0] as Answer))} after "database is locked"`;
   if (failure.kind === 'lag') return describe(outcome.answers[0] as Answer);
   if (failure.kind === 'server-error') {
     const usual = answerOf(order, failure.id);

@@ -29,8 +29,9 @@ const CANDIDATES_PER_TURN = 2;
  */
 function isUnclear({ routine, knowledge }: Survey, objection: Objection): boolean {
   if (objection.excuse !== undefined) return true;
-  // A deadlock or a futile wait is its own cause.
-  if (objection.kind === 'error') return objection.failure.kind !== 'a deadlock' && blamedPollOf(objection) === undefined;
+  // A deadlock, a locked database or a futile wait is its own cause.
+  if (objection.kind === 'error')
+    return !['a deadlock', 'a locked database'].includes(objection.failure.kind) && blamedPollOf(objection) === undefined;
   if (objection.kind !== 'effects') return !isOfData(objection);
   const { extra, missing } = objection.difference;
   const isInQueue = knowledge.isRealTime === true && [...extra, ...missing].every(({ fact }) => routine.isPolled([nameOfFact(fact)]));

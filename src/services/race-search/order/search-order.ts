@@ -66,7 +66,6 @@ export class SearchOrder {
   listed: Units = { units: [], skippedPairs: 0 };
   isSurveyed = false;
   hasEndedRounds = false;
-  readonly isQuick: boolean;
   readonly rounds: QuickRounds;
   /** The number of recorded operations that `only` does not need. */
   needless = 0;
@@ -88,7 +87,6 @@ export class SearchOrder {
     this.#request = request;
     this.#extent = extent;
     this.#named = operationsNamedBy(request.only, program);
-    this.isQuick = request.quick === true && request.only === undefined && extent !== 'survey';
     const askedFor = parseFindingName(request.only, program);
     const isWanted = (pair: Pair): boolean =>
       extent !== 'survey' &&
@@ -105,6 +103,10 @@ export class SearchOrder {
     for (const stage of [STAGE.variations, STAGE.slowVariations]) this.#open(stage, () => this.#addVariations(stage));
     this.#open(STAGE.secondRound, () => this.#addSecondRound(STAGE.secondRound, pairsOf(survey)));
     this.#add(STAGE.afterRounds, () => this.#endRounds(), true);
+  }
+
+  get isQuick(): boolean {
+    return this.#request.quick === true && this.#request.only === undefined && this.#extent !== 'survey';
   }
 
   get isFinished(): boolean {

@@ -1,7 +1,14 @@
 /** The experiments that repeat each request of one operation: after it, with it, within it, and after later requests. */
 
 import { conflicts } from '../../dependencies/index.ts';
-import { type Experiment, type Outcome, type RedeliverySchedule, type Repetition, SQLITE, type Work } from '../../experiments/index.ts';
+import {
+  type Experiment,
+  isSimulatedSqlite,
+  type Outcome,
+  type RedeliverySchedule,
+  type Repetition,
+  type Work,
+} from '../../experiments/index.ts';
 import { type CaseContext, isEarlyOccurrence, mergeActions, needsOf, probesFor } from '../cases/context.ts';
 import type { Action, Profile } from '../survey/survey.ts';
 
@@ -104,7 +111,7 @@ class RedeliveryCases {
     if (requests.length === 0) return;
     for (const request of requests)
       for (const instance of this.#instances) yield* this.#attempt(alone, { moment: 'together', request, instance });
-    const steps = survey.stepsOf(outcome).filter((step) => step.peer !== SQLITE && step.kind !== 'begin' && isEarlyOccurrence(step));
+    const steps = survey.stepsOf(outcome).filter((step) => !isSimulatedSqlite(step) && step.kind !== 'begin' && isEarlyOccurrence(step));
     const usualMs = survey.timing.slackMs + Math.ceil(2 * (outcome.answers[0]?.durationMs ?? 0));
     for (const { signature, occurrence, isBackground } of steps.slice(0, MOST_HOLDS)) {
       const hold = {

@@ -1,7 +1,7 @@
 /** The steps of an operation after which it is worth letting another one run. */
 
 import { intersects, joinUses } from '../../dependencies/index.ts';
-import { type Outcome, type ServiceStep, SQLITE } from '../../experiments/index.ts';
+import { hasHeldDriver, isSimulatedSqlite, type Outcome, type ServiceStep, SQLITE } from '../../experiments/index.ts';
 import { isEarlyOccurrence } from '../cases/context.ts';
 import type { Trial } from '../effects/effects.ts';
 import { type Profile, type Survey, succeeded } from '../survey/survey.ts';
@@ -73,7 +73,7 @@ export class HoldPoints {
   readonly #survey: Survey;
   #own: Footprint;
   readonly #otherAlone: Outcome;
-  readonly #triesAll: boolean;
+  #triesAll: boolean;
   /** The two calls run on different instances, so that each step shows whose it is. */
   readonly #areApart: boolean;
   readonly #done = new Set<ServiceStep>();
@@ -110,6 +110,9 @@ export class HoldPoints {
   /** Takes the outcome of the hold after `step`. */
   learn(step: ServiceStep, overlap: Outcome): void {
     if (this.#triesAll) return;
+    // On one connection the calls take turns, so each hold gives them another offset.
+    this.#triesAll = hasHeldDriver(overlap) && !step.sqlite?.isSynchronous;
+    if (this.#triesAll) this.#points = this.#choose();
     for (const each of this.#areApart ? equivalentHolds(this.#own.steps, step, overlap) : []) this.#done.add(each);
     const isKnown = ({ signature, occurrence }: ServiceStep): boolean =>
       this.#other.steps.some((each) => each.signature === signature) ||
@@ -132,7 +135,7 @@ export class HoldPoints {
     const own = this.#own;
     const steps = this.#triesAll ? own.steps.filter(({ kind }) => kind !== 'begin') : dependentSteps(own, this.#other);
     const points = (this.#triesAll ? steps : racingSteps(own, this.#other)).filter(
-      (step) => step.peer !== SQLITE && isEarlyOccurrence(step),
+      (step) => !isSimulatedSqlite(step) && isEarlyOccurrence(step),
     );
     // A lock may change no row, so it is also looked for among the steps that seem to share none.
     const locks = [steps, own.steps].flatMap((each) => firstOfSharedLocks(each, this.#otherAlone));

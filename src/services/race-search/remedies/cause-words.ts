@@ -24,6 +24,9 @@ function explain({ kind, party: { operation }, other, first, harmful, subjects, 
     'separate writes': `The statements of ${operation} belong together, but ${rival} runs between them.`,
     'writes out of order': `${operation} comes before ${rival} at ${earlier}, but after it at ${later}.`,
     deadlock: `${operation} and ${rival} each hold a lock for which the other waits.`,
+    'locked database': first
+      ? `${operation} is still reading ${earlier} when it begins to write, so SQLite cannot let it wait for ${rival}, whatever the timeout.`
+      : `${operation} does not wait until ${rival} has released the lock of the whole database.`,
     'futile wait': `${operation} keeps polling ${later} until it gives up, although ${rival} has long ended.`,
     'expired lock': `${operation} is slow, its lock ends, and it still writes after ${rival} has taken over.`,
     'shared memory': `${operation} and ${rival} fail only on one instance, so they share a variable or a cache of its process.`,

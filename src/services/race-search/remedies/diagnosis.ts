@@ -22,6 +22,7 @@ import { Examiner } from '../examiner.ts';
 import { blamedPollOf } from '../excuses/server-errors.ts';
 import { discrepanciesOf } from '../harm/discrepancies.ts';
 import type { Objection } from '../judge.ts';
+import { type LockFailure, lockFailureIn } from '../locked-database.ts';
 import type { Survey } from '../survey/survey.ts';
 import { hasFlows } from '../variations/flow-damage.ts';
 import { isAtomicUpdate, isSameStatement, isWrite, outlineOfStep, overwrites } from './statements.ts';
@@ -39,6 +40,7 @@ export type RaceKind =
   | 'separate writes'
   | 'writes out of order'
   | 'deadlock'
+  | 'locked database'
   | 'futile wait'
   | 'expired lock'
   | 'shared memory'
@@ -238,6 +240,13 @@ function diagnoseDeadlock(victim: ServiceStep, parties: readonly [Party, Party])
   };
 }
 
+function diagnoseLock({ victim, read }: LockFailure, parties: readonly [Party, Party]): Roles {
+  const [party, other] = parties[1].path.includes(victim) ? [parties[1], parties[0]] : parties;
+  const earlier = other.path.filter(({ sqlite, atUs }) => sqlite && atUs <= victim.atUs);
+  const rival = earlier.findLast(isWrite) ?? (read ? other.path.find(isWrite) : earlier.at(-1));
+  return { kind: 'locked database', party, other, first: read, rival, harmful: victim };
+}
+
 function diagnoseWait(poll: ServiceStep, parties: readonly [Party, Party]): Roles {
   const [party, other] = parties[1].path.includes(poll) ? [parties[1], parties[0]] : parties;
   const rival = other.path.findLast((step) => step.kind !== 'commit' && intersects(step.writes, [...poll.reads, ...poll.writes]));
@@ -270,6 +279,8 @@ export function* diagnose(survey: Survey, conflict: Conflict, solos: readonly Tr
   const [party, other = party] = calls.map(({ id }) => partyIn(survey, trial, id)) as [Party, Party?];
   const victim = deadlockIn(trial.outcome);
   if (victim !== undefined) return { objection, ...diagnoseDeadlock(victim, [party, other]) };
+  const locked = lockFailureIn(trial);
+  if (locked !== undefined) return { objection, ...diagnoseLock(locked, [party, other]) };
   const poll = blamedPollOf(objection);
   if (poll !== undefined) return { objection, ...diagnoseWait(poll, [party, other]) };
   const sharesMemory = !(cycle?.hasDamage && cycle.opening.kind === 'rw') && (yield* needsOneProcess(survey, conflict));

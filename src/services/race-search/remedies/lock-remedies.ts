@@ -2,6 +2,7 @@
 
 import { intersects, isInsert } from '../../dependencies/index.ts';
 import type { Section, ServiceStep, SqlServer } from '../../experiments/index.ts';
+import { EMPTY_PATCH } from '../../experiments/index.ts';
 import { shapeOfSql } from '../../wire/index.ts';
 import type { Diagnosis, Party } from './diagnosis.ts';
 import type { Candidate } from './remedy.ts';
@@ -258,9 +259,26 @@ function isApplicable({ patch, code }: Candidate, { party, other }: Diagnosis): 
   return ![party, other].every(hasLevel) && !starts.map(statementsOf).some((all) => all.length > 1 && all.some(isControl));
 }
 
+/** SQLite's only lock is that of the whole database. It does not keep apart the calls that share a connection. */
+function immediateTransaction(diagnosis: Diagnosis, first: ServiceStep, harmful: ServiceStep): readonly Candidate[] {
+  const { kind, party, rival } = diagnosis;
+  if (rival === undefined || rival.connection === first.connection || (first.sqlite?.isSynchronous && rival.node === first.node)) return [];
+  const spans = spansOf(diagnosis, first, harmful).map(fromStartOfTransaction);
+  const begins = party.path.filter((step) => step.kind === 'begin' && step.sqlite);
+  const isLocked = kind === 'locked database';
+  if (isLocked && !first.isInTransaction) return [];
+  const sqliteSections = (isLocked ? begins.map((step) => ({ ...party, from: step, to: step })) : spans).map((span) =>
+    sectionOf(span, [], []),
+  );
+  const advice = `${isLocked ? '' : transactionAdvice(spans)}Begin each transaction that writes with this statement (Django and Rails call that the transaction mode, Go \`_txlock\`):`;
+  const caveat = 'Each connection also needs a busy timeout.';
+  return [{ kind: 'immediate-transaction', advice, code: ['BEGIN IMMEDIATE'], caveat, patch: { ...EMPTY_PATCH, sqliteSections } }];
+}
+
 /** Those that keep the fewest requests waiting come first. */
 export function lockRemedies(diagnosis: Diagnosis): readonly Candidate[] {
   const { kind, first, harmful } = diagnosis;
+  if (first?.sqlite && harmful?.sqlite) return immediateTransaction(diagnosis, first, harmful);
   const server = first && serverOf(first);
   if (!server || first.sql === undefined || harmful?.sql === undefined || harmful.peer !== server) return [];
   const spans = spansOf(diagnosis, first, harmful);

@@ -182,6 +182,18 @@ function idempotency({ later, harmful }: Terms): Suggestion {
   return ['idempotency-key', advice];
 }
 
+function waitForLock({ earlier, later, first, harmful, objection }: Terms): Suggestion {
+  if (first?.isInTransaction) return ['immediate-transaction', `Begin the transaction of ${earlier} with BEGIN IMMEDIATE.`];
+  if (first) return ['close-cursor', `Close the cursor of ${earlier}, or fetch all its rows, before ${later}.`];
+  if (harmful?.errorCode === 'SQLITE_LOCKED')
+    return ['private-cache', 'Open the database without `cache=shared`, whose locks ignore the timeout.'];
+  const hasWaited = objection.trial.outcome.wasBlocked && !harmful?.isDuringHold;
+  const advice = hasWaited
+    ? 'The wait for the lock may stop the thread that has the lock. In Ruby, use `busy_handler_timeout`, as Rails 8 does. On an event loop, await nothing within a transaction. Otherwise raise the busy timeout.'
+    : 'Send `PRAGMA busy_timeout = 5000` first on each connection.';
+  return ['busy-timeout', advice];
+}
+
 const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion } = {
   'lost update': (terms) => checkResult(terms) ?? atomicUpdate(terms),
   'check-then-act': (terms) => checkResult(terms) ?? conditionalUpdate(terms),
@@ -203,6 +215,7 @@ const SUGGESTIONS: { readonly [kind in RaceKind]: (terms: Terms) => Suggestion }
     'sorted-rows',
     `Let every request lock the rows of ${earlier}${later === earlier ? '' : ` and ${later}`} in the same order: by table, and then sorted by key.`,
   ],
+  'locked database': waitForLock,
   'futile wait': ({ later, other }) => [
     'check-again',
     `Let the loop around ${later} begin again with its first check, in a new transaction, so that it notices the end of ${other.operation}.`,

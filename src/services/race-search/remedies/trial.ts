@@ -12,6 +12,7 @@ import { plural } from '../../../verdicts/report/index.ts';
 import { intersects } from '../../dependencies/index.ts';
 import {
   abilityNeededBy,
+  EMPTY_PATCH,
   type Experiment,
   hasMissedAim,
   LostStart,
@@ -30,6 +31,7 @@ import { Examiner, isOfData } from '../examiner.ts';
 import { Excuses } from '../excuses/table.ts';
 import { labelOfExperiment, nameOf, placeOf, withoutFocus } from '../finding.ts';
 import type { Objection } from '../judge.ts';
+import { lockFailureIn } from '../locked-database.ts';
 import { BrokenRun } from '../outcomes.ts';
 import { serialRun, soloRun } from '../serial-orders.ts';
 import { actionsOf, type Survey } from '../survey/survey.ts';
@@ -45,8 +47,6 @@ const MOST_RELATED_PAIRS = 3;
 const MOST_STEPS_FOR_ALL_HOLDS = 16;
 const OTHER_WRITERS = 'It was not tried with all other operations, whose writes it may refuse.';
 const NO_REPLAY = 'the requests no longer work as in the search even without it, as when a code or a login has expired';
-/** It changes nothing, but gets new processes and databases like any other patch. */
-const EMPTY_PATCH: Patch = { kind: 'statements', server: 'postgres', lockedReads: [], sections: [] };
 const SERIALIZATION_FAILURE = '40001';
 
 /** Ends a trial early. */
@@ -382,7 +382,7 @@ export class RemedyTrial {
       if (!isControl || damageOf(objection).some((name) => this.#advice.conflict.damage.includes(name))) this.#weigh(objection, isDecisive);
     // An error that the same calls get one after the other is not that of a loser.
     if (errors.length > 0 && this.#patch?.kind === 'migration') yield* this.#runSerially(serialPairOf(experiment));
-    // SQLite's errors are not seen.
+    // The simulator does not see SQLite's errors.
     const hasServerError = outcome.answers.some(({ status }) => status === 500);
     for (const error of errors.length === 0 && hasServerError ? ['an error'] : errors) this.#loserErrors.add(error);
     this.#orders.set(keyOfOrder(experiment), outcome);
@@ -409,6 +409,7 @@ export class RemedyTrial {
       return;
     }
     if (deadlockIn(objection.trial.outcome) !== undefined) throw new Ending('fails', 'with it, the calls deadlock');
+    if (lockFailureIn(objection.trial) !== undefined) throw new Ending('fails', 'with it, a call finds the database locked');
     if (objection.kind === 'error' && objection.failure.kind !== 'all' && own.kind !== 'error') return;
     const placesOf = (each: Objection): readonly string[] =>
       Object.values(differingFacts(each)).flatMap((facts) => facts.map(({ place }) => place));

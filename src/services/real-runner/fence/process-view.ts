@@ -87,6 +87,11 @@ export class ProcessView {
     return this.#descriptors().map(({ path }) => path);
   }
 
+  hasEventLoop(pid: number): boolean {
+    const folder = `${this.#proc}/${pid}/fd`;
+    return namesIn(folder).some((fd) => attempt(() => readlinkSync(`${folder}/${fd}`)) === 'anon_inode:[eventpoll]');
+  }
+
   /** The files that the processes can write through shared memory. */
   mappedFiles(): readonly string[] {
     return this.#processes.flatMap((folder) =>

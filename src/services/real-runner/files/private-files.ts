@@ -6,6 +6,7 @@ import { basename, dirname, isAbsolute, join } from 'node:path';
 import { LightconeError } from '../../../base/core/index.ts';
 import { attempt } from '../../../base/node/attempt.ts';
 import { statOf } from '../../../base/node/optional-files.ts';
+import type { SqliteWrite } from '../../database-changes/index.ts';
 import { AgentChannel } from '../fence/agent-channel.ts';
 import type { RealProgram } from '../program.ts';
 import type { WrittenFile } from '../results.ts';
@@ -35,7 +36,10 @@ export class PrivateFiles {
   /** For the data folders of the instances. */
   #scratch = '';
   #namespace: MountNamespace | null = null;
-  #agent: AgentChannel<SnapshotOrder, { readonly changes: readonly FileChange[] }> | null = null;
+  #agent: AgentChannel<
+    SnapshotOrder | SqliteWrite,
+    { readonly changes?: readonly FileChange[]; readonly written?: boolean | 'busy' }
+  > | null = null;
 
   constructor({ services, setup, client }: Pick<RealProgram, 'services' | 'setup' | 'client'>) {
     const launches = [...services, ...setup, ...(client === undefined ? [] : [client])];
@@ -117,6 +121,11 @@ export class PrivateFiles {
       const reason = (error as Error).message.replaceAll(this.#namespace?.prefix ?? '', '');
       throw new LightconeError('LC_ENVIRONMENT', `${what} (${reason}): if the disk is full, name a larger folder in TMPDIR`);
     }
+  }
+
+  /** False: the write has failed. */
+  async writeSqlite(write: SqliteWrite): Promise<boolean | 'busy'> {
+    return (await this.#agent?.ask(write).catch(() => null))?.written ?? false;
   }
 
   /** The files that were written since the checkpoint, except in the temporary folders of the session. */

@@ -1,4 +1,6 @@
 /** The process that saves and restores files. Its root is the layer, so no symbolic link can lead its writes to a real file. */
+
+import type { SqliteWrite } from '../../database-changes/index.ts';
 import type { Overlay } from './layer.ts';
 import { type FileChange, type RestoreOptions, type SnapshotName, Snapshots } from './snapshots.ts';
 
@@ -28,10 +30,11 @@ function carryOut(order: SnapshotOrder): readonly FileChange[] {
   }
 }
 
-process.on('message', ({ id, order }: { readonly id: number; readonly order: SnapshotOrder }) => {
+process.on('message', async ({ id, order }: { readonly id: number; readonly order: SnapshotOrder | SqliteWrite }) => {
   const reply = (result: object): unknown => process.send?.({ id, ...result }, undefined, {}, () => undefined);
   try {
-    reply({ changes: carryOut(order) });
+    if ('do' in order) reply({ changes: carryOut(order) });
+    else reply({ written: await (await import('../../database-changes/index.ts')).writeSqliteFile(order) });
   } catch (error) {
     reply({ error: (error as Error).message });
   }

@@ -38,6 +38,8 @@ export interface FileChange {
 export interface RestoreOptions {
   /** These files stay as they are. */
   readonly spared: readonly string[];
+  /** These files are not even made again if they were removed. */
+  readonly excluded?: readonly string[];
   /** No process uses the sockets and pipes in these folders any more. Elsewhere only new pipes are removed. */
   readonly idleFolders: readonly string[];
   /** `changesSince` has just read the files. */
@@ -117,7 +119,7 @@ export class Snapshots {
   }
 
   /** A folder comes before its contents. */
-  #differencesFrom(name: SnapshotName, { spared, idleFolders }: RestoreOptions): readonly Difference[] {
+  #differencesFrom(name: SnapshotName, { spared, excluded = [], idleFolders }: RestoreOptions): readonly Difference[] {
     const tracker = this.#tracker;
     const snapshot = this.#saved.get(name) ?? new Map<string, FileState | null>();
     const stateIn = (states: typeof snapshot, path: string): FileState | null =>
@@ -132,7 +134,8 @@ export class Snapshots {
     const mayBeInUse = ({ path, now }: Difference): boolean => now?.kind === 'special' && (now.stats.isSocket() || snapshot.has(path));
     const inUse = all.filter(mayBeInUse).filter(({ path }) => !idleFolders.some((folder) => isWithin(path, folder)));
     const staying = withAncestors([...spared, ...tracker.ignored, ...inUse.map(({ path }) => path)]);
-    const isIgnored = (path: string): boolean => tracker.ignored.has(path) || (path !== '/' && isIgnored(dirname(path)));
+    const isIgnored = (path: string): boolean =>
+      tracker.ignored.has(path) || excluded.includes(path) || (path !== '/' && isIgnored(dirname(path)));
     return all
       .filter(({ path, now, saved }) => now?.version !== saved?.version && (now === null || !staying.has(path)) && !isIgnored(path))
       .sort((a, b) => (a.path < b.path ? -1 : 1));

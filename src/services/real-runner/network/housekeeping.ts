@@ -7,6 +7,8 @@ import type { StepContent } from '../../experiments/index.ts';
 const CATALOG =
   /^\w+ ((pg_catalog|information_schema|performance_schema)\.|pg_(type|range|enum|class|namespace|attribute|attrdef|index|constraint|collation|description|inherits|extension|settings|database|proc|tables|views|indexes|timezone_names)$)/;
 const OF_SESSION = /^((set|show|use|reset|discard|deallocate|describe) [^;]*(; ?set [^;]*)*)?;?$|^list(Indexes|Collections)\b/i;
+const OF_SQLITE = /^(pragma|attach|detach|create [\w ]+ if not exists)\b|^select sqlite_\w+\(/i;
+const SQLITE_CATALOG = /[ .](sqlite_(temp_)?(master|schema)|sqlite_stat\d)$/;
 const OF_REDIS = /^(PING|QUIT|SCRIPT|COMMAND|CONFIG)\b/;
 const HARMLESS_CALL = /\b(version|database|current_\w+|connection_id|user|set_config)\(/gi;
 
@@ -17,7 +19,9 @@ const selectsConstants = (statement: string): boolean =>
 /** MySQL can read rows into a variable. */
 const setsVariable = (statement: string): boolean => /^set @\w/i.test(statement);
 
-export function isHousekeeping({ kind, statement, peer, reads, writes }: StepContent): boolean {
+export function isHousekeeping({ kind, statement, peer, reads, writes, errorCode }: StepContent): boolean {
+  if (peer === 'sqlite' && errorCode !== undefined) return false;
+  if (peer === 'sqlite' && (OF_SQLITE.test(statement) || (kind === 'read' && reads.some((name) => SQLITE_CATALOG.test(name))))) return true;
   if (kind === 'call' || kind === 'lock' || writes.length > 0) return false;
   if (peer === 'redis') return kind === 'login' || OF_REDIS.test(statement);
   if (OF_SESSION.test(statement)) return !setsVariable(statement);

@@ -18,6 +18,7 @@ import type { ServiceRequest } from '../../wire/index.ts';
 import type { Sources, StepOrigin } from '../sources/sources.ts';
 import { isHousekeeping } from './housekeeping.ts';
 import { Routine } from './routine.ts';
+import { Successions } from './successions.ts';
 
 /** On whose behalf a request is served. The operation is unknown for `prepare` and for the background work of another service. */
 export interface Owner {
@@ -89,6 +90,7 @@ export class Tap {
   /** Those that have sent a statement since `beginPhase`. */
   readonly #operations = new Set<string>();
   readonly #heldOwners = new Set<Owner | null>();
+  readonly #successions = new Successions();
   #paused: (() => void)[] | null = null;
   #suspended = { instances: [] as readonly TappedInstance[], held: [] as (() => void)[] };
   /** Null unless polls are being held. */
@@ -170,10 +172,17 @@ export class Tap {
     return owner === undefined ? null : { hasEnded: () => serving.get(owner) !== arrivalMs };
   }
 
-  #ownerOf({ instance, transaction }: Link, { statement }: ServiceRequest): Owner | null {
+  #movingOwnersOf({ serving }: TappedInstance): readonly Owner[] {
+    return [...serving.keys()].filter((owner) => !this.#heldOwners.has(owner));
+  }
+
+  #ownerOf(link: Link, { statement }: ServiceRequest): Owner | null {
+    const { instance, transaction } = link;
     if (transaction?.owner !== undefined) return transaction.owner;
     const serving = [...instance.serving.keys()];
-    const moving = serving.findLast((owner) => !this.#heldOwners.has(owner));
+    const owners = this.#movingOwnersOf(instance);
+    // A service that calls itself serves both requests for one call.
+    const moving = this.#successions.choose([...new Map(owners.map((owner) => [owner.call, owner])).values()], link, statement);
     if (!this.routine.hasStatement(instance.service, statement)) return moving ?? serving.at(-1) ?? null;
     if (moving?.operation === undefined) return null;
     const servedMs = performance.now() - (instance.serving.get(moving) as number);
@@ -187,6 +196,7 @@ export class Tap {
       await this.#hold(link, null, this.#suspended.held);
     const owner = this.#ownerOf(link, request);
     const isBackground = owner === null;
+    if (owner !== null) this.#successions.note(owner, link, request.statement, this.#movingOwnersOf(link.instance).length === 1);
     link.isForRequest = !isBackground;
     if (owner?.operation !== undefined) this.#operations.add(owner.operation);
     const paused = link.transaction === undefined ? this.#paused : null;

@@ -291,13 +291,14 @@ export class Recorder {
       seen = await this.reader.take();
     }
     // What a service without a database keeps in its memory or in files cannot be seen.
+    const hasDatabase = program.databases.length > 0 || this.#session.deployment.sqlite.isCompared;
     const entry: OpenEntry = {
       startedMs,
       request,
       response,
       effects: seen.effects,
       mail: seen.mail,
-      ...((program.databases.length === 0 || isDryRun) && seen.effects.length === 0 && { effects: undefined }),
+      ...((!hasDatabase || isDryRun) && seen.effects.length === 0 && { effects: undefined }),
     };
     if (mayWriteLate && seen.effects.length > 0 && this.#mayBeOfEarlierWrite(entry)) entry.effects = undefined;
     if (writes) this.#latestWrite = entry;

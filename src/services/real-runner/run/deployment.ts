@@ -23,6 +23,7 @@ import { Tap } from '../network/tap.ts';
 import type { DatabaseAddresses, DatabaseKind, Endpoint, Launch, RealProgram, Variables } from '../program.ts';
 import { openServer } from '../servers/open-server.ts';
 import type { DatabaseServer } from '../servers/server.ts';
+import { SqliteDatabases } from '../sqlite/sqlite-databases.ts';
 import { addressOf, choosePort, instancesAt, servicePortsOf } from './addresses.ts';
 import { type TrustFiles, withOutsideCalls, writeTrustFiles } from './environment.ts';
 import { FileStates } from './file-states.ts';
@@ -51,6 +52,7 @@ export interface DeploymentParts {
 export class Deployment {
   readonly tap = new Tap();
   readonly files: PrivateFiles;
+  readonly sqlite: SqliteDatabases;
   readonly fileStates = new FileStates(this);
   readonly servers = new Map<DatabaseKind, DatabaseServer>();
   /** The crashes that no outcome has yet. */
@@ -82,6 +84,7 @@ export class Deployment {
   constructor(parts: DeploymentParts) {
     this.#parts = parts;
     this.files = new PrivateFiles(parts.program);
+    this.sqlite = new SqliteDatabases(this.files);
   }
 
   get instances(): readonly Instance[] {
@@ -140,6 +143,7 @@ export class Deployment {
     const { program, isFenced, databaseLinks } = this.#parts;
     const { files } = this;
     await files.open(folder, isFenced && databaseLinks === undefined);
+    if (files.root !== '') this.sqlite.build(folder);
     const onCrash = ({ service }: Instance, error: string): void => {
       // The services take no part in those experiments.
       if (this.isClientFront) return;
@@ -199,6 +203,7 @@ export class Deployment {
       program,
       outside,
       tap: this.tap,
+      sqlite: this.sqlite,
       authority: this.#authority,
       certificate: this.#trustFiles.certificate,
       servicePorts: servicePortsOf(program),
@@ -290,7 +295,10 @@ export class Deployment {
     await this.coverSockets();
     this.#parts.signal.throwIfAborted();
     const starts = down.map((instance) =>
-      instance.start({ ...this.environmentOf(instance.options.definition, instance), ...this.addedVariables }, this.#parts.signal),
+      instance.start(
+        this.sqlite.withPreload({ ...this.environmentOf(instance.options.definition, instance), ...this.addedVariables }),
+        this.#parts.signal,
+      ),
     );
     const failure = (await Promise.allSettled(starts)).find(({ status }) => status === 'rejected');
     if (failure?.status === 'rejected') throw failure.reason;
@@ -302,6 +310,7 @@ export class Deployment {
     this.tap.control.release();
     this.tap.resume();
     this.crashes.length = 0;
+    this.sqlite.closeStore();
     await this.fileStates.restore('original');
     await Promise.all([...this.servers.values()].map((server) => server.reset()));
   }

@@ -39,7 +39,7 @@ function findServerError({ prefix, calls, schedule, start }: Experiment, { prefi
 }
 
 export class FileReview {
-  /** The SQLite databases that experiments have changed. */
+  /** The SQLite databases that experiments have changed, and that no store puts back. */
   readonly sqliteFiles = new Set<string>();
   readonly #deployment: Deployment;
   readonly #cacheTrials: CacheTrials;
@@ -59,10 +59,10 @@ export class FileReview {
 
   /** `hasStarted`: an instance was started again during the experiment, and may need the files that it made then. */
   async review(experiment: Experiment, outcome: Outcome, hasStarted: boolean): Promise<FileVerdict> {
-    const { fileStates, files, isClientFront } = this.#deployment;
+    const { fileStates, files, isClientFront, sqlite } = this.#deployment;
     const changes = await fileStates.changesSince('checkpoint');
     for (const path of changes.flatMap((change) => (change.kind === 'file' ? shownPath(change.path).replace(/-wal$/, '') : [])))
-      if (attempt(() => isSqlite(files.root + path)) === true) this.sqliteFiles.add(path);
+      if (sqlite.paths.includes(path) || attempt(() => isSqlite(files.root + path)) === true) this.sqliteFiles.add(path);
     const written = this.#hasCountedFiles ? changes : await fileStates.changesSince('original');
     this.#hasCountedFiles = true;
     const example = written.length > MANY_FILES ? written[written.length >> 1] : undefined;

@@ -28,8 +28,9 @@ export class FileStates {
     this.#deployment = deployment;
   }
 
-  changesSince(name: SnapshotName): Promise<readonly FileChange[]> {
-    return this.#deployment.files.ask({ do: 'compare', name });
+  async changesSince(name: SnapshotName): Promise<readonly FileChange[]> {
+    const { restoredFiles } = this.#deployment.sqlite;
+    return (await this.#deployment.files.ask({ do: 'compare', name })).filter(({ path }) => !restoredFiles.includes(path));
   }
 
   /** The snapshot also becomes the checkpoint. `kept` lists the numbered snapshots that are still needed. */
@@ -74,7 +75,7 @@ export class FileStates {
 
   /** Resolves with false if running processes have prevented it. Rejects with LC_ENVIRONMENT. */
   async restore(name: SnapshotName): Promise<boolean> {
-    const { files, everyInstance, instances } = this.#deployment;
+    const { files, everyInstance, instances, sqlite } = this.#deployment;
     const running = everyInstance.filter(({ isUp }) => isUp);
     const idleFolders =
       running.length === 0 ? ['/'] : everyInstance.flatMap(({ isUp, dataFolder }) => (isUp ? [] : toBytePath(dataFolder)));
@@ -83,7 +84,8 @@ export class FileStates {
       const spared = name === 'original' ? [] : [...this.caches.keys(), ...this.#findHeldFiles(await this.changesSince(name), running)];
       this.#unheldChanges = null;
       try {
-        const undone = await files.ask({ do: 'restore', name, options: { spared, idleFolders, followsComparison: name !== 'original' } });
+        const options = { spared, excluded: sqlite.restoredFiles, idleFolders, followsComparison: name !== 'original' };
+        const undone = await files.ask({ do: 'restore', name, options });
         this.hasRemovedFiles = instances.some(({ isUp }) => isUp) && (this.hasRemovedFiles || this.findNewEntry(undone) !== undefined);
         return true;
       } catch (error) {

@@ -280,7 +280,9 @@ export class RealRunner implements Runner {
     if (experiment.isTwin !== true) this.#groupEnds.set(key, stage.groupEndMs);
     this.#mustStopForFiles = mustRestart;
     this.#needsRestart ||= mustRestart;
-    if (stage.isSpoiled || mustRepeat) return null;
+    const { hasLateFile } = session.deployment.sqlite;
+    if (hasLateFile) await session.readStoredCode();
+    if (stage.isSpoiled || mustRepeat || hasLateFile) return null;
     const { logins } = session.test;
     if (logins === null) return { outcome, isFresh };
     const prepared = { texts: logins.texts, hasExpired: logins.hasExpired(stage.groupEndMs), mayBeGone: hasLostProcess };

@@ -118,7 +118,9 @@ export class Session {
     try {
       await this.#launch();
     } catch (error) {
-      if (this.signal.aborted || ![...this.deployment.servers.values()].some(({ hasLearnedTls }) => hasLearnedTls)) throw error;
+      const { servers, sqlite } = this.deployment;
+      const mayStartNow = sqlite.withdrawAfter(error) || [...servers.values()].some(({ hasLearnedTls }) => hasLearnedTls);
+      if (this.signal.aborted || !mayStartNow) throw error;
       await this.deployment.reset();
       await this.#launch();
     }
@@ -204,7 +206,8 @@ export class Session {
   }
 
   async #migrate(migration: Migration): Promise<unknown> {
-    const server = migration.server === 'sqlite' ? undefined : this.deployment.servers.get(migration.server);
+    if (migration.server === 'sqlite') return this.deployment.sqlite.migrate(migration.sql);
+    const server = this.deployment.servers.get(migration.server);
     const running =
       migration.server === 'mongodb' ? server?.mongodb?.(migration.command) : server?.sql?.(migration.sql, [], migration.database);
     if (running === undefined) throw new Error(`the program has no server of ${migration.server}`);
@@ -215,11 +218,17 @@ export class Session {
     await this.pause();
     await this.deployment.tap.patcher?.migrate((migration) => this.#migrate(migration));
     const stores = await Promise.all([...this.deployment.servers.values()].map((server) => server.openStores()));
-    this.contents = joinStores(stores.flat());
-    this.views = await this.contents.viewNames();
-    this.storedCode = new StoredCode(await this.contents.storedObjects());
+    this.contents = joinStores([...stores.flat(), await this.deployment.sqlite.openStore()]);
+    await this.readStoredCode();
     await this.deployment.fileStates.save('first');
     this.deployment.tap.resume();
+  }
+
+  async readStoredCode(): Promise<void> {
+    const contents = this.contents as Contents;
+    this.deployment.sqlite.hasLateFile = false;
+    this.views = await contents.viewNames();
+    this.storedCode = new StoredCode(await contents.storedObjects());
   }
 
   /** Stops the pollers, which would otherwise keep their tables busy, and take jobs that belong to no experiment. */

@@ -148,6 +148,8 @@ export class RealStage implements Stage {
   async #findOutWhyNothingMoves(): Promise<void> {
     const instance = this.#session.deployment.fronts.find(({ serving }) => serving.size === 2);
     if (instance === undefined || this.#observations.servesInTurn !== undefined) return;
+    // An event loop serves other requests whenever a request awaits something, but not during a statement of SQLite.
+    if (this.control.steps.at(-1)?.sqlite?.isSynchronous) return;
     let isAnswered = false;
     void sendTo(instance, PROBE, { operation: undefined }).then(() => {
       isAnswered = true;

@@ -2,6 +2,9 @@
  * Waiting in real time. Only time in which nothing computes counts towards a limit, so a slow or busy machine changes no schedule.
  * The services are at rest when no statement is open, no thread runs, and nothing but routine has been sent for a moment.
  */
+
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { SQLITE } from '../../experiments/index.ts';
 import { LONGEST_POLL_PAUSE_MS } from '../network/polls.ts';
 import type { DatabaseKind } from '../program.ts';
 import type { Deployment } from './deployment.ts';
@@ -76,10 +79,15 @@ export class Waiting {
 
   /** Whether all open statements wait for locks. */
   async #waitsForLocks(): Promise<boolean> {
-    const { tap, servers } = this.#deployment;
+    const { tap, servers, sqlite } = this.#deployment;
     const [links, { activity }] = [tap.awaitingLinks, tap.routine];
     const peers = new Set(links.map(({ peer }) => peer as DatabaseKind));
     const counts = await Promise.all([...peers].map((peer) => servers.get(peer)?.countLockWaits() ?? 0));
+    // A statement of SQLite that has just ended waits for Lightcone to read that.
+    if (links.some(({ peer }) => peer === SQLITE)) {
+      await nextTurn().then(nextTurn);
+      if (!this.isComputing) counts.push([...sqlite.proxies].filter(({ isRunning }) => isRunning).length);
+    }
     return (
       counts.reduce((a, b) => a + b, 0) >= links.length && tap.routine.activity === activity && links.every(({ isAwaiting }) => isAwaiting)
     );

@@ -2,6 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
+import { SQLITE_PORT } from '../../wire/index.ts';
 import type { SocketRoute } from '../fence/orders.ts';
 import { DatabaseProxy, passThrough } from '../network/database-proxy.ts';
 import { type GatewayParts, HttpGateway, localHostOf } from '../network/http-gateway.ts';
@@ -10,6 +11,8 @@ import { withPatch } from '../network/patched-client.ts';
 import { PROTOCOLS } from '../network/protocols.ts';
 import type { DatabaseKind, Endpoint, RealDatabase, RealProgram } from '../program.ts';
 import type { Admission, DatabaseServer, LoginListener } from '../servers/server.ts';
+import type { SqliteDatabases } from '../sqlite/sqlite-databases.ts';
+import { SqliteProxy } from '../sqlite/sqlite-proxy.ts';
 import type { Instance } from './instance.ts';
 
 const WEB_PORTS = [80, 443];
@@ -17,6 +20,7 @@ const PLAIN_MAIL_PORT = 2525;
 
 export interface WiringParts extends GatewayParts {
   readonly program: RealProgram;
+  readonly sqlite: SqliteDatabases;
   /** The file with the certificate of the authority. */
   readonly certificate: string;
   /** Where the other services are called, by their host names. */
@@ -114,6 +118,7 @@ export class Wiring {
     const httpPorts = [...hostPorts, ...servicePorts.values(), ...WEB_PORTS];
     const mailPorts = [...program.mailHosts.map(({ port }) => port), ...MAIL_PORTS];
     await Promise.all([
+      listen(SQLITE_PORT, (socket) => void new SqliteProxy(this.#parts.tap, this.#parts.sqlite, instance, socket)),
       ...httpPorts.map((port) => listen(port, (socket) => this.#gateway.accept(socket, port))),
       ...mailPorts.map((port) => listen(port, (socket) => acceptMail(this.#parts, instance, socket, port))),
       ...program.databases.flatMap(({ kind }) => PROTOCOLS[kind].otherPorts.map((port) => listenForDatabase(kind, port))),

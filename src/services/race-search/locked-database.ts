@@ -1,0 +1,24 @@
+/** The "database is locked" that SQLite has reported in an overlap. */
+import { upgradedReadOf } from '../dependencies/index.ts';
+import type { ServiceStep } from '../experiments/index.ts';
+import type { Trial } from './effects/effects.ts';
+
+export interface LockFailure {
+  readonly victim: ServiceStep;
+  /** The read after which the connection could not wait. */
+  readonly read: ServiceStep | undefined;
+  readonly reason: 'deferred transaction' | 'open read' | 'timeout';
+}
+
+/** A statement that its call has repeated with success does not count. Neither does a timeout during a stall, which is a fault. */
+export function lockFailureIn({ experiment: { schedule }, outcome: { steps } }: Trial): LockFailure | undefined {
+  if (schedule.kind === 'overlap' ? schedule.leadMs > 0 : schedule.kind !== 'together') return undefined;
+  const victim = steps.find(
+    ({ errorCode = '', isBackground, signature, call }, i) =>
+      /^SQLITE_(BUSY|LOCKED)$/.test(errorCode) &&
+      !isBackground &&
+      !steps.slice(i).some((later) => later.signature === signature && later.call === call && later.errorCode === undefined),
+  );
+  const read = victim && upgradedReadOf(victim, steps);
+  return victim && { victim, read, reason: read === undefined ? 'timeout' : read.isInTransaction ? 'deferred transaction' : 'open read' };
+}

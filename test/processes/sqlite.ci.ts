@@ -1,0 +1,116 @@
+/** SQLite on real processes, with the drivers that Node.js and Python bring along. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import { expect, it } from 'vitest';
+import type { RealResult } from '../../src/services/real-runner/index.ts';
+import { programIn, STOCK, search, shop, writeProject } from './projects.ts';
+
+/** Each request has a thread and a connection. `lines` begin on line 5. */
+const python = (...lines: string[]) => ({
+  command: 'python3 server.py',
+  text: `import http.server, os, sqlite3
+class Handler(http.server.BaseHTTPRequestHandler):
+  def work(self, db):
+    sql = lambda *args: db.execute(*args).fetchall()
+    ${lines.join('\n    ')}
+  def do_POST(self):
+    db, status = sqlite3.connect('shop.data', isolation_level=None, timeout=30), 200
+    try: self.work(db)
+    except sqlite3.Error: status = 500
+    db.close()
+    self.send_response(status)
+    self.end_headers()
+http.server.ThreadingHTTPServer(('127.0.0.1', int(os.environ['PORT'])), Handler).serve_forever()`,
+});
+const READ = "[(amount,)] = sql('SELECT amount FROM stock WHERE id = ?', [1])";
+const WRITE = "sql('UPDATE stock SET amount = :amount WHERE id = 1', {'amount': amount - 1})";
+
+const node = (between: string) => ({
+  command: `${process.execPath} server.cjs`,
+  text: `const db = new (require('node:sqlite').DatabaseSync)('shop.data', { timeout: 30000 });
+require('node:http').createServer(async (request, response) => {
+  const { amount } = db.prepare('SELECT amount FROM stock').get(); ${between};
+  db.prepare('UPDATE stock SET amount = ? RETURNING amount').get(amount - 1);
+  response.end();
+}).listen(process.env.PORT);`,
+});
+
+/** Also asserts that the developer's files stay as they are. */
+async function searchOn({ command, text }: ReturnType<typeof node>, schema = '', { nodes = 1, remedies = false } = {}) {
+  const folder = writeProject({ 'server.py': text, 'server.cjs': text });
+  const database = new DatabaseSync(join(folder, 'shop.data'));
+  database.exec(STOCK + schema);
+  database.close();
+  const readAll = () => readdirSync(folder).map((name) => readFileSync(join(folder, name), 'hex'));
+  const before = readAll();
+  const result = await search(programIn(folder, { command, nodes, operations: shop.operations }), { triesRemedies: () => remedies });
+  expect(readAll()).toEqual(before);
+  return result;
+}
+
+const WAL = 'PRAGMA journal_mode = WAL;';
+const summaryOf = ({ findings, gaps }: RealResult) => [
+  ...gaps,
+  ...findings.map(({ name, cause, remedies }) => `${name}, ${cause?.kind}, ${remedies?.[0]?.kind} ${remedies?.[0]?.status}`),
+];
+
+it('a lost update is found, and BEGIN IMMEDIATE is tried against it', async () => {
+  const result = await searchOn(python(READ, WRITE), '', { remedies: true });
+  expect(summaryOf(result)).toEqual(['race:buy+buy:stock, lost update, immediate-transaction works']);
+  expect(result.findings[0]?.cause?.statements.at(-1)?.text).toBe('UPDATE stock SET amount = 99 WHERE id = 1');
+});
+
+it('BEGIN IMMEDIATE passes, with a full-text index, a trigger and rowids to put back', async () => {
+  const schema = `${WAL} CREATE VIRTUAL TABLE words USING fts5 (text); CREATE TABLE sales (sale_no INTEGER PRIMARY KEY, rest);
+    CREATE TRIGGER sold AFTER UPDATE ON stock BEGIN INSERT INTO words VALUES ('sold'); END`;
+  const log = "sql('INSERT INTO sales (rest) VALUES (?)', [amount])";
+  expect(summaryOf(await searchOn(python("sql('BEGIN IMMEDIATE')", READ, WRITE, "sql('COMMIT')", log), schema))).toEqual([]);
+});
+
+it.for(['', WAL])('a deferred transaction finds the database locked, although the calls share no row (%s)', async (mode) => {
+  const service = python("sql('BEGIN')", READ, "sql('INSERT INTO sales VALUES (1)')", "sql('COMMIT')");
+  expect(summaryOf(await searchOn(service, `${mode} CREATE TABLE sales (n)`, { remedies: true }))).toEqual([
+    'error:buy+buy, locked database, immediate-transaction works',
+  ]);
+});
+
+it('a single statement finds the database locked without a busy timeout', async () => {
+  const service = python("sql('PRAGMA busy_timeout = 0')", "sql('UPDATE stock SET amount = amount - 1')");
+  expect(summaryOf(await searchOn(service, WAL))).toEqual(['error:buy+buy, locked database, busy-timeout not-tried']);
+});
+
+it('a write beside an open cursor finds the database locked', async () => {
+  const service = python("rows = db.execute('SELECT * FROM stock')", "sql('UPDATE stock SET amount = amount - 1')");
+  expect(summaryOf(await searchOn(service, WAL))).toEqual(['error:buy+buy, locked database, close-cursor not-tried']);
+});
+
+it('a unique index is tried against a duplicate', async () => {
+  const service = python(`if not sql('SELECT 1 FROM sales WHERE code = ?', ['a']): sql('INSERT INTO sales (code) VALUES (?)', ['a'])`);
+  const result = await searchOn(service, 'CREATE TABLE sales (id INTEGER PRIMARY KEY AUTOINCREMENT, code)', { remedies: true });
+  expect(summaryOf(result)).toEqual(['race:buy+buy:sales, check-then-insert, unique-index works']);
+});
+
+it('one process with a synchronous driver passes, and the result names the second process', async () => {
+  const result = await searchOn(node(''), WAL);
+  expect(summaryOf(result)).toEqual([]);
+  expect(result.notTested).toContainEqual(expect.stringContaining('a second process'));
+});
+
+it.for([
+  ['a second process', '', 2],
+  ['an await', 'await new Promise((resolve) => setTimeout(resolve, 20))', 1],
+] as const)('a synchronous driver races with %s', async ([, between, nodes]) => {
+  expect(summaryOf(await searchOn(node(between), '', { nodes }))).toEqual([expect.stringContaining('race:buy+buy:stock, lost update')]);
+});
+
+it('a copy of SQLite that is not reached gives no pass', async () => {
+  const service = node('');
+  const { gaps } = await searchOn({ ...service, command: `env -u LD_PRELOAD ${service.command}` });
+  expect(gaps).toContainEqual(expect.stringContaining('SQLite (shop.data), but their copy of SQLite cannot be reached'));
+});
+
+it('a service that replaces the trace hook gives no pass', async () => {
+  const { gaps } = await searchOn(python('db.set_trace_callback(len)', "sql('UPDATE stock SET amount = amount - 1')"));
+  expect(gaps).toContainEqual(expect.stringContaining('without a statement that was seen'));
+});
