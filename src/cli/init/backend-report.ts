@@ -21,26 +21,24 @@ export const describeRefusal = (refusal: string | undefined): readonly string[] 
       ];
 
 export function describeBackend(draft: BackendDraft, { name }: Backend): readonly string[] {
-  const { start, folder, workers, databases } = draft;
+  const { start, folder, workers, databases, sqlite, nodes } = draft;
   const source = start.isUsual === true ? `as is usual for ${name}` : `from ${start.source}`;
   return [
     `It starts \`${start.command}\`${folder === '.' ? '' : ` in ${folder}`}, ${source}.`,
     ...workers.map((command) => `Worker: \`${command}\`.`),
-    ...(databases.length === 0 ? ["No database was found. Name the kinds that the service uses, as in `databases: ['postgres']`."] : []),
+    ...(sqlite
+      ? [`It keeps its data in SQLite${nodes === 1 ? ', so it gets one instance. If production runs several, raise `nodes`' : ''}.`]
+      : []),
+    ...(databases.length === 0 && !sqlite
+      ? ["No database was found. Name the servers that it uses, as in `databases: ['postgres']`."]
+      : []),
     ...describeSettings(draft),
   ].map(printable);
 }
 
 /** What is still wrong with a service that starts. */
-export function describeDoubts(exploration: Exploration, { embedded }: Backend): readonly string[] {
-  const isUnconnected = exploration.failure === null && exploration.facts?.connected.every((kind) => kind === 'redis');
-  return [
-    ...(pageFailureOf(exploration) === null ? [] : [printable(`The service starts, but ${describeResult(exploration).join(': ')}`)]),
-    ...(embedded && isUnconnected
-      ? [`It has connected to no database server, and may use ${embedded.name}, which real processes cannot compare. ${embedded.advice}.`]
-      : []),
-  ];
-}
+export const describeDoubts = (exploration: Exploration): readonly string[] =>
+  pageFailureOf(exploration) === null ? [] : [printable(`The service starts, but ${describeResult(exploration).join(': ')}`)];
 
 /** `options` are those that the next command needs again. */
 export const describeUntried = (obstacle: string, options: string): readonly string[] => [

@@ -34,6 +34,8 @@ export interface BackendOptions {
   readonly refusal?: string | undefined;
 }
 
+const SERVER_ADVICE = 'Add a driver for PostgreSQL or MySQL, and let its settings choose that engine or read DATABASE_URL';
+
 /** Null if real processes may run. */
 export const whyNotRun = (isFenced: boolean): string | null => (isFenced ? whyNoFence() : null);
 
@@ -62,7 +64,7 @@ export function onRealProcesses(job: Job, isFenced: boolean): Job {
 export function obstacleOf({ embedded, missingBuild }: Backend, fields: Fields, isFenced: boolean): string | null {
   // In the fence, the trial shows which database the service uses.
   if (embedded !== undefined && !isFenced)
-    return `the project may use ${embedded.name}, which real processes cannot compare. ${embedded.advice}. If a variable chooses the database, set it in \`env\`. If your settings name a server already, change nothing`;
+    return `the project may use ${embedded.name}, which cannot be compared without the fence. ${SERVER_ADVICE}. If a variable chooses the database, set it in \`env\`. If your settings name a server already, change nothing`;
   if (missingBuild !== undefined) return `the project is not built. Run \`${missingBuild}\` first`;
   // The migrations and seeds would run against that server, and the user has not seen them yet.
   const unreplaced = isFenced ? [] : unreplacedSettingsOf(fields);
@@ -73,7 +75,7 @@ export function obstacleOf({ embedded, missingBuild }: Backend, fields: Fields, 
 
 export async function initBackend(simulated: Job, backend: Backend, { isFenced, refusal }: BackendOptions): Promise<void> {
   const { io, redact } = simulated;
-  refuseEmbeddedDatabase(backend);
+  refuseEmbeddedDatabase(backend, isFenced);
   const print = (draft: BackendDraft, lines: readonly string[]): void =>
     io.out(redact([...describeRefusal(refusal), ...describeBackend(draft, backend), '', ...lines].join('\n')));
   const first = firstBackendDraft(backend);
@@ -117,12 +119,13 @@ export async function initBackend(simulated: Job, backend: Backend, { isFenced, 
     describeNextStep('check', DEFINITION) + fenceOptionOf(isFenced),
     WORKFLOW_OFFER,
   ];
-  print(draft, [...describeDoubts(exploration, backend), ...describeTrial('check', exploration, rehearsal, hosts), '', ...next]);
+  print(draft, [...describeDoubts(exploration), ...describeTrial('check', exploration, rehearsal, hosts), '', ...next]);
 }
 
-export function refuseEmbeddedDatabase({ embedded }: Backend): void {
-  if (embedded?.isCertain === true)
+export function refuseEmbeddedDatabase({ embedded }: Backend, isFenced: boolean): void {
+  const isSqlite = embedded?.name === 'SQLite';
+  if (embedded?.isCertain === true && !(isSqlite && isFenced))
     throw usageError(
-      `this project keeps its data in ${embedded.name}, which real processes cannot compare, so nothing was run. ${embedded.advice}. Then run this command again`,
+      `this project keeps its data in ${embedded.name}, which real processes cannot compare${isSqlite ? ' without the fence' : ''}, so nothing was run. ${SERVER_ADVICE}. Then run this command again`,
     );
 }

@@ -120,10 +120,11 @@ async function writeProgram(args: Arguments, io: Io): Promise<void> {
     await addOperations(await createJob(args, io, [project, backend ?? []].flat(), OPERATIONS), backend ?? project, isFenced);
     return;
   }
+  const canRun = ({ embedded }: Backend): boolean => embedded === undefined || (isFenced && whyNotRun(true) === null);
   const other = readOther();
   const real = other ?? ((service ?? startCommand) === null ? null : readNodeBackend(project, commands));
   if (real !== null && (other !== null || hasCommands)) await start(real);
-  else if (real !== null && (service === null || (!existsSync(service.entry) && real.embedded === undefined)))
+  else if (real !== null && (service === null || (!existsSync(service.entry) && canRun(real))))
     await start(real, service === null ? `the start script runs \`${startCommand}\`, which names no file that exists` : NO_STANDALONE);
   else if (service === null) writeExample(project, hasSource || hasCommands, io);
   else {
@@ -133,7 +134,7 @@ async function writeProgram(args: Arguments, io: Io): Promise<void> {
       trial.exploration.failure?.node !== undefined && service.note !== undefined && real?.starts.some(({ isUsual }) => !isUsual);
     const refusal =
       refusalOf(trial.exploration, project) ?? (isWrongGuess ? `no script names its file, and ${service.entry} does not start` : null);
-    if (refusal === null || real === null || real.embedded !== undefined) await writeSimulated(job, project, trial);
+    if (refusal === null || real === null || !canRun(real)) await writeSimulated(job, project, trial);
     else await initBackend(job, real, { isFenced, refusal });
   }
 }

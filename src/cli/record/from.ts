@@ -8,6 +8,7 @@ import {
   type CopiedService,
   copyService,
   createRealRunner,
+  isSqliteFile,
   type RunningService,
   readBackend,
   readNodeBackend,
@@ -34,13 +35,17 @@ const PORT = /^(?:(?:https?:\/\/)?(?:localhost|127\.0\.0\.1)?:)?(\d{1,5})\/?$/;
 
 const invalid = (what: string): Error => usageError(`--from ${what}`, { option: 'from' });
 
-function createPrivateFolder(): void {
+export function createPrivateFolder(): void {
   mkdirSync(PRIVATE_FOLDER, { recursive: true, mode: 0o700 });
   writeFileSync(join(PRIVATE_FOLDER, '.gitignore'), '*\n');
 }
 
 function sourcesOf(value: string): readonly CopySource[] {
   if (/^(?!http)[\w+:.-]+:\/\//.test(value)) return [sourceOfUrl(value)];
+  if (isSqliteFile(value))
+    throw invalid(
+      `${value} is a SQLite database, which needs no --from: the service gets a private copy of the file that its settings name`,
+    );
   if (existsSync(value)) return sourcesOfDump(value);
   const shown = /[@=]/.test(value) ? 'has a value that' : `'${value}'`;
   throw invalid(`${shown} is no port of this machine, no URL of a database and no file: write for example --from 8000`);
@@ -128,7 +133,8 @@ export async function makeCopy(file: string | null, args: Arguments, io: Io): Pr
     if (draft.kinds.includes('redis')) onLine('Redis starts empty.');
     if (running === null && file !== null) await tryLoading(draft, args, io);
     draft.keep();
-    io.out(`The copy is in ${relative('.', folder)}, which git ignores. The original was only read.`);
+    const what = draft.kinds.every((kind) => kind === 'redis') ? 'Each run copies your SQLite file anew. The variables are' : 'The copy is';
+    io.out(`${what} in ${relative('.', folder)}, which git ignores. The original was only read.`);
     return { folder, kinds: draft.kinds, service };
   } catch (error) {
     throw redactError(error, createRedactor());

@@ -30,6 +30,7 @@ import { PROGRAM } from '../shell/help.ts';
 import type { Io } from '../shell/verb.ts';
 import { addStubs, removeRedis } from './definition-edits.ts';
 import { type MadeCopy, PRIVATE_FOLDER } from './from.ts';
+import { isUntracked } from './own-data.ts';
 
 export interface NewDefinition {
   /** Why its services do not start. The project's tests may run all the same. */
@@ -41,30 +42,32 @@ export interface NewDefinition {
 }
 
 /** A recording on a copy holds the developer's own login and data, and replays nowhere else. */
-const recordingFieldsOf = ({
-  copy,
-}: Fields): string => `  // Each request of \`lightcone record\` that changed data is an operation. \`skip\` leaves some out by name.
-  recording: { file: new URL('${copy === undefined ? '' : `../${PRIVATE_FOLDER}/`}program.recording.har', import.meta.url), skip: [] },
+const recordingFieldsOf = (
+  isPrivate: boolean,
+): string => `  // Each request of \`lightcone record\` that changed data is an operation. \`skip\` leaves some out by name.
+  recording: { file: new URL('${isPrivate ? `../${PRIVATE_FOLDER}/` : ''}program.recording.har', import.meta.url), skip: [] },
   // Further operations, written by hand.
   operations: {},
 `;
 
-function sourceOf(fields: Fields, origins: readonly string[]): string {
+function sourceOf(fields: Fields, origins: readonly string[], hasOwnData = false): string {
   // `hosts` takes a host name once, and https comes later in this order.
   const hosts = [...new Map(origins.toSorted().map((origin) => [new URL(origin).hostname, origin])).values()];
-  return definitionSource('check', fields, hosts, { imports: [], helpers: '', fields: recordingFieldsOf(fields) });
+  return definitionSource('check', fields, hosts, { imports: [], helpers: '', fields: recordingFieldsOf(hasOwnData || 'copy' in fields) });
 }
 
 /** The copy takes the place of the project's migrations and seeds. */
 function withCopy(fields: Fields, copy: MadeCopy | null): Fields {
   if (copy === null) return fields;
   const { setup: _, databases = [], ...others } = fields;
-  return { ...others, databases: [...new Set([copy.kinds, databases].flat())], copy: pathToFileURL(copy.folder) };
+  const kinds = [...new Set([copy.kinds, databases].flat())];
+  return { ...others, ...(kinds.length > 0 && { databases: kinds }), copy: pathToFileURL(copy.folder) };
 }
 
 function onCopy(backend: Backend, { kinds }: MadeCopy): Backend {
   const databases = [...kinds, ...backend.databases.filter((kind) => kind === 'redis')];
-  return { ...backend, databases, isFixed: true, schema: null, schemas: [], seeds: [], embedded: undefined };
+  const sqlite = { isChosen: false, ownFiles: [] };
+  return { ...backend, databases, sqlite, isFixed: true, schema: null, schemas: [], seeds: [], embedded: undefined };
 }
 
 /** No other attempt mends a copy that does not load. */
@@ -105,7 +108,7 @@ export async function writeDefinition(args: Arguments, io: Io, copy: MadeCopy | 
   if (copy?.service) return writeCopiedService(copy, copy.service, io);
   const [found, isFenced] = [findBackend(args), !args.has('no-fence')];
   const { backend, project } = copy === null ? found : { backend: onCopy(found.backend, copy), project: null };
-  refuseEmbeddedDatabase(backend);
+  refuseEmbeddedDatabase(backend, isFenced);
   const redact = createRedactor(secretFilesOf(backend));
   for (const line of describeUnreadable(backend.folders)) io.out(line);
   const untried = withCopy(backendFieldsOf(firstBackendDraft(backend)), copy);
@@ -127,12 +130,13 @@ export async function writeDefinition(args: Arguments, io: Io, copy: MadeCopy | 
     },
   );
   const { failure, origins, hasTables } = exploration;
-  writeFiles('.', { [DEFINITION]: sourceOf(withCopy(fields, copy), origins) }, io);
+  const hasOwnData = draft.sqlite !== undefined && backend.sqlite.ownFiles.some(isUntracked);
+  writeFiles('.', { [DEFINITION]: sourceOf(withCopy(fields, copy), origins, hasOwnData) }, io);
   io.out(
     redact(
       [
         ...describeBackend(draft, backend),
-        ...describeDoubts(exploration, backend),
+        ...describeDoubts(exploration),
         ...(hasTables
           ? []
           : ['The database has no tables. Name your migrations in `setup`, or go through the installer while you record.']),

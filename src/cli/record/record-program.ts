@@ -34,7 +34,7 @@ import { warnOfUnprotectedFiles } from '../shell/no-fence.ts';
 import type { Io } from '../shell/verb.ts';
 import { checkKeptPaths } from './command-output.ts';
 import { addStubs, takesStubs } from './definition-edits.ts';
-import { makeCopy, PRIVATE_FOLDER } from './from.ts';
+import { createPrivateFolder, makeCopy, PRIVATE_FOLDER } from './from.ts';
 import type { RecordJob } from './job.ts';
 import { type NewDefinition, writeDefinition } from './new-definition.ts';
 import { digestOfCommand, recordAtProxy } from './record-at-proxy.ts';
@@ -87,6 +87,7 @@ async function createJob(file: string, args: Arguments, io: Io): Promise<RecordJ
       file,
       `a recording on a \`copy\` holds your login and your data: let \`recording\` name a file in ${PRIVATE_FOLDER}, which git ignores`,
     );
+  if (path.startsWith(resolve(PRIVATE_FOLDER))) createPrivateFolder();
   const target = openTarget(path, takenNames, args);
   const [given, used] = [program.givenVariables(), placeholderNamesOf(target.original)];
   const values = new PlaceholderValues(envFiles, given);

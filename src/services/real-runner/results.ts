@@ -81,6 +81,8 @@ export interface SearchOptions extends RunOptions, Omit<ComparisonOptions, 'onFi
 export interface StartFacts {
   /** The databases to which the services or the commands of `setup` have logged in. */
   readonly connected: readonly DatabaseKind[];
+  /** The SQLite files that the services have opened for writing. */
+  readonly sqliteFiles?: readonly string[];
   readonly hasServiceConnected: boolean;
   readonly refusals: readonly Refusal[];
   /** Null if there was no answer. */

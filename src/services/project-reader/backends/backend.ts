@@ -5,6 +5,7 @@ import type { Variables } from '../../definition/index.ts';
 import type { DatabaseKind } from '../database-kinds.ts';
 import type { Migrations, SetupStep } from '../migrations.ts';
 import type { Project } from '../project.ts';
+import { findOwnSqliteFiles } from '../real/sqlite-files.ts';
 import { findSchemaFiles } from '../schema-files.ts';
 import { type Compose, findCompose } from '../settings/compose/compose.ts';
 import { findConnections } from '../settings/connections.ts';
@@ -22,7 +23,7 @@ import { readPhp } from './stacks/php.ts';
 import { readPython } from './stacks/python.ts';
 import { readRails } from './stacks/rails.ts';
 import { readSpring } from './stacks/spring.ts';
-import { type EmbeddedDatabase, has, type Stack, type StackReader, stepsIn } from './stacks/stack.ts';
+import { type EmbeddedDatabase, filesBelow, has, type Stack, type StackReader, stepsIn, textIn } from './stacks/stack.ts';
 
 /** The values of `--command` and `--migrate`. */
 export interface GivenCommands {
@@ -30,7 +31,7 @@ export interface GivenCommands {
   readonly migrate?: string | undefined;
 }
 
-export interface BackendStart {
+export interface BackendStart extends Pick<DeclaredCommand, 'hasWorkers'> {
   readonly command: string;
   /** A file, `--command`, or `the usual layout`. */
   readonly source: string;
@@ -54,6 +55,9 @@ export interface Backend extends Migrations, Pick<Stack, 'name' | 'install' | 'm
   /** Its `databases` and `schema` are known to be right. The trial removes and replaces neither, and only adds a database that was refused. */
   readonly isFixed?: boolean;
   readonly embedded: EmbeddedDatabase | undefined;
+  /** `isChosen`: the first trial gets no SQL server. `file` is a guess, which the trial corrects. `ownFiles` exist already. */
+  readonly sqlite: { readonly isChosen: boolean; readonly file?: string | undefined; readonly ownFiles: readonly string[] };
+  readonly isSchemaGiven: boolean;
   /** Alternatives, the best first. */
   readonly envChoices: readonly EnvChoice[];
   /** The variables that its framework needs. */
@@ -75,6 +79,7 @@ interface Place {
 const READERS: readonly StackReader[] = [readRails, readLaravel, readSpring, readGo, readPython];
 const USUAL_SUBFOLDER = /^(back-?end|server|api|app|src|web|service)$/i;
 const CHOOSES_SQLITE = /^(?!.*TEST).*(URL|URI|DSN|ENGINE|TYPE|DRIVER|DIALECT|CLIENT|ADAPTER)=.*sqlite/;
+const SQLITE_PATH = /['"](?:sqlite:|file:)?[./]*([\w/-]+\.(?:db|sqlite3?))['"?]/;
 const MOST_MENTIONED = 3;
 const MOST_WORKERS = 2;
 
@@ -126,8 +131,10 @@ function startsOf(
   mentioned: readonly DeclaredCommand[],
 ): readonly BackendStart[] {
   const ofFiles = (lines: readonly DeclaredCommand[]): readonly BackendStart[] =>
-    lines.flatMap(({ role, main, source }) =>
-      role === 'web' && main !== null ? { command: stack.adapt?.(main) ?? main, source, port: fixedPortIn(main) } : [],
+    lines.flatMap(({ role, main, source, hasWorkers }) =>
+      role === 'web' && main !== null
+        ? { command: stack.adapt?.(main) ?? main, source, port: fixedPortIn(main), ...(hasWorkers && { hasWorkers }) }
+        : [],
     );
   const usual = (commands: readonly string[] = []): readonly BackendStart[] =>
     commands.map((command) => ({ command, source: 'the usual layout', isUsual: stack.name !== null, port: undefined }));
@@ -144,15 +151,27 @@ function startsOf(
   return runnable.length > 0 ? runnable : distinct;
 }
 
+const namesServer = (variables: Variables): boolean =>
+  findConnections(variables).some(({ kind }) => kind !== undefined && kind !== 'redis');
+
 /** A reader that is not certain of SQLite yields to an env file or a compose file that names a server. */
 function embeddedOf({ variables }: Place, { embedded, env = {} }: Stack): EmbeddedDatabase | undefined {
-  const namesServer = findConnections(variables).some(({ kind }) => kind !== undefined && kind !== 'redis');
   // Lightcone replaces DATABASE_URL.
   const [name] =
     Object.entries({ ...variables, ...env }).find(([name, value]) => name !== 'DATABASE_URL' && CHOOSES_SQLITE.test(`${name}=${value}`)) ??
     [];
-  if (name !== undefined) return embedded ?? { name: 'SQLite', isCertain: false, advice: `Let ${name} name PostgreSQL or MySQL` };
-  return embedded?.isCertain === false && namesServer ? undefined : embedded;
+  if (name !== undefined) return embedded ?? { name: 'SQLite', isCertain: false };
+  return embedded?.isCertain === false && namesServer(variables) ? undefined : embedded;
+}
+
+function sqliteOf({ folder, folders, variables }: Place, { embedded, databases, defaultsToSqlite }: Stack): Backend['sqlite'] {
+  const ownFiles = findOwnSqliteFiles(folders, variables);
+  const isDefault = (defaultsToSqlite || /^(sqlite|file:)/.test(variables.DATABASE_URL ?? '')) && !namesServer(variables);
+  const isChosen =
+    (embedded?.name === 'SQLite' && (embedded.isCertain || !hasMainDatabase(databases))) || (isDefault && ownFiles.length > 0);
+  const sources = isChosen ? filesBelow(folder, /\.(py|rb|php|go|[cm]?[jt]s)$/).map((path) => textIn(folder, path)) : [];
+  const named = SQLITE_PATH.exec([JSON.stringify(variables), ...sources].join())?.[1];
+  return { isChosen, file: ownFiles[0] ?? (named && posix.join(folder, named)), ownFiles };
 }
 
 const stepsOfOption = (text: string): readonly SetupStep[] =>
@@ -195,6 +214,8 @@ function combine(place: Place, stack: Stack, given: GivenCommands, source: Sourc
     seeds: ranked(stepsOf('seeds'), stack.seeds),
     databases: [...new Set([...stack.databases, ...containers.filter((kind) => isSilent || kind === 'redis')])],
     embedded: embeddedOf(place, stack),
+    sqlite: sqliteOf(place, stack),
+    isSchemaGiven: given.migrate !== undefined,
     envChoices,
     env: stack.env ?? {},
     urlSchemes: stack.urlSchemes ?? {},

@@ -15,6 +15,8 @@ export interface CommandLine {
   readonly main: string | null;
   /** `main` is a server whose options are known, and it listens on `PORT`. */
   readonly isKnownServer: boolean;
+  /** The line asks for several processes, which `main` does not. */
+  readonly hasWorkers?: boolean;
   readonly migrations: readonly string[];
   readonly seeds: readonly string[];
 }
@@ -137,6 +139,7 @@ export function readCommandLine(folder: string, line: string, programOf?: Stack[
   return {
     main: main === null || server === undefined ? main : `${main.replace('fastapi dev', 'fastapi run')} ${serverOptionsOf(server)}`,
     isKnownServer: main !== null && server !== undefined,
+    ...(/ (-w|--workers)[ =](?![01]\b)/.test(server?.join(' ') ?? '') && { hasWorkers: true }),
     migrations: [...new Set([...earlier, ...matching(MIGRATES)])],
     seeds: matching(SEEDS),
   };

@@ -12,6 +12,7 @@ import {
 } from '../../definition/index.ts';
 import type { DatabaseKind, Place } from '../../real-runner/index.ts';
 import { clientVariables, replaceAddresses } from '../../server-addresses/index.ts';
+import { hasMainDatabase } from '../backends/clients.ts';
 
 /** Proxies, the settings of the clients of PostgreSQL and MySQL, and Lightcone's own variables. */
 const NOT_INHERITED = [
@@ -66,7 +67,11 @@ export function environmentAt(place: Place, { cwd, databases, inherited, loaded,
   const path = copied?.PATH ? { PATH: [copied.PATH, inherited.PATH ?? []].flat().join(delimiter) } : {};
   const set: Variables = Object.assign({}, copied, path, own, ...defined);
   const fromFile = readEnvFiles(envFiles, set);
-  const merged = Object.entries({ ...inherited, ...fromFile, ...set }).filter(([, value]) => value !== undefined && value !== null);
+  // A service on SQLite has one instance, and PHP's own server would take its requests in turn, which no production server does.
+  const defaults = place.isFenced && !hasMainDatabase(databases) && { PHP_CLI_SERVER_WORKERS: '4' };
+  const merged = Object.entries({ ...defaults, ...inherited, ...fromFile, ...set }).filter(
+    ([, value]) => value !== undefined && value !== null,
+  );
   const variables = Object.fromEntries(merged.map(([name, value]) => [name, String(value)]));
   const replaced = place.isFenced
     ? {}

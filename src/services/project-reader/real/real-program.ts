@@ -26,6 +26,7 @@ import {
 } from '../../definition/index.ts';
 import type { Command, Launch, RealDatabase, RealProgram, RealService, RealSetupStep } from '../../real-runner/index.ts';
 import { type Address, findAddresses } from '../../server-addresses/index.ts';
+import { hasMainDatabase } from '../backends/clients.ts';
 import { mayBeScheduler } from '../schedulers.ts';
 import { findLoadedFiles } from '../settings/env-loaders.ts';
 import { loadStepsOf, withCopiedServer } from './copied-servers.ts';
@@ -43,6 +44,8 @@ export interface RealProgramOptions {
   readonly databaseUrls?: readonly string[] | undefined;
   /** The number of instances of the first service. */
   readonly nodes?: number | undefined;
+  /** A run has shown SQLite. Unless there is a server for the data too, a service without `nodes` then gets one instance. */
+  readonly usesSqlite?: boolean | undefined;
   /** The default is true. */
   readonly isFenced?: boolean | undefined;
 }
@@ -251,6 +254,7 @@ export function realProgramOf(definition: unknown, source: string, base: URL, op
   checkRunnable(given, program, isFenced, source);
   const { databases, setupSteps, checkedHosts = [], checkedCopy: copy } = program;
   const services = servicesOf(program, given);
+  if (options.usesSqlite && !hasMainDatabase(databases)) for (const service of services) service.nodes ??= 1;
   const scalable = isFenced ? services.filter(isScalable) : [];
   for (const worker of scalable) if (program.recording?.queueConsumers?.includes(worker.name)) worker.nodes = DEFAULT_INSTANCES;
   const instances = planInstances(services, options, source);

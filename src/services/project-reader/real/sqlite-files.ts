@@ -4,17 +4,19 @@ import { homedir, tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { isFile, isFolder, statOf } from '../../../base/node/optional-files.ts';
 import { foldersUpFrom, type Variables } from '../../definition/index.ts';
-import { filesIn, pathsBelow, textOfFile } from '../files.ts';
+import { filesIn, pathFrom, pathsBelow, textOfFile } from '../files.ts';
 
 const HEADER = 'SQLite format 3\0';
 const SMALLEST_PAGE_BYTES = 512;
+/** A database without tables has one page. */
+const USUAL_PAGE_BYTES = 4096;
 /** Most files of a project, and the database of Python's coverage tool. */
 const NO_DATABASE = /\.([cm]?[jt]sx?|json|map|py|rb|php|go|java|class|md|html|s?css|svg|png|jpe?g|ya?ml|coverage)$/;
 const SETTINGS_FILE = /(config|settings|database|knexfile)[^/]*(\/[^/]+)?$|\.(ini|toml|conf|cfg|properties)$/i;
 /** A path that may lead out of the project. */
 const OUTER_PATH = /(?<![\w./-])(~|\.\.)?(\/+[\w.@-]+)+/g;
 
-function isSqliteFile(path: string): boolean {
+export function isSqliteFile(path: string): boolean {
   const stats = NO_DATABASE.test(path) ? undefined : statOf(path);
   if (stats?.isFile() !== true || stats.size === 0 || stats.size % SMALLEST_PAGE_BYTES !== 0) return false;
   try {
@@ -47,3 +49,9 @@ export function findSqliteFiles(folders: readonly string[], variables: Variables
     .flatMap((path) => (isFile(path) ? path : filesIn(path).map((name) => resolve(path, name))));
   return [...new Set([...inside, ...outside].filter(isSqliteFile).map((path) => realpathSync(path)))];
 }
+
+/** The databases that may hold the developer's own data, as paths from the working directory. */
+export const findOwnSqliteFiles = (folders: readonly string[], variables: Variables): readonly string[] =>
+  findSqliteFiles(folders, variables)
+    .map((path) => pathFrom('.', path))
+    .filter((path) => !/(\b|_)(tests?|testdata|fixtures|vendor|cache)(\b|_)/.test(path) && statOf(path)?.size !== USUAL_PAGE_BYTES);

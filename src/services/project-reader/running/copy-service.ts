@@ -10,6 +10,7 @@ import { LightconeError } from '../../../base/core/index.ts';
 import { variablesOfCopy } from '../../definition/index.ts';
 import { ConnectionWatch, type CopyDraft, type CopySource, describePlace, type ServerPlace } from '../../real-runner/index.ts';
 import { type DatabaseKind, databaseKinds, kindAtPort, kindNamedIn, usualPortOf } from '../../server-addresses/index.ts';
+import { findOwnSqliteFiles } from '../real/sqlite-files.ts';
 import { type Fields, folderUrl } from '../trial/draft.ts';
 import { type Failure, failureOf, NO_LISTENER } from '../trial/exploration.ts';
 import { createRealRunner } from '../trial/runners.ts';
@@ -47,7 +48,7 @@ const isSamePort = (a: ServerPlace, b: ServerPlace): boolean => 'port' in a && '
 const noDatabase = (port: number): LightconeError =>
   new LightconeError(
     'LC_USAGE',
-    `the service of port ${port} has used no database of PostgreSQL, MySQL or MongoDB at its start or on its first pages: add --from URL to name it, or if that is a front end, give the port of its backend`,
+    `the service of port ${port} has used no database of PostgreSQL, MySQL, MongoDB or SQLite at its start or on its first pages: add --from URL to name it, or if that is a front end, give the port of its backend`,
   );
 
 class ServiceCopier {
@@ -64,6 +65,7 @@ class ServiceCopier {
   readonly #pending: (() => unknown)[] = [];
   #stop = new AbortController();
   #hasLoggedIn = false;
+  #usesSqlite = false;
 
   constructor(service: RunningService, draft: CopyDraft, options: CopyOptions) {
     this.#service = service;
@@ -155,6 +157,7 @@ class ServiceCopier {
       NO_LISTENER,
     );
     this.#options.signal.throwIfAborted();
+    this.#usesSqlite = (trial.facts?.sqliteFiles ?? []).length > 0;
     const isMissing = (kind: DatabaseKind): boolean => this.#draft.manifest.servers[kind]?.databases.length === 0 || !this.#hasDatabase;
     if (this.#pending.length === 0 && 'value' in trial)
       for (const source of this.#named.sources) if (isMissing(source.kind)) this.#noteSource(source);
@@ -187,7 +190,8 @@ class ServiceCopier {
       for (const command of commands) {
         const result = await this.#tryCommand(command);
         const { failure } = result;
-        if (failure === null && !this.#hasDatabase) throw noDatabase(this.#service.port);
+        if (failure === null && !this.#hasDatabase && !this.#usesSqlite && findOwnSqliteFiles([command.cwd], {}).length === 0)
+          throw noDatabase(this.#service.port);
         if (failure === null) return result;
         // No other command mends the load of a copy, or a missing server.
         if (failure.node === undefined) throw new LightconeError(failure.code, failure.message);

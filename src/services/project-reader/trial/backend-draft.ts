@@ -16,6 +16,7 @@ import {
   initScriptsOf,
   isInitScript,
 } from './draft.ts';
+import { onSqlite } from './sqlite-draft.ts';
 
 export interface BackendDraft extends BaseDraft {
   /** Where the commands run. */
@@ -24,6 +25,8 @@ export interface BackendDraft extends BaseDraft {
   readonly workers: readonly string[];
   /** Those that get one instance: schedulers, and workers that do not start twice. */
   readonly singleWorkers: readonly string[];
+  /** Present if the service keeps its data in SQLite. */
+  readonly sqlite?: { readonly file: string | undefined } | undefined;
 }
 
 /** Drivers choose by the scheme, as in `postgresql+asyncpg:`, so Lightcone's own URL would not do. No part of the login is kept. */
@@ -56,7 +59,8 @@ export function withDatabases(draft: BackendDraft, databases: readonly DatabaseK
   if (backend.isFixed || databases.filter(isSql).join() === draft.databases.filter(isSql).join()) return changed;
   const { initScripts } = initScriptsOf(changed);
   const env = { ...draft.env, ...urlVariablesOf(backend, changed), ...backend.env };
-  return { ...changed, env, initScripts, schema: firstSchemaOf(backend, { databases, initScripts }) };
+  const onServer = draft.sqlite && { sqlite: undefined, nodes: 2, seed: backend.seeds[0] ?? null };
+  return { ...changed, ...onServer, env, initScripts, schema: firstSchemaOf(backend, { databases, initScripts }) };
 }
 
 export function withStart(draft: Omit<BackendDraft, 'start'>, start: BackendStart): BackendDraft {
@@ -66,8 +70,9 @@ export function withStart(draft: Omit<BackendDraft, 'start'>, start: BackendStar
 
 /** Throws LC_FILE if the env file cannot be read. */
 export function firstBackendDraft(backend: Backend, given?: EnvChoice): BackendDraft {
-  const { folder, starts, workers, seeds } = backend;
-  const settings = { ...chooseSettings(backend, backend.source, given), ...(backend.isFixed && { databases: backend.databases }) };
+  const { folder, starts, workers, seeds, sqlite } = backend;
+  const databases = backend.databases.filter((kind) => !sqlite.isChosen || !isSql(kind));
+  const settings = { ...chooseSettings({ ...backend, databases }, backend.source, given), ...(backend.isFixed && { databases }) };
   const { initScripts, notes } = initScriptsOf(backend.isFixed ? { ...settings, compose: null } : settings);
   const draft = {
     ...settings,
@@ -82,7 +87,8 @@ export function firstBackendDraft(backend: Backend, given?: EnvChoice): BackendD
     hosts: [],
     notes: [...backend.notes, ...notes],
   };
-  return withStart(draft, starts[0] as BackendStart);
+  const first = withStart(draft, starts[0] as BackendStart);
+  return sqlite.isChosen ? onSqlite(first, backend, sqlite.file) : first;
 }
 
 export const workerNameOf = (index: number): string => (index === 0 ? 'worker' : `worker${index + 1}`);
@@ -96,9 +102,11 @@ export function backendFieldsOf(draft: BackendDraft): Fields {
     ...envFileFieldsOf(envChoice),
   });
   const workerOf = (command: string): Fields => ({ ...serviceOf(command), port: null, nodes: singleWorkers.includes(command) ? 1 : 2 });
+  // Without `nodes`, a search that discovers SQLite uses one instance.
+  const isDecided = nodes === 1 || start.hasWorkers || mainDatabaseOf(draft.databases) !== undefined;
   return {
     services: {
-      web: { ...serviceOf(start.command), ...(port !== undefined && { port }), nodes },
+      web: { ...serviceOf(start.command), ...(port !== undefined && { port }), ...(isDecided && { nodes }) },
       ...Object.fromEntries(workers.map((command, index) => [workerNameOf(index), workerOf(command)])),
     },
     ...commonFieldsOf(draft, folder),

@@ -33,6 +33,7 @@ import {
   setupImprovementsOf,
   withNote,
 } from './repairs.ts';
+import { sqliteSchemasOf } from './sqlite-draft.ts';
 
 type BackendCase = Case<BackendDraft> & { readonly project: Backend; readonly exploration: Exploration };
 
@@ -102,7 +103,7 @@ function leaveOutSqlFile(failed: BackendCase): readonly Repair<BackendDraft>[] {
 function useAnotherEnvFile({ draft, project }: BackendCase): readonly Repair<BackendDraft>[] {
   // Only the first choice was checked for settings that select SQLite.
   const others = project.envChoices.filter(
-    (choice) => choice !== draft.envChoice && !/sqlite/i.test(Object.values(readEnvChoice(choice)).join()),
+    (choice) => choice !== draft.envChoice && (draft.sqlite || !/sqlite/i.test(Object.values(readEnvChoice(choice)).join())),
   );
   return others.map((choice) => ({ draft: withStart(firstBackendDraft(project, choice), draft.start), keptAfter: 'next-phase' }));
 }
@@ -170,7 +171,7 @@ export async function findBackendStart(
   const caseOf = (draft: BackendDraft, exploration: Exploration): Omit<BackendCase, 'failure'> => ({
     draft,
     exploration,
-    project: { ...backend, schemas: schemasFor(backend, draft.databases) },
+    project: { ...backend, schemas: draft.sqlite ? sqliteSchemasOf(backend, draft.sqlite.file) : schemasFor(backend, draft.databases) },
     source: backend.source,
   });
   const best = await searchStart(first, {

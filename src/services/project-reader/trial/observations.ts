@@ -2,9 +2,11 @@
 import { serverAtPort } from '../../real-runner/index.ts';
 import type { Backend } from '../backends/backend.ts';
 import { type DatabaseKind, databaseKinds, isSql, kindAtPort, kindNamedIn } from '../database-kinds.ts';
+import { pathFrom } from '../files.ts';
 import { findConnections } from '../settings/connections.ts';
 import { type BackendDraft, withDatabases } from './backend-draft.ts';
 import type { Exploration, Failure } from './exploration.ts';
+import { onSqlite } from './sqlite-draft.ts';
 
 const CANNOT_CONNECT = /SQLSTATE|mysqli|DATABASE_URL|(sql|database|\bdb).{0,40}(connect|socket)|connect.{0,60}(sql|database|\bdb)/i;
 const MOST_PORTS = 2;
@@ -20,9 +22,14 @@ export function pageFailureOf({ facts, failure }: Exploration): Failure | null {
   return { code: 'LC_USAGE', message: `GET / ${what}\n${pageError ?? ''}\n${page?.text ?? ''}`, printed };
 }
 
+const wantedDatabases = ({ facts }: Exploration): readonly DatabaseKind[] => [
+  ...(facts?.connected ?? []),
+  ...(facts?.refusals.flatMap(({ port }) => kindAtPort(port) ?? []) ?? []),
+];
+
 /** Redis stays, because many clients connect only at their first command. */
-function observedDatabases(draft: BackendDraft, { facts, failure }: Exploration, { isFixed }: Backend): readonly DatabaseKind[] {
-  const wanted = [...(facts?.connected ?? []), ...(facts?.refusals.flatMap(({ port }) => kindAtPort(port) ?? []) ?? [])];
+function observedDatabases(draft: BackendDraft, exploration: Exploration, { isFixed }: Backend): readonly DatabaseKind[] {
+  const [wanted, { failure }] = [wantedDatabases(exploration), exploration];
   const named = findConnections(draft.fileVariables).map(({ kind }) => kind);
   const isRival = (kind: DatabaseKind, other: DatabaseKind): boolean =>
     (isSql(kind) && isSql(other)) || (failure === null && kind !== 'redis' && other !== 'redis' && !named.includes(kind));
@@ -44,6 +51,12 @@ export function withObservations(draft: BackendDraft, exploration: Exploration, 
   const ofLinks = moved && draft.start.command.includes('php -S 127.0.0.1:$PORT') ? Number(moved) : undefined;
   const port = failure?.node?.startsWith('web') ? failure.port : (facts?.port ?? ofLinks);
   const changed = withDatabases({ ...draft, ...(port !== undefined && { port }) }, observedDatabases(draft, exploration, backend), backend);
+  const files = facts?.sqliteFiles?.map((path) => pathFrom('.', path)) ?? [];
+  const wantsServer = wantedDatabases(exploration).some((kind) => kind !== 'redis');
+  // Beside a server that the settings name, SQLite may be only a cache.
+  const mayUseSqlite = backend.embedded !== undefined || backend.name === 'PHP' || draft.databases.every((kind) => kind === 'redis');
+  if (files.length > 0 && !files.includes(draft.sqlite?.file ?? '') && mayUseSqlite && !wantsServer && !backend.isFixed)
+    return onSqlite(changed, backend, files[0]);
   return (failure ?? pageFailureOf(exploration)) === null ? changed : withDatabaseName(changed, exploration);
 }
 
@@ -62,7 +75,14 @@ export function otherDatabasesOf(draft: BackendDraft, { facts, failure }: Explor
         return { ...draft, servers: { ...draft.servers, [kind]: { ...draft.servers[kind], addresses } } };
       }),
     );
-  if (backend.isFixed || facts.connected.some((kind) => kind !== 'redis') || !CANNOT_CONNECT.test(text)) return atPorts;
+  if (
+    backend.isFixed ||
+    facts.sqliteFiles?.length ||
+    (draft.sqlite && backend.embedded?.isCertain) ||
+    facts.connected.some((kind) => kind !== 'redis') ||
+    !CANNOT_CONNECT.test(text)
+  )
+    return atPorts;
   const alone = databaseKinds.filter((kind) => isSql(kind) || (kind === 'mongodb' && unused.includes(kind)));
   return [...atPorts, ...alone.map((kind) => withDatabases(draft, [kind, ...draft.databases.filter((each) => each === 'redis')], backend))];
 }

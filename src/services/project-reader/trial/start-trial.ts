@@ -40,10 +40,11 @@ async function tryStart(fields: Fields, runner: TrialRunner): Promise<Exploratio
 
 /** The same definition with `entry` in the place of `command`, which the simulator can run too. Null if there is no such module. */
 function withEntries(draft: BackendDraft, { service, worker }: Project): Fields | null {
-  const { envChoice, port, nodes, workers } = draft;
+  const { envChoice, port, workers } = draft;
+  const { nodes } = Object(backendFieldsOf(draft).services).web;
   if (service === null || !existsSync(service.entry) || service.entry.includes('.next/') || (workers.length > 0 && worker === null))
     return null;
-  const web = { ...startFieldsOf(service, envChoice), ...(port !== undefined && { port }), nodes };
+  const web = { ...startFieldsOf(service, envChoice), ...(port !== undefined && { port }), ...(nodes && { nodes }) };
   const ofWorker = { port: null, nodes: draft.singleWorkers.length > 0 ? 1 : 2 };
   const others = worker === null || workers.length === 0 ? {} : { worker: { ...workerFieldsOf(worker, envChoice), ...ofWorker } };
   return { ...backendFieldsOf(draft), services: { web, ...others } };

@@ -5,7 +5,6 @@ import { clientsIn, hasMainDatabase } from '../clients.ts';
 import { filesBelow, has, quoteWord, type Stack, textIn, withoutComments } from './stack.ts';
 
 const MIGRATES = /\.AutoMigrate\(|\bgoose\.Up|\bmigrate\.New|\.Schema\.Create\(|CREATE TABLE/i;
-const ADVICE = 'Let it use a driver for PostgreSQL or MySQL, and read the address from the variable DATABASE_URL';
 
 function rankOf(path: string): number {
   if (/^(server|api|web|app|serve|http)|(server|api)$/.test(posix.basename(path))) return 0;
@@ -35,7 +34,7 @@ export function readGo(folder: string): Stack | null {
     schemas: findSqlFiles(folder),
     migratesAtStart: sources.some(({ path, text }) => MIGRATES.test(text) && !/^(cmd|tools|scripts)\/(migrat|seed)/.test(path)),
     databases,
-    embedded: /sqlite/.test(required) ? { name: 'SQLite', isCertain: !hasMainDatabase(databases), advice: ADVICE } : undefined,
+    embedded: /sqlite/.test(required) ? { name: 'SQLite', isCertain: !hasMainDatabase(databases) } : undefined,
     // A module that was not downloaded then fails at once.
     env: { GOPROXY: 'off' },
     install: 'go mod download',

@@ -3,7 +3,6 @@ import type { Variables } from '../../../definition/index.ts';
 import { clientsIn, withMainDatabase } from '../clients.ts';
 import { has, type Stack, stepsIn, textIn } from './stack.ts';
 
-const ADVICE = 'Set DB_CONNECTION=pgsql or DB_CONNECTION=mysql in its env file. No server has to run';
 const DRIVERS = ['CACHE_STORE', 'CACHE_DRIVER', 'SESSION_DRIVER', 'QUEUE_CONNECTION', 'QUEUE_DRIVER', 'BROADCAST_DRIVER'];
 
 export function readLaravel(folder: string, variables: Variables): Stack | null {
@@ -16,15 +15,17 @@ export function readLaravel(folder: string, variables: Variables): Stack | null 
   const others = clientsIn(DRIVERS.map((name) => variables[name]).join(' '));
   const queue = variables.QUEUE_CONNECTION ?? variables.QUEUE_DRIVER ?? 'sync';
   const hasSeeds = has(folder, 'database/seeders/DatabaseSeeder.php') || has(folder, 'database/seeds/DatabaseSeeder.php');
+  // Before Laravel 9, `migrate` does not create the file.
+  const withFile = main === undefined ? ['touch database/database.sqlite && php artisan migrate --force'] : [];
   return {
     name: 'Laravel',
     // Without `--no-reload`, the server would drop the variables of the definition.
     starts: ['php artisan serve --no-reload --host 127.0.0.1 --port $PORT', 'php -S 127.0.0.1:$PORT -t public'],
     worker: /^(database|redis)$/.test(queue) ? 'php artisan queue:work --sleep 1' : undefined,
-    schemas: stepsIn(folder, 'php artisan migrate --force'),
+    schemas: stepsIn(folder, 'php artisan migrate --force', ...withFile),
     seeds: hasSeeds ? stepsIn(folder, 'php artisan db:seed --force') : [],
     databases: main === undefined ? others : withMainDatabase(main, others),
-    embedded: connection.includes('sqlite') ? { name: 'SQLite', isCertain: true, advice: ADVICE } : undefined,
+    embedded: connection.includes('sqlite') ? { name: 'SQLite', isCertain: true } : undefined,
     env: { PHP_CLI_SERVER_WORKERS: '4' },
     install: 'composer install',
   };

@@ -1,6 +1,7 @@
 /** A Node.js project on real processes, where Next.js and any start script can run as they do in production. */
 
 import { posix } from 'node:path';
+import { findSqlFiles } from '../../migrations.ts';
 import type { Project } from '../../project.ts';
 import { START_SCRIPTS } from '../../services.ts';
 import { NO_ENV_FILES, withoutEnvOptions } from '../../settings/env-choices.ts';
@@ -9,7 +10,6 @@ import { readPackage, uses } from '../../workspaces.ts';
 import { hasMainDatabase } from '../clients.ts';
 import { has, quoteWord, type Stack } from './stack.ts';
 
-const ADVICE = 'Let it use PostgreSQL or MySQL, with the address from the variable DATABASE_URL';
 const NO_SERVER = /worker|test|e2e|debug|docker|client|front|docs|storybook|\b(db|ui|ci)\b/;
 const FRONT_END = /^(vite|react-scripts|vue-cli-service|ng|parcel|webpack[\w-]*)( |$)/;
 
@@ -39,10 +39,10 @@ export function readNode(folder: string, project: Project): Stack {
     lastResorts: isNext ? [] : [...direct, ...scriptsFor(true)],
     worker: nodeCommandOf(project.worker, folder) ?? (workerScript && `npm run ${workerScript}`),
     hasScripts: true,
-    schemas,
+    schemas: usesSqlite && schemas.length === 0 ? findSqlFiles(folder) : schemas,
     seeds,
     databases,
-    embedded: usesSqlite ? { name: 'SQLite', isCertain: !hasMainDatabase(databases), advice: ADVICE } : undefined,
+    embedded: usesSqlite ? { name: 'SQLite', isCertain: !hasMainDatabase(databases) } : undefined,
     env: { ...service?.env, ...(isNext && { NEXT_TELEMETRY_DISABLED: '1' }) },
     install: 'npm install',
     missingBuild: isNext && !has(folder, '.next/BUILD_ID') ? 'npx next build' : undefined,

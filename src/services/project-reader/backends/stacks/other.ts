@@ -10,7 +10,6 @@ const MANIFEST =
   /^(requirements.*\.txt|pyproject\.toml|Gemfile|composer\.json|pom\.xml|build\.(gradle(\.kts)?|sbt)|go\.mod|mix\.exs|Cargo\.toml|.*\.[cf]sproj)$/;
 const SOURCE = /\.(py|rb|php|go|java|kt|scala|exs?|rs|cs|pl|[cm]?[jt]s)$/;
 const MOST_FILES = 300;
-const ADVICE = 'Let it use PostgreSQL or MySQL, with the address from the variable DATABASE_URL';
 
 export function readOther(folder: string, variables: Variables): Stack {
   const listed = textOfAll(folder, MANIFEST);
@@ -28,6 +27,6 @@ export function readOther(folder: string, variables: Variables): Stack {
     schemas: findSqlFiles(folder),
     databases,
     // Many products mention SQLite beside their servers. The fence protects its files.
-    embedded: /sqlite/i.test(text) && !hasMainDatabase(databases) ? { name: 'SQLite', isCertain: true, advice: ADVICE } : undefined,
+    embedded: /sqlite/i.test(text) && !hasMainDatabase(databases) ? { name: 'SQLite', isCertain: true } : undefined,
   };
 }

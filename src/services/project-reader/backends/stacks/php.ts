@@ -27,7 +27,7 @@ export function readPhp(folder: string, variables: Variables): Stack | null {
     starts: roots.slice(0, MOST_ROOTS).map((root) => `PHP_CLI_SERVER_WORKERS=4 php -S 127.0.0.1:$PORT -t ${quoteWord(root)}`),
     schemas: [...stepsIn(folder, ...migrations), ...schemas],
     // The drivers are part of PHP, so no file has to name them.
-    databases: hasMainDatabase(databases) ? databases : ['postgres', ...databases, 'mysql'],
+    databases: hasMainDatabase(databases) || embedded ? databases : ['postgres', ...databases, 'mysql'],
     embedded: embedded && { ...embedded, isCertain: false },
     install: has(folder, 'composer.json') ? 'composer install' : undefined,
   };

@@ -111,7 +111,7 @@ function djangoSettingsOf(project: PythonProject): string {
 }
 
 /** What the settings of Django say about its main database. */
-function djangoDatabasesOf(project: PythonProject): Pick<Stack, 'databases' | 'embedded' | 'env'> {
+function djangoDatabasesOf(project: PythonProject): Pick<Stack, 'databases' | 'embedded' | 'env' | 'defaultsToSqlite'> {
   const { variables, dependencies } = project;
   const settings = djangoSettingsOf(project);
   const clients = clientsIn(dependencies);
@@ -124,15 +124,13 @@ function djangoDatabasesOf(project: PythonProject): Pick<Stack, 'databases' | 'e
   const isSwitched = Object.entries(variables).some(
     ([name, value]) => /ENGINE|^DB$|DB_TYPE/.test(name) && kindNamedIn(value) !== undefined,
   );
-  if (!/sqlite/.test(settings) || (hasMainDatabase(databases) && (READS_URL.test(settings) || isSwitched))) return { databases };
-  const advice =
-    'Let `DATABASES` in its settings read the variable DATABASE_URL, as `dj_database_url.config()` does, and add psycopg or mysqlclient to its dependencies';
+  if (!/sqlite/.test(settings) || (hasMainDatabase(databases) && (READS_URL.test(settings) || isSwitched)))
+    return { databases, defaultsToSqlite: /sqlite/.test(settings) && !isSwitched };
   return {
     databases,
     embedded: {
       name: 'SQLite',
       isCertain: engines.length === 0 && !/environ|getenv|env\(/.test(/DATABASES[\s\S]{0,400}/.exec(settings)?.[0] ?? ''),
-      advice,
     },
   };
 }
@@ -140,19 +138,17 @@ function djangoDatabasesOf(project: PythonProject): Pick<Stack, 'databases' | 'e
 function readDjango(project: PythonProject): Stack | null {
   const { folder, python, sources } = project;
   if (!/django/i.test(sources.get('manage.py') ?? '')) return null;
-  const { databases, embedded, env } = djangoDatabasesOf(project);
+  const settings = djangoDatabasesOf(project);
   const seeds = [...sources.keys()].flatMap((path) => /management\/commands\/(seed(?:_?(?:db|data))?)\.py$/.exec(path)?.[1] ?? []);
   const hasUsers = matching(project, /settings|config/).includes('django.contrib.auth') && matching(project, /createsuperuser/) === '';
   const administrator = hasUsers ? [`${ADMINISTRATOR} ${python} manage.py createsuperuser --noinput`] : [];
   return {
     name: 'Django',
     starts: [`${python} manage.py runserver --noreload 127.0.0.1:$PORT`],
-    worker: celeryWorkerOf(project, databases),
+    worker: celeryWorkerOf(project, settings.databases),
     schemas: stepsIn(folder, `${python} manage.py migrate --noinput --run-syncdb`),
     seeds: stepsIn(folder, ...seeds.map((name) => `${python} manage.py ${name}`), ...administrator),
-    databases,
-    embedded,
-    env: env ?? {},
+    ...settings,
     ...commonFieldsOf(project),
   };
 }
@@ -213,14 +209,14 @@ function readApplication(project: PythonProject): Stack | null {
   ];
   const isSwitched = READS_URL.test(all) || findConnections(variables).some(({ kind }) => kind !== undefined && kind !== 'redis');
   const usesSqlite = /sqlite(\+\w+)?:\/\/|sqlite3\.connect/.test(all) && !(hasMainDatabase(databases) && isSwitched);
-  const advice = 'Let it read the address of its database from the variable DATABASE_URL, and add psycopg or PyMySQL to its dependencies';
   return {
     name: first.isFlask ? 'Flask' : 'FastAPI',
     starts: [...new Set(applications.slice(0, 2).map((application) => commandOf(project, application)))],
     worker: celeryWorkerOf(project, databases),
     schemas: [...stepsIn(folder, ...migrations), ...findSqlFiles(folder)],
     databases,
-    embedded: usesSqlite ? { name: 'SQLite', isCertain: !hasMainDatabase(databases), advice } : undefined,
+    embedded: usesSqlite ? { name: 'SQLite', isCertain: !hasMainDatabase(databases) } : undefined,
+    defaultsToSqlite: /sqlite(\+\w+)?:\/\//.test(all),
     env: first.isFlask ? { FLASK_APP: `${first.path.replace(/\/__init__\.py$/, '')}:${first.name}` } : {},
     urlSchemes: urlSchemesOf(dependencies, all),
     ...commonFieldsOf(project),

@@ -5,8 +5,6 @@ import { clientsIn, withMainDatabase } from '../clients.ts';
 import { has, type Stack, stepsIn, textIn, withoutComments } from './stack.ts';
 
 const DATABASE_FILES = ['config/database.yml', 'config/database.yml.example', 'config/database.yml.sample', 'config/database.example.yml'];
-const ADVICE =
-  'Set `adapter: postgresql` or `adapter: mysql2` for development in config/database.yml, as `bin/rails db:system:change --to=postgresql` does';
 
 /** The adapter of an environment, or else the first of the file, from which the environments usually inherit. */
 function adapterOf(text: string, environment: string): string {
@@ -52,7 +50,7 @@ export function readRails(folder: string, variables: Variables): Stack | null {
     schemas: stepsIn(folder, ...new Set([`${rails} ${migrate}`, `${rails} db:migrate`])),
     seeds: hasSeeds ? stepsIn(folder, `${rails} db:seed`) : [],
     databases: main === undefined ? clients : withMainDatabase(main, clients),
-    embedded: usesSqlite ? { name: 'SQLite', isCertain: /^\W*sqlite3\W*$/.test(adapter), advice: ADVICE } : undefined,
+    embedded: usesSqlite ? { name: 'SQLite', isCertain: /^\W*sqlite3\W*$/.test(adapter) } : undefined,
     env: { DISABLE_SPRING: '1', ...(isOnlyProduction && { RAILS_ENV: 'production' }) },
     urlSchemes: { mysql: adapter.includes('trilogy') ? 'trilogy' : 'mysql2' },
     install: 'bundle install',

@@ -8,7 +8,6 @@ import { has, quoteWord, type Stack, textIn, textOfAll, withoutComments } from '
 
 const SETTINGS_FOLDERS = ['src/main/resources', 'src/main/resources/config'];
 const EMBEDDED = /com\.h2database|hsqldb|org\.apache\.derby|sqlite-jdbc/;
-const ADVICE = 'Add the JDBC driver of PostgreSQL or MySQL to its dependencies';
 
 /** The settings files, by their profile. The profile of the main file is empty. */
 function settingsOf(folder: string): ReadonlyMap<string, string> {
@@ -50,8 +49,10 @@ export function readSpring(folder: string, variables: Variables): Stack | null {
       /(?<!-(plain|sources|javadoc|tests))\.jar$/.test(name) ? `${output}/${name}` : [],
     ),
   );
-  const clients = clientsIn(build);
-  const { main, env } = chooseDatabase(folder, clients, variables);
+  const namesSqlite = /jdbc:sqlite:/.test(variables.SPRING_DATASOURCE_URL ?? settingsOf(folder).get('') ?? '');
+  const clients = clientsIn(build).filter((kind) => !namesSqlite || !isSql(kind));
+  const { main, env } = namesSqlite ? { main: undefined, env: {} } : chooseDatabase(folder, clients, variables);
+  const name = build.includes('sqlite-jdbc') ? 'SQLite' : 'an embedded database';
   const databases = main === undefined ? clients : withMainDatabase(main, clients);
   const run = `${tool} --offline ${isMaven ? 'spring-boot:run' : '--no-daemon bootRun'}`;
   return {
@@ -60,8 +61,7 @@ export function readSpring(folder: string, variables: Variables): Stack | null {
     schemas: [],
     migratesAtStart: true,
     databases,
-    embedded:
-      !hasMainDatabase(databases) && EMBEDDED.test(build) ? { name: 'an embedded database', isCertain: true, advice: ADVICE } : undefined,
+    embedded: !hasMainDatabase(databases) && EMBEDDED.test(build) ? { name, isCertain: true } : undefined,
     env: { ...env, ...(build.includes('spring-boot-docker-compose') && { SPRING_DOCKER_COMPOSE_ENABLED: 'false' }) },
     install,
     notes: [jars.length > 0 ? `Build the jar again after each change: ${install}` : `A built jar would start faster: ${install}`],

@@ -6,14 +6,12 @@ import type { DatabaseKind } from '../../database-kinds.ts';
 import { filesIn, sourceFilesIn, textOfFile } from '../../files.ts';
 import type { SetupStep } from '../../migrations.ts';
 
-/** The project keeps its data in a database without a server, which Lightcone can neither replace nor watch. */
+/** The project keeps its data in a database without a server. Only SQLite can be compared, and only in the fence. */
 export interface EmbeddedDatabase {
   /** Such as `SQLite`. */
   readonly name: string;
   /** False: the settings can choose a server too, but were not seen to. */
   readonly isCertain: boolean;
-  /** How to point the project at PostgreSQL or MySQL. */
-  readonly advice: string;
 }
 
 /** Commands are lines for `sh`, and run in the folder of the project. */
@@ -35,6 +33,8 @@ export interface Stack {
   /** The databases that the project uses, or for which it has a client if its settings do not say. */
   readonly databases: readonly DatabaseKind[];
   readonly embedded?: EmbeddedDatabase | undefined;
+  /** It has a driver for a server, and uses SQLite unless a variable names that server. */
+  readonly defaultsToSqlite?: boolean;
   readonly env?: Variables;
   /** The scheme that its driver needs in `DATABASE_URL`, where Lightcone's own would not do. */
   readonly urlSchemes?: { readonly [kind in DatabaseKind]?: string };
